@@ -11,6 +11,7 @@ from load import Load
 from members import ROOT, Cluster, Failed
 from membership import etcdctl, id_of
 from operators import await_status, regent, run, spread, status, voters
+from time_limits import allowed
 
 LARGE_VALUES, LARGE_BYTES = 700, 200_000
 HUNG_STOP_SECONDS_MAX = 10  # while the disk for the backups does not respond
@@ -93,8 +94,8 @@ def full_disk_of_the_leader(cluster, options):
             fill(ballast)
             full = time.monotonic()
             with contextlib.suppress(Failed):  # it may end during the request
-                put_large_values(victim.client(once=True))
-            deadline = time.monotonic() + 10
+                put_large_values(victim.client())
+            deadline = time.monotonic() + allowed(10)
             while victim.running() and cluster.leader() is victim:
                 if time.monotonic() > deadline:
                     raise Failed("the member with a full disk is still the leader")
@@ -192,9 +193,9 @@ def hung_backup_disk(options):
                 if pending.poll() is not None:
                     raise Failed(f"the disk hangs, and the backup has ended: {pending.stdout.read()}")
                 begun = time.monotonic()
-                member.end("SIGTERM", patience=2 * HUNG_STOP_SECONDS_MAX)
+                member.end("SIGTERM", patience=allowed(2 * HUNG_STOP_SECONDS_MAX))
                 took = time.monotonic() - begun
-            if took > HUNG_STOP_SECONDS_MAX:
+            if took > allowed(HUNG_STOP_SECONDS_MAX):
                 raise Failed(f"the member stopped after {took:.1f} s")
             disk.send_signal(signal.SIGCONT)
             member.start()

@@ -6,8 +6,9 @@ import subprocess
 import time
 
 from members import ROOT, Failed, binary_of
+from time_limits import allowed
 
-PATIENCE = 300  # the page takes half a minute on a machine that is not busy
+PATIENCE = allowed(90)  # the page takes half a minute
 BLOCK = re.compile(r"^```(sh|text)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 MARK = "=== next block"
 

@@ -11,8 +11,9 @@ import threading
 import time
 
 from load import Load
-from membership import Refused, etcdctl, id_of
+from membership import etcdctl, id_of
 from members import ROOT, Cluster, Failed, binary_of
+from time_limits import allowed
 
 MOVES = 10
 PROBE_SECONDS = 0.02
@@ -35,10 +36,10 @@ class Probe:
             self.pool.submit(self.put, member)
 
     def put(self, member):
-        client = member.client(timeout=3, once=True)
+        client = member.client(timeout=3)
+        begun = time.monotonic()
         if client.put("probe", member.name) is not None:
-            with self.load.lock:
-                self.load.times.append(time.monotonic())
+            self.load.record_write(begun, time.monotonic())
         client.close()
 
     def __enter__(self):
@@ -59,7 +60,7 @@ def kill_leaders(cluster, count):
             victim = cluster.leader()
             moment = time.monotonic()
             victim.end("SIGKILL")
-            load.await_write_after(moment + 0.02)
+            load.await_write_after(time.monotonic())
             time.sleep(1.5)
             gaps.append(load.gap_around(moment) * 1000)
             victim.start()
@@ -90,23 +91,6 @@ def failover(options):
     return "\n".join(["writes paused, in ms:", "| Server | Kills of the leader | Median | p99 | Longest | Writes kept |", "|---|---|---|---|---|---|", *lines])
 
 
-def move_leader(cluster):
-    """Runs etcdctl move-leader, again if the leader has changed by itself before. Returns when the transfer began."""
-    while True:
-        leader, target = cluster.leader(), cluster.followers()[0]
-        identifier = id_of(cluster.members, target.name)
-        moment = time.monotonic()
-        try:
-            etcdctl([leader], "move-leader", identifier)
-        except Refused:
-            if cluster.leader() is leader:
-                raise
-            continue
-        if cluster.leader() is not target:
-            raise Failed(f"{target.name} does not lead after move-leader")
-        return moment
-
-
 def planned_transfer(cluster, options):
     """Runs etcdctl move-leader under load. Checks the median pause, because a busy machine may delay single transfers.
     """
@@ -114,10 +98,15 @@ def planned_transfer(cluster, options):
     with Load(cluster) as load:
         time.sleep(1)
         for _ in range(MOVES):
-            moment = move_leader(cluster)
+            leader, target = cluster.leader(), cluster.followers()[0]
+            identifier = id_of(cluster.members, target.name)
+            moment = time.monotonic()
+            etcdctl([leader], "move-leader", identifier)
+            if cluster.leader() is not target:
+                raise Failed(f"{target.name} does not lead after move-leader")
             time.sleep(0.5)
             gaps.append(load.gap_around(moment, seconds=0.5) * 1000)
     found = summary(gaps)
-    if options.server == "regent" and found["median_ms"] > MOVE_MILLISECONDS_MAX:
+    if options.server == "regent" and found["median_ms"] > 1000 * allowed(MOVE_MILLISECONDS_MAX / 1000):
         raise Failed(f"writes pause {found['median_ms']} ms (median) when the leadership is moved, more than {MOVE_MILLISECONDS_MAX}")
     return f"{MOVES} moves, writes paused {found['median_ms']} ms (median), {found['longest_ms']} ms (longest); {load}"

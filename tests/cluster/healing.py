@@ -9,6 +9,7 @@ from load import Load
 from members import Failed
 from membership import etcdctl, settled
 from operators import (await_ready, await_status, leader_name, regent, run, spread, standbys, status, voters)
+from time_limits import allowed, enforced
 
 BETWEEN = 0.04  # seconds between two requests of a client, so that the load does not occupy the machine
 HEALED_SECONDS = {"median": 12, "p99": 15}  # from the kill of a voter until the cluster is highly available again
@@ -16,7 +17,7 @@ PAUSE_SECONDS = {"median": 0.15, "p99": 1.2}
 ZONE_HEALED_SECONDS = {"p99": 20}
 ZONE_PAUSE_SECONDS = {"p99": 3}
 ROUNDS = {"ci": 1, "full": 30}
-ENOUGH = 5  # measurements for a median
+ROUNDS_FOR_A_MEDIAN = 5
 
 
 def judge(load, *measured):
@@ -27,7 +28,7 @@ def judge(load, *measured):
         found = {"median": statistics.median(ordered), "p99": ordered[math.ceil(len(ordered) * 0.99) - 1]}
         lines.append(f"{what}: {found['median']:.2f} s (median of {len(ordered)}), {found['p99']:.2f} s (p99)")
         for kind, limit in limits.items():
-            if found[kind] > limit and (kind != "median" or len(ordered) >= ENOUGH):
+            if found[kind] > allowed(limit):
                 broken = True
                 lines[-1] += f"; the limit is {limit} s ({kind})"
     text = "\n  ".join([*lines, str(load)])
@@ -41,15 +42,14 @@ def lose(cluster, load, victims, kill):
     seconds until then and the longest pause of writes."""
     names = {victim.name for victim in victims}
     observer = next(member for member in cluster.members if member not in victims and member.running())
+    load.await_served()
     moment = time.monotonic()
     kill()
     await_status(observer, lambda seen: seen["failure_tolerance"] >= 1 and not names & voters(seen),
                  f"a highly available cluster without the votes of {', '.join(sorted(names))}", 60)
     healed = time.monotonic() - moment
-    asleep = load.slept(moment, moment + healed)
     load.await_write_after(time.monotonic(), patience=5)
-    # A leader that did not run for an election timeout first listens to the others for three more.
-    return healed - asleep - (3 if asleep >= 1 else 0), load.gap_around(moment, seconds=healed)
+    return healed, load.gap_around(moment, seconds=healed)
 
 
 def choose_victim(cluster, leads):
@@ -72,7 +72,7 @@ def lost_voters(cluster, options):
     healed, pauses = [], {False: [], True: []}
     spread(cluster, "aabbc")
     with Load(cluster, BETWEEN) as load, Probe(cluster, load):
-        for number in range(ROUNDS[options.tier]):
+        for number in range(max(ROUNDS[options.tier], ROUNDS_FOR_A_MEDIAN if enforced() else 1)):
             if number > 0:
                 await_ready(cluster)
             victims = []
@@ -161,6 +161,6 @@ def restless_member(cluster, options):
         pause = load.gap_around(begun, seconds=20 * 60)
     seen = status(observer)
     changes = changes_within(seen, 600)
-    if changes > 5 or pause > 3:
+    if changes > 5 or pause > allowed(3):
         raise Failed(f"{changes} changes of the voters in 10 minutes, and writes paused {pause:.1f} s: {seen['changes']}")
     return f"{len(seen['changes'])} changes, at most {changes} in 10 minutes; writes paused {pause:.2f} s at most; {load}"

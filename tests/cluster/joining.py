@@ -5,9 +5,11 @@ import re
 import shutil
 import time
 
+from canaries import must_fail
 from machines import SOCKET, Machines, is_complete, target_in
 from members import ROOT, Failed
 from operators import without_quorum
+from time_limits import allowed
 
 AVAILABLE_SECONDS_MAX = 15  # from the start of the third node
 REPLACED_SECONDS_MAX = 30  # from the command on the machine that was set up anew
@@ -74,7 +76,7 @@ def three_commands(options):
     its old name."""
     with Machines(options, "three_commands", ["n1", "n2", "n3"]) as machines:
         seconds, target = build(machines)
-        if seconds > AVAILABLE_SECONDS_MAX:
+        if seconds > allowed(AVAILABLE_SECONDS_MAX):
             raise Failed(f"highly available {seconds:.1f} s after the start of the third node, later than {AVAILABLE_SECONDS_MAX} s")
         for machine in machines:
             etcdctl(machine, "put", machine.name, "hello")
@@ -91,11 +93,15 @@ def three_commands(options):
         first.await_status(lambda seen: any(member["lost"] for member in seen["members"]), "the loss of n3", 30)
         begun = time.monotonic()
         third.join(first.token())
-        seen = first.await_status(lambda seen: is_complete(seen, 3), "the new n3 in the place of the old one",
-                                  REPLACED_SECONDS_MAX - (time.monotonic() - begun))
+        seen = first.await_status(lambda seen: is_complete(seen, 3), "the new n3 in the place of the old one", REPLACED_SECONDS_MAX)
         if old in {member["id"] for member in seen["members"]}:
             raise Failed("the old entry of n3 is still there")
         replaced = time.monotonic() - begun
+        if replaced > allowed(REPLACED_SECONDS_MAX):
+            raise Failed(f"the new n3 replaced the old one after {replaced:.1f} s, later than {REPLACED_SECONDS_MAX} s")
+        with open(first.folder + "/planted.log", "w", encoding="ascii") as log:
+            log.write(target)
+        must_fail(lambda: check_secret(machines, [target]), "planted.log contains the secret")
     return f"highly available {seconds:.1f} s after the start of the third node; a new machine replaced its old entry in {replaced:.1f} s"
 
 

@@ -22,9 +22,8 @@ def kill_follower(cluster, options):
     with Load(cluster) as load:
         time.sleep(0.5)
         for victim in cluster.followers():
-            moment = time.monotonic()
             victim.end("SIGKILL")
-            load.await_write_after(moment + 0.02, patience=5)
+            load.await_write_after(time.monotonic(), patience=5)
             time.sleep(0.5)
             victim.start()
             cluster.await_serving([victim])
@@ -44,6 +43,7 @@ def rolling_restart(cluster, options):
 def all_killed(cluster, options):
     with Load(cluster) as load:
         for _ in range(3):
+            load.await_write_after(time.monotonic())
             time.sleep(0.7)
             for member in cluster.members:
                 member.end("SIGKILL")
@@ -61,7 +61,7 @@ def stopped_leader(cluster, options):
         moment = time.monotonic()
         os.kill(victim.process.pid, signal.SIGSTOP)
         load.await_write_after(moment + 0.1)
-        gap = load.await_write_after(moment + 0.1)
+        gap = load.gap_around(moment)
         time.sleep(1)
         os.kill(victim.process.pid, signal.SIGCONT)
         cluster.await_serving()

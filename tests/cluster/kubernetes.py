@@ -14,6 +14,7 @@ from load import Load
 from machines import SOCKET, Machines, is_complete
 from members import ROOT, Failed, free_ports_for
 from operators import standbys
+from time_limits import allowed
 
 TOKEN = "cluster"
 START_PATIENCE = 120
@@ -59,7 +60,7 @@ class ApiServer:
         """Returns the seconds from `moment` to the first successful /readyz request."""
         client = self.client()
         while time.monotonic() < moment + patience:
-            if client.call("GET", "/readyz")[0] == 200:
+            if client.call("GET", "/readyz")[0] == 200 and time.monotonic() < moment + patience:
                 return time.monotonic() - moment
             if self.process.poll() is not None:
                 raise Failed(f"kube-apiserver ended: see {self.folder}/log")
@@ -124,12 +125,12 @@ class Objects:
 
     def await_after(self, moment):
         """Returns the seconds from `moment` to the first object created after it."""
-        while time.monotonic() < moment + CREATED_SECONDS_MAX:
+        while time.monotonic() < moment + allowed(CREATED_SECONDS_MAX):
             later = [when for when in self.times[-1000:] if when > moment]
             if later:
                 return later[0] - moment
             time.sleep(0.01)
-        raise Failed(f"no object was created within {CREATED_SECONDS_MAX} s")
+        raise Failed(f"no object was created within {allowed(CREATED_SECONDS_MAX)} s")
 
 
 def kube_apiserver(cluster, options):
@@ -140,7 +141,7 @@ def kube_apiserver(cluster, options):
     def interrupted(member, name):
         member.end(name)
         gone = time.monotonic()
-        ready.append(server.await_ready(gone, READY_SECONDS_MAX))
+        ready.append(server.await_ready(gone, allowed(READY_SECONDS_MAX)))
         created.append(objects.await_after(gone))
         time.sleep(1)
         member.start()

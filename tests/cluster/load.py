@@ -1,14 +1,15 @@
 """Generates client load on every member during a scenario, and checks the responses."""
+import concurrent.futures
 import itertools
 import threading
 import time
 
 from history import FOREVER, Operation, violations
 from members import Failed
+from time_limits import allowed
 
 WRITERS_EACH = 2
 REGISTERS = 3
-TICK, ASLEEP_SECONDS_MIN = 0.05, 0.2
 
 
 class Load:
@@ -26,26 +27,11 @@ class Load:
         self.registers = [f"register/{self.number}/{register}" for register in range(REGISTERS)]
         self.cluster, self.pause, self.stopping, self.lock = cluster, pause, threading.Event(), threading.Lock()
         self.acknowledged, self.times, self.history, self.errors = set(), [], [], set()
-        self.threads = [threading.Thread(target=self.write, args=(member, writer), daemon=True)
-                        for member in cluster.members for writer in range(WRITERS_EACH)]
-        self.threads += [threading.Thread(target=self.read, args=(member,), daemon=True) for member in cluster.members]
-        self.asleep = []  # when this process did not run, because the machine was busy: pairs of begin and end
-        self.threads.append(threading.Thread(target=self.notice_sleep, daemon=True))
-
-    def notice_sleep(self):
-        before = time.monotonic()
-        while not self.stopping.wait(TICK):
-            now = time.monotonic()
-            if now - before > ASLEEP_SECONDS_MIN:
-                self.asleep.append((before + TICK, now))
-            before = now
-
-    def slept(self, begin, end):
-        """Returns for how many seconds of this time the clients did not run."""
-        return sum(max(0, min(end, woke) - max(begin, fell)) for fell, woke in list(self.asleep))
+        self.newest_begun = -FOREVER  # when the newest acknowledged write was sent
+        self.clients = []  # futures
 
     def write(self, member, writer):
-        client = member.client(timeout=3, once=True)
+        client = member.client(timeout=3)
         for count in itertools.count(1):
             if self.stopping.is_set():
                 return
@@ -58,20 +44,25 @@ class Load:
                     self.history.append(Operation("put", key, value, begun, FOREVER, 0))
             revision = client.put(key, value)
             ended = time.monotonic()
-            with self.lock:
-                if revision is not None:
-                    self.times.append(ended)
+            if revision is not None:
+                self.record_write(begun, ended)
+                with self.lock:
                     if key in self.registers:
                         self.history[place] = Operation("put", key, value, begun, ended, revision)
                     else:
                         self.acknowledged.add(key)
-            if revision is None:
+            else:
                 self.errors.add(client.error)
             if self.pause or revision is None:
                 time.sleep(self.pause or 0.005)
 
+    def record_write(self, begun, ended):
+        with self.lock:
+            self.times.append(ended)
+            self.newest_begun = max(self.newest_begun, begun)
+
     def read(self, member):
-        client = member.client(timeout=3, once=True)
+        client = member.client(timeout=3)
         for key in itertools.cycle(self.registers):
             if self.stopping.is_set():
                 return
@@ -84,23 +75,45 @@ class Load:
             time.sleep(self.pause or 0.005)
 
     def __enter__(self):
-        for thread in self.threads:
-            thread.start()
+        members = self.cluster.members
+        self.pool = concurrent.futures.ThreadPoolExecutor(len(members) * (WRITERS_EACH + 1))
+        self.clients = [self.pool.submit(self.write, member, writer) for member in members for writer in range(WRITERS_EACH)]
+        self.clients += [self.pool.submit(self.read, member) for member in members]
         return self
 
     def __exit__(self, kind, *unused):
-        self.stopping.set()
-        for thread in self.threads:
-            thread.join(30)
+        try:
+            if kind is None:
+                self.await_served()
+                self.await_write_after(time.monotonic())
+        finally:
+            self.stopping.set()
+            self.pool.shutdown()
         if kind is None:
             self.check()
 
+    def served(self):
+        """True if there are writes and reads to check."""
+        with self.lock:
+            return bool(self.acknowledged) and any(operation.kind == "range" and operation.value for operation in self.history)
+
+    def await_served(self):
+        end = time.monotonic() + allowed(30)
+        while not self.served():
+            if time.monotonic() > end:
+                raise Failed(f"no client was served: {sorted(self.errors)[:3]}")
+            time.sleep(0.02)
+
     def check(self):
-        if not self.acknowledged or not self.history:
-            raise Failed(f"no client was served: {sorted(self.errors)[:3]}")
-        for member in self.cluster.members:
-            if not member.running():
-                continue
+        for client in self.clients:
+            if client.done() and client.exception():
+                raise Failed(f"a client has ended with {client.exception()!r}")
+        if not self.served():
+            raise Failed(f"the clients have not both written and read a value: {sorted(self.errors)[:3]}")
+        running = [member for member in self.cluster.members if member.running()]
+        if not running:
+            raise Failed("no member runs, so the acknowledged writes cannot be checked")
+        for member in running:
             client = member.client(timeout=20)
             with self.lock:
                 acknowledged = set(self.acknowledged)
@@ -120,21 +133,21 @@ class Load:
         return f"{len(self.acknowledged)} writes kept, {len(self.history)} operations linearizable"
 
     def await_write_after(self, moment, patience=30):
-        """Returns the seconds from `moment` to the first write that was acknowledged after it."""
-        end = time.monotonic() + patience
-        while time.monotonic() < end:
-            with self.lock:
-                later = [when for when in self.times[-2000:] if when > moment]
-            if later:
-                return later[0] - moment
+        """Waits until a write that was sent after `moment` is acknowledged. A late response to an earlier one does not
+        show that the cluster still works."""
+        begun = time.monotonic()
+        while self.newest_begun <= moment:
+            waited = time.monotonic() - begun
+            if self.stopping.is_set() or waited > allowed(patience):
+                raise Failed(f"writes have not resumed after {waited:.0f} s: {sorted(self.errors)[:3]}")
             time.sleep(0.002)
-        raise Failed(f"no write was acknowledged within {patience} s")
 
-    def gap_around(self, moment, seconds=15):
-        """Returns the longest time without an acknowledged write, of the pauses that include `moment` or begin within
-        `seconds` after it. Time in which the clients did not run does not count."""
+    def gap_around(self, moment, seconds=FOREVER):
+        """Returns the longest time without an acknowledged write, of the pauses that include `moment` or have begun within
+        `seconds` after it. Waits for the end of the last pause, and fails if writes do not resume."""
+        end = min(moment + seconds, time.monotonic())
+        self.await_write_after(end)
         with self.lock:
             times = sorted(self.times)
-        gaps = [later - earlier - self.slept(earlier, later) for earlier, later in zip(times, times[1:])
-                if later > moment and earlier < moment + seconds]
-        return max(gaps) if gaps else 0
+        times.insert(0, min(moment, times[0]))  # the wait for the very first write is a pause, too
+        return max(later - earlier for earlier, later in itertools.pairwise(times) if later > moment and earlier <= end)

@@ -1,4 +1,5 @@
 """Voters that stop at the same time, and clusters that are recovered after most of their voters are gone for good."""
+import concurrent.futures
 import fcntl
 import os
 import threading
@@ -8,22 +9,19 @@ from healing import BETWEEN
 from load import Load
 from members import Client, Failed
 from operators import DONE, NOT_DONE, await_ready, await_status, expect_refusal, leader_name, regent, run, spread, status, voters, without_quorum
+from time_limits import allowed
 
 STOP_PAUSE_SECONDS_MAX = 1  # of writes, while two of three voters stop
 ALL_STOP_SECONDS_MAX = 12  # until the last one has ended, when all members stop; two voters alone wait for 15 s
 RECOVERED_SECONDS_MAX = 60
 REVISIONS_SKIPPED = 1_000_000_000
-TERMS_SKIPPED = 1000
 
 
 def stop_together(members):
     """Sends SIGTERM to all members at once. Returns how long the last one took to end."""
     begun = time.monotonic()
-    ends = [threading.Thread(target=member.end, args=("SIGTERM",)) for member in members]
-    for end in ends:
-        end.start()
-    for end in ends:
-        end.join()
+    with concurrent.futures.ThreadPoolExecutor(len(members)) as pool:
+        list(pool.map(lambda member: member.end("SIGTERM"), members))
     return time.monotonic() - begun
 
 
@@ -44,14 +42,14 @@ def two_voters_stop(cluster, options):
             took = stop_together(victims)
             load.await_write_after(time.monotonic(), patience=5)
             pause = load.gap_around(moment, seconds=took + 1)
-        if pause > STOP_PAUSE_SECONDS_MAX:
+        if pause > allowed(STOP_PAUSE_SECONDS_MAX):
             raise Failed(f"{' and '.join(names)} stop, the leader is {leader}, and writes pause for {pause:.2f} s")
         said.append(f"{'with' if leads else 'without'} the leader: writes paused {pause:.2f} s, the second voter stopped after {took:.1f} s")
         for victim in victims:
             victim.start()
         cluster.await_serving(victims)
     took = stop_together(cluster.members)
-    if took > ALL_STOP_SECONDS_MAX:
+    if took > allowed(ALL_STOP_SECONDS_MAX):
         raise Failed(f"all members stop, and the last one ends after {took:.1f} s")
     return "; ".join(said) + f"; all members stopped within {took:.1f} s"
 
@@ -164,12 +162,11 @@ def recover_small_side(cluster, options):
     found = majority[0].client().keys("after")
     if found is None or len(found) != 20:
         raise Failed(f"acknowledged writes are lost: {found}")
-    term = max(int(member.client().status()["raftTerm"]) for member in majority)
+    terms = [member.client().status()["raftTerm"] for member in majority]
     small.end("SIGKILL")
     small.start()  # until it has applied its log, its store lists the others as members
     cluster.await_serving([small])
     time.sleep(3)
-    # Its term is much later than theirs. On a busy machine, they may elect a leader meanwhile.
-    if not all(member.running() and int(member.client().status()["raftTerm"]) < term + TERMS_SKIPPED // 2 for member in majority):
+    if not all(member.running() for member in majority) or terms != [member.client().status()["raftTerm"] for member in majority]:
         raise Failed("a restart of the recovered member disturbs the others")
     return "the majority kept its writes"

@@ -10,6 +10,7 @@ import time
 from members import ROOT, Failed
 from network import Network
 from operators import DONE, voters
+from time_limits import allowed
 
 # The mounts exist only for the command: "ip netns exec" gives it a mount namespace of its own.
 ENTER = """set -e
@@ -78,6 +79,7 @@ class Machine:
         return json.loads(said) if code < 3 else None
 
     def await_status(self, holds, what, patience):
+        patience = allowed(patience)
         end = time.monotonic() + patience
         while True:
             seen = self.status()

@@ -4,15 +4,16 @@ import time
 from healing import BETWEEN, choose_victim
 from load import Load
 from members import Failed
-from membership import etcdctl, member_list, other_second, settled
+from membership import etcdctl, member_list, other_second
 from operators import Watch, await_ready, await_status, expect_refusal, regent, run, spread, standbys, status, voters
+from time_limits import allowed
 
 PAUSE_SECONDS_MAX = 3  # of writes
 
 
 def check_pause(load, begun):
-    pause = load.gap_around(begun, seconds=time.monotonic() - begun)
-    if pause > PAUSE_SECONDS_MAX:
+    pause = load.gap_around(begun)
+    if pause > allowed(PAUSE_SECONDS_MAX):
         raise Failed(f"writes paused for {pause:.1f} s, longer than {PAUSE_SECONDS_MAX} s")
     return f"writes paused {pause:.2f} s at most; {load}"
 
@@ -51,10 +52,10 @@ def serviced_machine(cluster, options):
 def expect_members(cluster, names):
     """Checks that no entry of a removed member remains."""
     listed = {member.get("name", "") for member in member_list(cluster.members)}
-    if listed != names:
-        raise Failed(f"the members must be {sorted(names)}; etcdctl lists {sorted(listed)}")
-    # This member may learn of the change a moment after the others.
-    await_status(cluster.members[0], lambda seen: {member["name"] for member in seen["members"]} == names, f"only {sorted(names)}", 10)
+    cluster.await_serving(cluster.members[:1])  # after a linearizable read, the member has applied the change
+    shown = {member["name"] for member in status(cluster.members[0])["members"]}
+    if listed != names or shown != names:
+        raise Failed(f"the members must be {sorted(names)}; etcdctl lists {sorted(listed)}, regent status {sorted(shown)}")
 
 
 def remove(cluster, member, through):
@@ -81,9 +82,9 @@ def removed_members(cluster, options):
         first = cluster.members[0]
         await_status(first, lambda seen: seen["highly_available"] and len(voters(seen)) == 3, "three voters", 20)
         other_second()
-        settled(lambda: etcdctl(cluster.members, "member", "add", "ghost", "--learner", "--peer-urls=http://127.0.0.1:1"))
-        seen = await_status(first, lambda seen: len(seen["members"]) == 4, "the added member", 10)
-        ghost = next(member for member in seen["members"] if member["state"] == "not_started")
+        etcdctl(cluster.members, "member", "add", "ghost", "--learner", "--peer-urls=http://127.0.0.1:1")
+        cluster.await_serving([first])
+        ghost = next(member for member in status(first)["members"] if member["state"] == "not_started")
         regent(first, "remove", ghost["id"])
         expect_members(cluster, {member.name for member in cluster.members})
         expect_refusal("a single machine would acknowledge writes", first, "remove", cluster.members[1].name)

@@ -12,7 +12,6 @@ import time
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 PATIENCE = 60
-LEADER_CHANGED = "etcdserver: leader changed"
 
 
 class Failed(Exception):
@@ -49,14 +48,10 @@ def plain(data):
 
 class Client:
     """A client with one connection, which it reopens after an error. Methods return None if a request fails; `error`
-    then has the reason. `tls` is an SSL context, or None for a connection without TLS.
+    then has the reason. `tls` is an SSL context, or None for a connection without TLS."""
 
-    On a busy machine, the leader can change at any time. Requests that fail because of that are repeated, unless `once`
-    is true."""
-
-    def __init__(self, host, port, timeout=8, tls=None, once=False):
+    def __init__(self, host, port, timeout=8, tls=None):
         self.host, self.port, self.timeout, self.tls, self.connection, self.error = host, port, timeout, tls, None, ""
-        self.once = once
 
     def connect(self):
         if self.tls:
@@ -64,14 +59,6 @@ class Client:
         return http.client.HTTPConnection(self.host, self.port, timeout=self.timeout)
 
     def post(self, path, body):
-        end = time.monotonic() + self.timeout
-        while True:
-            answer = self.try_to_post(path, body)
-            if answer is not None or self.once or self.error != LEADER_CHANGED or time.monotonic() > end:
-                return answer
-            time.sleep(0.02)
-
-    def try_to_post(self, path, body):
         try:
             if self.connection is None:
                 self.connection = self.connect()
@@ -169,8 +156,8 @@ class Member:
                 raise Failed(f"{self.name} {'logs nothing with' if running else 'has ended without'} \"{words}\": see {path}")
             time.sleep(0.1)
 
-    def client(self, timeout=8, once=False):
-        return Client(self.host, self.client_port, timeout, once=once)
+    def client(self, timeout=8):
+        return Client(self.host, self.client_port, timeout)
 
     def wipe(self):
         shutil.rmtree(os.path.join(self.folder, "data"), ignore_errors=True)
@@ -205,9 +192,13 @@ class Cluster:
         return self.members[-1]
 
     def __enter__(self):
-        for member in self.members:
-            member.start()
-        self.await_serving()
+        try:
+            for member in self.members:
+                member.start()
+            self.await_serving()
+        except BaseException:
+            self.__exit__()
+            raise
         return self
 
     def __exit__(self, *unused):

@@ -5,7 +5,7 @@ import subprocess
 import time
 
 from load import Load
-from members import LEADER_CHANGED, ROOT, Failed
+from members import ROOT, Failed
 
 PROMOTE_PATIENCE = 60
 NOT_IN_SYNC = "etcdserver: can only promote a learner member which is in sync with leader"
@@ -41,7 +41,7 @@ def id_of(members, name):
 
 def expect_error(text, members, *words):
     try:
-        settled(lambda: etcdctl(members, *words))
+        etcdctl(members, *words)
     except Refused as refused:
         if text not in str(refused):
             raise Failed(f"expected \"{text}\", got: {refused}") from None
@@ -51,14 +51,13 @@ def expect_error(text, members, *words):
 
 def settled(action):
     """Runs `action`, and retries while the cluster refuses it because a member has been connected for less than five
-    seconds, or because the leader has changed."""
+    seconds."""
     end = time.monotonic() + 30
     while True:
         try:
             return action()
         except Refused as refused:
-            passes = "unhealthy cluster" in str(refused) or LEADER_CHANGED in str(refused)
-            if not passes or time.monotonic() > end:
+            if "unhealthy cluster" not in str(refused) or time.monotonic() > end:
                 raise
             time.sleep(0.5)
 
@@ -78,8 +77,7 @@ def promote(members, identifier):
             etcdctl(members, "member", "promote", identifier)
             return refusals
         except Refused as refused:
-            passes = NOT_IN_SYNC in str(refused) or LEADER_CHANGED in str(refused)
-            if not passes or time.monotonic() > end:
+            if NOT_IN_SYNC not in str(refused) or time.monotonic() > end:
                 raise
             refusals += 1
             time.sleep(0.5)

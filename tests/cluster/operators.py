@@ -1,11 +1,12 @@
 """Runs the operators' commands, such as `regent status` and `regent drain`, on a member's machine."""
-import contextlib
+import concurrent.futures
 import json
 import subprocess
 import threading
 import time
 
 from members import Failed
+from time_limits import allowed
 
 DONE, NOT_DONE, NO_QUORUM, NO_ANSWER = range(4)  # exit codes
 
@@ -58,6 +59,7 @@ def leader_name(seen):
 
 def await_status(member, holds, what, patience):
     """Waits until `holds` is true for the status that this member shows. Returns that status."""
+    patience = allowed(patience)
     end = time.monotonic() + patience
     while True:
         seen = status(member)
@@ -93,14 +95,12 @@ class Watch:
 
     def __init__(self, cluster):
         self.cluster, self.stopping, self.readings, self.worse = cluster, threading.Event(), 0, []
-        self.thread = threading.Thread(target=self.read, daemon=True)
+        self.pool = concurrent.futures.ThreadPoolExecutor(1)
 
     def read(self):
         while not self.stopping.wait(0.2):
             for member in list(self.cluster.members):
-                seen = None
-                with contextlib.suppress(ValueError, OSError):
-                    seen = status(member)
+                seen = status(member)
                 # A member that has just started does not know yet how the others are.
                 if seen is None or not seen["leader"] or self.begins(seen, member):
                     continue
@@ -113,11 +113,12 @@ class Watch:
         return next((one["state"] != "ready" for one in seen["members"] if one["name"] == member.name), True)
 
     def __enter__(self):
-        self.thread.start()
+        self.reader = self.pool.submit(self.read)
         return self
 
     def __exit__(self, kind, *unused):
         self.stopping.set()
-        self.thread.join()
+        self.pool.shutdown()
+        self.reader.result()
         if kind is None and (self.worse or self.readings == 0):
             raise Failed(f"{len(self.worse)} of {self.readings} readings do not show a highly available cluster. {''.join(self.worse[:1])}")

@@ -4,10 +4,9 @@ import time
 
 from load import Load
 from members import Failed
+from time_limits import allowed
 
 ELECTED_SECONDS_MAX = 5
-# For scenarios in which the leader must not change: it would if a busy machine did not run it for an election timeout.
-PATIENT = ["--election-timeout=3000"]
 # Errors of etcd without a quorum. Which one a client gets depends on what the member knew at the moment, and on whether
 # its gateway timed out first.
 WITHOUT_QUORUM = {"etcdserver: request timed out", "context deadline exceeded", "etcdserver: no leader", "etcdserver: leader changed",
@@ -41,20 +40,20 @@ def partitioned(cluster, directions):
                 network.cut(old.name, other.name)
             if "to" in directions:
                 network.cut(other.name, old.name)
-        new = cluster.leader(among=others, patience=ELECTED_SECONDS_MAX + 5)
+        new = cluster.leader(among=others, patience=allowed(ELECTED_SECONDS_MAX + 5))
         elected = time.monotonic() - moment
-        if elected > ELECTED_SECONDS_MAX:
+        if elected > allowed(ELECTED_SECONDS_MAX):
             raise Failed(f"{new.name} became the leader only {elected:.1f} s after the partition")
         if new.client().put("partition", "seen by the majority") is None:
             raise Failed("the new leader does not accept a write")
-        reader, writer = old.client(timeout=20, once=True), old.client(timeout=20, once=True)
+        reader, writer = old.client(timeout=20), old.client(timeout=20)
         with concurrent.futures.ThreadPoolExecutor() as pool:
             refusals = [pool.submit(expect_refused, reader, lambda: reader.get("partition"), "a range through the old leader"),
                         pool.submit(expect_refused, writer, lambda: writer.put("partition", "lost"), "a put through the old leader")]
         said = [refusal.result() for refusal in refusals]
         time.sleep(3)  # meanwhile the load keeps sending requests to the old leader
         network.heal()
-        cluster.await_serving([old], patience=15)
+        cluster.await_serving([old], patience=allowed(15))
         gap = load.gap_around(moment)
     found = old.client().get("partition")
     if found is None or found[0] != "seen by the majority":
@@ -85,11 +84,11 @@ def without_a_follower(cluster, others):
         for other in others(leader, follower):
             cluster.network.separate(follower.name, other.name)
         time.sleep(5)
-        client = follower.client(timeout=20, once=True)
+        client = follower.client(timeout=20)
         said = expect_refused(client, lambda: client.get("register/0"), "a range through the follower")
         moment = time.monotonic()
         cluster.network.heal()
-        cluster.await_serving([follower], patience=15)
+        cluster.await_serving([follower], patience=allowed(15))
         back = time.monotonic() - moment
         time.sleep(2)
         after = leader.client().status()

@@ -5,10 +5,11 @@ import time
 from load import Load
 from members import Failed
 from partitions import expect_refused
+from time_limits import allowed
 
 GROWTH_MEGABYTES_MAX = 200
 # A request times out after 5 s and two election timeouts, 7 s. In etcd, a range may first wait as long for the previous
-# batch of ranges. The remaining seconds allow for a busy machine.
+# batch of ranges.
 DEADLINE_SECONDS = {"regent": 10, "etcd": 17}
 
 
@@ -27,11 +28,11 @@ def expect_in_time(client, call, what, deadline):
 
 def two_lost(cluster, options):
     seconds = 600 if options.tier == "full" else 60
-    deadline = DEADLINE_SECONDS[options.server]
+    deadline = allowed(DEADLINE_SECONDS[options.server])
     with Load(cluster) as load:
         time.sleep(2)
         survivor, *victims = cluster.members
-        client = survivor.client(timeout=30, once=True)
+        client = survivor.client(timeout=30)
         for victim in victims:
             victim.end("SIGKILL")
         lost = time.monotonic()

@@ -7,6 +7,7 @@ import urllib.error
 import urllib.request
 
 from members import ROOT, Cluster, Failed, free_ports_for
+from time_limits import allowed
 
 
 def log_of(member):
@@ -66,7 +67,7 @@ ALONE = {
 
 def page(port, path):
     try:
-        with urllib.request.urlopen(f"http://127.0.0.1:{port}{path}", timeout=15) as answer:
+        with urllib.request.urlopen(f"http://127.0.0.1:{port}{path}", timeout=allowed(15)) as answer:
             return answer.status, answer.read().decode()
     except urllib.error.HTTPError as error:
         return error.code, error.read().decode()
@@ -101,7 +102,7 @@ def check_pages(port):
 def check_alone(member, seen, started):
     """Checks the requests that a member answers without a quorum, those that must wait, and its log since `started`."""
     await_line(member, "waiting for a quorum: m2 and m3 do not answer", started)
-    client = member.client(timeout=15)
+    client = member.client(timeout=allowed(15))
     end = time.monotonic() + 20
     while client.keys("color", serializable=True) is None:
         if time.monotonic() > end:
@@ -116,7 +117,7 @@ def check_alone(member, seen, started):
     begun = time.monotonic()
     if client.get("color") is not None or "timed out" not in client.error:
         raise Failed(f"a linearizable read without a quorum ends with {client.error}")
-    if time.monotonic() - begun > 10:
+    if time.monotonic() - begun > allowed(10):
         raise Failed("a linearizable read without a quorum takes longer than 10 s")
     if "ready to serve client requests" in log_of(member)[started:]:
         raise Failed("a member without a quorum reports that it is ready")

@@ -13,6 +13,7 @@ import time
 from load import Load
 from members import ROOT, Cluster, Failed
 from starts import log_of
+from time_limits import allowed
 
 OLDER = "1a4d039817046a1c388faaaf2c1091f6145ea13f"  # the last commit without a command format
 OLDER_FOLDER = os.path.join(ROOT, "out/upgrade", OLDER[:7])
@@ -20,7 +21,7 @@ PATIENCE = 120  # seconds; the machine may be busy
 RAISING = "all members can read a newer command format"  # in the leader's log
 REFUSING = "reads command formats up to 1, but the cluster has format"  # in the logs of the other members
 UNKNOWN = "the command has an unknown format"  # the older program's reason to stop, as docs/roadmap.md documents it
-PAUSE_SECONDS_MAX = 10  # between acknowledged writes; an ordinary leader change on a busy machine takes less
+PAUSE_SECONDS_MAX = 10  # between acknowledged writes
 
 # The errors of writes while a member stops or the leader changes. "no answer" is an error of the connection. The older
 # program reports a transfer of its leadership as "too many requests".
@@ -69,7 +70,7 @@ def check_writes(load):
     if strange:
         raise Failed(f"writes failed with errors that no leader change explains: {strange[:3]}")
     pause = max(later - earlier for earlier, later in zip(times, times[1:]))
-    if pause > PAUSE_SECONDS_MAX:
+    if pause > allowed(PAUSE_SECONDS_MAX):
         raise Failed(f"writes paused for {pause:.1f} s, longer than {PAUSE_SECONDS_MAX} s")
     return pause
 

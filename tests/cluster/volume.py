@@ -3,11 +3,10 @@ import json
 import os
 import subprocess
 
-from members import LEADER_CHANGED, ROOT, Failed
+from members import ROOT, Failed
 
 LOADER = os.path.join(ROOT, "build/release/tests/bench/bench_loader")
 VALUE_BYTES = 10_240
-CLIENTS = 4
 VALUES = {"ci": 40_000, "full": 400_000}
 MEMORY_MB_MAX = 350  # of each member: the store's cache may use 256 MiB
 
@@ -22,13 +21,12 @@ def large_values(cluster, options):
     """Writes much more than the members may hold in memory."""
     endpoint = cluster.members[0].client_url.removeprefix("http://")
     command = [LOADER, "--endpoint", endpoint, "--workload", "fill", "--keys", VALUES[options.tier], "--value-bytes", VALUE_BYTES,
-               "--clients", CLIENTS, "--connections", CLIENTS, "--seed", 1]
+               "--clients", 4, "--connections", 4, "--seed", 1]
     loaded = subprocess.run([str(word) for word in command], capture_output=True, text=True, check=False)
     if loaded.returncode != 0:
         raise Failed(f"{' '.join(loaded.args)}: {loaded.stderr}")
     result = json.loads(loaded.stdout)
-    # On a busy machine, the leader may change, which fails the writes in progress.
-    if result["errors"] > CLIENTS or result["errors"] and LEADER_CHANGED not in result["first_error"]:
+    if result["errors"]:
         raise Failed(f"{result['errors']} writes failed: {result['first_error']}")
     memory = {member.name: memory_mb(member) for member in cluster.members}
     if max(memory.values()) > MEMORY_MB_MAX:

@@ -67,8 +67,8 @@ class Node(Member):
     def client_url(self):
         return f"https://{self.host}:2379"
 
-    def client(self, timeout=8, once=False):
-        client = super().client(timeout, once)
+    def client(self, timeout=8):
+        client = super().client(timeout)
         client.tls = self.cluster.client_tls
         return client
 
