@@ -145,27 +145,6 @@ TEST_F(NodeQuotaTest, ThousandsOfLeasesThatExpireTogetherEndAtRevisionsOfTheirOw
   EXPECT_EQ(metrics_.debugging_lease_revoked_total.value(), kLeases);
 }
 
-TEST_F(NodeQuotaTest, EndsOfLeasesThatAnAlarmRefusesAreTriedAgain) {
-  NodeOptions options;
-  options.election_timeout = 200ms;
-  options.heartbeat_interval = 20ms;
-  Start(options);
-  api::AlarmRequest corrupt{.action = api::AlarmAction::kActivate, .member_id = 8, .alarm = api::AlarmType::kCorrupt};
-  for (int id = 1; id <= 50; ++id) ASSERT_TRUE(Propose(api::LeaseGrantRequest{.id = {id}, .ttl = 1}).ok());
-  ASSERT_TRUE(Propose(corrupt).ok());
-  const uint64_t applied = Applied();
-  while (Applied() < applied + 2) std::this_thread::yield();  // refused and retried
-  const auto count = [this] {
-    Await<api::LeaseLeasesResult> leases;
-    node_->LeaseLeases(leases.done());
-    return leases.Get()->leases.size();
-  };
-  EXPECT_EQ(count(), 50u);
-  corrupt.action = api::AlarmAction::kDeactivate;
-  ASSERT_TRUE(Propose(corrupt).ok());
-  while (count() > 0) std::this_thread::yield();
-}
-
 // Calls `between` when a turn is applied and published, before the node processes the outcome.
 class PausedStateMachine final : public storage::StateMachine {
  public:

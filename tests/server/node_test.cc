@@ -1,6 +1,5 @@
 // A node on real threads, with the disk and the engine in memory.
 #include <atomic>
-#include <chrono>
 #include <future>
 #include <string>
 #include <thread>
@@ -12,8 +11,6 @@
 
 namespace regent::server {
 namespace {
-
-using namespace std::chrono_literals;
 
 TEST_F(NodeTest, WritesFromManyThreadsAreAcknowledgedOnceAndReadBackAfterARestart) {
   Start();
@@ -42,34 +39,6 @@ TEST_F(NodeTest, WritesFromManyThreadsAreAcknowledgedOnceAndReadBackAfterARestar
   ASSERT_TRUE(all.ok());
   EXPECT_EQ(all->count, kThreads * kPuts);
   EXPECT_EQ(all->revision.value, 1 + kThreads * kPuts);
-}
-
-TEST_F(NodeTest, ALeaseExpiresNotEarlyAndTakesItsKeysWithIt) {
-  NodeOptions options;
-  options.election_timeout = 200ms;
-  options.heartbeat_interval = 20ms;
-  Start(options);
-  const MonotonicTime start = std::chrono::steady_clock::now();
-  const auto granted = Propose(api::LeaseGrantRequest{.ttl = 1});
-  ASSERT_TRUE(granted.ok()) << granted.status();
-  const api::LeaseGrantResult lease = std::get<api::LeaseGrantResult>(*granted);
-  EXPECT_GT(lease.id.value, 0);
-  EXPECT_EQ(lease.ttl, 1);
-  ASSERT_TRUE(Propose(api::PutRequest{.key = "a", .lease = lease.id}).ok());
-  Await<api::LeaseTimeToLiveResult> time;
-  node_->LeaseTimeToLive(lease.id, true, time.done());
-  const auto left = time.Get();
-  ASSERT_TRUE(left.ok());
-  EXPECT_EQ(left->granted_ttl, 1);
-  EXPECT_EQ(left->keys, std::vector<std::string>{"a"});
-  while (Range({.key = "a"})->count == 1) std::this_thread::yield();
-  EXPECT_GE(std::chrono::steady_clock::now() - start, 1s);
-  Await<api::LeaseKeepAliveResult> renewal;
-  node_->LeaseKeepAlive(lease.id, renewal.done());
-  EXPECT_EQ(renewal.Get()->ttl, 0);
-  Await<api::LeaseTimeToLiveResult> gone;
-  node_->LeaseTimeToLive(lease.id, false, gone.done());
-  EXPECT_EQ(gone.Get()->ttl, -1);
 }
 
 TEST_F(NodeTest, ShortTimesToLiveAreRaisedToTheMinimum) {

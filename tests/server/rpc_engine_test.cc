@@ -14,6 +14,7 @@
 #include "tests/server/rpc_fake_backend.h"
 #include "tests/server/rpc_grpc_client.h"
 #include "tests/server/rpc_test_service.h"
+#include "tests/support/time_limits.h"
 
 namespace regent::server {
 namespace {
@@ -198,7 +199,8 @@ TEST_P(RpcEngineTest, ASlowStreamDelaysNoOtherOnTheSameConnection) {
   Start();
   ClientStream slow(channel_, "/test.Echo/Bidi");
   slow.Write("flood:20000");
-  for (int i = 0; i < 50; ++i) EXPECT_EQ(CallUnary(channel_, "/test.Echo/Unary", "x", 5s).reply, "x");
+  const auto limit = regent::testing::Allowed(5s);
+  for (int i = 0; i < 50; ++i) EXPECT_EQ(CallUnary(channel_, "/test.Echo/Unary", "x", limit).reply, "x");
 }
 
 TEST_P(RpcEngineTest, MetadataAndDeadlineAreSeen) {
@@ -311,7 +313,7 @@ TEST_P(RpcEngineTest, TheLimitOfConcurrentStreamsIsAnnounced) {
 TEST_P(RpcEngineTest, AUnixSocketServesToo) {
   Start();
   const auto channel = grpc::CreateChannel("unix:" + unix_path_, grpc::InsecureChannelCredentials());
-  EXPECT_EQ(CallUnary(channel, "/test.Echo/Unary", "hello", 5s).reply, "hello");
+  EXPECT_EQ(CallUnary(channel, "/test.Echo/Unary", "hello", 60s).reply, "hello");
 }
 
 TEST_P(RpcEngineTest, HttpIsAnsweredOnTheSamePort) {

@@ -7,15 +7,16 @@
 #include <thread>
 
 #include "tests/server/rpc_h2_fixture.h"
+#include "tests/support/time_limits.h"
 
 namespace regent::server {
 namespace {
 
 using namespace std::chrono_literals;
 
-// Sanitizers keep freed memory and slow everything down.
+// Sanitizers keep freed memory.
 constexpr size_t kMemoryMax = (REGENT_TEST_SANITIZED ? 1'000 : 100) * size_t{1'000'000};
-constexpr auto kLatencyMax = REGENT_TEST_SANITIZED ? 10s : 2s;
+constexpr auto kLatencyMax = 2s;
 
 size_t ResidentBytes() {
   size_t total = 0;
@@ -157,7 +158,7 @@ TEST_P(H2FloodTest, MemoryIsBoundedAndOthersAreServed) {
     EXPECT_EQ(step, flood.count) << "the server has stopped reading";
   }
   const auto slowest = bystander.Slowest();
-  EXPECT_LT(slowest, kLatencyMax);
+  EXPECT_LT(slowest, regent::testing::Allowed(kLatencyMax));
   EXPECT_LT(most - before, kMemoryMax);
   RecordProperty("memory_mb", static_cast<int>((most - before) / 1'000'000));
   std::printf("%-30s %-50s %s after %6d steps, +%3zu MB, slowest call of another client %4lld ms\n", flood.name,

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -26,9 +27,15 @@ func putsBeside(t *testing.T, s *server.Server, work func(ctx context.Context, d
 	client := s.Client(t)
 	ctx, stop := context.WithCancel(server.Context(t))
 	var group sync.WaitGroup
+	var completed atomic.Bool
 	group.Go(func() {
 		for i := 0; ctx.Err() == nil; i++ {
-			if err := work(ctx, i); err != nil && ctx.Err() == nil {
+			err := work(ctx, i)
+			if ctx.Err() != nil {
+				return
+			}
+			completed.Store(true)
+			if err != nil {
 				t.Error(err)
 				return
 			}
@@ -36,7 +43,7 @@ func putsBeside(t *testing.T, s *server.Server, work func(ctx context.Context, d
 		}
 	})
 	var took []time.Duration
-	for begun := time.Now(); time.Since(begun) < 3*time.Second; {
+	for begun := time.Now(); time.Since(begun) < 3*time.Second || !completed.Load(); {
 		before := time.Now()
 		if _, err := client.Put(ctx, "small", "v"); err != nil {
 			t.Error(err)
@@ -49,7 +56,7 @@ func putsBeside(t *testing.T, s *server.Server, work func(ctx context.Context, d
 	slices.Sort(took)
 	if len(took) > 0 {
 		t.Logf("%d puts beside it: median %v, p99 %v, slowest %v", len(took), took[len(took)/2], took[len(took)*99/100], took[len(took)-1])
-		if slowest := took[len(took)-1]; slowest > fairnessBound {
+		if slowest := took[len(took)-1]; slowest > server.Allowed(fairnessBound) {
 			t.Errorf("a put took %v", slowest)
 		}
 	}

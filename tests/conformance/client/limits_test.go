@@ -51,7 +51,7 @@ func TestTheRequestLimitIsAnOption(t *testing.T) {
 }
 
 // The largest value travels from a follower to the leader, into the log of every member, and into the stores. On a busy
-// machine that can take longer than the default election timeout, and sometimes longer than the server waits.
+// machine that can take longer than the default election timeout.
 func TestTheLargestRequestIsReplicatedFromAFollower(t *testing.T) {
 	const limit, overhead = 128 << 20, 1024
 	cluster := server.StartCluster(t, 3, fmt.Sprint("--max-request-bytes=", limit), "--election-timeout=10000")
@@ -59,15 +59,9 @@ func TestTheLargestRequestIsReplicatedFromAFollower(t *testing.T) {
 	defer cancel()
 	follower := cluster.Follower(t)
 	value := bytes.Repeat([]byte("0123456789abcdef"), (limit-overhead)/16)
-	for {
-		_, err := kv(t, follower).Put(ctx, &pb.PutRequest{Key: []byte("a"), Value: value}, grpc.MaxCallSendMsgSize(1<<30))
-		if err == nil {
-			break
-		}
-		if ctx.Err() != nil || !strings.Contains(err.Error(), "request timed out") {
-			t.Fatal(err)
-		}
-		t.Log(err)
+	_, err := kv(t, follower).Put(ctx, &pb.PutRequest{Key: []byte("a"), Value: value}, grpc.MaxCallSendMsgSize(1<<30))
+	if err != nil {
+		t.Fatal(err)
 	}
 	if got := must(cluster.Leader(t).Client(t).Get(ctx, "a"))(t).Kvs; len(got) != 1 || !bytes.Equal(got[0].Value, value) {
 		t.Error("the leader has another value")

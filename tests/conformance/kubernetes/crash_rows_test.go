@@ -200,7 +200,7 @@ func failsOver(t *testing.T, c *cluster, end string, began time.Time) {
 		a.awaitReady(t)
 	}
 	figures.Since(t, "ready again without the leader, after its "+end, began)
-	if took := time.Since(began); server.IsRegent() && took > failoverPatience {
+	if took := time.Since(began); server.IsRegent() && took > server.Allowed(failoverPatience) {
 		t.Errorf("ready %v after the leader's %s, more than %v", took, end, failoverPatience)
 	}
 }

@@ -93,7 +93,7 @@ func TestPutsAreFastWhileManyClientsConnect(t *testing.T) {
 		t.Logf("p99 of the puts: %v, on etcd %v", ours, theirs)
 	}
 	slices.Sort(ratios)
-	if median := ratios[len(ratios)/2]; isFull() && server.IsRegent() && median > shareOfMax {
+	if median := ratios[len(ratios)/2]; server.TimeLimitsEnforced() && server.IsRegent() && median > shareOfMax {
 		t.Errorf("the p99 is %.2f of etcd's, more than %.2f", median, shareOfMax)
 	}
 }

@@ -33,10 +33,6 @@ func scaled(ci, full int) int {
 	return ci
 }
 
-// limit returns the longest time that something may take. Continuous integration runs on busy machines, so it has five
-// times as long.
-func limit(full time.Duration) time.Duration { return time.Duration(scaled(5, 1)) * full }
-
 func isFull() bool { return os.Getenv("CONFORMANCE_TIER") == "full" }
 
 // must returns the result of a call that has to succeed.

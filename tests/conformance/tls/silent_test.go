@@ -13,7 +13,7 @@ import (
 
 const (
 	silenceMin = 8 * time.Second
-	silenceMax = 20 * time.Second // the limit is 10 s; the rest is for a busy machine
+	silenceMax = 20 * time.Second // the server's timeout is 10 s
 	serviceMax = time.Second
 )
 
@@ -45,7 +45,7 @@ func TestSilentHandshakesAreClosedAndDelayNobody(t *testing.T) {
 		began := time.Now() // before the server begins to measure
 		connection := openSilent(t, s.Endpoint, number%2 == 1)
 		running.Go(func() {
-			closedAfter(connection, 2*silenceMax)
+			closedAfter(connection, 2*server.Allowed(silenceMax))
 			kept[number] = time.Since(began)
 		})
 	}
@@ -65,11 +65,11 @@ func TestSilentHandshakesAreClosedAndDelayNobody(t *testing.T) {
 			client.Close()
 		}
 	}
-	if slowest > limit(serviceMax) || served == 0 {
+	if slowest > server.Allowed(serviceMax) || served == 0 {
 		t.Errorf("of %d good clients, one waited for %v", served, slowest)
 	}
 	for number, duration := range kept {
-		if duration < silenceMin || duration > silenceMax {
+		if duration < silenceMin || duration > server.Allowed(silenceMax) {
 			t.Fatalf("the silent connection %d was closed after %v, want 10 s", number, duration)
 		}
 	}

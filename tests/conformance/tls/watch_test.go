@@ -78,7 +78,7 @@ func TestAWatchDeliversBesideLargeReadsOfItsConnection(t *testing.T) {
 	longest := deliveries(t, client, writing, time.Duration(scaled(4, 25))*time.Second, enough)
 	cancel()
 	readers.Wait()
-	if longest > limit(deliveryMax) {
+	if longest > server.Allowed(deliveryMax) {
 		t.Errorf("an event took %v, while %d bytes were read", longest, bytes.Load())
 	}
 	t.Logf("events within %v beside %.0f MB/s", longest, float64(bytes.Load())/1e6/time.Since(began).Seconds())
@@ -103,13 +103,13 @@ func TestALateEventIsFound(t *testing.T) {
 		relay.paused.Lock()
 		go func() {
 			<-direct // the put has begun
-			time.Sleep(limit(deliveryMax))
+			time.Sleep(deliveryMax)
 			relay.paused.Unlock()
 		}()
 		return false
 	}
 	longest := deliveries(t, delayed, s.Client(t), 0, enough)
-	if longest <= limit(deliveryMax) {
+	if longest <= deliveryMax {
 		t.Fatalf("the planted delay is not found: %v", longest)
 	}
 	fmt.Printf("the planted delay of a watch is found: an event took %v\n", longest)
