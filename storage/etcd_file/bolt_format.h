@@ -12,6 +12,9 @@
 // the FNV-1a hash (64 bits) of the 56 bytes before it. The root is a leaf with one element for each bucket: its name,
 // flags 1, and as its value root:8 sequence:8. With root 0, a whole leaf page of its own follows (the bucket is inline).
 //
+// To change a tree, bbolt needs more than to read it: every branch has at least two children, all leaves are at the same
+// depth, only a root is empty, and a branch has exactly the first key of each child.
+//
 // Example: an inline bucket without keys is the value
 //   00{16}  00 00 00 00 00 00 00 00  02 00  00 00  00 00 00 00.
 //
@@ -37,6 +40,7 @@ inline constexpr size_t kBucketBytes = 16;  // root and sequence
 enum PageFlags : uint16_t { kBranch = 1, kLeaf = 2, kMeta = 4, kFreeList = 16 };
 inline constexpr uint32_t kBucketElement = 1;
 
+inline constexpr size_t kChildrenMin = 2;
 inline constexpr size_t kElementsMax = 0xFFFE;
 inline constexpr size_t kSnapshotHashBytes = 32;
 

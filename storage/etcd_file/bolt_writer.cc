@@ -53,17 +53,37 @@ void BoltWriter::Add(size_t bucket, std::string_view key, uint64_t value_bytes, 
 
 void BoltWriter::AddTo(size_t level, std::string_view key, const Element& element, std::string_view value) {
   const uint64_t bytes = bolt::kElementBytes + element.key_bytes + element.value_bytes;
-  if (levels_[level].elements.size() > 0 && levels_[level].bytes + bytes > bolt::kPageBytes) {
-    const std::string first_key = std::exchange(levels_[level].first_key, {});
-    const uint64_t id = WritePage(level);
-    if (levels_.size() == level + 1) levels_.emplace_back();
-    AddTo(level + 1, first_key, {.key_bytes = first_key.size(), .value_bytes = 0, .child = id}, {});
+  const size_t elements_min = level == 0 ? 1 : bolt::kChildrenMin + 1;  // a branch passes one on to the next page
+  if (levels_[level].elements.size() >= elements_min && levels_[level].bytes + bytes > bolt::kPageBytes) {
+    level == 0 ? WriteChild(level) : SplitBranch(level);
   }
   Page& page = levels_[level];
   if (page.elements.empty()) page.first_key = key;
+  if (level > 0) page.last_key = key;
   page.elements.push_back(element);
   page.bytes += bytes;
   if (out_ != nullptr) page.data.append(key).append(value);
+}
+
+// Writes a full branch without its last child, which begins the next branch. That one then has two children even if only one
+// more follows.
+void BoltWriter::SplitBranch(size_t level) {
+  Page& page = levels_[level];
+  const Element last = page.elements.back();
+  const std::string last_key = page.last_key;
+  page.elements.pop_back();
+  page.bytes -= bolt::kElementBytes + last.key_bytes;
+  if (out_ != nullptr) page.data.resize(page.data.size() - last.key_bytes);
+  WriteChild(level);
+  AddTo(level, last_key, last, {});
+}
+
+// Writes the page of the level, and adds it to the branch above.
+void BoltWriter::WriteChild(size_t level) {
+  const std::string first_key = std::exchange(levels_[level].first_key, {});
+  const uint64_t id = WritePage(level);
+  if (levels_.size() == level + 1) levels_.emplace_back();
+  AddTo(level + 1, first_key, {.key_bytes = first_key.size(), .value_bytes = 0, .child = id}, {});
 }
 
 // Writes the page of the level and begins a new one. Returns its number.
@@ -92,15 +112,9 @@ uint64_t BoltWriter::WritePage(size_t level, uint32_t element_flags) {
 
 // Writes the pages that are not full yet, from the leaves upwards. The last one is the bucket's root.
 void BoltWriter::FinishBucket() {
-  uint64_t id = 0;
-  for (size_t level = 0; !levels_[level].elements.empty(); ++level) {
-    const std::string first_key = levels_[level].first_key;
-    id = WritePage(level);
-    if (levels_.size() == level + 1) break;
-    AddTo(level + 1, first_key, {.key_bytes = first_key.size(), .value_bytes = 0, .child = id}, {});
-  }
+  for (size_t level = 0; level + 1 < levels_.size(); ++level) WriteChild(level);
+  roots_.push_back(levels_.back().elements.empty() ? 0 : WritePage(levels_.size() - 1));
   levels_ = std::vector<Page>(1);
-  roots_.push_back(id);
 }
 
 BoltLayout BoltWriter::Finish() {

@@ -6,7 +6,7 @@
 //
 //   file   = meta meta { branch or leaf page } root
 //
-// The pages of a tree are in the order in which they become full: a branch page directly follows its last child.
+// The pages of a tree are in the order in which they become full: a branch page comes after its children.
 #pragma once
 
 #include <cstdint>
@@ -46,6 +46,7 @@ class BoltWriter {
   struct Page {
     std::vector<Element> elements;
     std::string first_key;
+    std::string last_key;  // of a branch
     std::string data;
     uint64_t bytes = bolt::kHeaderBytes;
   };
@@ -53,6 +54,8 @@ class BoltWriter {
   BoltWriter(std::vector<std::string> buckets, std::string* out) : buckets_(std::move(buckets)), out_(out) {}
 
   void AddTo(size_t level, std::string_view key, const Element& element, std::string_view value);
+  void SplitBranch(size_t level);
+  void WriteChild(size_t level);
   uint64_t WritePage(size_t level, uint32_t element_flags = 0);
   void FinishBucket();
   void WriteMeta(uint64_t id, const BoltLayout& layout);
