@@ -4,19 +4,24 @@
 #include <google/protobuf/util/json_util.h>
 
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "api/contract/hexadecimal.h"
 #include "api/contract/status_macros.h"
+#include "api/contract/wire.h"
 #include "glog/logging.h"
 #include "server/restore/new_node.h"
 #include "server/runtime/json_log.h"
 #include "storage/etcd_file/bolt_reader.h"
 #include "storage/etcd_file/etcd_import.h"
 #include "storage/etcd_file/etcd_log.h"
+#include "storage/etcd_file/etcd_replay.h"
 #include "storage/etcd_file/etcd_rows.h"
 #include "storage/etcd_guard.h"
 #include "storage/hex.h"
@@ -31,8 +36,9 @@ constexpr std::string_view kAside = "/etcd-before-regent";
 // What etcd's files say about the cluster.
 struct EtcdMember {
   storage::EtcdLog log;
-  uint64_t consistent_index = 0;  // the last entry that the database contains
+  uint64_t consistent_index = 0;  // the database contains at least the entries up to this one
   std::vector<api::Member> members;
+  std::set<std::string> removed;  // IDs in hexadecimal
 };
 
 std::optional<api::Member> ParseMember(std::string_view key, std::string_view json) {
@@ -53,14 +59,6 @@ std::optional<api::Member> ParseMember(std::string_view key, std::string_view js
 absl::StatusOr<EtcdMember> ReadEtcdMember(storage::BoltReader& database, const std::string& wal_dir) {
   storage::ReadOnlyPosixFiles files;
   EtcdMember etcd;
-  const absl::StatusOr<storage::EtcdLog> log = storage::ReadEtcdLog(files, wal_dir);
-  if (absl::IsDataLoss(log.status())) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("the log of the etcd server is damaged, or etcd was killed (", std::string(log.status().message()),
-                     "): start etcd with this directory again, stop it with SIGTERM, and then start Regent"));
-  }
-  if (!log.ok()) return log.status();
-  etcd.log = *log;
   REGENT_RETURN_IF_ERROR(database.ForEach(storage::NameOf(storage::EtcdBucket::kMeta),
                                           [&](std::string_view key, std::string_view value) -> absl::Status {
                                             if (key == "consistent_index" && value.size() == 8)
@@ -76,15 +74,75 @@ absl::StatusOr<EtcdMember> ReadEtcdMember(storage::BoltReader& database, const s
                                             return absl::OkStatus();
                                           }));
   std::sort(etcd.members.begin(), etcd.members.end(), [](const auto& a, const auto& b) { return a.id < b.id; });
+  REGENT_RETURN_IF_ERROR(database.ForEach(storage::NameOf(storage::EtcdBucket::kMembersRemoved),
+                                          [&](std::string_view key, std::string_view) -> absl::Status {
+                                            etcd.removed.emplace(key);
+                                            return absl::OkStatus();
+                                          }));
+  absl::StatusOr<storage::EtcdLog> log = storage::ReadEtcdLog(files, wal_dir, etcd.consistent_index);
+  if (absl::IsDataLoss(log.status())) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("the log of the etcd server is damaged, or etcd was killed (", std::string(log.status().message()),
+                     "): start etcd with this directory again, stop it with SIGTERM, and then start Regent"));
+  }
+  if (!log.ok()) return log.status();
+  etcd.log = *std::move(log);
   return etcd;
 }
 
-absl::Status CheckUsable(const EtcdMember& etcd) {
-  if (etcd.log.last_change > etcd.consistent_index) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "etcd was not stopped in order: its last writes, up to entry ", etcd.log.last_change,
-        ", are only in its log. Start etcd with this directory again, stop it with SIGTERM, and then start Regent"));
+using UrlsById = std::map<uint64_t, std::vector<std::string>>;
+
+// Applies a change of the members unless etcd rejects it. False if it is malformed.
+bool ApplyMemberChange(std::string_view data, const std::set<std::string>& removed, UrlsById& members) {
+  enum Kind : uint64_t { kAdd, kRemove, kUpdate, kAddLearner };
+  uint64_t kind = kAdd, id = 0;
+  std::string_view json;
+  api::WireReader reader(data);
+  while (const std::optional<api::WireField> field = reader.Next()) {
+    if (field->tag == api::VarintTag(2)) kind = field->varint;
+    if (field->tag == api::VarintTag(3)) id = field->varint;
+    if (field->tag == api::BytesTag(4)) json = field->bytes;
   }
+  if (reader.malformed() || kind > kAddLearner) return false;
+  if (kind == kRemove) {
+    members.erase(id);
+    return true;
+  }
+  if (removed.contains(Hexadecimal(id)) || members.contains(id) != (kind == kUpdate)) return true;
+  const std::optional<api::Member> member = ParseMember(Hexadecimal(id), json);
+  if (!member.has_value()) return false;
+  const std::vector<std::string>& wanted = member->peer_urls;
+  for (const auto& [other, urls] : members) {
+    const bool is_taken = std::find_first_of(urls.begin(), urls.end(), wanted.begin(), wanted.end()) != urls.end();
+    if (other != id && is_taken) return true;
+  }
+  members[id] = wanted;
+  return true;
+}
+
+// Whether the log continues the database without a gap, and leaves its members as they are. See also etcd_replay.h.
+bool TailKeepsMembers(const EtcdMember& etcd) {
+  UrlsById before;
+  for (const api::Member& member : etcd.members) before[member.id] = member.peer_urls;
+  UrlsById after = before;
+  uint64_t index = etcd.consistent_index;
+  for (const storage::EtcdEntry& entry : etcd.log.tail) {
+    if (entry.index != ++index) return false;
+    if (entry.type == storage::EtcdEntry::kNormal) continue;
+    if (entry.type != storage::EtcdEntry::kMemberChange) return false;
+    if (!ApplyMemberChange(entry.data, etcd.removed, after)) return false;
+  }
+  return after == before;
+}
+
+absl::Status WritesOnlyInLog(const EtcdMember& etcd) {
+  return absl::FailedPreconditionError(absl::StrCat(
+      "etcd's last writes, among the entries ", etcd.consistent_index + 1, " to ", etcd.log.tail.back().index,
+      ", are only in its log. Start etcd with this directory again, stop it with SIGTERM, and then start Regent. "
+      "If this message remains, put or delete a key with etcdctl before you stop etcd"));
+}
+
+absl::Status CheckUsable(const EtcdMember& etcd) {
   const bool is_new = etcd.log.writes == 0;  // made by a restore and not used since
   if (etcd.members.size() > 1 && !is_new) {
     return absl::FailedPreconditionError(
@@ -93,6 +151,7 @@ absl::Status CheckUsable(const EtcdMember& etcd) {
                      "runs, stop all "
                      "members, and run regent restore with this file and an empty directory for each of them"));
   }
+  if (!TailKeepsMembers(etcd)) return WritesOnlyInLog(etcd);
   for (const api::Member& member : etcd.members) {
     if (member.id == etcd.log.node_id) return absl::OkStatus();
   }
@@ -131,6 +190,8 @@ absl::Status BuildFromEtcd(storage::Files& files, const OpenStore& open_store, c
     REGENT_ASSIGN_OR_RETURN(const uint64_t free_bytes, files.FreeBytes(options.data_dir));
     REGENT_ASSIGN_OR_RETURN(std::shared_ptr<storage::Engine> engine, open_store(directory, generation));
     REGENT_ASSIGN_OR_RETURN(result, storage::ImportEtcdFile(*database, *engine, {.free_bytes = free_bytes}));
+    REGENT_ASSIGN_OR_RETURN(const bool complete, storage::ReplayChangesNothing(etcd.log.tail, *database, engine));
+    if (!complete) return WritesOnlyInLog(etcd);
     return engine;
   };
   REGENT_RETURN_IF_ERROR(RefuseSecondBuild(*node));  // again, because reading etcd's log takes time

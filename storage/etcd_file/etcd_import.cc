@@ -174,11 +174,13 @@ class Importer {
 
   // etcd completes a scheduled compaction when it starts, and so does the purge of the new store.
   absl::Status ImportCompaction() {
-    int64_t compacted = 0;
+    int64_t compacted = -1;  // never; etcd accepts a compaction at revision 0, which no row can have
     REGENT_RETURN_IF_ERROR(
         file_.ForEach(NameOf(EtcdBucket::kMeta), [&](std::string_view key, std::string_view value) -> absl::Status {
           if (key != "scheduledCompactRev" && key != "finishedCompactRev") return absl::OkStatus();
-          const std::optional<EtcdRevision> revision = ParseEtcdRevision(value.substr(0, kRevisionKeyBytes));
+          const EtcdRevision zero{.position = {0, 0}};
+          const std::string_view row = value.substr(0, kRevisionKeyBytes);
+          const std::optional<EtcdRevision> revision = row == EncodeEtcdRevision(zero) ? zero : ParseEtcdRevision(row);
           if (!revision.has_value()) return Malformed("the compacted revision");
           compacted = std::max(compacted, revision->position.revision);
           return absl::OkStatus();
@@ -187,7 +189,7 @@ class Importer {
     if (options_.bump_revision > 0 && !PLANTED(options_.mutant_keeps_revision)) {
       return RaiseRevision(options_.bump_revision, mvcc_);
     }
-    if (compacted == 0) return absl::OkStatus();
+    if (compacted < 0) return absl::OkStatus();
     mvcc_.Digest(static_cast<uint64_t>(DigestKind::kCompaction), {}, static_cast<uint64_t>(compacted));
     return Compact(compacted, mvcc_);
   }

@@ -1,7 +1,5 @@
 #include "storage/etcd_file/etcd_log.h"
 
-#include <algorithm>
-#include <array>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -50,34 +48,7 @@ bool ReadMetadata(std::string_view bytes, EtcdLog* log) {
   return !reader.malformed();
 }
 
-// The fields of an InternalRaftRequest by which etcd's members tell each other about themselves. A member that is stopped
-// soon after its start may not have applied them.
-constexpr std::array<uint32_t, 5> kOwnFields = {api::VarintTag(1),     // ID
-                                                api::BytesTag(100),    // header
-                                                api::BytesTag(1300),   // cluster_version_set
-                                                api::BytesTag(1301),   // cluster_member_attr_set
-                                                api::BytesTag(1302)};  // downgrade_info_set
-
-// etcd 3.4 publishes its name by a request of the old API (v2) without an envelope. Field 3 is the path there.
-bool IsOldPublication(std::string_view data) {
-  api::WireReader reader(data);
-  while (const std::optional<api::WireField> field = reader.Next()) {
-    if (field->tag == api::BytesTag(3)) return field->bytes.starts_with("/0/members/");
-  }
-  return false;
-}
-
-// Whether the data of a normal entry contains a write of a client. Unknown data counts as one.
-bool ContainsWrite(std::string_view data) {
-  if (IsOldPublication(data)) return false;
-  api::WireReader reader(data);
-  while (const std::optional<api::WireField> field = reader.Next()) {
-    if (std::find(kOwnFields.begin(), kOwnFields.end(), field->tag) == kOwnFields.end()) return true;
-  }
-  return reader.malformed();
-}
-
-bool ReadEntry(std::string_view bytes, EtcdLog* log) {
+bool ReadEntry(std::string_view bytes, uint64_t consistent_index, EtcdLog* log) {
   api::WireReader reader(bytes);
   uint64_t type = 0, index = 0;
   std::string_view data;
@@ -86,17 +57,16 @@ bool ReadEntry(std::string_view bytes, EtcdLog* log) {
     if (field->tag == api::VarintTag(3)) index = field->varint;
     if (field->tag == api::BytesTag(4)) data = field->bytes;
   }
-  // An entry replaces all from its index on. This can only make last_change too high, which is the safe side.
-  log->last_index = index;
-  const bool is_normal = type == 0;
-  if (is_normal ? ContainsWrite(data) : !data.empty()) log->last_change = index;
-  if (is_normal) ++log->writes;
+  // An entry replaces all from its index on.
+  while (!log->tail.empty() && log->tail.back().index >= index) log->tail.pop_back();
+  if (index > consistent_index) log->tail.push_back({.index = index, .type = type, .data = std::string(data)});
+  if (type == EtcdEntry::kNormal) ++log->writes;
   return !reader.malformed();
 }
 
 }  // namespace
 
-absl::Status ReadEtcdLogFile(std::string_view content, uint32_t* crc, EtcdLog* log) {
+absl::Status ReadEtcdLogFile(std::string_view content, uint64_t consistent_index, uint32_t* crc, EtcdLog* log) {
   for (size_t offset = 0; offset + sizeof(uint64_t) <= content.size();) {
     const uint64_t field = GetU64(content.data() + offset);
     if (field == 0) return absl::OkStatus();
@@ -114,13 +84,15 @@ absl::Status ReadEtcdLogFile(std::string_view content, uint32_t* crc, EtcdLog* l
       if (record->crc != *crc) return DamagedAt(offset);
     }
     if (record->type == RecordType::kMetadata && !ReadMetadata(record->bytes, log)) return DamagedAt(offset);
-    if (record->type == RecordType::kEntry && !ReadEntry(record->bytes, log)) return DamagedAt(offset);
+    if (record->type == RecordType::kEntry && !ReadEntry(record->bytes, consistent_index, log)) {
+      return DamagedAt(offset);
+    }
     offset = begin + size + padding;
   }
   return absl::OkStatus();
 }
 
-absl::StatusOr<EtcdLog> ReadEtcdLog(Files& files, const std::string& folder) {
+absl::StatusOr<EtcdLog> ReadEtcdLog(Files& files, const std::string& folder, uint64_t consistent_index) {
   REGENT_ASSIGN_OR_RETURN(const std::vector<std::string> names, files.List(folder));
   EtcdLog log;
   uint32_t crc = 0;
@@ -133,7 +105,7 @@ absl::StatusOr<EtcdLog> ReadEtcdLog(Files& files, const std::string& folder) {
     std::string content(size, '\0');
     REGENT_ASSIGN_OR_RETURN(const size_t read, file->ReadAt(0, content.data(), size));
     content.resize(read);
-    const absl::Status status = ReadEtcdLogFile(content, &crc, &log);
+    const absl::Status status = ReadEtcdLogFile(content, consistent_index, &crc, &log);
     if (!status.ok()) return absl::DataLossError(path + ": " + std::string(status.message()));
   }
   return log;

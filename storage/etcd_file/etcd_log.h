@@ -12,25 +12,34 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "storage/files.h"
 
 namespace regent::storage {
 
+struct EtcdEntry {
+  static constexpr uint64_t kNormal = 0;        // etcd_request.h
+  static constexpr uint64_t kMemberChange = 1;  // {2: kind, 3: member id, 4: the member as JSON}
+
+  uint64_t index = 0;
+  uint64_t type = kNormal;
+  std::string data;
+};
+
 struct EtcdLog {
   uint64_t node_id = 0;
   uint64_t cluster_id = 0;
-  uint64_t last_index = 0;   // of all entries
-  uint64_t last_change = 0;  // the newest write of a client, or change of the members; 0: none
-  uint64_t writes = 0;       // entries that are not changes of the members, empty ones included
+  std::vector<EtcdEntry> tail;  // the entries above `consistent_index`, ascending
+  uint64_t writes = 0;          // entries that are not changes of the members, empty ones included
 };
 
 // `folder`: contains the *.wal files. DataLoss if a record is damaged or incomplete, which etcd's own start repairs at the
 // end of the log.
-absl::StatusOr<EtcdLog> ReadEtcdLog(Files& files, const std::string& folder);
+absl::StatusOr<EtcdLog> ReadEtcdLog(Files& files, const std::string& folder, uint64_t consistent_index);
 
 // Reads the content of one file. `crc`: after the file before it; 0 for the first one.
-absl::Status ReadEtcdLogFile(std::string_view content, uint32_t* crc, EtcdLog* log);
+absl::Status ReadEtcdLogFile(std::string_view content, uint64_t consistent_index, uint32_t* crc, EtcdLog* log);
 
 }  // namespace regent::storage

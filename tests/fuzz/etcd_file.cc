@@ -1,5 +1,5 @@
-// Reads damaged files of etcd: its database file, which is also imported into a store, and a file of its log. Checks that
-// this ends with a result or an error, without a crash.
+// Reads damaged files of etcd: its database file, which is also imported into a store, a file of its log, and a request
+// in it. Checks that this ends with a result or an error, without a crash.
 //
 // The first byte selects the kind of file. The others are changes of a valid file, 3 bytes each: a position and a new
 // byte. The checksums are corrected afterwards, so that mutations reach the code behind them.
@@ -17,6 +17,7 @@
 #include "storage/etcd_file/bolt_writer.h"
 #include "storage/etcd_file/etcd_import.h"
 #include "storage/etcd_file/etcd_log.h"
+#include "storage/etcd_file/etcd_replay.h"
 #include "storage/etcd_file/etcd_rows.h"
 #include "storage/log_bytes.h"
 #include "storage/memory_engine.h"
@@ -90,8 +91,27 @@ void ReadLog(const uint8_t* data, size_t size) {
   Change(content, data, size);
   uint32_t crc = 0;
   EtcdLog log;
-  ReadEtcdLogFile(content, &crc, &log).IgnoreError();
-  ReadEtcdLogFile(std::string_view(reinterpret_cast<const char*>(data), size), &crc, &log).IgnoreError();
+  ReadEtcdLogFile(content, 0, &crc, &log).IgnoreError();
+  ReadEtcdLogFile(std::string_view(reinterpret_cast<const char*>(data), size), 0, &crc, &log).IgnoreError();
+}
+
+// Replays a changed transaction, and the input itself, on the valid database.
+void ReplayRequests(const uint8_t* data, size_t size) {
+  // If the version of key1 is 0, put it with lease 1; otherwise, delete x in a nested transaction.
+  std::string request =
+      "\x32\x1f\x0a\x06\x1a\x04key1\x12\x0a\x12\x08\x0a\x04key1\x18\x01\x1a\x09\x22\x07\x12\x05\x1a\x03\x0a\x01x";
+  Change(request, data, size);
+  static const std::string kValid = MakeDatabase();
+  testing::MemoryDisk disk;
+  const std::unique_ptr<File> file = *disk.Open("/db", OpenMode::kCreateNew);
+  if (!file->WriteAt(0, kValid).ok()) std::abort();
+  const std::unique_ptr<BoltReader> reader = *BoltReader::Open(*file);
+  const auto engine = std::make_shared<MemoryEngine>(std::make_shared<MemoryDisk>(), 1);
+  const std::string disarm = "\x52\x06\x08\x02\x10\x01\x18\x01";
+  if (!ImportEtcdFile(*reader, *engine, {}).ok()) std::abort();
+  for (const std::string& entry : {disarm, request, std::string(data, data + size)}) {
+    if (!ReplayChangesNothing(std::vector<EtcdEntry>{{.data = entry}}, *reader, engine).ok()) std::abort();
+  }
 }
 
 }  // namespace
@@ -99,6 +119,15 @@ void ReadLog(const uint8_t* data, size_t size) {
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (size == 0 || size > 4096) return 0;
-  data[0] % 8 == 0 ? regent::storage::ReadLog(data + 1, size - 1) : regent::storage::ReadDatabase(data + 1, size - 1);
+  switch (data[0] % 8) {
+    case 0:
+      regent::storage::ReadLog(data + 1, size - 1);
+      break;
+    case 1:
+      regent::storage::ReplayRequests(data + 1, size - 1);
+      break;
+    default:
+      regent::storage::ReadDatabase(data + 1, size - 1);
+  }
   return 0;
 }

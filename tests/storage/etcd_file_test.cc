@@ -1,7 +1,9 @@
 // Writes etcd's database file from a store, reads it again, and fills a new store from it.
+#include <array>
 #include <map>
 #include <memory>
 #include <random>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -14,8 +16,10 @@
 #include "storage/etcd_file/bolt_writer.h"
 #include "storage/etcd_file/etcd_import.h"
 #include "storage/etcd_file/etcd_log.h"
+#include "storage/etcd_file/etcd_replay.h"
 #include "storage/etcd_file/etcd_snapshot.h"
 #include "storage/etcd_file/sorted_rows.h"
+#include "storage/log_bytes.h"
 #include "tests/regress/planted_bug.h"
 #include "tests/storage/store_fixture.h"
 #include "tests/support/memory_disk.h"
@@ -50,24 +54,16 @@ std::string LogRecord(uint64_t index, std::string_view request, uint32_t* crc) {
   return size + record;
 }
 
-// An etcd that is stopped right after its start leaves them in its log, and they are no reason to refuse its data.
-TEST(EtcdLog, WhatMembersSayAboutThemselvesIsNoWrite) {
-  std::string put, about_itself, old_about_itself;
-  api::AppendUint64(put, 1, 77);
-  api::AppendMessage(put, 4, "put");
-  api::AppendUint64(about_itself, 1, 78);
-  api::AppendMessage(about_itself, 1301, "name");
-  api::AppendUint64(old_about_itself, 1, 79);  // of etcd 3.4
-  api::AppendMessage(old_about_itself, 2, "PUT");
-  api::AppendMessage(old_about_itself, 3, "/0/members/8e9e05c52164694d/attributes");
+TEST(EtcdLog, TheTailHasTheEntriesInEffectAboveTheConsistentIndex) {
   uint32_t crc = 0, read_crc = 0;
+  std::string file;
+  for (const uint64_t index : {5, 6, 7, 8}) file += LogRecord(index, "old", &crc);
+  file += LogRecord(7, "new", &crc);
   EtcdLog log;
-  std::string file = LogRecord(5, put, &crc);
-  file += LogRecord(6, about_itself, &crc);
-  file += LogRecord(7, old_about_itself, &crc);
-  ASSERT_TRUE(ReadEtcdLogFile(file, &read_crc, &log).ok());
-  EXPECT_EQ(log.last_index, 7u);
-  EXPECT_EQ(log.last_change, 5u);
+  ASSERT_TRUE(ReadEtcdLogFile(file, 5, &read_crc, &log).ok());
+  std::string tail;
+  for (const EtcdEntry& entry : log.tail) tail += std::to_string(entry.index) + entry.data;
+  EXPECT_EQ(tail, "6old7new");
 }
 
 TEST(SortedRows, ReturnsTheRowsOfManyRunsInOrder) {
@@ -159,6 +155,79 @@ TEST(BoltFile, KeepsEveryRowOfEveryBucket) {
   EXPECT_TRUE(ReadBucket(**reader, "missing").empty());
 }
 
+// Checks the invariants of bolt_format.h in a file with one bucket that is not empty.
+struct TreeCheck {
+  explicit TreeCheck(std::string_view content) : file(content) {
+    const char* meta = file.data() + bolt::kHeaderBytes;
+    const char* bucket = file.data() + GetU64(meta + 16) * bolt::kPageBytes + bolt::kHeaderBytes;
+    root = GetU64(bucket + GetU32(bucket + 4) + GetU32(bucket + 8));
+    FirstKey(root, 1);
+    if (depths.size() != 1) faults.insert("depth");
+    if (pages.size() + 3 != GetU64(meta + 40)) faults.insert("unused page");
+  }
+
+  std::string_view FirstKey(uint64_t id, int depth) {
+    const char* page = file.data() + id * bolt::kPageBytes;
+    const bool leaf = page[8] == bolt::kLeaf;
+    const size_t count = GetU32(page + 8) >> 16;
+    for (uint64_t i = 0; i <= GetU32(page + 12); ++i) {
+      if (!pages.insert(id + i).second) faults.insert("shared page");
+    }
+    if (count < (leaf ? 1 : 2)) faults.insert("too few elements");
+    if (leaf) depths.insert(depth);
+    std::string_view first;
+    for (size_t i = 0; i < count; ++i) {
+      const char* element = page + bolt::kHeaderBytes + i * bolt::kElementBytes;
+      const char* position = leaf ? element + 4 : element;
+      const std::string_view key(element + GetU32(position), GetU32(position + 4));
+      if (i == 0) first = key;
+      if (!leaf && FirstKey(GetU64(element + 8), depth + 1) != key) faults.insert("first key");
+    }
+    return first;
+  }
+
+  std::string_view file;
+  uint64_t root = 0;
+  std::set<uint64_t> pages;
+  std::set<int> depths;
+  std::set<std::string> faults;
+};
+
+// Each row fills a leaf. Revisions have 17 bytes; longer keys make deep trees from few rows.
+TEST(BoltFile, KeepsTheInvariantsOfBboltAtEverySize) {
+  std::mt19937 random(3);
+  std::set<int> depths;
+  for (const auto& [key_bytes, spread, rows] :
+       {std::array{17, 1, 260}, {900, 1, 130}, {5'000, 1, 40}, {4, 5'000, 80}}) {
+    std::vector<Content> contents(1);
+    for (int row = 0; row < rows; ++row) {
+      SCOPED_TRACE(std::to_string(row + 1) + " keys of at least " + std::to_string(key_bytes) + " bytes");
+      std::string key = std::to_string(1'000 + row);
+      key.resize(key_bytes + random() % spread, 'k');
+      contents[0][key] = std::string(2'100, 'v');
+      const std::string file = WriteBolt({"key"}, contents);
+      const TreeCheck check(file);
+      ASSERT_EQ(check.faults, std::set<std::string>());
+      depths.insert(*check.depths.begin());
+      testing::MemoryDisk disk;
+      ASSERT_TRUE(ReadBucket(**BoltReader::Open(*FileWith(disk, "/db", file)), "key") == contents[0]);
+    }
+  }
+  EXPECT_GE(depths.size(), 5u);
+}
+
+TEST(BoltFile, TheCheckOfTheInvariantsFindsPlantedFaults) {
+  const std::string whole = WriteBolt({"key"}, {{{"a", std::string(3'000, 'v')}, {"b", std::string(3'000, 'v')}}});
+  const auto faults_with = [&](size_t offset, char byte) {
+    std::string file = whole;
+    file[TreeCheck(whole).root * bolt::kPageBytes + offset] = byte;
+    return TreeCheck(file).faults;
+  };
+  EXPECT_EQ(faults_with(10, 1), (std::set<std::string>{"too few elements", "unused page"}));  // the count
+  EXPECT_EQ(faults_with(40, 2),
+            (std::set<std::string>{"first key", "shared page", "unused page"}));  // the second child
+}
+
 TEST(BoltFile, ReportsATruncatedFile) {
   testing::MemoryDisk disk;
   const std::string whole = WriteBolt({"a"}, {{{"k", "v"}}});
@@ -213,7 +282,7 @@ void ChangeAtRandom(Store& store, std::mt19937& random) {
       store.Delete("k1", "k2");
       break;
     case 2:
-      ASSERT_TRUE(store.Grant(static_cast<int64_t>(random() % 1'000) + 1).ok() || true);
+      (void)store.Grant(static_cast<int64_t>(random() % 1'000) + 1);  // it may exist
       break;
     case 3:
       store.Delete(key);
@@ -294,6 +363,34 @@ TEST_F(EtcdFileTest, RK20ABumpCompactsEverythingThatClientsHaveSeen) {
   });
   EXPECT_TRUE(read.ok()) << read;
   EXPECT_EQ(newest, last + 1'000);
+}
+
+// Requests that etcd 3.7 does not write or execute. tests/conformance/backup has the others.
+TEST_F(EtcdFileTest, AReplayKnowsTheRequestsOfOlderVersionsAndRefusesUnknownOnes) {
+  const std::string alarm = EncodeEtcdAlarm({.member_id = 1, .alarm = api::AlarmType::kNoSpace});
+  const std::string content = WriteBolt({"alarm"}, {{{alarm, ""}}});
+  const std::unique_ptr<File> file = FileWith(disk_, "/db", content);
+  const auto accepts = [&](const std::string& request) {
+    EXPECT_TRUE(Load(content).ok());
+    return *ReplayChangesNothing(std::vector<EtcdEntry>{{.data = "\x08\x01" + request}}, **BoltReader::Open(*file),
+                                 engine_);
+  };
+  const auto field = [](int number, std::string_view bytes) {
+    std::string encoded;
+    api::AppendMessage(encoded, number, bytes);
+    return encoded;
+  };
+  EXPECT_TRUE(accepts(field(2, "QGET") + field(3, "")));
+  EXPECT_TRUE(accepts(field(2, "PUT") + field(3, "/0/members/8e9e05c52164694d/attributes")));
+  EXPECT_TRUE(accepts(field(2, "PUT") + field(3, "/0/version")));
+  EXPECT_TRUE(accepts(field(1301, "name")));
+  EXPECT_FALSE(accepts(field(2, "PUT") + field(3, "/1/key")));
+  EXPECT_FALSE(accepts(field(12, "")));
+  EXPECT_FALSE(accepts(field(4, "malformed")));
+  EXPECT_FALSE(accepts("\xff"));
+  const std::string txn = field(2, field(2, field(1, "key")));  // with one put
+  EXPECT_TRUE(accepts(field(6, txn)));
+  EXPECT_FALSE(accepts(field(6, field(2, field(4, txn))))) << "a nested put passes NOSPACE";
 }
 
 TEST_F(EtcdFileTest, AuthenticationIsRefused) {

@@ -61,7 +61,7 @@ func (n *node) start(t *testing.T, program string, flags ...string) {
 	}
 	t.Cleanup(process.Kill)
 	n.run = process
-	health := "http://" + net.JoinHostPort(n.host, fmt.Sprint(n.ports[0])) + "/health"
+	health := "http://" + net.JoinHostPort(n.host, fmt.Sprint(n.ports[0])) + "/health?exclude=NOSPACE"
 	for end := time.Now().Add(patience); ; time.Sleep(20 * time.Millisecond) {
 		response, err := http.Get(health)
 		if err == nil {

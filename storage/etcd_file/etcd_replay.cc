@@ -1,0 +1,96 @@
+#include "storage/etcd_file/etcd_replay.h"
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <optional>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "api/contract/errors.h"
+#include "api/contract/status_macros.h"
+#include "api/contract/wire.h"
+#include "storage/command.h"
+#include "storage/detached_store.h"
+#include "storage/etcd_file/etcd_request.h"
+#include "storage/etcd_file/etcd_rows.h"
+#include "storage/state_machine.h"
+
+namespace regent::storage {
+namespace {
+
+// etcd enables authentication only if the user root has the role root. A user is {1: name, 2: password, 3: role ...}.
+absl::StatusOr<bool> HasRootUser(BoltReader& database) {
+  bool found = false;
+  REGENT_RETURN_IF_ERROR(
+      database.ForEach(NameOf(EtcdBucket::kAuthUsers), [&](std::string_view name, std::string_view user) {
+        api::WireReader reader(user);
+        while (const std::optional<api::WireField> field = reader.Next()) {
+          found |= name == "root" && field->tag == api::BytesTag(3) && field->bytes == "root";
+        }
+        return absl::OkStatus();
+      }));
+  return found;
+}
+
+std::map<int64_t, int64_t> LeaseTtls(const StateMachine& machine) {
+  std::map<int64_t, int64_t> ttls;
+  for (const LeaseInfo& lease : machine.Leases()) ttls[lease.id.value] = lease.ttl;
+  return ttls;
+}
+
+// During the alarm NOSPACE, etcd 3.4 executes a transaction whose puts are all nested.
+bool MayPassNoSpace(const api::WriteRequest& request) {
+  const auto* txn = std::get_if<api::TxnRequest>(&request);
+  const auto is_put = [](const api::RequestOp& operation) {
+    return std::holds_alternative<api::PutRequest>(operation);
+  };
+  return txn != nullptr && std::none_of(txn->success.begin(), txn->success.end(), is_put) &&
+         std::none_of(txn->failure.begin(), txn->failure.end(), is_put);
+}
+
+// Applies the request. No later request can undo a change of the history.
+bool ChangesHistory(const api::WriteRequest& request, StateMachine& machine) {
+  const api::Revision before = machine.view()->revision();
+  std::array<raft::Entry, 1> turn;
+  turn[0].index = {machine.applied().value + 1};
+  turn[0].term = kImportedTerm;
+  turn[0].data = EncodeCommand({.body = request});
+  const ApplyOutcome outcome = machine.Apply(turn, nullptr);
+  if (outcome.answers.front().result.status() == api::ErrNoSpace()) return MayPassNoSpace(request);
+  return machine.view()->revision() != before || !outcome.compactions.empty();
+}
+
+absl::StatusOr<bool> EndsUnchanged(std::span<const EtcdEntry> tail, BoltReader& database, StateMachine& machine) {
+  REGENT_ASSIGN_OR_RETURN(bool may_have_root, HasRootUser(database));
+  const std::map<int64_t, int64_t> leases = LeaseTtls(machine);
+  const std::vector<api::AlarmMember> alarms = machine.Alarms();
+  for (const EtcdEntry& entry : tail) {
+    if (entry.type != EtcdEntry::kNormal) continue;
+    const EtcdRequest request = DecodeEtcdRequest(entry.data);
+    if (const auto* write = std::get_if<api::WriteRequest>(&request)) {
+      if (ChangesHistory(*write, machine)) return false;
+      continue;
+    }
+    const EtcdOnlyRequest other = std::get<EtcdOnlyRequest>(request);
+    may_have_root |= other == EtcdOnlyRequest::kGrantRole;
+    if (other == EtcdOnlyRequest::kUnknown) return false;
+    if (other == EtcdOnlyRequest::kEnableAuthentication && may_have_root) return false;
+  }
+  return LeaseTtls(machine) == leases && machine.Alarms() == alarms;
+}
+
+}  // namespace
+
+absl::StatusOr<bool> ReplayChangesNothing(std::span<const EtcdEntry> tail, BoltReader& database,
+                                          const std::shared_ptr<Engine>& imported) {
+  if (tail.empty()) return true;
+  REGENT_ASSIGN_OR_RETURN(const std::unique_ptr<StateMachine> machine,
+                          StateMachine::Open(imported, {.posted_events_max = 0}));
+  REGENT_ASSIGN_OR_RETURN(const bool unchanged, EndsUnchanged(tail, database, *machine));
+  REGENT_RETURN_IF_ERROR(DetachStore(*imported, 0).status());  // back to kImportedIndex
+  return unchanged;
+}
+
+}  // namespace regent::storage

@@ -1,0 +1,32 @@
+// Decodes the data of a normal entry in etcd's log (etcd_log.h), as far as it decides what the entry changes.
+//
+//   data = {1: id, 100: header, and one request: 3 range, 4 put, 5 delete, 6 txn, 7 compaction, 8 grant, 9 revoke,
+//           10 alarm, 11 lease checkpoint, 1000 to 1204 authentication, 1300 to 1302 attributes of the cluster}
+//        | {1: id, 2: method, 3: path, ...}     a request of the API v2, which etcd 3.4 and 3.5 also send themselves
+//
+// Example: the health check of etcd 3.4 is {1: id, 2: "QGET", 3: ""}.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+#include <variant>
+
+#include "api/contract/requests.h"
+
+namespace regent::storage {
+
+// A request that is not one for Regent's state machine.
+enum class EtcdOnlyRequest : uint8_t {
+  // Reads, and changes of what an import leaves out: users, roles, versions, client URLs, the remaining time of leases.
+  kIrrelevant,
+  kGrantRole,
+  kEnableAuthentication,
+  kUnknown,  // also malformed data, and a client's write to the API v2
+};
+
+using EtcdRequest = std::variant<EtcdOnlyRequest, api::WriteRequest>;
+
+// A WriteRequest is valid (validate.h). It has the effect of the original, but not its response.
+EtcdRequest DecodeEtcdRequest(std::string_view data);
+
+}  // namespace regent::storage
