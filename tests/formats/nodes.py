@@ -1,0 +1,123 @@
+"""Servers on loopback addresses, used through their JSON API."""
+
+import contextlib
+import errno
+import http.client
+import json
+import signal
+import socket
+import subprocess
+import time
+from pathlib import Path
+
+ETCDCTL = Path(__file__).resolve().parents[2] / "out/tools/etcdctl"  # from tests/tools/build etcd
+PATIENCE_SECONDS = 120  # only ends a test that hangs
+CLIENT_PORT, PEER_PORT, METRICS_PORT = 23790, 23800, 23810
+CLUSTER_SIZE = 4  # three voters and a standby
+
+
+class Failed(Exception):
+    """A server has refused a request, or has other data than expected."""
+
+
+@contextlib.contextmanager
+def own_addresses():
+    """The fixtures contain the members' addresses, so concurrent runs take turns."""
+    with socket.socket(socket.AF_UNIX) as lock:
+        while True:
+            try:
+                lock.bind("\0regent-formats")
+                break
+            except OSError as error:
+                if error.errno != errno.EADDRINUSE:
+                    raise
+                time.sleep(0.2)
+        yield
+
+
+def execute(*command):
+    done = subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_SECONDS, check=False)
+    if done.returncode != 0:
+        raise Failed(f"{' '.join(map(str, command))}: {done.stdout}{done.stderr}")
+    return done.stdout
+
+
+class Node:
+    """Member n<number> with its data in <folder>/n<number>. The end of a `with` block kills it."""
+
+    def __init__(self, program, folder, number=1, *, healing=False):
+        self.program = program
+        self.healing = healing
+        self.name = f"n{number}"
+        self.host = f"127.0.77.{number}"
+        self.data = Path(folder) / self.name
+        self.log = self.data.with_suffix(".log")
+        self.client_url = f"http://{self.host}:{CLIENT_PORT}"
+        self.peer_url = f"{'https' if healing else 'http'}://{self.host}:{PEER_PORT}"
+        self.process = None
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.stop(signal.SIGKILL)
+
+    def membership(self):
+        """The flags that the server and a restore have in common."""
+        flags = [f"--name={self.name}", f"--data-dir={self.data}", f"--initial-advertise-peer-urls={self.peer_url}"]
+        return flags if self.healing else [*flags, f"--initial-cluster={self.name}={self.peer_url}"]
+
+    def launch(self, *flags):
+        command = [self.program, *self.membership(), *flags, f"--listen-peer-urls={self.peer_url}"]
+        command += [f"--listen-client-urls={self.client_url}", f"--advertise-client-urls={self.client_url}"]
+        if self.healing:
+            command += ["--self-healing", f"--zone=zone-{self.name}"]
+            command += [f"--listen-metrics-urls=http://{self.host}:{METRICS_PORT}"]
+        with self.log.open("a") as log:
+            self.process = subprocess.Popen(command, stdout=log, stderr=log, env={})
+
+    def wait(self):
+        """Waits for a linearizable read."""
+        end = time.monotonic() + PATIENCE_SECONDS
+        while self.process.poll() is None and time.monotonic() < end:
+            with contextlib.suppress(OSError, Failed):
+                self.call("kv/range", key="AA==")
+                return
+            time.sleep(0.05)
+        raise Failed(f"{self.name} does not serve:\n{self.log.read_text()[-2000:]}")
+
+    def start(self, *flags):
+        self.launch(*flags)
+        self.wait()
+
+    def stop(self, how=signal.SIGTERM):
+        if self.process is not None:
+            self.process.send_signal(how)
+            self.process.wait(PATIENCE_SECONDS)
+
+    def control(self, *arguments):
+        return execute(self.program, *arguments, f"--data-dir={self.data}")
+
+    @contextlib.contextmanager
+    def request(self, path, message=None):
+        with contextlib.closing(http.client.HTTPConnection(self.host, CLIENT_PORT, PATIENCE_SECONDS)) as connection:
+            connection.request(*(("GET", path) if message is None else ("POST", path, json.dumps(message))))
+            response = connection.getresponse()
+            if response.status != http.HTTPStatus.OK:
+                raise Failed(f"{self.name} {path}: {response.read().decode()}")
+            yield response
+
+    @contextlib.contextmanager
+    def watch_all(self, revision):
+        """Yields the responses as lines of JSON. The JSON API has no watches."""
+        command = ["timeout", str(PATIENCE_SECONDS), ETCDCTL, f"--endpoints={self.client_url}", "--write-out=json"]
+        command += ["watch", "", "--prefix", "--prev-kv", f"--rev={revision}"]
+        with subprocess.Popen(command, stdout=subprocess.PIPE, env={}) as watch:
+            try:
+                yield watch.stdout
+            finally:
+                watch.terminate()
+
+    def call(self, method, **message):
+        with self.request(f"/v3/{method}", message) as response:
+            return json.load(response)
