@@ -14,6 +14,8 @@
 #include "server/control/describe.h"
 #include "server/restore/restore.h"
 #include "server/restore/restore_arguments.h"
+#include "server/runtime/printable.h"
+#include "server/runtime/server_log.h"
 #include "server/version.h"
 
 namespace regent::server {
@@ -49,7 +51,7 @@ int PrintHelp(const Words& words, const Environment&) {
     std::cout << found->text;
     return EXIT_SUCCESS;
   }
-  std::cerr << "regent help: there is no command \"" << words[0] << "\". " << ListCommands();
+  std::cerr << "regent help: there is no command \"" << Printable(words[0]) << "\". " << ListCommands();
   return UsageError::kUsage;
 }
 
@@ -61,7 +63,7 @@ int PrintVersion(const Words&, const Environment&) {
 int PrintCompletion(const Words& words, const Environment&) {
   const std::string shell = words.empty() ? "" : words[0];
   const std::optional<std::string> script = CompletionScript(shell, OwnCommands());
-  if (!script) std::cerr << "no completion for \"" << shell << "\": use bash, zsh or fish\n";
+  if (!script) std::cerr << "no completion for \"" << Printable(shell) << "\": use bash, zsh or fish\n";
   if (script) std::cout << *script;
   return script ? EXIT_SUCCESS : EXIT_FAILURE;
 }
@@ -90,6 +92,14 @@ std::vector<OwnCommand> CommandsOnTheProgram() {
            .run = PrintVersion}};
 }
 
+// For commands that open a store, which logs warnings with paths. glog's own output does not escape them.
+int RunWithLog(int (*run)(const Words&), const Words& words) {
+  ServerLog::Options options;
+  options.format = LogFormat::kTerminal;
+  const auto log = ServerLog::Open(options);
+  return run(words);
+}
+
 std::vector<OwnCommand> MakeCommands() {
   std::vector<OwnCommand> commands;
   for (SubCommand& command : SetupCommands()) {
@@ -102,8 +112,10 @@ std::vector<OwnCommand> MakeCommands() {
     };
     commands.push_back({std::move(command), run});
   }
-  commands.push_back({RestoreCommand(), [](const Words& words, const Environment&) { return RunRestore(words); }});
-  commands.push_back({InspectCommand(), [](const Words& words, const Environment&) { return RunInspect(words); }});
+  commands.push_back(
+      {RestoreCommand(), [](const Words& words, const Environment&) { return RunWithLog(RunRestore, words); }});
+  commands.push_back(
+      {InspectCommand(), [](const Words& words, const Environment&) { return RunWithLog(RunInspect, words); }});
   for (OwnCommand& command : CommandsOnTheProgram()) commands.push_back(std::move(command));
   return commands;
 }
@@ -140,7 +152,7 @@ std::optional<int> RunCommand(std::string_view program, const std::vector<std::s
 
 std::string UnknownCommandHint(std::string_view program, const std::vector<std::string>& arguments) {
   if (StartedAsEtcd(program) || !IsCommandName(arguments)) return "";
-  return "regent: there is no command \"" + arguments[0] + "\". " + ListCommands();
+  return "regent: there is no command \"" + Printable(arguments[0]) + "\". " + ListCommands();
 }
 
 }  // namespace regent::server

@@ -12,6 +12,7 @@
 
 #include "api/contract/status_macros.h"
 #include "server/net/socket.h"
+#include "server/runtime/printable.h"
 #include "server/runtime/system_error.h"
 
 namespace regent::server {
@@ -21,7 +22,7 @@ namespace {
 constexpr std::chrono::seconds kGrace{20};
 
 absl::Status NoAnswer(const std::string& socket, std::string_view why, std::string_view advice) {
-  return absl::UnavailableError("no server answers on " + socket + ": " + std::string(why) + ".\n" +
+  return absl::UnavailableError("no server answers on " + Printable(socket) + ": " + std::string(why) + ".\n" +
                                 std::string(advice));
 }
 

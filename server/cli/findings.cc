@@ -2,13 +2,15 @@
 
 #include <iostream>
 
+#include "server/runtime/printable.h"
+
 namespace regent::server {
 
 void Findings::Damage(const std::string& what) {
-  std::cerr << "damage: " << what << "\n";
+  std::cerr << "damage: " << Printable(what) << "\n";
   damage_.push_back(what);
 }
 
-void Findings::Note(const std::string& what) { std::cerr << "note: " << what << "\n"; }
+void Findings::Note(const std::string& what) { std::cerr << "note: " << Printable(what) << "\n"; }
 
 }  // namespace regent::server

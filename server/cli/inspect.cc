@@ -12,6 +12,7 @@
 #include "server/cli/inspect_store.h"
 #include "server/cli/output.h"
 #include "server/config/help.h"
+#include "server/runtime/printable.h"
 #include "storage/posix_files.h"
 
 namespace regent::server {
@@ -51,7 +52,7 @@ int RunInspect(const std::vector<std::string>& words) {
   Findings findings;
   const absl::Status status = Inspect(*parsed.arguments, findings);
   if (!status.ok() && !absl::IsCancelled(status)) {
-    std::cerr << "regent inspect: " << status.message() << "\n";
+    std::cerr << "regent inspect: " << Printable(std::string(status.message())) << "\n";
     return kFailure;
   }
   return findings.damage().empty() ? kSuccess : kFailure;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "server/runtime/json_object.h"
+#include "server/runtime/printable.h"
 
 namespace regent::server {
 namespace {
@@ -15,7 +16,7 @@ std::string Padded(std::string text, size_t width) {
 }  // namespace
 
 void Summary::Add(std::string_view name, std::string_view json, std::string_view text) {
-  facts_.push_back({.name = std::string(name), .json = std::string(json), .text = std::string(text)});
+  facts_.push_back({.name = std::string(name), .json = std::string(json), .text = Printable(text)});
 }
 
 void Summary::Text(std::string_view name, std::string_view text) { Add(name, JsonString(text), text); }

@@ -7,6 +7,7 @@
 
 #include "server/control/describe.h"
 #include "server/runtime/json_object.h"
+#include "server/runtime/printable.h"
 #include "server/runtime/time_text.h"
 
 namespace regent::server {
@@ -39,7 +40,7 @@ CommandAnswer WhyNoBackups() {
 }
 
 CommandAnswer DescribeBackup(const absl::StatusOr<MadeBackup>& made, BackupForm form) {
-  if (!made.ok()) return {kExitNot, "the backup failed: " + std::string(made.status().message())};
+  if (!made.ok()) return {kExitNot, "the backup failed: " + Printable(std::string(made.status().message()))};
   if (form == BackupForm::kJson) {
     return {
         kExitDone,
@@ -48,7 +49,7 @@ CommandAnswer DescribeBackup(const absl::StatusOr<MadeBackup>& made, BackupForm 
   const BackupSummary& backup = made->summary;
   return {kExitDone, "Backed up revision " + CountText(static_cast<uint64_t>(backup.revision)) + " in " +
                          DurationText(made->took) + ": " + BytesText(backup.bytes) + ", of which " +
-                         BytesText(made->copied_bytes) + " had to be copied.\n" + backup.path};
+                         BytesText(made->copied_bytes) + " had to be copied.\n" + Printable(backup.path)};
 }
 
 CommandAnswer DescribeBackups(const BackupStatus& status, BackupForm form) {
@@ -60,7 +61,7 @@ CommandAnswer DescribeBackups(const BackupStatus& status, BackupForm form) {
     list += is_json
                 ? SummaryJson(backup).Take()
                 : TimeText(backup.unix_seconds) + "  revision " + CountText(static_cast<uint64_t>(backup.revision)) +
-                      "  " + BytesText(backup.bytes) + "  " + backup.path;
+                      "  " + BytesText(backup.bytes) + "  " + Printable(backup.path);
   }
   return {kExitDone, is_json ? "[" + list + "]" : list};
 }

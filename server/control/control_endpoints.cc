@@ -15,6 +15,7 @@
 #include "server/control/status_page.h"
 #include "server/control/status_text.h"
 #include "server/control/token_commands.h"
+#include "server/runtime/printable.h"
 
 namespace regent::server {
 namespace {
@@ -33,7 +34,9 @@ HttpResponse WithExit(int exit_code, std::string type, std::string body) {
 }
 
 HttpResponse Answer(const CommandAnswer& answer) {
-  HttpResponse response = WithExit(answer.exit_code, "text/plain; charset=utf-8", answer.text + "\n");
+  // A refusal is a single line, and usually quotes the request.
+  const std::string text = answer.exit_code == kExitNoAnswer ? Printable(answer.text) : answer.text;
+  HttpResponse response = WithExit(answer.exit_code, "text/plain; charset=utf-8", text + "\n");
   if (answer.exit_code == kExitNot) response.status = 409;
   if (answer.exit_code == kExitNoAnswer) response.status = 400;
   return response;
@@ -125,7 +128,7 @@ void ControlEndpoints::Handle(const HttpRequest& request, HttpDone done) {
   }
   done(HttpResponse::Text(
       404,
-      "there is no " + path +
+      "there is no " + Printable(path) +
           "; the paths are /status, /drain, /undrain, /remove, /set, /token, /token/revoke, /backup and /recover"));
 }
 

@@ -6,6 +6,7 @@
 
 #include "api/contract/hexadecimal.h"
 #include "api/contract/request_text.h"
+#include "server/runtime/printable.h"
 
 namespace regent::server {
 namespace {
@@ -135,7 +136,14 @@ const MemberStatus* FindId(const ClusterStatus& status, uint64_t id) {
 
 std::string NameOf(const ClusterStatus& status, uint64_t id) {
   const MemberStatus* const member = FindId(status, id);
-  return member != nullptr && !member->name.empty() ? member->name : Hexadecimal(id);
+  return member != nullptr && !member->name.empty() ? Printable(member->name) : Hexadecimal(id);
+}
+
+std::string ArgumentFor(const ClusterStatus& status, uint64_t id) {
+  const std::string name = NameOf(status, id);
+  const bool is_plain =
+      name[0] != '-' && Lower(name).find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-._") == std::string::npos;
+  return is_plain && FindMember(status, name).ok() ? name : Hexadecimal(id);
 }
 
 std::vector<const MemberStatus*> ByImportance(const ClusterStatus& status) {
@@ -206,7 +214,7 @@ bool WillBecomeAvailable(const ClusterStatus& status) {
 
 std::string AdviceText(const ClusterStatus& status) {
   if (!status.quorum) return QuorumAdvice(status);
-  return IsHighlyAvailable(status) ? "" : AvailabilityAdvice(status);
+  return IsHighlyAvailable(status) ? "" : Printable(AvailabilityAdvice(status));
 }
 
 std::vector<std::string> AlarmTexts(const ClusterStatus& status) {
@@ -227,7 +235,7 @@ std::vector<std::string> AlarmTexts(const ClusterStatus& status) {
 
 std::string NextChangeText(const ClusterStatus& status) {
   if (status.next_voters.empty()) return "none";
-  return status.next_why + (status.next_blocked_by.empty() ? "" : "; waiting: " + status.next_blocked_by);
+  return Printable(status.next_why + (status.next_blocked_by.empty() ? "" : "; waiting: " + status.next_blocked_by));
 }
 
 std::string DurationText(std::chrono::milliseconds duration) {

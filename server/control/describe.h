@@ -21,9 +21,12 @@ std::vector<const MemberStatus*> Voters(const ClusterStatus& status);
 // Finds a member by its name or its ID in hexadecimal. The error for an unknown or ambiguous name lists the members.
 absl::StatusOr<const MemberStatus*> FindMember(const ClusterStatus& status, std::string_view name_or_id);
 
-// A member's name. Its ID, if it has no name or is no member any more.
+// A member's name as printable text. Its ID, if it has no name or is no member any more.
 const MemberStatus* FindId(const ClusterStatus& status, uint64_t id);  // null: there is no such member
 std::string NameOf(const ClusterStatus& status, uint64_t id);
+
+// Names a member in a command that an operator may paste into a shell: by its ID, unless its name is plain and unique.
+std::string ArgumentFor(const ClusterStatus& status, uint64_t id);
 
 // Leader, other voters, standbys, and last the standbys that do not respond.
 std::vector<const MemberStatus*> ByImportance(const ClusterStatus& status);

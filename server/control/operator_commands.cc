@@ -10,6 +10,7 @@
 #include "server/control/await_status.h"
 #include "server/control/describe.h"
 #include "server/control/removal.h"
+#include "server/runtime/printable.h"
 
 namespace regent::server {
 namespace {
@@ -38,7 +39,7 @@ bool WillMove(const ClusterStatus& status, uint64_t id) {
 std::string WhyItKeepsItsVote(const ClusterStatus& status, uint64_t id) {
   if (!status.healing) return "healing is off, so the cluster does not change its voters";
   if (!WillMove(status, id)) return "no standby is ready to take it over";
-  return status.next_blocked_by.empty() ? "the change of the voters takes too long" : status.next_blocked_by;
+  return status.next_blocked_by.empty() ? "the change of the voters takes too long" : Printable(status.next_blocked_by);
 }
 
 // Names the drained voters that must not be switched off together with this one. Empty: the quorum holds without them all.
@@ -75,6 +76,7 @@ bool IsStuck(const ClusterStatus& status, uint64_t id) {
 struct OperatorCommands::Target {
   uint64_t id = 0;
   std::string name;
+  std::string argument;      // see ArgumentFor
   bool was_drained = false;  // before the command
 };
 
@@ -91,14 +93,16 @@ void AwaitQuorum(ClusterControl& control, Loop& loop, OperatorCommands::Done don
 // Calls `found` with the status and the node, or answers with an error.
 void OperatorCommands::Find(std::string node, Done done,
                             absl::AnyInvocable<void(const ClusterStatus&, Target, Done)> found) {
-  AwaitQuorum(
-      control_, loop_, std::move(done),
-      [node = std::move(node), found = std::move(found)](const ClusterStatus& status, Done answer) mutable {
-        const std::string searched = node.empty() ? Hexadecimal(status.member_id) : node;
-        const absl::StatusOr<const MemberStatus*> member = FindMember(status, searched);
-        if (!member.ok()) return answer({kExitNoAnswer, std::string(member.status().message())});
-        found(status, Target{(*member)->id, NameOf(status, (*member)->id), (*member)->drained}, std::move(answer));
-      });
+  AwaitQuorum(control_, loop_, std::move(done),
+              [node = std::move(node), found = std::move(found)](const ClusterStatus& status, Done answer) mutable {
+                const std::string searched = node.empty() ? Hexadecimal(status.member_id) : node;
+                const absl::StatusOr<const MemberStatus*> member = FindMember(status, searched);
+                if (!member.ok()) return answer({kExitNoAnswer, std::string(member.status().message())});
+                found(status,
+                      Target{(*member)->id, NameOf(status, (*member)->id), ArgumentFor(status, (*member)->id),
+                             (*member)->drained},
+                      std::move(answer));
+              });
 }
 
 // Retries until the deadline while the cluster's command format is too old, or the leader changes.
@@ -120,7 +124,7 @@ void OperatorCommands::Change(std::string name, std::string value, Done done, ab
                   if (status.ok()) return changed(std::move(done));
                   const std::string why(status.message());
                   if (absl::IsInvalidArgument(status)) return done({kExitNoAnswer, why});  // it names the setting
-                  done(Failed("cannot change the setting " + name + ": " + why));
+                  done(Failed("cannot change the setting " + Printable(name + ": " + why)));
                 });
 }
 
@@ -144,7 +148,7 @@ OperatorCommands::Done OperatorCommands::CancelOnFailure(const Target& target, D
   return [this, target, done = std::move(done)](CommandAnswer answer) mutable {
     if (answer.exit_code == kExitDone || target.was_drained) return done(std::move(answer));
     control_.ChangeSetting({.name = "drained/" + Hexadecimal(target.id), .value = ""},
-                           [name = target.name, answer = std::move(answer),
+                           [name = target.argument, answer = std::move(answer),
                             done = std::move(done)](const absl::Status& cancelled) mutable {
                              if (!cancelled.ok()) {
                                answer.text += "\nIt stays drained, because the cluster cannot be changed now (" +
@@ -185,7 +189,7 @@ void OperatorCommands::Remove(std::string node, Duration timeout, Confirmed conf
        [this, timeout, confirmed](const ClusterStatus& status, Target target, Done answer) {
          if (status.members.size() == 1) return answer(Failed(WhyNotRemovable(status, target.id)));
          if (const std::string loss = LossByRemoval(status, target.id); !loss.empty() && confirmed == Confirmed::kNo) {
-           return answer(Failed(loss + "\nTo remove it anyway: regent remove " + target.name + " --yes"));
+           return answer(Failed(loss + "\nTo remove it anyway: regent remove " + target.argument + " --yes"));
          }
          // With healing off, a drain moves nothing. It would also fail if the node is dead since before the others were
          // upgraded, because the node then holds the command format back.
@@ -229,7 +233,7 @@ void OperatorCommands::Set(std::string name, std::string value, Done done) {
                 const std::string text =
                     value.empty() ? name + " has its default value again." : name + " is now " + value + ".";
                 Change(std::move(name), std::move(value), std::move(answer), [text](Done finish) {
-                  finish({kExitDone, text});
+                  finish({kExitDone, Printable(text)});
                 });
               });
 }
@@ -240,7 +244,7 @@ void OperatorCommands::SetZone(std::string node, std::string zone, Done done) {
          const std::string text =
              target.name + (zone.empty() ? " has no zone of its own any more." : " is now in zone " + zone + ".");
          Change("zone/" + Hexadecimal(target.id), zone, std::move(answer), [text](Done finish) {
-           finish({kExitDone, text});
+           finish({kExitDone, Printable(text)});
          });
        });
 }

@@ -6,6 +6,7 @@
 #include "api/contract/hexadecimal.h"
 #include "server/control/describe.h"
 #include "server/runtime/json_log.h"
+#include "server/runtime/printable.h"
 #include "server/runtime/time_text.h"
 
 namespace regent::server {
@@ -32,7 +33,7 @@ std::string_view ClassOf(Level level) {
 
 std::string Escape(std::string_view text) {
   std::string escaped;
-  for (const char c : text) {
+  for (const char c : Printable(text)) {
     switch (c) {
       case '&':
         escaped += "&amp;";

@@ -10,23 +10,12 @@
 #include "api/contract/hexadecimal.h"
 #include "server/control/describe.h"
 #include "server/runtime/json_log.h"
+#include "server/runtime/printable.h"
 
 namespace regent::server {
 namespace {
 
 constexpr int64_t kChangeShownSeconds = 24 * 60 * 60;
-
-// Names come from the members' command lines. Control characters would confuse a terminal.
-std::string Printable(std::string_view text) {
-  std::string printable;
-  while (!text.empty()) {
-    const Character character = FirstCharacter(text);
-    const bool is_control = character.code < 0x20 || (character.code >= 0x7f && character.code < 0xa0);
-    printable += is_control || character.is_invalid() ? "?" : std::string(text.substr(0, character.size));
-    text.remove_prefix(character.size);
-  }
-  return printable;
-}
 
 size_t Columns(std::string_view text) {
   size_t columns = 0;
@@ -84,7 +73,7 @@ std::string Notes(const ClusterStatus& status, const MemberStatus& member, int64
 }
 
 std::string Headline(const ClusterStatus& status) {
-  const std::string advice = Printable(AdviceText(status));
+  const std::string advice = AdviceText(status);
   if (!status.quorum) {
     return "Highly available: no. There is no quorum, so all writes fail.\nWhat to do: " + advice;
   }
@@ -107,7 +96,7 @@ std::string YesOrNo(bool value) { return value ? "yes" : "no"; }
 std::string StatusText(const ClusterStatus& status, int64_t now) {
   std::vector<Cells> rows;
   for (const MemberStatus* member : ByImportance(status)) {
-    rows.push_back({Printable(NameOf(status, member->id)), Printable(AddressOf(*member)),
+    rows.push_back({NameOf(status, member->id), Printable(AddressOf(*member)),
                     member->zone.empty() ? "" : "zone " + Printable(member->zone),
                     std::string(RoleText(status, *member)), Printable(Notes(status, *member, now))});
   }
@@ -115,7 +104,7 @@ std::string StatusText(const ClusterStatus& status, int64_t now) {
   for (const std::string& alarm : AlarmTexts(status)) text += "Alarm " + Printable(alarm) + "\n";
   text += Table(rows);
   if (!status.healing) text += "Healing: off (regent set healing=on lets the cluster replace lost voters)\n";
-  text += "Next change: " + Printable(NextChangeText(status)) + "\n";
+  text += "Next change: " + NextChangeText(status) + "\n";
   return status.backup.has_value() ? text + "Last backup: " + Printable(LastBackup(*status.backup, now)) + "\n" : text;
 }
 
@@ -131,7 +120,7 @@ std::string MemberText(const ClusterStatus& status, const MemberStatus& member) 
       {"Drained", YesOrNo(member.drained)},
       {"Can be stopped", YesOrNo(member.stoppable)},
       {"Why it does not vote", member.role == MemberRole::kStandby ? member.why_not : ""}};
-  std::string text = Printable(NameOf(status, member.id)) + "\n";
+  std::string text = NameOf(status, member.id) + "\n";
   constexpr size_t kValueColumn = 24;
   for (auto& [name, value] : lines) {
     if (value.empty()) continue;

@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstring>
 
+#include "server/runtime/printable.h"
 #include "server/runtime/system_error.h"
 
 namespace regent::server {
@@ -24,11 +25,12 @@ absl::Status NotifyInitDaemon(const std::string& socket_name, std::string_view s
   const auto size_bytes = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + socket_name.size());
   const int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
   if (fd < 0) return absl::UnavailableError(SystemError(errno));
+  const std::string line = Printable(state);  // a newline would begin another assignment
   const ssize_t sent =
-      sendto(fd, state.data(), state.size(), MSG_NOSIGNAL, reinterpret_cast<sockaddr*>(&address), size_bytes);
+      sendto(fd, line.data(), line.size(), MSG_NOSIGNAL, reinterpret_cast<sockaddr*>(&address), size_bytes);
   const int error = errno;
   close(fd);
-  if (sent != static_cast<ssize_t>(state.size())) return absl::UnavailableError(SystemError(error));
+  if (sent != static_cast<ssize_t>(line.size())) return absl::UnavailableError(SystemError(error));
   return absl::OkStatus();
 }
 

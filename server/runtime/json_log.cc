@@ -4,8 +4,18 @@
 #include <cstdint>
 #include <cstdio>
 #include <ctime>
+#include <utility>
+
+#include "server/runtime/log_line.h"
+#include "server/runtime/printable.h"
 
 namespace regent::server {
+namespace {
+
+thread_local size_t streamed_fields = 0;
+
+}  // namespace
+
 Character FirstCharacter(std::string_view text) {
   const auto lead = static_cast<unsigned char>(text[0]);
   if (lead < 0x80) return {lead, 1};
@@ -19,7 +29,8 @@ Character FirstCharacter(std::string_view text) {
     code = code << 6 | (byte & 0x3fU);
   }
   const bool is_overlong = (size == 3 && code < 0x800) || (size == 4 && code < 0x10000);
-  return is_overlong ? Character() : Character{code, size};
+  const bool is_unicode = code < 0xd800 || (code > 0xdfff && code <= 0x10ffff);
+  return is_overlong || !is_unicode ? Character() : Character{code, size};
 }
 
 std::string JsonString(std::string_view text) {
@@ -36,9 +47,9 @@ std::string JsonString(std::string_view text) {
       json += "\\n";
     } else if (c == '\t') {
       json += "\\t";
-    } else if (static_cast<unsigned char>(c) < 0x20) {
-      std::array<char, 8> escaped{};
-      std::snprintf(escaped.data(), escaped.size(), "\\u%04x", c);
+    } else if (IsControlCharacter(character.code)) {
+      std::array<char, 16> escaped{};
+      std::snprintf(escaped.data(), escaped.size(), "\\u%04x", character.code);
       json += escaped.data();
     } else {
       json += text.substr(0, character.size);
@@ -59,7 +70,10 @@ std::string UtcText(double unix_seconds) {
   return text.data();
 }
 
+size_t TakeFieldCount() { return std::exchange(streamed_fields, 0); }
+
 std::ostream& operator<<(std::ostream& out, const Field& field) {
+  ++streamed_fields;
   return out << kFieldStart << field.key_ << kFieldValue << field.json_;
 }
 

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "server/runtime/json_log.h"
+#include "server/runtime/printable.h"
 
 namespace regent::server {
 namespace {
@@ -28,7 +29,7 @@ std::string Visible(std::string_view text) {
   std::string visible;
   while (!text.empty()) {
     const Character character = FirstCharacter(text);
-    const bool is_control = character.code < 0x20 || (character.code >= 0x7f && character.code < 0xa0);
+    const bool is_control = IsControlCharacter(character.code);
     if (character.code == '\n') {
       visible += "\\n";
     } else if (character.code == '\t') {
@@ -47,12 +48,30 @@ std::string Visible(std::string_view text) {
 
 struct NamedValue {
   std::string_view name;
-  std::string_view json;
+  std::string json;
 };
 
+// glog truncates a long message, perhaps within a value. The remainder of such a value becomes a string.
+std::string CompleteValue(std::string_view json) {
+  if (json.starts_with('"')) {
+    size_t end = 1;
+    while (end < json.size() && json[end] != '"') end += json[end] == '\\' ? 2 : 1;
+    return end + 1 == json.size() ? std::string(json) : JsonString(json.substr(1));
+  }
+  const std::string_view digits = json.substr(json.starts_with('-') ? 1 : 0);
+  const bool is_number = !digits.empty() && digits.find_first_not_of("0123456789") == std::string_view::npos;
+  return is_number || json == "true" || json == "false" ? std::string(json) : JsonString(json);
+}
+
 // Splits off the fields of a glog message.
-std::vector<NamedValue> TakeFields(std::string_view& message) {
-  std::string_view rest = message.substr(std::min(message.find(kFieldStart), message.size()));
+std::vector<NamedValue> TakeFields(std::string_view& message, size_t fields_max) {
+  size_t first = message.size();
+  for (size_t i = 0; i < fields_max; ++i) {
+    const size_t earlier = message.substr(0, first).rfind(kFieldStart);
+    if (earlier == std::string_view::npos) break;
+    first = earlier;
+  }
+  std::string_view rest = message.substr(first);
   message.remove_suffix(rest.size());
   std::vector<NamedValue> fields;
   while (!rest.empty()) {
@@ -60,7 +79,8 @@ std::vector<NamedValue> TakeFields(std::string_view& message) {
     const std::string_view field = rest.substr(0, rest.find(kFieldStart));
     rest.remove_prefix(field.size());
     const size_t value = field.find(kFieldValue);
-    if (value != std::string_view::npos) fields.push_back({field.substr(0, value), field.substr(value + 1)});
+    if (value != std::string_view::npos)
+      fields.push_back({field.substr(0, value), CompleteValue(field.substr(value + 1))});
   }
   return fields;
 }
@@ -69,7 +89,7 @@ std::string JsonLine(const LogLine& line, std::string_view text, const std::vect
   std::string json = "{\"level\":\"" + std::string(LevelName(line.severity)) + "\",\"ts\":\"" +
                      UtcText(line.unix_seconds) + "\",\"caller\":" + JsonString(line.caller) +
                      ",\"msg\":" + JsonString(text);
-  for (const NamedValue& field : fields) json += "," + JsonString(field.name) + ":" + std::string(field.json);
+  for (const NamedValue& field : fields) json += "," + JsonString(field.name) + ":" + field.json;
   return Visible(json) + "}\n";
 }
 
@@ -127,7 +147,7 @@ std::string TerminalLine(const LogLine& line, std::string_view text, const std::
 
 std::string FormatLogLine(const LogLine& line, LogFormat format) {
   std::string_view text = line.message;
-  const std::vector<NamedValue> fields = TakeFields(text);
+  const std::vector<NamedValue> fields = TakeFields(text, line.fields_max);
   if (format == LogFormat::kJson) return JsonLine(line, text, fields);
   if (format == LogFormat::kConsole) return ConsoleLine(line, text, fields);
   return TerminalLine(line, text, fields, format);

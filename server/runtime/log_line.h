@@ -10,6 +10,7 @@
 
 #include <glog/logging.h>
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -23,7 +24,11 @@ struct LogLine {
   double unix_seconds = 0;  // the terminal formats show the local time, the others UTC
   std::string caller;       // "server/server.cc:42"
   std::string_view message;
+  size_t fields_max = SIZE_MAX;  // delimiters before the last that many fields are a user's text
 };
+
+// The number of fields that this thread has streamed since the last call. glog calls its sinks on the thread that logs.
+size_t TakeFieldCount();
 
 // The result ends with a newline, its only one.
 std::string FormatLogLine(const LogLine& line, LogFormat format);

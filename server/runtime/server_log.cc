@@ -6,6 +6,8 @@
 #include <cctype>
 #include <cstdlib>
 
+#include "server/runtime/printable.h"
+
 namespace regent::server {
 namespace {
 
@@ -55,6 +57,7 @@ ServerLog::ServerLog(const Options& options)
   for (google::LogSeverity severity = 0; severity < google::NUM_SEVERITIES; ++severity) {
     google::SetLogDestination(severity, "");
   }
+  TakeFieldCount();  // of lines before this log
   google::AddLogSink(this);
 }
 
@@ -93,11 +96,13 @@ ServerLog::~ServerLog() {
 
 void ServerLog::send(google::LogSeverity severity, const char* full_filename, const char* /*base_filename*/, int line,
                      const google::LogMessageTime& time, const char* message, size_t message_length) {
+  const size_t field_count = TakeFieldCount();
   if (severity < least_) return;
   const LogLine parts{.severity = severity,
                       .unix_seconds = static_cast<double>(time.timestamp()) + (time.usec() + 0.5) / 1e6,
                       .caller = std::string(Caller(full_filename)) + ":" + std::to_string(line),
-                      .message = std::string_view(message, message_length)};
+                      .message = std::string_view(message, message_length),
+                      .fields_max = field_count};
   for (const Stream& stream : streams_) WriteLine(stream.descriptor, FormatLogLine(parts, stream.format));
   if (files_.empty()) return;
   const std::string text = FormatLogLine(parts, file_format_);
@@ -108,7 +113,7 @@ void ServerLog::ShowHint(const std::string& text) const {
   if (least_ > google::GLOG_INFO) return;
   for (const Stream& stream : streams_) {
     const bool is_terminal = stream.format == LogFormat::kTerminal || stream.format == LogFormat::kColoredTerminal;
-    if (is_terminal) WriteLine(stream.descriptor, text + "\n");
+    if (is_terminal) WriteLine(stream.descriptor, Printable(text) + "\n");
   }
 }
 

@@ -3,8 +3,10 @@
 
 #include <unistd.h>
 
-#include <iostream>
+#include <cstdio>
 #include <string_view>
+
+#include "server/runtime/printable.h"
 
 namespace regent::server {
 
@@ -14,9 +16,9 @@ class TerminalLine {
   ~TerminalLine() { Show(""); }
   TerminalLine(const TerminalLine&) = delete;
 
-  // Replaces the text.
+  // Replaces the text. Avoids std::cerr, whose PrintableStream would replace the escape sequence.
   void Show(std::string_view text) const {
-    if (is_terminal_) std::cerr << "\r\x1b[K" << text << std::flush;
+    if (is_terminal_) std::fprintf(stderr, "\r\x1b[K%s", Printable(text).c_str());
   }
 
  private:

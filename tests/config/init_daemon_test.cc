@@ -55,5 +55,12 @@ TEST(InitDaemonTest, ASocketThatIsNotThereIsAnError) {
   EXPECT_FALSE(NotifyInitDaemon("/" + std::string(200, 'x'), "READY=1").ok());
 }
 
+TEST(InitDaemonTest, AStatusCannotContainAnotherAssignment) {
+  const std::string name = "@regent-status-test-" + std::to_string(getpid());
+  const Manager manager(name);
+  ASSERT_TRUE(NotifyInitDaemon(name, "STATUS=waiting for n1\nREADY=1").ok());
+  EXPECT_EQ(manager.Receive(), "STATUS=waiting for n1?READY=1");
+}
+
 }  // namespace
 }  // namespace regent::server

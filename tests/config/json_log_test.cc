@@ -196,5 +196,28 @@ TEST(ServerLogTest, AFileThatCannotBeOpenedIsNamed) {
   EXPECT_EQ(log.status().message(), "open sink \"/no/such/x\": open /no/such/x: no such file or directory");
 }
 
+TEST(ServerLogTest, TextInTheMessageCannotBecomeAField) {
+  const std::string path = TempFile("forged"), name = std::string("n1") + kFieldStart + "level" + kFieldValue + "0";
+  {
+    const auto log = ServerLog::Open({.level = "warn", .outputs = {path}});
+    LOG(INFO) << "dropped" << Field("key", 1);
+    LOG(WARNING) << name;
+    LOG(WARNING) << name << Field("key", -1);
+  }
+  EXPECT_THAT(Read(path), HasSubstr(R"("msg":"n1\u001elevel\u001f0"})"));
+  EXPECT_THAT(Read(path), HasSubstr(R"("msg":"n1\u001elevel\u001f0","key":-1})"));
+}
+
+TEST(LogLineTest, AValueThatGlogHasTruncatedIsStillJson) {
+  std::ostringstream message;
+  message << Field("key", "a\"b");
+  const std::string truncated = message.str().substr(0, message.str().size() - 3);
+  EXPECT_THAT(FormatLogLine({.message = truncated}, LogFormat::kJson), HasSubstr(R"("key":"a\\"})"));
+}
+
+TEST(JsonLogTest, AStringIsValidUnicodeAndSafeForATerminal) {
+  EXPECT_EQ(JsonString("\x7f\xc2\x9b\xe2\x80\xa8\xed\xa0\x80"), R"("\u007f\u009b\u2028\ufffd\ufffd\ufffd")");
+}
+
 }  // namespace
 }  // namespace regent::server

@@ -437,5 +437,39 @@ TEST_F(ControlEndpointsTest, AFailedBackupSaysWhy) {
   });
 }
 
+TEST_F(ControlEndpointsTest, NamesStayTextInEveryCommandAndState) {
+  const std::string odd = "odd\x1b[2J\r\xc2\x9b\nforged", in_url = "odd%1b%0aforged";
+  backups_.current.backups.emplace_back().path = odd;
+  for (const std::string& command : std::vector<std::string>{
+           "GET /status", "GET /status?format=json", "GET /status?node=1002",
+           "GET /status?wait=ha,synced,stoppable,settled&timeout=1s", "GET /status?wait=" + in_url, "GET /backup",
+           "POST /backup", "POST /drain", "POST /drain?node=1002", "POST /undrain", "POST /remove?node=1002",
+           "POST /remove?node=1001&yes", "POST /remove?node=" + in_url, "POST /set?zone=" + in_url,
+           "POST /set?voters=" + in_url, "POST /token", "POST /recover", "POST /recover?yes"}) {
+    std::string answers;
+    for (auto& [name, status] : AllClusters()) {
+      for (MemberStatus& member : status.members) {
+        member.name = member.zone = member.why_not = odd;
+        member.log.index.value = 1;
+      }
+      for (ZoneStatus& zone : status.zones) zone.name = odd;
+      status.next_why = status.next_blocked_by = odd;
+      control_.status = status;
+      answers += AskFor(command.substr(0, command.find(' ')), command.substr(command.find(' ') + 1));
+    }
+    EXPECT_THAT(answers, HasSubstr("odd")) << command;
+    for (const char* raw : {"\x1b", "\r", "\xc2\x9b", "\nforged"})
+      EXPECT_EQ(answers.find(raw), std::string::npos) << command;
+  }
+}
+
+TEST_F(ControlEndpointsTest, ASuggestedCommandHasTheIdInsteadOfAnUnsuitableName) {
+  control_.status = ThreeNodes();
+  for (const char* name : {"n2; date", "--yes", "n3"}) {
+    control_.status.members[1].name = name;
+    EXPECT_THAT(Post("/remove?node=1002"), HasSubstr("regent remove 1002 --yes"));
+  }
+}
+
 }  // namespace
 }  // namespace regent::server
