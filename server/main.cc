@@ -34,6 +34,7 @@
 #include "server/peer/join_token.h"
 #include "server/runtime/init_daemon.h"
 #include "server/runtime/json_log.h"
+#include "server/runtime/printable.h"
 #include "server/runtime/server_log.h"
 #include "server/server.h"
 #include "server/version.h"
@@ -153,6 +154,9 @@ void LogStart(const ParsedFlags& flags) {
   for (const std::string& variable : flags.unknown_environment) {
     LOG(WARNING) << "unrecognized environment variable" << Field("environment-variable", variable);
   }
+  for (const std::string& warning : flags.file_warnings) {
+    LOG(WARNING) << "ignored a part of the configuration file" << Field("reason", warning);
+  }
   for (const WithoutEffect& option : FindWithoutEffect(flags)) {
     LOG(WARNING) << option.shown << " has no effect here: " << option.why << Field("option", option.shown);
   }
@@ -257,6 +261,7 @@ void HideTokens(int argc, char** argv) {
 }
 
 int Main(int argc, char** argv) {
+  const PrintableStream output(std::cout), errors(std::cerr);
   const std::vector<std::string> arguments(argv + 1, argv + argc);
   HideTokens(argc, argv);
   const Environment environment = ReadEnvironment();
@@ -269,7 +274,7 @@ int Main(int argc, char** argv) {
   if (const auto* error = std::get_if<UsageError>(&parsed)) {
     std::cerr << UnknownCommandHint(argv[0], arguments);
     if (error->exit_code != UsageError::kUsage) return FailWithDefaultLog(*error);
-    std::cerr << error->message << "\nregent --help lists the flags.\n";
+    std::cerr << Printable(error->message) << "\nregent --help lists the flags.\n";
     return error->exit_code;
   }
   auto& flags = std::get<ParsedFlags>(parsed);

@@ -8,6 +8,8 @@
 
 #include "server/cli/control_arguments.h"
 #include "server/cli/control_client.h"
+#include "server/cli/service.h"
+#include "server/cli/service_settings.h"
 #include "server/config/help.h"
 #include "server/control/control_socket.h"
 #include "server/control/operator_commands.h"
@@ -24,13 +26,15 @@ std::string Find(const std::map<std::string, std::string>& environment, const st
   return found == environment.end() ? "" : found->second;
 }
 
-// The data directory that a server has with the same environment. Without one, that of the packages and images.
+// The data directory that a server has with the same environment. Without one, that of the service or the images.
 std::string FindDataDirectory(const std::map<std::string, std::string>& environment) {
   if (std::string named = Find(environment, "ETCD_DATA_DIR"); !named.empty()) return named;
   const std::string name = Find(environment, "ETCD_NAME");
   const std::string in_current = (name.empty() ? "default" : name) + ".etcd";
   struct stat entry {};
-  return stat(in_current.c_str(), &entry) == 0 ? in_current : "/var/lib/regent";
+  if (stat(in_current.c_str(), &entry) == 0) return in_current;
+  const absl::StatusOr<EnvironmentFile> service = ReadServiceSettings(kServiceSettings);
+  return service.ok() ? DirectoryIn(*service, "ETCD_DATA_DIR", kDataDirectory) : kDataDirectory;
 }
 
 // With --wait, the server may still be starting, or restarting.

@@ -92,7 +92,7 @@ constexpr auto kFlagTexts = std::to_array<FlagText>({
     {"--yes", "  --yes            do it even though the cluster loses its high availability or data\n"},
     {"--data-dir=",
      "  --data-dir=DIR   the data directory of this machine's node. Default: $ETCD_DATA_DIR, else default.etcd in\n"
-     "                   the current directory, else /var/lib/regent\n"},
+     "                   the current directory, else the one in /etc/default/regent, else /var/lib/regent\n"},
     {"--ttl=", "  --ttl=1h         how long nodes can join with the token\n"},
     {"--uses=", "  --uses=N         how many nodes can join with it; by default, any number\n"},
 });

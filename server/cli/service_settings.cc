@@ -4,7 +4,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstdio>
@@ -15,51 +14,38 @@
 namespace regent::server {
 namespace {
 
-// The variable that a line sets; "" for a comment or an empty line.
-std::string_view VariableOf(std::string_view line) {
-  line.remove_prefix(std::min(line.find_first_not_of(" \t"), line.size()));
-  const size_t equals = line.find('=');
-  return line.starts_with("#") || line.starts_with(";") || equals == std::string_view::npos ? ""
-                                                                                            : line.substr(0, equals);
-}
-
-std::vector<std::string_view> Lines(std::string_view text) {
-  std::vector<std::string_view> lines;
-  while (!text.empty()) {
-    const size_t end = std::min(text.find('\n'), text.size());
-    lines.push_back(text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
-  }
-  return lines;
-}
+constexpr size_t kSmallFileBytesMax = 1 << 20;
 
 }  // namespace
 
-std::string ChangeSettings(std::string_view text, const SettingChanges& changes) {
-  std::string changed;
-  for (const std::string_view line : Lines(text)) {
-    const std::string_view variable = VariableOf(line);
-    const bool is_replaced = std::any_of(changes.begin(), changes.end(),
-                                         [variable](const auto& change) { return change.first == variable; });
-    if (!is_replaced) changed.append(line).append("\n");
+absl::StatusOr<EnvironmentFile> ReadServiceSettings(const std::string& path) {
+  const auto refuse = [&path](const std::string& why) { return absl::FailedPreconditionError(path + " " + why); };
+  if (access(path.c_str(), R_OK) != 0 && errno != ENOENT) return refuse("cannot be read: " + SystemError(errno));
+  const std::string text = ReadSmallFile(path);
+  if (text.size() >= kSmallFileBytesMax) return refuse("must be smaller than 1 MiB");
+  absl::StatusOr<EnvironmentFile> file = ParseEnvironmentFile(text);
+  if (!file.ok()) return refuse(std::string(file.status().message()));
+  if (!SettingIn(*file, "ETCD_CONFIG_FILE").empty()) {
+    return refuse(
+        "sets ETCD_CONFIG_FILE, so the server ignores all other variables. Remove it, or set self-healing or join in "
+        "that file and start the service with systemctl");
   }
-  for (const auto& [variable, value] : changes) {
-    if (!value.empty()) changed += variable + "=" + value + "\n";
+  if (file->variables.contains("ETCD_DATA_DIR") && SettingIn(*file, "ETCD_DATA_DIR").empty()) {
+    return refuse(
+        "has an empty ETCD_DATA_DIR, which overrides the directory of the service. Name a directory, or remove the "
+        "line");
   }
-  return changed;
+  return file;
 }
 
-std::string SettingIn(std::string_view text, std::string_view variable, std::string otherwise) {
-  std::string value = std::move(otherwise);
-  for (const std::string_view line : Lines(text)) {
-    if (VariableOf(line) != variable) continue;
-    std::string_view found = line.substr(line.find('=') + 1);
-    if (found.size() >= 2 && found.front() == found.back() && (found.front() == '"' || found.front() == '\'')) {
-      found = found.substr(1, found.size() - 2);
-    }
-    value = found;  // as in systemd, the last line counts
-  }
-  return value;
+std::string SettingIn(const EnvironmentFile& file, const std::string& variable, const std::string& otherwise) {
+  const auto found = file.variables.find(variable);
+  return found == file.variables.end() || found->second.empty() ? otherwise : found->second;
+}
+
+std::string DirectoryIn(const EnvironmentFile& file, const std::string& variable, const std::string& otherwise) {
+  const std::string path = SettingIn(file, variable, otherwise);
+  return path.empty() || path.starts_with("/") ? path : "/" + path;
 }
 
 std::string ReadSmallFile(const std::string& path) {
@@ -67,8 +53,8 @@ std::string ReadSmallFile(const std::string& path) {
   const OwnedFd fd(open(path.c_str(), O_RDONLY | O_CLOEXEC));
   std::array<char, 4096> buffer;
   ssize_t size = 0;
-  constexpr size_t kBytesMax = 1 << 20;
-  while (fd.get() >= 0 && text.size() < kBytesMax && (size = read(fd.get(), buffer.data(), buffer.size())) > 0) {
+  while (fd.get() >= 0 && text.size() < kSmallFileBytesMax &&
+         (size = read(fd.get(), buffer.data(), buffer.size())) > 0) {
     text.append(buffer.data(), static_cast<size_t>(size));
   }
   return text;

@@ -4,21 +4,22 @@
 
 #include <string>
 #include <string_view>
-#include <utility>
-#include <vector>
 
 #include "absl/status/status.h"
+#include "server/config/environment_file.h"
 
 namespace regent::server {
 
-// Variables and their new values. An empty value removes the variable.
-using SettingChanges = std::vector<std::pair<std::string, std::string>>;
+inline constexpr const char* kDataDirectory = "/var/lib/regent";  // as in the unit
 
-// Returns the text with these changes. A variable that occurs several times keeps only its new value.
-std::string ChangeSettings(std::string_view text, const SettingChanges& changes);
+// A missing file is empty. Fails if the variables of the file do not determine how the server runs.
+absl::StatusOr<EnvironmentFile> ReadServiceSettings(const std::string& path);
 
-// The value of a variable, without quotation marks; `otherwise` if the text does not set it.
-std::string SettingIn(std::string_view text, std::string_view variable, std::string otherwise = "");
+// The value of a variable; `otherwise` if it is not set or empty, which is the same for the server.
+std::string SettingIn(const EnvironmentFile& file, const std::string& variable, const std::string& otherwise = "");
+
+// Like SettingIn, but returns an absolute path. The service runs in the root directory.
+std::string DirectoryIn(const EnvironmentFile& file, const std::string& variable, const std::string& otherwise = "");
 
 // Returns "" if the file does not exist or cannot be read.
 std::string ReadSmallFile(const std::string& path);

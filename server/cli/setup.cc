@@ -26,6 +26,7 @@
 #include "server/net/self_certificate.h"
 #include "server/peer/join_token.h"
 #include "server/runtime/clock.h"
+#include "server/runtime/printable.h"
 #include "server/runtime/terminal_line.h"
 #include "storage/data_folder.h"
 #include "storage/posix_files.h"
@@ -35,7 +36,6 @@ namespace {
 
 constexpr std::chrono::seconds kPatience{30};
 constexpr int kPollMilliseconds = 200;
-constexpr const char* kDataDirectory = "/var/lib/regent";  // as in the unit
 constexpr const char* kClusterState = "ETCD_INITIAL_CLUSTER_STATE";
 
 const std::array<Command, 2>& SetupTable() {
@@ -81,8 +81,9 @@ bool IsPlain(std::string_view text) {
 // Steps of a setup. They share the settings of the service.
 class Setup {
  public:
-  explicit Setup(const SetupPlan& plan) : plan_(plan), settings_(ReadSmallFile(kServiceSettings)) {}
+  explicit Setup(const SetupPlan& plan) : plan_(plan) {}
 
+  absl::Status ReadSettings();
   absl::Status CheckData();
   absl::Status Configure();
   absl::Status Start();
@@ -91,7 +92,7 @@ class Setup {
 
  private:
   bool joins() const { return !plan_.target.empty(); }
-  std::string data_dir() const { return SettingIn(settings_, "ETCD_DATA_DIR", kDataDirectory); }
+  std::string data_dir() const { return DirectoryIn(settings_, "ETCD_DATA_DIR", kDataDirectory); }
   std::string name() const;
   absl::StatusOr<ControlResponse> Ask(std::string method, std::string target, std::chrono::seconds timeout) const;
   std::string ReadMemberFile(const std::string& name) const { return ReadSmallFile(data_dir() + "/member/" + name); }
@@ -101,7 +102,7 @@ class Setup {
   absl::Status AwaitStart();
 
   SetupPlan plan_;
-  std::string settings_;
+  EnvironmentFile settings_;
   bool has_new_settings_ = false;
 };
 
@@ -110,6 +111,12 @@ std::string Setup::name() const { return SettingIn(settings_, "ETCD_NAME", Defau
 absl::StatusOr<ControlResponse> Setup::Ask(std::string method, std::string target, std::chrono::seconds timeout) const {
   return SendToControlSocket(ControlSocketPath(data_dir()),
                              {.method = std::move(method), .target = std::move(target), .timeout = timeout});
+}
+
+absl::Status Setup::ReadSettings() {
+  REGENT_ASSIGN_OR_RETURN(settings_, ReadServiceSettings(kServiceSettings));
+  for (const std::string& warning : settings_.warnings) std::cerr << kServiceSettings << " " << warning << "\n";
+  return absl::OkStatus();
 }
 
 // storage/data_folder.h has the formats of the files.
@@ -175,7 +182,7 @@ absl::Status Setup::MoveDataAside(std::string_view why) const {
   const auto failed = [](std::string_view reason) {
     return absl::FailedPreconditionError("cannot move the old data aside: " + std::string(reason));
   };
-  const std::string wal_dir = SettingIn(settings_, "ETCD_WAL_DIR");
+  const std::string wal_dir = DirectoryIn(settings_, "ETCD_WAL_DIR");
   storage::PosixFiles files;
   std::vector<std::string> damage;
   const auto folder = storage::DataFolder::OpenToLook(files, {.data_dir = data_dir(), .wal_dir = wal_dir}, &damage);
@@ -203,11 +210,12 @@ absl::Status Setup::Configure() {
   if (!plan_.name.empty()) changes.emplace_back("ETCD_NAME", plan_.name);
   if (!plan_.zone.empty()) changes.emplace_back("ETCD_ZONE", plan_.zone);
   if (joins() || ReadMemberFile("identity").empty()) changes.emplace_back(kClusterState, "");
-  const std::string before = std::exchange(settings_, ChangeSettings(settings_, changes));
-  has_new_settings_ = settings_ != before;
+  const std::string changed = ChangeSettings(settings_, changes);
+  has_new_settings_ = changed != settings_.text;
+  REGENT_ASSIGN_OR_RETURN(settings_, ParseEnvironmentFile(changed));
   std::error_code ignored;  // the file cannot be written either
   std::filesystem::create_directories(std::filesystem::path(kServiceSettings).parent_path(), ignored);
-  REGENT_RETURN_IF_ERROR(WritePrivateFile(kServiceSettings, settings_));
+  REGENT_RETURN_IF_ERROR(WritePrivateFile(kServiceSettings, changed));
   return InstallService();
 }
 
@@ -261,8 +269,9 @@ absl::Status Setup::AwaitStart() {
 void Setup::PrintResult() {
   const std::string socket = "unix://" + ClientSocketPath(data_dir());
   const absl::StatusOr<std::string> address = OwnAddress();
-  std::cout << (joins() ? name() + " has joined the cluster and is in sync."
-                        : "Regent is running on " + name() + (address.ok() ? " (" + *address + ")" : "") + ".")
+  std::cout << (joins()
+                    ? Printable(name()) + " has joined the cluster and is in sync."
+                    : "Regent is running on " + Printable(name()) + (address.ok() ? " (" + *address + ")" : "") + ".")
             << " To use it for Kubernetes on this machine:\n  kube-apiserver --etcd-servers="
             << SettingIn(settings_, "ETCD_ADVERTISE_CLIENT_URLS", socket) << " …\n";
   if (!joins()) {
@@ -341,7 +350,8 @@ int RunSetup(std::string_view name, const std::vector<std::string>& arguments) {
     if (plan.target.empty()) return Fail(name, "the standard input has no address and token");
   }
   Setup setup(plan);
-  for (const auto step : {&Setup::CheckData, &Setup::Configure, &Setup::Start, &Setup::KeepCluster}) {
+  for (const auto step :
+       {&Setup::ReadSettings, &Setup::CheckData, &Setup::Configure, &Setup::Start, &Setup::KeepCluster}) {
     if (const absl::Status done = (setup.*step)(); !done.ok()) return Fail(name, std::string(done.message()));
   }
   setup.PrintResult();

@@ -1,1 +1,1 @@
-regent_library(regent_config DEPS regent_net regent_runtime regent_contract glog::glog OpenSSL::Crypto PkgConfig::YAMLCPP)
+regent_library(regent_config DEPS regent_net regent_runtime regent_contract glog::glog OpenSSL::Crypto absl::strings PkgConfig::YAML)

@@ -1,75 +1,28 @@
 #include "server/config/config_file.h"
 
-#include <yaml-cpp/yaml.h>
-
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <cerrno>
-#include <cmath>
 #include <cstdio>
-#include <cstdlib>
 #include <cstring>
 #include <map>
 #include <memory>
-#include <optional>
+#include <set>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "api/contract/status_macros.h"
-#include "server/config/number.h"
 #include "server/config/option_value.h"
+#include "server/config/yaml_document.h"
 
 namespace regent::server {
 namespace {
 
-enum class Kind { kNull, kSwitch, kNumber, kText, kList, kMap };
-
-std::string_view KindName(Kind kind) {
-  constexpr std::array<std::string_view, 6> kNames = {"nothing",  "a boolean", "a number",
-                                                      "a string", "a list",    "a map"};
-  return kNames.at(static_cast<size_t>(kind));
-}
+constexpr size_t kFileWarningsMax = 100;
 
 bool IsOneOf(std::string_view word, std::initializer_list<std::string_view> words) {
   return std::find(words.begin(), words.end(), word) != words.end();
-}
-
-std::optional<bool> ReadYamlBool(std::string_view text) {
-  if (IsOneOf(text, {"y", "Y", "yes", "Yes", "YES", "true", "True", "TRUE", "on", "On", "ON"})) return true;
-  if (IsOneOf(text, {"n", "N", "no", "No", "NO", "false", "False", "FALSE", "off", "Off", "OFF"})) return false;
-  return std::nullopt;
-}
-
-// Reads an integer in any YAML notation, including 1e3. Returns nullopt for anything else.
-std::optional<std::string> ReadYamlInteger(std::string text) {
-  std::erase(text, '_');
-  if (const UnsignedNumber number = ReadUnsigned(text); !number.error) return std::to_string(number.value);
-  if (const SignedNumber number = ReadSigned(text); !number.error) return std::to_string(number.value);
-  char* end = nullptr;
-  const double value = std::strtod(text.c_str(), &end);
-  if (text.empty() || *end != '\0' || std::trunc(value) != value || std::fabs(value) >= 9e18) return std::nullopt;
-  return std::to_string(static_cast<int64_t>(value));
-}
-
-bool IsNumber(const std::string& text) {
-  if (text.empty() || text.size() > 64 || IsOneOf(text, {"+", "-", ".", "_"})) return false;
-  const char first = text[0];
-  if (first != '+' && first != '-' && first != '.' && std::isdigit(static_cast<unsigned char>(first)) == 0)
-    return false;
-  if (ReadYamlInteger(text)) return true;
-  char* end = nullptr;
-  std::strtod(text.c_str(), &end);
-  return *end == '\0' && end != text.c_str();
-}
-
-Kind KindOf(const YAML::Node& node) {
-  if (node.IsSequence()) return Kind::kList;
-  if (node.IsMap()) return Kind::kMap;
-  if (!node.IsScalar()) return Kind::kNull;
-  const std::string& text = node.Scalar();
-  if (node.Tag() != "?") return Kind::kText;  // quoted
-  if (IsOneOf(text, {"", "~", "null", "Null", "NULL"})) return Kind::kNull;
-  if (ReadYamlBool(text)) return Kind::kSwitch;
-  return IsNumber(text) ? Kind::kNumber : Kind::kText;
 }
 
 // The type of an option's value in the file.
@@ -141,131 +94,200 @@ const std::map<std::string, Keys, std::less<>>& Sections() {
         {"allowed-hostname", "peer-cert-allowed-hostname"},
         {"skip-client-san-verification", "peer-skip-client-san-verification"}}},
       {"socket-options", {{"reuse-port", "socket-reuse-port"}, {"reuse-address", "socket-reuse-address"}}},
-      {"discovery-config", {{"endpoints", "discovery-endpoints"}, {"token", "discovery-token"}}},
+      {"discovery-config", {{"token", "discovery-token"}}},
+      {"discovery-config.client",
+       {{"endpoints", "discovery-endpoints"},
+        {"dial-timeout", "discovery-dial-timeout"},
+        {"request-timeout", "discovery-request-timeout"},
+        {"keepalive-time", "discovery-keepalive-time"},
+        {"keepalive-timeout", "discovery-keepalive-timeout"}}},
   };
   return kSections;
+}
+
+// Go compares keys by Unicode's case folding, in which the Kelvin sign is a k and the long s is an s.
+std::string Folded(const std::string& key) {
+  return absl::StrReplaceAll(absl::AsciiStrToLower(key), {{"\u212a", "k"}, {"\u017f", "s"}});
+}
+
+// etcd also fills the fields of its configuration that have no documented key, by their names in Go. Ignoring them could
+// drop a restriction, such as ClientTLSInfo.CRLFile.
+bool IsInternalField(const std::string& key) {
+  return key != "cors" &&
+         IsOneOf(Folded(key), {"cors", "hostwhitelist", "listenpeerurls", "listenclienturls", "listenclienthttpurls",
+                               "listenmetricsurls", "advertisepeerurls", "advertiseclienturls", "clienttlsinfo",
+                               "peertlsinfo", "clientautotls", "peerautotls", "zaploggerbuilder", "serverfeaturegate",
+                               "flagsexplicitlyset", "grpc-additional-server-options"});
+}
+
+// `section` is empty for the top level. Returns nullptr for an unknown key.
+const Option* OptionOfKey(const std::string& section, const std::string& key) {
+  if (section.empty()) return IsKey(key) ? FindOption(key) : nullptr;
+  const Keys& keys = Sections().at(section);
+  const auto found = keys.find(key);
+  return found == keys.end() ? nullptr : &OptionNamed(found->second);
+}
+
+// Says where an unknown key belongs, if it is the name of a flag.
+std::string PlaceOfFlag(std::string name) {
+  std::replace(name.begin(), name.end(), '_', '-');
+  for (const auto& [section, keys] : Sections()) {
+    for (const auto& [key, flag] : keys) {
+      if (flag == name) return "; for --" + name + ", write " + key + " under " + section;
+    }
+  }
+  if (FindOption(name) == nullptr) return "";
+  return IsKey(name) ? "; write " + name + " at the top level" : "; the file has no key for --" + name;
+}
+
+absl::Status BadLine(size_t line, const std::string& what) { return absl::InvalidArgumentError(AtLine(line, what)); }
+
+// The value of an option in the file.
+struct FileValue {
+  const Option* option = nullptr;
+  std::string key;  // with its sections: "socket-options.reuse-port"
+  size_t line = 0;
+  const YamlNode* node = nullptr;
+
+  // A scalar in the syntax of the command line.
+  std::string text() const { return node->normal + (ShapeOf(*option) == Shape::kNanoseconds ? "ns" : ""); }
+};
+
+absl::Status CheckType(const FileValue& value) {
+  const YamlNode& node = *value.node;
+  const auto expect = [&](bool holds, const std::string& wanted, const YamlNode& found) {
+    // A path would end there.
+    if (found.text.find('\0') != std::string::npos)
+      return BadLine(value.line, value.key + " must not contain a NUL character");
+    if (holds) return absl::OkStatus();
+    const std::string shown = found.text.empty() ? "" : " \"" + found.text + "\"";
+    return BadLine(value.line, value.key + " must be " + wanted + ", not " + KindName(found.kind) + shown);
+  };
+  const Shape shape = ShapeOf(*value.option);
+  if (node.kind == YamlKind::kNull) return absl::OkStatus();
+  if (shape == Shape::kText) return expect(node.kind == YamlKind::kText, "a string", node);
+  if (shape == Shape::kSwitch) return expect(node.kind == YamlKind::kSwitch, "true or false", node);
+  if (shape == Shape::kTexts) {
+    for (const YamlNode* item : node.items) {
+      REGENT_RETURN_IF_ERROR(expect(item->kind == YamlKind::kText, "a list of strings", *item));
+    }
+    return expect(node.kind == YamlKind::kList, "a list of strings", node);
+  }
+  Settings scratch;
+  return expect(node.kind == YamlKind::kNumber && SetValue(*value.option, value.text(), scratch).ok(),
+                shape == Shape::kNanoseconds ? "a duration in whole nanoseconds" : "a whole number in its range", node);
+}
+
+bool KeepsDefault(const Option& option, const YamlNode& node) {
+  if (node.kind == YamlKind::kNull) return option.name != "join";  // ValidateSettings refuses an empty value of `join`
+  if (node.kind == YamlKind::kList) return node.items.empty();
+  if (option.name == "v2-deprecation") return true;  // etcd accepts any text here
+  if (option.name == "self-signed-cert-validity") return node.normal == "0";
+  return node.text.empty() && (IsOneOf(option.name, {"cors", "host-whitelist"}) || !option.choices.empty());
 }
 
 class FileParser {
  public:
   explicit FileParser(const std::string& path) : path_(path) {}
 
-  absl::Status Parse(const YAML::Node& root);
-  ParsedFlags& flags() { return flags_; }
+  // Errors have the form of AtLine.
+  absl::StatusOr<ParsedFlags> Parse(std::string_view text);
 
  private:
-  absl::Status SetOption(const Option& option, const std::string& key, const YAML::Node& node);
-  absl::Status SetSection(const std::string& section, const Keys& keys, const YAML::Node& node);
-  absl::StatusOr<std::optional<std::string>> Text(const Option& option, const std::string& key, const YAML::Node& node);
-  absl::StatusOr<std::string> JoinTexts(const std::string& key, const YAML::Node& node);
-  absl::Status Bad(const YAML::Node& node, const std::string& what) const;
+  absl::Status ReadSection(const std::string& section, const YamlNode& map);
+  absl::Status AddValue(const FileValue& value);
+  absl::Status SetOption(const FileValue& value);
+  absl::Status CountBytes(size_t line, size_t bytes);
+  void Warn(const std::string& warning);
 
   const std::string& path_;
+  std::map<std::string, FileValue> values_;  // by key
+  size_t expanded_bytes_ = 0;
   ParsedFlags flags_;
 };
 
-absl::Status FileParser::Bad(const YAML::Node& node, const std::string& what) const {
-  return absl::InvalidArgumentError(path_ + " line " + std::to_string(node.Mark().line + 1) + ": " + what);
+absl::StatusOr<ParsedFlags> FileParser::Parse(std::string_view text) {
+  REGENT_ASSIGN_OR_RETURN(const YamlDocument document, ReadYamlDocument(text));
+  const YamlNode& root = *document.nodes.front();
+  if (root.kind != YamlKind::kMap && root.kind != YamlKind::kNull) {
+    return BadLine(root.line, "the file must hold a map of settings, not " + KindName(root.kind));
+  }
+  for (const std::string& warning : document.warnings) Warn(warning);
+  REGENT_RETURN_IF_ERROR(ReadSection("", root));
+  for (const auto& [key, value] : values_) REGENT_RETURN_IF_ERROR(SetOption(value));
+  flags_.settings.config_file = path_;
+  return std::move(flags_);
 }
 
-absl::Status FileParser::Parse(const YAML::Node& root) {
-  if (KindOf(root) == Kind::kNull) return absl::OkStatus();
-  if (!root.IsMap())
-    return Bad(root, "the file must hold a map of settings, not " + std::string(KindName(KindOf(root))));
-  for (const auto& entry : root) {
-    if (!entry.first.IsScalar()) return Bad(entry.first, "a key must be a name");
-    std::string key = entry.first.Scalar();
-    for (char& c : key) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-    if (const auto section = Sections().find(key); section != Sections().end()) {
-      REGENT_RETURN_IF_ERROR(SetSection(key, section->second, entry.second));
-    } else if (const Option* option = FindOption(key); option != nullptr && IsKey(key)) {
-      REGENT_RETURN_IF_ERROR(SetOption(*option, key, entry.second));
+// As in etcd, the keys count in the order of their bytes, not of their lines: `name` overrides `Name`.
+absl::Status FileParser::ReadSection(const std::string& section, const YamlNode& map) {
+  const std::string prefix = section.empty() ? "" : section + ".";
+  for (const auto& [written, entry] : map.entries) {
+    REGENT_RETURN_IF_ERROR(CountBytes(entry.line, written.size() + entry.value->text.size()));
+    if (section.empty() && IsInternalField(written)) {
+      return BadLine(
+          entry.line,
+          written + " is an internal field of etcd and not supported; use the name of a flag, in lower case");
+    }
+    const std::string name = Folded(written);
+    const std::string key = prefix + name;
+    if (name.find('.') == std::string::npos && Sections().contains(key)) {
+      const YamlKind kind = entry.value->kind;
+      if (kind != YamlKind::kMap && (kind != YamlKind::kNull || written == "peer-transport-security")) {
+        return BadLine(entry.line, "invalid " + key + ": it must be a map, not " + KindName(kind));
+      }
+      REGENT_RETURN_IF_ERROR(ReadSection(key, *entry.value));
+    } else if (const Option* option = OptionOfKey(section, name); option != nullptr) {
+      REGENT_RETURN_IF_ERROR(AddValue({.option = option, .key = key, .line = entry.line, .node = entry.value}));
+    } else {
+      Warn(AtLine(entry.line, "unknown key \"" + prefix + written + "\"" + PlaceOfFlag(name)));
     }
   }
   return absl::OkStatus();
 }
 
-absl::Status FileParser::SetSection(const std::string& section, const Keys& keys, const YAML::Node& node) {
-  const Kind kind = KindOf(node);
-  if (kind == Kind::kNull && section != "peer-transport-security") return absl::OkStatus();
-  if (kind != Kind::kMap) {
-    return Bad(node, "invalid " + section + ": it must be a map, not " + std::string(KindName(kind)));
-  }
-  for (const auto& entry : node) {
-    if (!entry.first.IsScalar()) return Bad(entry.first, "a key must be a name");
-    const auto key = keys.find(entry.first.Scalar());
-    if (key == keys.end()) continue;
-    REGENT_RETURN_IF_ERROR(SetOption(OptionNamed(key->second), section + "." + key->first, entry.second));
-  }
+absl::Status FileParser::AddValue(const FileValue& value) {
+  for (const YamlNode* item : value.node->items) REGENT_RETURN_IF_ERROR(CountBytes(value.line, item->text.size()));
+  REGENT_RETURN_IF_ERROR(CheckType(value));
+  const auto [known, is_new] = values_.emplace(value.key, value);
+  // Null clears a list, and leaves other values as they are.
+  if (is_new || (value.node->kind == YamlKind::kNull && ShapeOf(*value.option) != Shape::kTexts))
+    return absl::OkStatus();
+  Warn(
+      AtLine(known->second.line, value.key + " is replaced by another spelling in line " + std::to_string(value.line)));
+  known->second = value;
   return absl::OkStatus();
 }
 
-absl::Status FileParser::SetOption(const Option& option, const std::string& key, const YAML::Node& node) {
-  REGENT_ASSIGN_OR_RETURN(const std::optional<std::string> text, Text(option, key, node));
-  if (!text) return absl::OkStatus();
-  // etcd accepts any text here
-  if (!option.choices.empty() && option.name == "v2-deprecation") return absl::OkStatus();
-  if (const absl::Status set = SetValue(option, *text, flags_.settings); !set.ok()) {
-    if (option.name == "initial-cluster-state") return Bad(node, "unexpected clusterState \"" + *text + "\"");
-    return Bad(node, "unexpected error setting up " + key + ": " + std::string(set.message()));
+absl::Status FileParser::SetOption(const FileValue& value) {
+  const Option& option = *value.option;
+  if (KeepsDefault(option, *value.node)) return absl::OkStatus();
+  std::set<std::string> items;
+  for (const YamlNode* item : value.node->items) items.insert(item->text);
+  const std::string text = items.empty() ? value.text() : absl::StrJoin(items, ",");
+  const auto* list = std::get_if<std::vector<std::string> Settings::*>(&option.target);
+  if (list != nullptr && !items.empty()) {
+    (flags_.settings.**list).assign(items.begin(), items.end());  // unlike on the command line, an item may have commas
+  } else if (const absl::Status set = SetValue(option, text, flags_.settings); !set.ok()) {
+    if (option.name == "initial-cluster-state") return BadLine(value.line, "unexpected clusterState \"" + text + "\"");
+    return BadLine(value.line, "unexpected error setting up " + value.key + ": " + std::string(set.message()));
   }
-  flags_.given.insert_or_assign(std::string(option.name),
-                                GivenValue{key + " in " + path_, NormalValue(option, *text, flags_.settings)});
+  if (FindOption(option.name) == nullptr) return absl::OkStatus();  // one of kOnlyInFile
+  flags_.given.emplace(option.name, GivenValue{value.key + " in " + path_, NormalValue(option, text, flags_.settings)});
   return absl::OkStatus();
 }
 
-absl::StatusOr<std::string> FileParser::JoinTexts(const std::string& key, const YAML::Node& node) {
-  std::string joined;
-  for (const YAML::Node& part : node) {
-    if (KindOf(part) != Kind::kText) {
-      return Bad(part, key + " must be a list of strings, not of " + std::string(KindName(KindOf(part))));
-    }
-    joined += (joined.empty() ? "" : ",") + part.Scalar();
-  }
-  return joined;
+// Bounds the work on a file whose aliases repeat large values.
+absl::Status FileParser::CountBytes(size_t line, size_t bytes) {
+  expanded_bytes_ += bytes + 1;
+  if (expanded_bytes_ <= 2 * kConfigFileBytesMax) return absl::OkStatus();
+  return BadLine(line, "the file expands to too much text; use fewer aliases");
 }
 
-// Converts the value to the syntax of the command line. Returns nullopt if the key has no value and the default
-// applies.
-absl::StatusOr<std::optional<std::string>> FileParser::Text(const Option& option, const std::string& key,
-                                                            const YAML::Node& node) {
-  const Kind kind = KindOf(node);
-  const Shape shape = ShapeOf(option);
-  // ValidateSettings refuses an empty value of `join`.
-  if (kind == Kind::kNull) return option.name == "join" ? std::optional<std::string>("") : std::nullopt;
-  const auto wrong = [&](const std::string& wanted) {
-    std::string shown = node.IsScalar() ? " \"" + node.Scalar() + "\"" : "";
-    return Bad(node, key + " must be " + wanted + ", not " + std::string(KindName(kind)) + shown);
-  };
-  switch (shape) {
-    case Shape::kText: {
-      if (kind != Kind::kText) return wrong("a string");
-      const std::string& text = node.Scalar();
-      const bool keeps_default = option.name == "cors" || option.name == "host-whitelist" || !option.choices.empty();
-      if (text.empty() && keeps_default) return std::nullopt;
-      return text;
-    }
-    case Shape::kTexts: {
-      if (kind != Kind::kList) return wrong("a list of strings");
-      if (node.size() == 0) return std::nullopt;
-      REGENT_ASSIGN_OR_RETURN(std::string joined, JoinTexts(key, node));
-      return joined;
-    }
-    case Shape::kSwitch:
-      if (kind != Kind::kSwitch) return wrong("true or false");
-      return *ReadYamlBool(node.Scalar()) ? "true" : "false";
-    case Shape::kInteger:
-    case Shape::kNanoseconds:
-      break;
-  }
-  const bool is_time = shape == Shape::kNanoseconds;
-  const std::string wanted = is_time ? "a duration in whole nanoseconds" : "a whole number in its range";
-  const std::optional<std::string> number = kind == Kind::kNumber ? ReadYamlInteger(node.Scalar()) : std::nullopt;
-  if (!number) return wrong(wanted);
-  const std::string text = *number + (is_time ? "ns" : "");
-  Settings scratch;
-  if (!SetValue(option, text, scratch).ok()) return wrong(wanted);
-  return text;
+void FileParser::Warn(const std::string& warning) {
+  std::vector<std::string>& warnings = flags_.file_warnings;
+  if (warnings.size() > kFileWarningsMax) return;
+  warnings.push_back(path_ + " " + (warnings.size() < kFileWarningsMax ? warning : "has more parts that are ignored"));
 }
 
 }  // namespace
@@ -275,18 +297,9 @@ FlagsOrError ParseConfigText(const std::string& path, std::string_view text) {
   if (text.size() > kConfigFileBytesMax) {
     return refuse(path + " is larger than " + std::to_string(kConfigFileBytesMax) + " bytes");
   }
-  FileParser parser(path);
-  try {
-    // yaml-cpp reports errors by exceptions; none of them leaves this block.
-    if (const absl::Status parsed = parser.Parse(YAML::Load(std::string(text))); !parsed.ok()) {
-      return refuse(std::string(parsed.message()));
-    }
-  } catch (const YAML::Exception& exception) {
-    return refuse(path + " line " + std::to_string(exception.mark.line + 1) + ": " + exception.msg);
-  }
-  ParsedFlags flags = std::move(parser.flags());
-  flags.settings.config_file = path;
-  return flags;
+  absl::StatusOr<ParsedFlags> flags = FileParser(path).Parse(text);
+  if (!flags.ok()) return refuse(path + " " + std::string(flags.status().message()));
+  return *std::move(flags);
 }
 
 FlagsOrError ParseConfigFile(const std::string& path) {

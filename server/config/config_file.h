@@ -1,9 +1,11 @@
 // Parses the configuration file of --config-file, YAML or JSON, with etcd's rules:
-//  * Keys are flag names; unknown keys are ignored.
+//  * Keys are flag names, in upper or lower case; unknown keys are ignored with a warning.
 //  * A value must have the type of its flag. Durations are integers in nanoseconds. A list of URLs is one
 //    comma-separated string.
 //  * Some flags are keys of nested maps: client-transport-security, peer-transport-security, socket-options and
 //    discovery-config.
+// yaml_document.h has the rules for aliases, merge keys and repeated keys.
+// tests/config/compare.py checks all of them against etcd.
 #pragma once
 
 #include <string>

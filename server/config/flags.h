@@ -34,6 +34,7 @@ struct ParsedFlags {
   std::map<std::string, GivenValue, std::less<>> given;               // by option name
   std::vector<std::pair<std::string, std::string>> used_environment;  // variables that set an option, with their values
   std::vector<std::string> unknown_environment;                       // "ETCD_NAME=value" for which there is no option
+  std::vector<std::string> file_warnings;                             // ignored parts of the configuration file
   HelpRequest help = HelpRequest::kNone;                              // unless kNone, everything else is ignored
 };
 

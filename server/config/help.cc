@@ -8,6 +8,7 @@
 #include "server/config/feature_gates.h"
 #include "server/config/option_value.h"
 #include "server/config/options.h"
+#include "server/runtime/printable.h"
 
 namespace regent::server {
 namespace {
@@ -248,7 +249,7 @@ std::string FishScript(const std::vector<SubCommand>& commands) {
 
 std::string UsageErrorText(std::string_view command, std::string_view error) {
   const std::string name = "regent " + std::string(command);
-  return name + ": " + std::string(error) + "\n" + name + " --help explains the command.\n";
+  return name + ": " + Printable(error) + "\n" + name + " --help explains the command.\n";
 }
 
 std::string BriefHelp(const std::vector<SubCommand>& commands) {
@@ -296,7 +297,8 @@ std::string MarkdownPage() {
       "for `--data-dir` is\n`ETCD_DATA_DIR`, and so on.\n"
       "\n"
       "In the YAML or JSON file of `--config-file` the keys are flag names, and durations are integers in "
-      "nanoseconds. All other flags and\nenvironment variables are then ignored.\n";
+      "nanoseconds. All other flags and\nenvironment variables are then ignored. "
+      "[settings-files.md](settings-files.md) has the rules.\n";
   for (const std::string_view group : Groups()) {
     page += "\n## " + std::string(group) + "\n\n| Flag | Default | Meaning |\n|---|---|---|\n";
     for (const Option& option : Options()) {

@@ -130,6 +130,10 @@ struct Setter {
   absl::Status operator()(std::chrono::nanoseconds Settings::*member) const {
     const absl::StatusOr<std::chrono::nanoseconds> duration = ParseDuration(text);
     if (duration.ok()) settings.*member = *duration;
+    // As in etcd, 0 means the default here.
+    if (member == &Settings::warning_unary_request_duration && (settings.*member).count() == 0) {
+      settings.*member = Settings().*member;
+    }
     return duration.ok() ? absl::OkStatus() : BadValue("parse error");
   }
   absl::Status operator()(std::vector<Url> Settings::*member) const {

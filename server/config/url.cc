@@ -52,6 +52,25 @@ absl::Status ParseAddress(const std::string& text, std::string_view address, Url
   return absl::OkStatus();
 }
 
+// A block scalar of YAML ends with a newline, and text from a web page may have no-break spaces.
+std::string_view WithoutSpaces(std::string_view text) {
+  for (size_t before = 0; before != text.size();) {
+    before = text.size();
+    for (const std::string_view space : {" ", "\t", "\n", "\v", "\f", "\r", "\xc2\x85", "\u00a0", "\u2028", "\u2029"}) {
+      if (text.starts_with(space)) text.remove_prefix(space.size());
+      if (text.ends_with(space)) text.remove_suffix(space.size());
+    }
+  }
+  return text;
+}
+
+bool HasValidHost(const Url& url) {
+  if (std::any_of(url.host.begin(), url.host.end(), [](unsigned char c) { return std::iscntrl(c) != 0; })) return false;
+  if (url.is_unix()) return true;
+  if (url.text.starts_with(url.scheme + "://[")) return IsIpAddress(url.host.substr(0, url.host.find('%')));
+  return url.host.find_first_of("\\^`{|}[%") == std::string::npos;
+}
+
 }  // namespace
 
 Url Url::Tcp(std::string_view scheme, std::string_view host, uint32_t port) {
@@ -61,9 +80,7 @@ Url Url::Tcp(std::string_view scheme, std::string_view host, uint32_t port) {
 }
 
 absl::StatusOr<Url> ParseUrl(std::string_view input) {
-  while (!input.empty() && input.front() == ' ') input.remove_prefix(1);
-  while (!input.empty() && input.back() == ' ') input.remove_suffix(1);
-  const std::string text(input);
+  const std::string text(WithoutSpaces(input));
   Url url;
   const size_t scheme_length = SchemeLength(text);
   for (size_t i = 0; i < scheme_length; ++i) url.scheme += static_cast<char>(std::tolower(text[i]));
@@ -92,6 +109,7 @@ absl::StatusOr<std::vector<Url>> ParseUrls(std::string_view text) {
   while (true) {
     const size_t comma = text.find(',');
     REGENT_ASSIGN_OR_RETURN(Url url, ParseUrl(text.substr(0, comma)));
+    if (!HasValidHost(url)) return BadUrl("parse \"" + url.text + "\": invalid character in host name");
     urls.push_back(std::move(url));
     if (comma == std::string_view::npos) break;
     text.remove_prefix(comma + 1);

@@ -100,6 +100,8 @@ INSTANTIATE_TEST_SUITE_P(
                     Bad{"feature-gates: Foo=true", "unrecognized feature gate: Foo"},
                     Bad{"initial-cluster-state: old", "unexpected clusterState \"old\""},
                     Bad{"peer-transport-security:", "invalid peer-transport-security"},
+                    Bad{"name: a\n\ufeffname: b", "line 2: remove the byte order mark"}, Bad{"a:\n\tb: 1", "not tabs"},
+                    Bad{"a: 1\nname: K\xf6ln", "in UTF-8"}, Bad{"name: \"a\\0\"", "NUL"},
                     Bad{"socket-options: 5", "invalid socket-options"}));
 
 TEST(ConfigFileTest, RefusedAndIneffectiveSettingsAreFoundInSections) {
@@ -176,6 +178,49 @@ TEST(ConfigFileTest, AFileThatCannotBeReadIsNamed) {
 
 TEST(ConfigFileTest, DeepNestingIsRefusedNotFollowed) {
   EXPECT_THAT(Complaint("a: " + std::string(100'000, '[')), HasSubstr("c.yml line"));
+}
+
+TEST(ConfigFileTest, NoSpellingLosesTheAuthorityForClients) {
+  for (const char* text :
+       {"x: &tls {trusted-ca-file: /ca}\nclient-transport-security:\n  <<: *tls\n",
+        "client-transport-security: {trusted-CA-file: /ca}", "<<: {client-transport-security: {trusted-ca-file: /ca}}",
+        "client-transport-security: {trusted-ca-file: '', <<: {trusted-ca-file: /ca}}",
+        "# comment\rclient-transport-security:\r  trusted-ca-file: /ca\r"}) {
+    EXPECT_EQ(File(text).trusted_ca_file, "/ca") << text;
+  }
+  EXPECT_THAT(File("client-transport-security: {allowed-cn: ['Doe,Jo']}").client_cert_allowed_cn,
+              ElementsAre("Doe,Jo"));
+  EXPECT_THAT(Complaint("\nClientTLSInfo: {CRLFile: /crl}"), HasSubstr("line 2: ClientTLSInfo is an internal field"));
+}
+
+TEST(ConfigFileTest, DiscoveryEndpointsAreFoundWhereEtcdReadsThem) {
+  const ParsedFlags flags = Accepted(ParseConfigText("c.yml", "discovery-config: {client: {endpoints: [a]}}"));
+  EXPECT_THAT(std::string(ValidateSettings(flags).message()), HasSubstr("discovery is not implemented"));
+}
+
+TEST(ConfigFileTest, EveryIgnoredPartGetsAWarning) {
+  const std::string text =
+      "name: a\nname: b\nName: c\ntrusted-ca-file: /ca\ndata_dir: /d\nsocket-options: {x: 1}\n---\nname: d";
+  EXPECT_THAT(Accepted(ParseConfigText("c.yml", text)).file_warnings,
+              testing::UnorderedElementsAre(
+                  "c.yml line 1: name is replaced by the same key in line 2",
+                  "c.yml line 3: name is replaced by another spelling in line 2",
+                  "c.yml line 4: unknown key \"trusted-ca-file\"; for --trusted-ca-file, write trusted-ca-file under "
+                  "client-transport-security",
+                  "c.yml line 5: unknown key \"data_dir\"; write data-dir at the top level",
+                  "c.yml line 6: unknown key \"socket-options.x\"",
+                  "c.yml line 7: the first YAML document ends here; the rest of the file is ignored"));
+  EXPECT_THAT(Accepted(ParseConfigText("c.yml", "---\n<<: {name: a}\nname: b\n...\n")).file_warnings, IsEmpty());
+}
+
+TEST(ConfigFileTest, AliasesCannotExpandWithoutLimit) {
+  std::string aliases;
+  for (int i = 0; i < 1000; ++i) aliases += "*a, ";
+  const std::string large(100'000, 'x');
+  EXPECT_THAT(Complaint("a: &a " + large + "\ncipher-suites: [" + aliases + "]"),
+              HasSubstr("line 2: the file expands"));
+  EXPECT_THAT(Complaint("a: &a {? " + large + "}\n<<: [" + aliases + "]"), HasSubstr("line 2: the file expands"));
+  EXPECT_THAT(Complaint("a: &a {<<: *a}"), HasSubstr("line 1: the anchor &a must not contain"));
 }
 
 }  // namespace

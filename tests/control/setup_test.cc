@@ -70,12 +70,31 @@ TEST(SetupTest, ARemovedNodeRecognisesTokensOfTheClusterThatRemovedIt) {
 }
 
 TEST(ServiceSettingsTest, AChangeKeepsAllOtherLines) {
-  const std::string before = "# mine\nETCD_QUOTA_BACKEND_BYTES=1\nETCD_JOIN=old\n\nETCD_NAME=\"n1\"\nETCD_JOIN=older";
+  const EnvironmentFile before =
+      *ParseEnvironmentFile("# mine\nETCD_QUOTA_BACKEND_BYTES=1\nETCD_JOIN=old\n\nETCD_NAME=\"n1\"\nETCD_JOIN=older");
   EXPECT_EQ(ChangeSettings(before, {{"ETCD_JOIN", ""}, {"ETCD_SELF_HEALING", "true"}}),
             "# mine\nETCD_QUOTA_BACKEND_BYTES=1\n\nETCD_NAME=\"n1\"\nETCD_SELF_HEALING=true\n");
   EXPECT_EQ(SettingIn(before, "ETCD_NAME"), "n1");
   EXPECT_EQ(SettingIn(before, "ETCD_JOIN"), "older");
   EXPECT_EQ(SettingIn(before, "ETCD_ZONE", "none"), "none");
+}
+
+TEST(ServiceSettingsTest, TheDataDirectoryIsThatOfTheServer) {
+  const std::string path = testing::TempDir() + "service-directory-" + std::to_string(getpid());
+  const auto directory = [&path](const std::string& text) {
+    EXPECT_TRUE(WritePrivateFile(path, text).ok());
+    const absl::StatusOr<EnvironmentFile> file = ReadServiceSettings(path);
+    return file.ok() ? DirectoryIn(*file, "ETCD_DATA_DIR", kDataDirectory) : std::string(file.status().message());
+  };
+  EXPECT_EQ(directory("ETCD_DATA_DIR=/srv/d \r\n"), "/srv/d");
+  EXPECT_EQ(directory("ETCD_DATA_DIR=srv/d"), "/srv/d");
+  EXPECT_EQ(directory("export ETCD_DATA_DIR=/srv/d"), kDataDirectory);
+  EXPECT_THAT(directory("ETCD_DATA_DIR="), HasSubstr("has an empty ETCD_DATA_DIR"));
+  EXPECT_THAT(directory("ETCD_CONFIG_FILE=/c.yml"), HasSubstr("ignores all other variables"));
+  EXPECT_THAT(directory("\nETCD_DATA_DIR='/d"), HasSubstr(path + " line 2: "));
+  EXPECT_THAT(directory(std::string(1 << 20, '\n')), HasSubstr("smaller than 1 MiB"));
+  std::filesystem::remove(path);
+  EXPECT_TRUE(ReadServiceSettings(path).ok());
 }
 
 TEST(ServiceSettingsTest, OnlyTheOwnerCanReadTheFile) {

@@ -18,6 +18,7 @@ constexpr auto kSeeds = std::to_array<std::string_view>({
     "# comment\nfeature-gates: AllBeta=false\nwatch-progress-notify-interval: 5_000_000_000\nquota-backend-bytes: "
     "0x10\n",
     "x: &a [1, 2]\ny: *a\nname: |\n  many\n  lines\ncors: >-\n  folded\n---\nname: other\n",
+    "t: &a {Allowed-CN: ['a,b']}\nclient-transport-security:\n  <<: [*a, {auto-tls: !!bool on}]\n",
     "initial-cluster-state: existing\ndiscovery-config: {endpoints: ['a,b'], token: \"\\x41\\n\"}\ncipher-suites: []\n",
 });
 constexpr auto kTokens = std::to_array<std::string_view>(
