@@ -14,6 +14,7 @@
 //                    at 56  previous_checksum u32   of the last batch there (of the header if there is no batch)
 //                    at 60  recycled  u32   1: the file held another segment before
 //                    at 64  zero      u64
+//                    at 512 reach           optional, and outside the checksum: see log_reach.h
 //   batch         := batch-header record* zero-padding        Padded to 512 bytes. One write and one sync per batch.
 //   batch-header  := at 0   magic     u32   "Rbat"            56 bytes
 //                    at 4   checksum  u32   of seed, bytes [0,4) and [8,56)

@@ -7,6 +7,8 @@
 
 #include "api/contract/status_macros.h"
 #include "glog/logging.h"
+#include "raft/planted_bug.h"
+#include "storage/log_reach.h"
 
 namespace regent::storage {
 namespace {
@@ -112,6 +114,13 @@ absl::Status RecoverLog(LogFolder& folder, const std::vector<uint64_t>& sequence
   const Segment& newest = found->segments.rbegin()->second;
   REGENT_ASSIGN_OR_RETURN(found->tail, ExamineTail(*newest.file, newest.header, found->newest(), mutant));
   const std::string path = folder.PathOf(newest.header.sequence);
+  if (!found->tail.corruption) {
+    REGENT_ASSIGN_OR_RETURN(const SegmentReach reach, ReadReach(*newest.file, newest.header.seed));
+    REGENT_ASSIGN_OR_RETURN(const uint64_t file_bytes, newest.file->Size());
+    found->tail.corruption =
+        FindLostEnd(PLANTED(mutant == LogMutant::kReachIgnored) ? SegmentReach{} : reach,
+                    {.end = found->newest().end, .torn_bytes = found->tail.torn_bytes, .file_bytes = file_bytes});
+  }
   if (found->tail.corruption) {
     return LogCorruption(path, found->newest().end, found->index.last_index() + 1, *found->tail.corruption);
   }

@@ -32,6 +32,12 @@ RecordKind KindOf(raft::EntryType type) {
   return type == raft::EntryType::kConfiguration ? RecordKind::kConfiguration : RecordKind::kNormal;
 }
 
+// REQUIRES: the next segment is durable under its name.
+absl::Status RecordSuccessor(const Segment& segment) {
+  REGENT_RETURN_IF_ERROR(WriteReach(*segment.file, segment.header.seed, {.continued = true}));
+  return segment.file->SyncData();
+}
+
 class SegmentedLog : public LogStore {
  public:
   SegmentedLog(Files& files, const std::string& directory, LogIdentity identity, LogOptions options)
@@ -138,6 +144,8 @@ absl::Status SegmentedLog::MakeDurable(const LogRecovery& found) {
     for (const auto& [sequence, segment] : found.segments) REGENT_RETURN_IF_ERROR(segment.file->SyncData());
     REGENT_RETURN_IF_ERROR(folder_.Sync());
   }
+  // A crash may have interrupted Roll.
+  if (found.segments.size() > 1) REGENT_RETURN_IF_ERROR(RecordSuccessor(found.segments.at(newest.header.sequence - 1)));
   REGENT_ASSIGN_OR_RETURN(const uint64_t file_bytes, newest.file->Size());
   writer_.ContinueAt({.file = newest.file.get(),
                       .sequence = newest.header.sequence,
@@ -202,7 +210,8 @@ absl::Status SegmentedLog::Roll() {
                              .previous_checksum = writer_.checksum()};
   absl::Status created = CreateSegment(header);
   if (absl::IsResourceExhausted(created) && options_.make_room && options_.make_room()) created = CreateSegment(header);
-  return created;
+  REGENT_RETURN_IF_ERROR(created);
+  return RecordSuccessor(segments_.at(end.sequence));
 }
 
 absl::Status SegmentedLog::CreateSegment(const SegmentHeader& header) {

@@ -4,7 +4,8 @@
 // Invariants:
 //   * Everything that Append or SaveHardState acknowledged with OK is found by every later Open; otherwise Open fails
 //     and reports where the disk lost it. There is one exception, which no log can avoid: damage to the very last batch
-//     before its durability was recorded (see WriteMark) looks like a write torn by a crash.
+//     before its durability was recorded (see WriteMark) looks like a write torn by a crash. So does the loss of
+//     all batches after the recorded reach (log_reach.h), if the file keeps its size.
 //   * Open never finds anything that was not appended. A batch that a crash interrupted is found completely or not at
 //     all.
 //   * Entries at or below base_index are not served. The base is never above the index given to Release.
@@ -38,6 +39,7 @@ enum class LogMutant : uint8_t {
   kOneHardStateCopy,       // does not write the second copy of term and vote
   kTornTailRefused,        // refuses to open a log with a torn tail
   kOpenWithoutSync,        // treats data that was read as durable, although it may be only in the page cache
+  kReachIgnored,           // takes a log that lost its end for a shorter one
 };
 
 struct LogOptions {

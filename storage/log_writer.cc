@@ -76,6 +76,7 @@ absl::Status LogWriter::WriteAndSync(std::string_view bytes, uint64_t zeroes) {
   // If the disk became full, a part of the batch may remain after the end of the log. The next batch overwrites it, or
   // begins a new segment, whose header says where this one ends. After a crash it is a torn tail.
   REGENT_RETURN_IF_ERROR(written);
+  REGENT_RETURN_IF_ERROR(RecordReach(at_.end + bytes.size()));
   REGENT_RETURN_IF_ERROR(BringZeroesAlong(at_.end + bytes.size()));
 
   if (PLANTED(options_.mutant == LogMutant::kAppendWithoutSync)) return absl::OkStatus();
@@ -84,6 +85,13 @@ absl::Status LogWriter::WriteAndSync(std::string_view bytes, uint64_t zeroes) {
   REGENT_RETURN_IF_ERROR(at_.file->SyncData());
   if (options_.on_sync) options_.on_sync(now() - start, bytes.size() - zeroes);
   return absl::OkStatus();
+}
+
+absl::Status LogWriter::RecordReach(uint64_t end) {
+  const bool outgrown = end > reach_.file_bytes && at_.file_bytes > reach_.file_bytes;
+  if (!outgrown && at_.end < reach_.end + kReachStepBytes) return absl::OkStatus();
+  reach_ = {.end = at_.end, .file_bytes = at_.file_bytes};
+  return WriteReach(*at_.file, at_.seed, reach_);
 }
 
 absl::Status LogWriter::BringZeroesAlong(uint64_t end) {

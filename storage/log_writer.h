@@ -15,6 +15,7 @@
 #include "raft/types.h"
 #include "storage/files.h"
 #include "storage/log_format.h"
+#include "storage/log_reach.h"
 #include "storage/log_store.h"
 
 namespace regent::storage {
@@ -35,7 +36,10 @@ class LogWriter {
     bool entries_unmarked = false;
     std::optional<uint64_t> settled = std::nullopt;  // the index named by the last batch, if that is a mark
   };
-  void ContinueAt(const End& end) { at_ = end; }
+  void ContinueAt(const End& end) {
+    at_ = end;
+    reach_ = {};
+  }
 
   // Whether the batch fits into the segment. An empty segment accepts a batch of any size, so a batch larger than a
   // segment gets a segment of its own.
@@ -68,11 +72,14 @@ class LogWriter {
   uint64_t ZeroesInPageAfter(uint64_t end) const;
   // The last `zeroes` bytes of `bytes` are such zeroes.
   absl::Status WriteAndSync(std::string_view bytes, uint64_t zeroes = 0);
+  // Before the sync of a write that ends at `end`.
+  absl::Status RecordReach(uint64_t end);
   absl::Status BringZeroesAlong(uint64_t end);
 
   const LogOptions& options_;
   BatchEncoder encoder_;
   End at_;
+  SegmentReach reach_;  // as last written
 };
 
 }  // namespace regent::storage

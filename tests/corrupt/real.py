@@ -4,7 +4,7 @@ import re
 import subprocess
 
 import folders
-from harness import Failure, Loss
+from harness import Failure, Loss, Writers
 
 PLACED = r"%s at offset %s, index \d+"
 
@@ -50,6 +50,21 @@ def log_first_batch(place, base):
     offset, size = folders.batches(path)[1]
     folders.flip(path, offset + size - 1)
     return refused(place, base, PLACED % (re.escape(path), offset))
+
+
+def log_cut(place, base):
+    """The store has none of the lost writes, so only the log can tell that they are missing."""
+    if base.start(place) is not None:
+        raise Failure(f"the intact copy does not start: {base.server.log_tail()}")
+    writers = Writers(base.server.endpoint, os.path.join(place, "record.txt"), "cut", count=1)
+    writers.wait_for(178)
+    base.server.kill()
+    writers.process.kill()
+    writers.process.communicate()
+    path = folders.segment(place)
+    offset, _ = folders.batches(path)[-155]
+    os.truncate(path, offset)
+    return refused(place, base, PLACED % (re.escape(path), offset) + ": the file was cut")
 
 
 def log_record_type(place, base):
@@ -170,7 +185,7 @@ def untouched(place, base):
     return served(place, base)
 
 
-DAMAGES = [untouched, log_header, log_first_batch, log_record_type, log_length, log_zeroed_sector, log_torn_tail,
+DAMAGES = [untouched, log_header, log_first_batch, log_cut, log_record_type, log_length, log_zeroed_sector, log_torn_tail,
            log_older_than_store, log_missing, vote_one_copy, vote_both_copies, identity, store_pointer, store_current, store_manifest,
            store_table, harmless_files]
 

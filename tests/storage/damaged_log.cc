@@ -59,6 +59,23 @@ void DamagedLog::Finish(storage::LogStore& log, End end) {
 DamagedLog::Outcome DamagedLog::OpenWith(const std::string& path, uint64_t offset, std::string_view bytes) {
   const std::string before = disk_->Content(path).substr(offset, bytes.size());
   disk_->Damage(path, offset, bytes);
+  Outcome outcome = Open();
+  if (outcome.data_loss) {
+    disk_->Damage(path, offset, before);
+  } else {
+    disk_ = Pristine();
+  }
+  return outcome;
+}
+
+DamagedLog::Outcome DamagedLog::OpenCut(const std::string& path, std::optional<uint64_t> bytes) {
+  CHECK((bytes ? (*disk_->Open(path, storage::OpenMode::kExisting))->Truncate(*bytes) : disk_->Remove(path)).ok());
+  Outcome outcome = Open();
+  disk_ = Pristine();
+  return outcome;
+}
+
+DamagedLog::Outcome DamagedLog::Open() {
   Outcome outcome;
   OpenedLog opened = OpenLog(*disk_, options_);
   if (absl::IsDataLoss(opened.status)) {
@@ -75,12 +92,6 @@ DamagedLog::Outcome DamagedLog::OpenWith(const std::string& path, uint64_t offse
       outcome.last_missing = true;
       outcome.silent.clear();
     }
-  }
-  opened.log.reset();
-  if (opened.status.ok()) {
-    disk_ = Pristine();
-  } else {
-    disk_->Damage(path, offset, before);
   }
   return outcome;
 }

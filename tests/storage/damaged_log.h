@@ -42,6 +42,9 @@ class DamagedLog {
   // Overwrites this place with `bytes`, opens the log, and restores the disk.
   Outcome OpenWith(const std::string& path, uint64_t offset, std::string_view bytes);
 
+  // The same with the file cut to this size; nullopt: without the file.
+  Outcome OpenCut(const std::string& path, std::optional<uint64_t> bytes);
+
   const std::vector<BatchPlace>& batches() const { return batches_; }
   std::vector<std::string> paths() { return SegmentPaths(*disk_); }
   std::string Content(const std::string& path) { return disk_->Content(path); }
@@ -49,6 +52,7 @@ class DamagedLog {
   const BatchPlace* BatchAt(const std::string& path, uint64_t offset) const;
 
  private:
+  Outcome Open();
   std::unique_ptr<MemoryDisk> Pristine();
   void Finish(storage::LogStore& log, End end);
   void FindBatches();

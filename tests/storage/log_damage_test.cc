@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "storage/log_format.h"
+#include "storage/log_reach.h"
 #include "tests/storage/damaged_log.h"
 #include "tests/storage/log_workload.h"
 #include "tests/support/memory_disk.h"
@@ -123,6 +124,61 @@ TEST(LogDamage, NoLostBatchIsSilent) {
   }
   // All are reported except the two batches of the mark, at most.
   EXPECT_GE(reported + 2, log.batches().size());
+}
+
+// Cuts every segment at every sector and within it, and removes the newest segment.
+MatrixCounts CutSegments(DamagedLog& log) {
+  MatrixCounts counts;
+  const auto cut = [&](const std::string& path, std::optional<uint64_t> bytes) {
+    const DamagedLog::Outcome outcome = log.OpenCut(path, bytes);
+    ++(outcome.data_loss ? counts.reported : counts.harmless);
+    if (!outcome.silent.empty()) counts.silent.push_back(Where(path, bytes.value_or(0)) + outcome.silent);
+  };
+  for (const std::string& path : log.paths()) {
+    const uint64_t size = log.Content(path).size();
+    for (uint64_t sector = 0; sector + kDiskSectorBytes <= size; sector += kDiskSectorBytes) {
+      for (const uint64_t within : {0, 20, 300}) cut(path, sector + within);
+    }
+  }
+  cut(log.paths().back(), std::nullopt);
+  return counts;
+}
+
+TEST(LogDamage, NoShortenedLogIsSilent) {
+  for (const DamagedLog::End end : {DamagedLog::End::kMarked, DamagedLog::End::kUnmarked}) {
+    DamagedLog log(end);
+    const MatrixCounts counts = CutSegments(log);
+    EXPECT_TRUE(counts.silent.empty()) << counts.silent.size() << ", the first: " << counts.silent.front();
+    EXPECT_GT(counts.reported, 1000u);
+    EXPECT_GT(counts.harmless, 0u) << "only zeroes were cut off";
+  }
+  DamagedLog planted(DamagedLog::End::kMarked, storage::LogMutant::kReachIgnored);
+  EXPECT_GT(CutSegments(planted).silent.size(), 100u);
+}
+
+TEST(LogDamage, AZeroedEndIsReported) {
+  MemoryDisk disk;
+  ASSERT_TRUE(disk.CreateFolder(kTestFolder).ok());
+  OpenedLog opened = OpenLog(disk, {});
+  for (raft::Entry entry{.index = {1}, .term = {1}, .data = std::string(900, 'a')}; entry.index.value <= 200;
+       ++entry.index.value) {
+    ASSERT_TRUE(opened.log->Append({&entry, 1}).ok());
+  }
+  const uint64_t end = storage::kSegmentHeaderBytes + 200 * 1024, lost = storage::kReachStepBytes + 1024;
+  disk.Damage(SegmentPaths(disk).back(), end - lost, std::string(lost, '\0'));
+  const absl::Status status = OpenLog(disk, {}).status;
+  EXPECT_TRUE(absl::IsDataLoss(status)) << status;
+}
+
+TEST(LogDamage, TheFormatOfTheReachIsFixed) {
+  MemoryDisk disk;
+  const auto file = disk.Open("/segment", storage::OpenMode::kCreateNew);
+  ASSERT_TRUE(storage::WriteReach(**file, 0x33, {.end = 4608, .file_bytes = 8192, .continued = true}).ok());
+  EXPECT_EQ(disk.Content("/segment").substr(512), std::string("Rch1\x8f\x9b\x50\x9a"
+                                                              "\0\x12\0\0\0\0\0\0\0\x20\0\0\0\0\0\0\1\0\0\0\0\0\0\0",
+                                                              32));
+  EXPECT_EQ(storage::ReadReach(**file, 0x33)->end, 4608u);
+  EXPECT_EQ(storage::ReadReach(**file, 0x34)->end, 0u) << "of another segment";
 }
 
 TEST(LogDamage, NoMisplacedBlockIsSilent) {
