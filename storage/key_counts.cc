@@ -75,6 +75,23 @@ absl::StatusOr<int64_t> CountTree::Count(const RowSource& rows, std::string_view
   return end_sum - start_sum;
 }
 
+int64_t CountTree::CountAtLeast(std::string_view key, std::string_view range_end) const {
+  Place place = Find(key);
+  const bool is_smallest_key = key == std::string_view("\0", 1);
+  if (SeparatorAt(place) != key && !is_smallest_key) ++place.bucket;
+  const Place end = api::IsFromKey(range_end) ? Place{leaves_.size(), 0} : Find(range_end);
+  int64_t live = 0;
+  for (; place < end; place = {place.leaf + 1, 0}) {
+    for (; place < end && place.bucket < leaves_[place.leaf]->buckets.size(); ++place.bucket)
+      live += BucketAt(place).live;
+  }
+  return live;
+}
+
+void CheckScan(int64_t found, int64_t at_least) {
+  CHECK_GE(found, at_least) << "the store cannot be read: a scan has missed keys that the store has counted";
+}
+
 std::optional<CountTree::Bucket> ParseBucket(std::string_view value) {
   RowReader reader(value);
   CountTree::Bucket bucket;

@@ -62,9 +62,15 @@ class CountTree {
   absl::StatusOr<int64_t> Count(const RowSource& rows, std::string_view key, std::string_view range_end,
                                 Position through) const;
 
+  // The live keys of the buckets that lie completely in [key, range_end): a lower bound of Count that reads no row.
+  int64_t CountAtLeast(std::string_view key, std::string_view range_end) const;
+
  private:
   std::vector<std::shared_ptr<Leaf>> leaves_;  // at least one; the first separator of all is ""
 };
+
+// Ends the process if a complete scan of a range has found fewer keys than CountTree::CountAtLeast.
+void CheckScan(int64_t found, int64_t at_least);
 
 // The value of a count row; nullopt: malformed.
 std::optional<CountTree::Bucket> ParseBucket(std::string_view value);

@@ -261,6 +261,8 @@ std::string Mvcc::RestOf(std::string_view key, const Head& head) {
 void Mvcc::VisitRange(std::string_view key, std::string_view range_end, Visit visit) {
   if (api::RangeIsEmpty(key, range_end)) return;
   const Position through = newest();
+  const int64_t at_least = counts_.tree().CountAtLeast(key, range_end);
+  int64_t visited = 0;
   std::string from(key);
   for (bool more = true; more;) {
     std::vector<std::pair<std::string, Head>> page;
@@ -280,8 +282,10 @@ void Mvcc::VisitRange(std::string_view key, std::string_view range_end, Visit vi
     for (const auto& [found, head] : page) {
       if (!visit(found, head)) return;
     }
+    visited += static_cast<int64_t>(page.size());
     if (more) from = page.back().first + '\0';
   }
+  CheckScan(visited, at_least);
 }
 
 absl::StatusOr<api::RangeResult> Mvcc::Range(const api::RangeRequest& request) {

@@ -175,7 +175,10 @@ class RangeReader {
       REGENT_RETURN_IF_ERROR(Give(cursor));
       if (++given == request_.limit) last_key = cursor.key();
     }
-    if (!result_.more) return absl::OkStatus();
+    if (!result_.more) {
+      CheckComplete();
+      return absl::OkStatus();
+    }
     const int64_t before = result_.count - 1;  // live keys up to the last returned one, including filtered ones
     REGENT_ASSIGN_OR_RETURN(result_.count, Count());
     if (state_.pages != nullptr && !HasFilters(request_)) {
@@ -226,10 +229,17 @@ class RangeReader {
       order.resize(static_cast<size_t>(request_.limit));
     }
     for (const Item* item : order) AddResult(request_, item->key, item->rest, result_.kvs);
-    if (!whole_range) {
+    if (whole_range) {
+      CheckComplete();
+    } else {
       REGENT_ASSIGN_OR_RETURN(result_.count, Count());
     }
     return absl::OkStatus();
+  }
+
+  // After a scan to the end of the range. The counts describe only the newest state.
+  void CheckComplete() const {
+    if (at_ == state_.newest) CheckScan(result_.count, state_.counts.CountAtLeast(request_.key, request_.range_end));
   }
 
   absl::StatusOr<int64_t> Count() const {

@@ -179,6 +179,8 @@ class RocksEngine final : public Engine {
  private:
   rocksdb::ReadOptions Checked() const {
     rocksdb::ReadOptions options;
+    // The store has no range deletions. The code that looks for them drops read errors (third_party/README.md).
+    options.ignore_range_deletions = true;
     options.verify_checksums = !PLANTED(mutant_ == RocksMutant::kBlocksUnchecked);
     return options;
   }

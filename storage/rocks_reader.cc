@@ -9,6 +9,7 @@
 #include "rocksdb/env.h"
 #include "rocksdb/metadata.h"
 #include "rocksdb/sst_file_reader.h"
+#include "storage/key_tally.h"
 #include "storage/rocks_log.h"
 
 namespace regent::storage {
@@ -25,11 +26,13 @@ class Reader final : public RocksReader {
 
   absl::Status ForEach(absl::FunctionRef<absl::Status(std::string_view row, std::string_view value)> on_row) override {
     const std::unique_ptr<rocksdb::Iterator> row(db_->NewIterator(ReadOptions()));
+    KeyTally tally;
     for (row->SeekToFirst(); row->Valid(); row->Next()) {
+      tally.Add(row->key().ToStringView(), row->value().ToStringView());
       if (absl::Status status = on_row(row->key().ToStringView(), row->value().ToStringView()); !status.ok())
         return status;
     }
-    return Check(row->status());
+    return row->status().ok() ? tally.Check() : Check(row->status());
   }
 
   absl::Status VerifyChecksums() override { return Check(db_->VerifyChecksum(ReadOptions())); }
@@ -45,6 +48,7 @@ class Reader final : public RocksReader {
   static rocksdb::ReadOptions ReadOptions() {
     rocksdb::ReadOptions options;
     options.verify_checksums = true;
+    options.ignore_range_deletions = true;  // as in rocks_engine.cc
     options.fill_cache = false;
     options.total_order_seek = true;
     options.readahead_size = kReadAheadBytes;

@@ -18,8 +18,8 @@ class RocksReader {
   static absl::StatusOr<std::unique_ptr<RocksReader>> Open(const std::string& directory);
   virtual ~RocksReader() = default;
 
-  // Visits all rows in order, with memory for a few blocks. DataLoss at the first damaged block. Stops at the first
-  // error that `on_row` returns, and returns it.
+  // Visits all rows in order, with memory for a few blocks. DataLoss at the first damaged block, or at the end if
+  // keys are missing. Stops at the first error that `on_row` returns, and returns it.
   [[nodiscard]] virtual absl::Status ForEach(
       absl::FunctionRef<absl::Status(std::string_view row, std::string_view value)> on_row) = 0;
 

@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "api/contract/errors.h"
+#include "api/contract/key_range.h"
 #include "api/contract/status_macros.h"
 #include "storage/compare.h"
 #include "storage/hash_kv.h"
@@ -42,7 +43,13 @@ absl::StatusOr<api::RangeSlice> StoreView::Slice(const api::RangeRequest& reques
   if (request.revision.value > revision_) return api::ErrFutureRevision();
   const int64_t revision = request.revision.value > 0 ? request.revision.value : revision_;
   if (revision < shared_->compacted.load()) return api::ErrCompacted();  // even if the range is empty
-  return ReadSlice(RowSource(*engine_, shared_->compacted, revision), Through(revision), request, bytes_max);
+  REGENT_ASSIGN_OR_RETURN(api::RangeSlice slice, ReadSlice(RowSource(*engine_, shared_->compacted, revision),
+                                                           Through(revision), request, bytes_max));
+  if (revision == revision_ && !api::IsSingleKey(request.range_end)) {
+    CheckScan(slice.kvs.count(),
+              counts_->CountAtLeast(request.key, slice.next_key.empty() ? request.range_end : slice.next_key));
+  }
+  return slice;
 }
 
 absl::StatusOr<api::HashKvResult> StoreView::HashKv(int64_t at, const std::atomic<bool>& stop) const {

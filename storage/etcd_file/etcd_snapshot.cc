@@ -60,7 +60,7 @@ absl::StatusOr<std::unique_ptr<EtcdSnapshot>> EtcdSnapshot::Begin(std::shared_pt
                                         std::to_string(free >> 20) + " MiB");
   }
   REGENT_RETURN_IF_ERROR(snapshot->CollectState());
-  snapshot->store_->Seek(std::string_view(&kVersionRows, 1));
+  snapshot->store_->Seek(CountRow(""));  // the versions follow
   return snapshot;
 }
 
@@ -79,6 +79,7 @@ absl::Status EtcdSnapshot::AddVersion(const EtcdRevision& revision, std::string_
 template <typename Visit>
 absl::Status EtcdSnapshot::ForEach(std::string_view prefix, Visit visit) {
   for (store_->Seek(prefix); store_->Valid() && store_->row().starts_with(prefix); store_->Next()) {
+    tally_.Add(store_->row(), store_->value());
     REGENT_RETURN_IF_ERROR(visit(store_->row().substr(prefix.size()), store_->value()));
   }
   return absl::OkStatus();
@@ -160,8 +161,10 @@ absl::StatusOr<bool> EtcdSnapshot::Collect(size_t bytes_max) {
   for (size_t bytes = 0; store_->Valid(); store_->Next()) {
     if (bytes >= bytes_max) return true;
     bytes += store_->row().size() + store_->value().size();
-    REGENT_RETURN_IF_ERROR(CollectVersion());
+    tally_.Add(store_->row(), store_->value());
+    if (store_->row()[0] == kVersionRows) REGENT_RETURN_IF_ERROR(CollectVersion());
   }
+  REGENT_RETURN_IF_ERROR(tally_.Check());
   store_ = nullptr;
   // After a restore that raised the revision, no version has it. etcdutl takes the revision from the last row and would
   // raise the old one again, so add an empty row, as etcdutl does.

@@ -26,6 +26,7 @@
 #include "storage/etcd_file/etcd_rows.h"
 #include "storage/etcd_file/sha256.h"
 #include "storage/etcd_file/sorted_rows.h"
+#include "storage/key_tally.h"
 #include "storage/view.h"
 
 namespace regent::storage {
@@ -71,6 +72,7 @@ class EtcdSnapshot {
   Files& files_;
   const std::string folder_;
   std::unique_ptr<RowIterator> store_;  // null after Collect
+  KeyTally tally_;
   Counters counters_;
   int64_t newest_ = 0;      // the highest revision of a version in the file
   std::string key_prefix_;  // of the version rows of the current key
