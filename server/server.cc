@@ -17,7 +17,6 @@
 #include "glog/logging.h"
 #include "server/addresses.h"
 #include "server/client_tls.h"
-#include "server/config/auto_compaction.h"
 #include "server/control/control_endpoints.h"
 #include "server/control/control_socket.h"
 #include "server/control/status_metrics.h"
@@ -26,6 +25,7 @@
 #include "server/node/directory_backups.h"
 #include "server/node/node.h"
 #include "server/node_storage.h"
+#include "server/part_options.h"
 #include "server/peer/incarnations.h"
 #include "server/peer_network.h"
 #include "server/rpc/h2_engine.h"
@@ -61,92 +61,10 @@ uint64_t DrawSeed() {
   return uint64_t{device()} << 32 | device();
 }
 
-std::vector<std::string> Texts(const std::vector<Url>& urls) {
-  std::vector<std::string> texts;
-  for (const Url& url : urls) texts.push_back(url.text);
-  return texts;
-}
-
 // The disk failed or broke a guarantee. Everything acknowledged is on the disk; continuing would be a guess.
 void EndProcess(const std::string& why) {
   LOG(ERROR) << "fatal error, the process ends" << Field("error", why);
   _exit(EXIT_FAILURE);
-}
-
-NodeOptions MakeNodeOptions(const Settings& settings, int64_t quota_bytes, const storage::NodeFacts& facts) {
-  NodeOptions options;
-  options.cluster_id = facts.identity.cluster_id;
-  options.member_id = facts.identity.node_id;
-  options.name = settings.name;
-  options.version = kRegentVersion;
-  options.peer_urls = Texts(settings.initial_advertise_peer_urls);
-  options.client_urls = Texts(settings.advertise_client_urls);
-  options.incarnation = facts.incarnation;
-  options.heartbeat_interval = settings.heartbeat_interval;
-  options.election_timeout = settings.election_timeout;
-  options.raft.pre_vote = settings.pre_vote;
-  // The leader sends a joining member up to this much in one turn of the raft loop. More would delay other requests.
-  options.raft.in_flight_bytes_max = 8 << 20;
-  options.strict_reconfiguration = settings.strict_reconfig_check;
-  options.learners_max = settings.max_learners;
-  options.request_bytes_max = settings.max_request_bytes;
-  options.quota_bytes = quota_bytes;
-  // At etcd's default, the store decides itself when to flush. Otherwise a flush every few seconds would write all data
-  // several times.
-  const Settings defaults;
-  if (settings.snapshot_count != defaults.snapshot_count) options.flush.entries_max = settings.snapshot_count;
-  options.flush.log_entries_kept =
-      settings.snapshot_catchup_entries == 0 ? defaults.snapshot_catchup_entries : settings.snapshot_catchup_entries;
-  options.slow_request = settings.warning_apply_duration;
-  if (settings.watch_progress_notify_interval.count() > 0) {
-    options.watch.progress_interval = settings.watch_progress_notify_interval;
-  }
-  if (settings.compaction_batch_limit > 0) options.purge.events_max = settings.compaction_batch_limit;
-  if (settings.compaction_sleep_interval.count() > 0) options.purge.pause = settings.compaction_sleep_interval;
-  const absl::StatusOr<AutoCompaction> compaction = ParseAutoCompaction(settings);
-  CHECK(compaction.ok()) << compaction.status() << " in validated settings";
-  options.compaction = {.period = compaction->period, .revisions = compaction->revisions};
-  options.comparison.interval = settings.corrupt_check_time;
-  if (settings.feature_gates.enabled("CompactHashCheck")) {
-    options.comparison.compaction_interval = settings.compact_hash_check_time;
-  }
-  options.comparison.at_start = settings.feature_gates.enabled("InitialCorruptCheck");
-  options.zone = settings.zone;
-  options.self_healing = settings.self_healing;
-  options.unix_seconds = UnixSeconds;
-  options.on_fatal = EndProcess;
-  return options;
-}
-
-// Larger messages are refused unread.
-size_t MessageBytesMax(const Settings& settings) { return settings.max_request_bytes + RpcEngine::kOverheadBytes; }
-
-RpcEngine::Options MakeEngineOptions(const Settings& settings, std::vector<api::Method> methods) {
-  RpcEngine::Options options;
-  options.methods = std::move(methods);
-  options.max_request_bytes = settings.max_request_bytes;
-  // 0 means no limit, as in etcd.
-  options.max_concurrent_streams = settings.max_concurrent_streams == 0 ? UINT32_MAX : settings.max_concurrent_streams;
-  options.metrics_detail = settings.metrics == "extensive" ? MetricsDetail::kExtensive : MetricsDetail::kBasic;
-  options.keepalive_min_time = settings.grpc_keepalive_min_time;
-  options.keepalive_interval = settings.grpc_keepalive_interval;
-  options.keepalive_timeout = settings.grpc_keepalive_timeout;
-  return options;
-}
-
-HttpEndpoints::Options MakeHttpOptions(const Settings& settings) {
-  HttpEndpoints::Options options;
-  options.versions = [] {
-    return HttpEndpoints::Versions{.server = api::kServerVersion,
-                                   .cluster = api::kClusterVersion,
-                                   .storage = api::kStorageVersion,
-                                   .regent = std::string(kRegentVersion)};
-  };
-  options.request_timeout = api::kRequestTimeoutBase + 2 * settings.election_timeout;
-  options.cors = settings.cors;
-  options.host_whitelist = settings.host_whitelist;
-  options.command_line = settings.command_line;
-  return options;
 }
 
 std::string Describe(const ListenAddress& address) {
@@ -200,6 +118,7 @@ class ComposedServer final : public Server {
 
   // In the order of their creation; destroyed in reverse.
   Metrics metrics_;
+  std::shared_ptr<ResponseMemory> response_memory_;
   std::unique_ptr<NodeStorage> storage_;
   std::unique_ptr<ControlSocket> control_socket_;  // null: it could not be opened
   std::unique_ptr<ThreadLoop> raft_loop_;
@@ -230,6 +149,7 @@ class ComposedServer final : public Server {
 
 absl::Status ComposedServer::Open(const Settings& settings, Events events) {
   events_ = std::move(events);
+  response_memory_ = std::make_shared<ResponseMemory>(ResponseMemoryBytes(settings));
   LOG(INFO) << "starting regent" << Field("version", kRegentVersion) << Field("etcd-version", api::kServerVersion)
             << Field("name", settings.name) << Field("data-dir", DataDirectory(settings));
   storage::PosixFiles files;
@@ -316,6 +236,7 @@ void ComposedServer::Recover(absl::AnyInvocable<void(absl::Status)> done) {
 absl::Status ComposedServer::OpenNode(const Settings& settings, std::vector<PeerUrl> peer_addresses) {
   const int64_t quota_bytes = QuotaBytes(settings);
   StorageParts parts = MakeStorageParts(settings, quota_bytes);
+  parts.state_machine.result_bytes_max = response_memory_->response_bytes_max();
   parts.pause = events_.pause;
   parts.on_locked = [this, &settings] { OpenControlSocket(DataDirectory(settings)); };
   REGENT_ASSIGN_OR_RETURN(storage_, OpenNodeStorage(settings, std::move(parts), DrawSeed(), metrics_));
@@ -342,6 +263,8 @@ absl::Status ComposedServer::OpenNode(const Settings& settings, std::vector<Peer
                         .snapshots = storage_->snapshots.get(),
                         .calls = calls_.get()};
   NodeOptions options = MakeNodeOptions(settings, quota_bytes, storage_->facts);
+  options.response_memory = response_memory_;
+  options.on_fatal = EndProcess;
   options.on_leader_lost = [this] { services_->LeaderLost(); };
   options.on_waiting_for_quorum = [this] { ServeAlone(); };
   options.joining = storage_->joining;
@@ -379,9 +302,13 @@ absl::Status ComposedServer::OpenFront(const Settings& settings, BoundAddresses 
   services_ = std::make_unique<api::Services>(*node_, service_options);
   const std::vector<api::Method> methods =
       WithRequestStats(services_->Methods(), settings.warning_unary_request_duration);
-  engine_ = StartH2Engine(MakeEngineOptions(settings, methods), metrics_);
+  RpcEngine::Options engine = MakeEngineOptions(settings, methods);
+  engine.response_memory = response_memory_;
+  engine_ = StartH2Engine(std::move(engine), metrics_);
   gateway_ = std::make_unique<JsonGateway>(
-      JsonGateway::Options{.methods = methods, .message_bytes_max = MessageBytesMax(settings)}, *calls_, metrics_);
+      JsonGateway::Options{
+          .methods = methods, .message_bytes_max = MessageBytesMax(settings), .response_memory = response_memory_},
+      *calls_, metrics_);
   HttpEndpoints::Options http = MakeHttpOptions(settings);
   if (settings.enable_grpc_gateway) {
     http.gateway = [this](const HttpRequest& request, JsonGateway::Done done) {
@@ -420,6 +347,7 @@ void ComposedServer::ServeOperators(HttpEndpoints::Options& http) {
 // Metrics and health may have a listener of their own, which does not wait until the node is ready.
 absl::Status ComposedServer::OpenListeners(const Settings& settings, BoundAddresses addresses) {
   Listener::Options options;
+  options.response_memory = response_memory_;
   options.http_body_bytes_max = JsonGateway::BodyBytesMax(MessageBytesMax(settings));
   options.addresses = std::move(addresses.clients);
   options.tls = ClientTls(settings, ClientAddresses::kClients);

@@ -72,7 +72,8 @@ api::PutResult KvWriter::RunPut(const api::PutRequest& request) {
   std::string_view value = request.value;
   if (before.live && (request.prev_kv || request.ignore_value)) {
     previous = mvcc_.RestOf(request.key, before);
-    if (request.prev_kv) result.prev_kv = api::EncodeKeyValue(request.key, previous);
+    if (request.prev_kv && CountResult(request.key.size() + previous.size()))
+      result.prev_kv = api::EncodeKeyValue(request.key, previous);
   }
   if (request.ignore_value && !previous.empty()) {
     const absl::StatusOr<api::KeyValueRest> kv = api::DecodeKeyValueRest(previous);
@@ -111,7 +112,7 @@ api::DeleteRangeResult KvWriter::RunDelete(const api::DeleteRangeRequest& reques
 }
 
 void KvWriter::DeleteOne(std::string_view key, const Head& head, bool with_previous, api::DeleteRangeResult& result) {
-  if (with_previous) result.prev_kvs.Add(key, mvcc_.RestOf(key, head));
+  if (with_previous && CountResult(static_cast<size_t>(head.weight))) result.prev_kvs.Add(key, mvcc_.RestOf(key, head));
   mvcc_.Delete(key, head);
   ++result.deleted;
 }
@@ -135,6 +136,12 @@ absl::StatusOr<api::TxnResult> KvWriter::Txn(const api::TxnRequest& request) {
 void KvWriter::EndPhase() {
   phase_.txns = phase_.ranges + phase_.puts + phase_.deletes > 1 ? 1 : 0;
   counts_ += std::exchange(phase_, {});
+}
+
+bool KvWriter::CountResult(size_t bytes) {
+  const bool fits = result_bytes_.has_value() && bytes <= result_bytes_max_ - *result_bytes_;
+  result_bytes_ = fits ? std::optional(*result_bytes_ + bytes) : std::nullopt;
+  return fits;
 }
 
 bool KvWriter::Holds(const api::Compare& compare) {
@@ -193,8 +200,11 @@ api::TxnResult KvWriter::RunTxn(const api::TxnRequest& request, const Path& path
 api::ResponseOp KvWriter::Run(const api::RequestOp& operation, const Path& path, size_t& step) {
   if (const auto* range = std::get_if<api::RangeRequest>(&operation)) {
     phase_.ranges += 1;
-    absl::StatusOr<api::RangeResult> result = mvcc_.Range(*range);
-    CHECK(result.ok()) << "a checked range failed: " << result.status();
+    if (!result_bytes_.has_value()) return api::RangeResult{};
+    absl::StatusOr<api::RangeResult> result = mvcc_.Range(*range, result_bytes_max_ - *result_bytes_);
+    CHECK(result.ok() || result.status() == api::ErrResponseTooLarge())
+        << "a checked range failed: " << result.status();
+    if (!CountResult(result.ok() ? result->kvs.size_bytes() : SIZE_MAX)) return api::RangeResult{};
     return *std::move(result);
   }
   if (const auto* put = std::get_if<api::PutRequest>(&operation)) return RunPut(*put);

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -17,8 +18,13 @@ namespace regent::storage {
 
 class KvWriter {
  public:
-  // Adds the executed operations to `counts`.
-  KvWriter(Mvcc& mvcc, OperationCounts& counts) : mvcc_(mvcc), counts_(counts) {}
+  // Adds the executed operations to `counts`. The result holds key-values of up to `result_bytes_max`. That limit differs
+  // between members, so it never affects what is written.
+  KvWriter(Mvcc& mvcc, OperationCounts& counts, size_t result_bytes_max = SIZE_MAX)
+      : mvcc_(mvcc), counts_(counts), result_bytes_max_(result_bytes_max) {}
+
+  // The size of the key-values in the result. nullopt: they exceeded the limit, and the result is incomplete.
+  std::optional<size_t> result_bytes() const { return result_bytes_; }
 
   // Errors: ErrLeaseNotFound; ErrKeyNotFound (with ignore_value or ignore_lease).
   absl::StatusOr<api::PutResult> Put(const api::PutRequest& request);
@@ -48,10 +54,14 @@ class KvWriter {
   void DeleteOne(std::string_view key, const Head& head, bool with_previous, api::DeleteRangeResult& result);
 
   void EndPhase();
+  // Counts further bytes of the result. False if they do not fit.
+  bool CountResult(size_t bytes);
 
   Mvcc& mvcc_;
   OperationCounts& counts_;
   OperationCounts phase_;
+  const size_t result_bytes_max_;
+  std::optional<size_t> result_bytes_ = 0;
 };
 
 // Checks the revision of a range inside a transaction. Read-only transactions use it, too.

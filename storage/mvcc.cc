@@ -288,11 +288,14 @@ void Mvcc::VisitRange(std::string_view key, std::string_view range_end, Visit vi
   CheckScan(visited, at_least);
 }
 
-absl::StatusOr<api::RangeResult> Mvcc::Range(const api::RangeRequest& request) {
+absl::StatusOr<api::RangeResult> Mvcc::Range(const api::RangeRequest& request, size_t held_bytes_max) {
   const RowSource source = rows();
-  return ReadRange(
-      RangeState{.rows = source, .counts = counts_.tree(), .newest = newest(), .revision = visible_revision()},
-      request);
+  return ReadRange(RangeState{.rows = source,
+                              .counts = counts_.tree(),
+                              .newest = newest(),
+                              .revision = visible_revision(),
+                              .held_bytes_max = held_bytes_max},
+                   request);
 }
 
 RowSource Mvcc::rows() {

@@ -99,7 +99,7 @@ class Mvcc {
   // `visit` may put or delete the key that it gets; this does not affect the remaining keys.
   using Visit = absl::FunctionRef<bool(std::string_view key, const Head& head)>;
   void VisitRange(std::string_view key, std::string_view range_end, Visit visit);
-  absl::StatusOr<api::RangeResult> Range(const api::RangeRequest& request);
+  absl::StatusOr<api::RangeResult> Range(const api::RangeRequest& request, size_t held_bytes_max);
 
   // Whether the current revision has changed anything.
   bool changed() const { return next_.sub > 0; }

@@ -1,10 +1,12 @@
 #include "storage/ranges.h"
 
 #include <algorithm>
+#include <compare>
 #include <functional>
 #include <utility>
 #include <vector>
 
+#include "api/contract/errors.h"
 #include "api/contract/key_range.h"
 #include "api/contract/status_macros.h"
 #include "api/contract/wire.h"
@@ -43,61 +45,105 @@ bool PassesFilters(const api::RangeRequest& request, std::string_view rest) {
 
 // With keys_only, omits the value. As in etcd 3.7, the lease is included only if the sort had to read the value;
 // otherwise etcd answers from its index, which does not contain the lease.
-void AddResult(const api::RangeRequest& request, std::string_view key, std::string_view rest, api::KeyValueList& kvs) {
-  if (!request.keys_only) return kvs.Add(key, rest);
+std::string WithoutValue(const api::RangeRequest& request, std::string_view rest) {
   const api::KeyValueRest kv = Decode(rest);
   const bool value_was_read = request.sort_target == api::SortTarget::kValue;
-  kvs.Add(key, api::EncodeKeyValueRest(kv.create_revision, kv.mod_revision, kv.version, {},
-                                       value_was_read ? kv.lease : api::LeaseId{}));
+  return api::EncodeKeyValueRest(kv.create_revision, kv.mod_revision, kv.version, {},
+                                 value_was_read ? kv.lease : api::LeaseId{});
 }
 
-struct Item {
-  std::string key;
-  std::string rest;
-  api::KeyValueRest kv;  // its value points into `rest`
-};
+void AddResult(const api::RangeRequest& request, std::string_view key, std::string_view rest, api::KeyValueList& kvs) {
+  if (!request.keys_only) return kvs.Add(key, rest);
+  kvs.Add(key, WithoutValue(request, rest));
+}
 
-// Returns the sorted order as pointers. The items do not move, because their decoded values point into them.
-std::vector<const Item*> Sort(const api::RangeRequest& request, std::vector<Item>& items) {
-  std::vector<const Item*> order;
-  order.reserve(items.size());
-  for (Item& item : items) {
-    item.kv = Decode(item.rest);
-    order.push_back(&item);
+// The first key-values in the order of a request; equal ones in the order of their keys. With a limit, it holds no more
+// than that many, however large the range is.
+class SortedItems {
+ public:
+  explicit SortedItems(const api::RangeRequest& request) : request_(request) {}
+
+  void Add(std::string_view key, std::string_view rest) {
+    auto item = std::make_unique<Item>();
+    item->key = key;
+    const bool needs_value = !request_.keys_only || request_.sort_target == api::SortTarget::kValue;
+    item->rest = needs_value ? std::string(rest) : WithoutValue(request_, rest);
+    item->kv = Decode(item->rest);
+    held_bytes_ += item->held_bytes();
+    heap_.push_back(std::move(item));
+    std::push_heap(heap_.begin(), heap_.end(), Before{request_});
+    if (request_.limit <= 0 || static_cast<int64_t>(heap_.size()) <= request_.limit) return;
+    std::pop_heap(heap_.begin(), heap_.end(), Before{request_});
+    held_bytes_ -= heap_.back()->held_bytes();
+    heap_.pop_back();
+    more_ = true;
   }
-  const auto sort = [&](auto field) {
-    std::stable_sort(order.begin(), order.end(), [&](const Item* a, const Item* b) {
-      return request.sort_order == api::SortOrder::kDescend ? field(*b) < field(*a) : field(*a) < field(*b);
-    });
-    return order;
+
+  void MoveTo(api::KeyValueList& kvs) {
+    std::sort(heap_.begin(), heap_.end(), Before{request_});
+    for (std::unique_ptr<Item>& item : heap_) {
+      AddResult(request_, item->key, item->rest, kvs);
+      item = nullptr;
+    }
+  }
+
+  size_t held_bytes() const { return held_bytes_; }
+  bool more() const { return more_; }  // than the limit
+
+ private:
+  struct Item {
+    std::string key;
+    std::string rest;
+    api::KeyValueRest kv;  // its value points into `rest`
+    size_t held_bytes() const { return sizeof(Item) + key.size() + rest.size(); }
   };
-  switch (request.sort_target) {
-    case api::SortTarget::kKey:
-      return sort([](const Item& item) { return std::string_view(item.key); });
-    case api::SortTarget::kVersion:
-      return sort([](const Item& item) { return item.kv.version; });
-    case api::SortTarget::kCreate:
-      return sort([](const Item& item) { return item.kv.create_revision; });
-    case api::SortTarget::kMod:
-      return sort([](const Item& item) { return item.kv.mod_revision; });
-    case api::SortTarget::kValue:
-      return sort([](const Item& item) { return item.kv.value; });
-  }
-  return order;
-}
+
+  struct Before {
+    const api::RangeRequest& request;
+    bool operator()(const std::unique_ptr<Item>& a, const std::unique_ptr<Item>& b) const {
+      const std::strong_ordering order = Compare(*a, *b);
+      if (order == 0) return a->key < b->key;
+      return request.sort_order == api::SortOrder::kDescend ? order > 0 : order < 0;
+    }
+    std::strong_ordering Compare(const Item& a, const Item& b) const {
+      switch (request.sort_target) {
+        case api::SortTarget::kVersion:
+          return a.kv.version <=> b.kv.version;
+        case api::SortTarget::kCreate:
+          return a.kv.create_revision <=> b.kv.create_revision;
+        case api::SortTarget::kMod:
+          return a.kv.mod_revision <=> b.kv.mod_revision;
+        case api::SortTarget::kValue:
+          return a.kv.value <=> b.kv.value;
+        case api::SortTarget::kKey:
+          break;
+      }
+      return a.key <=> b.key;
+    }
+  };
+
+  const api::RangeRequest& request_;
+  std::vector<std::unique_ptr<Item>> heap_;  // the last one in order is on top
+  size_t held_bytes_ = 0;
+  bool more_ = false;
+};
 
 class CursorRest final : public api::RangeRest {
  public:
   CursorRest(std::shared_ptr<const Engine> engine, VersionCursor cursor, api::RangeRequest request)
       : engine_(std::move(engine)), cursor_(std::move(cursor)), request_(std::move(request)) {}
 
-  void Expect(size_t bytes) {
-    size_bytes_ += bytes;
+  void Expect(std::string_view key, std::string_view rest) {
+    const api::KeyValueList kvs;
+    size_bytes_ += request_.keys_only ? kvs.EncodedSize(key, WithoutValue(request_, rest)) : kvs.EncodedSize(key, rest);
+    largest_bytes_ = std::max(largest_bytes_, key.size() + rest.size());
     ++count_;
   }
 
   size_t size_bytes() const override { return size_bytes_; }
   size_t count() const override { return count_; }
+  // The cursor holds one key-value, and a part can exceed its size by one.
+  size_t held_bytes() const override { return 2 * largest_bytes_; }
   api::KeyValueList Next(size_t bytes_max) override {
     api::KeyValueList kvs;
     while (kvs.size_bytes() < std::min(bytes_max, size_bytes_)) {
@@ -115,6 +161,7 @@ class CursorRest final : public api::RangeRest {
   const api::RangeRequest request_;
   size_t size_bytes_ = 0;
   size_t count_ = 0;
+  size_t largest_bytes_ = 0;
 };
 
 class RangeReader {
@@ -150,13 +197,17 @@ class RangeReader {
     return request_.sort_target != api::SortTarget::kKey || request_.sort_order == api::SortOrder::kDescend;
   }
 
+  absl::Status CheckHeld(size_t bytes) const {
+    return bytes > state_.held_bytes_max ? api::ErrResponseTooLarge() : absl::OkStatus();
+  }
+
   absl::Status ReadOne() {
     REGENT_ASSIGN_OR_RETURN(const std::optional<Version> found, FindVersion(state_.rows, request_.key, at_));
     if (!found.has_value() || found->rest.empty()) return absl::OkStatus();
     result_.count = 1;
     if (!request_.count_only && PassesFilters(request_, found->rest))
       AddResult(request_, request_.key, found->rest, result_.kvs);
-    return absl::OkStatus();
+    return CheckHeld(result_.kvs.size_bytes());
   }
 
   // Stops after the first key beyond the limit; the count then comes from the count tree.
@@ -190,10 +241,9 @@ class RangeReader {
 
   // Adds the key-value to the answer. If the answer is already large, only measures it and leaves it to the cursor.
   absl::Status Give(VersionCursor& cursor) {
-    if (rest_ == nullptr &&
-        (state_.parts.engine == nullptr || result_.kvs.size_bytes() < state_.parts.bytes_max || request_.keys_only)) {
+    if (rest_ == nullptr && (state_.parts.engine == nullptr || result_.kvs.size_bytes() < state_.parts.bytes_max)) {
       AddResult(request_, cursor.key(), cursor.rest(), result_.kvs);
-      return absl::OkStatus();
+      return CheckHeld(result_.kvs.size_bytes());
     }
     if (rest_ == nullptr) {
       REGENT_ASSIGN_OR_RETURN(VersionCursor from_here,
@@ -201,7 +251,7 @@ class RangeReader {
       rest_ = std::make_shared<CursorRest>(state_.parts.engine, std::move(from_here), request_);
       result_.rest = rest_;
     }
-    rest_->Expect(result_.kvs.EncodedSize(cursor.key(), cursor.rest()));
+    rest_->Expect(cursor.key(), cursor.rest());
     return absl::OkStatus();
   }
 
@@ -211,24 +261,21 @@ class RangeReader {
     const bool first_keys_alone =
         request_.sort_order == api::SortOrder::kNone && !HasFilters(request_) && request_.limit > 0;
     REGENT_ASSIGN_OR_RETURN(VersionCursor cursor, OpenCursor(state_.rows, Span(), at_));
-    std::vector<Item> items;
+    SortedItems items(request_);
     bool whole_range = true;
     while (cursor.Next()) {
       if (!cursor.live()) continue;
       ++result_.count;
       if (!PassesFilters(request_, cursor.rest())) continue;
-      items.push_back(Item{.key = std::string(cursor.key()), .rest = std::string(cursor.rest()), .kv = {}});
-      if (first_keys_alone && static_cast<int64_t>(items.size()) - 1 == request_.limit) {
+      items.Add(cursor.key(), cursor.rest());
+      REGENT_RETURN_IF_ERROR(CheckHeld(items.held_bytes()));
+      if (first_keys_alone && items.more()) {
         whole_range = false;
         break;
       }
     }
-    std::vector<const Item*> order = Sort(request_, items);
-    if (request_.limit > 0 && static_cast<int64_t>(order.size()) > request_.limit) {
-      result_.more = true;
-      order.resize(static_cast<size_t>(request_.limit));
-    }
-    for (const Item* item : order) AddResult(request_, item->key, item->rest, result_.kvs);
+    result_.more = items.more();
+    items.MoveTo(result_.kvs);
     if (whole_range) {
       CheckComplete();
     } else {

@@ -54,9 +54,10 @@ struct RangeState {
   int64_t revision = 0;         // for the header of the answer
   PageCounts* pages = nullptr;  // null inside transactions
   RangeParts parts;
+  size_t held_bytes_max = SIZE_MAX;  // of the key-values in the result, and of those that a sort holds
 };
 
-// REQUIRES: request.revision is not in the future. Errors: ErrCompacted.
+// REQUIRES: request.revision is not in the future. Errors: ErrCompacted, ErrResponseTooLarge.
 absl::StatusOr<api::RangeResult> ReadRange(const RangeState& state, const api::RangeRequest& request);
 
 // Implements View::Slice with the rows as of `at`.

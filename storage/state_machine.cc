@@ -1,5 +1,6 @@
 #include "storage/state_machine.h"
 
+#include <algorithm>
 #include <set>
 #include <type_traits>
 #include <utility>
@@ -95,14 +96,16 @@ class Machine final : public StateMachine {
   void ApplyConfiguration(const raft::Entry& entry, ApplyOutcome& outcome);
   Result ApplyCommand(const Command& command, raft::Term term, ApplyOutcome& outcome);
   absl::Status RefusedByAlarm(const api::WriteRequest& request) const;
+  template <typename Write>
+  Result WriteKeys(ApplyOutcome& outcome, Write write);
   Result Execute(const api::PutRequest& request, ApplyOutcome& outcome) {
-    return KvWriter(*mvcc_, outcome.operations).Put(request);
+    return WriteKeys(outcome, [&](KvWriter& writer) { return writer.Put(request); });
   }
   Result Execute(const api::DeleteRangeRequest& request, ApplyOutcome& outcome) {
-    return KvWriter(*mvcc_, outcome.operations).DeleteRange(request);
+    return WriteKeys(outcome, [&](KvWriter& writer) { return writer.DeleteRange(request); });
   }
   Result Execute(const api::TxnRequest& request, ApplyOutcome& outcome) {
-    return KvWriter(*mvcc_, outcome.operations).Txn(request);
+    return WriteKeys(outcome, [&](KvWriter& writer) { return writer.Txn(request); });
   }
   Result Execute(const api::CompactionRequest& request, ApplyOutcome& outcome);
   Result Execute(const api::LeaseGrantRequest& request, ApplyOutcome& outcome);
@@ -207,6 +210,16 @@ Machine::Result Machine::ApplyCommand(const Command& command, raft::Term term, A
   if (fits || !result.ok()) return result;
   outcome.over_quota = true;
   return api::ErrNoSpace();
+}
+
+template <typename Write>
+Machine::Result Machine::WriteKeys(ApplyOutcome& outcome, Write write) {
+  const size_t left = options_.result_bytes_max - std::min(options_.result_bytes_max, outcome.result_bytes);
+  KvWriter writer(*mvcc_, outcome.operations, std::max(left, api::kSmallResponseBytes));
+  Result result = write(writer);
+  if (!writer.result_bytes().has_value()) return api::ErrResponseDropped();
+  outcome.result_bytes += *writer.result_bytes();
+  return result;
 }
 
 absl::Status Machine::RefusedByAlarm(const api::WriteRequest& request) const {

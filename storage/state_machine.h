@@ -36,6 +36,9 @@ struct StateMachineOptions {
   size_t posted_bytes_max = 32 << 20;      // likewise larger turns. Previous values count, and can be many
   int64_t quota_bytes = 0;                 // of this member; 0 or less: unlimited. See ApplyOutcome::over_quota
   uint8_t command_format_max = kCommandFormatNewest;  // a newer command ends the process; tests play other versions
+  // Of the key-values in the answers of one turn. Beyond it, a command with a large result is applied as on every member,
+  // but its answer here is ErrResponseDropped.
+  size_t result_bytes_max = SIZE_MAX;
 };
 
 // The result of one applied command, for the caller that proposed it.
@@ -82,6 +85,7 @@ struct ApplyOutcome {
   std::shared_ptr<const EventBatch> events;  // null if the turn changed no keys
   std::vector<LeaseChange> leases;
   OperationCounts operations;
+  size_t result_bytes = 0;  // of the key-values in `answers`
   bool alarms_changed = false;
   // The list of members, which of them vote, the settings, or the command format that the members must read.
   bool members_changed = false;

@@ -25,7 +25,7 @@ StoreView::StoreView(std::shared_ptr<const Engine> engine, std::shared_ptr<Share
 
 api::Revision StoreView::compacted() const { return {std::max<int64_t>(shared_->compacted.load(), 0)}; }
 
-absl::StatusOr<api::RangeResult> StoreView::RangeInParts(const api::RangeRequest& request, size_t bytes_max) const {
+absl::StatusOr<api::RangeResult> StoreView::RangeWithin(const api::RangeRequest& request, ReadLimits limits) const {
   if (request.revision.value > revision_) return api::ErrFutureRevision();
   const int64_t revision = request.revision.value > 0 ? request.revision.value : revision_;
   if (revision < shared_->compacted.load()) return api::ErrCompacted();
@@ -35,7 +35,8 @@ absl::StatusOr<api::RangeResult> StoreView::RangeInParts(const api::RangeRequest
                               .newest = Through(revision_),
                               .revision = revision_,
                               .pages = &shared_->pages,
-                              .parts = RangeParts{.engine = engine_, .bytes_max = bytes_max}},
+                              .parts = RangeParts{.engine = engine_, .bytes_max = limits.at_once_bytes},
+                              .held_bytes_max = limits.held_bytes_max},
                    request);
 }
 
@@ -66,7 +67,7 @@ absl::StatusOr<bool> StoreView::Succeeds(const api::TxnRequest& request) const {
   return true;
 }
 
-absl::StatusOr<api::TxnResult> StoreView::ReadTxn(const api::TxnRequest& request) const {
+absl::StatusOr<api::TxnResult> StoreView::ReadTxnWithin(const api::TxnRequest& request, size_t held_bytes_max) const {
   api::TxnResult result;
   result.revision.value = revision_;
   if (revision_ < shared_->compacted.load()) return api::ErrCompacted();
@@ -75,7 +76,8 @@ absl::StatusOr<api::TxnResult> StoreView::ReadTxn(const api::TxnRequest& request
     const auto* range = std::get_if<api::RangeRequest>(&operation);
     if (range == nullptr) return absl::InvalidArgumentError("a read-only transaction may contain only ranges");
     REGENT_RETURN_IF_ERROR(CheckTxnRevision(range->revision, revision_, shared_->compacted.load()));
-    REGENT_ASSIGN_OR_RETURN(api::RangeResult answer, Range(*range));
+    REGENT_ASSIGN_OR_RETURN(api::RangeResult answer, RangeWithin(*range, {.held_bytes_max = held_bytes_max}));
+    held_bytes_max -= answer.kvs.size_bytes();
     result.responses.emplace_back(std::move(answer));
   }
   return result;

@@ -25,6 +25,12 @@ struct EventSlice {
   api::Revision next;                        // where the next slice starts; above the view's revision: caught up
 };
 
+// Bounds the memory of a read.
+struct ReadLimits {
+  size_t at_once_bytes = SIZE_MAX;   // a range in key order leaves further key-values to the result's `rest`
+  size_t held_bytes_max = SIZE_MAX;  // a read that must hold more key-values fails with ErrResponseTooLarge
+};
+
 class View {
  public:
   virtual ~View() = default;
@@ -40,9 +46,8 @@ class View {
   // which is never below the compacted revision.
   virtual absl::StatusOr<api::RangeResult> Range(const api::RangeRequest& request) const = 0;
 
-  // Like Range, but the result contains only about `bytes_max` of key-values. The rest is read through the result's
-  // `rest` while the answer is being sent. Only for answers in key order; a view may also return everything at once.
-  virtual absl::StatusOr<api::RangeResult> RangeInParts(const api::RangeRequest& request, size_t /*bytes_max*/) const {
+  // Like Range, within `limits`. A view may also ignore them.
+  virtual absl::StatusOr<api::RangeResult> RangeWithin(const api::RangeRequest& request, ReadLimits /*limits*/) const {
     return Range(request);
   }
 
@@ -57,6 +62,11 @@ class View {
 
   // Evaluates all compares and ranges at this view's revision. REQUIRES: the chosen branch contains only ranges.
   virtual absl::StatusOr<api::TxnResult> ReadTxn(const api::TxnRequest& request) const = 0;
+  // The same, with ReadLimits::held_bytes_max for all ranges together.
+  virtual absl::StatusOr<api::TxnResult> ReadTxnWithin(const api::TxnRequest& request,
+                                                       size_t /*held_bytes_max*/) const {
+    return ReadTxn(request);
+  }
 
   // The events of the keys in [key, range_end) from revision `from` on, with previous values if `previous` is set.
   // `range_end` is encoded as in etcd's API. Reads about `events_max` rows of the event index, fewer if the events are

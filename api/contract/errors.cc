@@ -147,6 +147,22 @@ absl::Status ErrNoInflightDowngrade() {
   return absl::Status(Code::kFailedPrecondition, "etcdserver: no inflight downgrade job");
 }
 
+absl::Status ErrResponseTooLarge() {
+  return absl::Status(Code::kResourceExhausted,
+                      "etcdserver: the response is too large for --response-memory-bytes: read in pages with a limit, "
+                      "or raise the flag");
+}
+absl::Status ErrNoResponseMemory() {
+  return absl::Status(
+      Code::kResourceExhausted,
+      "etcdserver: unread responses have used up --response-memory-bytes: try again later, or raise the flag");
+}
+absl::Status ErrResponseDropped() {
+  return absl::Status(Code::kUnknown,
+                      "etcdserver: the request was executed, but its response does not fit into "
+                      "--response-memory-bytes: ask for fewer values, or raise the flag");
+}
+
 absl::Status ErrCallCanceled() { return absl::Status(Code::kCancelled, "context canceled"); }
 absl::Status ErrCallDeadlineExceeded() { return absl::Status(Code::kDeadlineExceeded, "context deadline exceeded"); }
 absl::Status ErrMalformedRequest() {

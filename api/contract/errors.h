@@ -92,6 +92,11 @@ absl::Status ErrClusterVersionUnavailable();
 absl::Status ErrDowngradeInProcess();
 absl::Status ErrNoInflightDowngrade();
 
+// Memory for responses, which etcd does not limit.
+absl::Status ErrResponseTooLarge();  // a read needs more than one response may take
+absl::Status ErrNoResponseMemory();  // a read has waited in vain
+absl::Status ErrResponseDropped();   // the request took effect, so this is Unknown on the wire
+
 // Errors of etcd's RPC library (grpc-go), which clients and tests also see.
 absl::Status ErrCallCanceled();            // the client cancelled or disconnected: "context canceled"
 absl::Status ErrCallDeadlineExceeded();    // the client's deadline passed: "context deadline exceeded"

@@ -18,6 +18,12 @@ inline constexpr size_t kMaxRequestBytesMax = 128 << 20;
 // fragmented at the same size.
 inline constexpr size_t kRpcOverheadBytes = 512 * 1024;
 
+// --response-memory-bytes: for all responses and watch events that clients have not read yet.
+inline constexpr size_t kResponseMemoryBytesDefault = 128 << 20;
+inline constexpr size_t kResponseMemoryBytesMin = 16 << 20;
+// Responses up to this size never wait for that memory, and are never refused.
+inline constexpr size_t kSmallResponseBytes = 32 << 10;
+
 // --max-txn-ops: the maximum number of compares, and of operations in each branch, of a transaction.
 inline constexpr size_t kMaxTxnOpsDefault = 128;
 

@@ -47,8 +47,9 @@ class KeyValueList {
 class RangeRest {
  public:
   virtual ~RangeRest() = default;
-  virtual size_t size_bytes() const = 0;  // encoded size of the key-values not yet returned
-  virtual size_t count() const = 0;       // number of key-values at the beginning, before the first Next
+  virtual size_t size_bytes() const = 0;           // encoded size of the key-values not yet returned
+  virtual size_t count() const = 0;                // number of key-values at the beginning, before the first Next
+  virtual size_t held_bytes() const { return 0; }  // about the memory that reading takes, without the returned parts
   // Returns about `bytes_max` bytes, at least one key-value.
   // REQUIRES: size_bytes() > 0.
   virtual KeyValueList Next(size_t bytes_max) = 0;

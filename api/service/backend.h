@@ -93,7 +93,8 @@ class WatchSink {
  public:
   virtual ~WatchSink() = default;
   virtual void Send(WatchMessage message) = 0;
-  virtual size_t unsent_bytes() const = 0;  // above a limit, the hub stops sending until Drained
+  virtual size_t unsent_bytes() const = 0;   // above a limit, the hub stops sending until Drained
+  virtual bool MustWait() { return false; }  // likewise while this is true; see Call::MustWait
   virtual void Finish(absl::Status status) = 0;
 };
 

@@ -25,12 +25,19 @@ using SharedBytes = std::shared_ptr<const std::string>;
 // One encoded message in pieces. The message is their concatenation.
 using WireMessage = std::vector<SharedBytes>;
 
+inline size_t SizeBytes(const WireMessage& message) {
+  size_t bytes = 0;
+  for (const SharedBytes& piece : message) bytes += piece->size();
+  return bytes;
+}
+
 // A message that is produced while it is being sent. Its length is known from the start.
 class MessageSource {
  public:
   virtual ~MessageSource() = default;
-  virtual size_t size_bytes() const = 0;  // of the whole message
-  virtual int64_t count() const = 0;      // the number of items that the message reports, for log lines
+  virtual size_t size_bytes() const = 0;           // of the whole message
+  virtual int64_t count() const = 0;               // the number of items that the message reports, for log lines
+  virtual size_t held_bytes() const { return 0; }  // about the memory that the source needs from now on
   // Returns the next part, which is never empty. All parts together have size_bytes() bytes. Called by one thread at a
   // time; may block briefly.
   virtual WireMessage Next() = 0;
@@ -64,6 +71,10 @@ class Call {
 
   // Bytes queued by Send that the engine has not yet handed to the transport.
   virtual size_t unsent_bytes() const = 0;
+
+  // Streams only: memory for responses is short, so the handler must produce no bulk data now. OnSent follows when it is
+  // worth asking again.
+  virtual bool MustWait() { return false; }
 };
 
 // One open stream. The engine owns it and destroys it after OnDone has returned.
@@ -72,7 +83,7 @@ class StreamHandler {
   virtual ~StreamHandler() = default;
   virtual void OnMessage(std::string_view message) = 0;
   virtual void OnHalfClose() = 0;  // the client will send no more messages; the stream stays open until Finish
-  virtual void OnSent() = 0;       // unsent_bytes() has decreased
+  virtual void OnSent() = 0;       // unsent_bytes() has decreased, or MustWait() may have changed
   virtual void OnDone() = 0;       // finished, cancelled or disconnected. The last call; Send has no effect after it
 };
 

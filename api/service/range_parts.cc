@@ -24,6 +24,9 @@ class RangeParts final : public MessageSource {
 
   size_t size_bytes() const override { return size_bytes_; }
   int64_t count() const override { return count_; }
+  size_t held_bytes() const override {
+    return (beginning_ == nullptr ? 0 : beginning_->kvs.size_bytes()) + rest_->held_bytes() + 2 * kPartBytes;
+  }
 
   WireMessage Next() override {
     MessageBuilder out;

@@ -69,7 +69,10 @@ class Sender {
   void SendSome() {
     if (begun_.exchange(false)) slices_ = std::move(opened_);
     if (abandoned_.load()) slices_ = nullptr;
-    for (int i = 0; i < kSlicesATurn && slices_ != nullptr && call_->unsent_bytes() < kSliceBytesMax; ++i) SendOne();
+    for (int i = 0; i < kSlicesATurn && slices_ != nullptr && call_->unsent_bytes() < kSliceBytesMax; ++i) {
+      if (call_->MustWait()) return;
+      SendOne();
+    }
   }
 
   void SendOne() {

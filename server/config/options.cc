@@ -86,6 +86,8 @@ constexpr auto kTable = std::to_array<Option>({
     {"max-txn-ops", kMember, kActive, &Settings::max_txn_ops, "Maximum operations in a transaction."},
     {"max-request-bytes", kMember, kActive, &Settings::max_request_bytes,
      "Maximum size of a request in bytes; at most 134217728 (128 MiB)."},
+    {"response-memory-bytes", kMember, kActive, &Settings::response_memory_bytes,
+     "Memory for responses and watch events that clients have not read yet; at least 16777216 (16 MiB)."},
     {"max-concurrent-streams", kMember, kActive, &Settings::max_concurrent_streams,
      "Maximum streams per connection; each request or watch stream in progress is one. 0 means no limit."},
     {"grpc-keepalive-min-time", kMember, kActive, &Settings::grpc_keepalive_min_time,

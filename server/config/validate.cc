@@ -98,6 +98,10 @@ absl::Status CheckTiming(const Settings& settings) {
 }
 
 absl::Status CheckLimits(const Settings& settings) {
+  if (settings.response_memory_bytes < api::kResponseMemoryBytesMin) {
+    return Invalid("--response-memory-bytes=" + std::to_string(settings.response_memory_bytes) +
+                   " is too small: give at least " + std::to_string(api::kResponseMemoryBytesMin) + " (16 MiB)");
+  }
   if (settings.max_request_bytes <= api::kMaxRequestBytesMax) return absl::OkStatus();
   return Invalid("--max-request-bytes=" + std::to_string(settings.max_request_bytes) + " is too large: at most " +
                  std::to_string(api::kMaxRequestBytesMax) + " (128 MiB) can be replicated to the other members");

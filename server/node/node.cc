@@ -176,6 +176,7 @@ void Node::Stop(Loop::Task stopped) {
   if (replica_.stopping.exchange(true)) return;
   replica_.gate.SetLocal(false);
   replica_.gate.Close();
+  reads_.Stop();
   replica_.driver.CloseIntake();
   seams_.raft_loop.Post([this, stopped = std::move(stopped)]() mutable {
     membership_.reports.Send();  // the others must not give the leadership or a vote to this member now

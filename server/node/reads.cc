@@ -13,6 +13,24 @@ namespace {
 
 // A larger result is read while it is sent: it may be as large as the store, and memory is not.
 constexpr size_t kWholeRangeBytes = 4 << 20;
+constexpr size_t kCallBytes = 2 << 10;  // about the memory of a call, without its keys
+
+size_t MemoryOf(const api::RangeRequest& request) {
+  return sizeof(request) + request.key.size() + request.range_end.size();
+}
+
+size_t MemoryOf(const api::TxnRequest& request) {
+  size_t bytes = 0;
+  for (const api::Compare& compare : request.compare) {
+    bytes += sizeof(compare) + compare.key.size() + compare.range_end.size() + compare.value.size();
+  }
+  for (const auto* branch : {&request.success, &request.failure}) {
+    for (const api::RequestOp& operation : *branch) {
+      if (const auto* range = std::get_if<api::RangeRequest>(&operation)) bytes += MemoryOf(*range);
+    }
+  }
+  return bytes;
+}
 
 bool IsSerializable(const std::vector<api::RequestOp>& operations) {
   return std::all_of(operations.begin(), operations.end(), [](const api::RequestOp& operation) {
@@ -38,10 +56,10 @@ void Reads::Range(api::RangeRequest request, MonotonicTime deadline, api::Done<a
   if (replica_.stopping.load(std::memory_order_relaxed)) return done(api::ErrStopped());
   const MonotonicTime begun = replica_.seams.raft_loop.Now();
   const bool at_once = replica_.gate.local() || (request.serializable && replica_.shows_state.load());
-  if (at_once) return done(RangeCounted(request, begun));
+  if (at_once) return Answer(std::move(request), begun, std::move(done));
   WaitLinearizable(
       deadline, [this, begun, request = std::move(request), done = std::move(done)](absl::Status status) mutable {
-        if (status.ok()) return done(RangeCounted(request, begun));
+        if (status.ok()) return Answer(std::move(request), begun, std::move(done));
         replica_.request_metrics.request.Observe(kRangeKind, false, replica_.seams.raft_loop.Now() - begun);
         done(std::move(status));
       });
@@ -65,15 +83,42 @@ void Reads::Txn(api::TxnRequest request, MonotonicTime deadline, api::Done<api::
   const MonotonicTime begun = replica_.seams.raft_loop.Now();
   const bool at_once = replica_.gate.local() || (replica_.shows_state.load() && IsSerializable(request.success) &&
                                                  IsSerializable(request.failure));
-  if (at_once) return done(TxnCounted(request, begun));
+  if (at_once) return Answer(std::move(request), begun, std::move(done));
   WaitLinearizable(deadline,
                    [this, begun, request = std::move(request), done = std::move(done)](absl::Status status) mutable {
                      if (!status.ok()) return done(std::move(status));
-                     done(TxnCounted(request, begun));
+                     Answer(std::move(request), begun, std::move(done));
                    });
 }
 
 // ---- the read itself -----------------------------------------------------------------------------------------------
+
+// Only the attempt shows whether a result is small. A read that has waited sees a later state, which keeps it linearizable.
+template <typename Request, typename Result>
+void Reads::Answer(Request request, MonotonicTime begun, api::Done<Result> done) {
+  const bool is_scarce = replica_.options.response_memory->is_scarce();
+  const MonotonicTime read = replica_.seams.raft_loop.Now();
+  absl::StatusOr<Result> result =
+      ReadNow(request, is_scarce ? storage::ReadLimits{.held_bytes_max = api::kSmallResponseBytes} : Limits());
+  if (!is_scarce || result.status() != api::ErrResponseTooLarge()) {
+    Count(request, result, begun, read);
+    return done(std::move(result));
+  }
+  const size_t bytes = kCallBytes + MemoryOf(request);
+  waiting_.Add(bytes, [this, begun, request = std::move(request), done = std::move(done)](absl::Status status) mutable {
+    const MonotonicTime resumed = replica_.seams.raft_loop.Now();
+    absl::StatusOr<Result> late = status.ok() ? ReadNow(request, Limits()) : std::move(status);
+    Count(request, late, begun, resumed);
+    done(std::move(late));
+  });
+}
+
+storage::ReadLimits Reads::Limits() const {
+  const ResponseMemory& memory = *replica_.options.response_memory;
+  const bool is_ample = memory.pressure() == ResponseMemory::Pressure::kNone;
+  return {.at_once_bytes = is_ample ? kWholeRangeBytes : api::KeyValueList::kChunkBytes,
+          .held_bytes_max = memory.response_bytes_max()};
+}
 
 std::shared_ptr<const storage::View> Reads::View() {
   if (PLANTED(replica_.options.mutants.stale_linearizable_read)) {
@@ -86,44 +131,40 @@ std::shared_ptr<const storage::View> Reads::View() {
 
 // A compaction may pass the view between View() and the read. The newest view is never below the compacted revision, so
 // a read of the current revision is retried. Each retry means that another compaction was applied.
-absl::StatusOr<api::RangeResult> Reads::RangeNow(const api::RangeRequest& request) {
+absl::StatusOr<api::RangeResult> Reads::ReadNow(const api::RangeRequest& request, storage::ReadLimits limits) {
   while (true) {
-    absl::StatusOr<api::RangeResult> result = View()->RangeInParts(request, kWholeRangeBytes);
+    absl::StatusOr<api::RangeResult> result = View()->RangeWithin(request, limits);
     if (result.ok() || request.revision.value > 0 || result.status() != api::ErrCompacted()) return result;
   }
 }
 
-absl::StatusOr<api::TxnResult> Reads::TxnNow(const api::TxnRequest& request) {
-  absl::StatusOr<api::TxnResult> result = View()->ReadTxn(request);
+absl::StatusOr<api::TxnResult> Reads::ReadNow(const api::TxnRequest& request, storage::ReadLimits limits) {
+  absl::StatusOr<api::TxnResult> result = View()->ReadTxnWithin(request, limits.held_bytes_max);
   // The error may come from a range at an old, compacted revision. Then a retry returns the same error.
   for (int again = 0; again < 3 && !result.ok() && result.status() == api::ErrCompacted(); ++again) {
-    result = View()->ReadTxn(request);
+    result = View()->ReadTxnWithin(request, limits.held_bytes_max);
   }
   return result;
 }
 
-absl::StatusOr<api::RangeResult> Reads::RangeCounted(const api::RangeRequest& request, MonotonicTime begun) {
-  const Loop& clock = replica_.seams.raft_loop;
-  const MonotonicTime read = clock.Now();
-  absl::StatusOr<api::RangeResult> result = RangeNow(request);
-  const MonotonicTime end = clock.Now();
+void Reads::Count(const api::RangeRequest& request, const absl::StatusOr<api::RangeResult>& result, MonotonicTime begun,
+                  MonotonicTime read) {
+  const MonotonicTime end = replica_.seams.raft_loop.Now();
   replica_.seams.metrics.mvcc_range_total.Increment();
   replica_.request_metrics.range.Observe(kRangeKind, result.ok(), end - read);
   replica_.request_metrics.request.Observe(kRangeKind, result.ok(), end - begun);
   replica_.slow_requests.OnRange(request, result, end - begun);
-  return result;
 }
 
 // As in etcd, every compared key counts as a range, and more than one operation counts as a transaction.
-absl::StatusOr<api::TxnResult> Reads::TxnCounted(const api::TxnRequest& request, MonotonicTime begun) {
-  absl::StatusOr<api::TxnResult> result = TxnNow(request);
+void Reads::Count(const api::TxnRequest& request, const absl::StatusOr<api::TxnResult>& result, MonotonicTime begun,
+                  MonotonicTime /*read*/) {
   const size_t ranges = request.compare.size() + (result.ok() ? result->responses.size() : 0);
   replica_.seams.metrics.mvcc_range_total.Increment(ranges);
   if (ranges > 1) replica_.seams.metrics.mvcc_txn_total.Increment();
   const Duration took = replica_.seams.raft_loop.Now() - begun;
   replica_.request_metrics.request.Observe(kReadTxnKind, result.ok(), took);
   replica_.slow_requests.OnReadTxn(request, result, took);
-  return result;
 }
 
 }  // namespace regent::server

@@ -9,6 +9,7 @@
 #include <memory>
 
 #include "api/service/backend.h"
+#include "server/node/waiting_reads.h"
 #include "server/replica/replica.h"
 #include "server/runtime/mutex.h"
 
@@ -16,7 +17,10 @@ namespace regent::server {
 
 class Reads {
  public:
-  explicit Reads(Replica& replica) : replica_(replica) {}
+  explicit Reads(Replica& replica)
+      : replica_(replica),
+        waiting_(replica.seams.calls != nullptr ? *replica.seams.calls : replica.seams.background,
+                 *replica.options.response_memory) {}
 
   void Range(api::RangeRequest request, MonotonicTime deadline, api::Done<api::RangeResult> done);
   void OpenRange(api::RangeRequest request, MonotonicTime deadline, api::Done<std::unique_ptr<api::SlicedRange>> done);
@@ -27,15 +31,25 @@ class Reads {
   // The same for a serializable read.
   void WaitSerializable(MonotonicTime deadline, ReadGate::Ready ready);
 
+  // Fails the reads that wait for memory.
+  void Stop() { waiting_.Stop(); }
+
  private:
   std::shared_ptr<const storage::View> View();
-  absl::StatusOr<api::RangeResult> RangeNow(const api::RangeRequest& request);
-  absl::StatusOr<api::TxnResult> TxnNow(const api::TxnRequest& request);
-  // With metrics. `begun`: when the call arrived.
-  absl::StatusOr<api::RangeResult> RangeCounted(const api::RangeRequest& request, MonotonicTime begun);
-  absl::StatusOr<api::TxnResult> TxnCounted(const api::TxnRequest& request, MonotonicTime begun);
+  // Reads now, or when there is memory for the result. `begun`: when the call arrived.
+  template <typename Request, typename Result>
+  void Answer(Request request, MonotonicTime begun, api::Done<Result> done);
+  storage::ReadLimits Limits() const;
+  absl::StatusOr<api::RangeResult> ReadNow(const api::RangeRequest& request, storage::ReadLimits limits);
+  absl::StatusOr<api::TxnResult> ReadNow(const api::TxnRequest& request, storage::ReadLimits limits);
+  // For the metrics. `read`: when the store was asked.
+  void Count(const api::RangeRequest& request, const absl::StatusOr<api::RangeResult>& result, MonotonicTime begun,
+             MonotonicTime read);
+  void Count(const api::TxnRequest& request, const absl::StatusOr<api::TxnResult>& result, MonotonicTime begun,
+             MonotonicTime read);
 
   Replica& replica_;
+  WaitingReads waiting_;
   // For a planted bug:
   std::atomic<uint64_t> reads_{0};
   Mutex stale_mutex_;

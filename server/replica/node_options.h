@@ -19,6 +19,7 @@
 #include "server/replica/transport.h"
 #include "server/runtime/loop.h"
 #include "server/runtime/metrics.h"
+#include "server/runtime/response_memory.h"
 #include "server/watch/watch_hub.h"
 #include "storage/log_store.h"
 #include "storage/reserve_file.h"
@@ -68,6 +69,7 @@ struct NodeOptions {
   Duration disk_stall_max = std::chrono::seconds(20);  // a log write that takes longer ends the process
   size_t lease_revokes_max = 32;                       // leases revoked by one command
   ComparisonOptions comparison;
+  std::shared_ptr<ResponseMemory> response_memory = std::make_shared<ResponseMemory>();
 
   // Each struct is defined beside the class that it configures.
   LogDriverOptions log;

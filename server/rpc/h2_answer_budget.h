@@ -1,5 +1,5 @@
 // Decides which unary requests of a connection start immediately and which wait, so that a client that sends many
-// requests but does not read the responses cannot fill the server's memory.
+// requests but does not read the responses takes only a part of the memory for responses (response_memory.h).
 //
 // The size of queued responses is known exactly. The size of the responses to running calls is estimated from earlier
 // ones: a large response raises the estimate at once, small ones lower it slowly, and a new connection starts with a
@@ -31,10 +31,9 @@ class AnswerBudget {
   void OnAnswer(size_t answer_bytes) {
     unanswered_ -= unanswered_ > 0 ? 1 : 0;
     guess_bytes_ = std::max(answer_bytes, guess_bytes_ - guess_bytes_ / 8);
-    queued_bytes_ += answer_bytes;
   }
-  void OnQueued(size_t answer_bytes) { queued_bytes_ += answer_bytes; }  // more of a response that is read while sent
-  void OnGone(size_t answer_bytes) { queued_bytes_ -= answer_bytes; }    // sent or dropped
+  // The memory of one response has changed.
+  void OnQueued(size_t before_bytes, size_t after_bytes) { queued_bytes_ += after_bytes - before_bytes; }
   void OnTick() {
     unanswered_ = 0;
     guess_bytes_ /= 2;

@@ -48,9 +48,7 @@ class StatusHeaders {
 std::optional<size_t> MessageBytes(const CallOutput& outgoing) {
   if (outgoing.source != nullptr) return outgoing.source->size_bytes();
   if (!outgoing.message.has_value()) return std::nullopt;
-  size_t size_bytes = 0;
-  for (const api::SharedBytes& piece : *outgoing.message) size_bytes += piece->size();
-  return size_bytes;
+  return api::SizeBytes(*outgoing.message);
 }
 
 }  // namespace
@@ -68,7 +66,9 @@ void H2Connection::Answer(int32_t id, CallOutput outgoing) {
   }
   if (outgoing.message.has_value()) stream.Add(*outgoing.message, *size_bytes);
   if (outgoing.source != nullptr) stream.ReadFrom(std::move(outgoing.source));
-  if (stream.open == nullptr) budget_.OnAnswer(stream.queue.size_bytes());
+  outgoing.memory.Set(0);
+  CountMemory(stream);
+  if (stream.open == nullptr) budget_.OnAnswer(stream.memory.bytes());
   stream.finish = std::move(outgoing.finish);
   Respond(stream);
 }
@@ -89,11 +89,10 @@ void H2Connection::Finish(H2Stream& stream, absl::Status status) {
 // Drops the stream's unsent bytes, except those for which the session has already written a DATA frame header: the
 // client still has to receive the whole frame.
 void H2Connection::DropQueue(H2Stream& stream) {
-  const size_t before = stream.queue.size_bytes();
   stream.queue.Truncate(stream.promised_bytes);
   stream.source = nullptr;
   stream.source_bytes = 0;
-  if (stream.open == nullptr) budget_.OnGone(before - stream.queue.size_bytes());
+  CountMemory(stream);
 }
 
 void H2Connection::Respond(H2Stream& stream) {
@@ -122,7 +121,8 @@ void H2Connection::Refuse(H2Stream& stream, int http_status, absl::Status status
 }
 
 ssize_t H2Connection::ProvideData(H2Stream& stream, size_t size_max, uint32_t* flags) {
-  budget_.OnQueued(stream.Refill());
+  stream.Refill();
+  CountMemory(stream);
   const size_t available = stream.queue.size_bytes();
   const size_t size = std::min(available, size_max);
   if (size == 0 && !stream.finish.has_value()) {
@@ -145,8 +145,11 @@ ssize_t H2Connection::ProvideData(H2Stream& stream, size_t size_max, uint32_t* f
 void H2Connection::TakeQueued(H2Stream& stream, size_t size) {
   CHECK_EQ(std::exchange(stream.promised_bytes, 0), size);
   stream.queue.MoveTo(size, out_);
-  if (stream.open == nullptr) return budget_.OnGone(size);
-  stream.unsent->fetch_sub(std::min(size, stream.unsent->load()), std::memory_order_relaxed);
+  stream.stall.OnSent(size);
+  CountMemory(stream);
+  if (stream.open == nullptr) return;
+  std::atomic<size_t>& unsent = stream.backlog->unsent_bytes;
+  unsent.fetch_sub(std::min(size, unsent.load()), std::memory_order_relaxed);
   if (!stalled_.contains(stream.id)) OpenWindow(stream);
   std::vector<CallEvent>& events = environment_.events;
   if (events.empty() || events.back().kind != CallEvent::Kind::kSent || events.back().stream != stream.open) {
@@ -179,7 +182,7 @@ void H2Connection::Release(H2Stream& stream, absl::StatusCode result) {
   stalled_.erase(stream.id);
   OpenStalledWindows();
   if (stream.open != nullptr) {
-    stream.unsent->store(0, std::memory_order_relaxed);
+    stream.backlog->unsent_bytes.store(0, std::memory_order_relaxed);
     environment_.events.push_back({.kind = CallEvent::Kind::kDone, .stream = std::move(stream.open)});
   }
   nghttp2_session_set_stream_user_data(session_, stream.id, nullptr);

@@ -1,5 +1,7 @@
 #include "server/rpc/h2_call.h"
 
+#include "api/contract/errors.h"
+#include "api/contract/limits.h"
 #include "server/rpc/grpc_wire.h"
 
 namespace regent::server {
@@ -17,10 +19,18 @@ void H2Call::Send(api::WireMessage message) {
     return;
   }
   if (finished_.load(std::memory_order_relaxed)) return;
-  size_t size_bytes = kMessagePrefixBytes;
-  for (const api::SharedBytes& piece : message) size_bytes += piece->size();
-  facts_.unsent->fetch_add(size_bytes, std::memory_order_relaxed);
-  outbox_->Post({.to = facts_.key, .message = std::move(message), .finish = std::nullopt});
+  const size_t size_bytes = kMessagePrefixBytes + api::SizeBytes(message);
+  facts_.backlog->unsent_bytes.fetch_add(size_bytes, std::memory_order_relaxed);
+  outbox_->Post(
+      {.to = facts_.key, .message = std::move(message), .finish = std::nullopt, .memory = {facts_.memory, size_bytes}});
+}
+
+bool H2Call::MustWait() {
+  const ResponseMemory::Pressure pressure = facts_.memory.pressure();
+  if (pressure < ResponseMemory::Pressure::kScarce)
+    return pressure == ResponseMemory::Pressure::kHigh && unsent_bytes() > 0;
+  facts_.backlog->waits_for_memory.store(true);
+  return true;
 }
 
 void H2Call::SendFrom(std::unique_ptr<api::MessageSource> source) {
@@ -33,8 +43,16 @@ void H2Call::Finish(absl::Status status) {
   CallOutput outgoing{.to = facts_.key, .message = std::nullopt, .finish = std::move(status)};
   // Do not touch answer_ on an error: another thread may be in Send.
   if (outgoing.finish->ok()) {
-    outgoing.message = std::move(answer_);
-    outgoing.source = std::move(source_);
+    const size_t bytes = source_ != nullptr    ? source_->held_bytes()
+                         : answer_.has_value() ? api::SizeBytes(*answer_)
+                                               : 0;
+    if (bytes > api::kSmallResponseBytes && facts_.memory.pressure() == ResponseMemory::Pressure::kExceeded) {
+      outgoing.finish = api::ErrResponseDropped();
+    } else {
+      outgoing.message = std::move(answer_);
+      outgoing.source = std::move(source_);
+      outgoing.memory = {facts_.memory, bytes};
+    }
   }
   outbox_->Post(std::move(outgoing));
 }

@@ -16,6 +16,7 @@
 #include "server/rpc/client_connection.h"
 #include "server/rpc/grpc_wire.h"
 #include "server/rpc/method_table.h"
+#include "server/runtime/response_memory.h"
 
 namespace regent::server {
 
@@ -31,6 +32,7 @@ struct CallOutput {
   std::unique_ptr<api::MessageSource> source = nullptr;
   std::optional<absl::Status> finish;
   std::unique_ptr<HttpResponse> http = nullptr;  // used instead of the others: the response to an HttpCall
+  ResponseMemory::Share memory{};                // until the stream counts the message
 };
 
 class CallOutbox {
@@ -39,7 +41,11 @@ class CallOutbox {
   virtual void Post(CallOutput outgoing) = 0;  // from any thread
 };
 
-using UnsentBytes = std::shared_ptr<std::atomic<size_t>>;
+// Shared by a streaming call and its stream.
+struct StreamBacklog {
+  std::atomic<size_t> unsent_bytes{0};
+  std::atomic<bool> waits_for_memory{false};  // the handler needs OnSent even if nothing is sent
+};
 
 // The facts about a connection that its calls share.
 struct H2Client {
@@ -57,7 +63,8 @@ class H2Call final : public api::Call {
     api::MonotonicTime deadline = api::MonotonicTime::max();
     Headers metadata;
     std::shared_ptr<const H2Client> client;
-    UnsentBytes unsent;  // null for a unary call
+    std::shared_ptr<StreamBacklog> backlog;  // null for a unary call
+    ResponseMemory& memory;                  // lives as long as the outbox
   };
 
   H2Call(std::shared_ptr<CallOutbox> outbox, Facts facts) : outbox_(std::move(outbox)), facts_(std::move(facts)) {}
@@ -73,8 +80,9 @@ class H2Call final : public api::Call {
   void SendFrom(std::unique_ptr<api::MessageSource> source) override;
   void Finish(absl::Status status) override;
   size_t unsent_bytes() const override {
-    return facts_.unsent == nullptr ? 0 : facts_.unsent->load(std::memory_order_relaxed);
+    return facts_.backlog == nullptr ? 0 : facts_.backlog->unsent_bytes.load(std::memory_order_relaxed);
   }
+  bool MustWait() override;
 
  private:
   const std::shared_ptr<CallOutbox> outbox_;

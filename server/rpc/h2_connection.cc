@@ -115,7 +115,9 @@ bool H2Connection::Flush() {
     }
     StartHeld();
     if (out_.empty()) break;
-    if (!WriteOut()) return false;
+    const bool is_sent = WriteOut();
+    out_memory_.Set(out_.size_bytes());
+    if (!is_sent) return false;
   }
   if (close_after_flush_ || (nghttp2_session_want_read(session_) == 0 && nghttp2_session_want_write(session_) == 0)) {
     dead_ = true;
@@ -133,6 +135,7 @@ bool H2Connection::WriteOut() {
       return false;
     }
     out_.Drop(sent.bytes);
+    out_stall_.OnSent(sent.bytes);
   }
   return true;
 }
@@ -191,7 +194,7 @@ void H2Connection::Fail(uint32_t error, std::string_view why) {
 // ---- requests ------------------------------------------------------------------------------------------------------
 
 void H2Connection::OnBeginHeaders(int32_t id) {
-  auto stream = std::make_unique<H2Stream>(id, MessageBytesMax());
+  auto stream = std::make_unique<H2Stream>(id, MessageBytesMax(), memory());
   nghttp2_session_set_stream_user_data(session_, id, stream.get());
   streams_.emplace(id, std::move(stream));
 }
@@ -280,13 +283,14 @@ void H2Connection::Reset(H2Stream& stream, std::string_view why) {
 void H2Connection::OpenCall(H2Stream& stream) {
   stream.started_at = stream.method->counters.Started();
   const bool is_unary = stream.method->method.kind == api::Method::Kind::kUnary;
-  if (!is_unary) stream.unsent = std::make_shared<std::atomic<size_t>>(0);
+  if (!is_unary) stream.backlog = std::make_shared<StreamBacklog>();
   stream.call = std::make_shared<H2Call>(environment_.outbox, H2Call::Facts{.key = {id_, stream.id},
                                                                             .is_unary = is_unary,
                                                                             .deadline = stream.deadline,
                                                                             .metadata = std::move(stream.metadata),
                                                                             .client = client_,
-                                                                            .unsent = stream.unsent});
+                                                                            .backlog = stream.backlog,
+                                                                            .memory = memory()});
   CountRequest(*stream.call, is_unary);
   if (is_unary) return;
   stream.open = std::make_shared<OpenStream>();
@@ -342,7 +346,7 @@ void H2Connection::OpenStalledWindows() {
 // A client that reads no answers must stop sending, because each of its messages can cause an answer.
 void H2Connection::OpenWindow(H2Stream& stream) {
   if (stream.window_bytes == 0) return;
-  if (stream.unsent != nullptr && stream.unsent->load(std::memory_order_relaxed) > kUnsentMax) return;
+  if (stream.backlog != nullptr && stream.backlog->unsent_bytes.load(std::memory_order_relaxed) > kUnsentMax) return;
   nghttp2_session_consume_stream(session_, stream.id, std::exchange(stream.window_bytes, 0));
 }
 
@@ -355,7 +359,7 @@ void H2Connection::TakeMessage(H2Stream& stream, ReceivedMessage message) {
                                    .stream = stream.open,
                                    .message = std::move(message),
                                    .message_bytes_max = MessageBytesMax()});
-  } else if (budget_.MayStart(size_bytes)) {
+  } else if (MayStart(size_bytes)) {
     StartUnary(stream, std::move(message));
   } else if (held_bytes_ + size_bytes > kHeldBytesMax) {
     Finish(stream, api::ErrTooManyRequests());
@@ -379,7 +383,7 @@ void H2Connection::StartUnary(H2Stream& stream, ReceivedMessage message) {
 void H2Connection::StartHeld() {
   while (!held_.empty()) {
     H2Stream& stream = *streams_.at(*held_.begin());
-    if (!stream.finish.has_value() && !budget_.MayStart(stream.held_request.bytes.size())) return;
+    if (!stream.finish.has_value() && !MayStart(stream.held_request.bytes.size())) return;
     held_.erase(held_.begin());
     held_bytes_ -= stream.held_request.bytes.size();
     if (!stream.finish.has_value()) StartUnary(stream, std::exchange(stream.held_request, {}));

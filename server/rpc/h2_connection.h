@@ -61,6 +61,10 @@ class H2Connection {
   bool Flush();
   // Checks deadlines and keepalive pings. Called about every 100 ms.
   void Tick(MonotonicTime now);
+  // Lets streams continue that Call::MustWait has stopped.
+  void WakeWaitingStreams();
+  // Returns the memory of responses that the client has stopped reading. Call it about once a second.
+  size_t ReviewReader();
   // Tells the client to start no further calls on this connection.
   void GoAway();
   // Ends all calls that have no status yet.
@@ -70,6 +74,7 @@ class H2Connection {
   bool drained() const { return streams_.empty() && out_.empty(); }
   size_t queued_bytes() const { return budget_.queued_bytes(); }  // unsent responses of unary calls
   uint64_t id() const { return id_; }
+  const std::string& peer() const { return client_->address; }
   int fd() const { return stream_.fd(); }
   bool is_secure() const { return stream_.ssl() != nullptr; }
 
@@ -105,6 +110,11 @@ class H2Connection {
   void StartUnary(H2Stream& stream, ReceivedMessage message);
   void StartHeld();
 
+  // Memory for responses (h2_memory.cc).
+  ResponseMemory& memory() const { return *environment_.options.response_memory; }
+  void CountMemory(H2Stream& stream);
+  bool MayStart(size_t request_bytes) const;
+
   // Requests that are not gRPC calls (h2_http.cc).
   bool IsForHttp(const H2Stream& stream) const;
   void OpenHttp(H2Stream& stream);
@@ -139,7 +149,9 @@ class H2Connection {
   Environment environment_;
   nghttp2_session* session_ = nullptr;
   std::unordered_map<int32_t, std::unique_ptr<H2Stream>> streams_;
-  ByteQueue out_;                  // waits for the socket
+  ByteQueue out_;  // waits for the socket
+  ResponseMemory::Share out_memory_{memory(), 0};
+  StallWatch out_stall_;
   size_t block_header_bytes_ = 0;  // of the current header block
   size_t turn_header_bytes_ = 0;
   bool paused_ = false;  // the session stopped in the middle of its input; paused_input_ is the rest

@@ -104,6 +104,7 @@ void H2Connection::AnswerHttp(H2Stream& stream, HttpResponse response) {
   nghttp2_submit_response(session_, stream.id, values.data(), values.size(), has_body ? &provider : nullptr);
   if (!has_body) return;
   stream.queue.Append(std::make_shared<const std::string>(std::move(response.body)));
+  CountMemory(stream);
   budget_.OnAnswer(stream.queue.size_bytes());
 }
 

@@ -1,5 +1,6 @@
 #include "server/rpc/h2_stream.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace regent::server {
@@ -23,16 +24,20 @@ void H2Stream::ReadFrom(std::unique_ptr<api::MessageSource> from) {
   queue.Append(MessagePrefix(source_bytes));
 }
 
-size_t H2Stream::Refill() {
+void H2Stream::Refill() {
   constexpr size_t kLittleBytes = 128 * 1024;
-  const size_t before = queue.size_bytes();
   while (source != nullptr && queue.size_bytes() < kLittleBytes) {
     const size_t queued = queue.size_bytes();
     AddParts(source->Next(), queue);
     source_bytes -= queue.size_bytes() - queued;
     if (source_bytes == 0) source = nullptr;
   }
-  return queue.size_bytes() - before;
+}
+
+// The pieces of a large message keep the whole message alive, so its memory returns only when the queue is empty.
+void H2Stream::CountMemory() {
+  if (source != nullptr) return memory.Set(std::max(queue.size_bytes(), source->held_bytes()));
+  memory.Set(queue.empty() ? 0 : std::max(queue.size_bytes(), memory.bytes()));
 }
 
 }  // namespace regent::server

@@ -12,11 +12,13 @@
 #include "server/rpc/h2_call.h"
 #include "server/rpc/h2_header_rules.h"
 #include "server/rpc/http_message.h"
+#include "server/rpc/stall_watch.h"
 
 namespace regent::server {
 
 struct H2Stream {
-  H2Stream(int32_t stream_id, size_t message_bytes_max) : id(stream_id), reader(message_bytes_max) {}
+  H2Stream(int32_t stream_id, size_t message_bytes_max, ResponseMemory& budget)
+      : id(stream_id), reader(message_bytes_max), memory(budget, 0) {}
 
   const int32_t id;
 
@@ -29,9 +31,9 @@ struct H2Stream {
   api::MonotonicTime started_at;  // for the metrics
   ServedMethod* method = nullptr;
   api::MonotonicTime deadline = api::MonotonicTime::max();
-  std::shared_ptr<api::Call> call;   // unary calls: until the request is complete
-  std::shared_ptr<OpenStream> open;  // streams only
-  UnsentBytes unsent;                // streams only
+  std::shared_ptr<api::Call> call;         // unary calls: until the request is complete
+  std::shared_ptr<OpenStream> open;        // streams only
+  std::shared_ptr<StreamBacklog> backlog;  // streams only
   MessageReader reader;
   size_t window_bytes = 0;       // received but not yet returned to the client's flow-control window
   bool got_request = false;      // unary calls: the request is complete
@@ -47,6 +49,8 @@ struct H2Stream {
 
   // The response.
   ByteQueue queue;
+  ResponseMemory::Share memory;  // of `queue` and `source`
+  StallWatch stall;
   std::unique_ptr<api::MessageSource> source;  // provides the data after `queue`; null: none
   size_t source_bytes = 0;                     // bytes left in `source`
   size_t promised_bytes = 0;                   // bytes of `queue` that belong to a frame already begun
@@ -58,8 +62,10 @@ struct H2Stream {
 
   void Add(const api::WireMessage& message, size_t size_bytes);
   void ReadFrom(std::unique_ptr<api::MessageSource> from);
-  // Reads more from `source` if the queue is short. Returns the number of bytes added to the queue.
-  size_t Refill();
+  // Reads more from `source` if the queue is short.
+  void Refill();
+  // Updates `memory` after a change of `queue` or `source`.
+  void CountMemory();
   // The size of an incomplete message or body.
   size_t partial_bytes() const { return reader.buffered_bytes() + (http == nullptr ? 0 : http->request.body.size()); }
   size_t unsent_answer_bytes() const { return queue.size_bytes() + source_bytes; }

@@ -17,6 +17,7 @@ namespace regent::server {
 namespace {
 
 constexpr Duration kTick = std::chrono::milliseconds(100);
+constexpr uint64_t kTicksPerSecond = std::chrono::seconds(1) / kTick;
 constexpr uint64_t kWakeUp = 0;  // connection IDs start at 1
 
 thread_local const H2Worker* this_worker = nullptr;  // the worker whose turn or handlers run on this thread
@@ -26,6 +27,7 @@ thread_local const H2Worker* this_worker = nullptr;  // the worker whose turn or
 H2Worker::H2Worker(const RpcEngine::Options& options, MethodTable& methods)
     : options_(options),
       methods_(methods),
+      memory_(options.response_memory),
       epoll_(epoll_create1(EPOLL_CLOEXEC)),
       wake_(eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)) {
   PCHECK(epoll_.get() >= 0 && wake_.get() >= 0);
@@ -249,9 +251,29 @@ void H2Worker::Send() {
 
 void H2Worker::TickAll(MonotonicTime now) {
   next_tick_ = now + kTick;
+  if (++ticks_ % kTicksPerSecond == 0) CloseStalledReaders();
   for (auto& [id, connection] : connections_) {
     connection->Tick(now);
+    if (!memory_->is_scarce()) connection->WakeWaitingStreams();
     dirty_.insert(connection.get());
+  }
+}
+
+// Clients treat a closed connection like a restart of the server: they resume their watches, and do not know the outcome of
+// their writes.
+void H2Worker::CloseStalledReaders() {
+  std::vector<std::pair<size_t, uint64_t>> stalled;  // bytes, connection
+  for (auto& [id, connection] : connections_) {
+    if (const size_t bytes = connection->ReviewReader(); bytes > 0) stalled.emplace_back(bytes, id);
+  }
+  if (!memory_->is_scarce()) return;
+  std::sort(stalled.rbegin(), stalled.rend());
+  for (const auto& [bytes, id] : stalled) {
+    if (memory_->pressure() == ResponseMemory::Pressure::kNone) return;
+    H2Connection* const connection = connections_.at(id).get();
+    methods_.refusals().Add(ClientRefusal::kTooMuchMemory, kStalledReaderClosed, connection->peer());
+    dirty_.erase(connection);
+    connections_.erase(id);
   }
 }
 

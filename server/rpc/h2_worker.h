@@ -56,6 +56,7 @@ class H2Worker final : public CallOutbox,
   void Send() ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_);
   void Adopt() ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_);
   void TickAll(MonotonicTime now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_);
+  void CloseStalledReaders() ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_);
   void AdvanceShutdown(MonotonicTime now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_);
   bool RunEvents();
   void RunResumed();
@@ -66,6 +67,7 @@ class H2Worker final : public CallOutbox,
 
   const RpcEngine::Options& options_;
   MethodTable& methods_;
+  const std::shared_ptr<ResponseMemory> memory_;  // calls may post after the options are gone
   const OwnedFd epoll_;
   const OwnedFd wake_;
   std::atomic<bool> sleeping_{false};
@@ -88,6 +90,7 @@ class H2Worker final : public CallOutbox,
   Phase phase_ ABSL_GUARDED_BY(turn_) = Phase::kServing;
 
   MonotonicTime next_tick_;  // used only by the thread
+  uint64_t ticks_ = 0;       // likewise
   std::thread thread_;
 };
 

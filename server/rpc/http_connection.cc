@@ -103,6 +103,7 @@ bool HttpConnection::SendSome() {
     return false;
   }
   unsent_offset_ += sent.bytes;
+  stall_.OnSent(sent.bytes);
   if (unsent_offset_ < unsent_.size()) return true;
   FreeMemory(unsent_);
   if (request_.keep_alive) {

@@ -15,6 +15,7 @@
 #include "server/net/byte_stream.h"
 #include "server/rpc/client_refusals.h"
 #include "server/rpc/http_receiver.h"
+#include "server/rpc/stall_watch.h"
 
 namespace regent::server {
 
@@ -42,6 +43,12 @@ class HttpConnection {
   size_t request_bytes() const { return receiver_.held_bytes() + request_.body.size(); }
   size_t answer_bytes() const { return unsent_.size(); }
 
+  // True if the client has stopped reading the response. Call it about once a second in phase kSending.
+  bool ReviewReader() {
+    stall_.OnSecond(unsent_.size() - unsent_offset_);
+    return stall_.stalled();
+  }
+
   Phase phase() const { return phase_; }
   int fd() const { return stream_.fd(); }
 
@@ -61,6 +68,7 @@ class HttpConnection {
   HttpRequest request_;
   std::string unsent_;
   size_t unsent_offset_ = 0;
+  StallWatch stall_;
   size_t drained_bytes_ = 0;
 };
 

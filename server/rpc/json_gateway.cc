@@ -11,6 +11,8 @@
 #include <string>
 #include <utility>
 
+#include "api/contract/errors.h"
+#include "api/contract/limits.h"
 #include "api/contract/message_json.h"
 #include "api/contract/proto/auth.pb.h"
 #include "api/contract/proto/cluster.pb.h"
@@ -146,6 +148,7 @@ class JsonGateway::Served : public std::enable_shared_from_this<Served> {
 
   Loop& executor_;
   const size_t message_bytes_max_;
+  const std::shared_ptr<ResponseMemory> memory_;
   MethodTable methods_;
   std::map<std::string, Endpoint, std::less<>> endpoints_;  // by HTTP path
   const api::MessageJson json_;
@@ -170,18 +173,38 @@ class JsonGateway::Served::HttpCall final : public api::Call {
   }
   api::MonotonicTime deadline() const override { return api::MonotonicTime::max(); }
   void Send(api::WireMessage message) override {
+    if (!Reserve(api::SizeBytes(message))) return Finish(api::ErrResponseDropped());
     for (const api::SharedBytes& piece : message) answer_ += *piece;
+  }
+  void SendFrom(std::unique_ptr<api::MessageSource> source) override {
+    if (!Reserve(source->size_bytes()))
+      return Finish(IsTooLarge(source->size_bytes()) ? api::ErrResponseTooLarge() : api::ErrNoResponseMemory());
+    while (answer_.size() < source->size_bytes()) {
+      for (const api::SharedBytes& piece : source->Next()) answer_ += *piece;
+    }
   }
   void Finish(absl::Status status) override {
     if (finished_.exchange(true)) return;
     served_->executor().Post(
         [served = served_, &endpoint = endpoint_, status = std::move(status), answer = std::move(answer_),
+         memory = std::move(memory_),
          done = std::move(done_)]() mutable { served->Respond(endpoint, status, answer, std::move(done)); });
   }
   size_t unsent_bytes() const override { return 0; }
 
  private:
+  // The message and its JSON are in memory at the same time.
+  bool IsTooLarge(size_t bytes) const { return bytes > served_->memory_->response_bytes_max() / 2; }
+  bool Reserve(size_t bytes) {
+    const bool is_exceeded = served_->memory_->pressure() == ResponseMemory::Pressure::kExceeded;
+    if (IsTooLarge(bytes) || (is_exceeded && bytes > api::kSmallResponseBytes)) return false;
+    memory_ = {*served_->memory_, bytes * 5 / 2};
+    answer_.reserve(bytes);
+    return true;
+  }
+
   const std::shared_ptr<Served> served_;
+  ResponseMemory::Share memory_;
   const Endpoint& endpoint_;
   Done done_;
   std::map<std::string, std::string, std::less<>> metadata_;  // the first value for each name
@@ -192,6 +215,7 @@ class JsonGateway::Served::HttpCall final : public api::Call {
 JsonGateway::Served::Served(Options options, Loop& executor, Metrics& metrics)
     : executor_(executor),
       message_bytes_max_(options.message_bytes_max),
+      memory_(std::move(options.response_memory)),
       methods_(std::move(options.methods), metrics, MetricsDetail::kBasic) {
   LinkGeneratedCode();
   for (const JsonRoute& route : kJsonRoutes) {

@@ -24,6 +24,7 @@
 #include "server/rpc/http_message.h"
 #include "server/runtime/loop.h"
 #include "server/runtime/metrics.h"
+#include "server/runtime/response_memory.h"
 
 namespace regent::server {
 
@@ -32,6 +33,7 @@ class JsonGateway {
   struct Options {
     std::vector<api::Method> methods;  // the same as those of the RPC engine
     size_t message_bytes_max = 2 * 1024 * 1024;
+    std::shared_ptr<ResponseMemory> response_memory = std::make_shared<ResponseMemory>();
   };
 
   // `executor` must outlive the gateway and all calls.

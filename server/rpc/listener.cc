@@ -125,6 +125,7 @@ class EpollListener final : public Listener {
   Queue idle_;  // connections in undecided_, and those in http_ that wait for a request
   Queue receiving_, sending_, closing_;
   size_t request_bytes_ = 0, answer_bytes_ = 0;  // sums over http_
+  ResponseMemory::Share answer_memory_{*options_.response_memory, 0};
 };
 
 absl::Status EpollListener::Open() {
@@ -359,6 +360,7 @@ void EpollListener::CountBytes(Http& http) {
   request_bytes_ +=
       http.connection.request_bytes() - std::exchange(http.request_bytes, http.connection.request_bytes());
   answer_bytes_ += http.connection.answer_bytes() - std::exchange(http.answer_bytes, http.connection.answer_bytes());
+  answer_memory_.Set(answer_bytes_);
 }
 
 void EpollListener::KeepLimits() {
@@ -395,6 +397,7 @@ void EpollListener::Close(uint64_t id) {
   if (http.queue != nullptr) http.queue->erase(http.order);
   request_bytes_ -= http.request_bytes;
   answer_bytes_ -= http.answer_bytes;
+  answer_memory_.Set(answer_bytes_);
   http_.erase(found);
 }
 
@@ -421,6 +424,12 @@ void EpollListener::Tick() {
   if (read(timer_.get(), &expirations, sizeof expirations) == sizeof expirations)
     now_ += static_cast<Ticks>(expirations);
   while (!closing_.empty() && http_.at(closing_.begin()->second).expires < now_) Close(closing_.begin()->second);
+  Queue stalled;
+  for (const auto& [order, id] : sending_) {
+    if (http_.at(id).connection.ReviewReader() && options_.response_memory->is_scarce()) stalled.emplace(order, id);
+  }
+  for (; !stalled.empty(); stalled.erase(stalled.begin()))
+    CloseOldest(stalled, ClientRefusal::kTooMuchMemory, kStalledReaderClosed);
   accepting_.Set(epoll_.get(), true);
 }
 

@@ -26,6 +26,7 @@
 #include "server/rpc/http_endpoints.h"
 #include "server/rpc/http_message.h"
 #include "server/runtime/metrics.h"
+#include "server/runtime/response_memory.h"
 
 namespace regent::server {
 
@@ -55,6 +56,7 @@ class Listener {
     std::chrono::seconds handshake_timeout{10};  // for TLS
     std::optional<TlsOptions> tls;               // set if an address has TLS
     bool certificates_name_users = false;        // see Call::certificate_name
+    std::shared_ptr<ResponseMemory> response_memory = std::make_shared<ResponseMemory>();
   };
 
   // Receive connections that speak HTTP/2, on any thread.

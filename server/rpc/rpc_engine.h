@@ -16,11 +16,13 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <vector>
 
 #include "api/service/call.h"
 #include "server/rpc/client_connection.h"
 #include "server/rpc/method_table.h"
+#include "server/runtime/response_memory.h"
 
 namespace regent::server {
 
@@ -39,6 +41,7 @@ class RpcEngine {
     MetricsDetail metrics_detail = MetricsDetail::kBasic;
     std::chrono::nanoseconds handshake_timeout = std::chrono::seconds(20);  // also for closing; not used by gRPC C++
     int threads = 1;
+    std::shared_ptr<ResponseMemory> response_memory = std::make_shared<ResponseMemory>();
   };
 
   virtual ~RpcEngine() = default;  // REQUIRES: Shutdown has returned

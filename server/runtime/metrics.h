@@ -56,6 +56,9 @@ struct Metrics {
                                         "1 if any single voter may fail without stopping the cluster, 0 if not."};
   Single<Gauge> regent_failure_tolerance{registry, "regent_failure_tolerance",
                                          "How many voters may fail without stopping the cluster."};
+  Single<Gauge> regent_response_memory_bytes{
+      registry, "regent_response_memory_bytes",
+      "The part of --response-memory-bytes that unread responses and watch events use."};
   Single<Gauge> regent_healing{registry, "regent_healing",
                                "1 if the cluster replaces lost voters by itself, 0 if not."};
   Family<Gauge> regent_members{registry, "regent_members", "Members, by role and state.", {"role", "state"}};

@@ -123,10 +123,11 @@ void WatchHub::Drop(Watcher& watcher, api::Revision cursor) {
 }
 
 bool WatchHub::Full(WatchStreamState& stream) {
-  if (stream.sink->unsent_bytes() <= options_.sink_bytes_max) return false;
+  const auto is_full = [&] { return stream.sink->unsent_bytes() > options_.sink_bytes_max || stream.sink->MustWait(); };
+  if (!is_full()) return false;
   // From now on the sink reports when it has drained. It may have drained just before, so look again.
   stream.wants_drained->store(true);
-  return stream.sink->unsent_bytes() > options_.sink_bytes_max;
+  return is_full();
 }
 
 bool WatchHub::Send(Watcher& watcher, std::vector<ReadyEvent>& events, api::Revision header) {

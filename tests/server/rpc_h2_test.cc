@@ -272,15 +272,16 @@ TEST(AnswerBudgetTest, TrustIsLostAtOnceAndWonBackSlowly) {
   EXPECT_EQ(started, 32);
   EXPECT_TRUE(budget.MayStart(2000)) << "a write";
   for (; started > 0; --started) budget.OnAnswer(100);
-  budget.OnGone(3200);
   for (; budget.MayStart(10) && started < 1500; ++started) budget.OnStart();
   EXPECT_EQ(started, 1500) << "small answers";
   budget.OnAnswer(20'000'000);
+  budget.OnQueued(0, 20'000'000);
   EXPECT_FALSE(budget.MayStart(10));
   EXPECT_TRUE(budget.MayStart(2000));
+  budget.OnQueued(0, 20'000'000);
   budget.OnAnswer(20'000'000);
   EXPECT_FALSE(budget.MayStart(2000)) << "queued answers block new calls";
-  budget.OnGone(40'000'000);
+  budget.OnQueued(40'000'000, 0);
   EXPECT_FALSE(budget.MayStart(10));
   budget.OnTick();
   EXPECT_TRUE(budget.MayStart(10));

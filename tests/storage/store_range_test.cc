@@ -68,7 +68,7 @@ TEST(StoreRange, AnAnswerInPartsIsTheWholeAnswerWhateverHappensMeanwhile) {
   std::vector<api::RangeResult> wholes, parts;
   for (const api::RangeRequest& request : requests) {
     wholes.push_back(*store.view()->Range(request));
-    parts.push_back(*store.view()->RangeInParts(request, 1000));
+    parts.push_back(*store.view()->RangeWithin(request, {.at_once_bytes = 1000}));
   }
   for (int i = 0; i < 300; i += 2) store.Put("k" + std::to_string(i), "new");
   store.Delete("k1", "k5");

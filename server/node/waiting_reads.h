@@ -1,0 +1,51 @@
+// Large reads that wait because memory for responses is scarce (server/runtime/response_memory.h). The newest one runs
+// first: under overload, the old ones mostly belong to the clients that cause it, or that have given up.
+//
+// Threads: any. The reads run on `loop`, one at a time.
+#pragma once
+
+#include <chrono>
+#include <deque>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/status/status.h"
+#include "server/runtime/loop.h"
+#include "server/runtime/mutex.h"
+#include "server/runtime/response_memory.h"
+
+namespace regent::server {
+
+class WaitingReads {
+ public:
+  static constexpr Duration kWaitMax = std::chrono::seconds(30);
+  static constexpr size_t kRequestBytesMax = 16 << 20;  // of all waiting reads; beyond it, the oldest ones fail
+
+  using Read = absl::AnyInvocable<void(absl::Status)>;
+
+  WaitingReads(Loop& loop, const ResponseMemory& memory) : loop_(loop), memory_(memory) {}
+
+  // Calls `read` once: with OK when there is memory, or with ErrNoResponseMemory or ErrStopped.
+  void Add(size_t request_bytes, Read read);
+  // Fails the waiting reads, and all later ones.
+  void Stop();
+
+ private:
+  struct Waiter {
+    MonotonicTime until;
+    size_t request_bytes = 0;
+    Read read;
+  };
+
+  void RunNext();
+  void FailOverdue();
+
+  Loop& loop_;
+  const ResponseMemory& memory_;
+  Mutex mutex_;
+  std::deque<Waiter> waiters_ ABSL_GUARDED_BY(mutex_);  // oldest first
+  size_t request_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
+  bool scheduled_ ABSL_GUARDED_BY(mutex_) = false;  // RunNext runs, or will
+  bool stopped_ ABSL_GUARDED_BY(mutex_) = false;
+};
+
+}  // namespace regent::server

@@ -1,0 +1,102 @@
+#include "server/part_options.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "api/contract/limits.h"
+#include "glog/logging.h"
+#include "server/config/auto_compaction.h"
+#include "server/runtime/clock.h"
+#include "server/version.h"
+
+namespace regent::server {
+namespace {
+
+std::vector<std::string> Texts(const std::vector<Url>& urls) {
+  std::vector<std::string> texts;
+  for (const Url& url : urls) texts.push_back(url.text);
+  return texts;
+}
+
+}  // namespace
+
+NodeOptions MakeNodeOptions(const Settings& settings, int64_t quota_bytes, const storage::NodeFacts& facts) {
+  NodeOptions options;
+  options.cluster_id = facts.identity.cluster_id;
+  options.member_id = facts.identity.node_id;
+  options.name = settings.name;
+  options.version = kRegentVersion;
+  options.peer_urls = Texts(settings.initial_advertise_peer_urls);
+  options.client_urls = Texts(settings.advertise_client_urls);
+  options.incarnation = facts.incarnation;
+  options.heartbeat_interval = settings.heartbeat_interval;
+  options.election_timeout = settings.election_timeout;
+  options.raft.pre_vote = settings.pre_vote;
+  // The leader sends a joining member up to this much in one turn of the raft loop. More would delay other requests.
+  options.raft.in_flight_bytes_max = 8 << 20;
+  options.strict_reconfiguration = settings.strict_reconfig_check;
+  options.learners_max = settings.max_learners;
+  options.request_bytes_max = settings.max_request_bytes;
+  options.quota_bytes = quota_bytes;
+  // At etcd's default, the store decides itself when to flush. Otherwise a flush every few seconds would write all data
+  // several times.
+  const Settings defaults;
+  if (settings.snapshot_count != defaults.snapshot_count) options.flush.entries_max = settings.snapshot_count;
+  options.flush.log_entries_kept =
+      settings.snapshot_catchup_entries == 0 ? defaults.snapshot_catchup_entries : settings.snapshot_catchup_entries;
+  options.slow_request = settings.warning_apply_duration;
+  if (settings.watch_progress_notify_interval.count() > 0) {
+    options.watch.progress_interval = settings.watch_progress_notify_interval;
+  }
+  if (settings.compaction_batch_limit > 0) options.purge.events_max = settings.compaction_batch_limit;
+  if (settings.compaction_sleep_interval.count() > 0) options.purge.pause = settings.compaction_sleep_interval;
+  const absl::StatusOr<AutoCompaction> compaction = ParseAutoCompaction(settings);
+  CHECK(compaction.ok()) << compaction.status() << " in validated settings";
+  options.compaction = {.period = compaction->period, .revisions = compaction->revisions};
+  options.comparison.interval = settings.corrupt_check_time;
+  if (settings.feature_gates.enabled("CompactHashCheck")) {
+    options.comparison.compaction_interval = settings.compact_hash_check_time;
+  }
+  options.comparison.at_start = settings.feature_gates.enabled("InitialCorruptCheck");
+  options.zone = settings.zone;
+  options.self_healing = settings.self_healing;
+  options.unix_seconds = UnixSeconds;
+  return options;
+}
+
+size_t ResponseMemoryBytes(const Settings& settings) {
+  return std::max<size_t>(settings.response_memory_bytes, 4 * MessageBytesMax(settings));
+}
+
+size_t MessageBytesMax(const Settings& settings) { return settings.max_request_bytes + RpcEngine::kOverheadBytes; }
+
+RpcEngine::Options MakeEngineOptions(const Settings& settings, std::vector<api::Method> methods) {
+  RpcEngine::Options options;
+  options.methods = std::move(methods);
+  options.max_request_bytes = settings.max_request_bytes;
+  // 0 means no limit, as in etcd.
+  options.max_concurrent_streams = settings.max_concurrent_streams == 0 ? UINT32_MAX : settings.max_concurrent_streams;
+  options.metrics_detail = settings.metrics == "extensive" ? MetricsDetail::kExtensive : MetricsDetail::kBasic;
+  options.keepalive_min_time = settings.grpc_keepalive_min_time;
+  options.keepalive_interval = settings.grpc_keepalive_interval;
+  options.keepalive_timeout = settings.grpc_keepalive_timeout;
+  return options;
+}
+
+HttpEndpoints::Options MakeHttpOptions(const Settings& settings) {
+  HttpEndpoints::Options options;
+  options.versions = [] {
+    return HttpEndpoints::Versions{.server = api::kServerVersion,
+                                   .cluster = api::kClusterVersion,
+                                   .storage = api::kStorageVersion,
+                                   .regent = std::string(kRegentVersion)};
+  };
+  options.request_timeout = api::kRequestTimeoutBase + 2 * settings.election_timeout;
+  options.cors = settings.cors;
+  options.host_whitelist = settings.host_whitelist;
+  options.command_line = settings.command_line;
+  return options;
+}
+
+}  // namespace regent::server

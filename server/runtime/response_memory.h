@@ -1,0 +1,64 @@
+// The budget for everything that clients have not read yet: responses, slices of ranges and watch events, on all
+// connections. Each holder of such bytes has a Share. The producers look at the pressure:
+//
+//   kNone      below 1/4
+//   kSome      from 1/4   A range is read only as fast as it is sent.
+//   kHigh      from 1/2   A stream gets its next message only when it has sent the previous one.
+//   kScarce    from 3/4   Large reads and all streams wait. Connections that do not read are closed.
+//   kExceeded  from 1     Large responses that cannot wait, such as those of writes, are dropped.
+//
+// A response is counted when it is complete, so each producing thread can exceed the budget by one response. Events that
+// several watchers share count once for each.
+//
+// Threads: any. A Share has one owner at a time, and must not outlive the budget.
+#pragma once
+
+#include <algorithm>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <utility>
+
+namespace regent::server {
+
+class ResponseMemory {
+ public:
+  enum class Pressure : uint8_t { kNone, kSome, kHigh, kScarce, kExceeded };
+
+  class Share {
+   public:
+    Share() = default;
+    Share(ResponseMemory& memory, size_t bytes) : memory_(&memory) { Set(bytes); }
+    Share(Share&& other) noexcept : memory_(other.memory_), bytes_(std::exchange(other.bytes_, 0)) {}
+    Share& operator=(Share&& other) noexcept {
+      std::swap(memory_, other.memory_);
+      std::swap(bytes_, other.bytes_);
+      return *this;
+    }
+    ~Share() { Set(0); }
+
+    // REQUIRES: the share belongs to a budget.
+    void Set(size_t bytes) {
+      if (bytes != bytes_)
+        memory_->used_bytes_.fetch_add(bytes - std::exchange(bytes_, bytes), std::memory_order_relaxed);
+    }
+    size_t bytes() const { return bytes_; }
+
+   private:
+    ResponseMemory* memory_ = nullptr;
+    size_t bytes_ = 0;
+  };
+
+  explicit ResponseMemory(size_t budget_bytes = SIZE_MAX) : budget_bytes_(budget_bytes) {}
+
+  Pressure pressure() const { return static_cast<Pressure>(std::min<size_t>(used_bytes() / (budget_bytes_ / 4), 4)); }
+  bool is_scarce() const { return pressure() >= Pressure::kScarce; }
+  size_t used_bytes() const { return used_bytes_.load(std::memory_order_relaxed); }
+  size_t response_bytes_max() const { return budget_bytes_ / 2; }  // that one response may hold in memory
+
+ private:
+  const size_t budget_bytes_;
+  std::atomic<size_t> used_bytes_{0};
+};
+
+}  // namespace regent::server
