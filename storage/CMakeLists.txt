@@ -7,7 +7,7 @@ regent_library(regent_log DEPS regent_contract regent_raft absl::status absl::st
 # The tests recover logs hundreds of thousands of times: optimise this library in debug builds, too.
 target_compile_options(regent_log PRIVATE $<$<CONFIG:Debug>:-O1>)
 
-set(rocks_sources rocks_engine.cc rocks_log.cc rocks_reader.cc)
+set(rocks_sources rocks_engine.cc rocks_full_disk.cc rocks_log.cc rocks_reader.cc rocks_space.cc rocks_versions.cc)
 regent_library(regent_storage DEPS regent_log regent_contract regent_raft absl::status absl::statusor absl::flat_hash_map glog::glog
                EXCLUDE memory_engine.cc ${log_sources} ${rocks_sources})
 regent_library(regent_memory_engine DEPS regent_storage SOURCES memory_engine.cc)

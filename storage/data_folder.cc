@@ -58,8 +58,8 @@ bool Contains(const std::vector<std::string>& names, std::string_view wanted) {
 }
 
 bool IsOwnName(const std::string& name) {
-  constexpr std::array<std::string_view, 7> kNames = {"lock",         "wal",           "snap",    "reserve",
-                                                      "identity.new", "store-current", "identity"};
+  constexpr std::array<std::string_view, 8> kNames = {"lock",          "wal",          "snap",          "reserve",
+                                                      "reserve-start", "identity.new", "store-current", "identity"};
   return std::find(kNames.begin(), kNames.end(), name) != kNames.end() || name.starts_with(kStorePrefix);
 }
 

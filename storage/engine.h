@@ -9,7 +9,7 @@
 //  * Rows are ordered bytewise, as unsigned bytes.
 //  * A failed read or write, and a checksum mismatch, end the process: the store never guesses.
 //
-// Threads: only the owner of the state machine calls Write and DropRange; any thread may call the rest. An iterator is
+// Threads: only the owner of the state machine calls Write; any thread may call the rest. An iterator is
 // used by the thread that created it, and is destroyed before the engine.
 #pragma once
 
@@ -84,6 +84,30 @@ enum class Scope : uint8_t {
   kAll,     // a single pass over very many rows, which must not evict others from the caches
 };
 
+// The disk space of an engine. Threads: any.
+class EngineSpace {
+ public:
+  struct Use {
+    uint64_t file_bytes = 0;
+    // The free space that remains after a flush and a compaction. Negative: they do not fit.
+    int64_t spare_bytes = 0;
+  };
+
+  virtual ~EngineSpace() = default;
+  virtual Use Measure() const = 0;
+
+  // Between these two calls, a full disk is no error: flushes wait for space, and compactions are postponed. Stop is final;
+  // it ends waiting flushes and Defragment.
+  virtual void Start() = 0;
+  virtual void Stop() = 0;
+  // Pauses and resumes compactions. Call it about once a second, on a thread that may block.
+  virtual void Maintain() = 0;
+
+  // Rewrites files until deleted rows take no space, beside reads and writes. ResourceExhausted: not even the first step
+  // fits on the disk.
+  [[nodiscard]] virtual absl::Status Defragment() = 0;
+};
+
 class Engine {
  public:
   virtual ~Engine() = default;
@@ -103,10 +127,6 @@ class Engine {
   // The value that the row would have after a crash at this moment.
   virtual std::optional<std::string> GetPersisted(std::string_view row) const = 0;
 
-  // Frees the disk space of rows in [begin, end) where this is cheap. Only an optimisation: rows may remain, or return
-  // after a crash.
-  virtual void DropRange(std::string_view begin, std::string_view end) = 0;
-
   // Creates a durable copy in the new folder `directory`, for snapshots, while writes continue. The copy holds
   // everything written before the call and equals the state after a crash at some moment during the call. Returns the
   // values of `rows` in the copy. An engine may answer Unimplemented.
@@ -115,6 +135,9 @@ class Engine {
 
   // Distinguishes this engine from the ones that it replaced on this node, when a snapshot was installed.
   virtual uint64_t generation() const = 0;
+
+  // Null if the engine has no disk.
+  virtual EngineSpace* space() { return nullptr; }
 };
 
 }  // namespace regent::storage

@@ -137,6 +137,13 @@ absl::StatusOr<bool> LogFolder::PrepareSpare() {
   return end < wanted;
 }
 
+absl::Status LogFolder::DropSpares() {
+  filling_.reset();
+  for (; !spares_.empty(); spares_.pop_back())
+    REGENT_RETURN_IF_ERROR(files_.Remove(directory_ + "/" + spares_.back().name));
+  return absl::OkStatus();
+}
+
 uint64_t LogFolder::spare_bytes() const {
   uint64_t bytes = 0;
   for (const Spare& spare : spares_) bytes += spare.bytes;

@@ -57,6 +57,7 @@ class LogFolder {
 
   // Runs one step of preparing a spare file for the next segment; returns true while there is more to do.
   absl::StatusOr<bool> PrepareSpare();
+  [[nodiscard]] absl::Status DropSpares();
 
   [[nodiscard]] absl::Status Sync() { return files_.SyncFolder(directory_); }
   uint64_t spare_bytes() const;

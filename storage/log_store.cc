@@ -53,6 +53,7 @@ class SegmentedLog : public LogStore {
   absl::Status SaveHardState(const raft::HardState& state) override;
   absl::StatusOr<std::vector<raft::Entry>> Read(raft::Index from, size_t bytes_max) override;
   absl::Status Release(raft::Index through) override;
+  absl::Status DropSpares() override { return failed_.ok() ? Fence(folder_.DropSpares()) : failed_; }
   absl::Status Reset(raft::Index base_index, raft::Term base_term) override;
   bool MarkWanted() const override { return writer_.entries_unmarked(); }
   absl::Status WriteMark() override;

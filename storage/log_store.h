@@ -108,6 +108,9 @@ class LogStore {
   // below `through` stays in the log as its base.
   [[nodiscard]] virtual absl::Status Release(raft::Index through) = 0;
 
+  // Deletes the files that are kept for later segments, to free disk space.
+  [[nodiscard]] virtual absl::Status DropSpares() = 0;
+
   // Restarts the log after a snapshot: discards all entries; the next one has the index base_index + 1.
   [[nodiscard]] virtual absl::Status Reset(raft::Index base_index, raft::Term base_term) = 0;
 

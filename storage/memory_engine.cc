@@ -142,16 +142,6 @@ std::optional<std::string> MemoryEngine::GetPersisted(std::string_view row) cons
   return found->second;
 }
 
-// Takes effect on the durable rows at once, as dropping files does in production. Unflushed batches may restore rows.
-void MemoryEngine::DropRange(std::string_view begin, std::string_view end) {
-  const std::lock_guard<std::mutex> lock(mutex_);
-  ++sequence_;
-  const auto first = disk_->rows.lower_bound(begin);
-  const auto last = disk_->rows.lower_bound(end);
-  for (auto row = first; row != last; ++row) Set(row->first, std::nullopt);
-  disk_->rows.erase(first, last);
-}
-
 namespace {
 
 constexpr char kRowsFile[] = "/rows";

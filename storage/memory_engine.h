@@ -35,7 +35,6 @@ class MemoryEngine : public Engine {
   void Write(const Batch& batch) override;
   [[nodiscard]] absl::Status Flush() override;
   std::optional<std::string> GetPersisted(std::string_view row) const override;
-  void DropRange(std::string_view begin, std::string_view end) override;
   [[nodiscard]] absl::StatusOr<RowValues> Checkpoint(const std::string& directory,
                                                      const std::vector<std::string>& rows) override;
   uint64_t generation() const override { return generation_; }

@@ -2,6 +2,9 @@
 // releasing the reserve lets them continue. A small part of the reserve is kept for the next start, because opening the
 // store and writing the first entry of a term need space, too.
 //
+// The two parts are the files `path` and `path`-start. Each is released whole, because btrfs frees nothing when a file is
+// shortened.
+//
 // Owner: the code that starts the node, then the log loop.
 #pragma once
 
@@ -39,7 +42,10 @@ class ReserveFile {
   bool space_is_low() const { return space_is_low_; }
 
  private:
-  absl::Status KeepForStart(File& file, uint64_t free_bytes);
+  std::string start_path() const { return path_ + "-start"; }
+  absl::StatusOr<uint64_t> MissingBytes(const std::string& path, uint64_t bytes);
+  absl::Status Take(const std::string& path, uint64_t bytes);
+  absl::Status Release(const std::string& path);
 
   Files& files_;
   const std::string path_;

@@ -1,7 +1,6 @@
 #include "storage/rocks_engine.h"
 
 #include <algorithm>
-#include <atomic>
 #include <utility>
 #include <vector>
 
@@ -13,8 +12,6 @@
 #include "rocksdb/env.h"
 #include "rocksdb/file_system.h"
 #include "rocksdb/filter_policy.h"
-#include "rocksdb/listener.h"
-#include "rocksdb/rate_limiter.h"
 #include "rocksdb/slice_transform.h"
 #include "rocksdb/table.h"
 #include "rocksdb/utilities/checkpoint.h"
@@ -22,6 +19,8 @@
 #include "storage/keys.h"
 #include "storage/rocks_log.h"
 #include "storage/rocks_manifest.h"
+#include "storage/rocks_space.h"
+#include "storage/rocks_versions.h"
 
 namespace regent::storage {
 namespace {
@@ -48,15 +47,6 @@ class EventRowTransform final : public rocksdb::SliceTransform {
   const char* Name() const override { return "regent.EventRow.1"; }
   bool InDomain(const rocksdb::Slice& row) const override { return row.size() > 1 && row[0] == kEventRows; }
   rocksdb::Slice Transform(const rocksdb::Slice& row) const override { return rocksdb::Slice(row.data(), 1); }
-};
-
-// After a failed flush or compaction, this RocksDB release may hang or leak. The log can replay everything, so stop.
-class FailStop final : public rocksdb::EventListener {
- public:
-  void OnBackgroundError(rocksdb::BackgroundErrorReason reason, rocksdb::Status* error) override {
-    LOG(FATAL) << "a background job of the store failed (reason " << static_cast<int>(reason)
-               << "): " << error->ToString();
-  }
 };
 
 class RocksIterator final : public RowIterator {
@@ -93,26 +83,12 @@ class RocksIterator final : public RowIterator {
   std::unique_ptr<rocksdb::Iterator> iterator_;
 };
 
-// UINT64_MAX: unknown.
-uint64_t FreeBytesOf(rocksdb::Env& environment, const std::string& folder) {
-  uint64_t bytes = 0;
-  const rocksdb::Status status = environment.GetFreeSpace(folder, &bytes);
-  return status.ok() ? bytes : UINT64_MAX;
-}
-
-// A compaction that runs out of disk space ends the process, and would do so again after every restart. So if there is
-// no space for one more file, the store is opened with compactions disabled.
-bool HasRoomToCompact(uint64_t free_bytes, const rocksdb::Options& options) {
-  return free_bytes >= options.target_file_size_base;
-}
-
 class RocksEngine final : public Engine {
  public:
-  RocksEngine(std::unique_ptr<rocksdb::DB> db, uint64_t generation, RocksMutant mutant)
-      : db_(std::move(db)),
-        generation_(generation),
-        mutant_(mutant),
-        compacts_(!db_->GetOptions().disable_auto_compactions) {}
+  RocksEngine(std::shared_ptr<FullDiskGuard> guard, std::unique_ptr<rocksdb::DB> db, uint64_t generation,
+              RocksMutant mutant)
+      : guard_(std::move(guard)), db_(std::move(db)), space_(*db_, *guard_), generation_(generation), mutant_(mutant) {}
+  ~RocksEngine() override { space_.Stop(); }
 
   bool Get(std::string_view row, std::string* value) const override { return Read(Checked(), row, value); }
 
@@ -137,11 +113,12 @@ class RocksEngine final : public Engine {
   }
 
   absl::Status Flush() override {
-    if (!compacts_ && HasRoomToCompact(FreeBytes(), db_->GetOptions())) CompactFromNowOn();
-    if (FreeBytes() < UnflushedBytes()) return absl::ResourceExhaustedError("too little space to flush the store");
+    if (!space_.FlushFits()) return absl::ResourceExhaustedError("too little space to flush the store");
     rocksdb::FlushOptions options;
     options.wait = true;
+    options.allow_write_stall = true;  // otherwise it waits for compactions, which may not fit on the disk
     const rocksdb::Status status = db_->Flush(options);
+    if (status.IsNoSpace()) return absl::ResourceExhaustedError("the disk became full during a flush of the store");
     if (!status.ok()) return absl::InternalError("the store cannot be flushed: " + status.ToString());
     return absl::OkStatus();
   }
@@ -152,14 +129,6 @@ class RocksEngine final : public Engine {
     std::string value;
     if (!Read(options, row, &value)) return std::nullopt;
     return value;
-  }
-
-  void DropRange(std::string_view begin, std::string_view end) override {
-    const rocksdb::Slice first = ToSlice(begin);
-    const rocksdb::Slice last = ToSlice(end);
-    const rocksdb::Status status =
-        rocksdb::DeleteFilesInRange(db_.get(), db_->DefaultColumnFamily(), &first, &last, /*include_end=*/false);
-    LOG_IF(WARNING, !status.ok()) << "cannot delete the files of purged events: " << status.ToString();
   }
 
   // The checkpoint contains what Flush made durable. A log_size_for_flush above 0 skips RocksDB's additional flush of
@@ -175,6 +144,7 @@ class RocksEngine final : public Engine {
   }
 
   uint64_t generation() const override { return generation_; }
+  EngineSpace* space() override { return &space_; }
 
  private:
   rocksdb::ReadOptions Checked() const {
@@ -195,9 +165,8 @@ class RocksEngine final : public Engine {
     options.wal_dir.clear();
     options.max_open_files = 100;  // a low limit makes RocksDB open tables only when they are read
     options.skip_stats_update_on_db_open = true;
-    rocksdb::DB* opened = nullptr;
-    rocksdb::Status status = rocksdb::DB::OpenForReadOnly(options, directory, &opened);
-    const std::unique_ptr<rocksdb::DB> copy(opened);
+    std::unique_ptr<rocksdb::DB> copy;
+    rocksdb::Status status = OpenRocks(options, directory, RocksAccess::kReadOnly, &copy);
     RowValues values;
     for (size_t i = 0; i < rows.size() && status.ok(); ++i) {
       std::string value;
@@ -209,29 +178,17 @@ class RocksEngine final : public Engine {
     return values;
   }
 
-  uint64_t FreeBytes() const { return FreeBytesOf(*db_->GetEnv(), db_->GetName()); }
-
-  uint64_t UnflushedBytes() const {
-    uint64_t bytes = 0;
-    return db_->GetIntProperty(rocksdb::DB::Properties::kCurSizeAllMemTables, &bytes) ? bytes : 0;
-  }
-
-  void CompactFromNowOn() {
-    if (compacts_.exchange(true)) return;
-    const rocksdb::Status set = db_->SetOptions({{"disable_auto_compactions", "false"}});
-    LOG(INFO) << "the disk has free space again: compactions resume" << (set.ok() ? "" : ": " + set.ToString());
-  }
-
   bool Read(const rocksdb::ReadOptions& options, std::string_view row, std::string* value) const {
     const rocksdb::Status status = db_->Get(options, ToSlice(row), value);
     CHECK(status.ok() || status.IsNotFound()) << "the store cannot be read: " << status.ToString();
     return status.ok();
   }
 
+  const std::shared_ptr<FullDiskGuard> guard_;
   const std::unique_ptr<rocksdb::DB> db_;
+  RocksSpace space_;
   const uint64_t generation_;
   const RocksMutant mutant_;
-  std::atomic<bool> compacts_;
 };
 
 // For RocksOptions::unsafe_no_sync: every sync reports success without syncing.
@@ -333,7 +290,7 @@ rocksdb::Options MakeOptions(const RocksOptions& options) {
   if (options.environment != nullptr) result.env = options.environment;
   result.create_if_missing = true;
   result.paranoid_checks = true;
-  result.fail_if_options_file_error = !options.options_file_may_fail;  // an error here means that the disk fails
+  RequireOptionsFile(!options.options_file_may_fail, result);  // an error here means that the disk fails
   result.write_buffer_manager = std::make_shared<rocksdb::WriteBufferManager>(options.memory_bytes / 2, cache);
   result.write_buffer_size = memtable_bytes;
   result.max_write_buffer_number = 4;
@@ -348,7 +305,7 @@ rocksdb::Options MakeOptions(const RocksOptions& options) {
   // compaction processes the row.
   result.enable_blob_files = true;
   result.min_blob_size = kBlobBytesMin;
-  result.blob_file_size = 4 * memtable_bytes;
+  result.blob_file_size = memtable_bytes * 5 / 4;  // one flush; collecting a file needs that much free space
   result.blob_compression_type = result.compression;
   result.blob_cache = cache;
   result.enable_blob_garbage_collection = true;
@@ -357,10 +314,12 @@ rocksdb::Options MakeOptions(const RocksOptions& options) {
   result.level_compaction_dynamic_level_bytes = true;
   result.target_file_size_base = memtable_bytes;
   result.max_bytes_for_level_base = 4 * memtable_bytes;
+  result.max_compaction_bytes = 16 * memtable_bytes;
+  CHECK_LE(options.background_threads, 2u);
   result.max_background_jobs = static_cast<int>(options.background_threads);
   // Not tuned automatically: RocksDB's tuning lowers the rate to a twentieth after ten idle seconds, and raises it by 5% in
   // ten seconds. The flushes of the next burst would take so long that writes stop.
-  result.rate_limiter.reset(rocksdb::NewGenericRateLimiter(static_cast<int64_t>(options.flush_bytes_per_second)));
+  result.rate_limiter = MakeRateLimiter(options.flush_bytes_per_second);
   result.bytes_per_sync = 1 << 20;
   result.allow_fallocate = false;  // it would use up the space of a nearly full disk without benefit
   result.avoid_flush_during_shutdown = true;
@@ -370,7 +329,6 @@ rocksdb::Options MakeOptions(const RocksOptions& options) {
   result.max_manifest_file_size = 16 << 20;
   result.stats_dump_period_sec = 0;
   result.stats_persist_period_sec = 0;
-  result.listeners.push_back(std::make_shared<FailStop>());
   return result;
 }
 
@@ -398,22 +356,25 @@ bool CutManifest(rocksdb::Env* environment, const std::string& directory) {
 
 absl::StatusOr<std::shared_ptr<Engine>> OpenRocksEngine(const std::string& directory, uint64_t generation,
                                                         const RocksOptions& options) {
-  rocksdb::DB* db = nullptr;
   rocksdb::Options rocks = MakeOptions(options);
-  const size_t slash = directory.find_last_of('/');
-  const std::string parent = slash == std::string::npos ? "." : directory.substr(0, slash + 1);
-  rocks.disable_auto_compactions = !HasRoomToCompact(FreeBytesOf(*rocks.env, parent), rocks);
-  LOG_IF(WARNING, rocks.disable_auto_compactions) << "the disk is nearly full: compactions of the store are disabled";
   // Otherwise Open logs an error about the missing directory.
   rocksdb::Status status = rocks.env->CreateDirIfMissing(directory);
-  if (status.ok()) status = rocksdb::DB::Open(rocks, directory, &db);
-  if (status.IsCorruption() && CutManifest(rocks.env, directory)) status = rocksdb::DB::Open(rocks, directory, &db);
+  const auto guard = std::make_shared<FullDiskGuard>(*rocks.env, directory);
+  rocks.listeners.push_back(guard);
+  if (options.environment == nullptr) rocks.env = guard->environment();  // that of a test has its own threads
+  // A compaction must not take the space that the rest of the start needs.
+  rocks.disable_auto_compactions = guard->FreeBytes() < rocks.target_file_size_base;
+  LOG_IF(WARNING, rocks.disable_auto_compactions) << "the disk is nearly full: compactions of the store are disabled";
+  std::unique_ptr<rocksdb::DB> db;
+  const auto open = [&] { return OpenRocks(rocks, directory, RocksAccess::kReadWrite, &db); };
+  if (status.ok()) status = open();
+  if (status.IsCorruption() && CutManifest(rocks.env, directory)) status = open();
   if (status.IsNoSpace()) {
     return absl::ResourceExhaustedError("the disk is full, and the store in " + directory +
                                         " cannot be opened: free some disk space, and start again");
   }
   if (!status.ok()) return absl::DataLossError("the store in " + directory + " cannot be opened: " + status.ToString());
-  return std::make_shared<RocksEngine>(std::unique_ptr<rocksdb::DB>(db), generation, options.mutant);
+  return std::make_shared<RocksEngine>(guard, std::move(db), generation, options.mutant);
 }
 
 }  // namespace regent::storage

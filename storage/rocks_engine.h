@@ -1,5 +1,6 @@
 // The engine based on RocksDB. It uses one column family, one memory budget and no RocksDB write-ahead log, because the
-// Raft log can replay all writes. The first background error ends the process; the next start replays the log.
+// Raft log can replay all writes. A background error other than a full disk (rocks_full_disk.h) ends the process; the
+// next start replays the log.
 #pragma once
 
 #include <cstdint>
@@ -30,8 +31,8 @@ struct RocksOptions {
   // The maximum rate of flushes and compactions together. They use no more than they need, because the log syncs to the
   // same disk.
   uint64_t flush_bytes_per_second = 128 << 20;
-  uint32_t background_threads = 2;
-  bool unsafe_no_sync = false;  // never sync any file of the store: for tests whose data may be lost
+  uint32_t background_threads = 2;  // at most 2, one for flushes and one for compactions: third_party/README.md
+  bool unsafe_no_sync = false;      // never sync any file of the store: for tests whose data may be lost
   // Files and threads. Null: those of the operating system. A test's own environment must outlive the engine.
   rocksdb::Env* environment = nullptr;
   bool options_file_may_fail = false;  // for test environments that omit RocksDB's OPTIONS file

@@ -11,6 +11,7 @@
 #include "rocksdb/sst_file_reader.h"
 #include "storage/key_tally.h"
 #include "storage/rocks_log.h"
+#include "storage/rocks_versions.h"
 
 namespace regent::storage {
 namespace {
@@ -88,14 +89,14 @@ absl::StatusOr<std::unique_ptr<RocksReader>> RocksReader::Open(const std::string
   options.paranoid_checks = true;
   options.info_log = MakeRocksLog(rocksdb::FATAL_LEVEL);
   options.max_open_files = 100;
-  rocksdb::DB* db = nullptr;
-  const rocksdb::Status status = rocksdb::DB::OpenForReadOnly(options, directory, &db);
+  std::unique_ptr<rocksdb::DB> db;
+  const rocksdb::Status status = OpenRocks(options, directory, RocksAccess::kReadOnly, &db);
   if (!status.ok()) {
     const std::string table = FindDamagedTable(options, directory);
     return absl::DataLossError("the store in " + directory +
                                " cannot be opened: " + (table.empty() ? status.ToString() : table));
   }
-  return std::make_unique<Reader>(std::unique_ptr<rocksdb::DB>(db), directory);
+  return std::make_unique<Reader>(std::move(db), directory);
 }
 
 }  // namespace regent::storage

@@ -86,6 +86,10 @@ class Machine final : public StateMachine {
   absl::StatusOr<SnapshotFacts> Checkpoint(const std::string& folder) override;
   void Replace(std::shared_ptr<Engine> engine) override { Load(std::move(engine)); }
   absl::StatusOr<raft::Index> PersistedApplied() const override;
+  std::shared_ptr<EngineSpace> space() const override {
+    const std::shared_ptr<Engine> engine = engine_.Load();
+    return {engine, engine->space()};
+  }
   uint64_t digest() const override { return mvcc_->counters().digest; }
 
  private:

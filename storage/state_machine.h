@@ -160,6 +160,9 @@ class StateMachine {
   // Existing views of the old state remain valid.
   virtual void Replace(std::shared_ptr<Engine> engine) = 0;
 
+  // Of the current engine; null if it has no disk. From any thread.
+  virtual std::shared_ptr<EngineSpace> space() const { return nullptr; }
+
   // A digest over the logical operations of all entries. All members have the same digest at the same index.
   virtual uint64_t digest() const = 0;
 };

@@ -85,6 +85,11 @@ MemberReports::Judgement MemberReports::Judge(raft::NodeId id) const {
   return peer == peers_.end() ? Judgement() : peer->second.judgement;
 }
 
+bool MemberReports::ReportsFullDisk(raft::NodeId id) const {
+  const auto peer = peers_.find(id);
+  return peer != peers_.end() && peer->second.reports && !peer->second.report.has_space;
+}
+
 std::vector<raft::NodeId> MemberReports::Running() const {
   std::vector<raft::NodeId> running;
   for (const auto& [id, peer] : peers_) {

@@ -74,6 +74,9 @@ class MemberReports {
   // The leader has been the same for 3 E, so the judgements of all members are complete.
   bool settled() const { return settled_; }
 
+  // Whether the last report of the member said that its disk is full.
+  bool ReportsFullDisk(raft::NodeId id) const;
+
  private:
   struct Peer {
     MemberReport report;

@@ -28,7 +28,6 @@ Node::Node(NodeSeams seams, NodeOptions options, NodeStart start)
       reads_(replica_),
       backups_(replica_, reads_),
       leases_(replica_, proposer_),
-      space_alarm_(replica_, proposer_),
       compactor_(seams_.raft_loop, seams_.state_machine, options_.compaction,
                  {.leads = [this] { return leases_.keeper().leading(); },
                   .compact =
@@ -37,6 +36,7 @@ Node::Node(NodeSeams seams, NodeOptions options, NodeStart start)
                       }}),
       membership_(replica_, proposer_, std::move(start.named),
                   {.on_changed = [this] { DecideLocal(); }, .leads = [this] { return leases_.keeper().leading(); }}),
+      space_alarm_(replica_, proposer_, membership_.reports),
       comparison_(replica_, proposer_, reads_, membership_.directory, [this] { return leases_.keeper().leading(); }),
       zones_(replica_, proposer_, membership_.directory, [this] { return leases_.keeper().leading(); }),
       snapshots_(replica_, proposer_.random().Next(),
@@ -59,7 +59,7 @@ Replica::Events Node::MakeEvents() {
                 membership_.directory.OnAlarms();
               },
           .on_members = [this] { membership_.directory.OnApplied(); },
-          .on_room_low = [this] { space_alarm_.OnRoomLow(); },
+          .on_room_changed = [this] { space_alarm_.OnRoomChanged(); },
           .on_leases = [this](const auto& changes) { leases_.keeper().OnChanges(changes); },
           .on_over_quota = [this](auto refused) { space_alarm_.Raise(std::move(refused)); },
           .on_role = [this](const raft::RoleChange& change) { OnRole(change); },
@@ -92,8 +92,10 @@ void Node::Start(Loop::Task ready) {
     replica_.applier.WhenApplied(shown.committed, [this] { replica_.shows_state.store(true); });
   }
   if (PLANTED(options_.mutants.show_flushed_state)) replica_.shows_state.store(true);
+  replica_.log.WatchSpace();
   seams_.apply_loop.Post([this] {
     replica_.flusher.Start();
+    replica_.defragmenter.Start();
     replica_.purger.Kick();  // resumes a purge that a restart interrupted
   });
   seams_.raft_loop.Post([this] {
@@ -105,6 +107,7 @@ void Node::Start(Loop::Task ready) {
 void Node::OnTick() {
   leases_.Tick();
   membership_.Tick();
+  space_alarm_.Review();
   comparison_.Tick();
   zones_.Tick();
   snapshots_.Tick();
@@ -137,7 +140,7 @@ void Node::OnTermApplied(raft::RoleChange change) {
     if (replica_.stopping.load() || change.role != raft::Role::kLeader) return;
     if (driver.term() != change.term.value || driver.role() != raft::Role::kLeader) return;
     leases_.keeper().Lead(change.term);
-    space_alarm_.OnLeading();
+    space_alarm_.Review();
     // Lease renewals posted from now on find the keeper leading.
     DecideLocal();
     replica_.gate.Tick();
@@ -178,6 +181,10 @@ void Node::Stop(Loop::Task stopped) {
   replica_.gate.Close();
   reads_.Stop();
   replica_.driver.CloseIntake();
+  // The apply loop may be blocked behind a flush that waits for disk space.
+  seams_.raft_loop.PostAfter(options_.request_timeout(), [this] {
+    if (const auto space = seams_.state_machine.space(); space != nullptr) space->Stop();
+  });
   seams_.raft_loop.Post([this, stopped = std::move(stopped)]() mutable {
     membership_.reports.Send();  // the others must not give the leadership or a vote to this member now
     replica_.HandOver([this, stopped = std::move(stopped)]() mutable {
@@ -199,6 +206,7 @@ void Node::StopRaft(Loop::Task stopped) {
 void Node::StopApply(Loop::Task stopped) {
   replica_.purger.Stop(api::ErrStopped());
   replica_.hash_jobs.Stop();
+  replica_.defragmenter.Stop();
   replica_.flusher.Stop();
   replica_.flusher.FlushNow();
   seams_.raft_loop.Post([this] { leases_.keeper().Stop(api::ErrStopped()); });

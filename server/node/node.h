@@ -126,9 +126,9 @@ class Node final : public api::Backend {
   Reads reads_;
   Backups backups_;
   LeaseCalls leases_;
-  SpaceAlarm space_alarm_;
   AutoCompactor compactor_;
   Membership membership_;
+  SpaceAlarm space_alarm_;
   DataComparison comparison_;
   KubernetesZones zones_;
   SnapshotExchange snapshots_;

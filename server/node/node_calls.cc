@@ -18,7 +18,8 @@ void Node::Propose(api::WriteRequest request, api::MonotonicTime deadline, api::
   if (replica_.stopping.load(std::memory_order_relaxed)) return done(api::ErrStopped());
   // Writes that wait for disk space already take memory. Refuse further ones with the error that the alarm would give.
   if (replica_.log.waits_for_space() && storage::QuotaCost(request) > 0) return done(api::ErrNoSpace());
-  if (!storage::FitsQuota(request, replica_.applier.logical_bytes(), options_.quota_bytes)) {
+  const bool fills_disks = space_alarm_.disks_are_full() && storage::QuotaCost(request) > 0;
+  if (fills_disks || !storage::FitsQuota(request, replica_.applier.logical_bytes(), options_.quota_bytes)) {
     return space_alarm_.Refuse(std::move(done));
   }
   deadline = replica_.Bounded(deadline);
@@ -147,7 +148,10 @@ void Node::OnNote(raft::NodeId from, PeerNote note) {
   seams_.raft_loop.Post([this, from, note = std::move(note)]() mutable {
     if (auto* writes = std::get_if<ForwardedWrites>(&note)) replica_.driver.OnForwarded(from, std::move(*writes));
     if (const auto* refused = std::get_if<WriteRefused>(&note)) replica_.driver.OnRefused(*refused);
-    if (const auto* report = std::get_if<MemberReport>(&note)) membership_.reports.OnReport(from, *report);
+    if (const auto* report = std::get_if<MemberReport>(&note)) {
+      membership_.reports.OnReport(from, *report);
+      space_alarm_.Review();
+    }
     if (const auto* request = std::get_if<StopRequest>(&note)) membership_.stop_permission.OnRequest(from, *request);
     if (const auto* answer = std::get_if<StopAnswer>(&note)) membership_.stop_permission.OnAnswer(*answer);
     comparison_.OnNote(from, note);
@@ -220,8 +224,9 @@ void Node::Alarms(api::AlarmRequest get, api::Done<api::AlarmResult> done) {
   });
 }
 
-// Nothing to do: the store returns free space by itself.
-void Node::Defragment(api::Done<std::monostate> done) { done(std::monostate{}); }
+void Node::Defragment(api::Done<std::monostate> done) {
+  seams_.apply_loop.Post([this, done = std::move(done)]() mutable { replica_.defragmenter.Request(std::move(done)); });
+}
 
 void Node::Hash(api::Done<api::HashResult> done) {
   if (replica_.stopping.load(std::memory_order_relaxed)) return done(api::ErrStopped());

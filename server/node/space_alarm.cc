@@ -13,7 +13,7 @@
 namespace regent::server {
 namespace {
 
-constexpr Duration kHandOverAgain = std::chrono::seconds(60);
+constexpr int kHandOverAgainAfter = 5;  // election timeouts; writes pause during an attempt
 
 }  // namespace
 
@@ -44,28 +44,33 @@ void SpaceAlarm::AnswerRefused() {
   for (api::Done<api::WriteResult>& done : std::exchange(refused_, {})) done(api::ErrNoSpace());
 }
 
-void SpaceAlarm::OnRoomLow() {
-  LOG(WARNING) << "the disk is full or nearly full: the reserve file was released";
+void SpaceAlarm::OnRoomChanged() {
   replica_.seams.raft_loop.Post([this] {
-    if (!replica_.LeaderIsElsewhere()) LeadWithoutRoom();
+    reports_.Send();
+    Review();
   });
 }
 
-void SpaceAlarm::OnLeading() {
-  if (replica_.log.room_low()) LeadWithoutRoom();  // as a follower it did not raise the alarm
-}
-
-// If the disk of the new leader is full, too, it transfers the leadership again.
-void SpaceAlarm::LeadWithoutRoom() {
-  const RaftDriver& driver = replica_.driver;
+void SpaceAlarm::Review() {
+  const std::vector<raft::NodeId>& voters = replica_.driver.configuration().voters;
+  const raft::NodeId self{replica_.options.member_id};
+  size_t with_space = 0;
+  bool has_successor = false;
+  for (const raft::NodeId id : voters) {
+    if (id == self ? replica_.log.room_low() : reports_.ReportsFullDisk(id)) continue;
+    ++with_space;
+    has_successor = has_successor || (id != self && reports_.Judge(id).able);
+  }
+  const bool full = !voters.empty() && with_space <= voters.size() / 2;
+  disks_are_full_.store(full);
+  const bool leads = replica_.driver.role() == raft::Role::kLeader && !replica_.stopping.load();
+  const bool was_raised = std::exchange(raised_for_disks_, leads && full);
+  if (raised_for_disks_ && !was_raised) return Raise({});
   const MonotonicTime now = replica_.seams.raft_loop.Now();
-  const bool lately = handed_over_.has_value() && now - *handed_over_ < kHandOverAgain;
-  if (driver.Alone() || driver.role() != raft::Role::kLeader || lately) return Raise({});
-  handed_over_ = now;
+  if (!leads || !replica_.log.room_low() || !has_successor || raising_ || now < next_hand_over_) return;
+  next_hand_over_ = now + kHandOverAgainAfter * replica_.options.election_timeout;
   LOG(WARNING) << "this leader's disk is full: transferring leadership to another member";
-  replica_.HandOver([this] {
-    if (!replica_.LeaderIsElsewhere()) Raise({});
-  });
+  replica_.HandOver([] {});
 }
 
 void SpaceAlarm::OnAlarms() {

@@ -4,26 +4,30 @@
 // progress when the store filled up are answered after they were applied. Every refused client gets its error only when
 // the alarm is active or could not be raised, so that it finds the alarm when it looks for the reason.
 //
-// A full disk does the same, whatever the quota says. But a follower raises no alarm: the others form a quorum without
-// it, and an alarm would stop all writes of the cluster. A leader transfers its leadership. If it returns to this member
-// soon, no member has space, and this one raises the alarm. Afterwards the operator frees space and disarms the alarm.
+// Full disks do the same, whatever the quota says, but only when the voters with space are no majority: an alarm stops all
+// writes of the cluster. Until then, a leader with a full disk transfers its leadership. A voter that has not reported yet
+// counts as having space. The operator frees space and disarms the alarm.
 //
 // Owner: the raft loop, except where a function says otherwise.
 #pragma once
 
 #include <atomic>
-#include <optional>
 #include <set>
 #include <vector>
 
 #include "api/service/backend.h"
+#include "server/members/member_reports.h"
 #include "server/replica/proposer.h"
 
 namespace regent::server {
 
 class SpaceAlarm {
  public:
-  SpaceAlarm(Replica& replica, Proposer& proposer) : replica_(replica), proposer_(proposer) {}
+  SpaceAlarm(Replica& replica, Proposer& proposer, MemberReports& reports)
+      : replica_(replica), proposer_(proposer), reports_(reports) {}
+
+  // Writes that add data must be refused before they reach the log. From any thread.
+  bool disks_are_full() const { return disks_are_full_.load(std::memory_order_relaxed); }
 
   // Answers `done` with ErrNoSpace. From any thread.
   void Refuse(api::Done<api::WriteResult> done);
@@ -31,22 +35,24 @@ class SpaceAlarm {
 
   // The stored alarms may have changed. Call it on the apply loop, and once before the loops run.
   void OnAlarms();
-  // The disk is full or nearly full. On the log loop.
-  void OnRoomLow();
-  // This member leads and has applied an entry of its term.
-  void OnLeading();
+  // LogDriver::room_low has changed. On the log loop.
+  void OnRoomChanged();
+  // Acts on the disks of the voters. Call it on every tick and after every report.
+  void Review();
 
  private:
-  void LeadWithoutRoom();
   void AnswerRefused();
 
   Replica& replica_;
   Proposer& proposer_;
+  MemberReports& reports_;
+  std::atomic<bool> disks_are_full_{false};
+  bool raised_for_disks_ = false;    // since they became full under this leader
   std::atomic<bool> active_{false};  // this member's alarm, as applied here
   bool raising_ = false;
   std::vector<api::Done<api::WriteResult>> refused_;
-  std::optional<MonotonicTime> handed_over_;  // when this member last gave up its leadership because of a full disk
-  std::set<api::AlarmMember> shown_;          // alarms that have a metric; owned by the apply loop
+  MonotonicTime next_hand_over_;
+  std::set<api::AlarmMember> shown_;  // alarms that have a metric; owned by the apply loop
 };
 
 }  // namespace regent::server

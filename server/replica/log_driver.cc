@@ -10,15 +10,20 @@ namespace regent::server {
 namespace {
 
 constexpr Duration kTryAgain = std::chrono::seconds(1);
+// Low space ends with this much to spare: more than the log then fills with zeroes, which must not make it low again.
+constexpr int64_t kSpareBytesAfterLow = 20 << 20;
+constexpr int64_t kUnmeasuredBytesMin = 1 << 20;
 
 }  // namespace
 
 LogDriver::LogDriver(Loop& loop, Loop& raft_loop, storage::LogStore& log, storage::ReserveFile* reserve,
-                     LogDriverOptions options, const NodeMutants& mutants, Events events)
+                     const storage::StateMachine& store, LogDriverOptions options, const NodeMutants& mutants,
+                     Events events)
     : loop_(loop),
       raft_loop_(raft_loop),
       log_(log),
       reserve_(reserve),
+      store_(store),
       options_(options),
       mutants_(mutants),
       events_(std::move(events)) {}
@@ -47,7 +52,9 @@ void LogDriver::WriteNow(raft::StepId step, std::optional<raft::HardState> hard_
   }
   if (!PLANTED(mutants_.acknowledge_after_failed_write) && !Check(status)) return;
   waits_for_space_.store(false);
-  WatchRoom();
+  for (const raft::Entry& entry : entries) unmeasured_bytes_left_ -= std::ssize(std::string_view(entry.data));
+  if (unmeasured_bytes_left_ < 0) MeasureSpace();
+  PublishRoom();
   if (!PLANTED(mutants_.acknowledge_before_persisted)) {
     raft_loop_.Post([this, step] { events_.on_persisted(step); });
   }
@@ -171,21 +178,60 @@ void LogDriver::Prepare() {
   if (Check(more.status())) prepare_wanted_ = *more;
 }
 
-void LogDriver::WatchRoom() {
-  if (reserve_ == nullptr || !reserve_->space_is_low() || room_low_) return;
-  room_low_ = true;
-  events_.on_room_low();
-  TakeRoomBackLater();
+void LogDriver::WatchSpace() {
+  if (reserve_ != nullptr || store_.space() != nullptr) WatchSpaceAfter(Duration::zero());
 }
 
-void LogDriver::TakeRoomBackLater() {
-  loop_.PostAfter(kTryAgain, [this] {
+void LogDriver::WatchSpaceAfter(Duration delay) {
+  loop_.PostAfter(delay, [this] {
     if (fenced_) return;
-    if (!reserve_->Hold().ok()) return TakeRoomBackLater();
-    LOG(INFO) << "the disk has free space again, the reserve file is restored";
-    room_low_ = false;
-    StartIdleTimer();
+    MeasureSpace();
+    PublishRoom();
+    WatchSpaceAfter(kTryAgain);
   });
+}
+
+void LogDriver::FreeSpace(Loop::Task done) {
+  loop_.Post([this, done = std::move(done)]() mutable {
+    if (!fenced_ && Check(log_.DropSpares())) {
+      MeasureSpace();
+      PublishRoom();
+    }
+    done();
+  });
+}
+
+void LogDriver::MeasureSpace() {
+  const std::shared_ptr<storage::EngineSpace> space = store_.space();
+  const auto measure = [&space] { return space == nullptr ? INT64_MAX : space->Measure().spare_bytes; };
+  const int64_t wanted = store_fits_ ? 0 : kSpareBytesAfterLow;
+  int64_t spare = measure();
+  if (spare < wanted) {
+    Shrink();
+    spare = measure();
+  }
+  store_fits_ = spare >= wanted;
+  // An appended byte takes space in the log, in the store and in a compaction, and small entries grow.
+  unmeasured_bytes_left_ = std::max(spare / 16, kUnmeasuredBytesMin);
+  if (room_low_ && reserve_ != nullptr && reserve_->space_is_low())
+    reserve_->Hold().IgnoreError();  // tried again later
+}
+
+void LogDriver::Shrink() {
+  const absl::StatusOr<raft::Index> persisted = store_.PersistedApplied();
+  const uint64_t held = room_low_ ? kNothingHeld : held_above_.load();
+  if (persisted.ok() && !Check(log_.Release({std::min(persisted->value, held)}))) return;
+  Check(log_.DropSpares());
+}
+
+void LogDriver::PublishRoom() {
+  const bool low = !store_fits_ || (reserve_ != nullptr && reserve_->space_is_low());
+  if (low == room_low_.load()) return;
+  room_low_.store(low);
+  LOG_IF(WARNING, low) << "the disk is full or nearly full: delete keys and compact, or free other disk space";
+  LOG_IF(INFO, !low) << "the disk has free space again";
+  events_.on_room_changed();
+  if (!low) StartIdleTimer();
 }
 
 // A full disk is not a failure: the operation had no effect and is retried later.

@@ -5,8 +5,10 @@
 // The first disk error fences the log: nothing is written or reported durable any more, and on_fatal is called, which
 // ends the process. A failed sync is never repeated. A full disk is not such an error: the write waits for space.
 //
-// On a full disk the log gives up the reserve file (storage/reserve_file.h). Until the disk has space for the reserve
-// again, which the loop checks every second, no segments are prepared ahead, because they would take that space.
+// All data enters the disk through the log, so this loop also watches the free space. Space is *low* while the store's
+// next flush and compaction would not fit, even with a log that keeps only what a restart needs. It is also low after the
+// log has found the disk full and given up the reserve (storage/reserve_file.h), until that is restored. While space is
+// low, no segments are prepared ahead.
 //
 // The functions of Events run on the raft loop unless marked. All others may be called from any thread and do their
 // work on the log loop.
@@ -24,6 +26,7 @@
 #include "server/runtime/loop.h"
 #include "storage/log_store.h"
 #include "storage/reserve_file.h"
+#include "storage/state_machine.h"
 
 namespace regent::server {
 
@@ -38,15 +41,20 @@ class LogDriver {
   struct Events {
     std::function<void(raft::StepId)> on_persisted;
     std::function<void(raft::LogFetch, raft::FetchResult)> on_fetched;
-    // On the log loop: the disk was full and the reserve file was given up, or there was none to give up.
-    std::function<void()> on_room_low;
+    // On the log loop: room_low() has changed.
+    std::function<void()> on_room_changed;
     // On the log loop: the disk failed. This must end the process.
     std::function<void(const std::string& why)> on_fatal;
   };
 
   // `reserve`: null if there is none.
   LogDriver(Loop& loop, Loop& raft_loop, storage::LogStore& log, storage::ReserveFile* reserve,
-            LogDriverOptions options, const NodeMutants& mutants, Events events);
+            const storage::StateMachine& store, LogDriverOptions options, const NodeMutants& mutants, Events events);
+
+  // Looks at the free space now, and then every second.
+  void WatchSpace();
+  // Deletes what the log does not need, and looks at the free space. `done` runs on the log loop.
+  void FreeSpace(Loop::Task done);
 
   void Write(raft::StepId step, std::optional<raft::HardState> hard_state, std::vector<raft::Entry> entries);
   void Fetch(raft::LogFetch fetch);
@@ -66,7 +74,7 @@ class LogDriver {
   // runs on the log loop, behind everything requested before.
   void Close(std::optional<raft::Index> settled, Loop::Task done);
 
-  // The reserve file was given up, and the disk has no space to restore it yet.
+  // Space is low, see above.
   bool room_low() const { return room_low_.load(); }
   // The disk is full, and the outstanding step waits for space.
   bool waits_for_space() const { return waits_for_space_.load(); }
@@ -79,8 +87,10 @@ class LogDriver {
   void OnIdle();
   absl::Status Mark();
   void Prepare();
-  void WatchRoom();
-  void TakeRoomBackLater();
+  void WatchSpaceAfter(Duration delay);
+  void MeasureSpace();
+  void Shrink();
+  void PublishRoom();
   // True if `status` is OK. Every error except a full disk fences the log.
   bool Check(const absl::Status& status);
 
@@ -88,6 +98,7 @@ class LogDriver {
   Loop& raft_loop_;
   storage::LogStore& log_;
   storage::ReserveFile* const reserve_;
+  const storage::StateMachine& store_;
   const LogDriverOptions options_;
   const NodeMutants mutants_;
   const Events events_;
@@ -100,6 +111,8 @@ class LogDriver {
   // Owned by the log loop:
   bool fenced_ = false;
   std::atomic<bool> room_low_{false};  // other threads read it
+  bool store_fits_ = true;
+  int64_t unmeasured_bytes_left_ = 0;  // may be appended before the next MeasureSpace
   bool idle_timer_ = false;
   bool prepare_wanted_ = true;
   uint64_t writes_ = 0;  // counts writes, to detect an idle log

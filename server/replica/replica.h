@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "server/replica/applier.h"
+#include "server/replica/defragmenter.h"
 #include "server/replica/flusher.h"
 #include "server/replica/hash_jobs.h"
 #include "server/replica/log_driver.h"
@@ -34,8 +35,8 @@ struct Replica {
     // On the apply loop, before the callers are answered.
     std::function<void()> on_alarms;
     std::function<void()> on_members;
-    // On the log loop: the disk is full or nearly full.
-    std::function<void()> on_room_low;
+    // On the log loop: LogDriver::room_low has changed.
+    std::function<void()> on_room_changed;
     // All others run on the raft loop; see Applier::Events and RaftDriver::Events.
     std::function<void(std::vector<storage::LeaseChange>)> on_leases;
     std::function<void(std::vector<api::Done<api::WriteResult>>)> on_over_quota;
@@ -82,6 +83,7 @@ struct Replica {
   HashJobs hash_jobs;
   LogDriver log;
   Flusher flusher;
+  Defragmenter defragmenter;
   Applier applier;
   ReadGate gate;
   RaftDriver driver;

@@ -20,6 +20,7 @@
 #include "glog/logging.h"
 #include "storage/keys.h"
 #include "storage/rocks_engine.h"
+#include "storage/rocks_reader.h"
 #include "tests/corrupt/matrix.h"
 
 namespace regent::testing {
@@ -261,11 +262,74 @@ bool FindsPlantedBug(const MatrixOptions& options, std::string_view kind) {
   return table.silent() > 0;
 }
 
+// With memtables of 64 KiB, the first level holds 256 KiB. So these 3 MB form several levels of several tables.
+int MakeLevels(const std::string& folder, uint64_t seed) {
+  const auto engine = storage::OpenRocksEngine(folder, 1, {.memory_bytes = 512 << 10, .unsafe_no_sync = true});
+  std::mt19937_64 random(seed);
+  for (int i = 1; i <= 3500; ++i) {
+    std::string value(900, '\0');
+    for (char& byte : value) byte = static_cast<char>(random());
+    storage::Batch batch;
+    batch.Put(storage::VersionRow(std::to_string(random()), {i, 0}), value);
+    (*engine)->Write(batch);
+    if (i == 3000) CHECK((*engine)->space()->Defragment().ok());
+    if (i > 3000 && i % 50 == 0) CHECK((*engine)->Flush().ok());
+  }
+  return 0;
+}
+
+// Returns 0 if a scan by the engine, or by the reader for restores, ends without an error.
+int ScanWith(bool reader, const std::string& folder) {
+  absl::Status status;
+  if (reader) {
+    const auto opened = storage::RocksReader::Open(folder);
+    status = opened.ok() ? (*opened)->ForEach([](auto, auto) { return absl::OkStatus(); }) : opened.status();
+  } else {
+    const auto engine = storage::OpenRocksEngine(folder, 1, {.unsafe_no_sync = true});
+    status = engine.status();
+    if (engine.ok()) ReadAll(**engine);
+  }
+  std::fprintf(stderr, "%s\n", status.ToString().c_str());
+  return status.ok() ? 0 : kStoreRefused;
+}
+
+// A scan enters a table by a seek, or by a step from the previous table of its level. Both must report damage.
+bool EveryTableIsChecked(const MatrixOptions& options) {
+  const fs::path root = options.folder, store = root / "store", copy = root / "copy", words = root / "words";
+  fs::create_directories(root);
+  CHECK_EQ(RunApart(words, [&] { return MakeLevels(store, options.seed); }), 0) << ReadFile(words);
+  CHECK_EQ(RunApart(words, [&] { return ScanWith(false, store) + ScanWith(true, store); }), 0) << ReadFile(words);
+  int tables = 0, silent = 0;
+  for (const auto& entry : fs::directory_iterator(store)) {
+    const std::string name = entry.path().filename();
+    if (!name.ends_with(".sst")) continue;
+    fs::remove_all(copy);
+    fs::copy(store, copy);
+    fs::remove(copy / name);
+    if (RunApart(words, [&] { return ScanWith(true, copy); }) == 0) continue;  // left by an interrupted compaction
+    ++tables;
+    std::string content = ReadFile(entry.path());
+    content[100] ^= 1;
+    WriteFile(copy / name, content);
+    for (const bool reader : {true, false}) {
+      if (RunApart(words, [&] { return ScanWith(reader, copy); }) != 0 &&
+          ReadFile(words).find(name) != std::string::npos)
+        continue;
+      std::printf("FAILED: a scan does not report the damage in %s: %s\n", name.c_str(), ReadFile(words).c_str());
+      ++silent;
+    }
+  }
+  fs::remove_all(root);
+  std::printf("%d tables in several levels damaged, %d silent\n", tables, silent);
+  return tables >= 20 && silent == 0;
+}
+
 }  // namespace
 
 bool StoreMatrix(const MatrixOptions& options) {
   CHECK(!options.folder.empty()) << "--folder is missing";
   OutcomeTable table("store", {kStoreChanged, kStoreZeroed, kStoreCut, kStoreMissing});
+  const bool levels = EveryTableIsChecked(options);
   bool right = true;
   {
     StoreDamage store(options.folder, storage::RocksMutant::kNone);
@@ -283,7 +347,7 @@ bool StoreMatrix(const MatrixOptions& options) {
   const auto use = options.page_use == OutcomeTable::Page::kCompare ? OutcomeTable::Page::kPartOf : options.page_use;
   right &= table.Close(options.page, use);
   const bool found = FindsPlantedBug(options, ".sst") && FindsPlantedBug(options, ".blob");
-  return found && right;
+  return found && right && levels;
 }
 
 }  // namespace regent::testing

@@ -72,10 +72,6 @@ class Life::Engine final : public storage::Engine {
   }
 
   std::optional<std::string> GetPersisted(std::string_view row) const override { return engine_->GetPersisted(row); }
-  void DropRange(std::string_view begin, std::string_view end) override {
-    while (life_.rocks_->busy()) life_.StepRocks();
-    engine_->DropRange(begin, end);
-  }
   absl::StatusOr<storage::RowValues> Checkpoint(const std::string& directory,
                                                 const std::vector<std::string>& rows) override {
     return engine_->Checkpoint(directory, rows);
@@ -131,6 +127,7 @@ class Life::Log final : public storage::LogStore {
   absl::Status Settle(std::optional<raft::Index> through) override {
     return Rolling([&] { return log_->Settle(through); });
   }
+  absl::Status DropSpares() override { return log_->DropSpares(); }
   absl::StatusOr<bool> Prepare() override { return log_->Prepare(); }
   raft::Index base_index() const override { return log_->base_index(); }
   raft::Index last_index() const override { return log_->last_index(); }

@@ -58,7 +58,6 @@ class SpoiledEngine final : public storage::Engine {
   }
   absl::Status Flush() override { return engine_->Flush(); }
   std::optional<std::string> GetPersisted(std::string_view row) const override { return engine_->GetPersisted(row); }
-  void DropRange(std::string_view begin, std::string_view end) override { engine_->DropRange(begin, end); }
   absl::StatusOr<storage::RowValues> Checkpoint(const std::string& directory,
                                                 const std::vector<std::string>& rows) override {
     return engine_->Checkpoint(directory, rows);

@@ -1,5 +1,6 @@
 """A disk that is really full: a small file system, a file that fills it up, and the server with its clients."""
 import base64
+import glob
 import json
 import os
 import signal
@@ -14,7 +15,7 @@ NO_SPACE = "mvcc: database space exceeded"
 
 
 class SmallDisk:
-    """A small file system that the test mounts: tmpfs, or ext4 in a file."""
+    """A small file system that the test mounts: tmpfs, or ext4 or btrfs in a file."""
 
     def __init__(self, folder, kind, megabytes):
         self.path, self.kind, self.megabytes = os.path.join(folder, "disk"), kind, megabytes
@@ -27,7 +28,8 @@ class SmallDisk:
         else:
             with open(self.image, "wb") as image:
                 image.truncate(self.megabytes << 20)
-            subprocess.run(["mkfs.ext4", "-q", "-m", "0", self.image], check=True)
+            flags = ["-m", "0"] if self.kind == "ext4" else []
+            subprocess.run([f"mkfs.{self.kind}", "-q", *flags, self.image], check=True, stdout=subprocess.DEVNULL)
             command = ["mount", "-o", "loop", self.image, self.path]
         result = subprocess.run(command, capture_output=True, text=True, check=False)
         if result.returncode != 0:
@@ -246,7 +248,8 @@ def killed_on_a_full_disk(folder, options):
             if read(server, "before") != "v":
                 raise Loss("the put is gone after a start on the full disk")
             server.kill()
-            os.remove(os.path.join(data, "member", "reserve"))
+            for reserve in glob.glob(os.path.join(data, "member", "reserve*")):
+                os.remove(reserve)
             disk.fill()
             try:
                 server.start(seconds=15)

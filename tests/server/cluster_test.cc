@@ -443,13 +443,12 @@ TEST_F(ClusterTest, AllLosePowerAtOnceAndNothingAcknowledgedIsLost) {
   ExpectEqualDigests();
 }
 
-TEST(ClusterOnFullDisksTest, WhoHasRoomLeadsAndOnlyWhenNobodyHasTheWritesOfAllStop) {
+TEST(ClusterOnFullDisksTest, WhoHasRoomLeadsAndOnlyWithoutAMajorityTheWritesOfAllStop) {
   VirtualCluster cluster(3);
   const uint64_t first = cluster.AwaitLeader();
   const uint64_t follower = cluster.AnyFollower();
   const auto fill = [&](uint64_t id) {
     cluster.FillDisk(id);
-    ASSERT_TRUE(cluster.Put(cluster.leader(), "key", "value").ok());
     cluster.RunFor(seconds(3));
   };
 
@@ -461,13 +460,8 @@ TEST(ClusterOnFullDisksTest, WhoHasRoomLeadsAndOnlyWhenNobodyHasTheWritesOfAllSt
   fill(first);
   const uint64_t last = 6 - first - follower;
   EXPECT_EQ(cluster.leader(), last) << "the only one with free space";
-  EXPECT_TRUE(cluster.store(last).Alarms().empty());
-  EXPECT_TRUE(cluster.Put(last, "key", "value").ok());
-
-  fill(last);
-  EXPECT_NE(cluster.leader(), 0u);
-  EXPECT_FALSE(cluster.store(cluster.leader()).Alarms().empty());
-  EXPECT_EQ(cluster.Put(cluster.leader(), "key", "value"), api::ErrNoSpace());
+  EXPECT_FALSE(cluster.store(last).Alarms().empty()) << "further puts would take the space that deletes need";
+  for (const uint64_t id : {first, follower, last}) EXPECT_EQ(cluster.Put(id, "key", "value"), api::ErrNoSpace());
 }
 
 TEST(ClusterOfOneTest, BeginsWithTheBootstrapEntryAndKnowsItself) {

@@ -24,6 +24,8 @@ class VirtualNode {
     storage::LogOptions log{.segment_bytes = 1 << 20, .prefill_bytes = 1 << 16};
     NodeOptions options{};                    // the ids and on_fatal are filled in
     storage::ReserveFile* reserve = nullptr;  // must outlive the node
+    std::shared_ptr<storage::Engine> engine =
+        std::make_shared<storage::MemoryEngine>(std::make_shared<storage::MemoryDisk>());
   };
 
   // `disk` must outlive the node.
@@ -32,8 +34,7 @@ class VirtualNode {
     storage::RecoveredLog recovered;
     log_ = *storage::LogStore::Open(disk, "/wal", {.cluster_id = 7, .node_id = kMemberId}, std::move(setup.log),
                                     &recovered);
-    state_machine_ = *storage::StateMachine::Open(
-        std::make_shared<storage::MemoryEngine>(std::make_shared<storage::MemoryDisk>()), {});
+    state_machine_ = *storage::StateMachine::Open(std::move(setup.engine), {});
     setup.options.cluster_id = 7;
     setup.options.member_id = kMemberId;
     setup.options.on_fatal = [](const std::string& why) { ADD_FAILURE() << why; };
@@ -59,6 +60,14 @@ class VirtualNode {
   VirtualNode(const VirtualNode&) = delete;
 
   void RunFor(Duration time) { scheduler_.RunFor(time); }
+  // Takes a second.
+  absl::Status Write(api::WriteRequest request) {
+    const auto answer = std::make_shared<absl::Status>(absl::DeadlineExceededError("no answer"));
+    node_->Propose(std::move(request), MonotonicTime::max(),
+                   [answer](const auto& result) { *answer = result.status(); });
+    RunFor(std::chrono::seconds(1));
+    return *answer;
+  }
   Node& node() { return *node_; }
   const storage::StateMachine& state_machine() const { return *state_machine_; }
 

@@ -230,24 +230,28 @@ TEST(LogError, TheReserveIsGivenUpForAnAppendOnAFullDisk) {
     ++entry.index.value;
   }
   EXPECT_GT(disk.bytes_used(), 40u << 10);
-  EXPECT_EQ(disk.Content("/reserve").size(), 4u << 10) << "the part for a start is kept";
+  EXPECT_FALSE(*disk.Exists("/reserve"));
+  EXPECT_EQ(disk.Content("/reserve-start").size(), 4u << 10) << "the part for a start is kept";
   ASSERT_TRUE(opened.log->Append({&entry, 1}).ok());
   EXPECT_FALSE(reserve.GiveUp());
   EXPECT_TRUE(absl::IsResourceExhausted(reserve.Hold())) << "there is too little space for it now";
-  EXPECT_EQ(disk.Content("/reserve").size(), 4u << 10);
+  EXPECT_FALSE(*disk.Exists("/reserve"));
+  EXPECT_EQ(disk.Content("/reserve-start").size(), 4u << 10);
   ASSERT_TRUE(reserve.GiveUpForStart().ok());
-  EXPECT_EQ(disk.Content("/reserve").size(), 0u);
+  EXPECT_FALSE(*disk.Exists("/reserve-start"));
 
   disk.set_capacity(disk.bytes_used() + (20 << 10));
   EXPECT_TRUE(absl::IsResourceExhausted(reserve.Hold()));
-  EXPECT_EQ(disk.Content("/reserve").size(), 4u << 10) << "there is room for the part for a start";
+  EXPECT_FALSE(*disk.Exists("/reserve"));
+  EXPECT_EQ(disk.Content("/reserve-start").size(), 4u << 10) << "there is room for the part for a start";
   disk.set_capacity(disk.bytes_used() + (40 << 10));
   EXPECT_TRUE(reserve.Hold().ok());
 
   // The process ends before it can use the reserve, and starts on a full disk.
   disk.set_capacity(disk.bytes_used());
   EXPECT_TRUE(absl::IsResourceExhausted(reserve.Hold()));
-  EXPECT_EQ(disk.Content("/reserve").size(), 4u << 10);
+  EXPECT_FALSE(*disk.Exists("/reserve"));
+  EXPECT_EQ(disk.Content("/reserve-start").size(), 4u << 10);
 }
 
 TEST(LogError, AReadErrorIsReportedWithoutAGuess) {

@@ -137,14 +137,6 @@ TEST_P(EngineTest, ACrashBringsBackWhatWasFlushed) {
   EXPECT_EQ(engine_->GetPersisted("a"), std::nullopt);
 }
 
-TEST_P(EngineTest, DroppedRangesTakeNothingBesideThem) {
-  for (const char* row : {"e1", "e2", "e3", "v1"}) Put(row, "");
-  ASSERT_TRUE(engine_->Flush().ok());
-  engine_->DropRange("e1", "e3");
-  const std::vector<std::string> rows = Scan("e3", "z");
-  EXPECT_EQ(rows, (std::vector<std::string>{"e3", "v1"}));
-}
-
 #ifdef REGENT_STORE_ROCKSDB
 TEST(RocksEngine, ACheckpointHoldsWhatWasNotFlushedYet) {
   const std::string folder = ::testing::TempDir() + "regent_checkpoint_test";

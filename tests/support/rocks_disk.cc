@@ -12,6 +12,7 @@
 #include "rocksdb/env.h"
 #include "rocksdb/file_system.h"
 #include "rocksdb/system_clock.h"
+#include "rocksdb/version.h"
 
 namespace regent::testing {
 namespace {
@@ -242,7 +243,8 @@ class RocksDisk::FileSystem final : public rocksdb::FileSystem {
   // Truncates an existing file, like open(2) with O_CREAT and O_TRUNC.
   IOStatus NewWritableFile(const std::string& path, const FileOptions&,
                            std::unique_ptr<rocksdb::FSWritableFile>* result, IODebugContext*) override {
-    if (!options_.options_file && NameOf(path).starts_with("OPTIONS-"))
+    const bool is_optional = ROCKSDB_MAJOR * 100 + ROCKSDB_MINOR < 1002;
+    if (is_optional && !options_.options_file && NameOf(path).starts_with("OPTIONS-"))
       return IOStatus::IOError("options file is disabled: " + path);
     worker_.Gate();
     absl::StatusOr<std::unique_ptr<storage::File>> file = files_.Open(path, storage::OpenMode::kExisting);

@@ -1,0 +1,58 @@
+// Reads while the memory for responses is scarce, under virtual time.
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <memory>
+#include <optional>
+
+#include "api/contract/errors.h"
+#include "tests/server/virtual_node.h"
+
+namespace regent::server {
+namespace {
+
+class ScarceMemory : public ::testing::Test {
+ protected:
+  ScarceMemory() {
+    EXPECT_TRUE(node_.Write(api::PutRequest{.key = "small", .value = "x"}).ok());
+    EXPECT_TRUE(node_.Write(api::PutRequest{.key = "large", .value = std::string(100'000, 'x')}).ok());
+  }
+  void Get(const std::string& key) {
+    node_.node().Range({.key = key}, MonotonicTime::max(), [this](const auto& result) { answer_ = result.status(); });
+    node_.RunFor(std::chrono::seconds(1));
+  }
+
+  const std::shared_ptr<ResponseMemory> memory_ = std::make_shared<ResponseMemory>(16 << 20);
+  ResponseMemory::Share unread_{*memory_, 12 << 20};
+  std::optional<absl::Status> answer_;
+  testing::MemoryDisk disk_;
+  VirtualNode node_{disk_, {.options = {.response_memory = memory_}}};
+};
+
+TEST_F(ScarceMemory, ASmallReadIsServed) {
+  Get("small");
+  EXPECT_EQ(answer_, absl::OkStatus());
+}
+
+TEST_F(ScarceMemory, ALargeReadWaitsUntilThereIsMemory) {
+  Get("large");
+  EXPECT_EQ(answer_, std::nullopt);
+  unread_.Set(0);
+  node_.RunFor(std::chrono::milliseconds(20));
+  EXPECT_EQ(answer_, absl::OkStatus());
+}
+
+TEST_F(ScarceMemory, ALargeReadIsRefusedInTheEnd) {
+  Get("large");
+  node_.RunFor(WaitingReads::kWaitMax);
+  EXPECT_EQ(answer_, api::ErrNoResponseMemory());
+}
+
+TEST_F(ScarceMemory, AStopEndsTheWait) {
+  Get("large");
+  node_.node().Stop([] {});
+  EXPECT_EQ(answer_, api::ErrStopped());
+}
+
+}  // namespace
+}  // namespace regent::server
