@@ -1,0 +1,129 @@
+#!/usr/bin/env python3
+"""Runs the linters on the files that were added after the release c97e74c. A moved file is not new.
+
+    tests/tidy/lint.py [NAME]      only the linter with this name
+
+clang-tidy, ruff, shellcheck and go vet check tests, too; mypy checks Python outside tests/. Each linter must first find a
+planted mistake. Needs the generated headers in build/release. The last line is "lint: N passed, N failed".
+"""
+import concurrent.futures
+import hashlib
+import os
+import re
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+EXEMPT_RELEASE = "c97e74c"
+CACHE = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "regent/lint"
+COMPILER_FLAGS = ["-xc++", "-std=c++20", "-I.", "-Ibuild/release", "-Wno-pragma-once-outside-header"]
+
+
+def output(*command):
+    return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True).stdout
+
+
+def findings(*command, folder=ROOT):
+    """What a linter prints if it fails; otherwise nothing."""
+    done = subprocess.run(command, cwd=folder, capture_output=True, text=True, check=False)
+    return f"{done.stdout}{done.stderr}exit code {done.returncode}\n" if done.returncode else ""
+
+
+def new_files():
+    if findings("git", "cat-file", "-e", EXEMPT_RELEASE):
+        sys.exit(f"this clone lacks the commit {EXEMPT_RELEASE}: run git fetch --unshallow")
+    added = output("git", "diff", "--name-only", "--find-renames", "-l0", "--diff-filter=A", EXEMPT_RELEASE)
+    untracked = output("git", "ls-files", "--others", "--exclude-standard")
+    return [Path(name) for name in (added + untracked).splitlines() if os.path.isfile(name)]
+
+
+def language(path):
+    if path.suffix:
+        return {".h": ".cc"}.get(path.suffix, path.suffix)
+    interpreter = re.match(rb"#!.*(python|sh\b)", path.read_bytes())
+    return interpreter and {b"python": ".py", b"sh": ".sh"}[interpreter[1]]
+
+
+def python_tool(name):
+    requirements = ROOT / "tests/tidy/requirements.txt"
+    home = CACHE / ("python-" + hashlib.sha256(requirements.read_bytes() + sys.version.encode()).hexdigest()[:12])
+    if not (home / "bin" / name).exists():
+        output(sys.executable, "-m", "venv", home)
+        output(home / "bin/pip", "install", "--quiet", "--disable-pip-version-check", "--requirement", requirements)
+    return home / "bin" / name
+
+
+def clang_tidy(paths):
+    """A header is checked with its source file, or alone. Files that passed with the same input are skipped."""
+    setup = output("clang-tidy", "--version") + Path(".clang-tidy").read_text()
+
+    def check(path):
+        header = path.with_suffix(".h")
+        shown = re.escape(str(header)) if header in paths else "^$"
+        source = output("clang++", *COMPILER_FLAGS, "-E", "-C", path)
+        passed = CACHE / hashlib.sha256((setup + shown + source).encode()).hexdigest()
+        if passed.exists():
+            return ""
+        found = findings("clang-tidy", "--quiet", "--config-file=.clang-tidy", f"--header-filter={shown}", path,
+                         "--", *COMPILER_FLAGS)
+        if not found:
+            passed.touch()
+        return found
+
+    units = [path for path in paths if path.suffix == ".cc" or path.with_suffix(".cc") not in paths]
+    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
+        return "".join(pool.map(check, units))
+
+
+def ruff(paths):
+    return findings(python_tool("ruff"), "check", "--no-cache", "--select=E4,E7,E9,F,B", *paths)
+
+
+def mypy(paths):
+    return "".join(findings(python_tool("mypy"), "--strict", f"--cache-dir={CACHE}/mypy", path)
+                   for path in paths if path.parts[0] != "tests")
+
+
+def shellcheck(paths):
+    return findings("shellcheck", *paths)
+
+
+def go_vet(paths):
+    go = output("tests/tools/find-go").strip()
+    return "".join(findings(go, "vet", ".", folder=folder) for folder in sorted({path.parent for path in paths}))
+
+
+# linter: language, a planted mistake, and a word of the finding
+LINTERS = {
+    clang_tidy: (".cc", "double Half(int x) { return x / 2 * 1.0; }\n", "bugprone-integer-division"),
+    ruff: (".py", "print(missing)\n", "F821"),
+    mypy: (".py", "def untyped(x):\n    return x\n", "no-untyped-def"),
+    shellcheck: (".sh", "#!/bin/sh\necho $1\n", "SC2086"),
+    go_vet: (".go", "package planted\n\nfunc F(x int) { x = x }\n", "self-assignment"),
+}
+
+
+def main():
+    os.chdir(ROOT)
+    CACHE.mkdir(parents=True, exist_ok=True)
+    files, results = new_files(), []
+    for linter, (suffix, mistake, word) in LINTERS.items():
+        if sys.argv[1:] not in ([], [linter.__name__]):
+            continue
+        with tempfile.TemporaryDirectory() as folder:
+            Path(folder, "go.mod").write_text("module planted\n")
+            planted = Path(folder, "planted" + suffix)
+            planted.write_text(mistake)
+            found = "" if word in linter([planted]) else "the planted mistake was not found\n"
+        paths = [path for path in files if language(path) == suffix]
+        found += linter(paths) if paths else ""
+        print(f"{'FAILED' if found else 'ok'} {linter.__name__}\n{found}", end="", flush=True)
+        results.append(not found)
+    print(f"lint: {results.count(True)} passed, {results.count(False)} failed")
+    return 0 if results and all(results) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
