@@ -359,9 +359,10 @@ absl::StatusOr<std::shared_ptr<Engine>> OpenRocksEngine(const std::string& direc
   rocksdb::Options rocks = MakeOptions(options);
   // Otherwise Open logs an error about the missing directory.
   rocksdb::Status status = rocks.env->CreateDirIfMissing(directory);
-  const auto guard = std::make_shared<FullDiskGuard>(*rocks.env, directory);
+  const auto disk = options.environment == nullptr ? FullDiskGuard::Disk::kReal : FullDiskGuard::Disk::kSimulated;
+  const auto guard = std::make_shared<FullDiskGuard>(*rocks.env, disk, directory);
   rocks.listeners.push_back(guard);
-  if (options.environment == nullptr) rocks.env = guard->environment();  // that of a test has its own threads
+  rocks.env = guard->environment();
   // A compaction must not take the space that the rest of the start needs.
   rocks.disable_auto_compactions = guard->FreeBytes() < rocks.target_file_size_base;
   LOG_IF(WARNING, rocks.disable_auto_compactions) << "the disk is nearly full: compactions of the store are disabled";

@@ -5,6 +5,7 @@
 
 #include "glog/logging.h"
 #include "rocksdb/file_system.h"
+#include "storage/posix_files.h"
 
 namespace regent::storage {
 namespace {
@@ -53,6 +54,13 @@ class GuardedFileSystem final : public rocksdb::FileSystemWrapper {
       : FileSystemWrapper(base), prefix_(directory + "/"), guard_(guard) {}
   const char* Name() const override { return "regent.FullDisk"; }
 
+  // For root, RocksDB's own function includes blocks that btrfs can never use for data.
+  rocksdb::IOStatus GetFreeSpace(const std::string& path, const rocksdb::IOOptions&, uint64_t* bytes,
+                                 rocksdb::IODebugContext*) override {
+    *bytes = PosixFiles().FreeBytes(path).value_or(kUnknownFreeBytes);
+    return rocksdb::IOStatus::OK();
+  }
+
   rocksdb::IOStatus NewWritableFile(const std::string& path, const rocksdb::FileOptions& options,
                                     std::unique_ptr<rocksdb::FSWritableFile>* file,
                                     rocksdb::IODebugContext* context) override {
@@ -71,11 +79,12 @@ class GuardedFileSystem final : public rocksdb::FileSystemWrapper {
 
 }  // namespace
 
-FullDiskGuard::FullDiskGuard(rocksdb::Env& base, std::string directory)
-    : base_(base),
-      directory_(std::move(directory)),
-      environment_(
-          rocksdb::NewCompositeEnv(std::make_shared<GuardedFileSystem>(base.GetFileSystem(), directory_, *this))) {}
+FullDiskGuard::FullDiskGuard(rocksdb::Env& base, Disk disk, std::string directory)
+    : directory_(std::move(directory)),
+      guarded_(disk == Disk::kSimulated ? nullptr
+                                        : rocksdb::NewCompositeEnv(std::make_shared<GuardedFileSystem>(
+                                              base.GetFileSystem(), directory_, *this))),
+      environment_(guarded_ != nullptr ? *guarded_ : base) {}
 
 void FullDiskGuard::Stop() {
   const std::lock_guard lock(mutex_);
@@ -85,7 +94,7 @@ void FullDiskGuard::Stop() {
 
 uint64_t FullDiskGuard::FreeBytes() const {
   uint64_t bytes = 0;
-  return base_.GetFreeSpace(directory_, &bytes).ok() && bytes < kUnknownFreeBytes ? bytes : kUnknownFreeBytes;
+  return environment_.GetFreeSpace(directory_, &bytes).ok() && bytes < kUnknownFreeBytes ? bytes : kUnknownFreeBytes;
 }
 
 bool FullDiskGuard::AwaitSpace() {

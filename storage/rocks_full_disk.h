@@ -24,11 +24,13 @@ class FullDiskGuard final : public rocksdb::EventListener {
  public:
   static constexpr uint64_t kLeftFreeBytes = 4 << 20;
 
+  enum class Disk : uint8_t { kReal, kSimulated };  // a simulated one has its own threads, and nothing waits for it
+
   // Guards the files in `directory`. `base` must outlive the guard.
-  FullDiskGuard(rocksdb::Env& base, std::string directory);
+  FullDiskGuard(rocksdb::Env& base, Disk disk, std::string directory);
 
   // For the store, which must be closed before the guard is destroyed.
-  rocksdb::Env* environment() const { return environment_.get(); }
+  rocksdb::Env* environment() const { return &environment_; }
 
   // See EngineSpace.
   void Start() { started_.store(true); }
@@ -49,9 +51,9 @@ class FullDiskGuard final : public rocksdb::EventListener {
   }
 
  private:
-  rocksdb::Env& base_;
   const std::string directory_;
-  const std::unique_ptr<rocksdb::Env> environment_;
+  const std::unique_ptr<rocksdb::Env> guarded_;
+  rocksdb::Env& environment_;
   std::atomic<bool> started_{false};
   std::atomic<bool> stopped_{false};
   std::atomic<bool> compaction_failed_{false};

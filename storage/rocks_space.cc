@@ -20,7 +20,8 @@ using Properties = rocksdb::DB::Properties;
 
 constexpr uint64_t kInFlightBytes = 16 << 20;  // writes that are accepted, but not yet in the store
 constexpr int kPauseCalls = 30;                // after a failed compaction, so that attempts do not wear out the disk
-constexpr uint64_t kGarbageShareKept = 32;     // Defragment leaves blob files alone if less than 1/32 is garbage
+constexpr uint64_t kShortagesConfirmed = 8;
+constexpr uint64_t kGarbageShareKept = 32;  // Defragment leaves blob files alone if less than 1/32 is garbage
 
 absl::Status NoSpaceToDefragment() {
   return absl::ResourceExhaustedError(
@@ -47,7 +48,18 @@ void CommitDeletions(const std::string& directory) {
 RocksSpace::RocksSpace(rocksdb::DB& db, FullDiskGuard& guard)
     : db_(db), guard_(guard), options_(db.GetOptions()), compacts_(!options_.disable_auto_compactions) {}
 
+// A new shortage raises an alarm, so it must not rest on stale numbers, nor on a job that ended between two of them.
 EngineSpace::Use RocksSpace::Measure() const {
+  Use use = MeasureOnce();
+  if (use.spare_bytes < 0 && shortages_.fetch_add(1) < kShortagesConfirmed) {
+    CommitDeletions(db_.GetName());
+    use = MeasureOnce();
+  }
+  if (use.spare_bytes >= 0) shortages_.store(0);
+  return use;
+}
+
+EngineSpace::Use RocksSpace::MeasureOnce() const {
   const uint64_t tables = Property(Properties::kLiveSstFilesSize);
   const uint64_t blobs = Property(Properties::kLiveBlobFileSize);
   const uint64_t unflushed = Property(Properties::kCurSizeAllMemTables);

@@ -25,6 +25,7 @@ class RocksSpace final : public EngineSpace {
   bool FlushFits() const;
 
  private:
+  Use MeasureOnce() const;
   uint64_t Property(const std::string& name) const;
   uint64_t FolderBytes() const;
   absl::Status RewriteBlobFiles();
@@ -35,7 +36,8 @@ class RocksSpace final : public EngineSpace {
   FullDiskGuard& guard_;
   const rocksdb::Options options_;
   std::atomic<bool> cancelled_{false};
-  std::mutex mutex_;  // held during Maintain; guards the next two
+  mutable std::atomic<uint64_t> shortages_{0};  // results of Measure in a row
+  std::mutex mutex_;                            // held during Maintain; guards the next two
   bool compacts_;
   int pause_calls_ = 0;  // of Maintain, before compactions may resume
 };

@@ -206,7 +206,7 @@ void LogDriver::MeasureSpace() {
   const auto measure = [&space] { return space == nullptr ? INT64_MAX : space->Measure().spare_bytes; };
   const int64_t wanted = store_fits_ ? 0 : kSpareBytesAfterLow;
   int64_t spare = measure();
-  if (spare < wanted) {
+  if (spare < wanted || room_low_) {
     Shrink();
     spare = measure();
   }
