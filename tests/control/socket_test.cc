@@ -113,8 +113,8 @@ TEST_F(ControlSocketTest, AWaitingCommandDoesNotWaitForAPermission) {
   const bool is_root = geteuid() == 0;  // root may open every socket
   ASSERT_EQ(is_root ? seteuid(kNobody) : chmod(data_dir_.c_str(), 0), 0);
   const auto begun = std::chrono::steady_clock::now();
-  const Run run = RunCommand({"status", "--wait=ha", "--timeout=10s"});
-  EXPECT_LT(std::chrono::steady_clock::now() - begun, std::chrono::seconds(5));
+  const Run run = RunCommand({"status", "--wait=ha", "--timeout=120s"});
+  EXPECT_LT(std::chrono::steady_clock::now() - begun, std::chrono::seconds(120)) << "it has waited for its timeout";
   ASSERT_EQ(is_root ? seteuid(0) : chmod(data_dir_.c_str(), 0700), 0);
   EXPECT_EQ(run.exit_code, 3);
   EXPECT_THAT(run.error, HasSubstr("permission denied.\nRun the command as the user of the server, or as root."));

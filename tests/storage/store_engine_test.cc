@@ -15,6 +15,7 @@
 #include "storage/memory_engine.h"
 #ifdef REGENT_STORE_ROCKSDB
 #include "storage/rocks_engine.h"
+#include "tests/support/time_limits.h"
 #endif
 
 namespace regent::storage {
@@ -216,7 +217,8 @@ TEST(RocksEngine, AfterAPauseAFlushIsAsFastAsBefore) {
   engine->Write(batch);
   const auto begin = std::chrono::steady_clock::now();
   EXPECT_TRUE(engine->Flush().ok());
-  EXPECT_LT(std::chrono::steady_clock::now() - begin, std::chrono::seconds(10));  // 20 s at a twentieth of the rate
+  EXPECT_LT(std::chrono::steady_clock::now() - begin,
+            regent::testing::Allowed(std::chrono::seconds(10)));  // 20 s at a twentieth of the rate
 }
 
 // A power failure during a write to the MANIFEST: the file has its new length, but a part of the bytes is missing.

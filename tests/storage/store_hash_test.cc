@@ -69,7 +69,7 @@ class HashModel {
   std::map<Position, std::pair<std::string, std::string>> changes_;
 };
 
-class StoreHash : public testing::Test {
+class StoreHash : public ::testing::Test {
  protected:
   void Put(const std::string& key, const std::string& value) {
     const std::optional<KeyValue> before = store_.Get(key);
