@@ -46,7 +46,8 @@ void H2Call::Finish(absl::Status status) {
     const size_t bytes = source_ != nullptr    ? source_->held_bytes()
                          : answer_.has_value() ? api::SizeBytes(*answer_)
                                                : 0;
-    if (bytes > api::kSmallResponseBytes && facts_.memory.pressure() == ResponseMemory::Pressure::kExceeded) {
+    const bool is_large = source_ == nullptr && bytes > api::kSmallResponseBytes;  // a source has waited for its memory
+    if (is_large && facts_.memory.pressure() == ResponseMemory::Pressure::kExceeded) {
       outgoing.finish = api::ErrResponseDropped();
     } else {
       outgoing.message = std::move(answer_);

@@ -64,6 +64,7 @@ def damaged_table(folder, options):
             with open(server.log_path, errors="replace") as log:
                 if client.returncode == 0 or name not in log.read():
                     raise Loss(f"{scan[0]} ends with {client.returncode}, and must fail with {name} in the log")
+        os.mkdir(backups)
         server.flags = ["--backup-dir", backups]
         server.start()
         backup = run(options.server, "backup", "--data-dir", data)

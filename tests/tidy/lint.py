@@ -92,7 +92,8 @@ def shellcheck(paths):
 
 def go_vet(paths):
     go = output("tests/tools/find-go").strip()
-    return "".join(findings(go, "vet", ".", folder=folder) for folder in sorted({path.parent for path in paths}))
+    return "".join(findings("env", "CGO_ENABLED=0", go, "vet", "-trimpath", ".", folder=folder)
+                   for folder in sorted({path.parent for path in paths}))
 
 
 # linter: language, a planted mistake, and a word of the finding
