@@ -114,12 +114,13 @@ absl::Status RecoverLog(LogFolder& folder, const std::vector<uint64_t>& sequence
   const Segment& newest = found->segments.rbegin()->second;
   REGENT_ASSIGN_OR_RETURN(found->tail, ExamineTail(*newest.file, newest.header, found->newest(), mutant));
   const std::string path = folder.PathOf(newest.header.sequence);
-  if (!found->tail.corruption) {
+  const bool trusts_tail = PLANTED(mutant == LogMutant::kReachIgnored || mutant == LogMutant::kIgnoreSyncedThrough ||
+                                   mutant == LogMutant::kZeroesEndTheLog);
+  if (!found->tail.corruption && !trusts_tail) {
     REGENT_ASSIGN_OR_RETURN(const SegmentReach reach, ReadReach(*newest.file, newest.header.seed));
     REGENT_ASSIGN_OR_RETURN(const uint64_t file_bytes, newest.file->Size());
-    found->tail.corruption =
-        FindLostEnd(PLANTED(mutant == LogMutant::kReachIgnored) ? SegmentReach{} : reach,
-                    {.end = found->newest().end, .torn_bytes = found->tail.torn_bytes, .file_bytes = file_bytes});
+    found->tail.corruption = FindLostEnd(
+        reach, {.end = found->newest().end, .torn_bytes = found->tail.torn_bytes, .file_bytes = file_bytes});
   }
   if (found->tail.corruption) {
     return LogCorruption(path, found->newest().end, found->index.last_index() + 1, *found->tail.corruption);

@@ -69,6 +69,7 @@ absl::Status LogWriter::WriteMark(std::optional<uint64_t> settled) {
 absl::Status LogWriter::WriteAndSync(std::string_view bytes, uint64_t zeroes) {
   const auto now = [this] { return options_.now ? options_.now() : std::chrono::steady_clock::time_point(); };
   const auto begun = now();
+  REGENT_RETURN_IF_ERROR(RecordReach(at_.end + bytes.size()));
   absl::Status written = at_.file->WriteAt(at_.end, bytes);
   if (absl::IsResourceExhausted(written) && options_.make_room && options_.make_room()) {
     written = at_.file->WriteAt(at_.end, bytes);
@@ -76,7 +77,6 @@ absl::Status LogWriter::WriteAndSync(std::string_view bytes, uint64_t zeroes) {
   // If the disk became full, a part of the batch may remain after the end of the log. The next batch overwrites it, or
   // begins a new segment, whose header says where this one ends. After a crash it is a torn tail.
   REGENT_RETURN_IF_ERROR(written);
-  REGENT_RETURN_IF_ERROR(RecordReach(at_.end + bytes.size()));
   REGENT_RETURN_IF_ERROR(BringZeroesAlong(at_.end + bytes.size()));
 
   if (PLANTED(options_.mutant == LogMutant::kAppendWithoutSync)) return absl::OkStatus();

@@ -118,6 +118,7 @@ def log_older_than_store(place, base):
 
 def log_missing(place, base):
     os.remove(folders.segment(place))
+    folders.overwrite(folders.segment(place), folders.SECTOR, bytes(folders.SECTOR))  # an older log has no newer reach
     return refused(place, base, "has been in use, but its log is not in")
 
 

@@ -17,6 +17,7 @@ absl::Status TallyOf(const Store& store) {
 }
 
 TEST(ScanDeathTest, AMissingKeyIsNoticed) {
+  GTEST_FLAG_SET(death_test_style, "threadsafe");
   Store store;
   for (int i = 0; i < 600; ++i) store.Put("k" + std::to_string(i), "value");
   store.Put("k1", "newer");
