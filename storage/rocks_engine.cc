@@ -1,6 +1,7 @@
 #include "storage/rocks_engine.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 #include <vector>
 
@@ -109,6 +110,10 @@ class RocksEngine final : public Engine {
     rocksdb::WriteOptions options;
     options.disableWAL = true;
     const rocksdb::Status status = db_->Write(options, &rows);
+    if (status.IsNoSpace() && guard_->stopped()) {
+      LOG(ERROR) << "the disk is too full for an orderly stop; the next start applies the log again";
+      std::_Exit(EXIT_FAILURE);
+    }
     CHECK(status.ok()) << "the store cannot be written: " << status.ToString();
   }
 

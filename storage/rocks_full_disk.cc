@@ -13,6 +13,9 @@ namespace {
 constexpr std::chrono::milliseconds kTryToWriteAfter{200};  // the system does not announce free space
 constexpr uint64_t kUnknownFreeBytes = uint64_t{1} << 60;
 
+// The priority of a file does not tell: while writes are delayed, flushes and compactions have the same one.
+thread_local bool writes_compaction = false;
+
 class GuardedFile final : public rocksdb::FSWritableFileOwnerWrapper {
  public:
   GuardedFile(std::unique_ptr<rocksdb::FSWritableFile> file, FullDiskGuard& guard)
@@ -22,7 +25,7 @@ class GuardedFile final : public rocksdb::FSWritableFileOwnerWrapper {
   rocksdb::IOStatus Append(const rocksdb::Slice& data, const rocksdb::IOOptions& options,
                            rocksdb::IODebugContext* context) override {
     rocksdb::IOStatus status = TryAppend(data, options, context);
-    const bool waits = status.IsNoSpace() && GetIOPriority() != rocksdb::Env::IO_LOW && guard_.active();
+    const bool waits = status.IsNoSpace() && !writes_compaction && guard_.active();
     LOG_IF(WARNING, waits) << "the disk is full: the store waits for free space";
     while (waits && status.IsNoSpace() && guard_.AwaitSpace()) status = TryAppend(data, options, context);
     if (status.ok()) size_ += data.size();
@@ -30,7 +33,7 @@ class GuardedFile final : public rocksdb::FSWritableFileOwnerWrapper {
   }
 
  private:
-  // RocksDB gives the files of a compaction the priority IO_LOW, those of a flush IO_HIGH, and the MANIFEST none.
+  // Only the MANIFEST, which has no priority, may take the last megabytes.
   rocksdb::IOStatus TryAppend(const rocksdb::Slice& data, const rocksdb::IOOptions& options,
                               rocksdb::IODebugContext* context) {
     const bool leaves_space = GetIOPriority() != rocksdb::Env::IO_TOTAL && guard_.active();
@@ -67,7 +70,8 @@ class GuardedFileSystem final : public rocksdb::FileSystemWrapper {
     rocksdb::IOStatus status = target()->NewWritableFile(path, options, file, context);
     // Checkpoints may fail. So may the OPTIONS file, which blocks all writes while it is written.
     if (!path.starts_with(prefix_) || path.starts_with(prefix_ + "OPTIONS")) return status;
-    while (status.IsNoSpace() && guard_.AwaitSpace()) status = target()->NewWritableFile(path, options, file, context);
+    while (status.IsNoSpace() && !writes_compaction && guard_.AwaitSpace())
+      status = target()->NewWritableFile(path, options, file, context);
     if (status.ok()) *file = std::make_unique<GuardedFile>(std::move(*file), guard_);
     return status;
   }
@@ -101,6 +105,9 @@ bool FullDiskGuard::AwaitSpace() {
   std::unique_lock lock(mutex_);
   return !stop_.wait_for(lock, kTryToWriteAfter, [this] { return !active(); });
 }
+
+void FullDiskGuard::OnSubcompactionBegin(const rocksdb::SubcompactionJobInfo&) { writes_compaction = true; }
+void FullDiskGuard::OnSubcompactionCompleted(const rocksdb::SubcompactionJobInfo&) { writes_compaction = false; }
 
 void FullDiskGuard::OnBackgroundError(rocksdb::BackgroundErrorReason reason, rocksdb::Status* error) {
   if (error->IsNoSpace() && reason == rocksdb::BackgroundErrorReason::kCompaction) {

@@ -45,6 +45,8 @@ class FullDiskGuard final : public rocksdb::EventListener {
   // Whether a compaction has run out of space since the last call.
   bool TakeFailedCompaction() { return compaction_failed_.exchange(false); }
 
+  void OnSubcompactionBegin(const rocksdb::SubcompactionJobInfo&) override;
+  void OnSubcompactionCompleted(const rocksdb::SubcompactionJobInfo&) override;
   void OnBackgroundError(rocksdb::BackgroundErrorReason reason, rocksdb::Status* error) override;
   void OnErrorRecoveryBegin(rocksdb::BackgroundErrorReason, rocksdb::Status, bool* recover) override {
     *recover = false;

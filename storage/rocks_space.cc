@@ -73,7 +73,8 @@ EngineSpace::Use RocksSpace::MeasureOnce() const {
   uint64_t available = guard_.FreeBytes();
   // The output of running jobs is a part of what is needed.
   if (available < 2 * needed) {
-    const uint64_t unfinished = std::max(FolderBytes(), tables + blobs) - tables - blobs;
+    const uint64_t finished = Property(Properties::kTotalSstFilesSize) + Property(Properties::kTotalBlobFileSize);
+    const uint64_t unfinished = std::max(FolderBytes(), finished) - finished;
     available = std::max(available, guard_.FreeBytes()) + unfinished;
   }
   return {.file_bytes = tables + blobs, .spare_bytes = static_cast<int64_t>(available) - static_cast<int64_t>(needed)};

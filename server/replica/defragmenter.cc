@@ -11,6 +11,7 @@ namespace regent::server {
 namespace {
 
 constexpr Duration kCheckSizesAfter = std::chrono::seconds(1);
+constexpr Duration kDefragmentAgainAfter = std::chrono::minutes(10);
 constexpr int64_t kAmpleBytes = 256 << 20;
 constexpr int64_t kFreedBytesMin = 8 << 20;
 
@@ -39,7 +40,7 @@ void Defragmenter::CheckLater() {
 void Defragmenter::Check() {
   if (stopped_) return;
   FollowStore();
-  if (!running_ && IsWorthDefragmenting(sizes_)) Run();
+  if (!running_ && seams_.apply_loop.Now() >= retry_at_ && IsWorthDefragmenting(sizes_)) Run();
   CheckLater();
 }
 
@@ -69,7 +70,7 @@ void Defragmenter::Run() {
   FollowStore();
   running_ = true;
   served_ = std::exchange(waiting_, {});
-  sizes_.freed_bytes = 0;
+  freeing_bytes_ = std::exchange(sizes_.freed_bytes, 0);
   seams_.metrics.disk_defrag_inflight.Set(1);
   const auto rewrite = [this, begun = seams_.apply_loop.Now()] {
     const absl::Status status = seams_.state_machine.space()->Defragment();
@@ -84,6 +85,10 @@ void Defragmenter::Run() {
 void Defragmenter::Finish(const absl::Status& status, MonotonicTime begun) {
   if (stopped_) return;
   running_ = false;
+  if (!status.ok()) {
+    sizes_.freed_bytes += freeing_bytes_;
+    retry_at_ = seams_.apply_loop.Now() + kDefragmentAgainAfter;
+  }
   seams_.metrics.disk_defrag_inflight.Set(0);
   seams_.metrics.disk_backend_defrag_duration_seconds.Observe(seams_.apply_loop.Now() - begun);
   LOG_IF(WARNING, !status.ok() && served_.empty()) << status.message();

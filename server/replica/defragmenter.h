@@ -50,6 +50,8 @@ class Defragmenter {
   StoreSizes sizes_;
   std::vector<api::Done<std::monostate>> waiting_;  // for the next run
   std::vector<api::Done<std::monostate>> served_;   // by this run
+  int64_t freeing_bytes_ = 0;                       // the part of sizes_.freed_bytes that this run covers
+  MonotonicTime retry_at_;                          // after a failed run, no automatic one starts earlier
   bool running_ = false;
   bool stopped_ = false;
 };

@@ -21,7 +21,7 @@ class EngineWithSpace final : public storage::MemoryEngine, public storage::Engi
   void Stop() override {}
   void Maintain() override {}
   absl::Status Defragment() override {
-    ++defragmentations;
+    if (++defragmentations == 1) return absl::ResourceExhaustedError("other files took the space");
     spare_bytes = 100 << 20;
     return absl::OkStatus();
   }
@@ -50,6 +50,8 @@ TEST(StoreSpace, PutsAreRefusedBeforeTheDiskIsFullAndACompactionReturnsTheSpace)
   EXPECT_TRUE(node.Write(api::CompactionRequest{.revision = {11}}).ok());
   node.RunFor(std::chrono::minutes(1));
   EXPECT_EQ(engine->defragmentations, 1);
+  node.RunFor(std::chrono::minutes(30));
+  EXPECT_EQ(engine->defragmentations, 2) << "only the failed one is repeated";
   EXPECT_TRUE(node.Write(disarm).ok());
   EXPECT_TRUE(node.Write(put).ok());
 }
