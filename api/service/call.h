@@ -74,7 +74,8 @@ class Call {
 
   // Streams only: memory for responses is short, so the handler must produce no bulk data now. OnSent follows when it is
   // worth asking again.
-  virtual bool MustWait() { return false; }
+  enum class Bulk { kRange, kEvents };
+  virtual bool MustWait(Bulk) { return false; }
 };
 
 // One open stream. The engine owns it and destroys it after OnDone has returned.

@@ -70,7 +70,7 @@ class Sender {
     if (begun_.exchange(false)) slices_ = std::move(opened_);
     if (abandoned_.load()) slices_ = nullptr;
     for (int i = 0; i < kSlicesATurn && slices_ != nullptr && call_->unsent_bytes() < kSliceBytesMax; ++i) {
-      if (call_->MustWait()) return;
+      if (call_->MustWait(Call::Bulk::kRange)) return;
       SendOne();
     }
   }

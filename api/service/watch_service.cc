@@ -25,7 +25,7 @@ class CallSink : public WatchSink {
   }
 
   size_t unsent_bytes() const override { return call_->unsent_bytes(); }
-  bool MustWait() override { return call_->MustWait(); }
+  bool MustWait() override { return call_->MustWait(Call::Bulk::kEvents); }
   void Finish(absl::Status status) override { call_->Finish(std::move(status)); }
 
  private:

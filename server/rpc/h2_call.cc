@@ -25,10 +25,11 @@ void H2Call::Send(api::WireMessage message) {
       {.to = facts_.key, .message = std::move(message), .finish = std::nullopt, .memory = {facts_.memory, size_bytes}});
 }
 
-bool H2Call::MustWait() {
-  const ResponseMemory::Pressure pressure = facts_.memory.pressure();
-  if (pressure < ResponseMemory::Pressure::kScarce)
-    return pressure == ResponseMemory::Pressure::kHigh && unsent_bytes() > 0;
+bool H2Call::MustWait(Bulk bulk) {
+  const ResponseMemory& memory = facts_.memory;
+  if (memory.pressure() < ResponseMemory::Pressure::kHigh) return false;
+  if (unsent_bytes() > 0) return true;
+  if (!(bulk == Bulk::kEvents ? memory.stops_watches() : memory.is_scarce())) return false;
   facts_.backlog->waits_for_memory.store(true);
   return true;
 }

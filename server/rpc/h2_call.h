@@ -82,7 +82,7 @@ class H2Call final : public api::Call {
   size_t unsent_bytes() const override {
     return facts_.backlog == nullptr ? 0 : facts_.backlog->unsent_bytes.load(std::memory_order_relaxed);
   }
-  bool MustWait() override;
+  bool MustWait(Bulk bulk) override;
 
  private:
   const std::shared_ptr<CallOutbox> outbox_;

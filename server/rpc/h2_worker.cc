@@ -254,7 +254,7 @@ void H2Worker::TickAll(MonotonicTime now) {
   if (++ticks_ % kTicksPerSecond == 0) CloseStalledReaders();
   for (auto& [id, connection] : connections_) {
     connection->Tick(now);
-    if (!memory_->is_scarce()) connection->WakeWaitingStreams();
+    if (!memory_->stops_watches()) connection->WakeWaitingStreams();
     dirty_.insert(connection.get());
   }
 }

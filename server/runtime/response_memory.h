@@ -4,7 +4,8 @@
 //   kNone      below 1/4
 //   kSome      from 1/4   A range is read only as fast as it is sent.
 //   kHigh      from 1/2   A stream gets its next message only when it has sent the previous one.
-//   kScarce    from 3/4   Large reads and all streams wait. Connections that do not read are closed.
+//   kScarce    from 3/4   Large reads and range streams wait. Connections that do not read are closed.
+//              from 7/8   Watches wait, too. They come last, so that lists cannot starve them.
 //   kExceeded  from 1     Large responses that cannot wait, such as those of writes, are dropped.
 //
 // A response is counted when it is complete, so each producing thread can exceed the budget by one response. Events that
@@ -53,6 +54,7 @@ class ResponseMemory {
 
   Pressure pressure() const { return static_cast<Pressure>(std::min<size_t>(used_bytes() / (budget_bytes_ / 4), 4)); }
   bool is_scarce() const { return pressure() >= Pressure::kScarce; }
+  bool stops_watches() const { return used_bytes() >= budget_bytes_ / 8 * 7; }
   size_t used_bytes() const { return used_bytes_.load(std::memory_order_relaxed); }
   size_t response_bytes_max() const { return budget_bytes_ / 2; }  // that one response may hold in memory
 
