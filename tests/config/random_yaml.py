@@ -4,11 +4,14 @@ import json
 
 TEXTS = ["a", "/etc/ca.pem", "a b", "a,b", "Zürich", "", " a ", "a#b", "a: b", "it's", "a\nb", "a\\b", "on", "5", "null", "<<"]
 # Written without quotation marks. Their type is for etcd to decide.
-BARE = (
-    "y N yes No on OFF oN True tRUE ~ null Null nULL 0 -0 +7 -7 017 019 0o17 0x1F 0X1f 0b11 -0b11 0b-1 1_000 _1 1_ 0x 1e3 1E+3 1e-3 "
-    "1.0 1. .5 .5e1 .5_0e1 ._5 1.5 -0.0 1e18 1.2345678901234567e18 1e19 1e21 1e999 0x1p4 +inf -Infinity +nan 1:30 2026-01-02 "
-    "1.2.3 5s 4294967296 9223372036854775808 18446744073709551615 18446744073709551616 = << [] {} [1] [a]"
-).split() + ["", "!!str 5", "!!int '5'", "!!float 010", "!!bool 'yes'", "!!null ''", "!!int a", "! 5", "!own 5"]
+BARE = [
+    "y", "N", "yes", "No", "on", "OFF", "oN", "True", "tRUE", "~", "null", "Null", "nULL", "0", "-0", "+7", "-7", "017", "019",
+    "0o17", "0x1F", "0X1f", "0b11", "-0b11", "0b-1", "1_000", "_1", "1_", "0x", "1e3", "1E+3", "1e-3", "1.0", "1.", ".5", ".5e1",
+    ".5_0e1", "._5", "1.5", "-0.0", "1e18", "1.2345678901234567e18", "1e19", "1e21", "1e999", "0x1p4", "+inf", "-Infinity",
+    "+nan", "1:30", "2026-01-02", "1.2.3", "5s", "4294967296", "9223372036854775808", "18446744073709551615",
+    "18446744073709551616", "=", "<<", "[]", "{}", "[1]", "[a]", "", "!!str 5", "!!int '5'", "!!float 010", "!!bool 'yes'",
+    "!!null ''", "!!int a", "! 5", "!own 5",
+]  # fmt: skip
 URLS = ["http://127.0.0.1:1", "https://127.0.0.1:2,http://localhost:1", "http://[::1]:1, http://127.0.0.1:1\n", "unix://a:1\n", ""]
 SECURITY = {
     **dict.fromkeys(["cert-file", "key-file", "client-cert-file", "client-key-file", "trusted-ca-file"], "string"),
