@@ -110,6 +110,7 @@ def log_older_than_store(place, base):
     found = folders.batches(path)
     offset, _ = found[len(found) // 2]
     folders.overwrite(path, offset, b"\0" * (os.path.getsize(path) - offset))
+    folders.overwrite(path, folders.SECTOR, bytes(folders.SECTOR))  # an older log has no newer reach
     words = refused(place, base, r"the store has applied entry \d+, but the log ends at \d+")
     if "into an empty directory, not over newer files" not in base.log_text():
         raise Loss(f"no advice in {base.server.log_tail()}")
@@ -118,7 +119,6 @@ def log_older_than_store(place, base):
 
 def log_missing(place, base):
     os.remove(folders.segment(place))
-    folders.overwrite(folders.segment(place), folders.SECTOR, bytes(folders.SECTOR))  # an older log has no newer reach
     return refused(place, base, "has been in use, but its log is not in")
 
 
