@@ -23,7 +23,7 @@ find_program(CCACHE ccache)
 if(CCACHE)
   # Settings that let all clones of the repository share one cache, whether strict or not.
   if(NOT REGENT_STRICT)
-    set(LENIENT CCACHE_IGNOREOPTIONS=-Wno-error)
+    set(LENIENT CCACHE_IGNOREOPTIONS=-w)
   endif()
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${LENIENT} ${CCACHE})
 endif()
@@ -47,7 +47,7 @@ else()
   endif()
 endif()
 if(NOT REGENT_STRICT)
-  target_compile_options(regent_flags INTERFACE -Wno-error)  # overrides -Werror
+  target_compile_options(regent_flags INTERFACE -w)  # not -Wno-error: ccache may move -Werror behind it
 endif()
 if(REGENT_SANITIZE)
   add_compile_options(-fsanitize=${REGENT_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all)
