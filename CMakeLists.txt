@@ -57,8 +57,8 @@ endif()
 # Each folder is a target. Its DEPS are the dependencies listed in docs/architecture.md; tests/tidy checks the includes
 # against them.
 #
-#   regent_library(name [DEPS target...] [SOURCES file... | EXCLUDE file...])
-#                                    builds a static library, from all .cc files of the folder unless SOURCES names them
+#   regent_library(name [DEPS target...] [SOURCES file... | FOLDERS folder... EXCLUDE file...])
+#                                    builds a static library, from all .cc files of FOLDERS (default: this one) or SOURCES
 #   regent_test(name SOURCES file... DEPS target... [ARGS arg...] [TIMEOUT seconds])
 #
 # Libraries with planted bugs (raft/planted_bug.h) exist twice: <name> for the tests and <name>_shipped for targets with
@@ -77,9 +77,13 @@ function(regent_link target)
 endfunction()
 
 function(regent_library name)
-  cmake_parse_arguments(ARG "" "" "DEPS;SOURCES;EXCLUDE" ${ARGN})
+  cmake_parse_arguments(ARG "" "" "DEPS;SOURCES;FOLDERS;EXCLUDE" ${ARGN})
   if(NOT ARG_SOURCES)
-    file(GLOB ARG_SOURCES RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS *.cc)
+    set(patterns *.cc)
+    if(ARG_FOLDERS)
+      list(TRANSFORM ARG_FOLDERS APPEND /*.cc OUTPUT_VARIABLE patterns)
+    endif()
+    file(GLOB ARG_SOURCES RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS ${patterns})
     if(ARG_EXCLUDE)
       list(REMOVE_ITEM ARG_SOURCES ${ARG_EXCLUDE})
     endif()

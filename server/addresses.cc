@@ -11,8 +11,9 @@
 
 #include "api/contract/status_macros.h"
 #include "server/config/healing_defaults.h"
-#include "server/peer_urls.h"
+#include "server/peer/peer_urls.h"
 #include "server/runtime/system_error.h"
+#include "server/start/node_storage.h"
 
 namespace regent::server {
 namespace {

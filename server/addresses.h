@@ -11,8 +11,8 @@
 
 #include "absl/status/statusor.h"
 #include "server/config/settings.h"
+#include "server/front/listener.h"
 #include "server/peer/peer_url.h"
-#include "server/rpc/listener.h"
 
 namespace regent::server {
 

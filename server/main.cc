@@ -22,13 +22,14 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "server/commands.h"
+#include "server/cli/commands.h"
 #include "server/config/config_file.h"
 #include "server/config/flags.h"
 #include "server/config/healing_defaults.h"
 #include "server/config/help.h"
 #include "server/config/log_rotation.h"
 #include "server/config/validate.h"
+#include "server/config/version.h"
 #include "server/net/socket.h"
 #include "server/net/uninterrupted.h"
 #include "server/peer/join_token.h"
@@ -37,7 +38,6 @@
 #include "server/runtime/printable.h"
 #include "server/runtime/server_log.h"
 #include "server/server.h"
-#include "server/version.h"
 
 namespace regent::server {
 namespace {

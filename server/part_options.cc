@@ -7,8 +7,11 @@
 #include "api/contract/limits.h"
 #include "glog/logging.h"
 #include "server/config/auto_compaction.h"
+#include "server/config/version.h"
 #include "server/runtime/clock.h"
-#include "server/version.h"
+#include "server/runtime/json_log.h"
+#include "storage/disk/posix_files.h"
+#include "storage/engine/rocks_engine.h"
 
 namespace regent::server {
 namespace {
@@ -21,6 +24,32 @@ std::vector<std::string> Texts(const std::vector<Url>& urls) {
 }
 
 }  // namespace
+
+int64_t QuotaBytes(const Settings& settings) {
+  const int64_t quota = settings.quota_backend_bytes == 0 ? api::kQuotaBytesDefault : settings.quota_backend_bytes;
+  if (quota > api::kQuotaBytesAdvised) {
+    LOG(WARNING) << "quota exceeds the maximum value" << Field("quota-size-bytes", quota)
+                 << Field("quota-maximum-size-bytes", api::kQuotaBytesAdvised);
+  }
+  LOG(INFO) << (quota < 0 ? "disabled backend quota" : "enabled backend quota") << Field("quota-size-bytes", quota);
+  return quota;
+}
+
+StorageParts MakeStorageParts(const Settings& settings, int64_t quota_bytes) {
+  if (settings.unsafe_no_fsync) {
+    LOG(WARNING)
+        << "--unsafe-no-fsync: NOTHING IS SYNCED TO THE DISK; a crash of the machine loses acknowledged writes "
+           "or the whole store; use it only for tests";
+  }
+  const storage::Syncs syncs = settings.unsafe_no_fsync ? storage::Syncs::kSkippedUnsafely : storage::Syncs::kDone;
+  return {.files = std::make_shared<storage::PosixFiles>(syncs),
+          .open_engine =
+              [unsafe = settings.unsafe_no_fsync](const std::string& directory, uint64_t generation) {
+                return storage::OpenRocksEngine(directory, generation, {.unsafe_no_sync = unsafe});
+              },
+          .state_machine = {.quota_bytes = quota_bytes},
+          .log = {}};
+}
 
 NodeOptions MakeNodeOptions(const Settings& settings, int64_t quota_bytes, const storage::NodeFacts& facts) {
   NodeOptions options;

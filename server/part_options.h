@@ -4,12 +4,19 @@
 #include <vector>
 
 #include "server/config/settings.h"
+#include "server/front/http_endpoints.h"
 #include "server/replica/node_options.h"
-#include "server/rpc/http_endpoints.h"
-#include "server/rpc/rpc_engine.h"
-#include "storage/data_folder.h"
+#include "server/rpc/grpc/rpc_engine.h"
+#include "server/start/node_storage.h"
+#include "storage/disk/data_folder.h"
 
 namespace regent::server {
+
+// Returns the quota according to the settings, negative for none, and logs it.
+int64_t QuotaBytes(const Settings& settings);
+
+// The parts for production: the system's files and RocksDB.
+StorageParts MakeStorageParts(const Settings& settings, int64_t quota_bytes);
 
 NodeOptions MakeNodeOptions(const Settings& settings, int64_t quota_bytes, const storage::NodeFacts& facts);
 RpcEngine::Options MakeEngineOptions(const Settings& settings, std::vector<api::Method> methods);

@@ -9,10 +9,10 @@
 #include "server/net/own_address.h"
 #include "server/net/public_key.h"
 #include "server/peer/fetch_members.h"
-#include "server/peer_urls.h"
-#include "server/returning.h"
+#include "server/peer/peer_urls.h"
 #include "server/runtime/clock.h"
 #include "server/runtime/json_log.h"
+#include "server/start/returning.h"
 
 namespace regent::server {
 namespace {

@@ -19,7 +19,6 @@
 #include "absl/status/statusor.h"
 #include "server/config/settings.h"
 #include "server/node/node.h"
-#include "server/node_storage.h"
 #include "server/peer/copies.h"
 #include "server/peer/incarnations.h"
 #include "server/peer/introductions.h"
@@ -27,6 +26,7 @@
 #include "server/peer/tcp_transport.h"
 #include "server/runtime/loop.h"
 #include "server/runtime/metrics.h"
+#include "server/start/node_storage.h"
 
 namespace regent::server {
 

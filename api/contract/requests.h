@@ -145,7 +145,7 @@ struct MemberUpdateRequest {
   bool operator==(const MemberUpdateRequest&) const = default;
 };
 
-// Permits nodes to join the cluster (storage/admissions.h).
+// Permits nodes to join the cluster (storage/cluster/admissions.h).
 enum class AdmissionKind : uint8_t {
   kToken = 1,  // to everybody who has the token
   kKey = 2,    // to the owner of a public key
@@ -203,7 +203,7 @@ struct MemberBootstrapRequest {
   bool operator==(const MemberBootstrapRequest&) const = default;
 };
 
-// Raises the format of the commands in the log (storage/command.h). Only the leader proposes it (command_format.h).
+// Raises the format of the commands in the log (storage/state/command.h). Only the leader proposes it (command_format.h).
 struct FormatRaiseRequest {
   uint8_t format = 0;
   std::string version;  // of the leader's program, which can read this format
@@ -219,14 +219,14 @@ struct VotersRequest {
   bool operator==(const VotersRequest&) const = default;
 };
 
-// Changes a replicated setting of the membership controller. storage/cluster_rows.h lists the settings.
+// Changes a replicated setting of the membership controller. storage/cluster/cluster_rows.h lists the settings.
 struct SettingRequest {
   std::string name;
   std::string value;  // empty: removes the setting
   bool operator==(const SettingRequest&) const = default;
 };
 
-// One member continues the cluster after the quorum was lost for good (server/members/forced_cluster.h). It removes the
+// One member continues the cluster after the quorum was lost for good (server/start/forced_cluster.h). It removes the
 // others, which may join again with their keys, and skips revisions, because the lost members may have used them.
 struct RecoveryRequest {
   std::vector<uint64_t> lost;  // all other members, ascending

@@ -1,5 +1,5 @@
 // The arguments of Regent's own commands: what a command accepts, how its arguments are split, and its help text. Shell
-// completion and the manual page are derived from the same tables (server/commands.h).
+// completion and the manual page are derived from the same tables (server/cli/commands.h).
 #pragma once
 
 #include <span>

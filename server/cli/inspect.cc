@@ -13,7 +13,7 @@
 #include "server/cli/output.h"
 #include "server/config/help.h"
 #include "server/runtime/printable.h"
-#include "storage/posix_files.h"
+#include "storage/disk/posix_files.h"
 
 namespace regent::server {
 namespace {

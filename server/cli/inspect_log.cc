@@ -7,8 +7,8 @@
 #include "server/cli/row_json.h"
 #include "server/cli/summary.h"
 #include "server/runtime/json_object.h"
-#include "storage/hex.h"
-#include "storage/log_inspection.h"
+#include "storage/disk/hex.h"
+#include "storage/log/log_inspection.h"
 
 namespace regent::server {
 namespace {

@@ -10,7 +10,7 @@
 #include "server/cli/findings.h"
 #include "server/cli/inspect_arguments.h"
 #include "server/cli/output.h"
-#include "storage/data_folder.h"
+#include "storage/disk/data_folder.h"
 
 namespace regent::server {
 

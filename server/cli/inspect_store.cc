@@ -9,8 +9,9 @@
 #include "server/cli/row_json.h"
 #include "server/cli/store_summary.h"
 #include "server/cli/summary.h"
-#include "storage/rocks_manifest.h"
-#include "storage/rocks_reader.h"
+#include "storage/engine/rocks_manifest.h"
+#include "storage/engine/rocks_reader.h"
+#include "storage/mvcc/key_tally.h"
 
 namespace regent::server {
 namespace {
@@ -42,18 +43,19 @@ absl::Status InspectStore(const InspectArguments& arguments, storage::Files& fil
 
   const api::MessageJson printer;
   StoreSummary counted;
-  const absl::Status read = store.ForEach([&](std::string_view row, std::string_view value) -> absl::Status {
-    const absl::StatusOr<storage::StoredRow> parsed = storage::ParseStoredRow(row, value);
-    if (!parsed.ok()) {
-      findings.Damage(path + ": " + std::string(parsed.status().message()) + ": " +
-                      absl::BytesToHexString({row.data(), row.size()}));
-      return absl::OkStatus();
-    }
-    counted.Add(*parsed);
-    if (arguments.summary) return absl::OkStatus();
-    REGENT_ASSIGN_OR_RETURN(const std::string line, RowJson(printer, *parsed));
-    return output.Write(line + "\n");
-  });
+  const absl::Status read =
+      storage::ForEachTallied(store, [&](std::string_view row, std::string_view value) -> absl::Status {
+        const absl::StatusOr<storage::StoredRow> parsed = storage::ParseStoredRow(row, value);
+        if (!parsed.ok()) {
+          findings.Damage(path + ": " + std::string(parsed.status().message()) + ": " +
+                          absl::BytesToHexString({row.data(), row.size()}));
+          return absl::OkStatus();
+        }
+        counted.Add(*parsed);
+        if (arguments.summary) return absl::OkStatus();
+        REGENT_ASSIGN_OR_RETURN(const std::string line, RowJson(printer, *parsed));
+        return output.Write(line + "\n");
+      });
   REGENT_RETURN_IF_ERROR(NoteDamage(read, findings));
   if (read.ok()) {
     counted.Judge(path, findings);

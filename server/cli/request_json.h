@@ -14,7 +14,7 @@
 
 #include "absl/status/statusor.h"
 #include "api/contract/message_json.h"
-#include "storage/command.h"
+#include "storage/state/command.h"
 
 namespace regent::server {
 

@@ -5,7 +5,7 @@
 #include "api/contract/status_macros.h"
 #include "api/contract/wire.h"
 #include "server/runtime/json_object.h"
-#include "storage/hex.h"
+#include "storage/disk/hex.h"
 
 namespace regent::server {
 namespace {

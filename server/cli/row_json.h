@@ -16,7 +16,7 @@
 
 #include "absl/status/statusor.h"
 #include "api/contract/message_json.h"
-#include "storage/stored_row.h"
+#include "storage/state/stored_row.h"
 
 namespace regent::server {
 

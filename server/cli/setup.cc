@@ -28,8 +28,8 @@
 #include "server/runtime/clock.h"
 #include "server/runtime/printable.h"
 #include "server/runtime/terminal_line.h"
-#include "storage/data_folder.h"
-#include "storage/posix_files.h"
+#include "storage/disk/data_folder.h"
+#include "storage/disk/posix_files.h"
 
 namespace regent::server {
 namespace {
@@ -119,7 +119,7 @@ absl::Status Setup::ReadSettings() {
   return absl::OkStatus();
 }
 
-// storage/data_folder.h has the formats of the files.
+// storage/disk/data_folder.h has the formats of the files.
 absl::Status Setup::CheckData() {
   if (joins()) {
     REGENT_ASSIGN_OR_RETURN(plan_.target, ReadJoinAddress(plan_.target));
@@ -127,7 +127,7 @@ absl::Status Setup::CheckData() {
   }
   if (ReadMemberFile("identity").find("\ncomplete 1\n") == std::string::npos) {
     if (!joins()) return ForgetKey();
-    // A new token takes precedence over the member through which the node was about to return (server/returning.h).
+    // A new token takes precedence over the member through which the node was about to return (server/start/returning.h).
     std::error_code ignored;
     if (plan_.target != SettingIn(settings_, "ETCD_JOIN")) std::filesystem::remove(data_dir() + "/return", ignored);
     return absl::OkStatus();
@@ -145,7 +145,7 @@ absl::Status Setup::CheckData() {
 }
 
 // A new cluster gets a new key. Otherwise, the nodes of a former cluster of this machine would take its tokens for their own.
-// A node that has data, or is about to join its cluster again (server/returning.h), needs the key that it has.
+// A node that has data, or is about to join its cluster again (server/start/returning.h), needs the key that it has.
 absl::Status Setup::ForgetKey() const {
   const std::string folder = PeerCertificateFolder(data_dir());
   std::error_code ignored;
@@ -195,7 +195,7 @@ absl::Status Setup::MoveDataAside(std::string_view why) const {
     return failed(std::string(aside.status().message()) +
                   (lacks_log ? ". Set ETCD_WAL_DIR in " + std::string(kServiceSettings) + " instead of the flag" : ""));
   }
-  // The next server must join through the token: not through the member that an earlier return used (server/returning.h).
+  // The next server must join through the token: not through the member that an earlier return used (server/start/returning.h).
   std::error_code ignored;
   std::filesystem::remove(data_dir() + "/return", ignored);
   std::cout << why << "The old data is in " << *aside;

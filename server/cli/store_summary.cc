@@ -1,8 +1,8 @@
 #include "server/cli/store_summary.h"
 
 #include "api/contract/request_text.h"
-#include "storage/hex.h"
-#include "storage/quota.h"
+#include "storage/disk/hex.h"
+#include "storage/state/quota.h"
 
 namespace regent::server {
 

@@ -8,7 +8,7 @@
 
 #include "server/cli/findings.h"
 #include "server/cli/summary.h"
-#include "storage/stored_row.h"
+#include "storage/state/stored_row.h"
 
 namespace regent::server {
 

@@ -59,8 +59,7 @@ absl::Status SetPeerDefaults(const Machine& machine, ParsedFlags& flags) {
 void SetClientDefaults(ParsedFlags& flags) {
   if (flags.given.contains("listen-client-urls")) return;
   Settings& settings = flags.settings;
-  Url url{.scheme = "unix",
-          .host = ClientSocketPath(settings.data_dir.empty() ? settings.name + ".etcd" : settings.data_dir)};
+  Url url{.scheme = "unix", .host = ClientSocketPath(DataDirectory(settings))};
   url.text = "unix://" + url.host;
   settings.listen_client_urls = {url};
   if (!flags.given.contains("advertise-client-urls")) settings.advertise_client_urls = {url};
@@ -92,7 +91,7 @@ absl::Status SetHealingDefaults(const Machine& machine, ParsedFlags& flags) {
   if (!settings.self_healing) return absl::OkStatus();
   if (!flags.given.contains("name") && !machine.host_name.empty()) {
     // A node that ran without --self-healing continues with its data.
-    if (settings.data_dir.empty()) settings.data_dir = settings.name + ".etcd";
+    settings.data_dir = DataDirectory(settings);
     settings.name = DefaultName(machine.host_name);
   }
   REGENT_RETURN_IF_ERROR(SetPeerDefaults(machine, flags));

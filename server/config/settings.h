@@ -126,6 +126,11 @@ struct Settings {
   std::vector<std::string> command_line;  // the arguments of the process, including its name
 };
 
+// Returns the data directory according to the settings.
+inline std::string DataDirectory(const Settings& settings) {
+  return settings.data_dir.empty() ? settings.name + ".etcd" : settings.data_dir;
+}
+
 // The initial members of a new cluster as "name=URL,…". This is initial_cluster, unless it has its default value and
 // the name does not: then, as in etcd, this member is the only one.
 std::string InitialCluster(const Settings& settings);

@@ -24,14 +24,14 @@
 #include "server/control/operator_commands.h"
 #include "server/members/backup_control.h"
 #include "server/members/cluster_status.h"
-#include "server/rpc/http_message.h"
+#include "server/rpc/http/http_message.h"
 #include "server/runtime/loop.h"
 
 namespace regent::server {
 
 class ControlEndpoints {
  public:
-  // Restarts the server, which then continues the cluster alone (server/members/forced_cluster.h). An error: nothing
+  // Restarts the server, which then continues the cluster alone (server/start/forced_cluster.h). An error: nothing
   // happens.
   using Recover = std::function<void(absl::AnyInvocable<void(absl::Status)> done)>;
 

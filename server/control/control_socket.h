@@ -9,8 +9,8 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "server/rpc/http_message.h"
-#include "server/rpc/listener.h"
+#include "server/front/listener.h"
+#include "server/rpc/http/http_message.h"
 #include "server/runtime/metrics.h"
 #include "server/runtime/mutex.h"
 

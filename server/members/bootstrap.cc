@@ -8,7 +8,7 @@
 #include "api/contract/status_macros.h"
 #include "raft/configuration.h"
 #include "server/runtime/random.h"
-#include "storage/command.h"
+#include "storage/state/command.h"
 
 namespace regent::server {
 namespace {

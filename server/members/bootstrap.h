@@ -12,8 +12,8 @@
 #include "raft/options.h"
 #include "server/replica/node_options.h"
 #include "server/replica/settling.h"
-#include "storage/log_store.h"
-#include "storage/state_machine.h"
+#include "storage/log/log_store.h"
+#include "storage/state/state_machine.h"
 
 namespace regent::server {
 

@@ -49,7 +49,7 @@ class Directory {
   bool WasRemoved(uint64_t member) const;
   // If `regent recover` removed the member: the last entry of the member that continued the cluster.
   std::optional<raft::LogEnd> ContinuedWithout(uint64_t member) const;
-  std::shared_ptr<const std::map<std::string, std::string>> settings() const;    // storage/cluster_rows.h
+  std::shared_ptr<const std::map<std::string, std::string>> settings() const;    // storage/cluster/cluster_rows.h
   std::shared_ptr<const std::vector<api::VotersRequest>> voter_changes() const;  // newest first
   std::shared_ptr<const std::vector<api::Admission>> admissions() const;         // who may join
   std::shared_ptr<const std::vector<api::AlarmMember>> alarms() const;           // ascending

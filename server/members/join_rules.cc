@@ -7,8 +7,8 @@
 #include "raft/planted_bug.h"
 #include "server/members/find_member.h"
 #include "server/replica/join_limits.h"
-#include "storage/admissions.h"
-#include "storage/cluster_rows.h"
+#include "storage/cluster/admissions.h"
+#include "storage/cluster/cluster_rows.h"
 
 namespace regent::server {
 namespace {

@@ -1,6 +1,6 @@
 // The rules for a node that wants to join the cluster. Pure functions.
 //
-//   1. The node has a valid token, or its key is admitted (storage/admissions.h).
+//   1. The node has a valid token, or its key is admitted (storage/cluster/admissions.h).
 //   2. No member has its key, except if it belongs to the node's own, unfinished join (FindUnfinishedJoin). Otherwise a
 //      copied machine could act as the original.
 //   3. No other member has its name. A machine that was reinstalled takes the name of its old entry, when the old member is

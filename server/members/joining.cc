@@ -9,7 +9,7 @@
 #include "server/members/join_rules.h"
 #include "server/members/join_secret.h"
 #include "server/runtime/json_log.h"
-#include "storage/cluster_rows.h"
+#include "storage/cluster/cluster_rows.h"
 
 namespace regent::server {
 namespace {

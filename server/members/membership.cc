@@ -12,7 +12,7 @@
 #include "server/members/find_member.h"
 #include "server/voters/availability.h"
 #include "server/voters/choose.h"
-#include "storage/cluster_rows.h"
+#include "storage/cluster/cluster_rows.h"
 
 namespace regent::server {
 namespace {

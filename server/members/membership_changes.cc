@@ -12,7 +12,7 @@
 #include "server/members/find_member.h"
 #include "server/members/join_rules.h"
 #include "server/runtime/json_log.h"
-#include "storage/command.h"
+#include "storage/state/command.h"
 
 namespace regent::server {
 namespace {

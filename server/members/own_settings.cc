@@ -5,7 +5,7 @@
 
 #include "glog/logging.h"
 #include "server/members/find_member.h"
-#include "storage/cluster_rows.h"
+#include "storage/cluster/cluster_rows.h"
 
 namespace regent::server {
 namespace {

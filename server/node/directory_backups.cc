@@ -9,9 +9,9 @@
 #include "api/contract/status_macros.h"
 #include "glog/logging.h"
 #include "server/runtime/json_log.h"
-#include "storage/backup_folder.h"
-#include "storage/backup_writer.h"
-#include "storage/snapshot.h"
+#include "storage/backup/backup_folder.h"
+#include "storage/backup/backup_writer.h"
+#include "storage/state/snapshot.h"
 
 namespace regent::server {
 namespace {

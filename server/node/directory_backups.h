@@ -1,4 +1,4 @@
-// Backs up the store into a directory, at an interval and on request (--backup-dir). storage/backup_writer.h writes each
+// Backs up the store into a directory, at an interval and on request (--backup-dir). storage/backup/backup_writer.h writes each
 // backup from hard links to the files of the store, while writes continue. backups.h sends snapshot files to clients.
 //
 // The directory may be on a network that hangs. So all work is done on a thread of its own, one backup at a time. If the
@@ -23,8 +23,8 @@
 #include "server/runtime/metrics.h"
 #include "server/runtime/mutex.h"
 #include "server/runtime/pool.h"
-#include "storage/files.h"
-#include "storage/state_machine.h"
+#include "storage/disk/files.h"
+#include "storage/state/state_machine.h"
 
 namespace regent::server {
 

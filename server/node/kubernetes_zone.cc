@@ -5,8 +5,8 @@
 
 #include "api/contract/wire.h"
 #include "glog/logging.h"
-#include "storage/cluster_rows.h"
-#include "storage/view.h"
+#include "storage/cluster/cluster_rows.h"
+#include "storage/mvcc/view.h"
 
 namespace regent::server {
 namespace {

@@ -29,7 +29,7 @@
 #include "server/replica/mutants.h"
 #include "server/runtime/loop.h"
 #include "server/runtime/metrics.h"
-#include "storage/state_machine.h"
+#include "storage/state/state_machine.h"
 
 namespace regent::server {
 

@@ -6,7 +6,7 @@
 #include "api/contract/errors.h"
 #include "raft/planted_bug.h"
 #include "server/node/node.h"
-#include "storage/quota.h"
+#include "storage/state/quota.h"
 
 namespace regent::server {
 

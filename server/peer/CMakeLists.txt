@@ -1,1 +1,1 @@
-regent_library(regent_peer DEPS regent_replica regent_net regent_runtime regent_raft regent_storage absl::strings)
+regent_library(regent_peer DEPS regent_replica regent_config regent_net regent_runtime regent_raft regent_storage absl::strings)

@@ -4,8 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "api/contract/free_memory.h"
-#include "storage/crc32c.h"
-#include "storage/log_bytes.h"
+#include "storage/disk/crc32c.h"
+#include "storage/disk/log_bytes.h"
 
 namespace regent::server {
 namespace {

@@ -7,9 +7,9 @@
 #include "api/contract/status_macros.h"
 #include "api/contract/wire.h"
 #include "server/peer/frame.h"
-#include "storage/command.h"
-#include "storage/log_bytes.h"
-#include "storage/row_reader.h"
+#include "storage/disk/log_bytes.h"
+#include "storage/disk/row_reader.h"
+#include "storage/state/command.h"
 
 namespace regent::server {
 namespace {

@@ -11,7 +11,7 @@
 //   urls      count u8, then per URL: flags u8 (1 TLS, 2 unix socket), port u16, length u16, host or path; optional
 //   welcome   version u16, command_format u8 (optional)
 //   refusal   reason u8, then for reason 6: term u64, index u64; text
-//   members   cluster ID as a varint, then the encoded MemberBootstrapRequest command (storage/command.h)
+//   members   cluster ID as a varint, then the encoded MemberBootstrapRequest command (storage/state/command.h)
 //   keyed     cluster ID as a varint, number of members as a varint, the key of each (its length as a varint, then its
 //             bytes), then the command as above. Sent instead of `members` if the hello's command_format is 2 or more
 //
@@ -32,12 +32,12 @@
 #include "api/contract/requests.h"
 #include "raft/types.h"
 #include "server/peer/peer_url.h"
-#include "storage/command.h"
+#include "storage/state/command.h"
 
 namespace regent::server {
 
-inline constexpr uint16_t kPeerVersionMin = 1;
-inline constexpr uint16_t kPeerVersionMax = 1;
+using storage::kPeerVersionMax;
+using storage::kPeerVersionMin;
 inline constexpr size_t kHelloBytesMax = 4096;  // of a hello frame and of the answer to it
 inline constexpr size_t kHelloUrlsMax = 8;
 inline constexpr size_t kHelloHostBytesMax = 255;

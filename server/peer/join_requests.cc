@@ -8,7 +8,7 @@
 #include "server/peer/frame.h"
 #include "server/peer/hello.h"
 #include "server/peer/join_token.h"
-#include "storage/row_reader.h"
+#include "storage/disk/row_reader.h"
 
 namespace regent::server {
 namespace {

@@ -11,7 +11,7 @@
 //   10 "0123456789abcdef"  02 "n2"  00  01 0f "https://n2:2380"
 //
 // The newcomer's key is never part of the request: it is the key of the TLS session, which the newcomer has proved to
-// own. The secret has exactly 16 bytes, or none if the cluster admits this key (storage/admissions.h). Keys and their
+// own. The secret has exactly 16 bytes, or none if the cluster admits this key (storage/cluster/admissions.h). Keys and their
 // hashes are longer and not secret, so none of them can ever pass for a token.
 #pragma once
 

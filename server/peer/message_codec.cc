@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "api/contract/wire.h"
 #include "glog/logging.h"
-#include "storage/row_reader.h"
+#include "storage/disk/row_reader.h"
 
 namespace regent::server {
 namespace {

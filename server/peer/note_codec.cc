@@ -10,8 +10,8 @@
 #include "api/contract/wire.h"
 #include "raft/configuration.h"
 #include "server/peer/message_codec.h"
-#include "storage/row_reader.h"
-#include "storage/row_writer.h"
+#include "storage/disk/row_reader.h"
+#include "storage/disk/row_writer.h"
 
 namespace regent::server {
 namespace {

@@ -11,7 +11,7 @@
 #include "absl/status/status.h"
 #include "server/replica/compaction_planner.h"
 #include "server/runtime/loop.h"
-#include "storage/state_machine.h"
+#include "storage/state/state_machine.h"
 
 namespace regent::server {
 

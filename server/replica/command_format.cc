@@ -8,7 +8,7 @@
 #include "glog/logging.h"
 #include "raft/planted_bug.h"
 #include "server/runtime/json_log.h"
-#include "storage/command.h"
+#include "storage/state/command.h"
 
 namespace regent::server {
 

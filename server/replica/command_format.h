@@ -2,7 +2,7 @@
 //
 // Apply cannot skip an entry, so a member that meets a command which it cannot read has to stop. The rules here keep
 // such commands out of the log until all members can read them:
-//  1. Every command has a format (storage/command.h). The cluster has one, too: a row of the store, which snapshots
+//  1. Every command has a format (storage/state/command.h). The cluster has one, too: a row of the store, which snapshots
 //     carry. Without the row it is 1.
 //  2. The driver refuses requests that need a newer format than the cluster has. Their clients get an error.
 //  3. When members connect, each one announces the newest format that it can read (server/peer/hello.h). A member that

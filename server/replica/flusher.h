@@ -16,7 +16,7 @@
 #include "server/replica/log_driver.h"
 #include "server/replica/mutants.h"
 #include "server/runtime/loop.h"
-#include "storage/state_machine.h"
+#include "storage/state/state_machine.h"
 
 namespace regent::server {
 

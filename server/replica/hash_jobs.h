@@ -18,7 +18,7 @@
 #include "api/service/backend.h"
 #include "server/runtime/loop.h"
 #include "server/runtime/metrics.h"
-#include "storage/state_machine.h"
+#include "storage/state/state_machine.h"
 
 namespace regent::server {
 

@@ -7,7 +7,7 @@
 //
 // All data enters the disk through the log, so this loop also watches the free space. Space is *low* while the store's
 // next flush and compaction would not fit, even with a log that keeps only what a restart needs. It is also low after the
-// log has found the disk full and given up the reserve (storage/reserve_file.h), until that is restored. While space is
+// log has found the disk full and given up the reserve (storage/disk/reserve_file.h), until that is restored. While space is
 // low, no segments are prepared ahead.
 //
 // The functions of Events run on the raft loop unless marked. All others may be called from any thread and do their
@@ -24,9 +24,9 @@
 #include "raft/output.h"
 #include "server/replica/mutants.h"
 #include "server/runtime/loop.h"
-#include "storage/log_store.h"
-#include "storage/reserve_file.h"
-#include "storage/state_machine.h"
+#include "storage/disk/reserve_file.h"
+#include "storage/log/log_store.h"
+#include "storage/state/state_machine.h"
 
 namespace regent::server {
 

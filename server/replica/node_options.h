@@ -21,9 +21,9 @@
 #include "server/runtime/metrics.h"
 #include "server/runtime/response_memory.h"
 #include "server/watch/watch_hub.h"
-#include "storage/log_store.h"
-#include "storage/reserve_file.h"
-#include "storage/state_machine.h"
+#include "storage/disk/reserve_file.h"
+#include "storage/log/log_store.h"
+#include "storage/state/state_machine.h"
 
 namespace regent::server {
 

@@ -15,7 +15,7 @@
 
 #include "absl/status/status.h"
 #include "api/contract/types.h"
-#include "storage/snapshot.h"
+#include "storage/state/snapshot.h"
 
 namespace regent::server {
 

@@ -3,7 +3,7 @@
 #include <utility>
 #include <variant>
 
-#include "storage/command.h"
+#include "storage/state/command.h"
 
 namespace regent::server {
 

@@ -10,7 +10,7 @@
 #include "raft/planted_bug.h"
 #include "raft/quorum.h"
 #include "server/replica/command_format.h"
-#include "storage/command.h"
+#include "storage/state/command.h"
 
 namespace regent::server {
 namespace {

@@ -10,7 +10,7 @@
 #include "api/service/encode.h"
 #include "glog/logging.h"
 #include "server/runtime/json_log.h"
-#include "storage/command.h"
+#include "storage/state/command.h"
 
 namespace regent::server {
 namespace {

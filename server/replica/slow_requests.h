@@ -21,7 +21,7 @@
 #include "raft/types.h"
 #include "server/runtime/loop.h"
 #include "server/runtime/metrics.h"
-#include "storage/state_machine.h"
+#include "storage/state/state_machine.h"
 
 namespace regent::server {
 

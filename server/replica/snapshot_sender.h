@@ -20,7 +20,7 @@
 
 #include "raft/output.h"
 #include "server/replica/snapshot_storage.h"
-#include "storage/state_machine.h"
+#include "storage/state/state_machine.h"
 
 namespace regent::server {
 

@@ -15,9 +15,9 @@
 #include "server/replica/transport.h"
 #include "server/runtime/loop.h"
 #include "server/runtime/metrics.h"
-#include "storage/engine.h"
-#include "storage/files.h"
-#include "storage/snapshot.h"
+#include "storage/disk/files.h"
+#include "storage/engine/engine.h"
+#include "storage/state/snapshot.h"
 
 namespace regent::server {
 

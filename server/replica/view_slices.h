@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "api/service/backend.h"
-#include "storage/state_machine.h"
+#include "storage/state/state_machine.h"
 
 namespace regent::server {
 

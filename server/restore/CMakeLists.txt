@@ -1,2 +1,5 @@
-regent_library(regent_restore DEPS regent_members regent_config regent_runtime regent_etcd_file regent_storage
-                   regent_rocks_engine regent_contract regent_proto absl::strings)
+regent_library(regent_new_node SOURCES new_node.cc take_over.cc
+               DEPS regent_members regent_config regent_runtime regent_etcd_file regent_storage regent_contract regent_proto absl::strings)
+if(REGENT_ROCKSDB)
+  regent_library(regent_restore SOURCES restore.cc restore_arguments.cc DEPS regent_new_node regent_rocks_engine)
+endif()

@@ -10,11 +10,11 @@
 #include "api/contract/status_macros.h"
 #include "glog/logging.h"
 #include "server/members/bootstrap.h"
-#include "storage/checked_file.h"
-#include "storage/detached_store.h"
-#include "storage/log_store.h"
-#include "storage/posix_files.h"
-#include "storage/state_machine.h"
+#include "storage/disk/checked_file.h"
+#include "storage/disk/posix_files.h"
+#include "storage/log/log_store.h"
+#include "storage/state/detached_store.h"
+#include "storage/state/state_machine.h"
 
 namespace regent::server {
 namespace {

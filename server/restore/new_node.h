@@ -21,9 +21,9 @@
 #include "absl/status/statusor.h"
 #include "api/contract/requests.h"
 #include "raft/types.h"
-#include "storage/data_folder.h"
-#include "storage/engine.h"
-#include "storage/files.h"
+#include "storage/disk/data_folder.h"
+#include "storage/disk/files.h"
+#include "storage/engine/engine.h"
 
 namespace regent::server {
 

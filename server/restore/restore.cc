@@ -16,16 +16,17 @@
 #include "server/restore/new_node.h"
 #include "server/runtime/terminal_line.h"
 #include "server/runtime/time_text.h"
-#include "storage/backup_reader.h"
-#include "storage/detached_store.h"
+#include "storage/backup/backup_reader.h"
+#include "storage/disk/etcd_guard.h"
+#include "storage/disk/posix_files.h"
+#include "storage/engine/rocks_engine.h"
+#include "storage/engine/rocks_reader.h"
 #include "storage/etcd_file/bolt_format.h"
 #include "storage/etcd_file/bolt_reader.h"
 #include "storage/etcd_file/etcd_import.h"
 #include "storage/etcd_file/sha256.h"
-#include "storage/etcd_guard.h"
-#include "storage/posix_files.h"
-#include "storage/rocks_engine.h"
-#include "storage/rocks_reader.h"
+#include "storage/mvcc/key_tally.h"
+#include "storage/state/detached_store.h"
 
 namespace regent::server {
 namespace {
@@ -120,7 +121,7 @@ absl::StatusOr<NewNode> Describe(const Settings& settings, uint64_t incarnation)
   }
   REGENT_RETURN_IF_ERROR(ValidateBootstrap(settings));
   REGENT_ASSIGN_OR_RETURN(const std::vector<BootstrapMember> named, ParseInitialCluster(InitialCluster(settings)));
-  const std::string data_dir = settings.data_dir.empty() ? settings.name + ".etcd" : settings.data_dir;
+  const std::string data_dir = DataDirectory(settings);
   NewNode node{.data_dir = data_dir,
                .wal_dir = IsDefaultLogPlace(settings.wal_dir, data_dir) ? "" : settings.wal_dir,
                .staging = kRestoring,
@@ -180,7 +181,7 @@ absl::Status CheckStore(const std::string& directory, const storage::FoundBackup
   uint64_t bytes = 0;
   absl::Status status;
   if (const auto store = storage::RocksReader::Open(directory); store.ok()) {
-    status = (*store)->ForEach([&](std::string_view row, std::string_view value) {
+    status = storage::ForEachTallied(**store, [&](std::string_view row, std::string_view value) {
       const uint64_t before = std::exchange(bytes, bytes + row.size() + value.size());
       if (bytes / kReadBytes != before / kReadBytes) progress.Show("checking", bytes);
       return absl::OkStatus();

@@ -10,7 +10,7 @@
 
 #include "absl/status/status.h"
 #include "server/restore/restore_arguments.h"
-#include "storage/files.h"
+#include "storage/disk/files.h"
 
 namespace regent::server {
 

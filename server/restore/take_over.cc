@@ -18,14 +18,14 @@
 #include "glog/logging.h"
 #include "server/restore/new_node.h"
 #include "server/runtime/json_log.h"
+#include "storage/disk/etcd_guard.h"
+#include "storage/disk/hex.h"
+#include "storage/disk/posix_files.h"
 #include "storage/etcd_file/bolt_reader.h"
 #include "storage/etcd_file/etcd_import.h"
 #include "storage/etcd_file/etcd_log.h"
 #include "storage/etcd_file/etcd_replay.h"
 #include "storage/etcd_file/etcd_rows.h"
-#include "storage/etcd_guard.h"
-#include "storage/hex.h"
-#include "storage/posix_files.h"
 
 namespace regent::server {
 namespace {

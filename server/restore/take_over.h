@@ -21,8 +21,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "storage/engine.h"
-#include "storage/files.h"
+#include "storage/disk/files.h"
+#include "storage/engine/engine.h"
 
 namespace regent::server {
 

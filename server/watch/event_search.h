@@ -8,7 +8,7 @@
 
 #include "api/contract/types.h"
 #include "server/watch/watcher.h"
-#include "storage/view.h"
+#include "storage/mvcc/view.h"
 
 namespace regent::server {
 

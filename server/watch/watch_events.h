@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "server/watch/watcher.h"
-#include "storage/events.h"
+#include "storage/mvcc/events.h"
 
 namespace regent::server {
 

@@ -43,7 +43,7 @@
 #include "server/watch/watch_events.h"
 #include "server/watch/watch_matcher.h"
 #include "server/watch/watcher.h"
-#include "storage/view.h"
+#include "storage/mvcc/view.h"
 
 namespace regent::server {
 

@@ -14,7 +14,7 @@
 #include "api/contract/types.h"
 #include "api/service/backend.h"
 #include "server/runtime/loop.h"
-#include "storage/events.h"
+#include "storage/mvcc/events.h"
 
 namespace regent::server {
 

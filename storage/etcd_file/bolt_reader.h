@@ -14,7 +14,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
-#include "storage/files.h"
+#include "storage/disk/files.h"
 
 namespace regent::storage {
 

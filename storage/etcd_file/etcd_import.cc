@@ -10,10 +10,10 @@
 #include "api/contract/status_macros.h"
 #include "api/contract/wire.h"
 #include "raft/planted_bug.h"
-#include "storage/compaction.h"
-#include "storage/detached_store.h"
 #include "storage/etcd_file/etcd_rows.h"
-#include "storage/mvcc.h"
+#include "storage/mvcc/compaction.h"
+#include "storage/mvcc/mvcc.h"
+#include "storage/state/detached_store.h"
 
 namespace regent::storage {
 namespace {

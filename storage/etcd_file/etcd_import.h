@@ -10,7 +10,7 @@
 #include <limits>
 
 #include "absl/status/statusor.h"
-#include "storage/engine.h"
+#include "storage/engine/engine.h"
 #include "storage/etcd_file/bolt_reader.h"
 
 namespace regent::storage {

@@ -6,8 +6,8 @@
 
 #include "api/contract/status_macros.h"
 #include "api/contract/wire.h"
-#include "storage/crc32c.h"
-#include "storage/log_bytes.h"
+#include "storage/disk/crc32c.h"
+#include "storage/disk/log_bytes.h"
 
 namespace regent::storage {
 namespace {

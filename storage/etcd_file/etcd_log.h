@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "storage/files.h"
+#include "storage/disk/files.h"
 
 namespace regent::storage {
 

@@ -11,11 +11,11 @@
 #include "api/contract/errors.h"
 #include "api/contract/status_macros.h"
 #include "api/contract/wire.h"
-#include "storage/command.h"
-#include "storage/detached_store.h"
 #include "storage/etcd_file/etcd_request.h"
 #include "storage/etcd_file/etcd_rows.h"
-#include "storage/state_machine.h"
+#include "storage/state/command.h"
+#include "storage/state/detached_store.h"
+#include "storage/state/state_machine.h"
 
 namespace regent::storage {
 namespace {

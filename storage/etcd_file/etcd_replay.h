@@ -10,7 +10,7 @@
 #include <span>
 
 #include "absl/status/statusor.h"
-#include "storage/engine.h"
+#include "storage/engine/engine.h"
 #include "storage/etcd_file/bolt_reader.h"
 #include "storage/etcd_file/etcd_log.h"
 

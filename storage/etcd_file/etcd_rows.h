@@ -25,7 +25,7 @@
 #include "api/contract/requests.h"
 #include "api/contract/results.h"
 #include "raft/types.h"
-#include "storage/keys.h"
+#include "storage/engine/keys.h"
 
 namespace regent::storage {
 

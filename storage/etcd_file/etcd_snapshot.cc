@@ -11,12 +11,12 @@
 #include "api/contract/wire.h"
 #include "glog/logging.h"
 #include "raft/configuration.h"
-#include "storage/configuration_row.h"
-#include "storage/event_row.h"
-#include "storage/keys.h"
-#include "storage/leases.h"
-#include "storage/members.h"
-#include "storage/store_view.h"
+#include "storage/cluster/configuration_row.h"
+#include "storage/cluster/members.h"
+#include "storage/engine/keys.h"
+#include "storage/mvcc/event_row.h"
+#include "storage/mvcc/leases.h"
+#include "storage/mvcc/store_view.h"
 
 namespace regent::storage {
 namespace {

@@ -20,14 +20,14 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "storage/counters.h"
-#include "storage/engine.h"
+#include "storage/engine/engine.h"
 #include "storage/etcd_file/bolt_writer.h"
 #include "storage/etcd_file/etcd_rows.h"
 #include "storage/etcd_file/sha256.h"
 #include "storage/etcd_file/sorted_rows.h"
-#include "storage/key_tally.h"
-#include "storage/view.h"
+#include "storage/mvcc/counters.h"
+#include "storage/mvcc/key_tally.h"
+#include "storage/mvcc/view.h"
 
 namespace regent::storage {
 

@@ -8,7 +8,7 @@
 #include "api/contract/status_macros.h"
 #include "api/contract/wire.h"
 #include "glog/logging.h"
-#include "storage/row_reader.h"
+#include "storage/disk/row_reader.h"
 
 namespace regent::storage {
 namespace {

@@ -13,9 +13,9 @@
 #include <vector>
 
 #include "glog/logging.h"
-#include "storage/command.h"
-#include "storage/rocks_engine.h"
-#include "storage/state_machine.h"
+#include "storage/engine/rocks_engine.h"
+#include "storage/state/command.h"
+#include "storage/state/state_machine.h"
 
 namespace regent::storage {
 namespace {

@@ -1,5 +1,5 @@
 // Every command of the program has a help text, and stands in all lists that are made from the commands.
-#include "server/commands.h"
+#include "server/cli/commands.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <sstream>
 
-#include "server/version.h"
+#include "server/config/version.h"
 
 namespace regent::server {
 namespace {

@@ -10,8 +10,8 @@
 #include "server/cli/service_settings.h"
 #include "server/cli/unit_text.h"
 #include "server/peer/join_token.h"
-#include "storage/data_folder.h"
-#include "storage/posix_files.h"
+#include "storage/disk/data_folder.h"
+#include "storage/disk/posix_files.h"
 
 namespace regent::server {
 namespace {

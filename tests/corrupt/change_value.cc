@@ -11,10 +11,10 @@
 #include "absl/status/status.h"
 #include "api/contract/status_macros.h"
 #include "api/contract/wire.h"
-#include "storage/data_folder.h"
-#include "storage/keys.h"
-#include "storage/posix_files.h"
-#include "storage/rocks_engine.h"
+#include "storage/disk/data_folder.h"
+#include "storage/disk/posix_files.h"
+#include "storage/engine/keys.h"
+#include "storage/engine/rocks_engine.h"
 
 namespace regent::testing {
 namespace {

@@ -67,7 +67,7 @@ def store_file(place, prefix="", suffix=""):
 
 
 def batches(path):
-    """The (offset, size) of each batch of a segment; see storage/log_format.h."""
+    """The (offset, size) of each batch of a segment; see storage/log/log_format.h."""
     found, at = [], PAGE
     with open(path, "rb") as file:
         while True:

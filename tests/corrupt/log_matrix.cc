@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "storage/log_bytes.h"
-#include "storage/log_format.h"
+#include "storage/disk/log_bytes.h"
+#include "storage/log/log_format.h"
 #include "tests/corrupt/matrix.h"
 #include "tests/storage/damaged_log.h"
 

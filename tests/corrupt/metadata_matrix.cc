@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "glog/logging.h"
-#include "storage/crc32c.h"
-#include "storage/data_folder.h"
-#include "storage/reserve_file.h"
+#include "storage/disk/crc32c.h"
+#include "storage/disk/data_folder.h"
+#include "storage/disk/reserve_file.h"
 #include "tests/corrupt/matrix.h"
 #include "tests/support/memory_disk.h"
 

@@ -18,9 +18,10 @@
 #include <vector>
 
 #include "glog/logging.h"
-#include "storage/keys.h"
-#include "storage/rocks_engine.h"
-#include "storage/rocks_reader.h"
+#include "storage/engine/keys.h"
+#include "storage/engine/rocks_engine.h"
+#include "storage/engine/rocks_reader.h"
+#include "storage/mvcc/key_tally.h"
 #include "tests/corrupt/matrix.h"
 
 namespace regent::testing {
@@ -283,7 +284,8 @@ int ScanWith(bool reader, const std::string& folder) {
   absl::Status status;
   if (reader) {
     const auto opened = storage::RocksReader::Open(folder);
-    status = opened.ok() ? (*opened)->ForEach([](auto, auto) { return absl::OkStatus(); }) : opened.status();
+    status =
+        opened.ok() ? storage::ForEachTallied(**opened, [](auto, auto) { return absl::OkStatus(); }) : opened.status();
   } else {
     const auto engine = storage::OpenRocksEngine(folder, 1, {.unsafe_no_sync = true});
     status = engine.status();

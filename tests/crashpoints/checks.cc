@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "api/contract/errors.h"
 #include "api/contract/wire.h"
-#include "storage/quota.h"
+#include "storage/state/quota.h"
 
 namespace regent::crashpoints {
 namespace {

@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "api/contract/errors.h"
 #include "glog/logging.h"
-#include "storage/command.h"
+#include "storage/state/command.h"
 
 namespace regent::crashpoints {
 

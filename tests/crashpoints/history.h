@@ -13,8 +13,8 @@
 #include <utility>
 #include <vector>
 
-#include "storage/memory_engine.h"
-#include "storage/state_machine.h"
+#include "storage/engine/memory_engine.h"
+#include "storage/state/state_machine.h"
 
 namespace regent::crashpoints {
 

@@ -6,10 +6,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "glog/logging.h"
-#include "storage/event_row.h"
-#include "storage/keys.h"
-#include "storage/rocks_engine.h"
-#include "storage/versions.h"
+#include "storage/engine/keys.h"
+#include "storage/engine/rocks_engine.h"
+#include "storage/mvcc/event_row.h"
+#include "storage/mvcc/versions.h"
 
 namespace regent::crashpoints {
 

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "server/node/node.h"
-#include "server/node_storage.h"
+#include "server/start/node_storage.h"
 #include "tests/crashpoints/history.h"
 #include "tests/crashpoints/mutants.h"
 #include "tests/sim/scheduler.h"

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "glog/logging.h"
-#include "storage/counters.h"
-#include "storage/keys.h"
+#include "storage/engine/keys.h"
+#include "storage/mvcc/counters.h"
 
 namespace regent::crashpoints {
 namespace {

@@ -9,8 +9,8 @@
 #include <string_view>
 #include <vector>
 
-#include "storage/engine.h"
-#include "storage/log_store.h"
+#include "storage/engine/engine.h"
+#include "storage/log/log_store.h"
 #include "tests/support/rocks_disk.h"
 
 namespace regent::crashpoints {

@@ -4,8 +4,9 @@
 
 #include <string>
 
-#include "server/joining_node.h"
-#include "server/node_storage.h"
+#include "server/start/joining_node.h"
+#include "server/start/node_storage.h"
+#include "storage/disk/posix_files.h"
 #include "tests/support/memory_disk.h"
 
 namespace regent::server {
@@ -35,7 +36,7 @@ TEST(NewMember, SaysWhatToDoIfItsDataDirectoryCannotBeCreated) {
   Settings settings;
   settings.data_dir = "/dev/null/data";
   Metrics metrics;
-  const auto opened = OpenNodeStorage(settings, MakeStorageParts(settings, 0), 1, metrics);
+  const auto opened = OpenNodeStorage(settings, {.files = std::make_shared<storage::PosixFiles>()}, 1, metrics);
   EXPECT_THAT(std::string(opened.status().message()), HasSubstr("create folder /dev/null/data: "));
   EXPECT_THAT(std::string(opened.status().message()), HasSubstr("Give a --data-dir"));
 }

@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "glog/logging.h"
-#include "server/members/forced_cluster.h"
-#include "server/node_storage.h"
 #include "server/runtime/clock.h"
-#include "storage/memory_engine.h"
+#include "server/start/forced_cluster.h"
+#include "server/start/node_storage.h"
+#include "storage/engine/memory_engine.h"
 #include "tests/support/memory_disk.h"
 
 namespace regent::server {

@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "glog/logging.h"
-#include "server/node_storage.h"
-#include "storage/command.h"
-#include "storage/memory_engine.h"
+#include "server/start/node_storage.h"
+#include "storage/engine/memory_engine.h"
+#include "storage/state/command.h"
 #include "tests/regress/planted_bug.h"
 #include "tests/support/memory_disk.h"
 

@@ -12,6 +12,8 @@
 #include <vector>
 
 #include "api/contract/wire.h"
+#include "storage/disk/log_bytes.h"
+#include "storage/engine/memory_engine.h"
 #include "storage/etcd_file/bolt_format.h"
 #include "storage/etcd_file/bolt_reader.h"
 #include "storage/etcd_file/bolt_writer.h"
@@ -19,9 +21,7 @@
 #include "storage/etcd_file/etcd_log.h"
 #include "storage/etcd_file/etcd_replay.h"
 #include "storage/etcd_file/etcd_rows.h"
-#include "storage/log_bytes.h"
-#include "storage/memory_engine.h"
-#include "storage/state_machine.h"
+#include "storage/state/state_machine.h"
 #include "tests/support/memory_disk.h"
 
 namespace regent::storage {

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "glog/logging.h"
-#include "server/rpc/h2_connection.h"
+#include "server/rpc/grpc/h2_connection.h"
 #include "server/runtime/clock.h"
 #include "tests/server/rpc_h2_client.h"
 

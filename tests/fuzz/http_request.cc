@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
-#include "server/rpc/http_endpoints.h"
-#include "server/rpc/http_receiver.h"
+#include "server/front/http_endpoints.h"
+#include "server/rpc/http/http_receiver.h"
 #include "tests/server/rpc_fake_backend.h"
 
 namespace regent::server {

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "api/service/decode.h"
-#include "server/rpc/json_gateway.h"
+#include "server/rpc/json/json_gateway.h"
 
 namespace regent::server {
 namespace {

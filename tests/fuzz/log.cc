@@ -12,10 +12,10 @@
 #include <vector>
 
 #include "glog/logging.h"
-#include "storage/crc32c.h"
-#include "storage/log_bytes.h"
-#include "storage/log_format.h"
-#include "storage/log_store.h"
+#include "storage/disk/crc32c.h"
+#include "storage/disk/log_bytes.h"
+#include "storage/log/log_format.h"
+#include "storage/log/log_store.h"
 #include "tests/support/memory_disk.h"
 
 namespace regent::testing {

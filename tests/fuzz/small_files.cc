@@ -13,10 +13,10 @@
 #include <string>
 #include <string_view>
 
-#include "storage/crc32c.h"
-#include "storage/data_folder.h"
-#include "storage/log_bytes.h"
-#include "storage/log_store.h"
+#include "storage/disk/crc32c.h"
+#include "storage/disk/data_folder.h"
+#include "storage/disk/log_bytes.h"
+#include "storage/log/log_store.h"
 #include "tests/support/memory_disk.h"
 
 namespace regent::storage {

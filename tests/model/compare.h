@@ -9,7 +9,7 @@
 #include "absl/status/statusor.h"
 #include "api/contract/requests.h"
 #include "api/contract/results.h"
-#include "storage/events.h"
+#include "storage/mvcc/events.h"
 #include "tests/model/model.h"
 
 namespace regent::model {

@@ -6,10 +6,10 @@
 #include <filesystem>
 #include <utility>
 
-#include "storage/keys.h"
-#include "storage/memory_engine.h"
+#include "storage/engine/keys.h"
+#include "storage/engine/memory_engine.h"
 #ifdef REGENT_MODEL_ROCKSDB
-#include "storage/rocks_engine.h"
+#include "storage/engine/rocks_engine.h"
 #endif
 
 namespace regent::model {

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "storage/state_machine.h"
+#include "storage/state/state_machine.h"
 
 namespace regent::model {
 

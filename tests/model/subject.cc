@@ -5,8 +5,8 @@
 #include <functional>
 #include <utility>
 
-#include "storage/counters.h"
-#include "storage/keys.h"
+#include "storage/engine/keys.h"
+#include "storage/mvcc/counters.h"
 #include "tests/model/compare.h"
 
 namespace regent::model {

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "storage/state_machine.h"
+#include "storage/state/state_machine.h"
 #include "tests/model/engines.h"
 #include "tests/model/mutants.h"
 #include "tests/model/random.h"

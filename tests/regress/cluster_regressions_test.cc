@@ -12,7 +12,7 @@
 #include "api/contract/errors.h"
 #include "raft/configuration.h"
 #include "server/replica/snapshot_receiver.h"
-#include "storage/command.h"
+#include "storage/state/command.h"
 #include "tests/regress/planted_bug.h"
 #include "tests/server/snapshot_offers.h"
 #include "tests/server/virtual_cluster.h"

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "storage/memory_engine.h"
+#include "storage/engine/memory_engine.h"
 #include "tests/model/compare.h"
 #include "tests/model/generator.h"
 #include "tests/model/subject.h"

@@ -1,4 +1,4 @@
-#include "server/rpc/byte_queue.h"
+#include "server/rpc/grpc/byte_queue.h"
 
 #include <array>
 #include <memory>

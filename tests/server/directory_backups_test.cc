@@ -13,8 +13,8 @@
 #include <utility>
 
 #include "server/members/bootstrap.h"
-#include "storage/memory_engine.h"
-#include "storage/posix_files.h"
+#include "storage/disk/posix_files.h"
+#include "storage/engine/memory_engine.h"
 #include "tests/server/node_fixture.h"
 
 namespace regent::server {

@@ -1,5 +1,5 @@
 // --force-new-cluster: all other members are lost for good, and one continues alone.
-#include "server/members/forced_cluster.h"
+#include "server/start/forced_cluster.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -7,7 +7,7 @@
 #include <array>
 
 #include "raft/configuration.h"
-#include "storage/command.h"
+#include "storage/state/command.h"
 #include "tests/server/virtual_cluster.h"
 
 namespace regent::server {

@@ -1,10 +1,10 @@
 // HTTP/1 requests as sockets deliver them: whole, byte by byte, several together, and malformed.
-#include "server/rpc/http_receiver.h"
+#include "server/rpc/http/http_receiver.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "server/rpc/http_message.h"
+#include "server/rpc/http/http_message.h"
 
 namespace regent::server {
 namespace {

@@ -11,9 +11,9 @@
 
 #include "raft/configuration.h"
 #include "server/members/join_rules.h"
-#include "storage/command.h"
-#include "storage/memory_engine.h"
-#include "storage/state_machine.h"
+#include "storage/engine/memory_engine.h"
+#include "storage/state/command.h"
+#include "storage/state/state_machine.h"
 
 namespace regent::server {
 namespace {

@@ -8,7 +8,7 @@
 #include <set>
 
 #include "server/members/join_secret.h"
-#include "storage/cluster_rows.h"
+#include "storage/cluster/cluster_rows.h"
 #include "tests/server/virtual_cluster.h"
 
 namespace regent::server {

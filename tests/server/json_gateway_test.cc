@@ -1,5 +1,5 @@
 // The gateway over small fake methods: what a method sees of a call, and every way in which a call can end.
-#include "server/rpc/json_gateway.h"
+#include "server/rpc/json/json_gateway.h"
 
 #include <gtest/gtest.h>
 
@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "api/contract/proto/range.pb.h"
-#include "server/rpc/http_endpoints.h"
+#include "server/front/http_endpoints.h"
 #include "tests/server/rpc_fake_backend.h"
 
 namespace regent::server {

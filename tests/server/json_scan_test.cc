@@ -1,5 +1,5 @@
 // Where a JSON value ends, and which texts are refused.
-#include "server/rpc/json_scan.h"
+#include "server/rpc/json/json_scan.h"
 
 #include <gtest/gtest.h>
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "api/contract/errors.h"
-#include "storage/reserve_file.h"
+#include "storage/disk/reserve_file.h"
 #include "tests/server/virtual_node.h"
 
 namespace regent::server {

@@ -13,7 +13,7 @@
 #include "server/node/node.h"
 #include "server/runtime/pool.h"
 #include "server/runtime/thread_loop.h"
-#include "storage/memory_engine.h"
+#include "storage/engine/memory_engine.h"
 #include "tests/support/memory_disk.h"
 
 namespace regent::server {

@@ -10,7 +10,7 @@
 
 #include "api/contract/errors.h"
 #include "gtest/gtest.h"
-#include "storage/quota.h"
+#include "storage/state/quota.h"
 #include "tests/server/node_fixture.h"
 
 namespace regent::server {

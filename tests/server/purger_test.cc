@@ -9,7 +9,7 @@
 #include <string>
 #include <utility>
 
-#include "storage/memory_engine.h"
+#include "storage/engine/memory_engine.h"
 #include "tests/server/ticking_loop.h"
 #include "tests/sim/scheduler.h"
 

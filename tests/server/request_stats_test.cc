@@ -1,5 +1,5 @@
 // The layer between an RPC engine and the methods must not change how an answer is sent.
-#include "server/rpc/request_stats.h"
+#include "server/front/request_stats.h"
 
 #include <chrono>
 #include <memory>

@@ -10,9 +10,9 @@
 #include <cstdlib>
 #include <cstring>
 
-#include "server/rpc/grpc_engine.h"
-#include "server/rpc/h2_engine.h"
-#include "server/rpc/listener.h"
+#include "server/front/listener.h"
+#include "server/rpc/grpc/grpc_engine.h"
+#include "server/rpc/grpc/h2_engine.h"
 #include "server/runtime/thread_loop.h"
 #include "tests/server/rpc_fake_backend.h"
 

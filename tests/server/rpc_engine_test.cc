@@ -7,10 +7,10 @@
 
 #include <thread>
 
+#include "server/front/listener.h"
 #include "server/net/socket.h"
-#include "server/rpc/grpc_engine.h"
-#include "server/rpc/h2_engine.h"
-#include "server/rpc/listener.h"
+#include "server/rpc/grpc/grpc_engine.h"
+#include "server/rpc/grpc/h2_engine.h"
 #include "tests/server/rpc_fake_backend.h"
 #include "tests/server/rpc_grpc_client.h"
 #include "tests/server/rpc_test_service.h"

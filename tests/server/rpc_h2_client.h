@@ -20,7 +20,7 @@
 #include <vector>
 
 #include "server/net/socket.h"
-#include "server/rpc/grpc_wire.h"
+#include "server/rpc/grpc/grpc_wire.h"
 
 namespace regent::server {
 

@@ -8,7 +8,7 @@
 #include <memory>
 #include <string>
 
-#include "server/rpc/h2_engine.h"
+#include "server/rpc/grpc/h2_engine.h"
 #include "tests/server/rpc_h2_client.h"
 #include "tests/server/rpc_test_service.h"
 

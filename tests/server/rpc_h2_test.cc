@@ -6,7 +6,7 @@
 #include <random>
 #include <thread>
 
-#include "server/rpc/h2_answer_budget.h"
+#include "server/rpc/grpc/h2_answer_budget.h"
 #include "server/runtime/pool.h"
 #include "tests/server/rpc_h2_fixture.h"
 

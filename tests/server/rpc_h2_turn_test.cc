@@ -1,7 +1,7 @@
 // How much one turn of a connection may do before the others get theirs. This counts work and measures no time.
 #include <gtest/gtest.h>
 
-#include "server/rpc/h2_connection.h"
+#include "server/rpc/grpc/h2_connection.h"
 #include "server/runtime/clock.h"
 #include "tests/server/rpc_h2_client.h"
 

@@ -2,8 +2,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "server/rpc/http_endpoints.h"
-#include "server/rpc/http_message.h"
+#include "server/front/http_endpoints.h"
+#include "server/rpc/http/http_message.h"
 #include "server/runtime/gzip.h"
 #include "tests/server/rpc_fake_backend.h"
 

@@ -1,5 +1,5 @@
 // The listener with real sockets: which handler gets which connection, and what happens to misbehaving clients.
-#include "server/rpc/listener.h"
+#include "server/front/listener.h"
 
 #include <arpa/inet.h>
 #include <gmock/gmock.h>

@@ -5,7 +5,7 @@
 #include <glog/logging.h>
 #include <gtest/gtest.h>
 
-#include "storage/command.h"
+#include "storage/state/command.h"
 
 namespace regent::server {
 namespace {

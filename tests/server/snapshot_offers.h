@@ -12,9 +12,9 @@
 #include "gtest/gtest.h"
 #include "raft/configuration.h"
 #include "server/replica/snapshot_receiver.h"
-#include "storage/command.h"
-#include "storage/memory_engine.h"
-#include "storage/state_machine.h"
+#include "storage/engine/memory_engine.h"
+#include "storage/state/command.h"
+#include "storage/state/state_machine.h"
 
 namespace regent::server {
 

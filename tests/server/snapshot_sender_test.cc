@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "raft/configuration.h"
-#include "storage/memory_engine.h"
+#include "storage/engine/memory_engine.h"
 #include "tests/sim/scheduler.h"
 #include "tests/support/memory_disk.h"
 #include "tests/support/memory_snapshots.h"

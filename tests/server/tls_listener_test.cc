@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "server/rpc/h2_engine.h"
-#include "server/rpc/listener.h"
+#include "server/front/listener.h"
+#include "server/rpc/grpc/h2_engine.h"
 #include "tests/server/rpc_fake_backend.h"
 #include "tests/server/rpc_test_service.h"
 #include "tests/server/tls_tunnel.h"

@@ -15,11 +15,11 @@
 #include <vector>
 
 #include "server/members/bootstrap.h"
-#include "server/members/forced_cluster.h"
 #include "server/node/node.h"
-#include "storage/log_store.h"
-#include "storage/memory_engine.h"
-#include "storage/reserve_file.h"
+#include "server/start/forced_cluster.h"
+#include "storage/disk/reserve_file.h"
+#include "storage/engine/memory_engine.h"
+#include "storage/log/log_store.h"
 #include "tests/sim/network.h"
 #include "tests/sim/scheduler.h"
 #include "tests/support/memory_disk.h"

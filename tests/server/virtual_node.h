@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "server/node/node.h"
-#include "storage/log_store.h"
-#include "storage/memory_engine.h"
+#include "storage/engine/memory_engine.h"
+#include "storage/log/log_store.h"
 #include "tests/sim/scheduler.h"
 #include "tests/support/memory_disk.h"
 

@@ -9,8 +9,8 @@
 #include "api/contract/errors.h"
 #include "api/contract/key_range.h"
 #include "api/contract/wire.h"
-#include "storage/events.h"
-#include "storage/view.h"
+#include "storage/mvcc/events.h"
+#include "storage/mvcc/view.h"
 
 namespace regent::server {
 

@@ -3,7 +3,7 @@ add_library(regent_scheduler STATIC scheduler.cc)
 target_link_libraries(regent_scheduler PUBLIC regent_flags regent_runtime)
 
 add_library(regent_network STATIC network.cc)
-target_link_libraries(regent_network PUBLIC regent_flags regent_scheduler regent_node regent_peer)
+target_link_libraries(regent_network PUBLIC regent_flags regent_scheduler regent_node regent_start)
 
 add_library(regent_sim STATIC run.cc canaries.cc cluster_run.cc counters.cc healing_checker.cc join_client.cc machine.cc membership_client.cc message_text.cc mutants.cc
                               raft_invariants.cc recoveries.cc settled.cc workload.cc watch_client.cc truth.cc)

@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "raft/configuration.h"
-#include "storage/cluster_rows.h"
+#include "storage/cluster/cluster_rows.h"
 #include "tests/sim/membership_change.h"
 
 namespace regent::sim {

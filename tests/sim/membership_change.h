@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "raft/configuration.h"
-#include "storage/command.h"
+#include "storage/state/command.h"
 
 namespace regent::sim {
 

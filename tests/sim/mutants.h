@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "server/replica/mutants.h"
-#include "storage/state_machine.h"
+#include "storage/state/state_machine.h"
 
 namespace regent::sim {
 

@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "storage/memory_engine.h"
-#include "storage/state_machine.h"
+#include "storage/engine/memory_engine.h"
+#include "storage/state/state_machine.h"
 #include "tests/sim/scheduler.h"
 
 namespace regent::sim {

@@ -13,17 +13,17 @@
 #include <vector>
 
 #include "api/contract/status_macros.h"
-#include "storage/backup_folder.h"
-#include "storage/backup_reader.h"
-#include "storage/backup_writer.h"
-#include "storage/detached_store.h"
-#include "storage/memory_engine.h"
-#include "storage/posix_files.h"
-#include "storage/state_machine.h"
+#include "storage/backup/backup_folder.h"
+#include "storage/backup/backup_reader.h"
+#include "storage/backup/backup_writer.h"
+#include "storage/disk/posix_files.h"
+#include "storage/engine/memory_engine.h"
+#include "storage/state/detached_store.h"
+#include "storage/state/state_machine.h"
 #include "tests/storage/store_fixture.h"
 #include "tests/support/memory_disk.h"
 #ifdef REGENT_STORE_ROCKSDB
-#include "storage/rocks_engine.h"
+#include "storage/engine/rocks_engine.h"
 #endif
 
 namespace regent::storage {

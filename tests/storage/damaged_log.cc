@@ -2,7 +2,7 @@
 
 #include "absl/status/status.h"
 #include "glog/logging.h"
-#include "storage/log_format.h"
+#include "storage/log/log_format.h"
 
 namespace regent::testing {
 namespace {

@@ -1,4 +1,4 @@
-#include "storage/data_folder.h"
+#include "storage/disk/data_folder.h"
 
 #include <gtest/gtest.h>
 
@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "storage/crc32c.h"
-#include "storage/posix_files.h"
+#include "storage/disk/crc32c.h"
+#include "storage/disk/posix_files.h"
 #include "tests/support/memory_disk.h"
 
 namespace regent::storage {

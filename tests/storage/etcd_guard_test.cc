@@ -1,4 +1,4 @@
-#include "storage/etcd_guard.h"
+#include "storage/disk/etcd_guard.h"
 
 #include <gtest/gtest.h>
 
@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "storage/data_folder.h"
+#include "storage/disk/data_folder.h"
 #include "tests/support/memory_disk.h"
 
 namespace regent::storage {

@@ -12,8 +12,8 @@
 #include <string>
 #include <vector>
 
-#include "storage/log_format.h"
-#include "storage/posix_files.h"
+#include "storage/disk/posix_files.h"
+#include "storage/log/log_format.h"
 #include "tests/storage/log_workload.h"
 
 namespace regent::testing {

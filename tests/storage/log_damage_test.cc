@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "storage/log_format.h"
-#include "storage/log_reach.h"
+#include "storage/log/log_format.h"
+#include "storage/log/log_reach.h"
 #include "tests/storage/damaged_log.h"
 #include "tests/storage/log_workload.h"
 #include "tests/support/memory_disk.h"

@@ -7,7 +7,7 @@
 #include <random>
 #include <string>
 
-#include "storage/reserve_file.h"
+#include "storage/disk/reserve_file.h"
 #include "tests/storage/log_workload.h"
 #include "tests/support/memory_disk.h"
 

@@ -1,12 +1,12 @@
-#include "storage/log_format.h"
+#include "storage/log/log_format.h"
 
 #include <gtest/gtest.h>
 
 #include <random>
 #include <string>
 
-#include "storage/crc32c.h"
-#include "storage/log_bytes.h"
+#include "storage/disk/crc32c.h"
+#include "storage/disk/log_bytes.h"
 
 namespace regent::storage {
 namespace {

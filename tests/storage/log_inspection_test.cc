@@ -1,5 +1,5 @@
 // Inspects logs after random operations, both intact and damaged ones.
-#include "storage/log_inspection.h"
+#include "storage/log/log_inspection.h"
 
 #include <gtest/gtest.h>
 

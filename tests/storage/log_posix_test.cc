@@ -1,5 +1,5 @@
 // Tests PosixFiles on a real disk, as far as this is possible without a crash.
-#include "storage/posix_files.h"
+#include "storage/disk/posix_files.h"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>

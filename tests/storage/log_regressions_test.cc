@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "storage/data_folder.h"
-#include "storage/log_format.h"
+#include "storage/disk/data_folder.h"
+#include "storage/log/log_format.h"
 #include "tests/storage/damaged_log.h"
 #include "tests/storage/log_workload.h"
 #include "tests/support/memory_disk.h"

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "storage/log_format.h"
+#include "storage/log/log_format.h"
 #include "tests/storage/log_workload.h"
 #include "tests/support/memory_disk.h"
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "raft/types.h"
-#include "storage/log_store.h"
+#include "storage/log/log_store.h"
 #include "tests/support/memory_disk.h"
 
 namespace regent::testing {

@@ -11,13 +11,13 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "raft/configuration.h"
-#include "storage/cluster_rows.h"
-#include "storage/command.h"
-#include "storage/keys.h"
-#include "storage/memory_engine.h"
-#include "storage/state_machine.h"
+#include "storage/cluster/cluster_rows.h"
+#include "storage/engine/keys.h"
+#include "storage/engine/memory_engine.h"
+#include "storage/state/command.h"
+#include "storage/state/state_machine.h"
 #ifdef REGENT_STORE_ROCKSDB
-#include "storage/rocks_engine.h"
+#include "storage/engine/rocks_engine.h"
 #endif
 
 namespace regent::storage {

@@ -6,7 +6,7 @@
 #include "api/contract/errors.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "storage/keys.h"
+#include "storage/engine/keys.h"
 #include "tests/storage/store_fixture.h"
 
 namespace regent::storage {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "gtest/gtest.h"
-#include "storage/keys.h"
+#include "storage/engine/keys.h"
 #include "tests/storage/store_fixture.h"
 
 namespace regent::storage {

@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "gtest/gtest.h"
-#include "storage/keys.h"
-#include "storage/memory_engine.h"
+#include "storage/engine/keys.h"
+#include "storage/engine/memory_engine.h"
 #ifdef REGENT_STORE_ROCKSDB
-#include "storage/rocks_engine.h"
+#include "storage/engine/rocks_engine.h"
 #include "tests/support/time_limits.h"
 #endif
 

@@ -2,8 +2,8 @@
 
 #include "api/contract/wire.h"
 #include "glog/logging.h"
-#include "storage/keys.h"
-#include "storage/versions.h"
+#include "storage/engine/keys.h"
+#include "storage/mvcc/versions.h"
 
 namespace regent::storage {
 

@@ -11,10 +11,10 @@
 
 #include "api/contract/requests.h"
 #include "api/contract/results.h"
-#include "storage/command.h"
-#include "storage/memory_engine.h"
-#include "storage/quota.h"
-#include "storage/state_machine.h"
+#include "storage/engine/memory_engine.h"
+#include "storage/state/command.h"
+#include "storage/state/quota.h"
+#include "storage/state/state_machine.h"
 
 namespace regent::storage {
 

@@ -10,9 +10,9 @@
 #include "api/contract/errors.h"
 #include "api/contract/wire.h"
 #include "gtest/gtest.h"
-#include "storage/crc32c.h"
-#include "storage/hash_kv.h"
-#include "storage/keys.h"
+#include "storage/disk/crc32c.h"
+#include "storage/engine/keys.h"
+#include "storage/mvcc/hash_kv.h"
 #include "tests/storage/store_fixture.h"
 
 namespace regent::storage {

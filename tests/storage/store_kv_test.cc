@@ -8,7 +8,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "raft/configuration.h"
-#include "storage/head_cache.h"
+#include "storage/mvcc/head_cache.h"
 #include "tests/storage/store_fixture.h"
 
 namespace regent::storage {

@@ -8,8 +8,8 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "raft/configuration.h"
-#include "storage/log_outline.h"
-#include "storage/members.h"
+#include "storage/cluster/members.h"
+#include "storage/log/log_outline.h"
 #include "tests/storage/store_fixture.h"
 
 namespace regent::storage {

@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "gtest/gtest.h"
-#include "storage/command.h"
-#include "storage/counters.h"
-#include "storage/event_row.h"
-#include "storage/keys.h"
+#include "storage/engine/keys.h"
+#include "storage/mvcc/counters.h"
+#include "storage/mvcc/event_row.h"
+#include "storage/state/command.h"
 
 namespace regent::storage {
 namespace {

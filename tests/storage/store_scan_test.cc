@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "storage/key_tally.h"
-#include "storage/keys.h"
+#include "storage/engine/keys.h"
+#include "storage/mvcc/key_tally.h"
 #include "tests/storage/store_fixture.h"
 
 namespace regent::storage {

@@ -1,5 +1,5 @@
 // Parses stored rows: every kind is recognised, and a malformed row never ends the process.
-#include "storage/stored_row.h"
+#include "storage/state/stored_row.h"
 
 #include <gtest/gtest.h>
 
@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "api/contract/wire.h"
-#include "storage/admissions.h"
-#include "storage/cluster_rows.h"
-#include "storage/configuration_row.h"
-#include "storage/members.h"
+#include "storage/cluster/admissions.h"
+#include "storage/cluster/cluster_rows.h"
+#include "storage/cluster/configuration_row.h"
+#include "storage/cluster/members.h"
 
 namespace regent::storage {
 namespace {

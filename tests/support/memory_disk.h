@@ -27,7 +27,7 @@
 #include <string_view>
 #include <vector>
 
-#include "storage/files.h"
+#include "storage/disk/files.h"
 
 namespace regent::testing {
 

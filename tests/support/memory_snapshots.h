@@ -9,8 +9,8 @@
 #include "absl/status/statusor.h"
 #include "api/contract/status_macros.h"
 #include "server/replica/snapshot_storage.h"
-#include "storage/memory_engine.h"
-#include "storage/snapshot.h"
+#include "storage/engine/memory_engine.h"
+#include "storage/state/snapshot.h"
 
 namespace regent::testing {
 

@@ -1,4 +1,4 @@
-// Runs RocksDB on a storage::Files (storage/files.h), so that the log and the store share one simulated disk that
+// Runs RocksDB on a storage::Files (storage/disk/files.h), so that the log and the store share one simulated disk that
 // records, loses and fails. RocksDB's background work runs on a thread that only advances on request, so the order of
 // all disk calls follows from a seed.
 //
@@ -16,7 +16,7 @@
 #include <functional>
 #include <memory>
 
-#include "storage/files.h"
+#include "storage/disk/files.h"
 
 namespace rocksdb {
 class Env;

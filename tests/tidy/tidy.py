@@ -5,6 +5,8 @@
 
 Before it judges the tree it judges itself: every rule has a planted violation that it must find.
 """
+import concurrent.futures
+import graphlib
 import os
 import re
 import shutil
@@ -19,29 +21,43 @@ FUNCTION_LINES_MAX = 70
 FORMATTER = 14
 OTHER_FORMATTER_SHARE = 0.2
 
-# Folder → folders that its files may include, besides itself. The arrows point one way.
+# Folder → folders that its files may include, besides itself. The arrows point up this list. "storage" and "server/rpc" stand for all
+# their folders.
 ARROWS = {
     "api/contract": [],
     "api/service": ["api/contract"],
     "raft": [],
-    "storage": ["api/contract", "raft"],
+    "storage/disk": ["api/contract"],
+    "storage/log": ["storage/disk", "api/contract", "raft"],
+    "storage/engine": ["storage/disk", "api/contract", "raft"],
+    "storage/mvcc": ["storage/engine", "storage/disk", "api/contract", "raft"],
+    "storage/cluster": ["storage/mvcc", "storage/engine", "storage/disk", "api/contract", "raft"],
+    "storage/state": ["storage/cluster", "storage/mvcc", "storage/engine", "storage/disk", "api/contract", "raft"],
+    "storage/backup": ["storage/state", "storage/disk", "api/contract", "raft"],
+    "storage/etcd_file": ["storage/state", "storage/cluster", "storage/mvcc", "storage/engine", "storage/disk", "api/contract", "raft"],
     "server/runtime": [],
     "server/net": ["server/runtime", "api/contract"],
+    "server/config": ["server/net", "server/runtime", "storage/disk", "api/contract"],
+    "server/voters": ["raft"],
     "server/watch": ["server/runtime", "storage", "api/contract", "api/service", "raft"],
     "server/replica": ["server/watch", "server/voters", "server/runtime", "raft", "storage", "api/contract", "api/service"],
-    "server/voters": ["raft"],
     "server/members": ["server/voters", "server/replica", "server/runtime", "raft", "storage", "api/contract"],
     "server/node": ["server/members", "server/replica", "server/watch", "server/runtime", "raft", "storage", "api/contract",
                     "api/service", "server/voters"],
-    "server/rpc": ["server/net", "server/runtime", "api/contract", "api/service"],
-    "server/peer": ["server/replica", "server/net", "server/runtime", "raft", "storage", "api/contract"],
-    "server/config": ["server/net", "server/runtime", "api/contract"],
-    "server/control": ["server/members", "server/peer", "server/rpc", "server/net", "server/config", "server/runtime", "api/contract"],
+    "server/rpc/http": ["server/net", "server/runtime", "api/contract"],
+    "server/rpc/grpc": ["server/rpc/http", "server/net", "server/runtime", "api/contract", "api/service"],
+    "server/rpc/json": ["server/rpc/grpc", "server/rpc/http", "server/runtime", "api/contract", "api/service"],
+    "server/front": ["server/rpc", "server/config", "server/net", "server/runtime", "storage/disk", "api/contract", "api/service"],
+    "server/peer": ["server/replica", "server/config", "server/net", "server/runtime", "raft", "storage", "api/contract"],
+    "server/control": ["server/members", "server/peer", "server/front", "server/rpc/http", "server/config", "server/runtime", "storage/disk",
+                       "api/contract"],
     "server/restore": ["server/members", "server/config", "server/runtime", "raft", "storage", "api/contract"],
-    "server/cli": ["server/control", "server/peer", "server/net", "server/runtime", "server/config", "raft", "storage", "api/contract"],
-    "server": ["server/runtime", "server/net", "server/watch", "server/replica", "server/members", "server/node", "server/rpc", "server/peer",
-               "server/config", "server/control", "server/restore", "server/cli", "server/voters", "raft", "storage", "api/contract", "api/service"],
+    "server/start": ["server/restore", "server/peer", "server/members", "server/replica", "server/config", "server/net", "server/runtime", "raft",
+                     "storage", "api/contract"],
+    "server/cli": ["server/start", "server/restore", "server/control", "server/peer", "server/net", "server/runtime", "server/config", "raft",
+                   "storage", "api/contract"],
 }
+ARROWS["server"] = list(ARROWS)
 
 # Word → where it may stand. Time, scheduling and chance enter at their seams alone.
 BANNED = {
@@ -49,9 +65,9 @@ BANNED = {
     r"steady_clock::now": ["server/runtime/", "tests/"],
     r"\bsleep_for\b|\bsleep_until\b|\busleep\b|\bnanosleep\b": ["tests/"],
     r"random_device": ["server/server.cc", "tests/"],
-    r"\bstd::atomic_(load|store|exchange)\b": [],  # of a shared_ptr it is deprecated: storage/published.h
-    r"\brocksdb/": ["storage/rocks_", "tests/support/rocks_disk.cc"],
-    r"\bgrpcpp/": ["server/rpc/grpc_", "tests/"],
+    r"\bstd::atomic_(load|store|exchange)\b": [],  # of a shared_ptr it is deprecated: storage/mvcc/published.h
+    r"\brocksdb/": ["storage/engine/rocks_", "tests/support/rocks_disk.cc"],
+    r"\bgrpcpp/": ["server/rpc/grpc/grpc_", "tests/"],
     r"\bthrow\b": ["tests/"],
     r"^ *[\w.>-]+ = std::string\(\);": ["tests/"],  # keeps the memory: api/contract/free_memory.h
     r"\bTODO\b|\bFIXME\b|\bXXX\b": [],
@@ -74,10 +90,10 @@ class Tree:
                                 text=True, check=True).stdout.split("\n")
         self.files = {path: None for path in listed if path and os.path.isfile(os.path.join(root, path))}
 
-    def with_file(self, path, text):
+    def with_files(self, *paths_and_texts):
         other = object.__new__(Tree)
         other.root = self.root
-        other.files = {path: text}
+        other.files = dict(zip(paths_and_texts[::2], paths_and_texts[1::2]))
         return other
 
     def read(self, path):
@@ -97,15 +113,36 @@ def folder_of(path):
     return folder
 
 
+def may_include(own, target):
+    order = list(ARROWS)
+    return order.index(target) < order.index(own) and (target in ARROWS[own] or os.path.dirname(target) in ARROWS[own])
+
+
+def check_cycles(tree):
+    """Between the files that assemble the server. A header and its source file count as one."""
+    uses = {}
+    for path in tree.code():
+        if os.path.dirname(path) in ("server", "server/start"):
+            own = os.path.splitext(path)[0]
+            uses.setdefault(own, set()).update(set(re.findall(r'^#include "([^"]+)\.h"', tree.read(path), re.M)) - {own})
+    try:
+        graphlib.TopologicalSorter(uses).prepare()
+    except graphlib.CycleError as cycle:
+        yield cycle.args[1][0], 1, "cycle", " includes ".join(reversed(cycle.args[1]))
+
+
 def check_arrows(tree):
     for path in tree.code():
         own = folder_of(path)
-        if path.startswith("tests/") or not own:
+        if path.startswith("tests/"):
+            continue
+        if own != os.path.dirname(path):
+            yield path, 1, "arrows", "ARROWS has no such folder"
             continue
         for number, line in enumerate(tree.read(path).split("\n"), 1):
             match = re.match(r'#include "([^"]+)"', line)
             target = folder_of(match.group(1)) if match else ""
-            if target and target != own and target not in ARROWS[own]:
+            if target and target != own and not may_include(own, target):
                 yield path, number, "arrows", f"{own} must not include {target}"
 
 
@@ -248,10 +285,15 @@ def check_format(tree):
         return
     version = subprocess.run(["clang-format", "--version"], capture_output=True, text=True, check=True).stdout
     share_allowed = 0 if f"version {FORMATTER}." in version else OTHER_FORMATTER_SHARE
-    for path in paths:
+
+    def format_file(path):
+        return subprocess.run(["clang-format", f"--assume-filename={os.path.join(tree.root, path)}"], input=tree.read(path),
+                              capture_output=True, text=True, check=True).stdout
+
+    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
+        results = list(pool.map(format_file, paths))
+    for path, formatted in zip(paths, results):
         text = tree.read(path)
-        formatted = subprocess.run(["clang-format", f"--assume-filename={os.path.join(tree.root, path)}"], input=text,
-                                   capture_output=True, text=True, check=True).stdout
         if formatted != text:
             before, after = text.split("\n"), formatted.split("\n")
             if share_allowed and len(set(after) - set(before)) <= share_allowed * len(set(after)):
@@ -261,7 +303,8 @@ def check_format(tree):
 
 
 RULES = {
-    check_arrows: ("raft/planted.h", '// x\n#pragma once\n#include "storage/keys.h"\n'),
+    check_arrows: ("raft/planted.h", '// x\n#pragma once\n#include "storage/engine/keys.h"\n'),
+    check_cycles: ("server/a.cc", '#include "server/b.h"\n', "server/b.h", '#include "server/a.h"\n'),
     check_file_length: ("raft/planted.cc", "\n" * (FILE_LINES_MAX + 1)),
     check_function_length: ("raft/planted.cc", "void F() {\n" + "  ++x;\n" * (FUNCTION_LINES_MAX + 1) + "}\n"),
     check_banned_words: ("storage/planted.cc", "auto now = std::chrono::system_clock::now();\n"),
@@ -280,8 +323,8 @@ def main():
     root = sys.argv[1] if len(sys.argv) > 1 else os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
     tree = Tree(os.path.abspath(root))
     passed = failed = 0
-    for rule, (path, text) in RULES.items():
-        if not list(rule(tree.with_file(path, text))):
+    for rule, planted in RULES.items():
+        if not list(rule(tree.with_files(*planted))):
             print(f"{SELF}:1: canary: {rule.__name__} does not find its planted violation")
             failed += 1
         else:

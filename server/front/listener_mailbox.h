@@ -1,0 +1,72 @@
+// Passes work from other threads to the listener's thread: responses of the backend, and connections whose TLS handshake
+// is complete. May outlive the listener if a health check is slow.
+//
+// Threads: any.
+#pragma once
+
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "glog/logging.h"
+#include "server/net/socket.h"
+#include "server/net/tls_handshakes.h"
+#include "server/rpc/http/http_message.h"
+#include "server/runtime/mutex.h"
+
+namespace regent::server {
+
+class ListenerMailbox {
+ public:
+  struct Answer {
+    uint64_t connection = 0;
+    HttpResponse response;
+  };
+  struct Secured {
+    size_t address = 0;
+    TlsHandshakes::Ready ready;
+  };
+  struct Mail {
+    std::vector<Answer> answers;
+    std::vector<Secured> secured;
+  };
+
+  ListenerMailbox() : wake_(eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)) { PCHECK(wake_.get() >= 0) << "eventfd"; }
+
+  int wake_fd() const { return wake_.get(); }  // readable: call Take
+
+  void Wake() {
+    const uint64_t one = 1;
+    (void)!write(wake_.get(), &one, sizeof one);  // fails only if a wake-up is already pending
+  }
+  void Post(Answer answer) {
+    {
+      const MutexLock lock(mutex_);
+      mail_.answers.push_back(std::move(answer));
+    }
+    Wake();
+  }
+  void Post(Secured secured) {
+    {
+      const MutexLock lock(mutex_);
+      mail_.secured.push_back(std::move(secured));
+    }
+    Wake();
+  }
+  Mail Take() {
+    uint64_t count = 0;
+    (void)!read(wake_.get(), &count, sizeof count);
+    const MutexLock lock(mutex_);
+    return std::exchange(mail_, {});
+  }
+
+ private:
+  const OwnedFd wake_;
+  Mutex mutex_;
+  Mail mail_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace regent::server

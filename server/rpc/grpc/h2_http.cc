@@ -1,0 +1,111 @@
+// The third part of H2Connection: requests that are not gRPC calls, such as GET /metrics or JSON for the gateway. Over
+// TLS, curl and Prometheus choose HTTP/2 by themselves. The HTTP endpoints answer these requests as over HTTP/1.1.
+//
+// The request's body counts as an incomplete message until the client has sent all of it. From then on, the request
+// shares the limits of unary calls (h2_answer_budget.h).
+#include <algorithm>
+#include <cctype>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "api/contract/free_memory.h"
+#include "server/rpc/grpc/h2_connection.h"
+#include "server/rpc/grpc/h2_session_callbacks.h"
+
+namespace regent::server {
+namespace {
+
+nghttp2_nv HttpHeader(const std::string& name, const std::string& value) {
+  return {reinterpret_cast<uint8_t*>(const_cast<char*>(name.data())),
+          reinterpret_cast<uint8_t*>(const_cast<char*>(value.data())), name.size(), value.size(), NGHTTP2_NV_FLAG_NONE};
+}
+
+// The headers as HTTP/2 writes them, with names in lower case.
+HttpHeaders ResponseHeaders(const HttpResponse& response) {
+  HttpHeaders headers = {{":status", std::to_string(response.status)}};
+  for (const auto& [name, value] : response.headers) {
+    std::string& lower = headers.emplace_back(name, value).first;
+    for (char& c : lower) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  }
+  headers.emplace_back("content-length", std::to_string(response.body.size()));
+  return headers;
+}
+
+}  // namespace
+
+bool H2Connection::IsForHttp(const H2Stream& stream) const {
+  return http_ != nullptr && (!serves_rpc_ || !stream.content_type.starts_with("application/grpc"));
+}
+
+void H2Connection::OpenHttp(H2Stream& stream) {
+  stream.http = std::make_unique<H2Stream::Http>();
+  HttpRequest& request = stream.http->request;
+  request.method = std::move(stream.http_method);
+  stream.http->is_head = request.method == "HEAD";
+  if (block_header_bytes_ > RpcEngine::kMetadataBytesMax) {
+    return AnswerHttp(stream, HttpResponse::Refusal({431, "the headers are too large"}));
+  }
+  if (stream.rules.malformed() != nullptr) return Reset(stream, stream.rules.malformed());
+  if (stream.rules.has_many_hosts()) return AnswerHttp(stream, HttpResponse::Refusal({400, "too many Host headers"}));
+  if (!ParseHttpTarget(stream.path, request)) return AnswerHttp(stream, HttpResponse::Refusal({400, "malformed path"}));
+  request.headers = std::move(stream.metadata);
+  if (!stream.content_type.empty()) request.headers.emplace_back("content-type", stream.content_type);
+  request.is_secure = true;
+  request.certificate_name = client_->certificate_name;
+}
+
+void H2Connection::OnHttpBody(H2Stream& stream, std::string_view bytes) {
+  std::string& body = stream.http->request.body;
+  if (body.size() + bytes.size() <= http_->body_bytes_max) {
+    body.append(bytes);
+    return;
+  }
+  FreeMemory(body);
+  AnswerHttp(stream, HttpResponse::Refusal({413, "the body is too large"}));
+}
+
+void H2Connection::OnHttpComplete(H2Stream& stream) {
+  partial_bytes_ -= stream.partial_bytes();
+  TakeMessage(stream, {.bytes = std::exchange(stream.http->request.body, {})});
+  stalled_.erase(stream.id);
+  OpenStalledWindows();
+}
+
+void H2Connection::StartHttp(H2Stream& stream, std::string body) {
+  auto call = std::make_unique<HttpCall>();
+  call->service = http_;
+  call->request = std::move(stream.http->request);
+  call->request.body = std::move(body);
+  call->done = [outbox = environment_.outbox, to = StreamKey{id_, stream.id}](HttpResponse response) {
+    outbox->Post({.to = to,
+                  .message = std::nullopt,
+                  .finish = std::nullopt,
+                  .http = std::make_unique<HttpResponse>(std::move(response))});
+  };
+  environment_.events.push_back({.kind = CallEvent::Kind::kHttp, .http = std::move(call)});
+}
+
+// The end of a request by the engine, because of a limit or because the server stops.
+void H2Connection::FinishHttp(H2Stream& stream, const absl::Status& status) {
+  AnswerHttp(stream, HttpResponse::Text(absl::IsResourceExhausted(status) ? 429 : 503, std::string(status.message())));
+}
+
+void H2Connection::AnswerHttp(H2Stream& stream, HttpResponse response) {
+  stream.responded = true;
+  stream.finish = absl::OkStatus();
+  const HttpHeaders headers = ResponseHeaders(response);
+  std::vector<nghttp2_nv> values;
+  for (const auto& [name, value] : headers) values.push_back(HttpHeader(name, value));
+  const bool has_body = !response.body.empty() && !stream.http->is_head;
+  nghttp2_data_provider provider;
+  provider.source.ptr = &stream;
+  provider.read_callback = SessionCallbacks::ReadData;
+  nghttp2_submit_response(session_, stream.id, values.data(), values.size(), has_body ? &provider : nullptr);
+  if (!has_body) return;
+  stream.queue.Append(std::make_shared<const std::string>(std::move(response.body)));
+  CountMemory(stream);
+  budget_.OnAnswer(stream.queue.size_bytes());
+}
+
+}  // namespace regent::server

@@ -1,0 +1,41 @@
+// The part of H2Connection that keeps the budget for responses (server/runtime/response_memory.h).
+#include "server/rpc/grpc/h2_connection.h"
+
+namespace regent::server {
+
+void H2Connection::CountMemory(H2Stream& stream) {
+  const size_t before = stream.memory.bytes();
+  stream.CountMemory();
+  if (stream.open == nullptr) budget_.OnQueued(before, stream.memory.bytes());
+}
+
+// Small responses are never refused, so a client must read them before it gets more.
+bool H2Connection::MayStart(size_t request_bytes) const {
+  const bool is_exceeded = memory().pressure() == ResponseMemory::Pressure::kExceeded;
+  return budget_.MayStart(request_bytes) && !(is_exceeded && budget_.queued_bytes() > 0);
+}
+
+void H2Connection::WakeWaitingStreams() {
+  for (const auto& [id, stream] : streams_) {
+    if (stream->open == nullptr || !stream->backlog->waits_for_memory.exchange(false)) continue;
+    environment_.events.push_back({.kind = CallEvent::Kind::kSent, .stream = stream->open});
+  }
+}
+
+size_t H2Connection::ReviewReader() {
+  out_stall_.OnSecond(out_.size_bytes());
+  size_t stalled_bytes = out_stall_.stalled() ? out_.size_bytes() : 0;
+  for (const auto& [id, stream] : streams_) {
+    stream->stall.OnSecond(stream->unsent_answer_bytes());
+    if (stream->source != nullptr && stream->stall.abandoned()) {
+      environment_.methods.refusals().Add(ClientRefusal::kTooMuchMemory,
+                                          "cancelled a range that was not read for a minute", client_->address);
+      DropQueue(*stream);
+      nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, id, NGHTTP2_ENHANCE_YOUR_CALM);
+    }
+    if (stream->stall.stalled()) stalled_bytes += stream->memory.bytes();
+  }
+  return stalled_bytes;
+}
+
+}  // namespace regent::server

@@ -1,0 +1,128 @@
+#include "server/rpc/http/http_connection.h"
+
+#include <glog/logging.h>
+
+#include <array>
+#include <utility>
+
+#include "api/contract/free_memory.h"
+
+namespace regent::server {
+namespace {
+
+constexpr size_t kReadBytes = 16 * 1024;
+constexpr size_t kDrainBytesMax = 1024 * 1024;  // a refused client that sends more is disconnected
+constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
+
+using Progress = ByteStream::Progress;
+
+}  // namespace
+
+HttpConnection::Phase HttpConnection::Advance() {
+  bool more = true;
+  while (more) {
+    switch (phase_) {
+      case Phase::kIdle:
+      case Phase::kReceiving:
+        more = Receive();
+        break;
+      case Phase::kSending:
+        more = SendSome();
+        break;
+      case Phase::kClosing:
+        more = Drain();
+        break;
+      case Phase::kAnswering:  // further data stays in the socket's buffer
+      case Phase::kClosed:
+        more = false;
+        break;
+    }
+  }
+  return phase_;
+}
+
+bool HttpConnection::Receive() {
+  if (ParseReceived()) return true;  // it arrived together with the previous request
+  std::array<char, kReadBytes> buffer;
+  const ByteStream::Moved got = stream_.Read(buffer);
+  if (got.progress == Progress::kWait) return false;
+  if (got.progress != Progress::kDone) {
+    phase_ = Phase::kClosed;
+    return false;
+  }
+  receiver_.Append({buffer.data(), got.bytes});
+  return true;
+}
+
+// Returns true if the phase has changed to answering or sending.
+bool HttpConnection::ParseReceived() {
+  switch (receiver_.Advance()) {
+    case HttpReceiver::State::kIdle:
+      phase_ = Phase::kIdle;
+      return false;
+    case HttpReceiver::State::kIncomplete:
+      phase_ = Phase::kReceiving;
+      // The socket does not accept these few bytes only if the client has not read earlier responses.
+      if (receiver_.TakeExpectsContinue() && stream_.Write(kContinue).progress != Progress::kDone) {
+        phase_ = Phase::kClosed;
+      }
+      return false;
+    case HttpReceiver::State::kComplete:
+      request_ = receiver_.Take();
+      request_.is_secure = stream_.ssl() != nullptr;
+      request_.certificate_name = certificate_name_;
+      phase_ = Phase::kAnswering;
+      return true;
+    case HttpReceiver::State::kRefused:
+      refusals_.Add(ClientRefusal::kHttpRequest, receiver_.refused().why, PeerText(fd()));
+      request_ = HttpRequest();
+      request_.keep_alive = false;
+      StartSending(HttpResponse::Refusal(receiver_.refused()));
+      return true;
+  }
+  return false;
+}
+
+void HttpConnection::Answer(const HttpResponse& response) {
+  CHECK(phase_ == Phase::kAnswering) << static_cast<int>(phase_);
+  StartSending(response);
+}
+
+void HttpConnection::StartSending(const HttpResponse& response) {
+  unsent_ = EncodeHttpResponse(response, request_);
+  FreeMemory(request_.body);
+  unsent_offset_ = 0;
+  phase_ = Phase::kSending;
+}
+
+bool HttpConnection::SendSome() {
+  const ByteStream::Moved sent = stream_.Write(std::string_view(unsent_).substr(unsent_offset_));
+  if (sent.progress == Progress::kWait) return false;
+  if (sent.progress != Progress::kDone) {
+    phase_ = Phase::kClosed;
+    return false;
+  }
+  unsent_offset_ += sent.bytes;
+  stall_.OnSent(sent.bytes);
+  if (unsent_offset_ < unsent_.size()) return true;
+  FreeMemory(unsent_);
+  if (request_.keep_alive) {
+    phase_ = Phase::kIdle;
+    return true;
+  }
+  // Closing the socket with unread data would reset the connection, and the client could lose the response.
+  stream_.EndWriting();
+  phase_ = Phase::kClosing;
+  return true;
+}
+
+bool HttpConnection::Drain() {
+  std::array<char, kReadBytes> buffer;
+  const ByteStream::Moved got = stream_.Read(buffer);
+  drained_bytes_ += got.bytes;
+  if (got.progress == Progress::kWait) return false;
+  if (got.progress != Progress::kDone || drained_bytes_ > kDrainBytesMax) phase_ = Phase::kClosed;
+  return phase_ == Phase::kClosing;
+}
+
+}  // namespace regent::server

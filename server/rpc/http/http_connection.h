@@ -1,0 +1,75 @@
+// An HTTP/1.1 connection, plain or with TLS: receives a request, waits for its response, sends it, and starts again.
+//
+// Owned and called only by the listener's thread. It never blocks: Advance does as much as the socket allows and
+// returns the new phase. The socket is watched edge-triggered, so Advance always continues until the socket would
+// block.
+//
+//   receiving ──request complete──▶ answering ──Answer()──▶ sending ──all sent──▶ receiving (keep-alive)
+//       │ refused                                              └──close──▶ closing (until the peer has closed)
+//       └──────────────────────────────────────────────────────▶ sending, then closing
+#pragma once
+
+#include <cstddef>
+#include <string>
+
+#include "server/net/byte_stream.h"
+#include "server/rpc/http/client_refusals.h"
+#include "server/rpc/http/http_receiver.h"
+#include "server/rpc/http/stall_watch.h"
+
+namespace regent::server {
+
+class HttpConnection {
+ public:
+  enum class Phase { kIdle, kReceiving, kAnswering, kSending, kClosing, kClosed };
+
+  // `refusals` must outlive the connection. `certificate_name`: see Call::certificate_name.
+  HttpConnection(ByteStream stream, std::string certificate_name, const HttpLimits& limits, ClientRefusals& refusals)
+      : stream_(std::move(stream)),
+        certificate_name_(std::move(certificate_name)),
+        refusals_(refusals),
+        receiver_(limits) {}
+
+  // Call it after an event of the socket and after Answer. If the phase becomes kAnswering, answer `request()`.
+  Phase Advance();
+
+  const HttpRequest& request() const { return request_; }
+
+  // Sets the response to request().
+  // REQUIRES: phase kAnswering.
+  void Answer(const HttpResponse& response);
+
+  // The memory used for requests, and for the last response.
+  size_t request_bytes() const { return receiver_.held_bytes() + request_.body.size(); }
+  size_t answer_bytes() const { return unsent_.size(); }
+
+  // True if the client has stopped reading the response. Call it about once a second in phase kSending.
+  bool ReviewReader() {
+    stall_.OnSecond(unsent_.size() - unsent_offset_);
+    return stall_.stalled();
+  }
+
+  Phase phase() const { return phase_; }
+  int fd() const { return stream_.fd(); }
+
+ private:
+  // Each function does the work of its phase. It returns false if there is nothing more to do until the next event.
+  bool Receive();
+  bool SendSome();
+  bool Drain();
+  bool ParseReceived();
+  void StartSending(const HttpResponse& response);
+
+  ByteStream stream_;
+  const std::string certificate_name_;
+  ClientRefusals& refusals_;
+  HttpReceiver receiver_;
+  Phase phase_ = Phase::kIdle;
+  HttpRequest request_;
+  std::string unsent_;
+  size_t unsent_offset_ = 0;
+  StallWatch stall_;
+  size_t drained_bytes_ = 0;
+};
+
+}  // namespace regent::server

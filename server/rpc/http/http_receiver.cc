@@ -1,0 +1,106 @@
+#include "server/rpc/http/http_receiver.h"
+
+#include <algorithm>
+#include <cctype>
+#include <utility>
+
+#include "api/contract/free_memory.h"
+
+namespace regent::server {
+namespace {
+
+constexpr size_t kKeptBufferBytesMax = 16 * 1024;  // memory that an empty buffer keeps for the next request
+
+}  // namespace
+
+HttpReceiver::State HttpReceiver::Advance() {
+  if (refused_.has_value()) return State::kRefused;
+  if (!head_.has_value()) {
+    if (buffer_.empty()) return State::kIdle;
+    if (const State state = ReceiveHead(); state != State::kComplete) return state;
+  }
+  return ReceiveBody();
+}
+
+HttpRequest HttpReceiver::Take() {
+  HttpRequest request = std::move(head_->request);
+  head_.reset();
+  chunks_ = HttpChunks();
+  return request;
+}
+
+bool HttpReceiver::TakeExpectsContinue() {
+  return head_.has_value() && std::exchange(head_->expects_continue, false) && buffer_.empty();
+}
+
+HttpReceiver::State HttpReceiver::Refuse(int status, std::string_view why) {
+  FreeMemory(buffer_);
+  head_.reset();
+  refused_ = HttpRefused{status, why};
+  return State::kRefused;
+}
+
+// Finds the empty line that ends the headers. Ignores empty lines before the request line.
+HttpReceiver::State HttpReceiver::ReceiveHead() {
+  if (scanned_ == 0) {
+    Consume(std::min(buffer_.find_first_not_of("\r\n"), buffer_.size()));
+    if (buffer_.empty()) return State::kIdle;
+    if (std::isalpha(static_cast<unsigned char>(buffer_[0])) == 0) return Refuse(400, "not an HTTP request");
+  }
+  for (bool ended = false; !ended;) {
+    const size_t end = buffer_.find('\n', scanned_);
+    if (std::min(end, buffer_.size()) > limits_.head_bytes_max) return Refuse(431, "the headers are too large");
+    if (end == std::string::npos) {
+      scanned_ = buffer_.size();
+      return State::kIncomplete;
+    }
+    const size_t line_size = end - line_begin_;
+    ended = line_size == 0 || (line_size == 1 && buffer_[line_begin_] == '\r');
+    scanned_ = line_begin_ = end + 1;
+  }
+  const size_t size_bytes = line_begin_;
+  std::variant<HttpHead, HttpRefused> parsed = ParseHttpHead(std::string_view(buffer_).substr(0, size_bytes), limits_);
+  if (const auto* refused = std::get_if<HttpRefused>(&parsed)) return Refuse(refused->status, refused->why);
+  head_ = std::get<HttpHead>(std::move(parsed));
+  Consume(size_bytes);
+  return State::kComplete;
+}
+
+HttpReceiver::State HttpReceiver::ReceiveBody() {
+  std::string& body = head_->request.body;
+  if (!head_->is_chunked) {
+    if (buffer_.size() < head_->body_bytes) return State::kIncomplete;
+    if (buffer_.size() == head_->body_bytes) {
+      body = std::exchange(buffer_, {});
+    } else {
+      body = buffer_.substr(0, head_->body_bytes);
+      Consume(head_->body_bytes);
+    }
+    return State::kComplete;
+  }
+  size_t used = 0;
+  const HttpChunks::State state = chunks_.Decode(buffer_, limits_.body_bytes_max, body, used);
+  Consume(used);
+  switch (state) {
+    case HttpChunks::State::kIncomplete:
+      return State::kIncomplete;
+    case HttpChunks::State::kComplete:
+      return State::kComplete;
+    case HttpChunks::State::kMalformed:
+      return Refuse(400, "malformed chunked body");
+    case HttpChunks::State::kTooLarge:
+      return Refuse(413, "the body is too large");
+  }
+  return State::kRefused;
+}
+
+void HttpReceiver::Consume(size_t size_bytes) {
+  if (size_bytes == buffer_.size() && buffer_.capacity() > kKeptBufferBytesMax) {
+    FreeMemory(buffer_);
+  } else {
+    buffer_.erase(0, size_bytes);
+  }
+  line_begin_ = scanned_ = 0;
+}
+
+}  // namespace regent::server

@@ -1,0 +1,53 @@
+// Receives the requests of one connection, one after the other.
+//
+// Usage: Append received bytes, then call Advance. Its result says what to do next:
+//   kIdle, kIncomplete   append more bytes
+//   kComplete            Take the request, then call Advance again
+//   kRefused             respond with refused() and close the connection
+//
+// Every byte is scanned only once, no matter how small the portions are that arrive.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "server/rpc/http/http_chunks.h"
+#include "server/rpc/http/http_message.h"
+
+namespace regent::server {
+
+class HttpReceiver {
+ public:
+  enum class State { kIdle, kIncomplete, kComplete, kRefused };
+
+  explicit HttpReceiver(const HttpLimits& limits) : limits_(limits) {}
+
+  void Append(std::string_view bytes) { buffer_.append(bytes); }
+  State Advance();
+
+  HttpRequest Take();  // REQUIRES: kComplete
+  const HttpRefused& refused() const { return *refused_; }
+
+  // Returns true once if the client waits for "100 Continue" and has not sent any of the body yet.
+  bool TakeExpectsContinue();
+
+  size_t held_bytes() const { return buffer_.size() + (head_.has_value() ? head_->request.body.size() : 0); }
+
+ private:
+  State Refuse(int status, std::string_view why);
+  State ReceiveHead();
+  State ReceiveBody();
+  void Consume(size_t size_bytes);
+
+  const HttpLimits limits_;
+  std::string buffer_;     // bytes not parsed yet; at most a request's limits plus one read
+  size_t line_begin_ = 0;  // where the last line of the headers begins
+  size_t scanned_ = 0;     // bytes already searched for the end of that line
+  std::optional<HttpHead> head_;
+  HttpChunks chunks_;
+  std::optional<HttpRefused> refused_;
+};
+
+}  // namespace regent::server

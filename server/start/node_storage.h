@@ -1,0 +1,58 @@
+// The parts of a node that are on disk, opened: the data directory, the log, the store and the reserve file.
+//
+// Owner: the composition root creates it before any loop runs and destroys it after the last one has ended.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "server/config/settings.h"
+#include "server/runtime/metrics.h"
+#include "server/start/folder_snapshots.h"
+#include "server/start/pause.h"
+#include "storage/disk/data_folder.h"
+#include "storage/disk/files.h"
+#include "storage/disk/reserve_file.h"
+#include "storage/engine/engine.h"
+#include "storage/log/log_store.h"
+#include "storage/state/state_machine.h"
+
+namespace regent::server {
+
+struct NodeStorage {
+  std::shared_ptr<storage::Files> files;
+  std::unique_ptr<storage::DataFolder> folder;
+  std::unique_ptr<storage::ReserveFile> reserve;
+  storage::RecoveredLog recovered;
+  std::unique_ptr<storage::LogStore> log;
+  std::unique_ptr<FolderSnapshots> snapshots;
+  std::unique_ptr<storage::StateMachine> state_machine;
+  std::vector<api::Member> joining;  // the members of the cluster that this member joins
+  storage::NodeFacts facts;          // ids: from the data directory if it has some, else newly assigned
+};
+
+// What a node's storage is built from. Tests replace single parts.
+struct StorageParts {
+  std::shared_ptr<storage::Files> files;
+  OpenEngine open_engine;
+  storage::StateMachineOptions state_machine;
+  storage::LogOptions log;  // the seed, the clock and the callbacks are filled in
+  // Wraps the log that the node uses; null: no wrapper.
+  std::function<std::unique_ptr<storage::LogStore>(std::unique_ptr<storage::LogStore>)> wrap_log = nullptr;
+  storage::ReserveFile::Sizes reserve{.bytes = 16 << 20, .for_start_bytes = 2 << 20};
+  Pause pause = nullptr;                    // called while the start has to wait; null: fail
+  std::function<void()> on_locked = [] {};  // the data directory belongs to this process from now on
+};
+
+// Opens or creates everything in the data directory. `seed` must be random: the log and the incarnation use it.
+absl::StatusOr<std::unique_ptr<NodeStorage>> OpenNodeStorage(const Settings& settings, StorageParts parts,
+                                                             uint64_t seed, Metrics& metrics);
+
+// The end of an error about a directory that cannot be created or read.
+inline constexpr char kDirectoryAdvice[] =
+    ". Give a --data-dir (and --wal-dir) in which the user of this process can create files";
+
+}  // namespace regent::server

@@ -1,0 +1,99 @@
+#include "server/start/returning.h"
+
+#include <charconv>
+#include <string_view>
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "api/contract/status_macros.h"
+#include "server/config/url.h"
+#include "server/peer/peer_urls.h"
+#include "server/start/joining_node.h"
+#include "storage/disk/checked_file.h"
+#include "storage/disk/hex.h"
+
+namespace regent::server {
+namespace {
+
+constexpr char kFileName[] = "return";
+constexpr std::string_view kFirstLine = "regent return";
+
+std::string_view TakeLine(std::string_view& lines) {
+  const std::string_view line = lines.substr(0, lines.find('\n'));
+  lines.remove_prefix(std::min(line.size() + 1, lines.size()));
+  return line;
+}
+
+// The value of the next line, which must begin with `name`; empty if it does not.
+std::string_view TakeValue(std::string_view& lines, std::string_view name) {
+  const std::string_view line = TakeLine(lines);
+  return line.starts_with(name) ? line.substr(name.size()) : std::string_view();
+}
+
+std::optional<ReturnRequest> ParseReturnRequest(std::string_view lines) {
+  if (TakeLine(lines) != kFirstLine) return std::nullopt;
+  const std::optional<uint64_t> former = storage::FromHex(TakeValue(lines, "former "));
+  ReturnRequest request;
+  request.target.host = TakeValue(lines, "host ");
+  const std::string_view port = TakeValue(lines, "port ");
+  const auto parsed = std::from_chars(port.data(), port.data() + port.size(), request.target.port);
+  const std::string key(TakeValue(lines, "key "));
+  if (!former.has_value() || request.target.host.empty() || parsed.ec != std::errc() || !lines.empty()) {
+    return std::nullopt;
+  }
+  request.former_id = *former;
+  for (size_t at = 0; at < key.size(); at += 2) {
+    const std::optional<uint64_t> byte = storage::FromHex(std::string(key.substr(at, 2)), 2);
+    if (!byte.has_value()) return std::nullopt;
+    request.target.token.issuer_key.push_back(static_cast<char>(*byte));
+  }
+  if (request.target.token.issuer_key.size() != kIssuerKeyBytes) return std::nullopt;
+  return request;
+}
+
+}  // namespace
+
+absl::StatusOr<std::optional<ReturnRequest>> ReadReturnRequest(storage::Files& files, const std::string& data_dir) {
+  REGENT_ASSIGN_OR_RETURN(const bool exists, files.Exists(data_dir + "/" + kFileName));
+  if (!exists) return std::nullopt;
+  REGENT_ASSIGN_OR_RETURN(const std::optional<std::string> lines, storage::ReadCheckedFile(files, data_dir, kFileName));
+  std::optional<ReturnRequest> request = ParseReturnRequest(lines.value_or(""));
+  if (!request.has_value()) return absl::DataLossError(data_dir + "/" + kFileName + " is malformed");
+  return request;
+}
+
+absl::Status WriteReturnRequest(storage::Files& files, const std::string& data_dir, const ReturnRequest& request) {
+  return storage::ReplaceCheckedFile(files, data_dir, kFileName,
+                                     std::string(kFirstLine) + "\nformer " + storage::ToHex(request.former_id) +
+                                         "\nhost " + request.target.host + "\nport " +
+                                         std::to_string(request.target.port) + "\nkey " +
+                                         absl::BytesToHexString(request.target.token.issuer_key) + "\n");
+}
+
+absl::Status RemoveReturnRequest(storage::Files& files, const std::string& data_dir) {
+  REGENT_RETURN_IF_ERROR(files.Remove(data_dir + "/" + kFileName));
+  return files.SyncFolder(data_dir);
+}
+
+absl::StatusOr<ReturnRequest> AskToReturn(const Settings& settings, uint64_t former_id, const api::Member& through) {
+  if (!IsKeyed(settings) || through.key.empty()) {
+    return absl::FailedPreconditionError("the members of this cluster do not know each other by their keys");
+  }
+  absl::Status last = absl::UnavailableError("the member has no address");
+  std::optional<ReturnRequest> newest;
+  for (const std::string& text : through.peer_urls) {
+    const absl::StatusOr<Url> url = ParseUrl(text);
+    if (!url.ok()) continue;
+    const SocketAddress address = ToPeerUrl(*url).address;
+    ReturnRequest request{.former_id = former_id,
+                          .target = {.host = address.host, .port = address.port, .token = {.issuer_key = through.key}}};
+    last = JoinThrough(settings, request.target, nullptr).status();
+    if (last.ok()) return request;
+    newest = std::move(request);
+  }
+  // If the right to return has expired or was revoked, a new token helps, which regent join has written to the settings.
+  if (newest.has_value() && !settings.join.empty() && JoinWithToken(settings, nullptr).ok()) return *std::move(newest);
+  return last;
+}
+
+}  // namespace regent::server

@@ -1,0 +1,375 @@
+#include "storage/disk/data_folder.h"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/escaping.h"
+#include "api/contract/status_macros.h"
+#include "storage/disk/checked_file.h"
+#include "storage/disk/formats.h"
+#include "storage/disk/hex.h"
+
+namespace regent::storage {
+namespace {
+
+constexpr std::string_view kTitle = "regent data folder\n";
+constexpr std::string_view kIdentityName = "identity";
+constexpr std::string_view kPointerName = "store-current";
+constexpr std::string_view kRecoveryName = "recover";
+constexpr std::string_view kRecoveryLine = "regent recover at ";  // then the Unix seconds
+constexpr std::string_view kRemovalName = "removed";
+constexpr std::string_view kAsidePrefix = "member-";
+constexpr std::string_view kStorePrefix = "store-";
+
+std::string WithoutTrailingSlashes(std::string path) {
+  while (path.size() > 1 && path.ends_with('/')) path.pop_back();
+  return path;
+}
+
+// Creates the folder and its missing parents, and makes each of them durable.
+absl::Status CreateFolders(Files& files, const std::string& folder) {
+  REGENT_ASSIGN_OR_RETURN(const bool exists, files.Exists(folder));
+  if (!exists) {
+    const std::string parent = ParentOf(folder);
+    if (parent != folder) REGENT_RETURN_IF_ERROR(CreateFolders(files, parent));
+    REGENT_RETURN_IF_ERROR(files.CreateFolder(folder));
+    return files.SyncFolder(parent);
+  }
+  return absl::OkStatus();
+}
+
+// The names in the folder; none when it does not exist.
+absl::StatusOr<std::vector<std::string>> NamesIn(Files& files, const std::string& folder) {
+  REGENT_ASSIGN_OR_RETURN(const bool exists, files.Exists(folder));
+  if (!exists) return std::vector<std::string>();
+  return files.List(folder);
+}
+
+bool AnyEndsWith(const std::vector<std::string>& names, std::string_view suffix) {
+  return std::any_of(names.begin(), names.end(), [&](const std::string& name) { return name.ends_with(suffix); });
+}
+
+bool Contains(const std::vector<std::string>& names, std::string_view wanted) {
+  return std::find(names.begin(), names.end(), wanted) != names.end();
+}
+
+bool IsOwnName(const std::string& name) {
+  constexpr std::array<std::string_view, 8> kNames = {"lock",          "wal",          "snap",          "reserve",
+                                                      "reserve-start", "identity.new", "store-current", "identity"};
+  return std::find(kNames.begin(), kNames.end(), name) != kNames.end() || name.starts_with(kStorePrefix);
+}
+
+}  // namespace
+
+bool IsMovedAside(std::string_view name) { return name.starts_with(kAsidePrefix); }
+
+absl::StatusOr<std::unique_ptr<DataFolder>> DataFolder::Open(Files& files, DataFolderOptions options) {
+  std::unique_ptr<DataFolder> folder(new DataFolder(files, std::move(options)));
+  REGENT_RETURN_IF_ERROR(folder->RefuseForeign());
+  REGENT_RETURN_IF_ERROR(CreateFolders(files, folder->member_));
+  REGENT_RETURN_IF_ERROR(folder->TakeLock(folder->member_, "stop it, or give another --data-dir", &folder->lock_));
+  REGENT_RETURN_IF_ERROR(CreateFolders(files, folder->wal_path_));
+  if (!folder->options_.wal_dir.empty()) {
+    REGENT_RETURN_IF_ERROR(
+        folder->TakeLock(folder->wal_path_, "stop it, or give another --wal-dir", &folder->wal_lock_));
+  }
+  REGENT_RETURN_IF_ERROR(CreateFolders(files, folder->snap_path()));
+  REGENT_RETURN_IF_ERROR(folder->ReadIdentity());
+  if (!folder->facts_) REGENT_RETURN_IF_ERROR(folder->RefuseLostIdentity());
+  if (folder->complete_) REGENT_RETURN_IF_ERROR(folder->ReadStorePointer());
+  if (folder->complete_) REGENT_RETURN_IF_ERROR(folder->CheckParts());
+  return folder;
+}
+
+absl::StatusOr<std::unique_ptr<DataFolder>> DataFolder::OpenToLook(Files& files, DataFolderOptions options,
+                                                                   std::vector<std::string>* damage) {
+  std::unique_ptr<DataFolder> folder(new DataFolder(files, std::move(options)));
+  REGENT_ASSIGN_OR_RETURN(const bool exists, files.Exists(folder->member_));
+  if (!exists) {
+    return absl::NotFoundError(folder->options_.data_dir + " is not a Regent data directory: it does not contain " +
+                               folder->member_);
+  }
+  REGENT_RETURN_IF_ERROR(folder->RefuseForeign());
+  constexpr char kAdvice[] = "stop it, or inspect a copy of the directory";
+  REGENT_RETURN_IF_ERROR(folder->TakeLock(folder->member_, kAdvice, &folder->lock_));
+  if (!folder->options_.wal_dir.empty()) {
+    REGENT_RETURN_IF_ERROR(folder->TakeLock(folder->wal_path_, kAdvice, &folder->wal_lock_));
+  }
+  const absl::Status identity = folder->ReadIdentity();
+  if (!identity.ok() && !absl::IsDataLoss(identity)) return identity;
+  if (identity.ok() && !folder->facts_) REGENT_RETURN_IF_ERROR(folder->RefuseLostIdentity());
+  if (!identity.ok()) damage->emplace_back(identity.message());
+  if (identity.ok() && !folder->complete_) return folder;
+  const absl::Status pointer = folder->ReadStorePointer();
+  if (!pointer.ok() && !absl::IsDataLoss(pointer)) return pointer;
+  if (!pointer.ok()) damage->emplace_back(pointer.message());
+  return folder;
+}
+
+DataFolder::DataFolder(Files& files, DataFolderOptions options)
+    : files_(files),
+      options_(std::move(options)),
+      data_dir_(WithoutTrailingSlashes(options_.data_dir)),
+      member_(data_dir_ + "/member"),
+      wal_path_(options_.wal_dir.empty() ? member_ + "/wal" : WithoutTrailingSlashes(options_.wal_dir)) {}
+
+// Runs before anything is created or locked: an existing directory must belong to Regent.
+absl::Status DataFolder::RefuseForeign() {
+  REGENT_ASSIGN_OR_RETURN(const std::vector<std::string> names, NamesIn(files_, member_));
+  REGENT_ASSIGN_OR_RETURN(const bool etcd_log, HoldsEtcdLog(files_, places()));
+  if (Contains(names, kIdentityName)) {
+    if (!etcd_log) return absl::OkStatus();
+    return absl::FailedPreconditionError(
+        "data directory " + options_.data_dir +
+        " belongs to Regent, but an etcd server has been started in it and has replaced Regent's log with its own: "
+        "restore the directory from a backup, or remove this member from the cluster and add it again with an empty "
+        "directory");
+  }
+  REGENT_ASSIGN_OR_RETURN(const bool etcd_store, HoldsEtcdStore(files_, places()));
+  if (etcd_log || etcd_store) {
+    return absl::FailedPreconditionError(
+        "data directory " + options_.data_dir +
+        " holds the data of an etcd server, which Regent cannot read. Nothing was changed, so etcd can still be "
+        "started with it. Start Regent with another --data-dir (and --wal-dir); etcdctl make-mirror copies the keys "
+        "of a running etcd");
+  }
+  for (const std::string& name : names) {
+    if (IsOwnName(name)) continue;
+    return absl::FailedPreconditionError("data directory " + options_.data_dir +
+                                         " holds files that are not Regent's (" + member_ + "/" + name +
+                                         "): give another --data-dir");
+  }
+  return absl::OkStatus();
+}
+
+// A directory without an identity must be new, or left over from an interrupted first start. The identity becomes
+// durable before the first log segment and before store-current, so neither may exist.
+absl::Status DataFolder::RefuseLostIdentity() {
+  REGENT_ASSIGN_OR_RETURN(const std::vector<std::string> names, NamesIn(files_, member_));
+  REGENT_ASSIGN_OR_RETURN(const std::vector<std::string> inner_wal_names, NamesIn(files_, member_ + "/wal"));
+  REGENT_ASSIGN_OR_RETURN(const std::vector<std::string> wal_names, NamesIn(files_, wal_path_));
+  if (!Contains(names, kPointerName) && !AnyEndsWith(inner_wal_names, ".log") && !AnyEndsWith(wal_names, ".log")) {
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError("data directory " + options_.data_dir + " has been in use, but " + member_ +
+                                       "/" + std::string(kIdentityName) +
+                                       ", which identifies its owner, is missing: restore the whole directory, or "
+                                       "give an empty one (with an empty --wal-dir)");
+}
+
+absl::StatusOr<std::vector<std::string>> DataFolder::UnknownNames() const {
+  REGENT_ASSIGN_OR_RETURN(std::vector<std::string> names, files_.List(data_dir_));
+  std::erase_if(names, [this](const std::string& name) {
+    // The last one is at the root of every ext4 file system.
+    constexpr std::array<std::string_view, 7> kNames = {"member",       "proxy",  "fixtures",  "client",
+                                                        "control.sock", "return", "lost+found"};
+    return std::find(kNames.begin(), kNames.end(), name) != kNames.end() || IsNoteForEtcd(name) || IsMovedAside(name) ||
+           (wal_path_ + "/").starts_with(data_dir_ + "/" + name + "/");
+  });
+  return names;
+}
+
+absl::Status DataFolder::TakeLock(const std::string& folder, const std::string& advice,
+                                  std::unique_ptr<FileLock>* lock) {
+  while (true) {
+    absl::StatusOr<std::unique_ptr<FileLock>> taken = files_.Lock(folder + "/lock");
+    if (taken.ok()) {
+      *lock = *std::move(taken);
+      return absl::OkStatus();
+    }
+    if (!absl::IsFailedPrecondition(taken.status())) return taken.status();
+    const std::string holder(taken.status().message());
+    if (options_.wait != nullptr && options_.wait(holder)) continue;
+    return absl::FailedPreconditionError("data directory " + options_.data_dir + " is in use: " + holder + "; " +
+                                         advice);
+  }
+}
+
+absl::Status DataFolder::ReadIdentity() {
+  REGENT_ASSIGN_OR_RETURN(const std::optional<std::string> lines, ReadChecked(std::string(kIdentityName)));
+  if (!lines) return absl::OkStatus();
+  const std::string path = member_ + "/" + std::string(kIdentityName);
+  std::string_view rest = *lines;
+  if (!rest.starts_with(kTitle))
+    return absl::FailedPreconditionError(path + " is not the identity file of a Regent data directory");
+  rest.remove_prefix(kTitle.size());
+  NodeFacts facts;
+  while (!rest.empty()) {
+    const std::string_view line = rest.substr(0, rest.find('\n'));
+    rest.remove_prefix(std::min(line.size() + 1, rest.size()));
+    const std::string_view word = line.substr(0, line.find(' '));
+    const std::string_view value = line.substr(std::min(word.size() + 1, line.size()));
+    if (word == "format" && value != kFolderFormat) {
+      return absl::FailedPreconditionError("data directory " + options_.data_dir + " has format version " +
+                                           std::string(value) + ", this program knows version " +
+                                           std::string(kFolderFormat) + ": start the version of Regent that wrote it");
+    }
+    if (word == "cluster") facts.identity.cluster_id = FromHex(value).value_or(0);
+    if (word == "node") facts.identity.node_id = FromHex(value).value_or(0);
+    if (word == "incarnation") facts.incarnation = FromHex(value).value_or(0);
+    if (word == "name") facts.name = std::string(value);
+    if (word == "complete") complete_ = value == "1";
+    if (word == "restored") facts.restored = value == "1";
+  }
+  facts_ = facts;
+  return absl::OkStatus();
+}
+
+absl::Status DataFolder::ReadStorePointer() {
+  REGENT_ASSIGN_OR_RETURN(const std::optional<std::string> lines, ReadChecked(std::string(kPointerName)));
+  const std::string path = member_ + "/" + std::string(kPointerName);
+  if (!lines) return absl::DataLossError(path + ", which names the current store, is missing");
+  std::string_view value = *lines;
+  if (!value.starts_with(kStorePrefix) || !value.ends_with('\n'))
+    return absl::DataLossError(path + " is damaged at offset 0: it does not name a store");
+  value.remove_prefix(kStorePrefix.size());
+  value.remove_suffix(1);
+  const std::optional<uint64_t> generation = FromHex(value);
+  if (!generation) return absl::DataLossError(path + " is damaged at offset 0: it does not name a store");
+  store_generation_ = *generation;
+  store_known_ = true;
+  return absl::OkStatus();
+}
+
+absl::Status DataFolder::CheckLog() {
+  REGENT_ASSIGN_OR_RETURN(const std::vector<std::string> wal_names, NamesIn(files_, wal_path_));
+  if (!AnyEndsWith(wal_names, ".log")) {
+    return absl::FailedPreconditionError("data directory " + options_.data_dir +
+                                         " has been in use, but its log is not in " + wal_path_ +
+                                         ": start with the --wal-dir that it was created with");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status DataFolder::CheckParts() {
+  REGENT_RETURN_IF_ERROR(CheckLog());
+  REGENT_ASSIGN_OR_RETURN(const bool exists, files_.Exists(store_path()));
+  if (!exists) return absl::DataLossError("the store " + store_path() + " is missing");
+  return absl::OkStatus();
+}
+
+absl::Status DataFolder::Claim(const NodeFacts& facts) {
+  if (facts.name.find('\n') != std::string::npos) return absl::InvalidArgumentError("a member name has a line break");
+  if (facts_ && facts_->identity != facts.identity) {
+    const auto words = [](const NodeFacts& owner) {
+      return "member " + ToHex(owner.identity.node_id) + " (" + owner.name + ") of cluster " +
+             ToHex(owner.identity.cluster_id);
+    };
+    return absl::FailedPreconditionError("data directory " + options_.data_dir + " belongs to " + words(*facts_) +
+                                         ", not to " + words(facts) + ": give another --data-dir");
+  }
+  if (facts_ == facts) return absl::OkStatus();
+  facts_ = facts;
+  return WriteIdentity();
+}
+
+absl::Status DataFolder::Complete() {
+  if (complete_) return absl::OkStatus();
+  REGENT_RETURN_IF_ERROR(
+      Replace(std::string(kPointerName), std::string(kStorePrefix) + ToHex(store_generation_) + "\n"));
+  complete_ = true;
+  return WriteIdentity();
+}
+
+absl::Status DataFolder::RecordRemoval(const std::vector<std::string>& keys) {
+  std::string lines = "regent removed\n";
+  for (const std::string& key : keys) lines += "key " + absl::BytesToHexString(key) + "\n";
+  return Replace(std::string(kRemovalName), lines);
+}
+
+absl::Status DataFolder::ForgetRemoval() {
+  const std::string path = member_ + "/" + std::string(kRemovalName);
+  REGENT_ASSIGN_OR_RETURN(const bool exists, files_.Exists(path));
+  if (!exists) return absl::OkStatus();
+  REGENT_RETURN_IF_ERROR(files_.Remove(path));
+  return files_.SyncFolder(member_);
+}
+
+// The log comes first: as long as member/ is in its place, the next attempt continues.
+absl::StatusOr<std::string> DataFolder::MoveAside() {
+  const std::string name = std::string(kAsidePrefix) + ToHex(facts_->identity.node_id);
+  const std::string aside = data_dir_ + "/" + name;
+  REGENT_RETURN_IF_ERROR(options_.wal_dir.empty() ? CheckLog() : MoveLogAside(wal_path_ + "/" + name));
+  REGENT_RETURN_IF_ERROR(files_.Rename(member_, aside));
+  REGENT_RETURN_IF_ERROR(files_.SyncFolder(data_dir_));
+  return aside;
+}
+
+// The directory itself stays, because it may be a mount point.
+absl::Status DataFolder::MoveLogAside(const std::string& to) {
+  REGENT_RETURN_IF_ERROR(files_.CreateFolder(to));
+  REGENT_ASSIGN_OR_RETURN(const std::vector<std::string> names, files_.List(wal_path_));
+  for (const std::string& name : names) {
+    if (name == "lock" || name == "lost+found" || IsNoteForEtcd(name) || IsMovedAside(name)) continue;
+    REGENT_RETURN_IF_ERROR(files_.Rename(wal_path_ + "/" + name, to + "/" + name));
+  }
+  REGENT_RETURN_IF_ERROR(files_.SyncFolder(to));
+  return files_.SyncFolder(wal_path_);
+}
+
+absl::Status DataFolder::RequestRecovery(int64_t unix_seconds) {
+  return Replace(std::string(kRecoveryName), std::string(kRecoveryLine) + std::to_string(unix_seconds) + "\n");
+}
+
+absl::StatusOr<std::optional<int64_t>> DataFolder::RecoveryRequested() {
+  REGENT_ASSIGN_OR_RETURN(const std::optional<std::string> lines, ReadChecked(std::string(kRecoveryName)));
+  if (!lines.has_value()) return std::nullopt;
+  int64_t unix_seconds = 0;  // an earlier version wrote no time
+  if (lines->starts_with(kRecoveryLine)) {
+    std::from_chars(lines->data() + kRecoveryLine.size(), lines->data() + lines->size(), unix_seconds);
+  }
+  return unix_seconds;
+}
+
+absl::Status DataFolder::RemoveRecoveryRequest() {
+  REGENT_RETURN_IF_ERROR(files_.Remove(member_ + "/" + std::string(kRecoveryName)));
+  return files_.SyncFolder(member_);
+}
+
+absl::Status DataFolder::SwitchStore() {
+  const std::string next = std::string(kStorePrefix) + ToHex(store_generation_ + 1);
+  // Make the name of the new store durable before the file that points to it.
+  REGENT_RETURN_IF_ERROR(files_.SyncFolder(member_));
+  REGENT_RETURN_IF_ERROR(Replace(std::string(kPointerName), next + "\n"));
+  ++store_generation_;
+  return absl::OkStatus();
+}
+
+absl::Status DataFolder::RemoveOldStores() {
+  REGENT_ASSIGN_OR_RETURN(const std::vector<std::string> names, files_.List(member_));
+  for (const std::string& name : names) {
+    const bool store = name.starts_with(kStorePrefix) && FromHex(std::string_view(name).substr(kStorePrefix.size()));
+    const std::string path = member_ + "/" + name;
+    if (!store || path == store_path()) continue;
+    REGENT_ASSIGN_OR_RETURN(const std::vector<std::string> inner, files_.List(path));
+    for (const std::string& file : inner) REGENT_RETURN_IF_ERROR(files_.Remove(path + "/" + file));
+    REGENT_RETURN_IF_ERROR(files_.RemoveEmptyFolder(path));
+  }
+  return files_.SyncFolder(member_);
+}
+
+absl::Status DataFolder::WriteIdentity() {
+  return Replace(std::string(kIdentityName),
+                 std::string(kTitle) + "format " + std::string(kFolderFormat) + "\ncluster " +
+                     ToHex(facts_->identity.cluster_id) + "\nnode " + ToHex(facts_->identity.node_id) +
+                     "\nincarnation " + ToHex(facts_->incarnation) + "\nname " + facts_->name + "\ncomplete " +
+                     (complete_ ? "1" : "0") + "\n" + (facts_->restored ? "restored 1\n" : ""));
+}
+
+absl::Status DataFolder::Replace(const std::string& name, const std::string& lines) {
+  return ReplaceCheckedFile(files_, member_, name, lines);
+}
+
+absl::StatusOr<std::optional<std::string>> DataFolder::ReadChecked(const std::string& name) {
+  return ReadCheckedFile(files_, member_, name);
+}
+
+std::string DataFolder::StorePath(uint64_t generation) const {
+  return member_ + "/" + std::string(kStorePrefix) + ToHex(generation);
+}
+
+}  // namespace regent::storage

@@ -1,0 +1,159 @@
+// The data directory of a node: its layout, its owner, and the lock that admits one process at a time.
+//
+//   <data-dir>/member/lock               locked while the process runs
+//   <data-dir>/member/identity           the member that owns the directory (grammar below)
+//   <data-dir>/member/wal/               the log, unless --wal-dir names another directory
+//   <data-dir>/member/snap/              snapshots that are being received
+//   <data-dir>/member/store-<number>/    the store; the number is its generation
+//   <data-dir>/member/store-current      names the current store
+//   <data-dir>/member/reserve            disk space reserved for the case that the disk is full
+//   <data-dir>/member/recover            `regent recover` was run: the next start carries it out and removes the file
+//   <data-dir>/member/removed            the last process ended because the cluster has removed the member
+//   <data-dir>/member-<id>/              data of a member that will never run again; <wal-dir> has such a directory, too
+//
+// Further names, which make etcd refuse the directory, are described in etcd_guard.h.
+//
+//   identity      := "regent data folder\n" "format 1\n" fact* checksum
+//   fact          := name " " value "\n"        cluster, node and incarnation (16 hex digits), name (no line break),
+//                                               complete (0 or 1), restored (1; otherwise missing)
+//   store-current := "store-" 16 hex digits "\n" checksum
+//   removed       := "regent removed\n" ("key " 64 hex digits "\n")* checksum
+//   checksum      see checked_file.h
+//
+// The first start of a node:
+//   1. Open finds no identity.
+//   2. Claim writes the identity, marked incomplete.
+//   3. The caller creates the log and the store.
+//   4. Complete marks the directory as complete.
+// After a crash in between, the next start claims the incomplete directory again, with the ids that it finds there. In
+// a complete directory, a missing log or store is an error: starting with an empty one would forget votes and
+// acknowledged writes.
+//
+// Owner: the code that starts the node, then the apply loop (SwitchStore).
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "storage/disk/etcd_guard.h"
+#include "storage/disk/files.h"
+#include "storage/disk/log_identity.h"
+
+namespace regent::storage {
+
+// The facts that a restart needs before it reads anything else.
+struct NodeFacts {
+  LogIdentity identity;
+  std::string name;  // of the member
+  // A random number that identifies this directory. If the directory is lost and created again, the number differs,
+  // even with the same ids. 0: the directory was created by a version without incarnations.
+  uint64_t incarnation = 0;
+  // The data comes from a backup, a snapshot file or an etcd. Members of the former cluster may have the same ids.
+  bool restored = false;
+  bool operator==(const NodeFacts&) const = default;
+};
+
+struct DataFolderOptions {
+  std::string data_dir;
+  std::string wal_dir;  // empty: <data-dir>/member/wal
+  // Called while another process holds the lock, with a text that names the lock file and its holder. It pauses for a
+  // moment. Open then tries again if it returned true, and gives up if false. Null: Open does not wait.
+  std::function<bool(const std::string& lock)> wait = nullptr;
+};
+
+// Whether a name is one that DataFolder::MoveAside gives.
+bool IsMovedAside(std::string_view name);
+
+class DataFolder {
+ public:
+  // Takes the lock, creates missing directories and reads the identity. Errors:
+  //   * FailedPrecondition, with a sentence for the operator: another process holds the lock, the directory belongs to
+  //     etcd or to other software, its format is unknown, or the identity or the log is missing.
+  //   * DataLoss: the identity is damaged, store-current is damaged or missing, or the store is missing.
+  static absl::StatusOr<std::unique_ptr<DataFolder>> Open(Files& files, DataFolderOptions options);
+
+  // Opens the directory of a node that is not running, or a copy of one, for inspection. Creates nothing, provided that
+  // `files` is read-only. Damage to the small files is added to `damage`; the rest can still be inspected.
+  static absl::StatusOr<std::unique_ptr<DataFolder>> OpenToLook(Files& files, DataFolderOptions options,
+                                                                std::vector<std::string>* damage);
+
+  // The owner, as recorded by Claim; nullopt for a new directory.
+  const std::optional<NodeFacts>& facts() const { return facts_; }
+  bool complete() const { return complete_; }
+  // Whether Open found out which store is current.
+  bool has_store() const { return store_known_; }
+  // The names in <data-dir> that Regent does not use. In a new directory, they suggest that --data-dir is wrong.
+  absl::StatusOr<std::vector<std::string>> UnknownNames() const;
+
+  // Records this member as the owner. FailedPrecondition if the directory belongs to another member.
+  [[nodiscard]] absl::Status Claim(const NodeFacts& facts);
+  // Marks the directory as complete. REQUIRES: the log and the store exist.
+  [[nodiscard]] absl::Status Complete();
+
+  // The request to continue the cluster alone (server/start/forced_cluster.h). It is durable on return. Remove it when
+  // everything that it asks for is durable.
+  [[nodiscard]] absl::Status RequestRecovery(int64_t unix_seconds);
+  // When it was requested; nullopt: it was not.
+  absl::StatusOr<std::optional<int64_t>> RecoveryRequested();
+  [[nodiscard]] absl::Status RemoveRecoveryRequest();
+
+  // Records that this process ends because the cluster has removed the member. `keys`: the keys of the cluster's members
+  // (api::Member::key). `regent join` may then replace the data if one of them has issued the token.
+  [[nodiscard]] absl::Status RecordRemoval(const std::vector<std::string>& keys);
+  // For the next start, which finds out again whether the member was removed.
+  [[nodiscard]] absl::Status ForgetRemoval();
+
+  // Renames the directory of a member that will never run again, and returns its new name, <data-dir>/member-ID. The
+  // files in --wal-dir move to <wal-dir>/member-ID. After a crash, or an error, it can be repeated with a folder from
+  // OpenToLook. This object is of no use afterwards. REQUIRES: facts() is set.
+  absl::StatusOr<std::string> MoveAside();
+
+  DataPlaces places() const { return {.data = data_dir_, .wal = wal_path_}; }
+  const std::string& wal_path() const { return wal_path_; }
+  std::string snap_path() const { return member_ + "/snap"; }
+  std::string reserve_path() const { return member_ + "/reserve"; }
+  std::string store_path() const { return StorePath(store_generation_); }
+  std::string next_store_path() const { return StorePath(store_generation_ + 1); }
+  uint64_t store_generation() const { return store_generation_; }
+
+  // Makes the next store the current one; durable on return. REQUIRES: the next store is complete and synced.
+  [[nodiscard]] absl::Status SwitchStore();
+  // Removes every store except the current one. REQUIRES: nothing reads them.
+  [[nodiscard]] absl::Status RemoveOldStores();
+
+ private:
+  DataFolder(Files& files, DataFolderOptions options);
+
+  absl::Status RefuseForeign();
+  absl::Status RefuseLostIdentity();
+  absl::Status TakeLock(const std::string& folder, const std::string& advice, std::unique_ptr<FileLock>* lock);
+  absl::Status ReadIdentity();
+  absl::Status ReadStorePointer();
+  absl::Status CheckLog();
+  absl::Status CheckParts();
+  absl::Status MoveLogAside(const std::string& to);
+  absl::Status WriteIdentity();
+  absl::Status Replace(const std::string& name, const std::string& lines);
+  absl::StatusOr<std::optional<std::string>> ReadChecked(const std::string& name);
+  std::string StorePath(uint64_t generation) const;
+
+  Files& files_;
+  const DataFolderOptions options_;
+  const std::string data_dir_;  // without a trailing slash
+  const std::string member_;    // <data-dir>/member
+  const std::string wal_path_;
+  std::unique_ptr<FileLock> lock_;
+  std::unique_ptr<FileLock> wal_lock_;  // only with --wal-dir
+  std::optional<NodeFacts> facts_;
+  bool complete_ = false;
+  bool store_known_ = false;
+  uint64_t store_generation_ = 1;
+};
+
+}  // namespace regent::storage

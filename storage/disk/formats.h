@@ -1,0 +1,31 @@
+// The numbers of all formats on disk and between members.
+//
+// A format is frozen once it is on main. A new command, row, note or fact gets a new number here, and a directory in
+// tests/formats. Every later version reads all earlier numbers.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+namespace regent::storage {
+
+// data_folder.h. 2: the identity has an origin. Directories without one keep format 1.
+inline constexpr std::string_view kFolderFormat = "1";
+inline constexpr std::string_view kFolderFormatWithOrigin = "2";
+
+inline constexpr uint32_t kLogFormatVersion = 1;         // storage/log/log_format.h
+inline constexpr std::string_view kReachMagic = "Rch1";  // storage/log/log_reach.h
+inline constexpr uint32_t kHardStateFormat = 1;          // storage/log/log_hard_state.h
+inline constexpr uint8_t kRowFormat = 1;                 // storage/engine/keys.h
+
+// storage/state/command.h; the newest that this program can read. 2: settings, keys, tokens, voters and recoveries.
+inline constexpr uint8_t kCommandFormatNewest = 2;
+
+inline constexpr std::string_view kBackupFormat = "format 1\n";  // storage/backup/backup_folder.h
+
+// server/peer/hello.h. 2: hellos and member lists have an origin.
+inline constexpr uint16_t kPeerVersionMin = 1;
+inline constexpr uint16_t kPeerVersionWithOrigin = 2;
+inline constexpr uint16_t kPeerVersionMax = 2;
+
+}  // namespace regent::storage

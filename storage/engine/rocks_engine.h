@@ -1,0 +1,48 @@
+// The engine based on RocksDB. It uses one column family, one memory budget and no RocksDB write-ahead log, because the
+// Raft log can replay all writes. A background error other than a full disk (rocks_full_disk.h) ends the process; the
+// next start replays the log.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "storage/engine/engine.h"
+
+namespace rocksdb {
+class Env;
+}
+
+namespace regent::storage {
+
+// Bugs that tests plant to prove that they detect them; kNone everywhere else.
+enum class RocksMutant : uint8_t {
+  kNone,
+  kBlocksUnchecked,  // accepts data from table files without verifying checksums
+};
+
+// Values of at least this size are stored in separate blob files, so that compactions do not rewrite them together with
+// neighbouring rows.
+inline constexpr uint64_t kBlobBytesMin = 1024;
+
+struct RocksOptions {
+  uint64_t memory_bytes = 256 << 20;  // block cache, including the memtables (1/8 each, at least 64 KiB)
+  // The maximum rate of flushes and compactions together. They use no more than they need, because the log syncs to the
+  // same disk.
+  uint64_t flush_bytes_per_second = 128 << 20;
+  uint32_t background_threads = 2;  // at most 2, one for flushes and one for compactions: third_party/README.md
+  bool unsafe_no_sync = false;      // never sync any file of the store: for tests whose data may be lost
+  // Files and threads. Null: those of the operating system. A test's own environment must outlive the engine.
+  rocksdb::Env* environment = nullptr;
+  bool options_file_may_fail = false;  // for test environments that omit RocksDB's OPTIONS file
+  RocksMutant mutant = RocksMutant::kNone;
+};
+
+// Opens the store, or creates it if `directory` is missing or empty; the parent directory must exist. `generation`
+// distinguishes it from earlier stores of the node. Closing the engine does not flush: it leaves the same state as a
+// crash.
+absl::StatusOr<std::shared_ptr<Engine>> OpenRocksEngine(const std::string& directory, uint64_t generation,
+                                                        const RocksOptions& options);
+
+}  // namespace regent::storage

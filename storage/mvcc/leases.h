@@ -1,0 +1,57 @@
+// The replicated state of leases: their ttl and the attached keys. The expiry is decided elsewhere (server/node) and
+// arrives as a command.
+//
+//   row 'm' 'l' id:8        -> ttl:v        also held in memory
+//   row 'm' 'k' id:8 key    -> empty        only in the engine; changes are in memory until they are written
+//
+// Changes become rows only when an entry ends (WriteRows), because the intermediate batches of a large entry contain no
+// lease rows. Invariant: the pair (id, key) exists exactly if the newest version of the key is live and has this lease.
+//
+// Owner: the apply loop.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "api/contract/types.h"
+#include "storage/engine/engine.h"
+
+namespace regent::storage {
+
+// Parses the value of a lease row; nullopt: malformed.
+std::optional<int64_t> ParseLeaseTtl(std::string_view value);
+
+class Leases {
+ public:
+  explicit Leases(const Engine& engine);
+
+  bool Contains(int64_t id) const { return ttls_.contains(id); }
+  const std::map<int64_t, int64_t>& ttls() const { return ttls_; }
+
+  void Grant(int64_t id, int64_t ttl);
+  // REQUIRES: no key is attached to the lease.
+  void Remove(int64_t id);
+
+  void Attach(int64_t id, std::string_view key);
+  void Detach(int64_t id, std::string_view key);
+  std::vector<std::string> Keys(int64_t id) const;  // ascending
+
+  // Adds the rows of all changes since the last call to `batch`.
+  void WriteRows(Batch& batch);
+  // Call after the batches of all previous WriteRows calls have been written to the engine.
+  void Written() { in_batch_.clear(); }
+
+ private:
+  using Rows = std::map<std::string, std::optional<std::string>, std::less<>>;  // nullopt: delete the row
+
+  const Engine& engine_;
+  std::map<int64_t, int64_t> ttls_;
+  Rows noted_;
+  Rows in_batch_;
+};
+
+}  // namespace regent::storage

@@ -1,0 +1,43 @@
+// The payload of a normal log entry: which proposal it is, and the change to apply. The proposer puts everything random
+// or time-dependent into the command, so that every member computes the same result.
+//
+// Each command has the lowest format that contains its kind and fields. The log contains only commands that every member
+// can read: server/replica/command_format.h says how a cluster moves to a newer format.
+//
+// The encoding is documented at the top of command.cc. Decoding allocates at most a small multiple of the input's size;
+// a fuzzer tests it with arbitrary bytes.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "absl/status/statusor.h"
+#include "api/contract/requests.h"
+#include "storage/disk/formats.h"
+
+namespace regent::storage {
+
+// Identifies a proposal across the cluster: the member that received it from a client, and a number that this member
+// uses only once while its process lives. {0, 0}: no caller waits for the answer.
+struct RequestId {
+  uint64_t node = 0;
+  uint64_t sequence = 0;
+  auto operator<=>(const RequestId&) const = default;
+};
+
+struct Command {
+  RequestId request;
+  // For decisions of a leader, such as the expiry of leases: the leader's term. An entry of another term is refused
+  // with ErrLeaderChanged. 0: the command came from a client.
+  uint64_t leader_term = 0;
+  api::WriteRequest body;
+};
+
+std::string EncodeCommand(const Command& command);
+absl::StatusOr<Command> DecodeCommand(std::string_view bytes);
+
+// The format of an encoded command. Also works for commands of later versions.
+inline uint8_t FormatOf(std::string_view command) { return command.empty() ? 0 : static_cast<uint8_t>(command[0]); }
+
+}  // namespace regent::storage

@@ -1,0 +1,43 @@
+#include "storage/state/detached_store.h"
+
+#include <array>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "api/contract/key_range.h"
+#include "api/contract/status_macros.h"
+#include "storage/engine/keys.h"
+#include "storage/mvcc/compaction.h"
+#include "storage/mvcc/mvcc.h"
+
+namespace regent::storage {
+namespace {
+
+constexpr std::array<std::string_view, 7> kClusterRows = {
+    kConfigurationRow, kMemberRows, kMemberKeyRows, kRemovedMemberRows, kAdmissionRows, kSettingRows, kVoterChangeRows};
+
+void RemoveClusterRows(Engine& engine) {
+  Batch batch;
+  for (const std::string_view prefix : kClusterRows) {
+    const std::unique_ptr<RowIterator> row = engine.Iterate(api::PrefixEnd(prefix), Scope::kRange);
+    for (row->Seek(prefix); row->Valid(); row->Next()) batch.Delete(row->row());
+  }
+  engine.Write(batch);
+}
+
+}  // namespace
+
+absl::StatusOr<int64_t> DetachStore(Engine& engine, int64_t bump_revision) {
+  RemoveClusterRows(engine);
+  Mvcc mvcc(engine, {.posted_events_max = 0});
+  const WantsPrevious wants_previous;
+  mvcc.BeginTurn(wants_previous);
+  mvcc.BeginEntry(EntrySize::kUnknown, 0);
+  if (bump_revision > 0) REGENT_RETURN_IF_ERROR(RaiseRevision(bump_revision, mvcc));
+  mvcc.EndEntry(kImportedIndex.value, kImportedTerm.value);
+  mvcc.EndTurn();
+  return mvcc.revision();
+}
+
+}  // namespace regent::storage
