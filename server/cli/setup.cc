@@ -147,7 +147,7 @@ absl::Status Setup::CheckData() {
 // A new cluster gets a new key. Otherwise, the nodes of a former cluster of this machine would take its tokens for their own.
 // A node that has data, or is about to join its cluster again (server/start/returning.h), needs the key that it has.
 absl::Status Setup::ForgetKey() const {
-  const std::string folder = PeerCertificateFolder(data_dir());
+  const std::string folder = layout::PeerCertificateFolder(data_dir());
   std::error_code ignored;
   for (const std::string& used : {data_dir() + "/member", data_dir() + "/return"}) {
     if (std::filesystem::exists(used, ignored)) return absl::OkStatus();

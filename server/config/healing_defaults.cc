@@ -8,6 +8,7 @@
 
 #include "api/contract/status_macros.h"
 #include "server/net/own_address.h"
+#include "storage/disk/layout.h"
 
 namespace regent::server {
 namespace {
@@ -76,7 +77,7 @@ Machine ThisMachine() {
 std::string ClientSocketPath(const std::string& data_dir) {
   std::error_code error;
   const std::filesystem::path absolute = std::filesystem::absolute(data_dir, error);
-  return (error ? data_dir : absolute.string()) + "/client/client.sock";
+  return layout::ClientSocket(error ? data_dir : absolute.string());
 }
 
 std::string DefaultName(const std::string& host_name) {

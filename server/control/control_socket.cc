@@ -7,10 +7,11 @@
 
 #include "api/contract/status_macros.h"
 #include "server/runtime/system_error.h"
+#include "storage/disk/layout.h"
 
 namespace regent::server {
 
-std::string ControlSocketPath(const std::string& data_dir) { return data_dir + "/control.sock"; }
+std::string ControlSocketPath(const std::string& data_dir) { return layout::In(data_dir, layout::kControlSocket); }
 
 absl::StatusOr<std::unique_ptr<ControlSocket>> ControlSocket::Open(const std::string& data_dir, Metrics& metrics) {
   std::unique_ptr<ControlSocket> socket(new ControlSocket(data_dir));

@@ -8,13 +8,16 @@
 #include "server/config/url.h"
 #include "server/net/self_certificate.h"
 #include "server/runtime/json_log.h"
+#include "storage/disk/layout.h"
 
 namespace regent::server {
 namespace {
 
 bool HasCertificate(const Settings& settings) { return !settings.cert_file.empty() || !settings.key_file.empty(); }
 
-std::string ClientFixtures(const Settings& settings) { return DataDirectory(settings) + "/fixtures/client"; }
+std::string ClientFixtures(const Settings& settings) {
+  return layout::ClientCertificateFolder(DataDirectory(settings));
+}
 
 bool HasSecure(const std::vector<Url>& urls) {
   return std::any_of(urls.begin(), urls.end(), [](const Url& url) { return url.is_secure(); });

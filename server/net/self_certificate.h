@@ -33,8 +33,6 @@ absl::Status EnsureSelfCertificate(const std::string& folder, const std::vector<
 // a cluster yet: a member that loses its key must join again.
 absl::Status RemoveSelfCertificate(const std::string& folder);
 
-// The folder for members.
-inline std::string PeerCertificateFolder(const std::string& data_dir) { return data_dir + "/fixtures/peer"; }
 inline std::string SelfCertificatePath(const std::string& folder) { return folder + "/cert.pem"; }
 inline std::string SelfKeyPath(const std::string& folder) { return folder + "/key.pem"; }
 

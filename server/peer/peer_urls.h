@@ -11,6 +11,7 @@
 #include "server/config/url.h"
 #include "server/net/self_certificate.h"
 #include "server/peer/options.h"
+#include "storage/disk/layout.h"
 
 namespace regent::server {
 
@@ -35,7 +36,9 @@ inline bool IsKeyed(const Settings& settings) {
 }
 
 // The directory of that certificate.
-inline std::string PeerFixtures(const Settings& settings) { return PeerCertificateFolder(DataDirectory(settings)); }
+inline std::string PeerFixtures(const Settings& settings) {
+  return layout::PeerCertificateFolder(DataDirectory(settings));
+}
 
 // Creates that certificate if this member needs it and does not have it. Call it before other members are contacted.
 absl::Status EnsurePeerCertificate(const Settings& settings);

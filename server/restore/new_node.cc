@@ -11,6 +11,7 @@
 #include "glog/logging.h"
 #include "server/members/bootstrap.h"
 #include "storage/disk/checked_file.h"
+#include "storage/disk/layout.h"
 #include "storage/disk/posix_files.h"
 #include "storage/log/log_store.h"
 #include "storage/state/detached_store.h"
@@ -21,8 +22,8 @@ namespace {
 
 // Two files say that a log outside the data directory is being built: one in the staging directory with the place of the log,
 // and one beside the log with the place of the staging directory. Only together do they allow deleting the log.
-constexpr char kLogPlace[] = "wal-dir";
-constexpr char kStagingPlace[] = "restoring";
+constexpr const char* kLogPlace = layout::kLogPlace;
+constexpr const char* kStagingPlace = layout::kRestoring;
 
 std::string StagingOf(const NewNode& node) { return node.data_dir + "/" + std::string(node.staging); }
 
@@ -79,7 +80,8 @@ absl::Status RemoveTree(storage::Files& files, const std::string& path) {
 }
 
 absl::Status RefuseSecondBuild(const NewNode& node) {
-  const auto lock = storage::ReadOnlyPosixFiles().Lock(StagingOf(node) + "/member/lock");
+  const auto lock =
+      storage::ReadOnlyPosixFiles().Lock(layout::In(layout::MemberFolder(StagingOf(node)), layout::kLock));
   if (!absl::IsFailedPrecondition(lock.status())) return lock.status();
   return absl::FailedPreconditionError("another process is filling the data directory " + node.data_dir +
                                        ": wait until it has ended (" + std::string(lock.status().message()) + ")");
@@ -96,7 +98,7 @@ absl::Status RemoveUnfinishedLog(storage::Files& files, const NewNode& node) {
 
 bool HoldsNoLogYet(const std::vector<std::string>& names) {
   return std::all_of(names.begin(), names.end(),
-                     [](const std::string& name) { return name == "lock" || name.starts_with(kStagingPlace); });
+                     [](const std::string& name) { return name == layout::kLock || name.starts_with(kStagingPlace); });
 }
 
 bool IsDefaultLogPlace(const std::string& wal_dir, const std::string& data_dir) {
@@ -105,7 +107,7 @@ bool IsDefaultLogPlace(const std::string& wal_dir, const std::string& data_dir) 
     const std::filesystem::path whole = std::filesystem::absolute(path, error);
     return (std::filesystem::weakly_canonical(whole, error) / "").lexically_normal();
   };
-  return !wal_dir.empty() && place(wal_dir) == place(data_dir + "/member/wal");
+  return !wal_dir.empty() && place(wal_dir) == place(layout::DefaultLogFolder(data_dir));
 }
 
 absl::Status BuildNode(storage::Files& files, const NewNode& node, FillStore fill) {
@@ -119,7 +121,7 @@ absl::Status BuildNode(storage::Files& files, const NewNode& node, FillStore fil
 }
 
 absl::Status PutInPlace(storage::Files& files, const NewNode& node) {
-  REGENT_RETURN_IF_ERROR(files.Rename(StagingOf(node) + "/member", node.data_dir + "/member"));
+  REGENT_RETURN_IF_ERROR(files.Rename(layout::MemberFolder(StagingOf(node)), layout::MemberFolder(node.data_dir)));
   REGENT_RETURN_IF_ERROR(files.SyncFolder(StagingOf(node)));
   REGENT_RETURN_IF_ERROR(files.SyncFolder(node.data_dir));
   if (!node.wal_dir.empty()) REGENT_RETURN_IF_ERROR(RemoveTree(files, node.wal_dir + "/" + kStagingPlace));

@@ -18,6 +18,7 @@
 #include "server/runtime/time_text.h"
 #include "storage/backup/backup_reader.h"
 #include "storage/disk/etcd_guard.h"
+#include "storage/disk/layout.h"
 #include "storage/disk/posix_files.h"
 #include "storage/engine/rocks_engine.h"
 #include "storage/engine/rocks_reader.h"
@@ -31,7 +32,6 @@
 namespace regent::server {
 namespace {
 
-constexpr std::string_view kRestoring = "restoring";
 constexpr size_t kReadBytes = 1 << 20;
 
 // Shows how much of the data is processed.
@@ -85,11 +85,12 @@ absl::Status CheckSnapshotHash(storage::File& file, const RestoreArguments& argu
 
 absl::Status CheckDirectories(storage::Files& files, const NewNode& node) {
   const absl::StatusOr<std::vector<std::string>> names = files.List(node.data_dir);
-  const bool is_free = absl::IsNotFound(names.status()) ||
-                       (names.ok() && std::all_of(names->begin(), names->end(), [&node](const std::string& name) {
-                          const bool is_log = name != "member" && node.data_dir + "/" + name == node.wal_dir;
-                          return name == kRestoring || name == "lost+found" || is_log;  // the log is checked below
-                        }));
+  const bool is_free =
+      absl::IsNotFound(names.status()) ||
+      (names.ok() && std::all_of(names->begin(), names->end(), [&node](const std::string& name) {
+         const bool is_log = name != layout::kMember && node.data_dir + "/" + name == node.wal_dir;
+         return name == layout::kRestoring || name == layout::kLostAndFound || is_log;  // the log is checked below
+       }));
   if (!is_free) {
     return absl::FailedPreconditionError("data-dir \"" + node.data_dir + "\" not empty or could not be read" +
                                          (names.ok() ? "" : ": " + std::string(names.status().message())));
@@ -124,7 +125,7 @@ absl::StatusOr<NewNode> Describe(const Settings& settings, uint64_t incarnation)
   const std::string data_dir = DataDirectory(settings);
   NewNode node{.data_dir = data_dir,
                .wal_dir = IsDefaultLogPlace(settings.wal_dir, data_dir) ? "" : settings.wal_dir,
-               .staging = kRestoring,
+               .staging = layout::kRestoring,
                .facts = {.identity = {}, .name = settings.name, .incarnation = incarnation},
                .members = DeriveMembers(named, settings.initial_cluster_token)};
   node.facts.identity.cluster_id = DeriveClusterId(node.members);
@@ -247,7 +248,7 @@ absl::Status Restore(const RestoreArguments& arguments, uint64_t incarnation) {
                                                    : RestoreSnapshot(arguments, source, files, node);
   REGENT_RETURN_IF_ERROR(restored.status());
   REGENT_RETURN_IF_ERROR(PutInPlace(files, node));
-  const std::string wal_dir = node.wal_dir.empty() ? node.data_dir + "/member/wal" : node.wal_dir;
+  const std::string wal_dir = node.wal_dir.empty() ? layout::DefaultLogFolder(node.data_dir) : node.wal_dir;
   REGENT_RETURN_IF_ERROR(storage::KeepEtcdOut(files, {.data = node.data_dir, .wal = wal_dir}).status());
   std::cout << "restored " << *restored << " to " << node.data_dir << "\n";
   return absl::OkStatus();
@@ -272,7 +273,7 @@ int RunRestore(const std::vector<std::string>& words) {
 }
 
 absl::Status RefuseInterruptedRestore(storage::Files& files, const std::string& data_dir) {
-  REGENT_ASSIGN_OR_RETURN(const bool interrupted, files.Exists(data_dir + "/" + std::string(kRestoring)));
+  REGENT_ASSIGN_OR_RETURN(const bool interrupted, files.Exists(data_dir + "/" + std::string(layout::kRestoring)));
   REGENT_ASSIGN_OR_RETURN(const bool in_use, files.Exists(data_dir + "/member"));
   if (!interrupted || in_use) return absl::OkStatus();
   return absl::FailedPreconditionError("a restore into the data directory " + data_dir +

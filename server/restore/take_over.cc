@@ -20,6 +20,7 @@
 #include "server/runtime/json_log.h"
 #include "storage/disk/etcd_guard.h"
 #include "storage/disk/hex.h"
+#include "storage/disk/layout.h"
 #include "storage/disk/posix_files.h"
 #include "storage/etcd_file/bolt_reader.h"
 #include "storage/etcd_file/etcd_import.h"
@@ -29,9 +30,6 @@
 
 namespace regent::server {
 namespace {
-
-constexpr std::string_view kTakingOver = "taking-over";
-constexpr std::string_view kAside = "/etcd-before-regent";
 
 // What etcd's files say about the cluster.
 struct EtcdMember {
@@ -175,10 +173,10 @@ absl::StatusOr<std::unique_ptr<storage::FileLock>> LockEtcdOut(const std::string
 absl::Status BuildFromEtcd(storage::Files& files, const OpenStore& open_store, const TakeOverOptions& options,
                            NewNode* node) {
   storage::ReadOnlyPosixFiles source;
-  const std::string path = options.data_dir + "/member/snap/db";
+  const std::string path = layout::EtcdStore(options.data_dir);
   REGENT_ASSIGN_OR_RETURN(const std::unique_ptr<storage::File> file, source.Open(path, storage::OpenMode::kExisting));
   REGENT_ASSIGN_OR_RETURN(const std::unique_ptr<storage::BoltReader> database, storage::BoltReader::Open(*file));
-  REGENT_ASSIGN_OR_RETURN(const EtcdMember etcd, ReadEtcdMember(*database, options.data_dir + "/member/wal"));
+  REGENT_ASSIGN_OR_RETURN(const EtcdMember etcd, ReadEtcdMember(*database, layout::DefaultLogFolder(options.data_dir)));
   REGENT_RETURN_IF_ERROR(CheckUsable(etcd));
   node->facts.identity = {.cluster_id = etcd.log.cluster_id, .node_id = etcd.log.node_id};
   node->members = etcd.members;
@@ -207,7 +205,7 @@ absl::Status Finish(storage::Files& files, const NewNode& node) {
   REGENT_RETURN_IF_ERROR(PutInPlace(files, node));
   LOG(WARNING) << "this data directory belongs to Regent now; etcd's files were moved aside, delete them when you no "
                   "longer need them"
-               << Field("etcd-files", node.data_dir + std::string(kAside));
+               << Field("etcd-files", layout::In(node.data_dir, layout::kEtcdAside));
   return absl::OkStatus();
 }
 
@@ -216,12 +214,12 @@ absl::Status Finish(storage::Files& files, const NewNode& node) {
 absl::Status TakeOverEtcd(storage::Files& files, const OpenStore& open_store, const TakeOverOptions& options) {
   NewNode node{.data_dir = options.data_dir,
                .wal_dir = "",
-               .staging = kTakingOver,
+               .staging = layout::kTakingOver,
                .facts = {.identity = {}, .name = options.name, .incarnation = options.incarnation},
                .members = {}};
-  const std::string member = options.data_dir + "/member";
-  const std::string staging = options.data_dir + "/" + std::string(kTakingOver);
-  const std::string aside = options.data_dir + std::string(kAside);
+  const std::string member = layout::MemberFolder(options.data_dir);
+  const std::string staging = options.data_dir + "/" + std::string(layout::kTakingOver);
+  const std::string aside = layout::In(options.data_dir, layout::kEtcdAside);
   REGENT_ASSIGN_OR_RETURN(const bool begun, files.Exists(staging));
   if (begun) REGENT_RETURN_IF_ERROR(RefuseSecondBuild(node));
   REGENT_ASSIGN_OR_RETURN(const bool has_member, files.Exists(member));
@@ -246,15 +244,16 @@ absl::Status TakeOverEtcd(storage::Files& files, const OpenStore& open_store, co
                    options);
   }
   // Held until etcd's files are aside, so that no etcd can change them meanwhile.
-  const absl::StatusOr<std::unique_ptr<storage::FileLock>> lock = LockEtcdOut(member + "/snap/db");
+  const absl::StatusOr<std::unique_ptr<storage::FileLock>> lock = LockEtcdOut(layout::EtcdStore(options.data_dir));
   if (!lock.ok()) return Refused(lock.status(), options);
   if (const absl::Status built = BuildFromEtcd(files, open_store, options, &node); !built.ok()) {
     return Refused(built, options);
   }
-  REGENT_RETURN_IF_ERROR(files.CreateFolder(options.data_dir + "/proxy"));
+  REGENT_RETURN_IF_ERROR(files.CreateFolder(layout::In(options.data_dir, layout::kProxy)));
   REGENT_RETURN_IF_ERROR(files.SyncFolder(options.data_dir));
   if (const absl::Status moved = files.Rename(member, aside); !moved.ok()) {
-    REGENT_RETURN_IF_ERROR(files.RemoveEmptyFolder(options.data_dir + "/proxy"));  // with it, etcd would not start
+    REGENT_RETURN_IF_ERROR(
+        files.RemoveEmptyFolder(layout::In(options.data_dir, layout::kProxy)));  // with it, etcd would not start
     REGENT_RETURN_IF_ERROR(RemoveTree(files, staging));
     return Refused(
         absl::Status(moved.code(), "etcd's files cannot be moved aside (" + std::string(moved.message()) + "). If " +

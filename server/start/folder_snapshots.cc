@@ -9,21 +9,16 @@
 #include "server/runtime/json_log.h"
 
 namespace regent::server {
-namespace {
-
-constexpr std::string_view kOutgoingPrefix = "outgoing-";
-
-}  // namespace
 
 std::string FolderSnapshots::OutgoingFolder(uint64_t number) const {
-  return folder_.snap_path() + "/" + std::string(kOutgoingPrefix) + std::to_string(number);
+  return folder_.snap_path() + "/" + std::string(layout::kOutgoingPrefix) + std::to_string(number);
 }
 
 absl::Status FolderSnapshots::Clean() {
   REGENT_ASSIGN_OR_RETURN(const std::vector<std::string> names, files_.List(folder_.snap_path()));
   for (const std::string& name : names) {
     const std::string path = folder_.snap_path() + "/" + name;
-    if (!name.starts_with(kOutgoingPrefix) && path != ReceivingFolder()) continue;
+    if (!name.starts_with(layout::kOutgoingPrefix) && path != ReceivingFolder()) continue;
     REGENT_RETURN_IF_ERROR(storage::RemoveFolder(files_, path));
   }
   return folder_.RemoveOldStores();

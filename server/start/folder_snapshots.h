@@ -10,6 +10,7 @@
 #include "absl/status/statusor.h"
 #include "server/replica/snapshot_storage.h"
 #include "storage/disk/data_folder.h"
+#include "storage/disk/layout.h"
 
 namespace regent::server {
 
@@ -31,7 +32,7 @@ class FolderSnapshots final : public SnapshotStorage {
 
   storage::Files& files() override { return files_; }
   std::string OutgoingFolder(uint64_t number) const override;
-  std::string ReceivingFolder() const override { return folder_.snap_path() + "/receiving"; }
+  std::string ReceivingFolder() const override { return layout::In(folder_.snap_path(), layout::kReceiving); }
   absl::Status KeepReceived(const storage::SnapshotFacts& expected) override;
   absl::Status DeleteReceived() override;
   absl::StatusOr<std::shared_ptr<storage::Engine>> SwitchToReceived() override;
@@ -42,7 +43,7 @@ class FolderSnapshots final : public SnapshotStorage {
 
  private:
   absl::StatusOr<std::shared_ptr<storage::Engine>> SwitchToNext();
-  std::string ReceivedFolder() const { return folder_.snap_path() + "/received"; }
+  std::string ReceivedFolder() const { return layout::In(folder_.snap_path(), layout::kReceived); }
 
   storage::Files& files_;
   storage::DataFolder& folder_;

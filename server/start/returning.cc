@@ -11,11 +11,11 @@
 #include "server/start/joining_node.h"
 #include "storage/disk/checked_file.h"
 #include "storage/disk/hex.h"
+#include "storage/disk/layout.h"
 
 namespace regent::server {
 namespace {
 
-constexpr char kFileName[] = "return";
 constexpr std::string_view kFirstLine = "regent return";
 
 std::string_view TakeLine(std::string_view& lines) {
@@ -54,16 +54,17 @@ std::optional<ReturnRequest> ParseReturnRequest(std::string_view lines) {
 }  // namespace
 
 absl::StatusOr<std::optional<ReturnRequest>> ReadReturnRequest(storage::Files& files, const std::string& data_dir) {
-  REGENT_ASSIGN_OR_RETURN(const bool exists, files.Exists(data_dir + "/" + kFileName));
+  REGENT_ASSIGN_OR_RETURN(const bool exists, files.Exists(data_dir + "/" + layout::kReturn));
   if (!exists) return std::nullopt;
-  REGENT_ASSIGN_OR_RETURN(const std::optional<std::string> lines, storage::ReadCheckedFile(files, data_dir, kFileName));
+  REGENT_ASSIGN_OR_RETURN(const std::optional<std::string> lines,
+                          storage::ReadCheckedFile(files, data_dir, layout::kReturn));
   std::optional<ReturnRequest> request = ParseReturnRequest(lines.value_or(""));
-  if (!request.has_value()) return absl::DataLossError(data_dir + "/" + kFileName + " is malformed");
+  if (!request.has_value()) return absl::DataLossError(data_dir + "/" + layout::kReturn + " is malformed");
   return request;
 }
 
 absl::Status WriteReturnRequest(storage::Files& files, const std::string& data_dir, const ReturnRequest& request) {
-  return storage::ReplaceCheckedFile(files, data_dir, kFileName,
+  return storage::ReplaceCheckedFile(files, data_dir, layout::kReturn,
                                      std::string(kFirstLine) + "\nformer " + storage::ToHex(request.former_id) +
                                          "\nhost " + request.target.host + "\nport " +
                                          std::to_string(request.target.port) + "\nkey " +
@@ -71,7 +72,7 @@ absl::Status WriteReturnRequest(storage::Files& files, const std::string& data_d
 }
 
 absl::Status RemoveReturnRequest(storage::Files& files, const std::string& data_dir) {
-  REGENT_RETURN_IF_ERROR(files.Remove(data_dir + "/" + kFileName));
+  REGENT_RETURN_IF_ERROR(files.Remove(data_dir + "/" + layout::kReturn));
   return files.SyncFolder(data_dir);
 }
 

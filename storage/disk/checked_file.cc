@@ -7,11 +7,11 @@
 #include "api/contract/status_macros.h"
 #include "storage/disk/crc32c.h"
 #include "storage/disk/hex.h"
+#include "storage/disk/layout.h"
 
 namespace regent::storage {
 namespace {
 
-constexpr std::string_view kBeside = ".new";
 constexpr std::string_view kChecksumWord = "checksum ";
 constexpr uint64_t kCheckedFileBytesMax = 16 << 20;
 
@@ -20,7 +20,7 @@ constexpr uint64_t kCheckedFileBytesMax = 16 << 20;
 absl::Status ReplaceCheckedFile(Files& files, const std::string& folder, const std::string& name,
                                 const std::string& lines) {
   const std::string path = folder + "/" + name;
-  const std::string beside = path + std::string(kBeside);
+  const std::string beside = path + std::string(layout::kReplacementSuffix);
   REGENT_ASSIGN_OR_RETURN(const bool left_over, files.Exists(beside));
   if (left_over) REGENT_RETURN_IF_ERROR(files.Remove(beside));
   REGENT_ASSIGN_OR_RETURN(const std::unique_ptr<File> file, files.Open(beside, OpenMode::kCreateNew));

@@ -12,18 +12,13 @@
 #include "storage/disk/checked_file.h"
 #include "storage/disk/formats.h"
 #include "storage/disk/hex.h"
+#include "storage/disk/layout.h"
 
 namespace regent::storage {
 namespace {
 
 constexpr std::string_view kTitle = "regent data folder\n";
-constexpr std::string_view kIdentityName = "identity";
-constexpr std::string_view kPointerName = "store-current";
-constexpr std::string_view kRecoveryName = "recover";
 constexpr std::string_view kRecoveryLine = "regent recover at ";  // then the Unix seconds
-constexpr std::string_view kRemovalName = "removed";
-constexpr std::string_view kAsidePrefix = "member-";
-constexpr std::string_view kStorePrefix = "store-";
 
 std::string WithoutTrailingSlashes(std::string path) {
   while (path.size() > 1 && path.ends_with('/')) path.pop_back();
@@ -57,15 +52,7 @@ bool Contains(const std::vector<std::string>& names, std::string_view wanted) {
   return std::find(names.begin(), names.end(), wanted) != names.end();
 }
 
-bool IsOwnName(const std::string& name) {
-  constexpr std::array<std::string_view, 8> kNames = {"lock",          "wal",          "snap",          "reserve",
-                                                      "reserve-start", "identity.new", "store-current", "identity"};
-  return std::find(kNames.begin(), kNames.end(), name) != kNames.end() || name.starts_with(kStorePrefix);
-}
-
 }  // namespace
-
-bool IsMovedAside(std::string_view name) { return name.starts_with(kAsidePrefix); }
 
 absl::StatusOr<std::unique_ptr<DataFolder>> DataFolder::Open(Files& files, DataFolderOptions options) {
   std::unique_ptr<DataFolder> folder(new DataFolder(files, std::move(options)));
@@ -114,14 +101,15 @@ DataFolder::DataFolder(Files& files, DataFolderOptions options)
     : files_(files),
       options_(std::move(options)),
       data_dir_(WithoutTrailingSlashes(options_.data_dir)),
-      member_(data_dir_ + "/member"),
-      wal_path_(options_.wal_dir.empty() ? member_ + "/wal" : WithoutTrailingSlashes(options_.wal_dir)) {}
+      member_(layout::MemberFolder(data_dir_)),
+      wal_path_(options_.wal_dir.empty() ? layout::DefaultLogFolder(data_dir_)
+                                         : WithoutTrailingSlashes(options_.wal_dir)) {}
 
 // Runs before anything is created or locked: an existing directory must belong to Regent.
 absl::Status DataFolder::RefuseForeign() {
   REGENT_ASSIGN_OR_RETURN(const std::vector<std::string> names, NamesIn(files_, member_));
   REGENT_ASSIGN_OR_RETURN(const bool etcd_log, HoldsEtcdLog(files_, places()));
-  if (Contains(names, kIdentityName)) {
+  if (Contains(names, layout::kIdentity)) {
     if (!etcd_log) return absl::OkStatus();
     return absl::FailedPreconditionError(
         "data directory " + options_.data_dir +
@@ -138,7 +126,7 @@ absl::Status DataFolder::RefuseForeign() {
         "of a running etcd");
   }
   for (const std::string& name : names) {
-    if (IsOwnName(name)) continue;
+    if (layout::BelongsInMemberFolder(name)) continue;
     return absl::FailedPreconditionError("data directory " + options_.data_dir +
                                          " holds files that are not Regent's (" + member_ + "/" + name +
                                          "): give another --data-dir");
@@ -150,13 +138,15 @@ absl::Status DataFolder::RefuseForeign() {
 // durable before the first log segment and before store-current, so neither may exist.
 absl::Status DataFolder::RefuseLostIdentity() {
   REGENT_ASSIGN_OR_RETURN(const std::vector<std::string> names, NamesIn(files_, member_));
-  REGENT_ASSIGN_OR_RETURN(const std::vector<std::string> inner_wal_names, NamesIn(files_, member_ + "/wal"));
+  REGENT_ASSIGN_OR_RETURN(const std::vector<std::string> inner_wal_names,
+                          NamesIn(files_, layout::DefaultLogFolder(data_dir_)));
   REGENT_ASSIGN_OR_RETURN(const std::vector<std::string> wal_names, NamesIn(files_, wal_path_));
-  if (!Contains(names, kPointerName) && !AnyEndsWith(inner_wal_names, ".log") && !AnyEndsWith(wal_names, ".log")) {
+  if (!Contains(names, layout::kStorePointer) && !AnyEndsWith(inner_wal_names, layout::kSegmentSuffix) &&
+      !AnyEndsWith(wal_names, layout::kSegmentSuffix)) {
     return absl::OkStatus();
   }
   return absl::FailedPreconditionError("data directory " + options_.data_dir + " has been in use, but " + member_ +
-                                       "/" + std::string(kIdentityName) +
+                                       "/" + layout::kIdentity +
                                        ", which identifies its owner, is missing: restore the whole directory, or "
                                        "give an empty one (with an empty --wal-dir)");
 }
@@ -164,11 +154,7 @@ absl::Status DataFolder::RefuseLostIdentity() {
 absl::StatusOr<std::vector<std::string>> DataFolder::UnknownNames() const {
   REGENT_ASSIGN_OR_RETURN(std::vector<std::string> names, files_.List(data_dir_));
   std::erase_if(names, [this](const std::string& name) {
-    // The last one is at the root of every ext4 file system.
-    constexpr std::array<std::string_view, 7> kNames = {"member",       "proxy",  "fixtures",  "client",
-                                                        "control.sock", "return", "lost+found"};
-    return std::find(kNames.begin(), kNames.end(), name) != kNames.end() || IsNoteForEtcd(name) || IsMovedAside(name) ||
-           (wal_path_ + "/").starts_with(data_dir_ + "/" + name + "/");
+    return layout::BelongsInDataFolder(name) || (wal_path_ + "/").starts_with(data_dir_ + "/" + name + "/");
   });
   return names;
 }
@@ -176,7 +162,7 @@ absl::StatusOr<std::vector<std::string>> DataFolder::UnknownNames() const {
 absl::Status DataFolder::TakeLock(const std::string& folder, const std::string& advice,
                                   std::unique_ptr<FileLock>* lock) {
   while (true) {
-    absl::StatusOr<std::unique_ptr<FileLock>> taken = files_.Lock(folder + "/lock");
+    absl::StatusOr<std::unique_ptr<FileLock>> taken = files_.Lock(layout::In(folder, layout::kLock));
     if (taken.ok()) {
       *lock = *std::move(taken);
       return absl::OkStatus();
@@ -190,9 +176,9 @@ absl::Status DataFolder::TakeLock(const std::string& folder, const std::string& 
 }
 
 absl::Status DataFolder::ReadIdentity() {
-  REGENT_ASSIGN_OR_RETURN(const std::optional<std::string> lines, ReadChecked(std::string(kIdentityName)));
+  REGENT_ASSIGN_OR_RETURN(const std::optional<std::string> lines, ReadChecked(layout::kIdentity));
   if (!lines) return absl::OkStatus();
-  const std::string path = member_ + "/" + std::string(kIdentityName);
+  const std::string path = member_ + "/" + layout::kIdentity;
   std::string_view rest = *lines;
   if (!rest.starts_with(kTitle))
     return absl::FailedPreconditionError(path + " is not the identity file of a Regent data directory");
@@ -220,13 +206,13 @@ absl::Status DataFolder::ReadIdentity() {
 }
 
 absl::Status DataFolder::ReadStorePointer() {
-  REGENT_ASSIGN_OR_RETURN(const std::optional<std::string> lines, ReadChecked(std::string(kPointerName)));
-  const std::string path = member_ + "/" + std::string(kPointerName);
+  REGENT_ASSIGN_OR_RETURN(const std::optional<std::string> lines, ReadChecked(layout::kStorePointer));
+  const std::string path = member_ + "/" + layout::kStorePointer;
   if (!lines) return absl::DataLossError(path + ", which names the current store, is missing");
   std::string_view value = *lines;
-  if (!value.starts_with(kStorePrefix) || !value.ends_with('\n'))
+  if (!value.starts_with(layout::kStorePrefix) || !value.ends_with('\n'))
     return absl::DataLossError(path + " is damaged at offset 0: it does not name a store");
-  value.remove_prefix(kStorePrefix.size());
+  value.remove_prefix(layout::kStorePrefix.size());
   value.remove_suffix(1);
   const std::optional<uint64_t> generation = FromHex(value);
   if (!generation) return absl::DataLossError(path + " is damaged at offset 0: it does not name a store");
@@ -237,7 +223,7 @@ absl::Status DataFolder::ReadStorePointer() {
 
 absl::Status DataFolder::CheckLog() {
   REGENT_ASSIGN_OR_RETURN(const std::vector<std::string> wal_names, NamesIn(files_, wal_path_));
-  if (!AnyEndsWith(wal_names, ".log")) {
+  if (!AnyEndsWith(wal_names, layout::kSegmentSuffix)) {
     return absl::FailedPreconditionError("data directory " + options_.data_dir +
                                          " has been in use, but its log is not in " + wal_path_ +
                                          ": start with the --wal-dir that it was created with");
@@ -270,7 +256,7 @@ absl::Status DataFolder::Claim(const NodeFacts& facts) {
 absl::Status DataFolder::Complete() {
   if (complete_) return absl::OkStatus();
   REGENT_RETURN_IF_ERROR(
-      Replace(std::string(kPointerName), std::string(kStorePrefix) + ToHex(store_generation_) + "\n"));
+      Replace(layout::kStorePointer, std::string(layout::kStorePrefix) + ToHex(store_generation_) + "\n"));
   complete_ = true;
   return WriteIdentity();
 }
@@ -278,11 +264,11 @@ absl::Status DataFolder::Complete() {
 absl::Status DataFolder::RecordRemoval(const std::vector<std::string>& keys) {
   std::string lines = "regent removed\n";
   for (const std::string& key : keys) lines += "key " + absl::BytesToHexString(key) + "\n";
-  return Replace(std::string(kRemovalName), lines);
+  return Replace(layout::kRemoval, lines);
 }
 
 absl::Status DataFolder::ForgetRemoval() {
-  const std::string path = member_ + "/" + std::string(kRemovalName);
+  const std::string path = member_ + "/" + layout::kRemoval;
   REGENT_ASSIGN_OR_RETURN(const bool exists, files_.Exists(path));
   if (!exists) return absl::OkStatus();
   REGENT_RETURN_IF_ERROR(files_.Remove(path));
@@ -291,7 +277,7 @@ absl::Status DataFolder::ForgetRemoval() {
 
 // The log comes first: as long as member/ is in its place, the next attempt continues.
 absl::StatusOr<std::string> DataFolder::MoveAside() {
-  const std::string name = std::string(kAsidePrefix) + ToHex(facts_->identity.node_id);
+  const std::string name = std::string(layout::kAsidePrefix) + ToHex(facts_->identity.node_id);
   const std::string aside = data_dir_ + "/" + name;
   REGENT_RETURN_IF_ERROR(options_.wal_dir.empty() ? CheckLog() : MoveLogAside(wal_path_ + "/" + name));
   REGENT_RETURN_IF_ERROR(files_.Rename(member_, aside));
@@ -304,7 +290,9 @@ absl::Status DataFolder::MoveLogAside(const std::string& to) {
   REGENT_RETURN_IF_ERROR(files_.CreateFolder(to));
   REGENT_ASSIGN_OR_RETURN(const std::vector<std::string> names, files_.List(wal_path_));
   for (const std::string& name : names) {
-    if (name == "lock" || name == "lost+found" || IsNoteForEtcd(name) || IsMovedAside(name)) continue;
+    if (name == layout::kLock || name == layout::kLostAndFound || layout::IsNoteForEtcd(name) ||
+        layout::IsMovedAside(name))
+      continue;
     REGENT_RETURN_IF_ERROR(files_.Rename(wal_path_ + "/" + name, to + "/" + name));
   }
   REGENT_RETURN_IF_ERROR(files_.SyncFolder(to));
@@ -312,11 +300,11 @@ absl::Status DataFolder::MoveLogAside(const std::string& to) {
 }
 
 absl::Status DataFolder::RequestRecovery(int64_t unix_seconds) {
-  return Replace(std::string(kRecoveryName), std::string(kRecoveryLine) + std::to_string(unix_seconds) + "\n");
+  return Replace(layout::kRecovery, std::string(kRecoveryLine) + std::to_string(unix_seconds) + "\n");
 }
 
 absl::StatusOr<std::optional<int64_t>> DataFolder::RecoveryRequested() {
-  REGENT_ASSIGN_OR_RETURN(const std::optional<std::string> lines, ReadChecked(std::string(kRecoveryName)));
+  REGENT_ASSIGN_OR_RETURN(const std::optional<std::string> lines, ReadChecked(layout::kRecovery));
   if (!lines.has_value()) return std::nullopt;
   int64_t unix_seconds = 0;  // an earlier version wrote no time
   if (lines->starts_with(kRecoveryLine)) {
@@ -326,15 +314,15 @@ absl::StatusOr<std::optional<int64_t>> DataFolder::RecoveryRequested() {
 }
 
 absl::Status DataFolder::RemoveRecoveryRequest() {
-  REGENT_RETURN_IF_ERROR(files_.Remove(member_ + "/" + std::string(kRecoveryName)));
+  REGENT_RETURN_IF_ERROR(files_.Remove(member_ + "/" + layout::kRecovery));
   return files_.SyncFolder(member_);
 }
 
 absl::Status DataFolder::SwitchStore() {
-  const std::string next = std::string(kStorePrefix) + ToHex(store_generation_ + 1);
+  const std::string next = std::string(layout::kStorePrefix) + ToHex(store_generation_ + 1);
   // Make the name of the new store durable before the file that points to it.
   REGENT_RETURN_IF_ERROR(files_.SyncFolder(member_));
-  REGENT_RETURN_IF_ERROR(Replace(std::string(kPointerName), next + "\n"));
+  REGENT_RETURN_IF_ERROR(Replace(layout::kStorePointer, next + "\n"));
   ++store_generation_;
   return absl::OkStatus();
 }
@@ -342,7 +330,8 @@ absl::Status DataFolder::SwitchStore() {
 absl::Status DataFolder::RemoveOldStores() {
   REGENT_ASSIGN_OR_RETURN(const std::vector<std::string> names, files_.List(member_));
   for (const std::string& name : names) {
-    const bool store = name.starts_with(kStorePrefix) && FromHex(std::string_view(name).substr(kStorePrefix.size()));
+    const bool store =
+        name.starts_with(layout::kStorePrefix) && FromHex(std::string_view(name).substr(layout::kStorePrefix.size()));
     const std::string path = member_ + "/" + name;
     if (!store || path == store_path()) continue;
     REGENT_ASSIGN_OR_RETURN(const std::vector<std::string> inner, files_.List(path));
@@ -353,11 +342,11 @@ absl::Status DataFolder::RemoveOldStores() {
 }
 
 absl::Status DataFolder::WriteIdentity() {
-  return Replace(std::string(kIdentityName),
-                 std::string(kTitle) + "format " + std::string(kFolderFormat) + "\ncluster " +
-                     ToHex(facts_->identity.cluster_id) + "\nnode " + ToHex(facts_->identity.node_id) +
-                     "\nincarnation " + ToHex(facts_->incarnation) + "\nname " + facts_->name + "\ncomplete " +
-                     (complete_ ? "1" : "0") + "\n" + (facts_->restored ? "restored 1\n" : ""));
+  return Replace(layout::kIdentity, std::string(kTitle) + "format " + std::string(kFolderFormat) + "\ncluster " +
+                                        ToHex(facts_->identity.cluster_id) + "\nnode " +
+                                        ToHex(facts_->identity.node_id) + "\nincarnation " +
+                                        ToHex(facts_->incarnation) + "\nname " + facts_->name + "\ncomplete " +
+                                        (complete_ ? "1" : "0") + "\n" + (facts_->restored ? "restored 1\n" : ""));
 }
 
 absl::Status DataFolder::Replace(const std::string& name, const std::string& lines) {
@@ -369,7 +358,7 @@ absl::StatusOr<std::optional<std::string>> DataFolder::ReadChecked(const std::st
 }
 
 std::string DataFolder::StorePath(uint64_t generation) const {
-  return member_ + "/" + std::string(kStorePrefix) + ToHex(generation);
+  return member_ + "/" + std::string(layout::kStorePrefix) + ToHex(generation);
 }
 
 }  // namespace regent::storage

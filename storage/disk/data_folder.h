@@ -1,17 +1,4 @@
-// The data directory of a node: its layout, its owner, and the lock that admits one process at a time.
-//
-//   <data-dir>/member/lock               locked while the process runs
-//   <data-dir>/member/identity           the member that owns the directory (grammar below)
-//   <data-dir>/member/wal/               the log, unless --wal-dir names another directory
-//   <data-dir>/member/snap/              snapshots that are being received
-//   <data-dir>/member/store-<number>/    the store; the number is its generation
-//   <data-dir>/member/store-current      names the current store
-//   <data-dir>/member/reserve            disk space reserved for the case that the disk is full
-//   <data-dir>/member/recover            `regent recover` was run: the next start carries it out and removes the file
-//   <data-dir>/member/removed            the last process ended because the cluster has removed the member
-//   <data-dir>/member-<id>/              data of a member that will never run again; <wal-dir> has such a directory, too
-//
-// Further names, which make etcd refuse the directory, are described in etcd_guard.h.
+// The data directory of a node: its owner, and the lock that admits one process at a time. layout.h lists its names.
 //
 //   identity      := "regent data folder\n" "format 1\n" fact* checksum
 //   fact          := name " " value "\n"        cluster, node and incarnation (16 hex digits), name (no line break),
@@ -43,6 +30,7 @@
 #include "absl/status/statusor.h"
 #include "storage/disk/etcd_guard.h"
 #include "storage/disk/files.h"
+#include "storage/disk/layout.h"
 #include "storage/disk/log_identity.h"
 
 namespace regent::storage {
@@ -66,9 +54,6 @@ struct DataFolderOptions {
   // moment. Open then tries again if it returned true, and gives up if false. Null: Open does not wait.
   std::function<bool(const std::string& lock)> wait = nullptr;
 };
-
-// Whether a name is one that DataFolder::MoveAside gives.
-bool IsMovedAside(std::string_view name);
 
 class DataFolder {
  public:
@@ -116,8 +101,8 @@ class DataFolder {
 
   DataPlaces places() const { return {.data = data_dir_, .wal = wal_path_}; }
   const std::string& wal_path() const { return wal_path_; }
-  std::string snap_path() const { return member_ + "/snap"; }
-  std::string reserve_path() const { return member_ + "/reserve"; }
+  std::string snap_path() const { return layout::SnapshotFolder(data_dir_); }
+  std::string reserve_path() const { return layout::In(member_, layout::kReserve); }
   std::string store_path() const { return StorePath(store_generation_); }
   std::string next_store_path() const { return StorePath(store_generation_ + 1); }
   uint64_t store_generation() const { return store_generation_; }

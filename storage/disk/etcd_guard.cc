@@ -8,13 +8,11 @@
 #include <vector>
 
 #include "api/contract/status_macros.h"
+#include "storage/disk/layout.h"
 
 namespace regent::storage {
 namespace {
 
-constexpr std::string_view kNote = "this-data-belongs-to-regent-start-regent-not-etcd";
-constexpr std::string_view kWalSuffix = ".wal";
-constexpr std::string_view kStoreName = "/member/snap/db";
 constexpr std::string_view kText =
     R"(This is a data directory of Regent, a server with etcd's API. etcd cannot read it.
 
@@ -31,8 +29,9 @@ absl::StatusOr<bool> HasEtcdLog(Files& files, const std::string& folder) {
   REGENT_ASSIGN_OR_RETURN(const bool exists, files.Exists(folder));
   if (!exists) return false;
   REGENT_ASSIGN_OR_RETURN(const std::vector<std::string> names, files.List(folder));
-  return std::any_of(names.begin(), names.end(),
-                     [](const std::string& name) { return name.ends_with(kWalSuffix) && !IsNoteForEtcd(name); });
+  return std::any_of(names.begin(), names.end(), [](const std::string& name) {
+    return name.ends_with(layout::kEtcdLogSuffix) && !layout::IsNoteForEtcd(name);
+  });
 }
 
 bool IsFolder(Files& files, const std::string& path) { return files.List(path).ok(); }
@@ -47,7 +46,7 @@ absl::Status AddFolder(Files& files, const std::string& parent, std::string_view
 }
 
 absl::Status AddNote(Files& files, const std::string& folder, std::string_view suffix) {
-  const std::string path = folder + "/" + std::string(kNote) + std::string(suffix);
+  const std::string path = folder + "/" + layout::kNoteForEtcd + std::string(suffix);
   REGENT_ASSIGN_OR_RETURN(const bool exists, files.Exists(path));
   if (exists) return absl::OkStatus();
   REGENT_ASSIGN_OR_RETURN(const std::unique_ptr<File> file, files.Open(path, OpenMode::kCreateNew));
@@ -58,26 +57,24 @@ absl::Status AddNote(Files& files, const std::string& folder, std::string_view s
 
 }  // namespace
 
-bool IsNoteForEtcd(std::string_view name) { return name.starts_with(kNote); }
-
 absl::StatusOr<bool> HoldsEtcdLog(Files& files, const DataPlaces& places) {
-  REGENT_ASSIGN_OR_RETURN(const bool inside, HasEtcdLog(files, places.data + "/member/wal"));
+  REGENT_ASSIGN_OR_RETURN(const bool inside, HasEtcdLog(files, layout::DefaultLogFolder(places.data)));
   return inside ? true : HasEtcdLog(files, places.wal);
 }
 
 absl::StatusOr<bool> HoldsEtcdStore(Files& files, const DataPlaces& places) {
-  const std::string store = places.data + std::string(kStoreName);
+  const std::string store = layout::EtcdStore(places.data);
   REGENT_ASSIGN_OR_RETURN(const bool exists, files.Exists(store));
   return exists && !IsFolder(files, store);
 }
 
 absl::StatusOr<std::string> KeepEtcdOut(Files& files, const DataPlaces& places) {
-  const std::string store = places.data + std::string(kStoreName);
+  const std::string store = layout::EtcdStore(places.data);
   const std::array<std::function<absl::Status()>, 5> steps = {
-      [&] { return AddNote(files, places.wal, kWalSuffix); },
-      [&] { return AddFolder(files, places.data, "proxy"); },
+      [&] { return AddNote(files, places.wal, layout::kEtcdLogSuffix); },
+      [&] { return AddFolder(files, places.data, layout::kProxy); },
       [&] { return AddNote(files, places.data, ""); },
-      [&] { return AddFolder(files, places.data + "/member/snap", "db"); },
+      [&] { return AddFolder(files, layout::SnapshotFolder(places.data), layout::kEtcdStore); },
       [&] { return IsFolder(files, store) ? AddNote(files, store, "") : absl::OkStatus(); },
   };
   std::string lacking;

@@ -37,9 +37,6 @@ struct DataPlaces {
 absl::StatusOr<bool> HoldsEtcdLog(Files& files, const DataPlaces& places);
 absl::StatusOr<bool> HoldsEtcdStore(Files& files, const DataPlaces& places);
 
-// Whether a name is that of the note described above, with or without ".wal".
-bool IsNoteForEtcd(std::string_view name);
-
 // Adds the names above where they are missing. Each name protects on its own, so a lack of disk space or of permission
 // is not an error: the returned text says which names could not be added and why, and is empty if all exist. REQUIRES:
 // the caller holds the lock of the directory, and the identity is durable.

@@ -13,6 +13,7 @@
 
 #include "absl/status/status.h"
 #include "storage/disk/files.h"
+#include "storage/disk/layout.h"
 
 namespace regent::storage {
 
@@ -42,7 +43,7 @@ class ReserveFile {
   bool space_is_low() const { return space_is_low_; }
 
  private:
-  std::string start_path() const { return path_ + "-start"; }
+  std::string start_path() const { return path_ + layout::kReserveForStartSuffix; }
   absl::StatusOr<uint64_t> MissingBytes(const std::string& path, uint64_t bytes);
   absl::Status Take(const std::string& path, uint64_t bytes);
   absl::Status Release(const std::string& path);

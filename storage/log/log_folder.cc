@@ -7,17 +7,11 @@
 
 #include "api/contract/status_macros.h"
 #include "raft/planted_bug.h"
-#include "storage/disk/data_folder.h"
-#include "storage/disk/etcd_guard.h"
 #include "storage/disk/hex.h"
+#include "storage/disk/layout.h"
 #include "storage/log/log_hard_state.h"
 
 namespace regent::storage {
-namespace {
-
-constexpr std::string_view kSegmentSuffix = ".log";
-constexpr std::string_view kSparePrefix = "spare-";
-}  // namespace
 
 absl::Status WriteZeroes(File& file, uint64_t from, uint64_t to) {
   static const std::array<char, 256 << 10> zeroes{};
@@ -38,7 +32,7 @@ LogFolder::LogFolder(Files& files, std::string directory, const LogOptions& opti
       mutant_(options.mutant) {}
 
 std::string LogFolder::PathOf(uint64_t sequence) const {
-  return directory_ + "/" + ToHex(sequence) + std::string(kSegmentSuffix);
+  return directory_ + "/" + ToHex(sequence) + std::string(layout::kSegmentSuffix);
 }
 
 absl::StatusOr<LogFolderContent> LogFolder::List() {
@@ -46,14 +40,14 @@ absl::StatusOr<LogFolderContent> LogFolder::List() {
   REGENT_ASSIGN_OR_RETURN(const std::vector<std::string> names, files_.List(directory_));
   for (const std::string& name : names) {
     const std::string_view view = name;
-    if (view.ends_with(kSegmentSuffix)) {
-      if (const auto sequence = FromHex(view.substr(0, view.size() - kSegmentSuffix.size())); sequence) {
+    if (view.ends_with(layout::kSegmentSuffix)) {
+      if (const auto sequence = FromHex(view.substr(0, view.size() - layout::kSegmentSuffix.size())); sequence) {
         content.segments.push_back(*sequence);
         continue;
       }
     }
-    if (view.starts_with(kSparePrefix)) {
-      if (const auto number = FromHex(view.substr(kSparePrefix.size())); number) {
+    if (view.starts_with(layout::kSparePrefix)) {
+      if (const auto number = FromHex(view.substr(layout::kSparePrefix.size())); number) {
         REGENT_ASSIGN_OR_RETURN(const std::unique_ptr<File> file,
                                 files_.Open(directory_ + "/" + name, OpenMode::kExisting));
         REGENT_ASSIGN_OR_RETURN(const uint64_t bytes, file->Size());
@@ -62,7 +56,9 @@ absl::StatusOr<LogFolderContent> LogFolder::List() {
         continue;
       }
     }
-    if (HardStateFiles::IsName(name) || name == "lock" || IsNoteForEtcd(name) || IsMovedAside(name)) continue;
+    if (HardStateFiles::IsName(name) || name == layout::kLock || layout::IsNoteForEtcd(name) ||
+        layout::IsMovedAside(name))
+      continue;
     content.others.push_back(name);
   }
   std::sort(content.segments.begin(), content.segments.end());
@@ -150,6 +146,6 @@ uint64_t LogFolder::spare_bytes() const {
   return bytes;
 }
 
-std::string LogFolder::NewSpareName() { return std::string(kSparePrefix) + ToHex(next_spare_number_++); }
+std::string LogFolder::NewSpareName() { return std::string(layout::kSparePrefix) + ToHex(next_spare_number_++); }
 
 }  // namespace regent::storage

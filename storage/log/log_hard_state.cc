@@ -8,6 +8,7 @@
 #include "raft/planted_bug.h"
 #include "storage/disk/crc32c.h"
 #include "storage/disk/formats.h"
+#include "storage/disk/layout.h"
 #include "storage/disk/log_bytes.h"
 
 namespace regent::storage {
@@ -16,7 +17,6 @@ namespace {
 constexpr char kMagic[] = "RegntVot";
 constexpr size_t kCopyBytes = 512;
 constexpr size_t kFieldsEnd = 64;
-constexpr const char* kNames[] = {"term-and-vote-1", "term-and-vote-2"};
 
 struct Content {
   uint64_t generation = 0;
@@ -59,12 +59,14 @@ absl::StatusOr<Content> Decode(const std::string& bytes) {
 
 }  // namespace
 
-bool HardStateFiles::IsName(const std::string& name) { return name == kNames[0] || name == kNames[1]; }
+bool HardStateFiles::IsName(const std::string& name) {
+  return name == layout::kHardStates[0] || name == layout::kHardStates[1];
+}
 
 HardStateFiles::HardStateFiles(Files& files, std::string directory, LogIdentity identity, LogMutant mutant)
     : files_(files), directory_(std::move(directory)), identity_(identity), mutant_(mutant) {}
 
-std::string HardStateFiles::PathOf(size_t which) const { return directory_ + "/" + kNames[which]; }
+std::string HardStateFiles::PathOf(size_t which) const { return directory_ + "/" + layout::kHardStates[which]; }
 
 absl::StatusOr<std::optional<raft::HardState>> HardStateFiles::Load(Log log) {
   bool valid = false;

@@ -1,0 +1,105 @@
+// The names in a data directory. No other file spells them.
+//
+//   <data-dir>/member/lock               locked while the process runs
+//   <data-dir>/member/identity           the member that owns the directory (data_folder.h)
+//   <data-dir>/member/wal/               the log, unless --wal-dir names another directory
+//   <data-dir>/member/snap/              snapshots that are being sent or received
+//   <data-dir>/member/store-<number>/    the store; the number is its generation
+//   <data-dir>/member/store-current      names the current store
+//   <data-dir>/member/reserve*           disk space reserved for the case that the disk is full
+//   <data-dir>/member/recover            `regent recover` was run: the next start carries it out and removes the file
+//   <data-dir>/member/removed            the last process ended because the cluster has removed the member
+//   <data-dir>/member-<id>/              data of a member that will never run again; <wal-dir> has such a directory, too
+//   <data-dir>/mode                      whether the node runs with --self-healing (stored_mode.h)
+//   <data-dir>/return                    the node joins its cluster again (server/start/returning.h)
+//   <data-dir>/fixtures/                 generated keys, in folders of server/net/self_certificate.h
+//   <data-dir>/client/client.sock        for clients on this machine
+//   <data-dir>/control.sock              for operators' commands
+//   <data-dir>/restoring/, taking-over/  a data directory that is being built (server/restore/new_node.h)
+//   <data-dir>/etcd-before-regent/       etcd's files after a take-over
+//
+// etcd_guard.h explains the names that make etcd refuse the directory.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace regent::layout {
+
+// In <data-dir>:
+inline constexpr char kMember[] = "member";
+inline constexpr std::string_view kAsidePrefix = "member-";
+inline constexpr char kMode[] = "mode";
+inline constexpr char kReturn[] = "return";
+inline constexpr char kFixtures[] = "fixtures";
+inline constexpr char kClient[] = "client";
+inline constexpr char kControlSocket[] = "control.sock";
+inline constexpr char kRestoring[] = "restoring";
+inline constexpr char kTakingOver[] = "taking-over";
+inline constexpr char kEtcdAside[] = "etcd-before-regent";
+inline constexpr char kProxy[] = "proxy";
+inline constexpr char kNoteForEtcd[] = "this-data-belongs-to-regent-start-regent-not-etcd";
+inline constexpr char kLostAndFound[] = "lost+found";  // at the root of every ext4 file system
+inline constexpr char kLogPlace[] = "wal-dir";         // only while the directory is being built
+
+// In member/:
+inline constexpr char kLock[] = "lock";
+inline constexpr char kIdentity[] = "identity";
+inline constexpr char kLog[] = "wal";
+inline constexpr char kSnapshots[] = "snap";
+inline constexpr std::string_view kStorePrefix = "store-";
+inline constexpr char kStorePointer[] = "store-current";
+inline constexpr char kReserve[] = "reserve";
+inline constexpr char kReserveForStartSuffix[] = "-start";
+inline constexpr char kRecovery[] = "recover";
+inline constexpr char kRemoval[] = "removed";
+
+// In member/snap/:
+inline constexpr char kEtcdStore[] = "db";
+inline constexpr char kReceiving[] = "receiving";
+inline constexpr char kReceived[] = "received";
+inline constexpr std::string_view kOutgoingPrefix = "outgoing-";
+
+// In the directory of the log:
+inline constexpr std::string_view kSegmentSuffix = ".log";
+inline constexpr std::string_view kSparePrefix = "spare-";
+inline constexpr const char* kHardStates[] = {"term-and-vote-1", "term-and-vote-2"};
+inline constexpr std::string_view kEtcdLogSuffix = ".wal";
+
+// Of a small file while it is being replaced.
+inline constexpr std::string_view kReplacementSuffix = ".new";
+
+inline std::string In(const std::string& folder, std::string_view name) { return folder + "/" + std::string(name); }
+
+inline std::string MemberFolder(const std::string& data_dir) { return In(data_dir, kMember); }
+inline std::string DefaultLogFolder(const std::string& data_dir) { return In(MemberFolder(data_dir), kLog); }
+inline std::string SnapshotFolder(const std::string& data_dir) { return In(MemberFolder(data_dir), kSnapshots); }
+inline std::string EtcdStore(const std::string& data_dir) { return In(SnapshotFolder(data_dir), kEtcdStore); }
+inline std::string PeerCertificateFolder(const std::string& data_dir) { return In(In(data_dir, kFixtures), "peer"); }
+inline std::string ClientCertificateFolder(const std::string& data_dir) {
+  return In(In(data_dir, kFixtures), "client");
+}
+inline std::string ClientSocket(const std::string& data_dir) { return In(In(data_dir, kClient), "client.sock"); }
+
+inline bool IsMovedAside(std::string_view name) { return name.starts_with(kAsidePrefix); }
+inline bool IsNoteForEtcd(std::string_view name) { return name.starts_with(kNoteForEtcd); }
+
+// Whether this name is to be expected in a <data-dir> that has no member yet.
+inline bool BelongsInDataFolder(std::string_view name) {
+  for (const char* own : {kMember, kMode, kReturn, kFixtures, kClient, kControlSocket, kProxy, kLostAndFound}) {
+    if (name == own) return true;
+  }
+  return IsNoteForEtcd(name) || IsMovedAside(name);
+}
+
+// Whether Regent creates this name in member/.
+inline bool BelongsInMemberFolder(std::string_view name) {
+  if (name.ends_with(kReplacementSuffix)) name.remove_suffix(kReplacementSuffix.size());
+  for (const char* own : {kLock, kIdentity, kLog, kSnapshots, kReserve, kRecovery, kRemoval}) {
+    if (name == own) return true;
+  }
+  return name == std::string(kReserve) + kReserveForStartSuffix || name.starts_with(kStorePrefix);
+}
+
+}  // namespace regent::layout
