@@ -95,38 +95,4 @@ NodeOptions MakeNodeOptions(const Settings& settings, int64_t quota_bytes, const
   return options;
 }
 
-size_t ResponseMemoryBytes(const Settings& settings) {
-  return std::max<size_t>(settings.response_memory_bytes, 4 * MessageBytesMax(settings));
-}
-
-size_t MessageBytesMax(const Settings& settings) { return settings.max_request_bytes + RpcEngine::kOverheadBytes; }
-
-RpcEngine::Options MakeEngineOptions(const Settings& settings, std::vector<api::Method> methods) {
-  RpcEngine::Options options;
-  options.methods = std::move(methods);
-  options.max_request_bytes = settings.max_request_bytes;
-  // 0 means no limit, as in etcd.
-  options.max_concurrent_streams = settings.max_concurrent_streams == 0 ? UINT32_MAX : settings.max_concurrent_streams;
-  options.metrics_detail = settings.metrics == "extensive" ? MetricsDetail::kExtensive : MetricsDetail::kBasic;
-  options.keepalive_min_time = settings.grpc_keepalive_min_time;
-  options.keepalive_interval = settings.grpc_keepalive_interval;
-  options.keepalive_timeout = settings.grpc_keepalive_timeout;
-  return options;
-}
-
-HttpEndpoints::Options MakeHttpOptions(const Settings& settings) {
-  HttpEndpoints::Options options;
-  options.versions = [] {
-    return HttpEndpoints::Versions{.server = api::kServerVersion,
-                                   .cluster = api::kClusterVersion,
-                                   .storage = api::kStorageVersion,
-                                   .regent = std::string(kRegentVersion)};
-  };
-  options.request_timeout = api::kRequestTimeoutBase + 2 * settings.election_timeout;
-  options.cors = settings.cors;
-  options.host_whitelist = settings.host_whitelist;
-  options.command_line = settings.command_line;
-  return options;
-}
-
 }  // namespace regent::server

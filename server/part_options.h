@@ -4,9 +4,7 @@
 #include <vector>
 
 #include "server/config/settings.h"
-#include "server/front/http_endpoints.h"
 #include "server/replica/node_options.h"
-#include "server/rpc/grpc/rpc_engine.h"
 #include "server/start/node_storage.h"
 #include "storage/disk/data_folder.h"
 
@@ -19,13 +17,5 @@ int64_t QuotaBytes(const Settings& settings);
 StorageParts MakeStorageParts(const Settings& settings, int64_t quota_bytes);
 
 NodeOptions MakeNodeOptions(const Settings& settings, int64_t quota_bytes, const storage::NodeFacts& facts);
-RpcEngine::Options MakeEngineOptions(const Settings& settings, std::vector<api::Method> methods);
-HttpEndpoints::Options MakeHttpOptions(const Settings& settings);
-
-// Large enough to read every value that can be written, also as JSON.
-size_t ResponseMemoryBytes(const Settings& settings);
-
-// Larger messages are refused unread.
-size_t MessageBytesMax(const Settings& settings);
 
 }  // namespace regent::server

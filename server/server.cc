@@ -20,18 +20,13 @@
 #include "server/control/control_endpoints.h"
 #include "server/control/control_socket.h"
 #include "server/control/status_metrics.h"
-#include "server/front/client_tls.h"
-#include "server/front/http_endpoints.h"
-#include "server/front/listener.h"
-#include "server/front/request_stats.h"
+#include "server/front/front.h"
 #include "server/net/socket.h"
 #include "server/node/directory_backups.h"
 #include "server/node/node.h"
 #include "server/part_options.h"
 #include "server/peer/incarnations.h"
 #include "server/peer_network.h"
-#include "server/rpc/grpc/h2_engine.h"
-#include "server/rpc/json/json_gateway.h"
 #include "server/runtime/clock.h"
 #include "server/runtime/json_log.h"
 #include "server/runtime/metrics.h"
@@ -47,10 +42,9 @@ namespace regent::server {
 namespace {
 
 constexpr int kBackgroundThreads = 2;
-constexpr int kBackgroundNiceness = 5;  // about a third of the CPU time when all other threads are busy
-constexpr int kCallThreads = 2;         // for calls over HTTP/1.1
-constexpr std::chrono::milliseconds kRpcDrain{500};
-constexpr std::chrono::seconds kRemovedDelay{1};         // as in etcd
+constexpr int kBackgroundNiceness = 5;            // about a third of the CPU time when all other threads are busy
+constexpr int kCallThreads = 2;                   // for calls over HTTP/1.1
+constexpr std::chrono::seconds kRemovedDelay{1};  // as in etcd
 constexpr std::chrono::milliseconds kRestartDelay{200};  // lets the answer to the command reach its client
 constexpr uint64_t kLinksOfBackups = UINT64_MAX;         // a number that no snapshot gets
 constexpr std::chrono::seconds kBackupPatience{5};       // for the disk call that a backup has begun
@@ -67,34 +61,6 @@ void EndProcess(const std::string& why) {
   _exit(EXIT_FAILURE);
 }
 
-std::string Describe(const ListenAddress& address) {
-  return address.is_unix ? "unix://" + address.host : address.host + ":" + std::to_string(address.port);
-}
-
-std::string_view Traffic(const ListenAddress& address) {
-  switch (address.serves) {
-    case ListenAddress::Serves::kRpcAndHttp:
-      return "grpc+http";
-    case ListenAddress::Serves::kRpcOnly:
-      return "grpc";
-    case ListenAddress::Serves::kHttpOnly:
-      return "http";
-    case ListenAddress::Serves::kMetrics:
-      return "metrics";
-  }
-  return "";
-}
-
-void Serve(Listener& listener) {
-  listener.Start();
-  for (const ListenAddress& address : listener.addresses()) {
-    const bool is_secure = address.security == ListenAddress::Security::kTls;
-    LOG(INFO) << (is_secure ? "serving client traffic securely"
-                            : "serving insecurely; this is strongly discouraged outside of a trusted network")
-              << Field("address", Describe(address)) << Field("traffic", Traffic(address));
-  }
-}
-
 class ComposedServer final : public Server {
  public:
   ~ComposedServer() override = default;
@@ -104,10 +70,8 @@ class ComposedServer final : public Server {
  private:
   absl::Status OpenNode(const Settings& settings, std::vector<PeerUrl> peer_addresses);
   absl::Status OpenFront(const Settings& settings, BoundAddresses addresses);
-  absl::Status OpenListeners(const Settings& settings, BoundAddresses addresses);
   void OpenBackups(const Settings& settings);
   void OpenControlSocket(const std::string& data_dir);
-  void ServeOperators(HttpEndpoints::Options& http);
   void StartNetwork();
   void ServeAlone();
   void BeginServing();
@@ -134,11 +98,7 @@ class ComposedServer final : public Server {
   std::unique_ptr<ControlEndpoints> control_;
   std::unique_ptr<StatusMetrics> status_metrics_;
   std::unique_ptr<api::Services> services_;
-  std::unique_ptr<RpcEngine> engine_;
-  std::unique_ptr<JsonGateway> gateway_;
-  std::unique_ptr<HttpEndpoints> endpoints_;
-  std::unique_ptr<Listener> metrics_listener_;  // null: no address for metrics is configured
-  std::unique_ptr<Listener> listener_;
+  std::unique_ptr<Front> front_;
   Events events_;
   bool removed_ = false;  // owned by the apply loop
   Mutex stop_mutex_;      // Stop may be called while the node becomes ready
@@ -170,7 +130,7 @@ absl::Status ComposedServer::Open(const Settings& settings, Events events) {
     control_socket_->Serve(
         [this](const HttpRequest& request, HttpDone done) { control_->Handle(request, std::move(done)); });
   }
-  if (metrics_listener_ != nullptr) Serve(*metrics_listener_);
+  front_->ServeMetrics();
   if (!votes_alone) StartNetwork();
   return absl::OkStatus();
 }
@@ -192,7 +152,7 @@ void ComposedServer::StartNetwork() {
 void ComposedServer::ServeAlone() {
   const MutexLock lock(stop_mutex_);
   if (stopped_ || std::exchange(serves_clients_, true)) return;
-  Serve(*listener_);
+  front_->ServeClients();
   LOG(WARNING) << "this member has no quorum yet: it answers status and serializable reads, all other requests wait";
 }
 
@@ -201,11 +161,11 @@ void ComposedServer::BeginServing() {
   raft_loop_->Post([this] { StartNetwork(); });  // behind the task that tells the network who the members are
   const MutexLock lock(stop_mutex_);
   if (stopped_) return;
-  if (!std::exchange(serves_clients_, true)) Serve(*listener_);
+  if (!std::exchange(serves_clients_, true)) front_->ServeClients();
   if (backups_ != nullptr) backups_->Start();
   LOG(INFO) << "ready to serve client requests" << Field("member-id", Hexadecimal(storage_->facts.identity.node_id))
             << Field("cluster-id", Hexadecimal(storage_->facts.identity.cluster_id));
-  events_.on_serving(LocalClientUrls(listener_->addresses()));
+  events_.on_serving(LocalClientUrls(front_->client_addresses()));
 }
 
 // On the apply loop. The delay lets the answer to the removal reach its client, perhaps through this member.
@@ -300,27 +260,24 @@ absl::Status ComposedServer::OpenFront(const Settings& settings, BoundAddresses 
   service_options.now = SteadyNow;
   service_options.is_peer_url = [](const std::string& text) { return ParseUrl(text).ok(); };
   services_ = std::make_unique<api::Services>(*node_, service_options);
-  const std::vector<api::Method> methods =
-      WithRequestStats(services_->Methods(), settings.warning_unary_request_duration);
-  RpcEngine::Options engine = MakeEngineOptions(settings, methods);
-  engine.response_memory = response_memory_;
-  engine_ = StartH2Engine(std::move(engine), metrics_);
-  gateway_ = std::make_unique<JsonGateway>(
-      JsonGateway::Options{
-          .methods = methods, .message_bytes_max = MessageBytesMax(settings), .response_memory = response_memory_},
-      *calls_, metrics_);
-  HttpEndpoints::Options http = MakeHttpOptions(settings);
-  if (settings.enable_grpc_gateway) {
-    http.gateway = [this](const HttpRequest& request, JsonGateway::Done done) {
-      gateway_->Handle(request, std::move(done));
-    };
-  }
   OpenBackups(settings);
-  ServeOperators(http);
+  control_ = std::make_unique<ControlEndpoints>(
+      node_->control(), *calls_, UnixSeconds, [this](auto done) { Recover(std::move(done)); }, backups_.get());
+  status_metrics_ = std::make_unique<StatusMetrics>(node_->control(), metrics_);
   metrics_.registry.BeforeScrape([this] { node_->RefreshMetrics(); });
   CollectProcessMetrics(metrics_);
-  endpoints_ = std::make_unique<HttpEndpoints>(std::move(http), *node_, metrics_);
-  REGENT_RETURN_IF_ERROR(OpenListeners(settings, std::move(addresses)));
+  Front::Parts parts{.methods = services_->Methods(),
+                     .health = *node_,
+                     .calls = *calls_,
+                     .client_addresses = std::move(addresses.clients),
+                     .metrics_addresses = std::move(addresses.metrics),
+                     .response_memory = response_memory_};
+  parts.status = [this](const HttpRequest& request, HttpDone done) { control_->HandleRead(request, std::move(done)); };
+  // Writing the page takes milliseconds, which the raft loop must not wait for.
+  parts.refresh_metrics = [this](absl::AnyInvocable<void()> done) {
+    status_metrics_->Refresh([this, done = std::move(done)]() mutable { calls_->Post(std::move(done)); });
+  };
+  REGENT_ASSIGN_OR_RETURN(front_, Front::Open(settings, std::move(parts), metrics_));
   PublishFacts(settings);
   return absl::OkStatus();
 }
@@ -331,38 +288,6 @@ void ComposedServer::OpenControlSocket(const std::string& data_dir) {
   if (opened.ok()) control_socket_ = *std::move(opened);
   LOG_IF(WARNING, !opened.ok()) << "regent status and other commands cannot reach this server"
                                 << Field("error", std::string(opened.status().message()));
-}
-
-void ComposedServer::ServeOperators(HttpEndpoints::Options& http) {
-  control_ = std::make_unique<ControlEndpoints>(
-      node_->control(), *calls_, UnixSeconds, [this](auto done) { Recover(std::move(done)); }, backups_.get());
-  status_metrics_ = std::make_unique<StatusMetrics>(node_->control(), metrics_);
-  http.status = [this](const HttpRequest& request, HttpDone done) { control_->HandleRead(request, std::move(done)); };
-  // Writing the page takes milliseconds, which the raft loop must not wait for.
-  http.refresh_metrics = [this](absl::AnyInvocable<void()> done) {
-    status_metrics_->Refresh([this, done = std::move(done)]() mutable { calls_->Post(std::move(done)); });
-  };
-}
-
-// Metrics and health may have a listener of their own, which does not wait until the node is ready.
-absl::Status ComposedServer::OpenListeners(const Settings& settings, BoundAddresses addresses) {
-  Listener::Options options;
-  options.response_memory = response_memory_;
-  options.http_body_bytes_max = JsonGateway::BodyBytesMax(MessageBytesMax(settings));
-  options.addresses = std::move(addresses.clients);
-  options.tls = ClientTls(settings, ClientAddresses::kClients);
-  options.certificates_name_users = settings.client_cert_auth;
-  const auto add = [this](int fd) { engine_->AddConnection(fd); };
-  const auto add_secure = [this](ClientConnection client) { engine_->AddSecureConnection(std::move(client)); };
-  REGENT_RETURN_IF_ERROR(EnsureClientCertificate(settings));
-  WarnOfPlainAddresses(settings);
-  REGENT_ASSIGN_OR_RETURN(listener_, Listener::Open(options, *endpoints_, metrics_, add, add_secure));
-  if (addresses.metrics.empty()) return absl::OkStatus();
-  options.addresses = std::move(addresses.metrics);
-  options.tls = ClientTls(settings, ClientAddresses::kMetrics);
-  REGENT_ASSIGN_OR_RETURN(metrics_listener_,
-                          Listener::Open(std::move(options), *endpoints_, metrics_, nullptr, add_secure));
-  return absl::OkStatus();
 }
 
 void ComposedServer::PublishFacts(const Settings& settings) {
@@ -395,9 +320,7 @@ bool ComposedServer::Stop() {
     const MutexLock lock(stop_mutex_);
     stopped_ = true;
   }
-  for (const auto& listener : {&listener_, &metrics_listener_}) {
-    if (*listener != nullptr) (*listener)->Stop();
-  }
+  if (front_ != nullptr) front_->StopAccepting();
   if (control_socket_ != nullptr) control_socket_->Stop();
   if (node_started_) {
     std::promise<void> stopped;
@@ -405,7 +328,7 @@ bool ComposedServer::Stop() {
     stopped.get_future().wait();
   }
   if (network_ != nullptr) network_->Stop();
-  if (engine_ != nullptr) engine_->Shutdown(kRpcDrain);
+  if (front_ != nullptr) front_->Shutdown();
   for (const auto& loop : {&raft_loop_, &log_loop_, &apply_loop_, &watch_loop_}) {
     if (*loop != nullptr) (*loop)->Stop();
   }

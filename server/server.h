@@ -1,5 +1,5 @@
-// The composition root: creates the loops, the log, the store, the node, the services, the RPC engine and the
-// listeners, and ends them in the right order. It knows all components, and only main knows it.
+// The composition root: creates the loops, the log, the store, the node, the services and the front,
+// and ends them in the right order. It knows all components, and only main knows it.
 #pragma once
 
 #include <chrono>

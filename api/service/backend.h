@@ -142,16 +142,26 @@ class SnapshotStream {
   virtual void Next(size_t bytes, Done<SnapshotPiece> done) = 0;
 };
 
-class Backend {
+// What health checks ask.
+class Health {
  public:
-  virtual ~Backend() = default;
+  virtual ~Health() = default;
 
-  // The header for a response sent now: IDs, term and current revision.
-  virtual Header CurrentHeader() const = 0;
   virtual bool HasLeader() const = 0;
   // False if clients may already have seen a newer state than this member's, as after a restart. Serializable reads
   // then wait for a leader.
   virtual bool ShowsState() const { return true; }
+
+  // Linearizable, unless the request is marked serializable.
+  virtual void Range(RangeRequest request, MonotonicTime deadline, Done<RangeResult> done) = 0;
+
+  virtual void Status(Done<StatusResult> done) = 0;
+};
+
+class Backend : public Health {
+ public:
+  // The header for a response sent now: IDs, term and current revision.
+  virtual Header CurrentHeader() const = 0;
 
   // Replicates a write through the log. The result holds the alternative that belongs to the request's.
   virtual void Propose(WriteRequest request, MonotonicTime deadline, Done<WriteResult> done) = 0;
@@ -159,9 +169,6 @@ class Backend {
   // Answers a request that failed validation with the error `why`. If the request does not fit the quota either, the
   // client gets ErrNoSpace instead, after the alarm is raised: etcd checks the quota before it validates.
   virtual void Reject(WriteRequest request, absl::Status why, absl::AnyInvocable<void(absl::Status)> done) = 0;
-
-  // Linearizable, unless the request is marked serializable.
-  virtual void Range(RangeRequest request, MonotonicTime deadline, Done<RangeResult> done) = 0;
 
   // Like Range, but in slices. The request must ask for key order and have no revision filters. Next returns
   // ErrCompacted and ErrFutureRevision.
@@ -179,7 +186,6 @@ class Backend {
   virtual std::unique_ptr<WatchStream> OpenWatch(std::shared_ptr<WatchSink> sink) = 0;
 
   virtual void MemberList(bool linearizable, MonotonicTime deadline, Done<std::vector<Member>> done) = 0;
-  virtual void Status(Done<StatusResult> done) = 0;
   virtual void Alarms(AlarmRequest get, Done<AlarmResult> done) = 0;
   // The digest of all changes that the log has made to this store, folded to 32 bits. Members that have applied the
   // same entries return the same value. It cannot be compared with etcd's, which hashes the pages of its database file.

@@ -26,7 +26,7 @@ class HealthChecks {
  public:
   using Done = absl::AnyInvocable<void(HttpResponse)>;
 
-  HealthChecks(api::Backend& backend, Metrics& metrics, std::chrono::nanoseconds read_timeout)
+  HealthChecks(api::Health& backend, Metrics& metrics, std::chrono::nanoseconds read_timeout)
       : backend_(backend), metrics_(metrics), read_timeout_(read_timeout) {}
 
   // /health: checks alarms, leader and a read. The first failure is reported as the reason.
@@ -46,7 +46,7 @@ class HealthChecks {
   void Read(bool serializable, Result result);
   void Alarms(absl::AnyInvocable<void(absl::StatusOr<std::vector<api::AlarmMember>>)> result);
 
-  api::Backend& backend_;
+  api::Health& backend_;
   Metrics& metrics_;
   const std::chrono::nanoseconds read_timeout_;
 };

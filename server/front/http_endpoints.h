@@ -46,7 +46,7 @@ class HttpEndpoints {
   };
 
   // `backend` and `metrics` must outlive the endpoints and all pending responses.
-  HttpEndpoints(Options options, api::Backend& backend, Metrics& metrics)
+  HttpEndpoints(Options options, api::Health& backend, Metrics& metrics)
       : options_(std::move(options)),
         metrics_(metrics),
         refusals_(metrics),
