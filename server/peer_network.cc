@@ -20,9 +20,6 @@ namespace {
 constexpr std::chrono::milliseconds kAskForIntroduction{500};
 constexpr Duration kReachedWithin = std::chrono::seconds(10);
 constexpr Duration kPublishAddressAgain = std::chrono::seconds(1);
-// A member that restarts can be taken for a copy until the others notice that its former process has ended.
-constexpr Duration kCopyFor = 2 * Copies::kSilent;
-constexpr Duration kCopyGap = std::chrono::seconds(3);
 
 PeerUrls PeersOf(const std::vector<api::Member>& members) {
   PeerUrls peers;
@@ -53,6 +50,10 @@ PeerNetwork::PeerNetwork(const Settings& settings, const NodeStorage& storage, L
       files_(*storage.files),
       raft_loop_(loops.raft),
       background_(loops.background),
+      gatekeeper_({.cluster_id = facts_.identity.cluster_id,
+                   .origin = facts_.origin,
+                   .id = {facts_.identity.node_id},
+                   .restored = facts_.restored}),
       introductions_(ForIntroductions(loops.background)) {}
 
 absl::StatusOr<std::unique_ptr<PeerNetwork>> PeerNetwork::Open(const Settings& settings, const NodeStorage& storage,
@@ -60,6 +61,7 @@ absl::StatusOr<std::unique_ptr<PeerNetwork>> PeerNetwork::Open(const Settings& s
                                                                Metrics& metrics) {
   std::unique_ptr<PeerNetwork> network(new PeerNetwork(settings, storage, loops));
   TransportOptions options{.cluster_id = storage.facts.identity.cluster_id,
+                           .origin = storage.facts.origin,
                            .self = {storage.facts.identity.node_id},
                            .incarnation = storage.facts.incarnation,
                            .listen = std::move(listen),
@@ -89,9 +91,10 @@ Introductions::Environment PeerNetwork::ForIntroductions(Loop& background) {
           .on_members =
               [this](const std::vector<api::Member>& members) {
                 keys_.SetMembers(WithOwnKey(members));
-                incarnations_.SetMembers(members);
+                gatekeeper_.incarnations().SetMembers(members);
                 transport_->SetPeers(PeersOf(members));
-              }};
+              },
+          .origin = facts_.origin};
 }
 
 // The cluster learns the key a moment after the start of its first member.
@@ -116,27 +119,27 @@ void PeerNetwork::Start(Events events) {
 
 TransportEvents PeerNetwork::MakeEvents() {
   return {
-      .on_message = [this](raft::Message message) { node_->Step(std::move(message)); },
+      .on_message =
+          [this](raft::Message message) {
+            if (ListensTo(message.from)) node_->Step(std::move(message));
+          },
       .on_note =
           [this](raft::NodeId from, PeerNote note) {
+            if (!ListensTo(from)) return;
             if (const auto* report = std::get_if<MemberReport>(&note)) {
-              // A member with the data of the former cluster refuses this one (HasFormerData). Its report would make all
-              // others look as if they lacked committed entries.
-              if (facts_.restored && !transport_->ConnectedSince(from).has_value()) return;
-              copies_.OnReport(from, report->applied, SteadyNow());
+              gatekeeper_.copies().OnReport(from, report->applied, SteadyNow());
             }
             node_->OnNote(from, std::move(note));
           },
       .on_peer_gone =
           [this](raft::NodeId peer) {
-            copies_.OnGone(peer);
+            gatekeeper_.copies().OnGone(peer);
             node_->PeerGone(peer);
           },
       .on_refused = [this](raft::NodeId peer, const Refusal& refusal) { OnRefused(peer, refusal); },
-      .was_left_behind = [this](raft::NodeId peer) { return WasLeftBehind(peer); },
-      .admit = [this](const Hello& hello) { return Admit(hello); },
+      .judge = [this](const Hello& hello, KeyMatch key) { return Judge(hello, key); },
       .check_format = [this](raft::NodeId peer, uint8_t readable) { return node_->CheckPeerFormat(peer, readable); },
-      .members = [this] { return WithOwnKey(incarnations_.Complete(node_->directory().ForJoiners())); },
+      .members = [this] { return WithOwnKey(gatekeeper_.incarnations().Complete(node_->directory().ForJoiners())); },
       .on_join =
           [this](JoinRequest request, JoinDone done) {
             node_->Join(std::move(request), [this, done = std::move(done)](absl::StatusOr<JoinAnswer> joined) mutable {
@@ -149,62 +152,32 @@ TransportEvents PeerNetwork::MakeEvents() {
 
 // ---- on the transport's thread -------------------------------------------------------------------------------------
 
-std::optional<Refusal> PeerNetwork::WasLeftBehind(raft::NodeId peer) const {
-  const std::optional<raft::LogEnd> end = node_->directory().ContinuedWithout(peer.value);
-  if (!end.has_value()) return std::nullopt;
-  return Refusal{
-      .reason = RefusalReason::kRecovered,
-      .text = "the cluster continued without the member, because it did not respond when `regent recover` ran",
-      .continued_from = *end};
+std::optional<Refusal> PeerNetwork::Judge(const Hello& hello, KeyMatch key) {
+  std::optional<Refusal> refusal =
+      gatekeeper_.Judge(hello, node_->StandingOf(hello.from, hello.command_format), key, SteadyNow());
+  if (!refusal.has_value()) was_reached_.store(true);
+  return refusal;
 }
 
-std::optional<Refusal> PeerNetwork::Admit(const Hello& hello) {
-  if (node_->directory().WasRemoved(hello.from.value)) {
-    return Refusal{RefusalReason::kRemoved, "the member was removed from the cluster"};
-  }
-  // The caller refuses a peer whose key cannot be checked yet. Such a peer must not count as the member's process.
-  if (IsKeyed(settings_) && keys_.Compare(hello.from, "") == KeyMatch::kUnknownMember) return std::nullopt;
-  if (std::optional<Refusal> refusal = incarnations_.Judge(hello)) return refusal;
-  if (std::optional<Refusal> refusal = copies_.Judge(hello, SteadyNow())) return refusal;
-  was_reached_.store(true);
-  return std::nullopt;
+bool PeerNetwork::ListensTo(raft::NodeId peer) const {
+  return gatekeeper_.ListensTo([&] { return transport_->ConnectedSince(peer).has_value(); });
 }
 
 void PeerNetwork::OnRefused(raft::NodeId peer, const Refusal& refusal) {
-  // This member may have been removed while it did not run, so that its own log does not say so. But if it follows a
-  // leader, its cluster has not removed it. The refusal then comes from a member that left by --force-new-cluster.
-  const bool was_removed = refusal.reason == RefusalReason::kRemoved && !node_->HasLeader();
-  const bool forgot = refusal.reason == RefusalReason::kForgot;
-  if ((was_removed || forgot) && HasFormerData(peer)) return;
-  if (was_removed) events_.on_removed();
-  if (forgot || refusal.reason == RefusalReason::kOlderCopy) events_.on_fatal(refusal.text);
-  if (refusal.reason == RefusalReason::kRecovered) node_->OnLeftBehind(peer, refusal.continued_from);
-  if (refusal.reason != RefusalReason::kCopy) return;
-  const MonotonicTime now = SteadyNow();
-  if (!copy_since_.has_value() || now - copy_last_ > kCopyGap) copy_since_ = now;
-  copy_last_ = now;
-  if (now - *copy_since_ >= kCopyFor) events_.on_fatal(refusal.text);
-}
-
-// Whether a member that finds this one removed, or without its data, is wrong. A restored cluster has the IDs of the former
-// one. If a machine was down during the restore, its member returns with the old data, and refuses all restored members. They
-// continue without it if they are a majority.
-bool PeerNetwork::HasFormerData(raft::NodeId peer) {
-  const std::shared_ptr<const std::vector<api::Member>> members = node_->directory().current();
-  if (!facts_.restored || FindMember(*members, peer.value) == nullptr) return false;
-  former_.insert(peer.value);
-  size_t voters = 0, former = 0;
-  for (const api::Member& member : *members) {
-    if (member.is_learner) continue;
-    ++voters;
-    former += former_.count(member.id);
+  switch (gatekeeper_.OnRefused(peer, refusal.reason, node_->HasLeader(), SteadyNow())) {
+    case Reaction::kIgnore:
+      return;
+    case Reaction::kShun: {
+      LOG_EVERY_N(ERROR, 100) << kOtherRestoreText << Field("remote-peer-id", Hexadecimal(peer.value));
+      return;
+    }
+    case Reaction::kLeave:
+      return events_.on_removed();
+    case Reaction::kFail:
+      return events_.on_fatal(refusal.text);
+    case Reaction::kJoinAgain:
+      return node_->OnLeftBehind(peer, refusal.continued_from);
   }
-  if (2 * (voters - former) <= voters) return false;
-  incarnations_.Forget(peer);  // its next data directory will have another one
-  LOG_EVERY_N(ERROR, 100) << "a member has the data from before the restore, so it cannot take part: stop it, move its "
-                             "data away, and restore the same file or backup there"
-                          << Field("remote-peer-id", Hexadecimal(peer.value));
-  return true;
 }
 
 std::vector<PeerUrl> PeerNetwork::Advertise() {

@@ -1,6 +1,4 @@
-// Connects a node with the other members: the transport, and everything that decides who may connect.
-//
-//   hello of a peer ──▶ keys ──▶ removed? ──▶ incarnations ──▶ copies ──▶ node
+// Connects a node with the other members: the transport, and the gatekeeper that decides who may connect.
 //
 // It also keeps this member's address up to date. A member that advertises its own address determines it again for every
 // hello. If it has changed, the others accept the new one because of the member's key, and the member publishes it.
@@ -12,15 +10,13 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "server/config/settings.h"
 #include "server/node/node.h"
-#include "server/peer/copies.h"
-#include "server/peer/incarnations.h"
+#include "server/peer/gatekeeper.h"
 #include "server/peer/introductions.h"
 #include "server/peer/member_keys.h"
 #include "server/peer/tcp_transport.h"
@@ -68,10 +64,9 @@ class PeerNetwork {
   Introductions::Environment ForIntroductions(Loop& background);
   TransportEvents MakeEvents();
   // On the transport's thread:
-  std::optional<Refusal> WasLeftBehind(raft::NodeId peer) const;
-  std::optional<Refusal> Admit(const Hello& hello);
+  std::optional<Refusal> Judge(const Hello& hello, KeyMatch key);
+  bool ListensTo(raft::NodeId peer) const;
   void OnRefused(raft::NodeId peer, const Refusal& refusal);
-  bool HasFormerData(raft::NodeId peer);
   std::vector<PeerUrl> Advertise();
 
   std::vector<api::Member> WithOwnKey(std::vector<api::Member> members) const;
@@ -91,16 +86,12 @@ class PeerNetwork {
   Events events_;
 
   MemberKeys keys_;
-  Incarnations incarnations_;
+  Gatekeeper gatekeeper_;
   Introductions introductions_;
   bool publishing_ = false;
   std::atomic<bool> was_reached_{false};  // a member has connected to this one
 
   // Owned by the transport's thread:
-  Copies copies_;
-  std::optional<MonotonicTime> copy_since_;  // first and last refusal as a copy, without a longer gap
-  MonotonicTime copy_last_;
-  std::set<uint64_t> former_;  // members that refuse this one, perhaps because they have the data of the former cluster
   std::vector<std::string> advertised_;
 };
 

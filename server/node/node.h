@@ -35,6 +35,7 @@
 #include "server/node/space_alarm.h"
 #include "server/replica/auto_compactor.h"
 #include "server/replica/command_format.h"
+#include "server/replica/peer_standing.h"
 #include "server/replica/proposer.h"
 #include "server/replica/replica.h"
 #include "server/replica/snapshot_exchange.h"
@@ -87,12 +88,16 @@ class Node final : public api::Backend {
   // `by` refused this member, because its cluster continued without it from this entry on.
   void OnLeftBehind(raft::NodeId by, raft::LogEnd continued_from);
   // The other members refuse this one, because they have removed it. Its own log may never say so, so whoever asked this
-  // member for the removal is answered now.
+  // member for the removal is answered now. It takes no part in elections any more.
   void OnRemoved();
   void SetSilent(bool silent) { replica_.driver.SetSilent(silent); }  // see RaftDriver; on the raft loop
   // The newest configuration has no other voter. Call it before Start.
   bool VotesAlone() const;
   absl::Status CheckPeerFormat(raft::NodeId peer, uint8_t readable) const { return format_.CheckPeer(peer, readable); }
+  PeerStanding StandingOf(raft::NodeId peer, uint8_t readable) const {
+    return {directory().WasRemoved(peer.value), directory().ContinuedWithout(peer.value),
+            CheckPeerFormat(peer, readable)};
+  }
 
   const Directory& directory() const { return membership_.directory; }
   ClusterControl& control() { return membership_; }

@@ -175,6 +175,7 @@ void Node::OnRemoved() {
     std::vector<api::Member> rest = *membership_.directory.current();
     std::erase_if(rest, [this](const api::Member& member) { return member.id == options_.member_id; });
     replica_.driver.OnRemoved(std::move(rest));
+    replica_.driver.SetSilent(true);
   });
 }
 

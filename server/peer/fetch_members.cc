@@ -17,6 +17,7 @@ absl::StatusOr<ClusterMembers> Ask(const PeerUrl& url, const std::optional<TlsOp
   REGENT_ASSIGN_OR_RETURN(const Frame frame, connection.Receive(deadline));
   if (frame.kind == FrameKind::kMembers) return DecodeMembers(frame.payload);
   if (frame.kind == FrameKind::kKeyedMembers) return DecodeKeyedMembers(frame.payload);
+  if (frame.kind == FrameKind::kRestoredMembers) return DecodeRestoredMembers(frame.payload);
   return absl::UnavailableError("unexpected answer");
 }
 

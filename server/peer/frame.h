@@ -29,11 +29,12 @@ enum class FrameKind : uint8_t {
   kHello = 1,
   kWelcome = 2,
   kRefusal = 3,
-  kRaftMessage = 4,   // message_codec.h
-  kNote = 5,          // note_codec.h
-  kMembers = 6,       // hello.h
-  kJoin = 7,          // join_requests.h
-  kKeyedMembers = 8,  // hello.h
+  kRaftMessage = 4,      // message_codec.h
+  kNote = 5,             // note_codec.h
+  kMembers = 6,          // hello.h
+  kJoin = 7,             // join_requests.h
+  kKeyedMembers = 8,     // hello.h
+  kRestoredMembers = 9,  // hello.h
 };
 
 inline constexpr size_t kFrameHeaderBytes = 8;

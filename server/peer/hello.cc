@@ -89,7 +89,7 @@ std::string EncodeHello(const Hello& hello) {
   AppendU16(frame, hello.version_min);
   AppendU16(frame, hello.version_max);
   frame.push_back(static_cast<char>(hello.lane));
-  AppendU64(frame, hello.cluster_id);
+  AppendU64(frame, hello.cluster_id ^ hello.origin);
   AppendU64(frame, hello.from.value);
   AppendU64(frame, hello.to.value);
   AppendUrls(frame, hello.urls);
@@ -97,6 +97,7 @@ std::string EncodeHello(const Hello& hello) {
   frame.push_back(static_cast<char>(hello.command_format));
   AppendU64(frame, hello.last_index.value);
   AppendU64(frame, hello.process);
+  if (hello.origin != 0) AppendU64(frame, hello.origin);
   EndFrame(frame);
   return frame;
 }
@@ -130,7 +131,8 @@ std::string EncodeMembers(const ClusterMembers& all) {
 }
 
 std::string EncodeKeyedMembers(const ClusterMembers& all) {
-  std::string frame = BeginFrame(FrameKind::kKeyedMembers);
+  std::string frame = BeginFrame(all.origin == 0 ? FrameKind::kKeyedMembers : FrameKind::kRestoredMembers);
+  if (all.origin != 0) AppendU64(frame, all.origin);
   api::AppendVarint(frame, all.cluster_id);
   api::AppendVarint(frame, all.members.size());
   std::vector<api::Member> unkeyed = all.members;
@@ -161,6 +163,13 @@ absl::StatusOr<ClusterMembers> DecodeKeyedMembers(std::string_view payload) {
   if (members.size() != keys.size()) return absl::InvalidArgumentError("a member list with a wrong number of keys");
   for (size_t i = 0; i < keys.size(); ++i) members[i].key = std::move(keys[i]);
   return ClusterMembers{.cluster_id = cluster_id, .members = std::move(members)};
+}
+
+absl::StatusOr<ClusterMembers> DecodeRestoredMembers(std::string_view payload) {
+  if (payload.size() < sizeof(uint64_t)) return absl::InvalidArgumentError("truncated member list");
+  REGENT_ASSIGN_OR_RETURN(ClusterMembers all, DecodeKeyedMembers(payload.substr(sizeof(uint64_t))));
+  all.origin = storage::GetU64(payload.data());
+  return all;
 }
 
 absl::StatusOr<Hello> DecodeHello(std::string_view payload) {
@@ -196,6 +205,11 @@ absl::StatusOr<Hello> DecodeHello(std::string_view payload) {
   if (payload.size() < 2 * sizeof(uint64_t)) return absl::InvalidArgumentError("truncated hello");
   hello.last_index = {storage::GetU64(payload.data())};
   hello.process = storage::GetU64(payload.data() + sizeof(uint64_t));
+  payload.remove_prefix(2 * sizeof(uint64_t));
+  if (payload.empty()) return hello;
+  if (payload.size() < sizeof hello.origin) return absl::InvalidArgumentError("truncated hello");
+  hello.origin = storage::GetU64(payload.data());
+  hello.cluster_id ^= hello.origin;
   return hello;
 }
 

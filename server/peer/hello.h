@@ -7,13 +7,17 @@
 //
 //   hello     "REGENT PEER\n", version_min u16, version_max u16, lane u8, cluster u64, from u64, to u64, urls,
 //             incarnation u64 of the sender (optional), command_format u8 (optional), last_index u64 and process u64
-//             (optional, together); all numbers little-endian
+//             (optional, together), origin u64 (only if it is not 0); all numbers little-endian
 //   urls      count u8, then per URL: flags u8 (1 TLS, 2 unix socket), port u16, length u16, host or path; optional
 //   welcome   version u16, command_format u8 (optional)
 //   refusal   reason u8, then for reason 6: term u64, index u64; text
 //   members   cluster ID as a varint, then the encoded MemberBootstrapRequest command (storage/state/command.h)
 //   keyed     cluster ID as a varint, number of members as a varint, the key of each (its length as a varint, then its
 //             bytes), then the command as above. Sent instead of `members` if the hello's command_format is 2 or more
+//   restored  origin u64, then as `keyed`. Sent instead of both if the origin is not 0
+//
+// The hello's field `cluster` is the cluster ID xor the origin. So a program that knows no origins takes the sender for a
+// member of another cluster, and never tells it to end.
 //
 // Later versions may append fields, which earlier versions skip. The fields above never change. Each side sends the
 // range of versions that it supports, so members of adjacent versions find a common one.
@@ -67,6 +71,7 @@ struct Hello {
   // Both reveal a copied data directory (copies.h).
   raft::Index last_index;  // of the sender's log when its process started
   uint64_t process = 0;    // random number of the sender's process; 0: a version that sends none
+  uint64_t origin = 0;     // storage::NodeFacts::origin
   bool operator==(const Hello&) const = default;
 };
 
@@ -79,6 +84,7 @@ struct Welcome {
 struct ClusterMembers {
   uint64_t cluster_id = 0;
   std::vector<api::Member> members;
+  uint64_t origin = 0;
 };
 
 enum class RefusalReason : uint8_t {
@@ -94,6 +100,7 @@ enum class RefusalReason : uint8_t {
   kTryAgain = 9,        // to a newcomer: the request failed for a reason that will pass
   kUnknownMember = 10,  // the receiver does not know the sender yet, and asks other members (introductions.h)
   kOlderCopy = 11,      // the sender has an older copy of its member's data directory (copies.h)
+  kOrigin = 12,         // the same cluster ID, but not the same restore
 };
 
 struct Refusal {
@@ -107,11 +114,12 @@ std::string EncodeHello(const Hello& hello);
 std::string EncodeWelcome(const Welcome& welcome);
 std::string EncodeRefusal(const Refusal& refusal);
 std::string EncodeMembers(const ClusterMembers& all);
-std::string EncodeKeyedMembers(const ClusterMembers& all);
+std::string EncodeKeyedMembers(const ClusterMembers& all);  // `keyed` or `restored`
 
 // Each decodes the payload of a frame. Errors: InvalidArgument.
 absl::StatusOr<ClusterMembers> DecodeMembers(std::string_view payload);
 absl::StatusOr<ClusterMembers> DecodeKeyedMembers(std::string_view payload);
+absl::StatusOr<ClusterMembers> DecodeRestoredMembers(std::string_view payload);
 absl::StatusOr<Hello> DecodeHello(std::string_view payload);
 absl::StatusOr<Welcome> DecodeWelcome(std::string_view payload);
 Refusal DecodeRefusal(std::string_view payload);

@@ -93,6 +93,11 @@ void Incoming::OnHello(std::string_view payload) {
   if (!hello.ok()) return Drop(std::string(hello.status().message()));
   if (hello->lane == Lane::kMembers) return AnswerMembers(*hello);
   if (hello->lane == Lane::kJoin) {
+    if (options_.origin != 0 && hello->version_max < storage::kPeerVersionWithOrigin) {
+      stream_.Write(
+          EncodeRefusal({RefusalReason::kVersion, "a newer version of Regent restored it: upgrade this node"}));
+      return Drop("a newcomer's version is too old for a restored cluster");
+    }
     joining_ = Joining::kHello;
     return;
   }
@@ -117,8 +122,9 @@ void Incoming::AnswerMembers(const Hello& hello) {
     return Drop("a process whose key no member has asked for the member list");
   }
   if (environment_.events.members) {
-    const ClusterMembers all{.cluster_id = options_.cluster_id, .members = environment_.events.members()};
-    stream_.Write(hello.command_format >= 2 ? EncodeKeyedMembers(all) : EncodeMembers(all));
+    const ClusterMembers all{
+        .cluster_id = options_.cluster_id, .members = environment_.events.members(), .origin = options_.origin};
+    stream_.Write(hello.command_format >= 2 || all.origin != 0 ? EncodeKeyedMembers(all) : EncodeMembers(all));
   }
   state_ = State::kDropped;
 }
@@ -140,45 +146,9 @@ bool Incoming::HasListedKey() const {
   return options_.keys != nullptr && !key_.empty() && options_.keys->Compare(hello_->from, key_) == KeyMatch::kSameKey;
 }
 
-std::optional<Refusal> Incoming::JudgeKey(const Hello& hello) const {
-  if (options_.keys == nullptr || key_.empty()) return std::nullopt;
-  const KeyMatch match = options_.keys->Compare(hello.from, key_);
-  if (match == KeyMatch::kOtherKey) return Refusal{RefusalReason::kForgot, OtherKeyText(hello.from.value)};
-  if (match != KeyMatch::kUnknownMember) return std::nullopt;
-  return Refusal{RefusalReason::kUnknownMember, "this member does not know member " + Hexadecimal(hello.from.value) +
-                                                    " yet, and asks the others for it"};
-}
-
 std::optional<Refusal> Incoming::Judge(const Hello& hello) const {
-  if (hello.cluster_id != options_.cluster_id) {
-    return Refusal{RefusalReason::kCluster, "this member belongs to cluster " + Hexadecimal(options_.cluster_id) +
-                                                ", not to " + Hexadecimal(hello.cluster_id)};
-  }
-  if (environment_.events.was_left_behind) {
-    if (std::optional<Refusal> refusal = environment_.events.was_left_behind(hello.from)) return refusal;
-  }
-  if (hello.to != options_.self) {
-    return Refusal{RefusalReason::kNotMe,
-                   "this is member " + Hexadecimal(options_.self.value) + ", not " + Hexadecimal(hello.to.value)};
-  }
-  if (hello.from == options_.self) return Refusal{RefusalReason::kOther, "the sender uses this member's own ID"};
-  if (!CommonVersion(hello).has_value()) {
-    return Refusal{RefusalReason::kVersion,
-                   absl::StrCat("this member supports the protocol versions ", kPeerVersionMin, " to ", kPeerVersionMax,
-                                ", the sender ", hello.version_min, " to ", hello.version_max)};
-  }
-  if (hello.lane != Lane::kRaft && hello.lane != Lane::kBulk) return Refusal{RefusalReason::kOther, "unknown lane"};
-  if (environment_.events.check_format) {
-    const absl::Status readable = environment_.events.check_format(hello.from, hello.command_format);
-    if (!readable.ok()) return Refusal{RefusalReason::kVersion, std::string(readable.message())};
-  }
-  const std::optional<Refusal> by_key = JudgeKey(hello);
-  if (by_key.has_value() && by_key->reason != RefusalReason::kUnknownMember) return by_key;
-  // This refuses a removed member, whose key is no longer listed.
-  if (environment_.events.admit) {
-    if (const std::optional<Refusal> refusal = environment_.events.admit(hello)) return refusal;
-  }
-  return by_key;
+  const bool has_key = options_.keys != nullptr && !key_.empty();
+  return environment_.events.judge(hello, has_key ? options_.keys->Compare(hello.from, key_) : KeyMatch::kNotListed);
 }
 
 void Incoming::OnRaftMessage(std::string_view payload) {

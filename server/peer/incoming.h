@@ -57,7 +57,6 @@ class Incoming {
   void OnHello(std::string_view payload);
   void AnswerMembers(const Hello& hello);
   void OnJoin(const Frame& frame);
-  std::optional<Refusal> JudgeKey(const Hello& hello) const;
   std::optional<Refusal> Judge(const Hello& hello) const;
   void OnRaftMessage(std::string_view payload);
   void OnNote(std::string_view payload);

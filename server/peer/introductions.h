@@ -35,6 +35,7 @@ class Introductions {
     // Receives all known members after each change: those of SetMembers, and the introduced ones.
     std::function<void(const std::vector<api::Member>&)> on_members;
     PeerMutants mutants = {};
+    uint64_t origin = 0;  // answers with another one are ignored
   };
 
   explicit Introductions(Environment environment) : environment_(std::move(environment)) {}

@@ -21,16 +21,19 @@ absl::Status FromRefusal(const Refusal& refusal) {
 
 absl::StatusOr<JoinAnswer> ReadAnswer(const Frame& frame, const std::string& own_key) {
   if (frame.kind == FrameKind::kRefusal) return FromRefusal(DecodeRefusal(frame.payload));
-  if (frame.kind != FrameKind::kKeyedMembers)
+  const bool is_restored = frame.kind == FrameKind::kRestoredMembers;
+  if (frame.kind != FrameKind::kKeyedMembers && !is_restored)
     return absl::FailedPreconditionError("the member sent an unexpected answer");
-  REGENT_ASSIGN_OR_RETURN(ClusterMembers all, DecodeKeyedMembers(frame.payload));
+  REGENT_ASSIGN_OR_RETURN(ClusterMembers all,
+                          is_restored ? DecodeRestoredMembers(frame.payload) : DecodeKeyedMembers(frame.payload));
   const auto own = std::find_if(all.members.begin(), all.members.end(),
                                 [&](const api::Member& member) { return member.key == own_key; });
   if (own == all.members.end()) {
     return absl::FailedPreconditionError("the member sent a list without this node");
   }
   const uint64_t id = own->id;
-  return JoinAnswer{.cluster_id = all.cluster_id, .member_id = id, .members = std::move(all.members)};
+  return JoinAnswer{
+      .cluster_id = all.cluster_id, .member_id = id, .members = std::move(all.members), .origin = all.origin};
 }
 
 }  // namespace

@@ -84,9 +84,10 @@ void HandleJoin(std::string_view payload, const std::string& key, const Transpor
         {.reason = RefusalReason::kKeyInUse, .text = "a member of the cluster already has the key of this machine"}));
   }
   request->key = key;
-  events.on_join(*std::move(request), [answer = std::move(answer)](const absl::StatusOr<JoinAnswer>& joined) {
+  events.on_join(*std::move(request), [answer = std::move(answer),
+                                       origin = options.origin](const absl::StatusOr<JoinAnswer>& joined) {
     if (!joined.ok()) return answer(EncodeRefusal(RefusalFor(joined.status())));
-    answer(EncodeKeyedMembers({.cluster_id = joined->cluster_id, .members = joined->members}));
+    answer(EncodeKeyedMembers({.cluster_id = joined->cluster_id, .members = joined->members, .origin = origin}));
   });
 }
 

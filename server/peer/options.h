@@ -15,6 +15,7 @@
 #include "server/net/tls.h"
 #include "server/peer/hello.h"
 #include "server/peer/member_keys.h"
+#include "server/peer/mutants.h"
 #include "server/peer/peer_url.h"
 #include "server/replica/join_request.h"
 #include "server/replica/peer_note.h"
@@ -22,14 +23,9 @@
 
 namespace regent::server {
 
-// Planted bugs (raft/planted_bug.h).
-struct PeerMutants {
-  bool public_key_as_token = false;  // a request to join may contain a public key instead of a token's secret
-  bool no_introductions = false;     // a returning member does not ask for members that joined while it was away
-};
-
 struct TransportOptions {
   uint64_t cluster_id = 0;
+  uint64_t origin = 0;  // storage::NodeFacts::origin
   raft::NodeId self;
   uint64_t incarnation = 0;  // of the data directory; sent to the others (incarnations.h)
   std::vector<PeerUrl> listen;
@@ -78,14 +74,10 @@ struct TransportEvents {
   std::function<void(raft::NodeId)> on_peer_gone;
   // A peer refused this member's hello. If null, the refusal is only logged.
   std::function<void(raft::NodeId peer, const Refusal&)> on_refused;
-  // The refusal for a member without which the cluster continued (server/members/left_behind.h); nullopt for all others. It
-  // comes before all other refusals, because such a member must not go on, whichever member it was looking for. May be null.
-  std::function<std::optional<Refusal>(raft::NodeId peer)> was_left_behind;
-  // Decides on the hello of a peer of this cluster: returns a refusal, or nullopt to accept it. If null, all are
-  // accepted.
-  std::function<std::optional<Refusal>(const Hello&)> admit;
-  // Whether this member may exchange messages with a peer that reads command formats up to `readable`. Called for both
-  // directions, and again after SetPeers. If null, it may.
+  // Decides on a hello (gatekeeper.h): returns a refusal, or nullopt to accept it. Called again after SetPeers.
+  std::function<std::optional<Refusal>(const Hello&, KeyMatch)> judge;
+  // Whether this member may exchange messages with a peer that reads command formats up to `readable`. Called for
+  // outgoing connections, and again after SetPeers. If null, it may.
   std::function<absl::Status(raft::NodeId peer, uint8_t readable)> check_format;
   // The member list, for processes that may ask for it (member_keys.h). If null, such requests get no answer.
   std::function<std::vector<api::Member>()> members;

@@ -226,7 +226,8 @@ void Outgoing::Greet(MonotonicTime now) {
                                          .incarnation = options_.incarnation,
                                          .command_format = options_.command_format,
                                          .last_index = options_.last_index,
-                                         .process = options_.process});
+                                         .process = options_.process,
+                                         .origin = options_.origin});
   bool sent = false;
   std::string error;
   {

@@ -24,6 +24,7 @@ struct JoinAnswer {
   uint64_t cluster_id = 0;
   uint64_t member_id = 0;            // of the newcomer
   std::vector<api::Member> members;  // all members with their keys, the newcomer included
+  uint64_t origin = 0;               // storage::NodeFacts::origin; the network adds it
 };
 
 using JoinDone = absl::AnyInvocable<void(absl::StatusOr<JoinAnswer>)>;

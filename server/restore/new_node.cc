@@ -11,8 +11,11 @@
 #include "glog/logging.h"
 #include "server/members/bootstrap.h"
 #include "storage/disk/checked_file.h"
+#include "storage/disk/hex.h"
 #include "storage/disk/layout.h"
+#include "storage/disk/log_bytes.h"
 #include "storage/disk/posix_files.h"
+#include "storage/etcd_file/sha256.h"
 #include "storage/log/log_store.h"
 #include "storage/state/detached_store.h"
 #include "storage/state/state_machine.h"
@@ -41,16 +44,27 @@ absl::Status BuildLog(storage::Files& files, const storage::DataFolder& folder, 
   return log->Reset(kFirstIndex, storage::kImportedTerm);
 }
 
-absl::Status BuildStore(const storage::DataFolder& folder, const NewNode& node, FillStore fill) {
+// Members that restore the same data derive the same origin. A single member need not agree with anybody, so each of its
+// restores gets another one.
+uint64_t DeriveOrigin(const storage::StateMachine& store, const NewNode& node) {
+  storage::Sha256 hash;
+  hash.Add(storage::ToHex(store.digest()) + std::to_string(store.view()->revision().value));
+  if (node.members.size() == 1) hash.Add(storage::ToHex(node.facts.incarnation));
+  return storage::GetU64(hash.Finish().data()) | 1;
+}
+
+// Returns the origin.
+absl::StatusOr<uint64_t> BuildStore(const storage::DataFolder& folder, const NewNode& node, FillStore fill) {
   REGENT_ASSIGN_OR_RETURN(const std::shared_ptr<storage::Engine> engine,
                           fill(folder.store_path(), folder.store_generation()));
   REGENT_ASSIGN_OR_RETURN(const std::unique_ptr<storage::StateMachine> machine,
                           storage::StateMachine::Open(engine, {}));
+  const uint64_t origin = DeriveOrigin(*machine, node);
   const std::array<raft::Entry, 1> first = {MakeBootstrapEntry(node.members, kFirstIndex)};
   machine->Apply(first, nullptr);
   REGENT_ASSIGN_OR_RETURN(const raft::Index durable, machine->Flush());
   CHECK_EQ(durable.value, kFirstIndex.value);
-  return absl::OkStatus();
+  return origin;
 }
 
 absl::Status Build(storage::Files& files, const NewNode& node, FillStore fill) {
@@ -62,8 +76,8 @@ absl::Status Build(storage::Files& files, const NewNode& node, FillStore fill) {
   }
   storage::NodeFacts facts = node.facts;
   facts.restored = true;
+  REGENT_ASSIGN_OR_RETURN(facts.origin, BuildStore(*folder, node, fill));
   REGENT_RETURN_IF_ERROR(folder->Claim(facts));
-  REGENT_RETURN_IF_ERROR(BuildStore(*folder, node, fill));
   REGENT_RETURN_IF_ERROR(BuildLog(files, *folder, node));
   return folder->Complete();
 }

@@ -189,14 +189,16 @@ absl::Status DataFolder::ReadIdentity() {
     rest.remove_prefix(std::min(line.size() + 1, rest.size()));
     const std::string_view word = line.substr(0, line.find(' '));
     const std::string_view value = line.substr(std::min(word.size() + 1, line.size()));
-    if (word == "format" && value != kFolderFormat) {
+    if (word == "format" && value != kFolderFormat && value != kFolderFormatWithOrigin) {
       return absl::FailedPreconditionError("data directory " + options_.data_dir + " has format version " +
                                            std::string(value) + ", this program knows version " +
-                                           std::string(kFolderFormat) + ": start the version of Regent that wrote it");
+                                           std::string(kFolderFormatWithOrigin) +
+                                           ": start the version of Regent that wrote it");
     }
     if (word == "cluster") facts.identity.cluster_id = FromHex(value).value_or(0);
     if (word == "node") facts.identity.node_id = FromHex(value).value_or(0);
     if (word == "incarnation") facts.incarnation = FromHex(value).value_or(0);
+    if (word == "origin") facts.origin = FromHex(value).value_or(0);
     if (word == "name") facts.name = std::string(value);
     if (word == "complete") complete_ = value == "1";
     if (word == "restored") facts.restored = value == "1";
@@ -342,11 +344,13 @@ absl::Status DataFolder::RemoveOldStores() {
 }
 
 absl::Status DataFolder::WriteIdentity() {
-  return Replace(layout::kIdentity, std::string(kTitle) + "format " + std::string(kFolderFormat) + "\ncluster " +
-                                        ToHex(facts_->identity.cluster_id) + "\nnode " +
-                                        ToHex(facts_->identity.node_id) + "\nincarnation " +
-                                        ToHex(facts_->incarnation) + "\nname " + facts_->name + "\ncomplete " +
-                                        (complete_ ? "1" : "0") + "\n" + (facts_->restored ? "restored 1\n" : ""));
+  const bool has_origin = facts_->origin != 0;
+  return Replace(layout::kIdentity,
+                 std::string(kTitle) + "format " + std::string(has_origin ? kFolderFormatWithOrigin : kFolderFormat) +
+                     "\ncluster " + ToHex(facts_->identity.cluster_id) + "\nnode " + ToHex(facts_->identity.node_id) +
+                     "\nincarnation " + ToHex(facts_->incarnation) + "\nname " + facts_->name + "\ncomplete " +
+                     (complete_ ? "1" : "0") + "\n" + (facts_->restored ? "restored 1\n" : "") +
+                     (has_origin ? "origin " + ToHex(facts_->origin) + "\n" : ""));
 }
 
 absl::Status DataFolder::Replace(const std::string& name, const std::string& lines) {

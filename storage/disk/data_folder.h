@@ -1,8 +1,9 @@
 // The data directory of a node: its owner, and the lock that admits one process at a time. layout.h lists its names.
 //
-//   identity      := "regent data folder\n" "format 1\n" fact* checksum
+//   identity      := "regent data folder\n" "format " ("1" | "2") "\n" fact* checksum
 //   fact          := name " " value "\n"        cluster, node and incarnation (16 hex digits), name (no line break),
-//                                               complete (0 or 1), restored (1; otherwise missing)
+//                                               complete (0 or 1), restored (1; otherwise missing),
+//                                               origin (16 hex digits; in format 2, and only there)
 //   store-current := "store-" 16 hex digits "\n" checksum
 //   removed       := "regent removed\n" ("key " 64 hex digits "\n")* checksum
 //   checksum      see checked_file.h
@@ -44,6 +45,9 @@ struct NodeFacts {
   uint64_t incarnation = 0;
   // The data comes from a backup, a snapshot file or an etcd. Members of the former cluster may have the same ids.
   bool restored = false;
+  // Tells a restored cluster from others with the same ids. All its members have it, also those that join later. 0: the
+  // cluster began empty, or was restored by a version without origins.
+  uint64_t origin = 0;
   bool operator==(const NodeFacts&) const = default;
 };
 

@@ -41,6 +41,7 @@ void Handle(const server::Frame& frame) {
   if (frame.kind == server::FrameKind::kWelcome) return (void)server::DecodeWelcome(frame.payload);
   if (frame.kind == server::FrameKind::kMembers) return (void)server::DecodeMembers(frame.payload);
   if (frame.kind == server::FrameKind::kKeyedMembers) return (void)server::DecodeKeyedMembers(frame.payload);
+  if (frame.kind == server::FrameKind::kRestoredMembers) return (void)server::DecodeRestoredMembers(frame.payload);
   if (frame.kind == server::FrameKind::kJoin) return HandleRequestToJoin(frame.payload);
   if (frame.kind == server::FrameKind::kNote) {
     const auto note = server::DecodeNote(frame.payload);

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "server/peer/refusal_rules.h"
 #include "server/peer/tcp_transport.h"
 #include "server/runtime/metrics.h"
 #include "server/runtime/mutex.h"
@@ -40,6 +41,7 @@ class Member {
     options.unconfirmed_max = std::chrono::minutes(1);
     options.hello_timeout = std::chrono::minutes(1);
     if (change) change(options);
+    own_ = {.cluster_id = options.cluster_id, .origin = options.origin, .id = options.self};
     auto opened = server::TcpTransport::Open(std::move(options), metrics_);
     if (!opened.ok()) {
       ADD_FAILURE() << opened.status();
@@ -52,7 +54,12 @@ class Member {
   void Start(std::function<std::optional<server::Refusal>(const server::Hello&)> admit = nullptr,
              std::function<absl::Status(raft::NodeId, uint8_t)> check_format = nullptr) {
     server::TransportEvents events = Events();
-    events.admit = std::move(admit);
+    events.judge = [this, admit, check_format](const server::Hello& hello, server::KeyMatch key) {
+      server::KnownSender sender{.key = key};
+      if (check_format) sender.standing.format = check_format(hello.from, hello.command_format);
+      const std::optional<server::Refusal> refusal = server::JudgeHello(own_, sender, hello);
+      return refusal.has_value() || !admit ? refusal : admit(hello);
+    };
     events.check_format = std::move(check_format);
     transport_->Start(std::move(events));
   }
@@ -79,6 +86,8 @@ class Member {
                   last_refusal_ = refusal;
                   ++refusals_;
                 },
+            .judge = [this](const server::Hello& hello,
+                            server::KeyMatch key) { return server::JudgeHello(own_, {.key = key}, hello); },
             .members =
                 [] {
                   return std::vector<api::Member>{
@@ -119,6 +128,7 @@ class Member {
 
  private:
   const raft::NodeId id_;
+  server::OwnFacts own_;
   server::Metrics metrics_;
   server::Mutex mutex_;
   std::atomic<int> refusals_{0};

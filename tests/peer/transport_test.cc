@@ -159,11 +159,11 @@ TEST(TransportTest, AnAddressThatBelongsToAnotherMemberIsDetected) {
 TEST(TransportTest, ALostMemberIsToldSoEvenIfItLooksForAnotherMember) {
   Member a(1), lost(2);
   server::TransportEvents events = a.Events();
-  events.was_left_behind = [](raft::NodeId peer) -> std::optional<server::Refusal> {
-    if (peer.value != 2) return std::nullopt;
-    return server::Refusal{.reason = server::RefusalReason::kRecovered, .text = "recovered"};
+  events.judge = [](const Hello& hello, server::KeyMatch) {
+    const server::PeerStanding standing{.continued_without = raft::LogEnd{},
+                                        .format = absl::FailedPreconditionError("too old")};
+    return server::JudgeHello({.cluster_id = hello.cluster_id, .id = {1}}, {.standing = standing}, hello);
   };
-  events.check_format = [](raft::NodeId, uint8_t) { return absl::FailedPreconditionError("too old"); };
   a.transport().Start(std::move(events));
   lost.Start();
   lost.transport().SetPeers({{{9}, {a.url()}}});
