@@ -38,6 +38,8 @@
 #include "server/runtime/printable.h"
 #include "server/runtime/server_log.h"
 #include "server/server.h"
+#include "server/start/survey.h"
+#include "storage/disk/posix_files.h"
 
 namespace regent::server {
 namespace {
@@ -287,6 +289,8 @@ int Main(int argc, char** argv) {
     return EXIT_SUCCESS;
   }
   flags.settings.command_line.assign(argv, argv + argc);
+  storage::ReadOnlyPosixFiles files;
+  KeepStoredMode(Survey(files, DataDirectory(flags.settings), flags.settings.wal_dir), flags);
   if (const absl::Status set = SetHealingDefaults(ThisMachine(), flags); !set.ok()) {
     return FailWithDefaultLog({UsageError::kBadValue, std::string(set.message())});
   }

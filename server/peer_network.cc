@@ -17,7 +17,6 @@
 namespace regent::server {
 namespace {
 
-constexpr std::chrono::milliseconds kAskForIntroduction{500};
 constexpr Duration kReachedWithin = std::chrono::seconds(10);
 constexpr Duration kPublishAddressAgain = std::chrono::seconds(1);
 
@@ -85,7 +84,8 @@ Introductions::Environment PeerNetwork::ForIntroductions(Loop& background) {
           .asking = background,
           .ask =
               [this](const api::Member& member) {
-                return FetchMembers(ParsePeerUrls(member.peer_urls), tls_, kAskForIntroduction, member.key);
+                return FetchMembers(ParsePeerUrls(member.peer_urls), tls_, PatienceForMemberList(settings_),
+                                    member.key);
               },
           .was_removed = [this](uint64_t member) { return node_->directory().WasRemoved(member); },
           .on_members =

@@ -12,7 +12,6 @@
 #include <system_error>
 #include <utility>
 
-#include "absl/strings/escaping.h"
 #include "api/contract/status_macros.h"
 #include "server/cli/control_client.h"
 #include "server/cli/service.h"
@@ -28,6 +27,7 @@
 #include "server/runtime/clock.h"
 #include "server/runtime/printable.h"
 #include "server/runtime/terminal_line.h"
+#include "server/start/survey.h"
 #include "storage/disk/data_folder.h"
 #include "storage/disk/posix_files.h"
 
@@ -78,6 +78,8 @@ bool IsPlain(std::string_view text) {
   });
 }
 
+bool IsWithoutMember(const Surveyed& found) { return found.problem.ok() && !found.owner.has_value(); }
+
 // Steps of a setup. They share the settings of the service.
 class Setup {
  public:
@@ -95,9 +97,11 @@ class Setup {
   std::string data_dir() const { return DirectoryIn(settings_, "ETCD_DATA_DIR", kDataDirectory); }
   std::string name() const;
   absl::StatusOr<ControlResponse> Ask(std::string method, std::string target, std::chrono::seconds timeout) const;
-  std::string ReadMemberFile(const std::string& name) const { return ReadSmallFile(data_dir() + "/member/" + name); }
-  absl::Status CheckJoin();
-  absl::Status ForgetKey() const;
+  std::string wal_dir() const { return DirectoryIn(settings_, "ETCD_WAL_DIR"); }
+  Surveyed Look() const;
+  absl::Status CheckJoin(const Surveyed& found);
+  absl::Status ForgetKey(const Surveyed& found) const;
+  void ForgetReturn() const;
   absl::Status MoveDataAside(std::string_view why) const;
   absl::Status AwaitStart();
 
@@ -119,25 +123,43 @@ absl::Status Setup::ReadSettings() {
   return absl::OkStatus();
 }
 
-// storage/disk/data_folder.h has the formats of the files.
+Surveyed Setup::Look() const {
+  storage::ReadOnlyPosixFiles files;
+  return Survey(files, data_dir(), wal_dir());
+}
+
+// The next server must join through the token: not through the member that a return uses (server/start/returning.h).
+void Setup::ForgetReturn() const {
+  std::error_code ignored;
+  std::filesystem::remove(layout::In(data_dir(), layout::kReturn), ignored);
+}
+
 absl::Status Setup::CheckData() {
   if (joins()) {
     REGENT_ASSIGN_OR_RETURN(plan_.target, ReadJoinAddress(plan_.target));
     REGENT_RETURN_IF_ERROR(ParseJoinTarget(plan_.target).status());
   }
-  if (ReadMemberFile("identity").find("\ncomplete 1\n") == std::string::npos) {
-    if (!joins()) return ForgetKey();
-    // A new token takes precedence over the member through which the node was about to return (server/start/returning.h).
-    std::error_code ignored;
-    if (plan_.target != SettingIn(settings_, "ETCD_JOIN")) std::filesystem::remove(data_dir() + "/return", ignored);
+  const Surveyed found = Look();
+  const bool is_etcds = found.contents == Contents::kEtcd || found.contents == Contents::kEtcdMovedAside;
+  if (is_etcds && !joins()) return absl::OkStatus();
+  if (is_etcds) {
+    return absl::FailedPreconditionError(
+        data_dir() +
+        " has the data of an etcd server. To start a cluster with it, use regent init. To join, move it away first");
+  }
+  if (plan_.moves_data_aside && found.has_member_folder && found.contents != Contents::kNothing)
+    return MoveDataAside("");
+  if (!found.has_member_folder || found.contents == Contents::kNothing || found.contents == Contents::kUnfinished) {
+    if (!joins()) return ForgetKey(found);
+    if (plan_.target != SettingIn(settings_, "ETCD_JOIN")) ForgetReturn();
     return absl::OkStatus();
   }
-  if (joins()) return CheckJoin();
-  if (!ReadMemberFile("removed").empty()) {
+  if (joins()) return CheckJoin(found);
+  if (found.removed_by.has_value()) {
     return absl::FailedPreconditionError(
         "the node of this machine was removed from its cluster. To add it again, use regent join. To start a new "
         "cluster instead, move " +
-        data_dir() + "/member away first");
+        layout::MemberFolder(data_dir()) + " away first");
   }
   if (SettingIn(settings_, "ETCD_JOIN").empty()) return absl::OkStatus();
   return absl::FailedPreconditionError(
@@ -146,12 +168,10 @@ absl::Status Setup::CheckData() {
 
 // A new cluster gets a new key. Otherwise, the nodes of a former cluster of this machine would take its tokens for their own.
 // A node that has data, or is about to join its cluster again (server/start/returning.h), needs the key that it has.
-absl::Status Setup::ForgetKey() const {
+absl::Status Setup::ForgetKey(const Surveyed& found) const {
   const std::string folder = layout::PeerCertificateFolder(data_dir());
   std::error_code ignored;
-  for (const std::string& used : {data_dir() + "/member", data_dir() + "/return"}) {
-    if (std::filesystem::exists(used, ignored)) return absl::OkStatus();
-  }
+  if (found.has_member_folder || found.returning.has_value() || !found.problem.ok()) return absl::OkStatus();
   if (!std::filesystem::exists(SelfKeyPath(folder), ignored)) return absl::OkStatus();
   StopService();
   return RemoveSelfCertificate(folder);
@@ -159,21 +179,23 @@ absl::Status Setup::ForgetKey() const {
 
 // The server ignores --join once it has data, so it would continue in its former cluster. A join may be repeated. The
 // cluster has all data of a node that it has removed.
-absl::Status Setup::CheckJoin() {
-  const std::string removal = ReadMemberFile("removed");
+absl::Status Setup::CheckJoin(const Surveyed& found) {
+  const bool removed = found.removed_by.has_value();
   const bool knows_issuer = HaveSameIssuer(plan_.target, SettingIn(settings_, "ETCD_JOIN"));
-  if (!removal.empty() && (knows_issuer || IsFromThatCluster(removal, plan_.target))) {
+  if (removed && (knows_issuer || IsFromThatCluster(*found.removed_by, plan_.target))) {
     return MoveDataAside("The cluster had removed this node, which joins again as a new one. ");
   }
-  if (removal.empty() && knows_issuer) return absl::OkStatus();
-  if (plan_.moves_data_aside) return MoveDataAside("");
+  if (!found.problem.ok() && found.contents != Contents::kMemberWithoutLog) {
+    return absl::FailedPreconditionError(std::string(found.problem.message()) +
+                                         ". To join without this data, add --move-data-aside, which keeps it.");
+  }
+  if (!removed && knows_issuer) return absl::OkStatus();
   return absl::FailedPreconditionError(
       data_dir() +
-      (removal.empty()
-           ? " has the data of a node already: regent status shows its cluster. If the command is from that "
-             "cluster, run it on another machine. To leave the cluster for another one, add "
-           : " has the data of a node that was removed from its cluster, and the token comes from a member "
-             "that this node did not know. To join anyway, add ") +
+      (!removed ? " has the data of a node already: regent status shows its cluster. If the command is from that "
+                  "cluster, run it on another machine. To leave the cluster for another one, add "
+                : " has the data of a node that was removed from its cluster, and the token comes from a member "
+                  "that this node did not know. To join anyway, add ") +
       "--move-data-aside, which keeps the old data.");
 }
 
@@ -182,24 +204,21 @@ absl::Status Setup::MoveDataAside(std::string_view why) const {
   const auto failed = [](std::string_view reason) {
     return absl::FailedPreconditionError("cannot move the old data aside: " + std::string(reason));
   };
-  const std::string wal_dir = DirectoryIn(settings_, "ETCD_WAL_DIR");
   storage::PosixFiles files;
-  std::vector<std::string> damage;
-  const auto folder = storage::DataFolder::OpenToLook(files, {.data_dir = data_dir(), .wal_dir = wal_dir}, &damage);
-  if (!folder.ok()) return failed(std::string(folder.status().message()));
-  if (!(*folder)->facts().has_value()) return failed(damage.empty() ? "its owner is unknown" : damage[0]);
-  const absl::StatusOr<std::string> aside = (*folder)->MoveAside();
+  storage::DataFolder folder(files, {.data_dir = data_dir(), .wal_dir = wal_dir()});
+  absl::Status locked = folder.RefuseForeign();
+  if (locked.ok()) locked = folder.TakeLocks();
+  if (!locked.ok()) return failed(std::string(locked.message()));
+  const absl::StatusOr<std::string> aside = folder.MoveAside();
   if (!aside.ok()) {
     // A flag in the unit is not visible here.
     const bool lacks_log = absl::IsFailedPrecondition(aside.status());
     return failed(std::string(aside.status().message()) +
                   (lacks_log ? ". Set ETCD_WAL_DIR in " + std::string(kServiceSettings) + " instead of the flag" : ""));
   }
-  // The next server must join through the token: not through the member that an earlier return used (server/start/returning.h).
-  std::error_code ignored;
-  std::filesystem::remove(data_dir() + "/return", ignored);
+  ForgetReturn();
   std::cout << why << "The old data is in " << *aside;
-  if (!wal_dir.empty()) std::cout << " and " << wal_dir << aside->substr(aside->rfind('/'));
+  if (!wal_dir().empty()) std::cout << " and " << wal_dir() << aside->substr(aside->rfind('/'));
   std::cout << "\n";
   return absl::OkStatus();
 }
@@ -209,7 +228,7 @@ absl::Status Setup::Configure() {
   SettingChanges changes = {{"ETCD_SELF_HEALING", joins() ? "" : "true"}, {"ETCD_JOIN", plan_.target}};
   if (!plan_.name.empty()) changes.emplace_back("ETCD_NAME", plan_.name);
   if (!plan_.zone.empty()) changes.emplace_back("ETCD_ZONE", plan_.zone);
-  if (joins() || ReadMemberFile("identity").empty()) changes.emplace_back(kClusterState, "");
+  if (joins() || IsWithoutMember(Look())) changes.emplace_back(kClusterState, "");
   const std::string changed = ChangeSettings(settings_, changes);
   has_new_settings_ = changed != settings_.text;
   REGENT_ASSIGN_OR_RETURN(settings_, ParseEnvironmentFile(changed));
@@ -222,8 +241,10 @@ absl::Status Setup::Configure() {
 // The cluster may have removed this node while it was off. Its server learns that only now, and ends.
 absl::Status Setup::Start() {
   const absl::Status started = AwaitStart();
-  if (started.ok() || !joins() || ReadMemberFile("removed").empty()) return started;
-  REGENT_RETURN_IF_ERROR(CheckJoin());
+  if (started.ok() || !joins()) return started;
+  const Surveyed found = Look();
+  if (!found.removed_by.has_value()) return started;
+  REGENT_RETURN_IF_ERROR(CheckJoin(found));
   return AwaitStart();
 }
 
@@ -321,10 +342,9 @@ bool HaveSameIssuer(const std::string& one, const std::string& other) {
   return first.ok() && second.ok() && first->token.issuer_key == second->token.issuer_key;
 }
 
-bool IsFromThatCluster(const std::string& removal, const std::string& target) {
+bool IsFromThatCluster(const std::vector<std::string>& keys, const std::string& target) {
   const absl::StatusOr<JoinTarget> parsed = ParseJoinTarget(target);
-  return parsed.ok() &&
-         removal.find("\nkey " + absl::BytesToHexString(parsed->token.issuer_key) + "\n") != std::string::npos;
+  return parsed.ok() && std::find(keys.begin(), keys.end(), parsed->token.issuer_key) != keys.end();
 }
 
 int RunSetup(std::string_view name, const std::vector<std::string>& arguments) {

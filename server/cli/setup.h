@@ -31,8 +31,7 @@ SetupPlan PlanSetup(std::string_view name, const std::vector<std::string>& argum
 
 // True if both texts, of the form ADDRESS/TOKEN, have tokens from the same member.
 bool HaveSameIssuer(const std::string& one, const std::string& other);
-// True if the token comes from a member of the cluster that removed this machine's node. `removal`: the file `removed`
-// (storage/disk/data_folder.h).
-bool IsFromThatCluster(const std::string& removal, const std::string& target);
+// True if the token comes from a member of the cluster that removed this machine's node. `keys`: Surveyed::removed_by.
+bool IsFromThatCluster(const std::vector<std::string>& keys, const std::string& target);
 
 }  // namespace regent::server

@@ -164,7 +164,8 @@ constexpr auto kTable = std::to_array<Option>({
      "Let the cluster replace lost voters by itself. Only Regent has the flags of this group. They change defaults: "
      "the "
      "name is the host name, members use https on port 2380 and know each other by their keys, clients use the socket "
-     "client/client.sock in the data directory, and http://127.0.0.1:2381 serves metrics and the status page."},
+     "client/client.sock in the data directory, and http://127.0.0.1:2381 serves metrics and the status page. "
+     "The data directory remembers this flag until it is given as false."},
     {"join", kHealing, kActive, &Settings::join,
      "Join the cluster of ADDRESS/TOKEN, as \"regent token\" prints it; @FILE reads it from a file. Ignored once the "
      "member has data. Implies --self-healing."},

@@ -97,7 +97,7 @@ std::string EncodeHello(const Hello& hello) {
   frame.push_back(static_cast<char>(hello.command_format));
   AppendU64(frame, hello.last_index.value);
   AppendU64(frame, hello.process);
-  if (hello.origin != 0) AppendU64(frame, hello.origin);
+  if (hello.version_max >= storage::kPeerVersionWithOrigin) AppendU64(frame, hello.origin);
   EndFrame(frame);
   return frame;
 }
@@ -206,7 +206,7 @@ absl::StatusOr<Hello> DecodeHello(std::string_view payload) {
   hello.last_index = {storage::GetU64(payload.data())};
   hello.process = storage::GetU64(payload.data() + sizeof(uint64_t));
   payload.remove_prefix(2 * sizeof(uint64_t));
-  if (payload.empty()) return hello;
+  if (payload.empty() || hello.version_max < storage::kPeerVersionWithOrigin) return hello;
   if (payload.size() < sizeof hello.origin) return absl::InvalidArgumentError("truncated hello");
   hello.origin = storage::GetU64(payload.data());
   hello.cluster_id ^= hello.origin;

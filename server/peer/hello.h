@@ -7,7 +7,7 @@
 //
 //   hello     "REGENT PEER\n", version_min u16, version_max u16, lane u8, cluster u64, from u64, to u64, urls,
 //             incarnation u64 of the sender (optional), command_format u8 (optional), last_index u64 and process u64
-//             (optional, together), origin u64 (only if it is not 0); all numbers little-endian
+//             (optional, together), origin u64 (if version_max is 2 or more); all numbers little-endian
 //   urls      count u8, then per URL: flags u8 (1 TLS, 2 unix socket), port u16, length u16, host or path; optional
 //   welcome   version u16, command_format u8 (optional)
 //   refusal   reason u8, then for reason 6: term u64, index u64; text

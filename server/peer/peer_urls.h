@@ -23,6 +23,11 @@ inline PeerUrl ToPeerUrl(const Url& url) {
 // Skips URLs that cannot be parsed.
 std::vector<PeerUrl> ParsePeerUrls(const std::vector<std::string>& texts);
 
+// How long to wait for one member's list. The request takes three round trips.
+inline std::chrono::milliseconds PatienceForMemberList(const Settings& settings) {
+  return std::max(std::chrono::milliseconds(500), settings.election_timeout / 2);
+}
+
 // True if this member creates its own certificate. As in etcd, a configured certificate takes precedence.
 inline bool MakesPeerCertificate(const Settings& settings) {
   return settings.peer_auto_tls && settings.peer_cert_file.empty() && settings.peer_key_file.empty();

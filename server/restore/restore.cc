@@ -272,12 +272,4 @@ int RunRestore(const std::vector<std::string>& words) {
   return 1;
 }
 
-absl::Status RefuseInterruptedRestore(storage::Files& files, const std::string& data_dir) {
-  REGENT_ASSIGN_OR_RETURN(const bool interrupted, files.Exists(data_dir + "/" + std::string(layout::kRestoring)));
-  REGENT_ASSIGN_OR_RETURN(const bool in_use, files.Exists(data_dir + "/member"));
-  if (!interrupted || in_use) return absl::OkStatus();
-  return absl::FailedPreconditionError("a restore into the data directory " + data_dir +
-                                       " was interrupted: run regent restore again, with the same arguments");
-}
-
 }  // namespace regent::server

@@ -8,16 +8,11 @@
 #include <string>
 #include <vector>
 
-#include "absl/status/status.h"
 #include "server/restore/restore_arguments.h"
-#include "storage/disk/files.h"
 
 namespace regent::server {
 
 // Runs the command and returns the exit code.
 int RunRestore(const std::vector<std::string>& words);
-
-// FailedPrecondition, with a sentence for the operator, if a restore into the data directory was interrupted.
-absl::Status RefuseInterruptedRestore(storage::Files& files, const std::string& data_dir);
 
 }  // namespace regent::server

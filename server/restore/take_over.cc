@@ -201,6 +201,14 @@ absl::Status BuildFromEtcd(storage::Files& files, const OpenStore& open_store, c
   return absl::OkStatus();
 }
 
+NewNode NodeToTakeOver(const TakeOverOptions& options) {
+  return {.data_dir = options.data_dir,
+          .wal_dir = "",
+          .staging = layout::kTakingOver,
+          .facts = {.identity = {}, .name = options.name, .incarnation = options.incarnation},
+          .members = {}};
+}
+
 absl::Status Finish(storage::Files& files, const NewNode& node) {
   REGENT_RETURN_IF_ERROR(PutInPlace(files, node));
   LOG(WARNING) << "this data directory belongs to Regent now; etcd's files were moved aside, delete them when you no "
@@ -211,28 +219,20 @@ absl::Status Finish(storage::Files& files, const NewNode& node) {
 
 }  // namespace
 
+absl::Status FinishTakeOver(storage::Files& files, const TakeOverOptions& options) {
+  const NewNode node = NodeToTakeOver(options);
+  REGENT_RETURN_IF_ERROR(RefuseSecondBuild(node));
+  return Finish(files, node);
+}
+
 absl::Status TakeOverEtcd(storage::Files& files, const OpenStore& open_store, const TakeOverOptions& options) {
-  NewNode node{.data_dir = options.data_dir,
-               .wal_dir = "",
-               .staging = layout::kTakingOver,
-               .facts = {.identity = {}, .name = options.name, .incarnation = options.incarnation},
-               .members = {}};
+  NewNode node = NodeToTakeOver(options);
   const std::string member = layout::MemberFolder(options.data_dir);
-  const std::string staging = options.data_dir + "/" + std::string(layout::kTakingOver);
+  const std::string staging = layout::In(options.data_dir, layout::kTakingOver);
   const std::string aside = layout::In(options.data_dir, layout::kEtcdAside);
-  REGENT_ASSIGN_OR_RETURN(const bool begun, files.Exists(staging));
-  if (begun) REGENT_RETURN_IF_ERROR(RefuseSecondBuild(node));
-  REGENT_ASSIGN_OR_RETURN(const bool has_member, files.Exists(member));
+  REGENT_RETURN_IF_ERROR(RefuseSecondBuild(node));
   REGENT_ASSIGN_OR_RETURN(const bool is_aside, files.Exists(aside));
-  if (begun && !has_member && is_aside) return Finish(files, node);
-  const bool has_wal_dir = !options.wal_dir.empty() && !IsDefaultLogPlace(options.wal_dir, options.data_dir);
-  const std::string wal_dir = has_wal_dir ? options.wal_dir : member + "/wal";
-  const storage::DataPlaces places{.data = options.data_dir, .wal = wal_dir};
-  REGENT_ASSIGN_OR_RETURN(const bool regents, files.Exists(member + "/identity"));
-  REGENT_ASSIGN_OR_RETURN(const bool has_store, storage::HoldsEtcdStore(files, places));
-  REGENT_ASSIGN_OR_RETURN(const bool has_log, storage::HoldsEtcdLog(files, places));
-  if (regents || !has_store || !has_log) return begun ? RemoveTree(files, staging) : absl::OkStatus();
-  if (has_wal_dir) {
+  if (!options.wal_dir.empty() && !IsDefaultLogPlace(options.wal_dir, options.data_dir)) {
     return Refused(
         absl::FailedPreconditionError(
             "this is not possible with --wal-dir. Save a snapshot with etcdctl snapshot save, and run regent "

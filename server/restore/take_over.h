@@ -36,8 +36,11 @@ struct TakeOverOptions {
   uint64_t incarnation = 0;
 };
 
-// Does nothing if the directory is not etcd's. FailedPrecondition: the directory is refused. DataLoss: etcd's files are
+// REQUIRES: the directory is etcd's. FailedPrecondition: the directory is refused. DataLoss: etcd's files are
 // damaged.
 absl::Status TakeOverEtcd(storage::Files& files, const OpenStore& open_store, const TakeOverOptions& options);
+
+// Step 4 alone.
+absl::Status FinishTakeOver(storage::Files& files, const TakeOverOptions& options);
 
 }  // namespace regent::server

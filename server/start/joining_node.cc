@@ -18,6 +18,7 @@ namespace {
 constexpr std::chrono::seconds kAnswerTimeout{15};  // the cluster may have to elect a leader first
 constexpr std::chrono::seconds kReachTimeout{60};
 constexpr std::chrono::milliseconds kPauseBetween{900};
+constexpr int kNameFreeAfter = 13;  // election timeouts; see server/members/join_rules.h
 
 JoinRequest MakeRequest(const Settings& settings) {
   JoinRequest request{.name = settings.name, .zone = settings.zone};
@@ -48,11 +49,12 @@ absl::Status ReplaceKey(const Settings& settings) {
 
 absl::Status CheckJoinTarget(const Settings& settings, storage::Files& files) {
   if (settings.join.empty()) return absl::OkStatus();
-  for (const char* name : {"/return", "/member"}) {  // with one of them (returning.h), the file of --join may be gone
-    const absl::StatusOr<bool> exists = files.Exists(DataDirectory(settings) + name);
+  for (const char* name :
+       {layout::kReturn, layout::kMember}) {  // with one of them (returning.h), the file of --join may be gone
+    const absl::StatusOr<bool> exists = files.Exists(layout::In(DataDirectory(settings), name));
     if (!exists.ok()) return absl::OkStatus();  // OpenNodeStorage reports the error
     if (!*exists) continue;
-    LOG_IF(INFO, name == std::string_view("/member"))
+    LOG_IF(INFO, name == std::string_view(layout::kMember))
         << "the data directory has the data of a node already, so --join has no effect";
     return absl::OkStatus();
   }
@@ -69,6 +71,7 @@ absl::StatusOr<JoinAnswer> JoinThrough(const Settings& settings, const JoinTarge
   REGENT_RETURN_IF_ERROR(CheckKey(settings));
   const MonotonicTime end = SteadyNow() + kReachTimeout;
   bool has_new_key = target.token.secret.empty();  // without a secret, this node needs the key that it has
+  MonotonicTime refusable_until;                   // its former member may keep the name until then
   std::string said;
   while (true) {
     absl::StatusOr<JoinAnswer> answer = JoinCluster(target, *PeerTls(settings), MakeRequest(settings), kAnswerTimeout);
@@ -80,10 +83,12 @@ absl::StatusOr<JoinAnswer> JoinThrough(const Settings& settings, const JoinTarge
     const std::string why(answer.status().message());
     if (absl::IsAlreadyExists(answer.status()) && !has_new_key) {
       has_new_key = true;
+      refusable_until = SteadyNow() + kNameFreeAfter * settings.election_timeout;
       REGENT_RETURN_IF_ERROR(ReplaceKey(settings));
       continue;
     }
-    if (!absl::IsUnavailable(answer.status()) || pause == nullptr || SteadyNow() >= end) {
+    const bool passes = absl::IsUnavailable(answer.status()) || SteadyNow() < refusable_until;
+    if (!passes || pause == nullptr || SteadyNow() >= end) {
       return absl::Status(answer.status().code(), "cannot join the cluster: " + why);
     }
     LOG_IF(WARNING, why != said) << "cannot join the cluster yet, trying again" << Field("error", why);

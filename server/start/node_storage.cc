@@ -1,175 +1,31 @@
 #include "server/start/node_storage.h"
 
-#include <algorithm>
 #include <chrono>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_join.h"
 #include "api/contract/hexadecimal.h"
-#include "api/contract/limits.h"
 #include "api/contract/status_macros.h"
-#include "server/config/identity.h"
-#include "server/config/validate.h"
 #include "server/config/version.h"
 #include "server/members/bootstrap.h"
 #include "server/peer/fetch_members.h"
-#include "server/peer/incarnations.h"
 #include "server/peer/peer_urls.h"
-#include "server/restore/restore.h"
+#include "server/restore/new_node.h"
 #include "server/restore/take_over.h"
-#include "server/runtime/clock.h"
 #include "server/runtime/json_log.h"
 #include "server/runtime/random.h"
 #include "server/start/forced_cluster.h"
 #include "server/start/joining_node.h"
-#include "server/start/returning.h"
-#include "storage/disk/posix_files.h"
-#include "storage/engine/rocks_engine.h"
+#include "server/start/open_data.h"
+#include "server/start/survey.h"
+#include "storage/disk/stored_mode.h"
 
 namespace regent::server {
 namespace {
 
-constexpr std::chrono::milliseconds kAskForMembers{500};  // per member asked, when a new member starts
-constexpr std::chrono::seconds kRecoverWithin{300};       // from `regent recover` to the start that carries it out
-constexpr std::chrono::milliseconds kLockRetry{50};       // as in etcd
+constexpr std::chrono::milliseconds kLockRetry{50};  // as in etcd
 constexpr std::chrono::seconds kLockReport{5};
-
-// A new or existing cluster, as the settings name it: the ids of this member, and the initial members.
-struct Bootstrapped {
-  storage::NodeFacts facts;
-  std::vector<api::Member> members;  // sorted by id, so that every member writes the same entry
-};
-
-// Derives the ids of a new cluster.
-Bootstrapped AssignIds(const Settings& settings, const std::vector<BootstrapMember>& named) {
-  Bootstrapped bootstrapped{.facts = {.identity = {}, .name = settings.name},
-                            .members = DeriveMembers(named, settings.initial_cluster_token)};
-  for (const api::Member& member : bootstrapped.members) {
-    if (member.name == settings.name) bootstrapped.facts.identity.node_id = member.id;
-  }
-  bootstrapped.facts.identity.cluster_id = DeriveClusterId(bootstrapped.members);
-  return bootstrapped;
-}
-
-std::vector<PeerUrl> UrlsOfOthers(const Settings& settings, const std::vector<BootstrapMember>& named) {
-  std::vector<PeerUrl> urls;
-  for (const BootstrapMember& member : named) {
-    if (member.name == settings.name) continue;
-    for (PeerUrl& url : ParsePeerUrls(member.peer_urls)) urls.push_back(std::move(url));
-  }
-  return urls;
-}
-
-// A member that has lost its data directory must not return under its old id, because it has forgotten its votes.
-// Members of versions without incarnations are recognised by the client URLs that they have published, as in etcd.
-absl::Status RefuseSecondLife(const storage::NodeFacts& facts, const std::vector<api::Member>& existing) {
-  for (const api::Member& member : existing) {
-    if (member.id != facts.identity.node_id || member.incarnation == facts.incarnation) continue;
-    if (member.incarnation == 0 && member.client_urls.empty()) continue;
-    return absl::FailedPreconditionError(ForgotText(member.id));
-  }
-  return absl::OkStatus();
-}
-
-// As in etcd, the settings must name the members that the cluster has. They are compared by their peer URLs.
-absl::StatusOr<Bootstrapped> JoinExisting(const Settings& settings, const std::vector<BootstrapMember>& named,
-                                          const ClusterMembers& existing) {
-  const auto unmatched = [](const std::string& why) {
-    return absl::InvalidArgumentError("error validating peerURLs {ClusterID:" + Hexadecimal(0) + "}: " + why);
-  };
-  if (named.size() != existing.members.size()) {
-    return unmatched("member count is unequal: --initial-cluster names " + std::to_string(named.size()) +
-                     " members, and the cluster has " + std::to_string(existing.members.size()) +
-                     "; add this member with \"etcdctl member add\", and name all members");
-  }
-  Bootstrapped bootstrapped{.facts = {.identity = {.cluster_id = existing.cluster_id}, .name = settings.name},
-                            .members = existing.members};
-  for (const BootstrapMember& member : named) {
-    const std::vector<std::string> urls = Sorted(member.peer_urls);
-    const auto found = std::find_if(existing.members.begin(), existing.members.end(),
-                                    [&](const api::Member& other) { return Sorted(other.peer_urls) == urls; });
-    if (found == existing.members.end()) return unmatched("unmatched member while checking PeerURLs");
-    if (member.name == settings.name) bootstrapped.facts.identity.node_id = found->id;
-  }
-  return bootstrapped;
-}
-
-absl::StatusOr<Bootstrapped> BootstrapByJoining(const Settings& settings, uint64_t incarnation, const Pause& pause,
-                                                const std::optional<ReturnRequest>& returning) {
-  absl::StatusOr<JoinAnswer> joined =
-      returning.has_value() ? JoinThrough(settings, returning->target, pause) : JoinWithToken(settings, pause);
-  // The cluster lets a former member return once. If that was interrupted for too long, or the member that it asks is lost,
-  // the node needs a token.
-  if (!joined.ok() && !absl::IsCancelled(joined.status()) && returning.has_value() && !settings.join.empty()) {
-    joined = JoinWithToken(settings, pause);
-  }
-  if (!joined.ok()) return joined.status();
-  return Bootstrapped{.facts = {.identity = {.cluster_id = joined->cluster_id, .node_id = joined->member_id},
-                                .name = settings.name,
-                                .incarnation = incarnation},
-                      .members = std::move(joined->members)};
-}
-
-// `incarnation`: of the new data directory.
-absl::StatusOr<Bootstrapped> Bootstrap(const Settings& settings, uint64_t incarnation, const Pause& pause,
-                                       const std::optional<ReturnRequest>& returning) {
-  if (returning.has_value() || !settings.join.empty()) {
-    return BootstrapByJoining(settings, incarnation, pause, returning);
-  }
-  REGENT_RETURN_IF_ERROR(ValidateBootstrap(settings));
-  REGENT_ASSIGN_OR_RETURN(const std::vector<BootstrapMember> named, ParseInitialCluster(InitialCluster(settings)));
-  const std::vector<PeerUrl> others = UrlsOfOthers(settings, named);
-  if (settings.initial_cluster_state == "existing") {
-    if (settings.self_healing && others.empty()) {
-      return absl::FailedPreconditionError(
-          "the data of this node is gone. It does not begin a new cluster by itself: add it to its cluster again with "
-          "regent join, or begin a new cluster with regent init");
-    }
-    const absl::StatusOr<ClusterMembers> existing = FetchMembers(others, PeerTls(settings), kAskForMembers);
-    if (!existing.ok()) {
-      return absl::UnavailableError("cannot fetch cluster info from peer urls: " +
-                                    std::string(existing.status().message()));
-    }
-    REGENT_ASSIGN_OR_RETURN(Bootstrapped joined, JoinExisting(settings, named, *existing));
-    joined.facts.incarnation = incarnation;
-    REGENT_RETURN_IF_ERROR(RefuseSecondLife(joined.facts, existing->members));
-    return joined;
-  }
-  Bootstrapped bootstrapped = AssignIds(settings, named);
-  bootstrapped.facts.incarnation = incarnation;
-  // Asks all members, because one of them may not know yet what the others know.
-  for (const PeerUrl& other : others) {
-    const absl::StatusOr<ClusterMembers> running = FetchMembers({other}, PeerTls(settings), kAskForMembers);
-    if (!running.ok() || running->cluster_id != bootstrapped.facts.identity.cluster_id) continue;
-    REGENT_RETURN_IF_ERROR(RefuseSecondLife(bootstrapped.facts, running->members));
-  }
-  return bootstrapped;
-}
-
-// For a member that joined and stopped before it received the first entry. It does not know the other members, and
-// would start a cluster of its own if it did not ask again.
-absl::StatusOr<std::vector<api::Member>> JoinAgain(Settings settings, storage::DataFolder& folder,
-                                                   const storage::NodeFacts& facts, const Pause& pause,
-                                                   const std::optional<ReturnRequest>& returning) {
-  settings.initial_cluster_state = "existing";
-  REGENT_ASSIGN_OR_RETURN(Bootstrapped bootstrapped, Bootstrap(settings, facts.incarnation, pause, returning));
-  if (bootstrapped.facts.identity == facts.identity) return std::move(bootstrapped.members);
-  if (settings.join.empty()) {
-    return absl::FailedPreconditionError("the data directory belongs to member " + Hexadecimal(facts.identity.node_id) +
-                                         ", but --initial-cluster names another one");
-  }
-  // The cluster has removed the member, for example because it did not run for ten minutes. `regent join` moves the
-  // directory aside if it finds the record.
-  std::vector<std::string> keys;
-  for (const api::Member& member : bootstrapped.members) {
-    if (!member.key.empty()) keys.push_back(member.key);
-  }
-  REGENT_RETURN_IF_ERROR(folder.RecordRemoval(keys));
-  return absl::FailedPreconditionError(
-      "the cluster has removed this node before it received any data: run regent join again, or start with an empty "
-      "data directory");
-}
 
 uint64_t DrawIncarnation(uint64_t seed) { return Random(seed ^ 0x666f6c646572).Next() | 1; }
 
@@ -177,14 +33,6 @@ uint64_t DrawIncarnation(uint64_t seed) { return Random(seed ^ 0x666f6c646572).N
 uint64_t IncarnationOf(const storage::DataFolder& folder, uint64_t seed) {
   const bool known = folder.facts().has_value() && folder.facts()->incarnation != 0;
   return known ? folder.facts()->incarnation : DrawIncarnation(seed);
-}
-
-void LogFindings(const storage::RecoveredLog& recovered) {
-  for (const std::string& note : recovered.notes) LOG(WARNING) << note;
-  if (recovered.torn_bytes > 0) {
-    LOG(WARNING) << "discarded a torn tail of the log" << Field("where", recovered.torn_where)
-                 << Field("bytes", recovered.torn_bytes);
-  }
 }
 
 absl::Status WarnOfUnknownNames(const storage::DataFolder& folder) {
@@ -208,98 +56,14 @@ std::function<bool(const std::string&)> WaitForLock(const std::string& data_dir,
   };
 }
 
-// If the data still belongs to the member that the cluster has replaced (returning.h), moves it aside.
-absl::Status MoveFormerAside(storage::Files& files, const storage::DataFolderOptions& options, uint64_t former_id) {
-  std::vector<std::string> damage;  // the next Open reports it
-  const absl::StatusOr<std::unique_ptr<storage::DataFolder>> folder =
-      storage::DataFolder::OpenToLook(files, options, &damage);
-  if (absl::IsNotFound(folder.status())) return absl::OkStatus();  // it was moved, and nothing was created since
-  REGENT_RETURN_IF_ERROR(folder.status());
-  const std::optional<storage::NodeFacts>& facts = (*folder)->facts();
-  if (!facts.has_value() || facts->identity.node_id != former_id) return absl::OkStatus();
-  REGENT_ASSIGN_OR_RETURN(const std::string aside, (*folder)->MoveAside());
-  LOG(WARNING) << "the cluster continued without this member, which joins again. Its former data directory is not "
-                  "needed any more when the node is in sync"
-               << Field("moved-to", aside);
-  return absl::OkStatus();
-}
-
-// `returning` is set if the node joins again.
-absl::Status OpenFolder(const Settings& settings, const StorageParts& parts, uint64_t seed, NodeStorage& opened,
-                        std::optional<ReturnRequest>* returning) {
-  storage::Files& files = *opened.files;
-  const std::string data_dir = DataDirectory(settings);
-  REGENT_RETURN_IF_ERROR(RefuseInterruptedRestore(files, data_dir));
-  REGENT_RETURN_IF_ERROR(TakeOverEtcd(files, parts.open_engine,
-                                      {.data_dir = data_dir,
-                                       .wal_dir = settings.wal_dir,
-                                       .name = settings.name,
-                                       .incarnation = DrawIncarnation(seed)}));
-  REGENT_ASSIGN_OR_RETURN(*returning, ReadReturnRequest(files, data_dir));
-  const storage::DataFolderOptions options{
-      .data_dir = data_dir, .wal_dir = settings.wal_dir, .wait = WaitForLock(data_dir, parts.pause)};
-  if (returning->has_value()) REGENT_RETURN_IF_ERROR(MoveFormerAside(files, options, (*returning)->former_id));
-  REGENT_ASSIGN_OR_RETURN(opened.folder, storage::DataFolder::Open(files, options));
-  return opened.folder->ForgetRemoval();
-}
-
 // An error of the file system names only the path and the reason.
 absl::Status WithAdvice(const absl::Status& status) {
   if (!absl::IsPermissionDenied(status) && !absl::IsNotFound(status)) return status;
   return absl::Status(status.code(), std::string(status.message()) + kDirectoryAdvice);
 }
 
-storage::LogOptions MakeLogOptions(storage::LogOptions options, NodeStorage& opened, uint64_t seed, Metrics& metrics) {
-  options.seed = seed;
-  options.now = SteadyNow;
-  options.on_write = [&metrics](std::chrono::steady_clock::duration took) {
-    metrics.disk_wal_write_duration_seconds.Observe(took);
-  };
-  options.on_sync = [&metrics](std::chrono::steady_clock::duration took, size_t bytes) {
-    metrics.disk_wal_fsync_duration_seconds.Observe(std::chrono::duration<double>(took).count());
-    metrics.disk_wal_write_bytes_total.Add(static_cast<double>(bytes));
-  };
-  options.make_room = [&opened] { return opened.reserve->GiveUp(); };
-  return options;
-}
-
-std::string Describe(const std::vector<api::Member>& members) {
-  std::string text;
-  for (const api::Member& member : members) {
-    for (const std::string& url : member.peer_urls) {
-      text += (text.empty() ? "" : ",") + (member.name.empty() ? Hexadecimal(member.id) : member.name) + "=" + url;
-    }
-  }
-  return text;
-}
-
-// As in etcd, the data on disk determines the members, and --initial-cluster counts only for an empty data directory.
-// Warns if the flag names other members, so that the operator notices that it has no effect.
-absl::Status WarnOfIgnoredCluster(const Settings& settings, NodeStorage& opened) {
-  if (settings.initial_cluster == Settings().initial_cluster) return absl::OkStatus();
-  const absl::StatusOr<std::vector<BootstrapMember>> named = ParseInitialCluster(settings.initial_cluster);
-  if (!named.ok()) return absl::OkStatus();
-  REGENT_ASSIGN_OR_RETURN(const std::vector<api::Member> members,
-                          StoredMembers(*opened.log, *opened.state_machine, opened.recovered));
-  std::vector<StoredMember> stored;
-  for (const api::Member& member : members) stored.push_back({.id = member.id, .peer_urls = member.peer_urls});
-  if (stored.empty() ||
-      CanHaveBecome(*named, settings.initial_cluster_token, stored, opened.state_machine->RemovedMembers())) {
-    return absl::OkStatus();
-  }
-  LOG(WARNING) << "--initial-cluster is ignored: the data directory belongs to a cluster with other members. To change "
-                  "them use etcdctl member add, remove and update; to begin a new cluster use an empty data directory"
-               << Field("initial-cluster", settings.initial_cluster) << Field("members", Describe(members))
-               << Field("data-dir", DataDirectory(settings));
-  return absl::OkStatus();
-}
-
 // Carries out --force-new-cluster or `regent recover`. Log and store must be open.
 absl::Status Force(const Settings& settings, const std::optional<Recovery>& recovery, NodeStorage& opened) {
-  if (!opened.folder->complete()) {
-    LOG(WARNING) << "--force-new-cluster has no effect: there is no data yet";
-    return absl::OkStatus();
-  }
   api::Member self{.id = opened.facts.identity.node_id, .name = settings.name};
   for (const Url& url : settings.initial_advertise_peer_urls) self.peer_urls.push_back(url.text);
   REGENT_ASSIGN_OR_RETURN(const std::vector<uint64_t> dropped,
@@ -320,45 +84,227 @@ absl::Status Force(const Settings& settings, const std::optional<Recovery>& reco
   return absl::OkStatus();
 }
 
-// Why `regent recover` must not be carried out any more; empty if it may. Its start can have been interrupted, for example
-// by a full disk, and the lost members may run again since.
-absl::StatusOr<std::string> WhyOutdated(const Settings& settings, int64_t requested, NodeStorage& opened) {
-  if (static_cast<int64_t>(UnixSeconds()) - requested > kRecoverWithin.count()) return "it was requested too long ago";
+// The steps of plan.h, and what they have opened so far.
+class Starter {
+ public:
+  Starter(const Settings& settings, StorageParts parts, uint64_t seed, Metrics& metrics, NodeStorage& opened)
+      : settings_(settings), parts_(std::move(parts)), seed_(seed), metrics_(metrics), opened_(opened) {}
+
+  absl::Status Run();
+
+ private:
+  absl::Status CarryOut(StartStep step);
+  absl::Status Lock();
+  absl::Status MoveAside();
+  absl::Status Prepare();
+  absl::Status Open(const storage::NodeFacts& owner, const std::vector<api::Member>& first_members = {});
+  absl::Status Reopen();
+  absl::Status AskPeers();
+  absl::Status Create();
+  absl::StatusOr<JoinAnswer> AskToJoinAgain() const;
+  absl::Status Join(absl::StatusOr<JoinAnswer> answer);
+  absl::Status Join(absl::StatusOr<Enrolment> joined);
+  absl::Status RefuseAnotherId(const Enrolment& joined);
+  absl::Status AskVoters();
+  absl::Status Recover();
+
+  uint64_t incarnation() const { return IncarnationOf(*opened_.folder, seed_); }
+  int64_t unix_seconds() const { return static_cast<int64_t>(parts_.unix_seconds()); }
+
+  const Settings& settings_;
+  const StorageParts parts_;
+  const uint64_t seed_;
+  Metrics& metrics_;
+  NodeStorage& opened_;
+  storage::Files& files_ = *parts_.files;
+  const std::string data_dir_ = DataDirectory(settings_);
+  Surveyed found_;
+  StartFacts facts_;
+};
+
+absl::Status Starter::Run() {
+  for (StartStep step = StartStep::kLock; step != StartStep::kRun;) {
+    found_ = Survey(files_, data_dir_, settings_.wal_dir);
+    UpdateFacts(found_, settings_, unix_seconds(), facts_);
+    step = NextStep(facts_);
+    const absl::Status done = CarryOut(step);
+    if (!done.ok()) return facts_.stage < Stage::kPrepared ? WithAdvice(done) : done;
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Starter::CarryOut(StartStep step) {
+  const TakeOverOptions take_over{data_dir_, settings_.wal_dir, settings_.name, DrawIncarnation(seed_)};
+  switch (step) {
+    case StartStep::kRefuse:
+      return found_.problem;
+    case StartStep::kTakeOver:
+      return TakeOverEtcd(files_, parts_.open_engine, take_over);
+    case StartStep::kFinishTakeOver:
+      return FinishTakeOver(files_, take_over);
+    case StartStep::kLock:
+      return Lock();
+    case StartStep::kMoveAside:
+      return MoveAside();
+    case StartStep::kPrepare:
+      return Prepare();
+    case StartStep::kOpen:
+      return Reopen();
+    case StartStep::kRemoveTakeOverRemains:
+      return RemoveTree(files_, layout::In(data_dir_, layout::kTakingOver));
+    case StartStep::kAskPeers:
+      return AskPeers();
+    case StartStep::kCreate:
+      return Create();
+    case StartStep::kJoinNamed:
+      return Join(JoinNamedCluster(settings_, incarnation(), parts_.ask_member));
+    case StartStep::kJoinWithToken:
+      return Join(JoinWithToken(settings_, parts_.pause));
+    case StartStep::kReturn:
+      return Join(AskToJoinAgain());
+    case StartStep::kEndReturn:
+      return RemoveReturnRequest(files_, data_dir_);
+    case StartStep::kAskVoters:
+      return AskVoters();
+    case StartStep::kRecover:
+      return Recover();
+    case StartStep::kDropRecovery:
+      LOG(WARNING) << "an unfinished regent recover is not carried out: "
+                   << (facts_.recovery == RecoveryWish::kOld ? "it was requested too long ago" : "most voters respond");
+      return opened_.folder->RemoveRecoveryRequest();
+    case StartStep::kContinueAlone:
+      facts_.has_forced = true;
+      return Force(settings_, std::nullopt, opened_);
+    case StartStep::kRun:
+      LOG_IF(WARNING, facts_.forces && !facts_.has_forced) << "--force-new-cluster has no effect: there is no data yet";
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Starter::Lock() {
+  opened_.folder = std::make_unique<storage::DataFolder>(
+      files_, storage::DataFolderOptions{data_dir_, settings_.wal_dir, WaitForLock(data_dir_, parts_.pause)});
+  facts_.stage = Stage::kLocked;
+  return opened_.folder->TakeLocks();
+}
+
+absl::Status Starter::MoveAside() {
+  REGENT_ASSIGN_OR_RETURN(const std::string aside, opened_.folder->MoveAside());
+  LOG(WARNING) << "the cluster continued without this member, which joins again. Its former data directory is not "
+                  "needed any more when the node is in sync"
+               << Field("moved-to", aside);
+  opened_.folder = nullptr;
+  facts_ = {};
+  return absl::OkStatus();
+}
+
+absl::Status Starter::Prepare() {
+  REGENT_RETURN_IF_ERROR(opened_.folder->Read());
+  REGENT_RETURN_IF_ERROR(opened_.folder->ForgetRemoval());
+  facts_.stage = Stage::kPrepared;
+  parts_.on_locked();
+  if (!found_.owner.has_value()) REGENT_RETURN_IF_ERROR(WarnOfUnknownNames(*opened_.folder));
+  REGENT_RETURN_IF_ERROR(EnsurePeerCertificate(settings_));
+  const absl::Status stored = storage::StoreSelfHealing(files_, data_dir_, settings_.self_healing);
+  // A member must also start on a full disk, and where it may write only in its own folder.
+  if (!absl::IsResourceExhausted(stored) && !absl::IsPermissionDenied(stored)) REGENT_RETURN_IF_ERROR(stored);
+  LOG_IF(WARNING, !stored.ok()) << "the data directory cannot remember --self-healing"
+                                << Field("error", std::string(stored.message()));
+  return absl::OkStatus();
+}
+
+absl::Status Starter::Open(const storage::NodeFacts& owner, const std::vector<api::Member>& first_members) {
+  opened_.facts = owner;
+  opened_.facts.incarnation = incarnation();
+  REGENT_RETURN_IF_ERROR(OpenData(parts_, first_members, seed_, metrics_, opened_));
+  facts_.stage = opened_.recovered.last_index == raft::Index{} ? Stage::kLogIsEmpty : Stage::kLogHasEntries;
+  return absl::OkStatus();
+}
+
+absl::Status Starter::Reopen() {
+  REGENT_RETURN_IF_ERROR(Open(*found_.owner));
+  return WarnOfIgnoredCluster(settings_, opened_);
+}
+
+absl::Status Starter::AskPeers() {
+  REGENT_ASSIGN_OR_RETURN(facts_.peers, AskNamedPeers(settings_, incarnation(), parts_.ask_member));
+  return absl::OkStatus();
+}
+
+absl::Status Starter::Create() {
+  REGENT_ASSIGN_OR_RETURN(const Enrolment created, NewCluster(settings_, incarnation()));
+  facts_.has_enrolled = true;
+  return Open(created.facts, created.members);
+}
+
+// The cluster lets a former member return once. If that was interrupted for too long, or the member that it asks is lost,
+// the node needs a token.
+absl::StatusOr<JoinAnswer> Starter::AskToJoinAgain() const {
+  absl::StatusOr<JoinAnswer> answer = JoinThrough(settings_, found_.returning->target, parts_.pause);
+  if (answer.ok() || absl::IsCancelled(answer.status()) || !facts_.has_token) return answer;
+  return JoinWithToken(settings_, parts_.pause);
+}
+
+absl::Status Starter::Join(absl::StatusOr<JoinAnswer> answer) {
+  REGENT_RETURN_IF_ERROR(answer.status());
+  const storage::LogIdentity identity{.cluster_id = answer->cluster_id, .node_id = answer->member_id};
+  return Join(Enrolment{.facts = {.identity = identity, .name = settings_.name, .origin = answer->origin},
+                        .members = std::move(answer->members)});
+}
+
+absl::Status Starter::Join(absl::StatusOr<Enrolment> joined) {
+  REGENT_RETURN_IF_ERROR(joined.status());
+  REGENT_RETURN_IF_ERROR(facts_.contents == Contents::kMember ? RefuseAnotherId(*joined) : Open(joined->facts));
+  opened_.joining = std::move(joined->members);
+  facts_.has_enrolled = true;
+  return absl::OkStatus();
+}
+
+absl::Status Starter::RefuseAnotherId(const Enrolment& joined) {
+  const storage::NodeFacts& facts = opened_.facts;
+  if (joined.facts.identity == facts.identity) return absl::OkStatus();
+  if (!facts_.has_token) {
+    return absl::FailedPreconditionError("the data directory belongs to member " + Hexadecimal(facts.identity.node_id) +
+                                         ", but --initial-cluster names another one");
+  }
+  // The cluster has removed the member, for example because it did not run for ten minutes. `regent join` moves the
+  // directory aside if it finds the record.
+  std::vector<std::string> keys;
+  for (const api::Member& member : joined.members) {
+    if (!member.key.empty()) keys.push_back(member.key);
+  }
+  REGENT_RETURN_IF_ERROR(opened_.folder->RecordRemoval(keys));
+  return absl::FailedPreconditionError(
+      "the cluster has removed this node before it received any data: run regent join again, or start with an empty "
+      "data directory");
+}
+
+absl::Status Starter::AskVoters() {
   REGENT_ASSIGN_OR_RETURN(const std::vector<api::Member> members,
-                          StoredMembers(*opened.log, *opened.state_machine, opened.recovered));
+                          StoredMembers(*opened_.log, *opened_.state_machine, opened_.recovered));
+  const storage::NodeFacts& own = opened_.facts;
   size_t voters = 0, responding = 0;
   for (const api::Member& member : members) {
     if (member.is_learner || member.awaits_vote) continue;
     ++voters;
-    if (member.id == opened.facts.identity.node_id) {
+    if (member.id == own.identity.node_id) {
       ++responding;
       continue;
     }
-    const absl::StatusOr<ClusterMembers> known =
-        FetchMembers(ParsePeerUrls(member.peer_urls), PeerTls(settings), kAskForMembers, member.key);
-    responding += known.ok() && known->cluster_id == opened.facts.identity.cluster_id ? 1 : 0;
+    const absl::StatusOr<ClusterMembers> known = parts_.ask_member(member.peer_urls, member.key);
+    responding += known.ok() && known->cluster_id == own.identity.cluster_id && known->origin == own.origin ? 1 : 0;
   }
-  return voters > 1 && responding > voters / 2 ? "most voters respond" : "";
+  facts_.voters = voters > 1 && responding > voters / 2 ? StoredVoters::kMostRespond : StoredVoters::kMostAreSilent;
+  return absl::OkStatus();
 }
 
 // The request is removed last. After a crash, the next start repeats everything, which changes nothing that is complete. A
 // request that cannot be carried out is removed, too.
-absl::Status ForceIfRequested(const Settings& settings, NodeStorage& opened) {
-  REGENT_ASSIGN_OR_RETURN(const std::optional<int64_t> requested, opened.folder->RecoveryRequested());
-  if (requested.has_value()) {
-    REGENT_ASSIGN_OR_RETURN(const std::string outdated, WhyOutdated(settings, *requested, opened));
-    if (!outdated.empty()) {
-      LOG(WARNING) << "an unfinished regent recover is not carried out: " << outdated;
-      return opened.folder->RemoveRecoveryRequest();
-    }
-    const Recovery recovery{.version = std::string(kRegentVersion),
-                            .unix_seconds = static_cast<int64_t>(UnixSeconds())};
-    const absl::Status forced = Force(settings, recovery, opened);
-    if (!forced.ok() && !absl::IsFailedPrecondition(forced)) return forced;
-    REGENT_RETURN_IF_ERROR(opened.folder->RemoveRecoveryRequest());
-    return forced;
-  }
-  return settings.force_new_cluster ? Force(settings, std::nullopt, opened) : absl::OkStatus();
+absl::Status Starter::Recover() {
+  absl::Status forced = Force(settings_, Recovery{std::string(kRegentVersion), unix_seconds()}, opened_);
+  if (!forced.ok() && !absl::IsFailedPrecondition(forced)) return forced;
+  REGENT_RETURN_IF_ERROR(opened_.folder->RemoveRecoveryRequest());
+  return forced;
 }
 
 }  // namespace
@@ -366,68 +312,13 @@ absl::Status ForceIfRequested(const Settings& settings, NodeStorage& opened) {
 absl::StatusOr<std::unique_ptr<NodeStorage>> OpenNodeStorage(const Settings& settings, StorageParts parts,
                                                              uint64_t seed, Metrics& metrics) {
   auto opened = std::make_unique<NodeStorage>();
-  opened->files = std::move(parts.files);
-  storage::Files& files = *opened->files;
-  std::optional<ReturnRequest> returning;
-  REGENT_RETURN_IF_ERROR(WithAdvice(OpenFolder(settings, parts, seed, *opened, &returning)));
-  parts.on_locked();
-  storage::DataFolder& folder = *opened->folder;
-  if (!folder.facts().has_value()) REGENT_RETURN_IF_ERROR(WarnOfUnknownNames(folder));
-  REGENT_RETURN_IF_ERROR(EnsurePeerCertificate(settings));
-  std::vector<api::Member> first_members;
-  const uint64_t incarnation = IncarnationOf(folder, seed);
-  if (folder.complete()) {
-    opened->facts = *folder.facts();
-    opened->facts.incarnation = incarnation;
-    REGENT_RETURN_IF_ERROR(folder.Claim(opened->facts));
-  } else {
-    REGENT_ASSIGN_OR_RETURN(Bootstrapped bootstrapped, Bootstrap(settings, incarnation, parts.pause, returning));
-    opened->facts = bootstrapped.facts;
-    if (settings.initial_cluster_state == "existing" || !settings.join.empty() || returning.has_value()) {
-      opened->joining = std::move(bootstrapped.members);
-    } else {
-      first_members = std::move(bootstrapped.members);
-    }
-    REGENT_RETURN_IF_ERROR(folder.Claim(opened->facts));
+  opened->files = parts.files;
+  if (parts.ask_member == nullptr) {
+    parts.ask_member = [&settings](const std::vector<std::string>& peer_urls, const std::string& key) {
+      return FetchMembers(ParsePeerUrls(peer_urls), PeerTls(settings), PatienceForMemberList(settings), key);
+    };
   }
-  REGENT_ASSIGN_OR_RETURN(const std::string unprotected, storage::KeepEtcdOut(files, folder.places()));
-  LOG_IF(WARNING, !unprotected.empty())
-      << "the data directory is not fully protected: an etcd that is started in it may delete the log"
-      << Field("data-dir", folder.places().data) << Field("error", unprotected);
-  opened->reserve = std::make_unique<storage::ReserveFile>(files, folder.reserve_path(), parts.reserve);
-  if (const absl::Status held = opened->reserve->Hold(); !held.ok()) {
-    LOG(WARNING) << "the disk has too little space for the reserve file" << Field("error", std::string(held.message()));
-    if (absl::IsResourceExhausted(held)) REGENT_RETURN_IF_ERROR(opened->reserve->GiveUpForStart());
-  }
-  storage::LogOptions log_options = MakeLogOptions(std::move(parts.log), *opened, seed, metrics);
-  REGENT_ASSIGN_OR_RETURN(opened->log, storage::LogStore::Open(files, folder.wal_path(), opened->facts.identity,
-                                                               std::move(log_options), &opened->recovered));
-  if (parts.wrap_log) opened->log = parts.wrap_log(std::move(opened->log));
-  LogFindings(opened->recovered);
-  if (folder.complete() && opened->recovered.last_index == raft::Index{} && !settings.force_new_cluster) {
-    REGENT_ASSIGN_OR_RETURN(opened->joining, JoinAgain(settings, folder, opened->facts, parts.pause, returning));
-  }
-  if (returning.has_value() && opened->recovered.last_index != raft::Index{}) {
-    REGENT_RETURN_IF_ERROR(RemoveReturnRequest(files, DataDirectory(settings)));
-  }
-  if (!first_members.empty()) {
-    REGENT_RETURN_IF_ERROR(WriteBootstrapEntry(*opened->log, first_members, &opened->recovered));
-  }
-  opened->snapshots = std::make_unique<FolderSnapshots>(files, folder, parts.open_engine);
-  REGENT_ASSIGN_OR_RETURN(std::shared_ptr<storage::Engine> engine,
-                          parts.open_engine(folder.store_path(), folder.store_generation()));
-  opened->snapshots->SetCurrent(engine);
-  REGENT_ASSIGN_OR_RETURN(opened->state_machine, storage::StateMachine::Open(std::move(engine), parts.state_machine));
-  if (folder.complete()) {
-    REGENT_ASSIGN_OR_RETURN(
-        std::shared_ptr<storage::Engine> installed,
-        opened->snapshots->FinishInstall(opened->recovered.base_index, opened->state_machine->applied()));
-    if (installed != nullptr) opened->state_machine->Replace(std::move(installed));
-    REGENT_RETURN_IF_ERROR(opened->snapshots->Clean());
-    REGENT_RETURN_IF_ERROR(WarnOfIgnoredCluster(settings, *opened));
-  }
-  REGENT_RETURN_IF_ERROR(ForceIfRequested(settings, *opened));
-  if (!folder.complete()) REGENT_RETURN_IF_ERROR(folder.Complete());
+  REGENT_RETURN_IF_ERROR(Starter(settings, std::move(parts), seed, metrics, *opened).Run());
   return opened;
 }
 

@@ -10,8 +10,10 @@
 
 #include "absl/status/statusor.h"
 #include "server/config/settings.h"
+#include "server/runtime/clock.h"
 #include "server/runtime/metrics.h"
 #include "server/start/folder_snapshots.h"
+#include "server/start/named_cluster.h"
 #include "server/start/pause.h"
 #include "storage/disk/data_folder.h"
 #include "storage/disk/files.h"
@@ -45,9 +47,11 @@ struct StorageParts {
   storage::ReserveFile::Sizes reserve{.bytes = 16 << 20, .for_start_bytes = 2 << 20};
   Pause pause = nullptr;                    // called while the start has to wait; null: fail
   std::function<void()> on_locked = [] {};  // the data directory belongs to this process from now on
+  AskMember ask_member = nullptr;           // null: over the network
+  std::function<double()> unix_seconds = UnixSeconds;
 };
 
-// Opens or creates everything in the data directory. `seed` must be random: the log and the incarnation use it.
+// Carries out the steps of plan.h until the node can run. `seed` must be random: the log and the incarnation use it.
 absl::StatusOr<std::unique_ptr<NodeStorage>> OpenNodeStorage(const Settings& settings, StorageParts parts,
                                                              uint64_t seed, Metrics& metrics);
 

@@ -42,11 +42,7 @@ std::optional<ReturnRequest> ParseReturnRequest(std::string_view lines) {
     return std::nullopt;
   }
   request.former_id = *former;
-  for (size_t at = 0; at < key.size(); at += 2) {
-    const std::optional<uint64_t> byte = storage::FromHex(std::string(key.substr(at, 2)), 2);
-    if (!byte.has_value()) return std::nullopt;
-    request.target.token.issuer_key.push_back(static_cast<char>(*byte));
-  }
+  request.target.token.issuer_key = storage::BytesFromHex(key).value_or("");
   if (request.target.token.issuer_key.size() != kIssuerKeyBytes) return std::nullopt;
   return request;
 }

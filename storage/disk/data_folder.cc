@@ -8,6 +8,8 @@
 #include <vector>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "api/contract/status_macros.h"
 #include "storage/disk/checked_file.h"
 #include "storage/disk/formats.h"
@@ -57,19 +59,27 @@ bool Contains(const std::vector<std::string>& names, std::string_view wanted) {
 absl::StatusOr<std::unique_ptr<DataFolder>> DataFolder::Open(Files& files, DataFolderOptions options) {
   std::unique_ptr<DataFolder> folder(new DataFolder(files, std::move(options)));
   REGENT_RETURN_IF_ERROR(folder->RefuseForeign());
-  REGENT_RETURN_IF_ERROR(CreateFolders(files, folder->member_));
-  REGENT_RETURN_IF_ERROR(folder->TakeLock(folder->member_, "stop it, or give another --data-dir", &folder->lock_));
-  REGENT_RETURN_IF_ERROR(CreateFolders(files, folder->wal_path_));
-  if (!folder->options_.wal_dir.empty()) {
-    REGENT_RETURN_IF_ERROR(
-        folder->TakeLock(folder->wal_path_, "stop it, or give another --wal-dir", &folder->wal_lock_));
-  }
-  REGENT_RETURN_IF_ERROR(CreateFolders(files, folder->snap_path()));
-  REGENT_RETURN_IF_ERROR(folder->ReadIdentity());
-  if (!folder->facts_) REGENT_RETURN_IF_ERROR(folder->RefuseLostIdentity());
-  if (folder->complete_) REGENT_RETURN_IF_ERROR(folder->ReadStorePointer());
-  if (folder->complete_) REGENT_RETURN_IF_ERROR(folder->CheckParts());
+  REGENT_RETURN_IF_ERROR(folder->TakeLocks());
+  REGENT_RETURN_IF_ERROR(folder->Read());
   return folder;
+}
+
+absl::Status DataFolder::TakeLocks() {
+  REGENT_RETURN_IF_ERROR(CreateFolders(files_, member_));
+  REGENT_RETURN_IF_ERROR(TakeLock(member_, "stop it, or give another --data-dir", &lock_));
+  REGENT_RETURN_IF_ERROR(CreateFolders(files_, wal_path_));
+  if (!options_.wal_dir.empty()) {
+    REGENT_RETURN_IF_ERROR(TakeLock(wal_path_, "stop it, or give another --wal-dir", &wal_lock_));
+  }
+  return CreateFolders(files_, snap_path());
+}
+
+absl::Status DataFolder::Read() {
+  REGENT_RETURN_IF_ERROR(ReadIdentity());
+  if (!facts_) return RefuseLostIdentity();
+  if (!complete_) return absl::OkStatus();
+  REGENT_RETURN_IF_ERROR(ReadStorePointer());
+  return CheckParts();
 }
 
 absl::StatusOr<std::unique_ptr<DataFolder>> DataFolder::OpenToLook(Files& files, DataFolderOptions options,
@@ -135,13 +145,15 @@ absl::Status DataFolder::RefuseForeign() {
 }
 
 // A directory without an identity must be new, or left over from an interrupted first start. The identity becomes
-// durable before the first log segment and before store-current, so neither may exist.
+// durable before the first log segment and before the store, so neither may exist.
 absl::Status DataFolder::RefuseLostIdentity() {
   REGENT_ASSIGN_OR_RETURN(const std::vector<std::string> names, NamesIn(files_, member_));
   REGENT_ASSIGN_OR_RETURN(const std::vector<std::string> inner_wal_names,
                           NamesIn(files_, layout::DefaultLogFolder(data_dir_)));
   REGENT_ASSIGN_OR_RETURN(const std::vector<std::string> wal_names, NamesIn(files_, wal_path_));
-  if (!Contains(names, layout::kStorePointer) && !AnyEndsWith(inner_wal_names, layout::kSegmentSuffix) &&
+  const bool has_store = std::any_of(names.begin(), names.end(),
+                                     [](const std::string& name) { return name.starts_with(layout::kStorePrefix); });
+  if (!has_store && !AnyEndsWith(inner_wal_names, layout::kSegmentSuffix) &&
       !AnyEndsWith(wal_names, layout::kSegmentSuffix)) {
     return absl::OkStatus();
   }
@@ -269,6 +281,17 @@ absl::Status DataFolder::RecordRemoval(const std::vector<std::string>& keys) {
   return Replace(layout::kRemoval, lines);
 }
 
+absl::StatusOr<std::optional<std::vector<std::string>>> DataFolder::RemovedBy() {
+  REGENT_ASSIGN_OR_RETURN(const std::optional<std::string> lines, ReadChecked(layout::kRemoval));
+  if (!lines.has_value()) return std::nullopt;
+  std::vector<std::string> keys;
+  for (absl::string_view line : absl::StrSplit(*lines, '\n')) {
+    if (!absl::ConsumePrefix(&line, "key ")) continue;
+    if (std::optional<std::string> key = BytesFromHex({line.data(), line.size()})) keys.push_back(*std::move(key));
+  }
+  return keys;
+}
+
 absl::Status DataFolder::ForgetRemoval() {
   const std::string path = member_ + "/" + layout::kRemoval;
   REGENT_ASSIGN_OR_RETURN(const bool exists, files_.Exists(path));
@@ -279,9 +302,15 @@ absl::Status DataFolder::ForgetRemoval() {
 
 // The log comes first: as long as member/ is in its place, the next attempt continues.
 absl::StatusOr<std::string> DataFolder::MoveAside() {
-  const std::string name = std::string(layout::kAsidePrefix) + ToHex(facts_->identity.node_id);
+  ReadIdentity().IgnoreError();  // damaged data can be moved, too
+  REGENT_ASSIGN_OR_RETURN(const std::vector<std::string> taken, files_.List(data_dir_));
+  std::string name;
+  for (uint64_t id = facts_ ? facts_->identity.node_id : 0; name.empty() || Contains(taken, name); ++id) {
+    name = std::string(layout::kAsidePrefix) + ToHex(id);
+  }
   const std::string aside = data_dir_ + "/" + name;
-  REGENT_RETURN_IF_ERROR(options_.wal_dir.empty() ? CheckLog() : MoveLogAside(wal_path_ + "/" + name));
+  if (!options_.wal_dir.empty()) REGENT_RETURN_IF_ERROR(MoveLogAside(wal_path_ + "/" + name));
+  if (options_.wal_dir.empty() && complete_) REGENT_RETURN_IF_ERROR(CheckLog());
   REGENT_RETURN_IF_ERROR(files_.Rename(member_, aside));
   REGENT_RETURN_IF_ERROR(files_.SyncFolder(data_dir_));
   return aside;

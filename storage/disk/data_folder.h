@@ -67,6 +67,13 @@ class DataFolder {
   //   * DataLoss: the identity is damaged, store-current is damaged or missing, or the store is missing.
   static absl::StatusOr<std::unique_ptr<DataFolder>> Open(Files& files, DataFolderOptions options);
 
+  // The parts of Open, for a caller that decides between them. Only TakeLocks changes the disk. After an error of Read,
+  // facts() is set if the identity was readable.
+  DataFolder(Files& files, DataFolderOptions options);
+  [[nodiscard]] absl::Status RefuseForeign();
+  [[nodiscard]] absl::Status TakeLocks();
+  [[nodiscard]] absl::Status Read();
+
   // Opens the directory of a node that is not running, or a copy of one, for inspection. Creates nothing, provided that
   // `files` is read-only. Damage to the small files is added to `damage`; the rest can still be inspected.
   static absl::StatusOr<std::unique_ptr<DataFolder>> OpenToLook(Files& files, DataFolderOptions options,
@@ -95,12 +102,14 @@ class DataFolder {
   // Records that this process ends because the cluster has removed the member. `keys`: the keys of the cluster's members
   // (api::Member::key). `regent join` may then replace the data if one of them has issued the token.
   [[nodiscard]] absl::Status RecordRemoval(const std::vector<std::string>& keys);
+  // The keys of RecordRemoval; nullopt: there is no such record.
+  absl::StatusOr<std::optional<std::vector<std::string>>> RemovedBy();
   // For the next start, which finds out again whether the member was removed.
   [[nodiscard]] absl::Status ForgetRemoval();
 
   // Renames the directory of a member that will never run again, and returns its new name, <data-dir>/member-ID. The
-  // files in --wal-dir move to <wal-dir>/member-ID. After a crash, or an error, it can be repeated with a folder from
-  // OpenToLook. This object is of no use afterwards. REQUIRES: facts() is set.
+  // files in --wal-dir move to <wal-dir>/member-ID. After a crash, or an error, it can be repeated. If the identity is
+  // unreadable, ID is a small number. This object is of no use afterwards. REQUIRES: it holds the locks.
   absl::StatusOr<std::string> MoveAside();
 
   DataPlaces places() const { return {.data = data_dir_, .wal = wal_path_}; }
@@ -117,9 +126,6 @@ class DataFolder {
   [[nodiscard]] absl::Status RemoveOldStores();
 
  private:
-  DataFolder(Files& files, DataFolderOptions options);
-
-  absl::Status RefuseForeign();
   absl::Status RefuseLostIdentity();
   absl::Status TakeLock(const std::string& folder, const std::string& advice, std::unique_ptr<FileLock>* lock);
   absl::Status ReadIdentity();

@@ -18,4 +18,14 @@ std::optional<uint64_t> FromHex(std::string_view text, size_t digits) {
   return number;
 }
 
+std::optional<std::string> BytesFromHex(std::string_view text) {
+  std::string bytes;
+  for (size_t at = 0; at < text.size(); at += 2) {
+    const std::optional<uint64_t> byte = FromHex(text.substr(at, 2), 2);
+    if (!byte.has_value()) return std::nullopt;
+    bytes.push_back(static_cast<char>(*byte));
+  }
+  return bytes;
+}
+
 }  // namespace regent::storage

@@ -60,7 +60,7 @@ TEST(SetupTest, ARemovedNodeRecognisesTokensOfTheClusterThatRemovedIt) {
   const auto folder = storage::DataFolder::Open(files, {.data_dir = data_dir, .wal_dir = ""});
   ASSERT_TRUE(folder.ok()) << folder.status();
   ASSERT_TRUE((*folder)->RecordRemoval({std::string(kIssuerKeyBytes, 'k'), std::string(kIssuerKeyBytes, 'l')}).ok());
-  const std::string removal = ReadSmallFile(data_dir + "/member/removed");
+  const std::vector<std::string> removal = (*folder)->RemovedBy().value().value();
   EXPECT_TRUE(IsFromThatCluster(removal, TokenOf('k')));
   EXPECT_TRUE(IsFromThatCluster(removal, TokenOf('l')));
   EXPECT_FALSE(IsFromThatCluster(removal, TokenOf('o')));

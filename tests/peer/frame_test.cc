@@ -119,7 +119,7 @@ TEST(HelloTest, RoundTripsAndIgnoresFieldsOfLaterVersions) {
   const size_t urls_bytes = 1 + 5 + 12 + 5 + 14;
   const size_t incarnation_bytes = 8;
   const size_t format_bytes = 1;
-  const size_t process_bytes = 8 + 8;  // with the last index
+  const size_t process_bytes = 8 + 8 + 8;  // with the last index and the origin
   const std::string frame = EncodeHello(hello);
   FrameReader reader(kHelloBytesMax);
   Feed(reader, frame);
@@ -148,6 +148,8 @@ TEST(HelloTest, RoundTripsAndIgnoresFieldsOfLaterVersions) {
       EXPECT_EQ(*cut, without_format);
     } else if (missing == process_bytes) {
       EXPECT_EQ(*cut, without_process);
+    } else if (missing == sizeof hello.origin) {
+      EXPECT_EQ(*cut, hello);
     } else {
       EXPECT_FALSE(cut.ok()) << size;
     }
@@ -167,7 +169,7 @@ TEST(HelloTest, TheCommandFormatFollowsTheBytesOfEarlierVersions) {
       "\0"
       "\5\0\0\0\0\0\0\0",
       12 + 5 + 24 + 1 + 8);
-  const Hello hello{.cluster_id = 7, .from = {1}, .to = {2}, .incarnation = 5, .command_format = 2};
+  const Hello hello{.version_max = 1, .cluster_id = 7, .from = {1}, .to = {2}, .incarnation = 5, .command_format = 2};
   EXPECT_EQ(payload_of(EncodeHello(hello)), earlier + "\2" + std::string(16, '\0'));
   EXPECT_EQ(DecodeHello(earlier)->command_format, 1);
   const std::string earlier_welcome("\1\0", 2);
@@ -187,7 +189,7 @@ TEST(HelloTest, UrlsBeyondTheLimitsAreOmittedAndRejected) {
   hello.urls.erase(hello.urls.begin());
   hello.urls.resize(kHelloUrlsMax);
   EXPECT_EQ(*DecodeHello(payload), hello);
-  payload[payload.size() - 16 - 1 - sizeof hello.incarnation - kHelloUrlsMax * 6 - 1] = kHelloUrlsMax + 1;
+  payload[payload.size() - 24 - 1 - sizeof hello.incarnation - kHelloUrlsMax * 6 - 1] = kHelloUrlsMax + 1;
   EXPECT_FALSE(DecodeHello(payload).ok());
 }
 

@@ -197,11 +197,11 @@ TEST(DataFolder, AnotherMembersFolderIsRefused) {
 
 TEST(DataFolder, AnUnknownFormatIsRefused) {
   MemoryDisk disk;
-  const std::string lines = "regent data folder\nformat 2\ncluster 1\n";
+  const std::string lines = "regent data folder\nformat 3\ncluster 1\n";
   char checksum[16];
   std::snprintf(checksum, sizeof(checksum), "%08x\n", Crc32c(lines));
   Create(disk, "/var/regent/member/identity", lines + "checksum " + checksum);
-  ExpectRefusal(OpenFolder(disk).status(), "has format version 2, this program knows version 1");
+  ExpectRefusal(OpenFolder(disk).status(), "has format version 3, this program knows version 2");
 }
 
 TEST(DataFolder, EveryFlippedByteOfIdentityAndPointerIsSeen) {

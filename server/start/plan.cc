@@ -1,0 +1,47 @@
+#include "server/start/plan.h"
+
+namespace regent::server {
+namespace {
+
+// For a node without log entries.
+StartStep Enrol(const StartFacts& facts) {
+  if (facts.returning != Returning::kNo) return StartStep::kReturn;
+  if (facts.has_token) return StartStep::kJoinWithToken;
+  // A member without entries has joined, and stopped before it received the first one.
+  if (facts.expects_cluster || facts.contents == Contents::kMember) return StartStep::kJoinNamed;
+  if (facts.peers == NamedPeers::kNotAsked) return StartStep::kAskPeers;
+  return facts.peers == NamedPeers::kRestored ? StartStep::kJoinNamed : StartStep::kCreate;
+}
+
+// Its start can have been interrupted, for example by a full disk, and the lost members may run again since.
+StartStep DecideOnRecovery(const StartFacts& facts) {
+  if (facts.recovery == RecoveryWish::kOld || facts.voters == StoredVoters::kMostRespond)
+    return StartStep::kDropRecovery;
+  return facts.voters == StoredVoters::kNotAsked ? StartStep::kAskVoters : StartStep::kRecover;
+}
+
+}  // namespace
+
+StartStep NextStep(const StartFacts& facts) {
+  if (facts.contents == Contents::kUnusable) return StartStep::kRefuse;
+  if (facts.contents == Contents::kEtcd) return StartStep::kTakeOver;
+  if (facts.contents == Contents::kEtcdMovedAside) return StartStep::kFinishTakeOver;
+  // The other facts can change while another process has the lock.
+  if (facts.stage == Stage::kBegun) return StartStep::kLock;
+  if (facts.returning == Returning::kNamesOwner) return StartStep::kMoveAside;
+  if (facts.contents == Contents::kDamaged || facts.contents == Contents::kMemberWithoutLog) return StartStep::kRefuse;
+  if (facts.stage == Stage::kLocked) return StartStep::kPrepare;
+  if (facts.contents != Contents::kMember) return Enrol(facts);
+  if (facts.stage == Stage::kPrepared) return StartStep::kOpen;
+  if (facts.has_enrolled) return StartStep::kRun;
+  if (facts.stage == Stage::kLogHasEntries) {
+    if (facts.has_take_over_remains) return StartStep::kRemoveTakeOverRemains;
+    if (facts.returning != Returning::kNo) return StartStep::kEndReturn;
+  }
+  // Without entries, both fail and say why.
+  if (facts.recovery != RecoveryWish::kNone) return DecideOnRecovery(facts);
+  if (facts.forces && !facts.has_forced) return StartStep::kContinueAlone;
+  return facts.stage == Stage::kLogIsEmpty ? Enrol(facts) : StartStep::kRun;
+}
+
+}  // namespace regent::server

@@ -1,0 +1,100 @@
+#include "server/start/survey.h"
+
+#include "api/contract/status_macros.h"
+#include "storage/disk/stored_mode.h"
+
+namespace regent::server {
+namespace {
+
+constexpr int64_t kRecoverWithinSeconds = 300;  // from `regent recover` to the start that carries it out
+
+// An error makes the directory unusable.
+absl::StatusOr<Contents> ContentsWithoutMemberFolder(storage::Files& files, const std::string& data_dir,
+                                                     const Surveyed& found) {
+  REGENT_ASSIGN_OR_RETURN(const bool is_restoring, files.Exists(layout::In(data_dir, layout::kRestoring)));
+  if (is_restoring) {
+    return absl::FailedPreconditionError("a restore into the data directory " + data_dir +
+                                         " was interrupted: run regent restore again, with the same arguments");
+  }
+  if (!found.has_take_over_remains) return Contents::kNothing;
+  REGENT_ASSIGN_OR_RETURN(const bool is_aside, files.Exists(layout::In(data_dir, layout::kEtcdAside)));
+  if (is_aside) return Contents::kEtcdMovedAside;
+  return absl::FailedPreconditionError(
+      "taking over the data of an etcd server was interrupted, and etcd's files are gone: put them back, or move " +
+      layout::In(data_dir, layout::kTakingOver) + " away to start without data");
+}
+
+absl::StatusOr<bool> BelongsToEtcd(storage::Files& files, const storage::DataPlaces& places) {
+  REGENT_ASSIGN_OR_RETURN(const bool regents,
+                          files.Exists(layout::In(layout::MemberFolder(places.data), layout::kIdentity)));
+  if (regents) return false;
+  REGENT_ASSIGN_OR_RETURN(const bool has_store, storage::HoldsEtcdStore(files, places));
+  return has_store ? storage::HoldsEtcdLog(files, places) : false;
+}
+
+absl::StatusOr<Contents> FindContents(storage::Files& files, storage::DataFolder& folder, Surveyed& found) {
+  const std::string data_dir = folder.places().data;
+  REGENT_ASSIGN_OR_RETURN(found.has_member_folder, files.Exists(layout::MemberFolder(data_dir)));
+  REGENT_ASSIGN_OR_RETURN(found.has_take_over_remains, files.Exists(layout::In(data_dir, layout::kTakingOver)));
+  if (!found.has_member_folder) {
+    REGENT_ASSIGN_OR_RETURN(const Contents contents, ContentsWithoutMemberFolder(files, data_dir, found));
+    if (contents != Contents::kNothing) return contents;
+  }
+  REGENT_ASSIGN_OR_RETURN(const bool is_etcds, BelongsToEtcd(files, folder.places()));
+  if (is_etcds) return Contents::kEtcd;
+  REGENT_RETURN_IF_ERROR(folder.RefuseForeign());
+  REGENT_ASSIGN_OR_RETURN(found.returning, ReadReturnRequest(files, data_dir));
+  found.problem = folder.Read();
+  found.owner = folder.facts();
+  if (found.owner.has_value() || found.returning.has_value() || !found.problem.ok()) {
+    REGENT_ASSIGN_OR_RETURN(found.is_self_healing, storage::ReadSelfHealing(files, data_dir));
+  }
+  found.removed_by = folder.RemovedBy().value_or(std::nullopt);  // only a hint: every start finds it out again
+  if (absl::IsFailedPrecondition(found.problem) && folder.complete()) return Contents::kMemberWithoutLog;
+  REGENT_RETURN_IF_ERROR(found.problem);
+  if (!folder.complete()) return found.owner.has_value() ? Contents::kUnfinished : Contents::kNothing;
+  REGENT_ASSIGN_OR_RETURN(found.recovery_requested, folder.RecoveryRequested());
+  return Contents::kMember;
+}
+
+}  // namespace
+
+Surveyed Survey(storage::Files& files, const std::string& data_dir, const std::string& wal_dir) {
+  Surveyed found;
+  storage::DataFolder folder(files, {.data_dir = data_dir, .wal_dir = wal_dir});
+  const absl::StatusOr<Contents> contents = FindContents(files, folder, found);
+  found.contents = contents.value_or(absl::IsDataLoss(contents.status()) ? Contents::kDamaged : Contents::kUnusable);
+  if (!contents.ok()) found.problem = contents.status();
+  return found;
+}
+
+void UpdateFacts(const Surveyed& found, const Settings& settings, int64_t unix_seconds, StartFacts& facts) {
+  facts.contents = found.contents;
+  facts.has_take_over_remains = found.has_take_over_remains;
+  facts.returning = Returning::kNo;
+  if (found.returning.has_value()) {
+    const bool names_owner = found.owner.has_value() && found.owner->identity.node_id == found.returning->former_id;
+    facts.returning = names_owner ? Returning::kNamesOwner : Returning::kNamesFormerOwner;
+  }
+  facts.recovery = RecoveryWish::kNone;
+  if (const std::optional<int64_t> at = found.recovery_requested) {
+    // A request from the future has an unknown age: the clock was reset since.
+    const bool is_recent = *at >= unix_seconds - kRecoverWithinSeconds && *at <= unix_seconds + kRecoverWithinSeconds;
+    facts.recovery = is_recent ? RecoveryWish::kRecent : RecoveryWish::kOld;
+  }
+  facts.has_token = !settings.join.empty();
+  facts.expects_cluster = settings.initial_cluster_state == "existing";
+  facts.forces = settings.force_new_cluster;
+}
+
+void KeepStoredMode(const Surveyed& found, ParsedFlags& flags) {
+  Settings& settings = flags.settings;
+  if (!found.is_self_healing || flags.given.contains("self-healing") || !settings.join.empty()) return;
+  settings.self_healing = true;
+  if (flags.given.contains("name") || !found.owner.has_value()) return;
+  settings.data_dir = DataDirectory(settings);
+  settings.name = found.owner->name;
+  flags.given["name"] = {.shown = "the name in " + settings.data_dir, .normal = settings.name};
+}
+
+}  // namespace regent::server

@@ -1,0 +1,36 @@
+// Finds out what a data directory holds, for the start of the server and for `regent init` and `regent join`. It only reads,
+// and damage is a fact, not an error.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "server/config/flags.h"
+#include "server/start/plan.h"
+#include "server/start/returning.h"
+#include "storage/disk/data_folder.h"
+
+namespace regent::server {
+
+struct Surveyed {
+  Contents contents = Contents::kNothing;
+  absl::Status problem;  // why a node cannot start with these contents, and what to do
+  std::optional<storage::NodeFacts> owner;
+  bool has_member_folder = false;
+  bool has_take_over_remains = false;
+  bool is_self_healing = false;  // there is a node, and it ran with this flag
+  std::optional<ReturnRequest> returning;
+  std::optional<int64_t> recovery_requested;           // Unix seconds
+  std::optional<std::vector<std::string>> removed_by;  // storage::DataFolder::RemovedBy
+};
+
+Surveyed Survey(storage::Files& files, const std::string& data_dir, const std::string& wal_dir);
+
+// Replaces the facts that come from the disk and the settings.
+void UpdateFacts(const Surveyed& found, const Settings& settings, int64_t unix_seconds, StartFacts& facts);
+
+// Unless the flags say otherwise, a self-healing node stays one, and keeps its name. Call it before SetHealingDefaults.
+void KeepStoredMode(const Surveyed& found, ParsedFlags& flags);
+
+}  // namespace regent::server
