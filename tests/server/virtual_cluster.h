@@ -274,7 +274,7 @@ class VirtualCluster {
       auto made = Node::Open(seams, std::move(options), recovered);
       ASSERT_TRUE(made.ok()) << made.status();
       node = *std::move(made);
-      cluster.network_.Connect(id, 0, *node, {}, command_format);
+      cluster.network_.Connect({.facts = {.id = {id}}, .command_format = command_format}, *node, {});
       serves = false;
       node->Start([this] { serves = true; });
     }

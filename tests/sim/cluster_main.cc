@@ -3,6 +3,7 @@
 // sim_cluster --trace N ...                   prints the last N messages and faults of each failed seed
 // sim_cluster --mutant NAME ...               the same with a mutant (a bug planted for tests); the run must fail
 // sim_cluster --canaries [--mutant NAME]      checks that some seed finds each mutant, or the named one
+// sim_cluster --disasters ...                 restores and forced clusters instead of these faults (disaster_run.h)
 //
 // The last line is "sim: N passed, N failed". A failure prints the command that replays it.
 #include <algorithm>
@@ -16,6 +17,7 @@
 #include "tests/sim/canaries.h"
 #include "tests/sim/cluster_run.h"
 #include "tests/sim/counters.h"
+#include "tests/sim/disaster_run.h"
 #include "tests/sim/seeds.h"
 
 namespace regent::sim {
@@ -71,12 +73,38 @@ CounterFields Fields(ClusterCounters& c) {
                        {"virtual-seconds", &c.virtual_seconds}});
 }
 
+CounterFields DisasterFields(DisasterCounters& c) {
+  return {{"restores", &c.restores},
+          {"repeated-restores", &c.repeated_restores},
+          {"lone-restores", &c.lone_restores},
+          {"incomplete-restores", &c.incomplete_restores},
+          {"forced", &c.forced},
+          {"with-old-data", &c.with_old_data},
+          {"with-other-backup", &c.with_other_backup},
+          {"empty-joined", &c.empty_joined},
+          {"starts-refused", &c.starts_refused},
+          {"writes", &c.writes}};
+}
+
+int DisasterMain(bool canaries, const Mutants& mutants, uint64_t seed, uint64_t seeds, uint64_t jobs) {
+  if (canaries) {
+    return RunCanaries(DisasterMutantNames(), seed, kCanarySeeds,
+                       [](const Mutants& planted, uint64_t one) { return RunDisasters(one, planted).broken; });
+  }
+  const SeedRuns<DisasterResult> runs{
+      .run = [&](uint64_t one) { return RunDisasters(one, mutants); },
+      .fields = DisasterFields,
+      .vacuous = [](const DisasterCounters& counters) { return std::string(counters.writes == 0 ? "no writes" : ""); },
+      .replay = "sim_cluster --disasters"};
+  return runs.Run(seed, seeds, jobs);
+}
+
 int Main(int argc, char** argv) {
   FLAGS_logtostderr = true;
   FLAGS_minloglevel = google::FATAL;  // broken disks and removed members are expected
   uint64_t seeds = 100, operations = 1500, seed = 1, jobs = 1;
   size_t trace_lines = 0;
-  bool canaries = false;
+  bool canaries = false, disasters = false;
   Mutants mutants;
   std::vector<std::string_view> planted_names;
   for (int i = 1; i < argc; ++i) {
@@ -94,6 +122,8 @@ int Main(int argc, char** argv) {
       trace_lines = number();
     } else if (argument == "--canaries") {
       canaries = true;
+    } else if (argument == "--disasters") {
+      disasters = true;
     } else if (argument == "--verbose") {
       FLAGS_minloglevel = google::INFO;
     } else if (argument == "--mutant" && i + 1 < argc && Plant(argv[i + 1], &mutants)) {
@@ -101,10 +131,11 @@ int Main(int argc, char** argv) {
     } else {
       std::fprintf(stderr,
                    "usage: sim_cluster [--seeds N] [--ops N] [--seed S] [--jobs N] [--trace N] [--mutant NAME] "
-                   "[--verbose] [--canaries]\n");
+                   "[--verbose] [--canaries] [--disasters]\n");
       return EXIT_FAILURE;
     }
   }
+  if (disasters) return DisasterMain(canaries, mutants, seed, seeds, jobs);
   if (canaries) {
     return RunCanaries(planted_names.empty() ? ClusterMutantNames() : planted_names, seed, kCanarySeeds,
                        [&](const Mutants& planted, uint64_t one) {

@@ -50,8 +50,7 @@ class ClusterSimulation {
         network_(scheduler_, random_()) {
     network_.Observe([this](const raft::Message& message) { OnSend(message); });
     network_.OnHeard([this](uint64_t from, uint64_t to, uint64_t incarnation) { OnHeard(from, to, incarnation); });
-    network_.OnRefused([this](uint64_t id, server::RefusalReason reason) { OnRefused(id, reason); });
-    if (options.mutants.second_life_heard) network_.ListenToSecondLives();
+    network_.OnEnd([this](uint64_t id, server::Reaction reaction) { OnEnd(id, reaction); });
     scheduler_.SetStalls(60, 4ms);
     Heal();
     const std::vector<api::Member> members = FirstMembers(founders_);
@@ -124,7 +123,7 @@ class ClusterSimulation {
       ++result_.counters.left_behind;
       recoveries_.OnLeftBehind({id, &Find(id)->machine});
     };
-    options.node.on_forgot = [this, id] { OnRefused(id, server::RefusalReason::kForgot); };
+    options.node.on_forgot = [this, id] { OnEnd(id, server::Reaction::kFail); };
     options.node.on_members = [this, id](const std::vector<api::Member>& list) { network_.SetMembers(id, list); };
     options.mutants = options_.mutants.store;
     options.clock_rate = 0.95 + 0.05 * static_cast<double>(random_() % 3);
@@ -218,22 +217,18 @@ class ClusterSimulation {
     if (site == nullptr || site->second_life != incarnation) return;
     verdict_.Broken(absl::StrCat("m", to, " accepts messages from m", from, ", which lost its disk"));
   }
-  void OnRefused(uint64_t id, server::RefusalReason reason) {
+  void OnEnd(uint64_t id, server::Reaction reaction) {
     const Site* site = Find(id);
-    if (reason == server::RefusalReason::kForgot && site != nullptr && !site->gone)
+    if (reaction == server::Reaction::kFail && site != nullptr && !site->gone)
       return verdict_.Broken(absl::StrCat("m", id, " is told that it lost its disk, but it did not"));
-    if (reason != server::RefusalReason::kOther) RetireLater(id);
+    RetireLater(id);
   }
 
   // Members reconnect all the time, and a removed member is told so by any member that knows of the removal.
-  void RetireRefused() {
-    for (const auto& site : sites_) {
-      if (site->gone || site->machine.node() == nullptr) continue;
-      const bool refused = std::any_of(sites_.begin(), sites_.end(), [&](const auto& other) {
-        return !other->gone && other->machine.node() != nullptr && network_.Reaches(site->id, other->id) &&
-               other->machine.node()->directory().WasRemoved(site->id);
-      });
-      if (refused) Retire(site->id);
+  void Reconnect() {
+    const std::vector<HealingChecker::Member> running = Running();
+    for (const HealingChecker::Member& from : running) {
+      for (const HealingChecker::Member& to : running) network_.Greet(from.id, to.id);
     }
   }
 
@@ -246,7 +241,7 @@ class ClusterSimulation {
     });
   }
   void ActOnMembers() {
-    RetireRefused();
+    Reconnect();
     published_.Note(truth_.replay());
     membership_->Act();
   }
@@ -300,7 +295,8 @@ class ClusterSimulation {
   }
   void Connect(Site& site) {
     healing_.OnUp(site.id);
-    network_.Connect(site.id, site.machine.incarnation(), *site.machine.node(), site.machine.state_machine().Members());
+    network_.Connect({{.id = {site.id}, .mutants = options_.mutants.peer}, site.machine.incarnation()},
+                     *site.machine.node(), site.machine.state_machine().Members());
   }
   void Disconnect(Site& site) {
     healing_.OnDown(site.id);
@@ -432,8 +428,9 @@ class ClusterSimulation {
       if (site->machine.node() == nullptr && !site->gone) Start(*site);
       Look(*site);
     }
-    scheduler_.RunFor(20s);
-    RetireRefused();
+    scheduler_.RunFor(19s);
+    Reconnect();
+    scheduler_.RunFor(1s);
     const std::vector<Site*> there = Remaining();
     for (const auto& site : sites_) {
       if (site->second_life == 0) continue;

@@ -63,7 +63,7 @@ constexpr Named kOfClusters[] = {
     {"hash_of_revision_before", [](Mutants& mutants) -> bool& { return mutants.store.hash_of_revision_before; }},
     {"one_member_differs", [](Mutants& mutants) -> bool& { return mutants.store.one_member_differs; }},
     {"compare_across_compactions", [](Mutants& mutants) -> bool& { return mutants.node.compare_across_compactions; }},
-    {"second_life_heard", [](Mutants& mutants) -> bool& { return mutants.second_life_heard; }},
+    {"second_life_heard", [](Mutants& mutants) -> bool& { return mutants.peer.second_life_heard; }},
     {"count_sleep_as_silence", [](Mutants& mutants) -> bool& { return mutants.node.count_sleep_as_silence; }},
     {"count_configured_voters", [](Mutants& mutants) -> bool& { return mutants.node.count_configured_voters; }},
     {"choose_unready", [](Mutants& mutants) -> bool& { return mutants.node.voters.choose_unready; }},
@@ -72,6 +72,11 @@ constexpr Named kOfClusters[] = {
     {"accept_copied_machine", [](Mutants& mutants) -> bool& { return mutants.node.accept_copied_machine; }},
     {"give_up_newer_log", [](Mutants& mutants) -> bool& { return mutants.node.give_up_newer_log; }},
     {"change_without_joint", [](Mutants& mutants) -> bool& { return mutants.node.core.change_without_joint; }},
+};
+
+constexpr Named kOfDisasters[] = {
+    {"restored_ignores_removal", [](Mutants& mutants) -> bool& { return mutants.peer.restored_ignores_removal; }},
+    {"former_cluster_believed", [](Mutants& mutants) -> bool& { return mutants.peer.former_cluster_believed; }},
 };
 
 std::vector<std::string_view> NamesOf(std::span<const Named> table) {
@@ -222,10 +227,12 @@ class SpoiledStateMachine final : public storage::StateMachine {
 
 std::vector<std::string_view> MutantNames() { return NamesOf(kOfSingleNodes); }
 std::vector<std::string_view> ClusterMutantNames() { return NamesOf(kOfClusters); }
+std::vector<std::string_view> DisasterMutantNames() { return NamesOf(kOfDisasters); }
 
 bool Plant(std::string_view name, Mutants* mutants) {
   for (const std::span<const Named> table :
-       {std::span<const Named>(kOfSingleNodes), std::span<const Named>(kOfClusters)}) {
+       {std::span<const Named>(kOfSingleNodes), std::span<const Named>(kOfClusters),
+        std::span<const Named>(kOfDisasters)}) {
     for (const Named& mutant : table) {
       if (mutant.name == name) return mutant.flag(*mutants) = true;
     }

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "server/peer/mutants.h"
 #include "server/replica/mutants.h"
 #include "storage/state/state_machine.h"
 
@@ -22,12 +23,13 @@ struct StoreMutants {
 struct Mutants {
   server::NodeMutants node;
   StoreMutants store;
-  bool second_life_heard = false;  // members accept a process that has a member's id, but not its disk
+  server::PeerMutants peer;
 };
 
 // The mutants for a single node, and those that need a cluster.
 std::vector<std::string_view> MutantNames();
 std::vector<std::string_view> ClusterMutantNames();
+std::vector<std::string_view> DisasterMutantNames();  // disaster_run.h
 // False: no mutant has this name.
 bool Plant(std::string_view name, Mutants* mutants);
 

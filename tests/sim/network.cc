@@ -32,7 +32,7 @@ class Network::Link final : public server::Transport {
   }
   std::optional<uint8_t> CommandFormatOf(raft::NodeId to) const override {
     if (!ConnectedSince(to).has_value()) return std::nullopt;
-    return network_.places_.at(to.value).command_format;
+    return network_.places_.at(to.value).process.command_format;
   }
 
  private:
@@ -51,19 +51,17 @@ server::Transport& Network::TransportOf(uint64_t id) {
   return *place.link;
 }
 
-void Network::Connect(uint64_t id, uint64_t incarnation, server::Node& node, const std::vector<api::Member>& members,
-                      uint8_t command_format) {
-  Place& place = places_[id];
+void Network::Connect(const Process& process, server::Node& node, const std::vector<api::Member>& members) {
+  Place& place = places_[process.facts.id.value];
   place.node = &node;
   place.up_since = scheduler_.now();
-  place.incarnation = incarnation;
-  place.command_format = command_format;
-  place.incarnations = std::make_unique<server::Incarnations>();
-  place.incarnations->SetMembers(members);
+  place.process = process;
+  place.gatekeeper = std::make_unique<server::Gatekeeper>(process.facts);
+  place.gatekeeper->incarnations().SetMembers(members);
 }
 
 void Network::SetMembers(uint64_t id, const std::vector<api::Member>& members) {
-  if (IsUp(id)) places_.at(id).incarnations->SetMembers(members);
+  if (IsUp(id)) places_.at(id).gatekeeper->incarnations().SetMembers(members);
 }
 
 void Network::Disconnect(uint64_t id) {
@@ -99,8 +97,8 @@ bool Network::IsUp(uint64_t id) const {
 bool Network::ReadTheSame(uint64_t one, uint64_t other) const {
   const Place& a = places_.at(one);
   const Place& b = places_.at(other);
-  return a.node->CheckPeerFormat({other}, b.command_format).ok() &&
-         b.node->CheckPeerFormat({one}, a.command_format).ok();
+  return a.node->CheckPeerFormat({other}, b.process.command_format).ok() &&
+         b.node->CheckPeerFormat({one}, a.process.command_format).ok();
 }
 
 Duration Network::Delay() {
@@ -109,11 +107,28 @@ Duration Network::Delay() {
 }
 
 // Checks every message as the production server checks every new connection, because connections are often renewed.
-std::optional<server::RefusalReason> Network::Judge(const Place& receiver, uint64_t from, uint64_t incarnation) const {
-  if (receiver.node->directory().WasRemoved(from)) return server::RefusalReason::kRemoved;
-  if (!judges_) return std::nullopt;
-  const auto refusal = receiver.incarnations->Judge({.from = {from}, .incarnation = incarnation});
-  return refusal.has_value() ? std::optional(refusal->reason) : std::nullopt;
+bool Network::Accepts(uint64_t to, const Process& sender) {
+  const Place& receiver = places_.at(to);
+  const server::Hello hello{.cluster_id = sender.facts.cluster_id,
+                            .from = sender.facts.id,
+                            .to = {to},
+                            .incarnation = sender.incarnation,
+                            .origin = sender.facts.origin};
+  const std::optional<server::Refusal> refusal =
+      receiver.gatekeeper->Judge(hello, receiver.node->StandingOf(hello.from, sender.command_format),
+                                 server::KeyMatch::kNotListed, scheduler_.now());
+  if (!refusal.has_value()) return true;
+  ++counters_.refused;
+  const Place& refused = places_.at(hello.from.value);
+  if (!end_ || refused.node == nullptr || refused.process.incarnation != sender.incarnation) return false;
+  const server::Reaction reaction =
+      refused.gatekeeper->OnRefused({to}, refusal->reason, refused.node->HasLeader(), scheduler_.now());
+  if (reaction != server::Reaction::kIgnore && reaction != server::Reaction::kShun) end_(hello.from.value, reaction);
+  return false;
+}
+
+bool Network::Greet(uint64_t from, uint64_t to) {
+  return from != to && IsUp(from) && IsUp(to) && Reaches(from, to) && Accepts(to, places_.at(from).process);
 }
 
 void Network::Carry(uint64_t from, uint64_t to, Kind kind, std::function<void(server::Node&)> arrive) {
@@ -132,20 +147,16 @@ void Network::Carry(uint64_t from, uint64_t to, Kind kind, std::function<void(se
     copies = 2;
   }
   for (; copies > 0; --copies) {
-    loop_->PostAfter(Delay(), [this, from, to, incarnation = places_.at(from).incarnation, arrive] {
+    loop_->PostAfter(Delay(), [this, from, to, sender = places_.at(from).process, arrive] {
       if (!IsUp(to) || IsCut(from, to)) return;
       const Place& receiver = places_.at(to);
       if (IsUp(from) && !ReadTheSame(from, to)) {
         ++counters_.refused;
         return;
       }
-      if (const std::optional<server::RefusalReason> refusal = Judge(receiver, from, incarnation)) {
-        ++counters_.refused;
-        if (refused_ && places_.at(from).incarnation == incarnation) refused_(from, *refusal);
-        return;
-      }
+      if (!Accepts(to, sender) || !receiver.gatekeeper->ListensTo([&] { return Greet(to, from); })) return;
       ++counters_.delivered;
-      if (heard_) heard_(from, to, incarnation);
+      if (heard_) heard_(from, to, sender.incarnation);
       arrive(*receiver.node);
     });
   }

@@ -1,6 +1,6 @@
 // The simulated network between members. It delays messages and, if configured, loses, duplicates and reorders them,
 // and cuts links in one or both directions. Notes (peer_note.h) are lost and delayed like messages, but never
-// duplicated.
+// duplicated. The production gatekeeper decides who is heard.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "server/node/node.h"
-#include "server/peer/incarnations.h"
+#include "server/peer/gatekeeper.h"
 #include "tests/sim/scheduler.h"
 
 namespace regent::sim {
@@ -42,15 +42,18 @@ class Network {
   void OnHeard(std::function<void(uint64_t from, uint64_t to, uint64_t incarnation)> heard) {
     heard_ = std::move(heard);
   }
-  // Called when a member is refused, because others know it as removed or with another incarnation.
-  void OnRefused(std::function<void(uint64_t id, server::RefusalReason reason)> refused) {
-    refused_ = std::move(refused);
-  }
-  void ListenToSecondLives() { judges_ = false; }  // a mutant
+  // Called when a process must end, because another member has refused it.
+  void OnEnd(std::function<void(uint64_t id, server::Reaction reaction)> end) { end_ = std::move(end); }
 
-  // The member's process has started. `members`: the members it knows. `command_format`: the newest that it can read.
-  void Connect(uint64_t id, uint64_t incarnation, server::Node& node, const std::vector<api::Member>& members,
-               uint8_t command_format = storage::kCommandFormatNewest);
+  struct Process {
+    server::OwnFacts facts;
+    uint64_t incarnation = 0;
+    uint8_t command_format = storage::kCommandFormatNewest;  // the newest that it can read
+  };
+  // The member's process has started. `members`: the members it knows.
+  void Connect(const Process& process, server::Node& node, const std::vector<api::Member>& members);
+  // One attempt to connect. Returns whether it is accepted.
+  bool Greet(uint64_t from, uint64_t to);
   void SetMembers(uint64_t id, const std::vector<api::Member>& members);
   // The process has ended. Members that it can reach see its connections close.
   void Disconnect(uint64_t id);
@@ -71,9 +74,8 @@ class Network {
   struct Place {
     server::Node* node = nullptr;  // null: down
     MonotonicTime up_since;
-    uint64_t incarnation = 0;
-    uint8_t command_format = 0;
-    std::unique_ptr<server::Incarnations> incarnations;  // of the other members, as this process knows them
+    Process process;
+    std::unique_ptr<server::Gatekeeper> gatekeeper;
     std::unique_ptr<Link> link;
   };
 
@@ -83,7 +85,7 @@ class Network {
   bool ReadTheSame(uint64_t one, uint64_t other) const;
   Duration Delay();
   bool OneIn(uint64_t times) { return times > 0 && random_() % times == 0; }
-  std::optional<server::RefusalReason> Judge(const Place& receiver, uint64_t from, uint64_t incarnation) const;
+  bool Accepts(uint64_t to, const Process& sender);
   // May call `arrive` twice for one message.
   enum class Kind : uint8_t { kMessage, kNote };
   void Carry(uint64_t from, uint64_t to, Kind kind, std::function<void(server::Node&)> arrive);
@@ -97,8 +99,7 @@ class Network {
   NetworkCounters counters_;
   std::function<void(const raft::Message&)> observer_;
   std::function<void(uint64_t from, uint64_t to, uint64_t incarnation)> heard_;
-  std::function<void(uint64_t id, server::RefusalReason reason)> refused_;
-  bool judges_ = true;
+  std::function<void(uint64_t id, server::Reaction reaction)> end_;
 };
 
 }  // namespace regent::sim

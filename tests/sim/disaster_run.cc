@@ -1,0 +1,276 @@
+#include "tests/sim/disaster_run.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "tests/sim/installation.h"
+
+namespace regent::sim {
+namespace {
+
+class Disasters {
+ public:
+  Disasters(uint64_t seed, const Mutants& mutants)
+      : random_(seed), scheduler_(random_()), network_(scheduler_, random_()) {
+    scheduler_.SetStalls(60, std::chrono::milliseconds(4));
+    network_.SetWeather({.delay_max = std::chrono::milliseconds(2)});
+    network_.OnEnd([this](uint64_t id, server::Reaction) { End(*WithId(id)); });
+    network_.OnHeard([this](uint64_t from, uint64_t to, uint64_t) { OnHeard(WithId(from), WithId(to)); });
+    const auto ask = [this](const std::vector<std::string>& urls, const std::string&) { return Ask(urls); };
+    for (size_t number = 1; number <= (seed % 4 == 0 ? 5 : 3); ++number) {
+      owned_.push_back(std::make_unique<Installation>(
+          Installation::World{scheduler_, network_, random_, verdict_, mutants, ask}, number));
+      all_.push_back(owned_.back().get());
+    }
+  }
+
+  DisasterResult Run() {
+    Choose(OneIn(2) ? 1 : all_.size());
+    for (Installation* one : Chosen()) Start(*one);
+    for (int round = 0; round < kRounds && !verdict_.broken(); ++round) {
+      Grow();
+      CheckService();
+      const Backup older = TakeBackup();
+      all_[random_() % all_.size()]->LosePower();
+      StartTheRest();
+      CheckService();
+      const Backup newer = TakeBackup();
+      CheckService();
+      if (!verdict_.broken()) Strike(newer, older);
+    }
+    return {verdict_.what(), scheduler_.trace_hash(), counters_};
+  }
+
+ private:
+  static constexpr int kRounds = 4;
+  static constexpr Duration kSettle = std::chrono::seconds(8);
+
+  struct Backup {
+    storage::MemoryDisk rows;
+    int64_t keys = 0;
+  };
+
+  void Strike(const Backup& newer, const Backup& older) {
+    StopAll();
+    if (OneIn(2)) Shuffle(all_);
+    if (OneIn(3)) return Force();
+    if (OneIn(3)) return RestoreAlone(newer);
+    if (OneIn(4)) return RestoreTooFew(newer);
+    RestoreMajority(newer, older);
+    if (!OneIn(3)) return;
+    ++counters_.repeated_restores;
+    StopAll();
+    RestoreMajority(newer, older);
+  }
+
+  void Force() {
+    ++counters_.forced;
+    Choose(1);
+    all_[0]->settings().force_new_cluster = true;
+    Start(*all_[0]);
+    all_[0]->settings().force_new_cluster = false;
+    scheduler_.RunFor(kSettle);
+    StartTheRest();
+    if (CheckService() > 0) verdict_.Broken("both sides of --force-new-cluster acknowledge writes");
+    for (Installation* one : all_) {
+      if (!chosen_.contains(one) && one->node() != nullptr) verdict_.Broken(one->name() + " ignores its removal");
+    }
+  }
+
+  void RestoreAlone(const Backup& backup) {
+    ++counters_.lone_restores;
+    Choose(1);
+    Restore(*all_[0], backup);
+    StartTheRest();
+    CheckService();
+  }
+
+  void RestoreTooFew(const Backup& backup) {
+    ++counters_.incomplete_restores;
+    Choose(all_.size());
+    chosen_ = {all_[0]};
+    for (Installation* one : all_) one->Wipe();
+    Restore(*all_[0], backup);
+    StartTheRest();
+    scheduler_.RunFor(kSettle);
+    if (chosen_.size() > 1) verdict_.Broken("empty members have joined a restored minority");
+    RestoreTheRest(backup);
+  }
+
+  void RestoreMajority(const Backup& backup, const Backup& other) {
+    ++counters_.restores;
+    Choose(all_.size());
+    for (size_t i = all_.size() / 2 + 1; i < all_.size(); ++i) {
+      chosen_.erase(all_[i]);
+      if (OneIn(2)) {
+        ++counters_.with_old_data;
+      } else if (OneIn(2)) {
+        ++counters_.with_other_backup;
+        Restore(*all_[i], other);
+      } else {
+        all_[i]->Wipe();
+      }
+    }
+    for (Installation* one : Chosen()) Restore(*one, backup);
+    StartTheRest();
+    if (CheckService() > 0) verdict_.Broken("a minority acknowledges writes");
+    RestoreTheRest(backup);
+  }
+
+  // The operator follows the advice in the logs.
+  void RestoreTheRest(const Backup& backup) {
+    for (Installation* one : all_) {
+      if (!chosen_.contains(one)) Require(*one, one->Restore(backup.rows));
+    }
+    scheduler_.RunFor(std::chrono::seconds(1));
+    Choose(all_.size());
+    StartTheRest();
+    CheckService();
+  }
+
+  // Adds the other machines as new members.
+  void Grow() {
+    for (Installation* one : all_) {
+      if (!chosen_.contains(one)) one->Wipe();
+    }
+    for (size_t size = chosen_.size(); size < all_.size(); ++size) {
+      scheduler_.RunFor(kSettle);
+      if (verdict_.broken()) return;
+      Installation& added = *all_[size];
+      all_[0]->node()->Propose(api::MemberAddRequest{.peer_urls = {added.peer_url()}}, scheduler_.now() + kSettle,
+                               [](const absl::StatusOr<api::WriteResult>&) {});
+      scheduler_.RunFor(std::chrono::seconds(1));
+      Choose(size + 1);
+      added.settings().initial_cluster_state = "existing";
+      Start(added);
+    }
+  }
+
+  // Writes through every member, and reads through the chosen ones. Returns how many writes the others acknowledge.
+  int CheckService() {
+    scheduler_.RunFor(kSettle);
+    if (verdict_.broken()) return 0;
+    const auto acknowledged = std::make_shared<std::set<Installation*>>();
+    for (Installation* one : all_) {
+      if (one->node() == nullptr) continue;
+      one->node()->Propose(api::PutRequest{.key = absl::StrCat("key", ++counters_.writes)},
+                           scheduler_.now() + std::chrono::seconds(1),
+                           [=](const absl::StatusOr<api::WriteResult>& put) {
+                             if (put.ok()) acknowledged->insert(one);
+                           });
+    }
+    scheduler_.RunFor(std::chrono::seconds(2));
+    keys_ += std::ssize(chosen_);
+    for (Installation* one : Chosen()) {
+      if (acknowledged->erase(one) == 0) verdict_.Broken(one->name() + " accepts no write");
+      const int64_t keys = CountKeys(*one);
+      if (keys != keys_) verdict_.Broken(absl::StrCat(one->name(), " has ", keys, " keys instead of ", keys_));
+    }
+    return static_cast<int>(acknowledged->size());
+  }
+
+  int64_t CountKeys(Installation& one) {
+    const auto count = std::make_shared<int64_t>(-1);
+    one.node()->Range({.key = "k", .range_end = "l"}, scheduler_.now() + kSettle,
+                      [count](const absl::StatusOr<api::RangeResult>& range) {
+                        if (range.ok()) *count = range->count;
+                      });
+    scheduler_.RunFor(std::chrono::milliseconds(300));
+    return *count;
+  }
+
+  // The first `size` machines are to form the cluster.
+  void Choose(size_t size) {
+    chosen_ = {all_.begin(), all_.begin() + static_cast<ptrdiff_t>(size)};
+    std::string list;
+    for (Installation* one : Chosen())
+      absl::StrAppend(&list, list.empty() ? "" : ",", one->name(), "=", one->peer_url());
+    for (Installation* one : Chosen()) {
+      one->settings().initial_cluster = list;
+      one->settings().initial_cluster_state = "new";
+    }
+  }
+  std::vector<Installation*> Chosen() const {
+    std::vector<Installation*> chosen = all_;
+    std::erase_if(chosen, [this](Installation* one) { return !chosen_.contains(one); });
+    return chosen;
+  }
+
+  Backup TakeBackup() { return verdict_.broken() ? Backup{} : Backup{all_[0]->Backup(), keys_}; }
+  void Restore(Installation& one, const Backup& backup) {
+    Require(one, one.Restore(backup.rows));
+    if (chosen_.contains(&one)) keys_ = backup.keys;
+  }
+
+  void Start(Installation& one) {
+    const absl::Status started = one.Start();
+    if (chosen_.contains(&one)) return Require(one, started);
+    counters_.starts_refused += started.ok() ? 0 : 1;
+    if (!started.ok() || one.data().joining.empty()) return;
+    ++counters_.empty_joined;
+    chosen_.insert(&one);
+  }
+  void StartTheRest() {
+    std::vector<Installation*> order = all_;
+    Shuffle(order);
+    for (Installation* one : order) {
+      if (one->node() == nullptr) Start(*one);
+      if (OneIn(2)) scheduler_.RunFor(std::chrono::milliseconds(random_() % 5000));
+    }
+  }
+  void StopAll() {
+    for (Installation* one : all_) one->LosePower();
+    scheduler_.RunFor(std::chrono::seconds(1));
+  }
+  void End(Installation& one) {
+    if (chosen_.contains(&one)) return verdict_.Broken(one.name() + " ends, because a former member refuses it");
+    loop_->Post([&one] { one.LosePower(); });
+  }
+
+  void OnHeard(Installation* from, Installation* to) {
+    if (from == nullptr || chosen_.contains(from) == chosen_.contains(to)) return;
+    verdict_.Broken(to->name() + " accepts messages from " + from->name() + ", which has other data");
+  }
+  absl::StatusOr<server::ClusterMembers> Ask(const std::vector<std::string>& urls) const {
+    for (Installation* one : all_) {
+      if (one->node() == nullptr || std::find(urls.begin(), urls.end(), one->peer_url()) == urls.end()) continue;
+      const storage::NodeFacts& facts = one->data().facts;
+      return server::ClusterMembers{facts.identity.cluster_id, one->node()->directory().ForJoiners(), facts.origin};
+    }
+    return absl::UnavailableError("no member answers");
+  }
+  Installation* WithId(uint64_t id) const {
+    for (Installation* one : all_) {
+      if (one->node() != nullptr && one->id() == id) return one;
+    }
+    return nullptr;
+  }
+
+  void Require(const Installation& one, const absl::Status& status) {
+    if (!status.ok()) verdict_.Broken(one.name() + ": " + status.ToString());
+  }
+  bool OneIn(uint64_t times) { return random_() % times == 0; }
+  void Shuffle(std::vector<Installation*>& list) {  // std::shuffle differs between libraries
+    for (size_t i = list.size(); i > 1; --i) std::swap(list[i - 1], list[random_() % i]);
+  }
+
+  std::mt19937_64 random_;
+  Scheduler scheduler_;
+  Network network_;
+  Verdict verdict_;
+  DisasterCounters counters_;
+  const std::unique_ptr<SimulatedLoop> loop_ = scheduler_.NewLoop("operator");
+  std::vector<std::unique_ptr<Installation>> owned_;
+  std::vector<Installation*> all_;
+  std::set<Installation*> chosen_;  // never iterated: its order differs between runs
+  int64_t keys_ = 0;                // that the chosen ones must have
+};
+
+}  // namespace
+
+DisasterResult RunDisasters(uint64_t seed, const Mutants& mutants) { return Disasters(seed, mutants).Run(); }
+
+}  // namespace regent::sim
