@@ -1,12 +1,12 @@
-# A fuzz target is a file with LLVMFuzzerTestOneInput. With REGENT_FUZZ (clang) it becomes fuzz_<name>. In every other
-# build, <name>_replay_test.cc runs it with fixed inputs under gtest.
+# A fuzz target is a file with LLVMFuzzerTestOneInput. With REGENT_FUZZ (clang) it becomes fuzz_<name>. In builds without
+# sanitizers, <name>_replay_test.cc runs it with fixed inputs under gtest.
 function(regent_fuzz name)
   cmake_parse_arguments(ARG "" "" "DEPS" ${ARGN})
   if(REGENT_FUZZ)
     add_executable(fuzz_${name} ${name}.cc)
     target_link_libraries(fuzz_${name} PRIVATE regent_flags ${ARG_DEPS})
     target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)
-  else()
+  elseif(NOT REGENT_SANITIZE)
     regent_test(${name}_replay_tests SOURCES ${name}.cc ${name}_replay_test.cc DEPS ${ARG_DEPS})
   endif()
 endfunction()
