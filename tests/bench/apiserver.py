@@ -1,16 +1,16 @@
 """Runs an unmodified kube-apiserver that uses the server under test."""
 import concurrent.futures
-import http.client
 import json
 import os
 import random
-import signal
 import ssl
 import subprocess
 import threading
 import time
 
-from servers import BenchError, free_ports
+from regent_test import Failed, processes
+from regent_test.clients import NO_ANSWER, Connection
+from regent_test.ports import free_ports
 
 TOKEN = "bench"
 OBJECTS = "/api/v1/namespaces/default/configmaps"
@@ -39,38 +39,30 @@ class ApiServer:
     def start(self):
         """Returns the seconds until the API server was ready and had answered a list request."""
         begin = time.monotonic()
-        with open(os.path.join(self.folder, "kube-apiserver.log"), "a") as log:
-            self.process = subprocess.Popen([self.binary] + self.flags, stdout=log, stderr=log, start_new_session=True)
+        self.process = processes.start([self.binary] + self.flags, os.path.join(self.folder, "kube-apiserver.log"))
         while time.monotonic() < begin + READY_PATIENCE_SECONDS:
             if self.process.poll() is not None:
-                raise BenchError(f"kube-apiserver ended; see {self.folder}/kube-apiserver.log")
+                raise Failed(f"kube-apiserver ended; see {self.folder}/kube-apiserver.log")
             try:
                 if self.request("GET", "/readyz")[0] == 200 and self.request("GET", OBJECTS + "?limit=1")[0] == 200:
                     return time.monotonic() - begin
             except OSError:
                 pass
             time.sleep(0.05)
-        raise BenchError(f"kube-apiserver did not become ready; see {self.folder}/kube-apiserver.log")
+        raise Failed(f"kube-apiserver did not become ready; see {self.folder}/kube-apiserver.log")
 
     def kill(self):
-        if self.process and self.process.poll() is None:
-            self.process.send_signal(signal.SIGKILL)
-            self.process.wait()
+        processes.kill(self.process)
 
     def request(self, method, path, body=None):
         """Sends a request on this thread's connection. After an error, the next request opens a new one."""
         connection = getattr(self.connections, "connection", None)
         if connection is None:
             context = ssl._create_unverified_context()  # the server generates its certificate when it starts
-            connection = self.connections.connection = http.client.HTTPSConnection("127.0.0.1", self.port, timeout=60,
-                                                                                   context=context)
+            connection = self.connections.connection = Connection("127.0.0.1", self.port, timeout=60, tls=context)
         try:
-            connection.request(method, path, body, {"Authorization": f"Bearer {TOKEN}", "Content-Type": "application/json"})
-            response = connection.getresponse()
-            return response.status, response.read()
-        except (OSError, http.client.HTTPException) as error:
-            connection.close()
-            self.connections.connection = None
+            return connection.request(method, path, body, {"Authorization": f"Bearer {TOKEN}", "Content-Type": "application/json"})
+        except NO_ANSWER as error:
             raise OSError(str(error)) from error
 
     def create(self, count, seed):
@@ -90,7 +82,7 @@ class ApiServer:
         while True:
             status, text = self.request("GET", f"{OBJECTS}?limit={page_limit}&continue={continue_at}")
             if status != 200:
-                raise BenchError(f"a list was answered with {status}: {text[:200]}")
+                raise Failed(f"a list was answered with {status}: {text[:200]}")
             answer = json.loads(text)
             seen += sum(1 for item in answer["items"] if item["metadata"]["name"].startswith("object-"))
             continue_at = answer["metadata"].get("continue", "")

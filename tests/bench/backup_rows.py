@@ -6,8 +6,9 @@ import threading
 import time
 
 from metrics import at_most, higher, latency, path
+from regent_test import Failed
 from rows import Group, Row
-from servers import ROOT, BenchError
+from servers import ROOT
 from sizes import MIB, size_text
 
 VALUE_BYTES = 10 * 1024
@@ -40,7 +41,7 @@ class Saves(threading.Thread):
         self.stopping = True
         self.join()
         if self.complaint is not None:
-            raise BenchError(f"etcdctl snapshot save: {self.complaint}")
+            raise Failed(f"etcdctl snapshot save: {self.complaint}")
 
 
 def prepare(session):

@@ -4,8 +4,9 @@ import time
 
 from apiserver import ApiServer
 from metrics import lower, path
+from regent_test import Failed
 from rows import Group, Row
-from servers import ROOT, BenchError
+from servers import ROOT
 from sizes import count_text
 
 
@@ -13,7 +14,7 @@ def run(session):
     objects = session.sizes.objects
     binary = os.path.join(ROOT, "out/tools/kube-apiserver")
     if not os.path.exists(binary):
-        raise BenchError(f"{binary} is not there: tests/tools/build kubernetes")
+        raise Failed(f"{binary} is not there: tests/tools/build kubernetes")
     api = ApiServer(binary, session.server.endpoint, os.path.join(session.server.folder, "apiserver"))
     try:
         first_start = api.start()

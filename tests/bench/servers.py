@@ -2,7 +2,6 @@
 import hashlib
 import json
 import os
-import random
 import shutil
 import signal
 import socket
@@ -10,35 +9,17 @@ import subprocess
 import time
 
 import memory
+from regent_test import Failed, processes
+from regent_test.ports import free_ports
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 QUOTA_BYTES = 8 * 1024 * 1024 * 1024
 
 
-class BenchError(Exception):
-    """The measurement could not be made, for the reason in the text."""
-
-
-def free_ports(count):
-    """Returns free ports below the kernel's range for client ports. Otherwise a client that connects to a server which
-    is not yet up could connect to itself."""
-    ports = []
-    while len(ports) < count:
-        port = random.randrange(20000, 30000)
-        with socket.socket() as probe:
-            try:
-                probe.bind(("127.0.0.1", port))
-            except OSError:
-                continue
-        if port not in ports:
-            ports.append(port)
-    return ports
-
-
 class Binary:
     def __init__(self, side, path):
         if not os.path.exists(path):
-            raise BenchError(f"{path} is not there")
+            raise Failed(f"{path} is not there")
         self.side, self.path = side, path
         with open(path, "rb") as file:
             self.digest = hashlib.sha256(file.read()).hexdigest()[:16]
@@ -86,17 +67,10 @@ class Running:
         shutil.rmtree(os.path.join(self.folder, "data"), ignore_errors=True)
 
     def launch(self):
-        with open(os.path.join(self.folder, "server.log"), "a") as log:
-            self.process = subprocess.Popen([self.binary.path] + self.flags, stdout=log, stderr=log, start_new_session=True)
+        self.process = processes.start([self.binary.path] + self.flags, os.path.join(self.folder, "server.log"))
 
     def stop(self, signal_name):
-        if self.process is not None and self.process.poll() is None:
-            self.process.send_signal(getattr(signal, signal_name))
-            try:
-                self.process.wait(60)
-            except subprocess.TimeoutExpired:
-                self.process.kill()
-                self.process.wait()
+        processes.stop(self.process, getattr(signal, signal_name), 60)
 
     def restart(self):
         self.stop("SIGTERM")
@@ -146,7 +120,7 @@ class Running:
         end = time.monotonic() + 600
         while time.monotonic() < end:
             if self.process.poll() is not None:
-                raise BenchError(f"{self.binary.path} ended at once; see {self.folder}/server.log")
+                raise Failed(f"{self.binary.path} ended at once; see {self.folder}/server.log")
             try:
                 with self.connect() as connection:
                     connection.sendall(f"GET /health HTTP/1.1\r\nHost: 127.0.0.1:{self.client_port}\r\nConnection: close\r\n\r\n".encode())
@@ -155,7 +129,7 @@ class Running:
             except OSError:
                 pass
             time.sleep(0.05)
-        raise BenchError(f"{self.binary.path} did not become healthy; see {self.folder}/server.log")
+        raise Failed(f"{self.binary.path} did not become healthy; see {self.folder}/server.log")
 
     def connect(self):
         connection = socket.create_connection(("127.0.0.1", self.client_port), 1)
@@ -213,7 +187,7 @@ class RunningCluster:
         end = time.monotonic() + 120
         while applied_index(learner.endpoint) < applied_index(self.members[0].endpoint):
             if time.monotonic() > end:
-                raise BenchError(f"a learner does not catch up; see {learner.folder}/server.log")
+                raise Failed(f"a learner does not catch up; see {learner.folder}/server.log")
             time.sleep(0.2)
 
     def join(self, *how):
@@ -227,7 +201,7 @@ class RunningCluster:
                 etcdctl(self.members[0].endpoint, "member", "add", f"m{len(self.members)}", *how,
                         f"--peer-urls=http://127.0.0.1:{member.peer_port}")
                 break
-            except BenchError:  # etcd requires that the members have been connected for five seconds
+            except Failed:  # etcd requires that the members have been connected for five seconds
                 if time.monotonic() > end:
                     raise
                 time.sleep(1)
@@ -256,7 +230,7 @@ def etcdctl(endpoint, *words):
     result = subprocess.run([os.path.join(ROOT, "out/tools/etcdctl"), f"--endpoints={endpoint}", *words],
                             capture_output=True, text=True, check=False, timeout=60)
     if result.returncode != 0:
-        raise BenchError(f"etcdctl {' '.join(words)}: {result.stderr.strip()}")
+        raise Failed(f"etcdctl {' '.join(words)}: {result.stderr.strip()}")
     return result.stdout
 
 
@@ -264,7 +238,7 @@ def applied_index(endpoint):
     """Returns the member's applied index; 0 while it does not answer."""
     try:
         status = json.loads(etcdctl(endpoint, "endpoint", "status", "--write-out=json"))
-    except BenchError:
+    except Failed:
         return 0
     return status[0]["Status"].get("raftAppliedIndex", 0)
 

@@ -4,7 +4,8 @@ import os
 import subprocess
 import time
 
-from servers import ROOT, BenchError
+from regent_test import Failed
+from servers import ROOT
 
 
 class Program:
@@ -24,7 +25,7 @@ class Program:
         try:
             return json.loads(output)
         except ValueError:
-            raise BenchError(f"{' '.join(self.command)}: {output}{complaints}") from None
+            raise Failed(f"{' '.join(self.command)}: {output}{complaints}") from None
 
 
 class Session:
@@ -71,7 +72,7 @@ class Session:
 
     def refuse_errors(self, result):
         if result["errors"]:
-            raise BenchError(f"{self.side}: preparing had {result['errors']} errors: {result.get('first_error')}")
+            raise Failed(f"{self.side}: preparing had {result['errors']} errors: {result.get('first_error')}")
 
     def settle(self, seconds):
         """Waits for the server to finish its background work."""
@@ -97,5 +98,5 @@ def program_path(name):
     override = os.environ.get("LOADERS", os.path.join(ROOT, "build/release/tests/bench"))
     path = os.path.join(override, name)
     if not os.path.exists(path):
-        raise BenchError(f"{path} is not there")
+        raise Failed(f"{path} is not there")
     return path

@@ -2,8 +2,8 @@
 import statistics
 
 from metrics import at_least, lower, path, scaled
+from regent_test import Failed
 from rows import Group, Row
-from servers import BenchError
 from sizes import count_text, size_text
 
 VALUE_BYTES = 4096  # for rows where the amount of data matters, not the number of keys
@@ -16,7 +16,7 @@ def memory(keys):
         session.settle(2)
         result |= session.server.memory()
         if "last_tenth_per_second" not in result:
-            raise BenchError("the load was too short to see whether it slows down")
+            raise Failed("the load was too short to see whether it slows down")
         result["end_to_start"] = result["last_tenth_per_second"] / result["first_tenth_per_second"]
         return result
     return run

@@ -8,10 +8,10 @@ from unittest import mock
 import history
 from healing import changes_within, judge
 from load import Load
-from members import Failed
 from network import Network
 from operators import Watch
 from partitions import expect_refused
+from regent_test import Failed
 from time_limits import HANG_SECONDS, SWITCH, allowed
 from upgrade import check_writes
 

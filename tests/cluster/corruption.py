@@ -5,7 +5,8 @@ import subprocess
 import time
 
 from membership import etcdctl, id_of, other_second, settled
-from members import ROOT, Cluster, Failed
+from members import ROOT, Cluster
+from regent_test import Failed
 from starts import log_of
 
 KEY, VALUE, CHANGED = "color", "green as stored", "green as damage"

@@ -5,7 +5,8 @@ import shutil
 import subprocess
 import time
 
-from members import ROOT, Failed, binary_of
+from members import ROOT, binary_of
+from regent_test import Failed, processes
 from time_limits import allowed
 
 PATIENCE = allowed(90)  # the page takes half a minute
@@ -61,8 +62,7 @@ def three_machines(page, folder):
             own = own.replace("m1", "m" + number).replace("10.0.0.1", "10.0.0." + number).replace(",http://127.0.0.1:2379", "")
             lines = (own + "ETCD_INITIAL_CLUSTER=" + shared).replace("10.0.0.", "127.0.1.").split()
             environment = {**os.environ, **dict(line.split("=", 1) for line in lines), "ETCD_DATA_DIR": f"{folder}/machine-{number}"}
-            with open(f"{folder}/machine-{number}.log", "w", encoding="utf-8") as log:
-                members.append(subprocess.Popen([binary_of("regent")], env=environment, stdout=log, stderr=log))
+            members.append(processes.start([binary_of("regent")], f"{folder}/machine-{number}.log", env=environment, own_session=False))
         command = [os.path.join(ROOT, "out/tools/etcdctl"), "--endpoints=http://127.0.1.1:2379", "endpoint", "health", "--cluster"]
         deadline = time.monotonic() + PATIENCE
         while time.monotonic() < deadline:
@@ -73,8 +73,7 @@ def three_machines(page, folder):
         raise Failed(f"the three machines are not healthy: {answer.stdout}{answer.stderr}")
     finally:
         for member in members:
-            member.kill()
-            member.wait()
+            processes.kill(member)
 
 
 PLANTED = {

@@ -6,9 +6,9 @@ import time
 
 from failover import Probe
 from load import Load
-from members import Failed
 from membership import etcdctl, settled
 from operators import (await_ready, await_status, leader_name, regent, run, spread, standbys, status, voters)
+from regent_test import Failed
 from time_limits import allowed, enforced
 
 BETWEEN = 0.04  # seconds between two requests of a client, so that the load does not occupy the machine

@@ -7,8 +7,9 @@ import time
 
 from canaries import must_fail
 from machines import SOCKET, Machines, is_complete, target_in
-from members import ROOT, Failed
+from members import ROOT
 from operators import without_quorum
+from regent_test import Failed
 from time_limits import allowed
 
 AVAILABLE_SECONDS_MAX = 15  # from the start of the third node

@@ -4,7 +4,7 @@ import signal
 import time
 
 from load import Load
-from members import Failed
+from regent_test import Failed
 
 
 def through_each(cluster, options):

@@ -1,6 +1,5 @@
 """Runs kube-apiserver on all three members while they are killed and restarted, and on every node of a self-healing cluster."""
 import contextlib
-import http.client
 import json
 import os
 import ssl
@@ -12,8 +11,11 @@ from canaries import must_fail
 from joining import build
 from load import Load
 from machines import SOCKET, Machines, is_complete
-from members import ROOT, Failed, free_ports_for
+from members import ROOT
 from operators import standbys
+from regent_test import Failed, processes
+from regent_test.clients import NO_ANSWER, Connection
+from regent_test.ports import free_ports
 from time_limits import allowed
 
 TOKEN = "cluster"
@@ -44,14 +46,12 @@ class ApiServer:
 
     def __enter__(self):
         command = self.machine.command(*self.command) if self.machine else self.command
-        with open(os.path.join(self.folder, "log"), "w", encoding="ascii") as log:
-            self.process = subprocess.Popen(command, env=self.machine and self.machine.environment(), stdout=log, stderr=log, start_new_session=True)
+        self.process = processes.start(command, os.path.join(self.folder, "log"), env=self.machine and self.machine.environment())
         self.await_ready(time.monotonic(), START_PATIENCE)
         return self
 
     def __exit__(self, *unused):
-        self.process.kill()
-        self.process.wait()
+        processes.kill(self.process)
 
     def client(self):
         return ApiClient(self.host, self.port)
@@ -70,20 +70,15 @@ class ApiServer:
 
 class ApiClient:
     def __init__(self, host, port):
-        self.host, self.port, self.connection = host, port, None
+        self.connection = Connection(host, port, timeout=10, tls=ssl._create_unverified_context())
 
     def call(self, method, path, body=None):
         """Returns the HTTP status and the body; status 0 means no response."""
         try:
-            if self.connection is None:
-                self.connection = http.client.HTTPSConnection(self.host, self.port, timeout=10,
-                                                              context=ssl._create_unverified_context())
-            self.connection.request(method, path, body and json.dumps(body),
-                                    {"Authorization": f"Bearer {TOKEN}", "Content-Type": "application/json"})
-            response = self.connection.getresponse()
-            return response.status, response.read().decode()
-        except (OSError, http.client.HTTPException) as error:
-            self.connection = None
+            status, answer = self.connection.request(method, path, body and json.dumps(body),
+                                                     {"Authorization": f"Bearer {TOKEN}", "Content-Type": "application/json"})
+            return status, answer.decode()
+        except NO_ANSWER as error:
             return 0, str(error)
 
 
@@ -148,7 +143,7 @@ def kube_apiserver(cluster, options):
         cluster.await_serving([member])
 
     endpoints = ",".join(member.client_url for member in cluster.members)
-    with ApiServer(cluster.folder, endpoints, free_ports_for(cluster)[0]) as server:
+    with ApiServer(cluster.folder, endpoints, free_ports(1)[0]) as server:
         with Load(cluster) as load, Objects(server) as objects:
             time.sleep(1)
             for _ in range(3 if options.tier == "full" else 1):

@@ -5,7 +5,7 @@ import threading
 import time
 
 from history import FOREVER, Operation, violations
-from members import Failed
+from regent_test import Failed
 from time_limits import allowed
 
 WRITERS_EACH = 2

@@ -7,8 +7,9 @@ import time
 
 from healing import BETWEEN
 from load import Load
-from members import Client, Failed
 from operators import DONE, NOT_DONE, await_ready, await_status, expect_refusal, leader_name, regent, run, spread, status, voters, without_quorum
+from regent_test import Failed
+from regent_test.clients import Client
 from time_limits import allowed
 
 STOP_PAUSE_SECONDS_MAX = 1  # of writes, while two of three voters stop

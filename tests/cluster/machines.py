@@ -7,9 +7,10 @@ import signal
 import subprocess
 import time
 
-from members import ROOT, Failed
+from members import ROOT
 from network import Network
 from operators import DONE, voters
+from regent_test import Failed
 from time_limits import allowed
 
 # The mounts exist only for the command: "ip netns exec" gives it a mount namespace of its own.

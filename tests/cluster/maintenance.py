@@ -3,9 +3,9 @@ import time
 
 from healing import BETWEEN, choose_victim
 from load import Load
-from members import Failed
 from membership import etcdctl, member_list, other_second
 from operators import Watch, await_ready, await_status, expect_refusal, regent, run, spread, standbys, status, voters
+from regent_test import Failed
 from time_limits import allowed
 
 PAUSE_SECONDS_MAX = 3  # of writes

@@ -5,7 +5,8 @@ import subprocess
 import time
 
 from load import Load
-from members import ROOT, Failed
+from members import ROOT
+from regent_test import Failed
 
 PROMOTE_PATIENCE = 60
 NOT_IN_SYNC = "etcdserver: can only promote a learner member which is in sync with leader"

@@ -5,7 +5,7 @@ import subprocess
 import threading
 import time
 
-from members import Failed
+from regent_test import Failed
 from time_limits import allowed
 
 DONE, NOT_DONE, NO_QUORUM, NO_ANSWER = range(4)  # exit codes

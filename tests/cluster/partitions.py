@@ -3,7 +3,7 @@ import concurrent.futures
 import time
 
 from load import Load
-from members import Failed
+from regent_test import Failed
 from time_limits import allowed
 
 ELECTED_SECONDS_MAX = 5

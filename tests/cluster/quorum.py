@@ -3,8 +3,8 @@ afterwards."""
 import time
 
 from load import Load
-from members import Failed
 from partitions import expect_refused
+from regent_test import Failed
 from time_limits import allowed
 
 GROWTH_MEGABYTES_MAX = 200

@@ -3,10 +3,11 @@ import concurrent.futures
 import os
 import socket
 import time
-import urllib.error
-import urllib.request
 
-from members import ROOT, Cluster, Failed, free_ports_for
+from members import ROOT, Cluster
+from regent_test import Failed
+from regent_test.clients import fetch
+from regent_test.ports import free_ports
 from time_limits import allowed
 
 
@@ -66,11 +67,7 @@ ALONE = {
 
 
 def page(port, path):
-    try:
-        with urllib.request.urlopen(f"http://127.0.0.1:{port}{path}", timeout=allowed(15)) as answer:
-            return answer.status, answer.read().decode()
-    except urllib.error.HTTPError as error:
-        return error.code, error.read().decode()
+    return fetch("127.0.0.1", port, path, timeout=allowed(15))
 
 
 def await_metrics(port, patience=20):
@@ -139,7 +136,7 @@ def await_silence(cluster, patience=30):
 def start_alone(cluster, options):
     """Starts one of three members, and later the others."""
     alone, second, third = cluster.members
-    metrics_port = free_ports_for(cluster)[0]
+    metrics_port = free_ports(1)[0]
     flags = [f"--listen-metrics-urls=http://127.0.0.1:{metrics_port}"]
     if alone.client().put("color", "green") is None:
         raise Failed("a put fails")

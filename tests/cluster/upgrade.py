@@ -11,7 +11,8 @@ import subprocess
 import time
 
 from load import Load
-from members import ROOT, Cluster, Failed
+from members import ROOT, Cluster
+from regent_test import Failed
 from starts import log_of
 from time_limits import allowed
 

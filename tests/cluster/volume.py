@@ -3,7 +3,8 @@ import json
 import os
 import subprocess
 
-from members import ROOT, Failed
+from members import ROOT
+from regent_test import Failed
 
 LOADER = os.path.join(ROOT, "build/release/tests/bench/bench_loader")
 VALUE_BYTES = 10_240

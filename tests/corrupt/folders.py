@@ -3,7 +3,8 @@ import os
 import shutil
 import struct
 
-from harness import Failure, Loss, Server, Writers, verify
+from harness import Loss, Server, Writers, verify
+from regent_test import Failed
 
 SECTOR, PAGE = 512, 4096
 NO_START_SECONDS = 30
@@ -39,7 +40,7 @@ class Folder:
         open(self.server.log_path, "w").close()
         try:
             self.server.start(seconds=NO_START_SECONDS)
-        except Failure:
+        except Failed:
             code = self.server.process.poll()
             self.server.stop()
             if code is None:

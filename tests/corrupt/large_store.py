@@ -1,5 +1,4 @@
 """One flipped bit in a store of real size, at the start of a table that a scan reaches from the previous table."""
-import base64
 import glob
 import os
 import random
@@ -8,8 +7,10 @@ import subprocess
 import time
 
 import folders
-from full_disk import call, expect, text
-from harness import ROOT, Failure, Loss, Server
+from full_disk import call, expect
+from harness import ROOT, Loss, Server
+from regent_test import Failed
+from regent_test.clients import text
 
 KEYS, VALUE_BYTES, KEYS_PER_TXN = 150_000, 900, 125
 
@@ -23,14 +24,14 @@ def fill(server, seed):
     chance, first = random.Random(seed), []
     for _ in range(KEYS // KEYS_PER_TXN):
         puts = [{"request_put": {"key": text(f"k{chance.getrandbits(64):016x}"),
-                                 "value": base64.b64encode(chance.randbytes(VALUE_BYTES)).decode()}}
+                                 "value": text(chance.randbytes(VALUE_BYTES))}}
                 for _ in range(KEYS_PER_TXN)]
         expect(call(server, "kv/txn", {"success": puts}, seconds=60), "filling the store")
         first = first or tables(server.data_folder)
     deadline = time.monotonic() + 300
     while os.path.exists(first[0]):
         if time.monotonic() > deadline:
-            raise Failure("the store was not compacted")
+            raise Failed("the store was not compacted")
         time.sleep(0.1)
 
 
@@ -69,7 +70,7 @@ def damaged_table(folder, options):
         server.start()
         backup = run(options.server, "backup", "--data-dir", data)
         if backup.returncode != 0:
-            raise Failure(f"no backup was made: {backup.stderr}")
+            raise Failed(f"no backup was made: {backup.stderr}")
         restore = run(options.server, "restore", backups, "--data-dir", os.path.join(folder, "restored"))
         if restore.returncode == 0 or name not in restore.stderr:
             raise Loss(f"the restore of a damaged backup ends with {restore.returncode}: {restore.stderr}")

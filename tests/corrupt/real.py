@@ -4,7 +4,8 @@ import re
 import subprocess
 
 import folders
-from harness import Failure, Loss, Writers
+from harness import Loss, Writers
+from regent_test import Failed
 
 PLACED = r"%s at offset %s, index \d+"
 
@@ -55,7 +56,7 @@ def log_first_batch(place, base):
 def log_cut(place, base):
     """The store has none of the lost writes, so only the log can tell that they are missing."""
     if base.start(place) is not None:
-        raise Failure(f"the intact copy does not start: {base.server.log_tail()}")
+        raise Failed(f"the intact copy does not start: {base.server.log_tail()}")
     writers = Writers(base.server.endpoint, os.path.join(place, "record.txt"), "cut", count=1)
     writers.wait_for(178)
     base.server.kill()
@@ -164,7 +165,7 @@ def store_table(place, base):
     if code is None:
         try:
             base.verify()
-            raise Failure("the damaged table file is never read")
+            raise Failed("the damaged table file is never read")
         except Loss as loss:
             if "another value" in str(loss) or "its revision is" in str(loss) or ": lost" in str(loss):
                 raise
@@ -214,7 +215,7 @@ def canaries(base):
             check(place)
         except Loss:
             continue
-        raise Failure(f"the planted fault was not found: {name}")
+        raise Failed(f"the planted fault was not found: {name}")
 
 
 # ---- leftovers -----------------------------------------------------------------------------------------------------
@@ -258,7 +259,7 @@ def leftovers(folder, options):
                     for _ in names[:2]:
                         served(place, base)
                         starts += 1
-                except Failure as failure:
+                except Failed as failure:
                     raise Loss(f"{kind} {names}: {failure}") from None
             starts += new_folder(base, kind, content)
     finally:

@@ -4,7 +4,8 @@ import random
 import signal
 import subprocess
 
-from harness import Failure, Loss, Server, Writers, highest_revision, tool, verify
+from harness import Loss, Server, Writers, highest_revision, tool, verify
+from regent_test import Failed
 
 
 class DropFileSystem:
@@ -20,7 +21,7 @@ class DropFileSystem:
                                         stderr=subprocess.STDOUT, text=True, start_new_session=True)
         line = self.process.stdout.readline()
         if line.strip() != "mounted":
-            raise Failure(f"dropfs did not mount: {line}")
+            raise Failed(f"dropfs did not mount: {line}")
 
     def end(self, number):
         if self.process is None:
@@ -33,7 +34,7 @@ class DropFileSystem:
             self.process.kill()
             self.process.wait()
             subprocess.run(["umount", "-l", self.mountpoint], check=False)
-            raise Failure("dropfs did not end") from None
+            raise Failed("dropfs did not end") from None
         finally:
             self.process = None
         return output.strip()
@@ -59,7 +60,7 @@ def run(folder, binary, losses, writes_min, seed, sync):
             if revision < highest:
                 raise Loss(f"after power loss {loss}: revision {revision}, acknowledged were up to {highest}")
             if server.error_lines():
-                raise Failure(f"errors at the start after power loss {loss}: {server.error_lines()[:3]}")
+                raise Failed(f"errors at the start after power loss {loss}: {server.error_lines()[:3]}")
             if record is not None:
                 verify(server.endpoint, record, before)
             if loss == losses:
@@ -82,7 +83,7 @@ def run(folder, binary, losses, writes_min, seed, sync):
         disk.unmount()
     for name in ("acknowledged", "unsynced files"):
         if counted[name] == 0:
-            raise Failure(f"nothing was lost at any power loss: {counted}")
+            raise Failed(f"nothing was lost at any power loss: {counted}")
     return counted
 
 
@@ -90,12 +91,12 @@ def start(server, loss):
     """Starts the server. After a power failure, a server that does not start has lost its data."""
     try:
         return server.start()
-    except Failure as failure:
+    except Failed as failure:
         raise (Loss(f"after power loss {loss}: {failure}") if loss > 0 else failure) from None
 
 
 def parse_loss(output):
     words = output.split()
     if not output.startswith("power loss:"):
-        raise Failure(f"dropfs lost nothing: {output}")
+        raise Failed(f"dropfs lost nothing: {output}")
     return int(words[2]), int(words[5])

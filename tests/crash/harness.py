@@ -3,18 +3,16 @@ import json
 import os
 import re
 import signal
-import socket
 import subprocess
 import time
+
+from regent_test import Failed, processes
+from regent_test.ports import free_ports
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 
-class Failure(Exception):
-    """A case has failed; the text contains all that is needed to understand it."""
-
-
-class Loss(Failure):
+class Loss(Failed):
     """The server lost, changed or refused acknowledged data. A canary must provoke exactly this failure."""
 
 
@@ -25,17 +23,7 @@ def tool(name):
         path = os.path.join(folder, name)
         if folder and os.path.exists(path):
             return path
-    raise Failure(f"{name} is not built")
-
-
-def free_ports(count):
-    sockets = [socket.socket() for _ in range(count)]
-    for one in sockets:
-        one.bind(("127.0.0.1", 0))
-    ports = [one.getsockname()[1] for one in sockets]
-    for one in sockets:
-        one.close()
-    return ports
+    raise Failed(f"{name} is not built")
 
 
 class Server:
@@ -62,9 +50,7 @@ class Server:
 
     def start(self, seconds=60):
         self.log_start = os.path.getsize(self.log_path) if os.path.exists(self.log_path) else 0
-        with open(self.log_path, "ab") as log:
-            self.process = subprocess.Popen(self.wrapper + self.command(), stdout=log, stderr=log,
-                                            start_new_session=True)
+        self.process = processes.start(self.wrapper + self.command(), self.log_path)
         ready = subprocess.Popen([tool("crash_client"), "ready", "--endpoint", self.endpoint, "--seconds", str(seconds)],
                                  stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True, start_new_session=True)
         while ready.poll() is None and self.process.poll() is None:
@@ -73,7 +59,7 @@ class Server:
             ready.kill()
         output, _ = ready.communicate()
         if ready.returncode != 0:
-            raise Failure(f"the server did not start; the end of {self.log_path}:\n{self.log_tail()}")
+            raise Failed(f"the server did not start; the end of {self.log_path}:\n{self.log_tail()}")
         return int(output)
 
     def kill(self):
@@ -82,15 +68,7 @@ class Server:
         self.process = None
 
     def stop(self):
-        if self.process is None:
-            return
-        if self.process.poll() is None:
-            self.process.terminate()
-            try:
-                self.process.wait(20)
-            except subprocess.TimeoutExpired:
-                self.process.kill()
-                self.process.wait()
+        processes.stop(self.process, signal.SIGTERM, 20)
         self.process = None
 
     def log_tail(self):
@@ -136,10 +114,10 @@ class Writers:
         end = time.monotonic() + seconds
         while self.acknowledged() < count:
             if self.process.poll() is not None:
-                raise Failure(f"the writers ended early: {self.process.stdout.read()}")
+                raise Failed(f"the writers ended early: {self.process.stdout.read()}")
             if time.monotonic() > end:
                 self.process.kill()
-                raise Failure(f"only {self.acknowledged()} writes acknowledged in {seconds} s")
+                raise Failed(f"only {self.acknowledged()} writes acknowledged in {seconds} s")
             time.sleep(0.01)
 
     def finish(self):
@@ -147,7 +125,7 @@ class Writers:
             output, _ = self.process.communicate(timeout=60)
         except subprocess.TimeoutExpired:
             self.process.kill()
-            raise Failure("the writers did not end when the server was gone") from None
+            raise Failed("the writers did not end when the server was gone") from None
         return output.strip()
 
 
@@ -164,6 +142,6 @@ def verify(endpoint, record, after_revision):
     result = client("verify", endpoint, "--record", record, "--after-revision", str(after_revision))
     lines = result.stdout.strip().split("\n")
     if result.returncode != 0:
-        kind = Loss if result.returncode == 1 and "PROBLEM" in result.stdout else Failure
+        kind = Loss if result.returncode == 1 and "PROBLEM" in result.stdout else Failed
         raise kind("\n".join(lines[-12:]) + result.stderr)
     return lines[-1]

@@ -5,7 +5,8 @@ import signal
 import subprocess
 import time
 
-from harness import Failure, Loss, Server, Writers, highest_revision, verify
+from harness import Loss, Server, Writers, highest_revision, verify
+from regent_test import Failed, processes
 
 STEP_SECONDS = 0.010
 END_SECONDS = 30
@@ -21,17 +22,14 @@ class Cycle:
 
     def launch(self):
         """Starts the process without waiting until it is ready."""
-        with open(self.server.log_path, "ab") as log:
-            self.server.process = subprocess.Popen(self.server.command(), stdout=log, stderr=log, start_new_session=True)
+        self.server.process = processes.start(self.server.command(), self.server.log_path)
 
     def signal_after(self, seconds, number, where):
         """Signals the process after a delay and checks how it ends, in bounded time. `where` describes its phase."""
         time.sleep(seconds)
         process = self.server.process
-        if process.poll() is None:
-            process.send_signal(number)
         try:
-            code = process.wait(END_SECONDS)
+            code = processes.end(process, number, END_SECONDS)
         except subprocess.TimeoutExpired:
             raise Loss(f"{signal.Signals(number).name} {seconds * 1000:.0f} ms into the {where}: alive after "
                        f"{END_SECONDS} s; {self.server.log_tail()}") from None
@@ -114,7 +112,7 @@ def start_stop(folder, options):
     finally:
         old.server.stop()
     if min(counted.values()) == 0:
-        raise Failure(f"some combination never occurred: {counted}")
+        raise Failed(f"some combination never occurred: {counted}")
     return (f"{options.stops} times, a start takes {start_seconds * 1000:.0f} ms, a stop {stop_seconds * 1000:.0f} ms: "
             + ", ".join(f"{value} {name}" for name, value in counted.items()))
 
@@ -155,5 +153,5 @@ def start_stop_canary(folder, options):
     finally:
         forgetful.server.stop()
     if found != 2:
-        raise Failure(f"{found} of 2 planted faults found")
+        raise Failed(f"{found} of 2 planted faults found")
     return "2 planted faults found"

@@ -9,7 +9,8 @@ import signal
 import subprocess
 import time
 
-from harness import Failure, Loss, Server, client
+from harness import Loss, Server, client
+from regent_test import Failed
 
 CALLS = "write,pwrite64,writev,pwritev,pwritev2,fdatasync,fsync,sync_file_range,sendmsg,sendto,sendmmsg"
 WRITES = {"write", "pwrite64", "writev", "pwritev", "pwritev2"}
@@ -53,11 +54,11 @@ def check(lines, values):
     for previous, value in zip(values, values[1:]):
         written = [e for e in events if e.call in WRITES and "/member/wal/" in e.path and value in e.line]
         if not written:
-            raise Failure(f"{value}: no write into the log carries it")
+            raise Failed(f"{value}: no write into the log carries it")
         write = written[0]
         replies = [e for e in events if e.call in SENDS and "socket:" in e.path and previous in e.line and e.begin > write.begin]
         if not replies:
-            raise Failure(f"{value}: no reply was seen")
+            raise Failed(f"{value}: no reply was seen")
         reply = replies[0]
         syncs = [e for e in events if e.call in SYNCS and e.descriptor == write.descriptor and e.path == write.path
                  and write.end is not None and e.begin > write.end and e.end is not None and e.end < reply.begin]
@@ -79,7 +80,7 @@ def trace(folder, binary, puts, flags=()):
         server.start(seconds=120)
         result = client("sequence", server.endpoint, "--values", str(puts), "--prefix", "order")
         if result.returncode != 0:
-            raise Failure(f"puts under strace: {result.stderr}")
+            raise Failed(f"puts under strace: {result.stderr}")
     finally:
         stop_traced(server)
     with open(path, errors="replace") as file:

@@ -5,17 +5,14 @@ import hashlib
 import json
 import random
 
-from nodes import Failed
+from regent_test import Failed
+from regent_test.clients import text
 
 ALL_KEYS = {"key": "AA==", "range_end": "AA=="}
 
 
-def encode(data):
-    return base64.b64encode(data if isinstance(data, bytes) else data.encode()).decode()
-
-
 def put(node, key, value, **options):
-    return int(node.call("kv/put", key=encode(key), value=encode(value), **options)["header"]["revision"])
+    return int(node.call("kv/put", key=text(key), value=text(value), **options)["header"]["revision"])
 
 
 def write_round(node, number):
@@ -33,10 +30,10 @@ def write_round(node, number):
     put(node, "moving", "from lease to lease", lease=kept)
     put(node, f"{number}/revoked", "goes", lease=revoked)
     node.call("lease/revoke", ID=revoked)
-    puts = [{"request_put": {"key": encode(f"txn/{i}"), "value": encode(chance.randbytes(9))}} for i in range(6)]
-    is_new = {"key": encode("txn/0"), "target": "VERSION", "result": "EQUAL", "version": 0}
+    puts = [{"request_put": {"key": text(f"txn/{i}"), "value": text(chance.randbytes(9))}} for i in range(6)]
+    is_new = {"key": text("txn/0"), "target": "VERSION", "result": "EQUAL", "version": 0}
     node.call("kv/txn", compare=[is_new], success=puts, failure=[{"request_txn": {"success": puts[2:]}}])
-    node.call("kv/deleterange", key=encode("txn/3"), range_end=encode("txn/5"))
+    node.call("kv/deleterange", key=text("txn/3"), range_end=text("txn/5"))
     for action in "ACTIVATE", "DEACTIVATE":
         node.call("maintenance/alarm", action=action, memberID=7, alarm="NOSPACE")
     node.call("kv/compaction", revision=3 + 2 * number, physical=True)

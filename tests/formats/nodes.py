@@ -2,7 +2,7 @@
 
 import contextlib
 import errno
-import http.client
+import http
 import json
 import signal
 import socket
@@ -10,14 +10,13 @@ import subprocess
 import time
 from pathlib import Path
 
+from regent_test import Failed, processes
+from regent_test.clients import fetch
+
 ETCDCTL = Path(__file__).resolve().parents[2] / "out/tools/etcdctl"  # from tests/tools/build etcd
 PATIENCE_SECONDS = 120  # only ends a test that hangs
 CLIENT_PORT, PEER_PORT, METRICS_PORT = 23790, 23800, 23810
 CLUSTER_SIZE = 4  # three voters and a standby
-
-
-class Failed(Exception):
-    """A server has refused a request, or has other data than expected."""
 
 
 @contextlib.contextmanager
@@ -73,8 +72,7 @@ class Node:
         if self.healing:
             command += ["--self-healing", f"--zone=zone-{self.name}"]
             command += [f"--listen-metrics-urls=http://{self.host}:{METRICS_PORT}"]
-        with self.log.open("a") as log:
-            self.process = subprocess.Popen(command, stdout=log, stderr=log, env={})
+        self.process = processes.start(command, self.log, env={}, own_session=False)
 
     def wait(self):
         """Waits for a linearizable read."""
@@ -91,21 +89,16 @@ class Node:
         self.wait()
 
     def stop(self, how=signal.SIGTERM):
-        if self.process is not None:
-            self.process.send_signal(how)
-            self.process.wait(PATIENCE_SECONDS)
+        processes.end(self.process, how, PATIENCE_SECONDS)
 
     def control(self, *arguments):
         return execute(self.program, *arguments, f"--data-dir={self.data}")
 
-    @contextlib.contextmanager
     def request(self, path, message=None):
-        with contextlib.closing(http.client.HTTPConnection(self.host, CLIENT_PORT, PATIENCE_SECONDS)) as connection:
-            connection.request(*(("GET", path) if message is None else ("POST", path, json.dumps(message))))
-            response = connection.getresponse()
-            if response.status != http.HTTPStatus.OK:
-                raise Failed(f"{self.name} {path}: {response.read().decode()}")
-            yield response
+        status, answer = fetch(self.host, CLIENT_PORT, path, message, timeout=PATIENCE_SECONDS)
+        if status != http.HTTPStatus.OK:
+            raise Failed(f"{self.name} {path}: {answer}")
+        return answer
 
     @contextlib.contextmanager
     def watch_all(self, revision):
@@ -119,5 +112,4 @@ class Node:
                 watch.terminate()
 
     def call(self, method, **message):
-        with self.request(f"/v3/{method}", message) as response:
-            return json.load(response)
+        return json.loads(self.request(f"/v3/{method}", message))

@@ -7,7 +7,8 @@ import subprocess
 import time
 
 import full_disk
-from harness import Failure, Loss, Server, Writers, tool, verify
+from harness import Loss, Server, Writers, tool, verify
+from regent_test import Failed
 
 WRITERS, WRITES = 8, 60
 SECONDS_TO_END = 40
@@ -41,7 +42,7 @@ class Run:
             try:
                 server.start(seconds=30)
                 self.started = True
-            except Failure:
+            except Failed:
                 if server.process.poll() is None:
                     raise Loss(f"{self}: the start hangs; {server.log_tail()}") from None
             if self.started:
@@ -58,7 +59,7 @@ class Run:
             writers.wait_for(WRITES, seconds=40 if self.how == "EIO" else 10)
             if self.until_sync:
                 self.await_fault(server)
-        except Failure:
+        except Failed:
             if server.process.poll() is None and writers.acknowledged() == 0:
                 writers.process.kill()
                 # The disk was full for one call. As in etcd, the alarm remains until it is disarmed.
@@ -119,7 +120,7 @@ class Run:
         try:
             try:
                 server.start()
-            except Failure as failure:
+            except Failed as failure:
                 raise Loss(f"{self}: no start afterwards: {failure}") from None
             if self.acknowledged() > 0:
                 verify(server.endpoint, self.record, 0)
@@ -141,5 +142,5 @@ def count_calls(binary, folder, below):
     """Runs without a fault and returns the kinds of all counted calls."""
     run = Run(binary, folder, below, 0, "EIO").go()
     if run.exit_code != -signal.SIGTERM or run.acknowledged() < WRITES:
-        raise Failure(f"the control run failed: exit {run.exit_code}, {run.acknowledged()} acknowledged")
+        raise Failed(f"the control run failed: exit {run.exit_code}, {run.acknowledged()} acknowledged")
     return [line.split(" ", 2)[1] for line in run.calls()]

@@ -1,15 +1,14 @@
 """A disk that is really full: a small file system, a file that fills it up, and the server with its clients."""
-import base64
 import glob
 import json
 import os
 import signal
 import subprocess
 import time
-import urllib.error
-import urllib.request
 
-from harness import ROOT, Failure, Loss, Server, Writers, verify
+from harness import ROOT, Loss, Server, Writers, verify
+from regent_test import Failed
+from regent_test.clients import fetch, plain, text
 
 NO_SPACE = "mvcc: database space exceeded"
 
@@ -33,7 +32,7 @@ class SmallDisk:
             command = ["mount", "-o", "loop", self.image, self.path]
         result = subprocess.run(command, capture_output=True, text=True, check=False)
         if result.returncode != 0:
-            raise Failure(f"mounting a small file system needs root: {result.stderr.strip()}")
+            raise Failed(f"mounting a small file system needs root: {result.stderr.strip()}")
         return self
 
     def __exit__(self, *_):
@@ -62,18 +61,11 @@ class SmallDisk:
 
 def call(server, path, message, seconds=10):
     """Calls the JSON gateway. Returns (response, None) or (None, error text)."""
-    request = urllib.request.Request(f"http://{server.endpoint}/v3/{path}", json.dumps(message).encode())
     try:
-        with urllib.request.urlopen(request, timeout=seconds) as answer:
-            return json.load(answer), None
-    except urllib.error.HTTPError as error:
-        return None, error.read().decode(errors="replace")
+        status, answer = fetch("127.0.0.1", server.client_port, f"/v3/{path}", message, timeout=seconds)
     except OSError as error:
         return None, f"no answer: {error}"
-
-
-def text(value):
-    return base64.b64encode(value.encode()).decode()
+    return (json.loads(answer), None) if status == 200 else (None, answer)
 
 
 def put(server, key, value="v", seconds=10):
@@ -89,7 +81,7 @@ def expect(result, what):
 
 def read(server, key, serializable=False):
     answer = expect(call(server, "kv/range", {"key": text(key), "serializable": serializable}), f"reading {key}")
-    values = [base64.b64decode(kv["value"]).decode() for kv in answer.get("kvs", [])]
+    values = [plain(kv["value"]) for kv in answer.get("kvs", [])]
     return values[0] if values else None
 
 
@@ -99,7 +91,7 @@ def puts_until_refused(server, count=400):
         _, error = put(server, f"large-{number}", "x" * 300_000, seconds=15)
         if error is not None:
             return number, error
-    raise Failure(f"{count} large values got in: the disk is not full")
+    raise Failed(f"{count} large values got in: the disk is not full")
 
 
 def full_disk(folder, options, kind="tmpfs"):
@@ -147,7 +139,7 @@ def load_until_full(server, disk, record):
     free, acknowledged = disk.free_bytes(), writers.acknowledged()
     writers.process.send_signal(signal.SIGCONT)
     if free > 4096:
-        raise Failure(f"{free} bytes are free: the disk is not full")
+        raise Failed(f"{free} bytes are free: the disk is not full")
     writers.wait_for(acknowledged + 200)  # these use the space that the log has prepared
     writers.process.send_signal(signal.SIGTERM)
     writers.process.communicate()
@@ -203,7 +195,7 @@ def full_disk_etcd(folder, options):
     """The control: what etcd does on the same disk. A put on the full disk must not be acknowledged."""
     binary = os.path.join(os.environ.get("ETCD_TOOLS", os.path.join(ROOT, "out/tools")), "etcd")
     if not os.path.exists(binary):
-        raise Failure(f"{binary} is missing; tests/tools/build etcd builds it")
+        raise Failed(f"{binary} is missing; tests/tools/build etcd builds it")
     with SmallDisk(folder, "tmpfs", 128) as disk:
         server = Server(binary, os.path.join(disk.path, "data"), os.path.join(folder, "server.log"))
         try:
@@ -217,13 +209,13 @@ def full_disk_etcd(folder, options):
             try:
                 server.start(seconds=15)
                 again = "starts on the full disk"
-            except Failure:
+            except Failed:
                 again = "does not start on the full disk"
             server.stop()
             disk.free()
             server.start()
             if read(server, "before") != "v":
-                raise Failure("etcd lost the first put")
+                raise Failed("etcd lost the first put")
         finally:
             server.stop()
     return f"etcd: {large} large puts, then {error.strip()[:120]!r}; it {ended}, {again}"
@@ -253,10 +245,10 @@ def killed_on_a_full_disk(folder, options):
             disk.fill()
             try:
                 server.start(seconds=15)
-            except Failure as failure:
+            except Failed as failure:
                 refusal = str(failure)
             if "free some disk space" not in refusal:
-                raise Failure(f"a start without any space must name the reason: {refusal}")
+                raise Failed(f"a start without any space must name the reason: {refusal}")
         finally:
             server.stop()
     return "it started with its reserve; without it, it asked for disk space"

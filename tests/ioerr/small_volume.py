@@ -1,5 +1,4 @@
 """A volume that is smaller than the quota. The server must never exit, and deleted data must give its space back."""
-import base64
 import contextlib
 import functools
 import glob
@@ -9,8 +8,10 @@ import shutil
 import signal
 import time
 
-from full_disk import NO_SPACE, SmallDisk, call, disarm, expect, goes_on, text
-from harness import Failure, Loss, Server
+from full_disk import NO_SPACE, SmallDisk, call, disarm, expect, goes_on
+from harness import Loss, Server
+from regent_test import Failed
+from regent_test.clients import text
 
 VOLUME_MEGABYTES = 600
 TXN_BYTES = 100_000
@@ -32,7 +33,7 @@ def put_megabytes(server, chance, megabytes, value_bytes):
     """Puts random keys from "0" to "f" until it is refused for lack of space. Returns the megabytes that got in."""
     for done in range(0, megabytes * 10**6, TXN_BYTES):
         puts = [{"request_put": {"key": text(f"{chance.getrandbits(64):016x}"),
-                                 "value": base64.b64encode(chance.randbytes(value_bytes)).decode()}}
+                                 "value": text(chance.randbytes(value_bytes))}}
                 for _ in range(TXN_BYTES // value_bytes)]
         _, error = call(server, "kv/txn", {"success": puts}, PATIENCE)
         if error is not None and NO_SPACE not in error:
@@ -76,7 +77,7 @@ def space_returns(kind, value_bytes, folder, options):
     with serving(folder, options, kind) as (_, server):
         filled = put_megabytes(server, chance, 1000, value_bytes)
         if not 100 <= filled < 1000:
-            raise Failure(f"{filled} MB got in")
+            raise Failed(f"{filled} MB got in")
         survives_a_kill(server)
         delete_below(server, "8")  # half of every file; its space returns without a defragmentation
         await_store_below(server, 0.7 * filled)

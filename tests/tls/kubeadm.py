@@ -22,6 +22,7 @@ import time
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 sys.path.insert(0, os.path.join(ROOT, "tests/cluster"))
+sys.path.insert(0, os.path.join(ROOT, "tests/support"))
 sys.dont_write_bytecode = True
 
 import certificates
@@ -29,7 +30,8 @@ import documentation
 import membership
 import network
 from canaries import must_fail
-from members import Cluster, Failed, Member, binary_of
+from members import Cluster, Member, binary_of
+from regent_test import Failed, processes
 
 OWN_CODE = os.path.join(ROOT, "out/tools/kubeadm-etcd")
 # What kubeadm 1.36 writes to /etc/kubernetes/manifests/etcd.yaml. PKI and DATA are directories, which can be configured.
@@ -80,8 +82,7 @@ class Node(Member):
         self.launch([*line.split(), *flags])
 
     def launch(self, flags):
-        with open(os.path.join(self.folder, "server.log"), "a", encoding="utf-8") as log:
-            self.process = subprocess.Popen(["ip", "netns", "exec", self.name, self.binary, *flags], stdout=log, stderr=log, start_new_session=True)
+        self.process = processes.start(["ip", "netns", "exec", self.name, self.binary, *flags], os.path.join(self.folder, "server.log"))
 
     def check_probes(self, patience=PROBE_PATIENCE):
         """Sends the probes from the node itself, as its kubelet does."""
