@@ -79,12 +79,12 @@ def read_state(node):
     for lease in node.call("lease/leases").get("leases", []):
         found = node.call("lease/timetolive", ID=lease["ID"], keys=True)
         facts[f"lease {lease['ID']}"] = [found["grantedTTL"], sorted(found.get("keys", []))]
-    for member in node.call("cluster/member/list")["members"]:
+    members = node.call("cluster/member/list")["members"]
+    for member in members:
         facts[f"member {member['ID']}"] = [member.get(field) for field in ("name", "peerURLs", "isLearner")]
     facts["alarms"] = node.call("maintenance/alarm").get("alarms", [])
     if node.healing:
-        node.control("status", "--wait=ha")
-        status = json.loads(node.control("status", "--json"))
+        status = json.loads(node.control("status", "--json", "--wait=ha" if len(members) > 1 else "--wait=settled"))
         facts["healing"] = status["healing"]
         facts["changes of voters"] = [[change["at"], change["voters"]] for change in status["changes"]]
         for member in status["members"]:
