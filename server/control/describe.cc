@@ -29,6 +29,10 @@ std::string QuorumAdvice(const ClusterStatus& status) {
   }
   const size_t majority = voters.size() / 2 + 1;
   const size_t responding = voters.size() - missing.size();
+  for (const MemberStatus* voter : voters) {
+    if (responding >= majority && voter->state == MemberState::kDiskFull)
+      return "free disk space on " + NameOf(status, voter->id);
+  }
   if (responding >= majority) return "wait for the election of a leader; if it takes long, check disks and network";
   const size_t needed = majority - responding;
   const std::string result = "; that restores the quorum without data loss";
@@ -69,6 +73,8 @@ bool MayBeReplacedSoon(const ClusterStatus& status, const MemberStatus& member) 
 
 std::string AvailabilityAdvice(const ClusterStatus& status) {
   constexpr size_t kVotersMin = 3;
+  if (!status.alarms.empty())
+    return "the alarm " + std::string(api::AlarmName(status.alarms.front().alarm)) + " stops writes";
   if (!status.next_voters.empty() && status.next_blocked_by.empty()) {
     return std::string(kWait) + ": " + status.next_why;
   }
@@ -93,7 +99,9 @@ std::string Lower(std::string_view text) {
 
 }  // namespace
 
-bool IsHighlyAvailable(const ClusterStatus& status) { return status.quorum && status.failure_tolerance > 0; }
+bool IsHighlyAvailable(const ClusterStatus& status) {
+  return status.quorum && status.failure_tolerance > 0 && status.alarms.empty();
+}
 
 bool Responds(const MemberStatus& member) {
   return member.state != MemberState::kUnreachable && member.state != MemberState::kNotStarted;

@@ -59,7 +59,7 @@ std::string LossByRemoval(const ClusterStatus& status, uint64_t id) {
     return "Without " + name +
            ", a single machine would acknowledge writes. If it fails, writes stop, and the newest ones may be lost.";
   }
-  if (IsHighlyAvailable(status) && !after.is_highly_available) {
+  if (status.quorum && status.failure_tolerance > 0 && !after.is_highly_available) {
     return "Without " + name + ", the cluster would not be highly available: one more failure could stop it.";
   }
   return "";

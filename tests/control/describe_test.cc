@@ -109,5 +109,19 @@ TEST(RemovalTest, RefusesWhatWouldCostTheQuorum) {
   EXPECT_THAT(WhyNotRemovable(OneLost(), 0x1003), HasSubstr("because n2 does not work. Repair or remove it first."));
 }
 
+TEST(AvailabilityTest, AnAlarmEndsIt) {
+  ClusterStatus status{.quorum = true, .failure_tolerance = 1};
+  EXPECT_TRUE(IsHighlyAvailable(status));
+  status.alarms = {{1, api::AlarmType::kNoSpace}};
+  EXPECT_FALSE(IsHighlyAvailable(status));
+  EXPECT_EQ(AdviceText(status), "the alarm NOSPACE stops writes");
+}
+
+TEST(AvailabilityTest, FullDisksAreNamedAsTheCauseOfALostQuorum) {
+  const ClusterStatus status{
+      .members = {{.id = 1, .name = "n1", .role = MemberRole::kVoter, .state = MemberState::kDiskFull}}};
+  EXPECT_EQ(AdviceText(status), "free disk space on n1");
+}
+
 }  // namespace
 }  // namespace regent::server
