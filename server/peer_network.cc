@@ -69,6 +69,9 @@ absl::StatusOr<std::unique_ptr<PeerNetwork>> PeerNetwork::Open(const Settings& s
                            .last_index = storage.recovered.last_index,
                            .process = seed | 1,
                            .seed = seed};
+  options.connect_timeout = std::max<Duration>(options.connect_timeout, settings.election_timeout);
+  options.hello_timeout = kHandshakeGrowthMax * options.connect_timeout;
+  options.unconfirmed_max = std::max(options.unconfirmed_max, 2 * settings.election_timeout);
   if (IsKeyed(settings)) {
     REGENT_ASSIGN_OR_RETURN(network->key_, FileKeyDigest(network->tls_->certificate_file));
   }

@@ -29,22 +29,34 @@ bool AwaitSocket(int fd, short events, MonotonicTime deadline) {  // NOLINT: pol
 
 absl::Status Late() { return absl::UnavailableError("timed out waiting for an answer"); }
 
+absl::StatusOr<OwnedFd> DialOne(const SocketAddress& address, MonotonicTime deadline) {
+  REGENT_ASSIGN_OR_RETURN(OwnedFd fd, BeginConnect(address));
+  if (!AwaitSocket(fd.get(), POLLOUT, deadline)) return Late();
+  if (const int error = ConnectError(fd.get()); error != 0) {
+    return absl::UnavailableError("dial " + ToText(address) + ": " + SystemError(error));
+  }
+  return fd;
+}
+
+// The addresses of a name share the time.
+absl::StatusOr<OwnedFd> DialAny(SocketAddress address, MonotonicTime deadline) {
+  if (address.is_unix || address.host == "localhost" || IsIpAddress(address.host)) return DialOne(address, deadline);
+  REGENT_ASSIGN_OR_RETURN(const std::vector<std::string> found, LookUp(address.host));
+  absl::StatusOr<OwnedFd> fd = Late();
+  for (size_t i = 0; i < found.size() && !fd.ok(); ++i) {
+    address.host = found[i];
+    fd = DialOne(address, SteadyNow() + (deadline - SteadyNow()) / static_cast<int64_t>(found.size() - i));
+  }
+  return fd;
+}
+
 }  // namespace
 
 BlockingConnection::BlockingConnection(ByteStream stream) : stream_(std::move(stream)), reader_(kAnswerBytesMax) {}
 
 absl::StatusOr<BlockingConnection> BlockingConnection::Open(const PeerUrl& url, const std::optional<TlsOptions>& tls,
                                                             MonotonicTime deadline) {
-  SocketAddress address = url.address;
-  if (!address.is_unix && address.host != "localhost" && !IsIpAddress(address.host)) {
-    REGENT_ASSIGN_OR_RETURN(const std::vector<std::string> found, LookUp(address.host));
-    address.host = found.front();
-  }
-  REGENT_ASSIGN_OR_RETURN(OwnedFd fd, BeginConnect(address));
-  if (!AwaitSocket(fd.get(), POLLOUT, deadline)) return Late();
-  if (const int error = ConnectError(fd.get()); error != 0) {
-    return absl::UnavailableError("dial " + ToText(address) + ": " + SystemError(error));
-  }
+  REGENT_ASSIGN_OR_RETURN(OwnedFd fd, DialAny(url.address, deadline));
   SslHandle ssl;
   if (url.secure) {
     if (!tls.has_value()) return absl::UnavailableError("the URL requires TLS, but this member has no certificate");

@@ -23,6 +23,8 @@
 
 namespace regent::server {
 
+inline constexpr int kHandshakeGrowthMax = 5;
+
 struct TransportOptions {
   uint64_t cluster_id = 0;
   uint64_t origin = 0;  // storage::NodeFacts::origin
@@ -53,7 +55,8 @@ struct TransportOptions {
   // hello, if these contain IP addresses.
   size_t strangers_max = 16;
 
-  // For connecting, and again for the TLS handshake and the answer to the hello.
+  // For connecting, and again for the TLS handshake and the answer to the hello. The second limit grows after
+  // timeouts, up to kHandshakeGrowthMax times this.
   Duration connect_timeout = std::chrono::seconds(1);
   Duration hello_timeout = std::chrono::seconds(5);    // for an incoming connection to send its hello
   Duration join_timeout = std::chrono::seconds(15);    // for the cluster to answer a request to join

@@ -128,6 +128,8 @@ void Outgoing::SetUrls(std::vector<PeerUrl> urls) {
 
 void Outgoing::Tick(MonotonicTime now) {
   if (phase_ == Phase::kOpen || now < due_) return;
+  if (phase_ == Phase::kHandshaking || phase_ == Phase::kGreeting)
+    handshake_growth_ = std::min(2 * handshake_growth_, kHandshakeGrowthMax);
   if (phase_ != Phase::kWaiting) return Fail("timed out", now);
   if (urls_.empty()) return;
   if (!NeedsLookUp(url().address)) return Dial(url().address, now);
@@ -193,7 +195,7 @@ void Outgoing::OnConnected(MonotonicTime now) {
   }
   if (error != 0) return Fail("connect: " + SystemError(error), now);
   phase_ = Phase::kHandshaking;
-  due_ = now + options_.connect_timeout;
+  due_ = now + handshake_growth_ * options_.connect_timeout;
 }
 
 void Outgoing::Handshake(MonotonicTime now) {

@@ -110,6 +110,7 @@ class Outgoing {
   MonotonicTime due_;  // time of the next attempt, or deadline of the current one
   uint64_t attempt_ = 0;
   int failures_ = 0;  // consecutive
+  int handshake_growth_ = 1;
   MonotonicTime opened_at_;
   std::string looking_up_;      // the host name being resolved, whatever the phase; empty: none
   std::string read_error_;      // the last error of ReadSome
