@@ -38,6 +38,13 @@ groups:
         annotations:
           summary: The Regent cluster {{ $labels.job }} has not replaced lost voters for a day.
           description: Healing was turned off. To turn it on again, run "regent set healing=on".
+      - alert: RegentMemberRepaired
+        expr: time() - regent_last_repair_timestamp_seconds < 86400
+        labels:
+          severity: warning
+        annotations:
+          summary: The data of the Regent member {{ $labels.instance }} was damaged or lost, and has been replaced.
+          description: Its log names the cause. If regent_repairs reaches 3, replace the disk.
       - alert: RegentBackupFailed
         expr: increase(regent_backup_failures_total[15m]) > 0
         labels:

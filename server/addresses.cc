@@ -65,6 +65,7 @@ absl::StatusOr<BoundAddresses> BindAddresses(const Settings& settings) {
   BoundAddresses bound;
   for (const Url& url : settings.listen_peer_urls) {
     PeerUrl peer = ToPeerUrl(url);
+    if (settings.listens_for_peers_everywhere) peer.address.host.clear();
     peer.address.reuse_port = settings.socket_reuse_port && !url.is_unix();
     REGENT_RETURN_IF_ERROR(BindSocket(peer.address));
     bound.peers.push_back(std::move(peer));

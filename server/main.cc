@@ -228,7 +228,8 @@ int RunServer(const ParsedFlags& flags, const Environment& environment, const st
     LOG(ERROR) << "failed to start" << Field("error", std::string(server.status().message()));
     LOG_IF(ERROR, absl::IsDataLoss(server.status()))
         << "to recover from damaged or missing data, restore a snapshot with regent restore into an empty "
-           "directory, not over newer files; in a cluster, replace this member instead";
+           "directory, not over newer files; in a cluster, replace this member instead: regent join --move-data-aside, "
+           "or etcdctl member remove and add";
     return EXIT_FAILURE;
   }
   sigwait(&signals, &number);
@@ -290,8 +291,13 @@ int Main(int argc, char** argv) {
   }
   flags.settings.command_line.assign(argv, argv + argc);
   storage::ReadOnlyPosixFiles files;
-  KeepStoredMode(Survey(files, DataDirectory(flags.settings), flags.settings.wal_dir), flags);
-  if (const absl::Status set = SetHealingDefaults(ThisMachine(), flags); !set.ok()) {
+  const Surveyed found = Survey(files, flags.settings);
+  KeepStoredMode(found, flags);
+  Machine machine = ThisMachine();
+  // A member need not choose between addresses: it learns at which one the others reach it.
+  const bool is_member = found.contents == Contents::kMember || found.member_file.value_or(std::nullopt).has_value();
+  if (is_member && !machine.address.ok()) machine.address = absl::NotFoundError("no address is chosen");
+  if (const absl::Status set = SetHealingDefaults(machine, flags); !set.ok()) {
     return FailWithDefaultLog({UsageError::kBadValue, std::string(set.message())});
   }
   std::vector<std::string> command_line = arguments;

@@ -10,6 +10,7 @@
 #include "server/config/version.h"
 #include "server/runtime/clock.h"
 #include "server/runtime/json_log.h"
+#include "server/start/repair.h"
 #include "storage/disk/posix_files.h"
 #include "storage/engine/rocks_engine.h"
 
@@ -44,8 +45,12 @@ StorageParts MakeStorageParts(const Settings& settings, int64_t quota_bytes) {
   const storage::Syncs syncs = settings.unsafe_no_fsync ? storage::Syncs::kSkippedUnsafely : storage::Syncs::kDone;
   return {.files = std::make_shared<storage::PosixFiles>(syncs),
           .open_engine =
-              [unsafe = settings.unsafe_no_fsync](const std::string& directory, uint64_t generation) {
-                return storage::OpenRocksEngine(directory, generation, {.unsafe_no_sync = unsafe});
+              [settings](const std::string& directory, uint64_t generation) {
+                storage::RocksOptions options{.unsafe_no_sync = settings.unsafe_no_fsync};
+                const bool is_received = generation == 0;  // a snapshot that is not installed yet
+                if (!is_received)
+                  options.on_damage = std::bind_front(RecordForRepair, settings, DamageRecord::Kind::kSuspect);
+                return storage::OpenRocksEngine(directory, generation, options);
               },
           .state_machine = {.quota_bytes = quota_bytes},
           .log = {}};

@@ -8,36 +8,20 @@
 #include "server/members/find_member.h"
 #include "server/net/own_address.h"
 #include "server/net/public_key.h"
+#include "server/peer/address_rules.h"
 #include "server/peer/fetch_members.h"
 #include "server/peer/peer_urls.h"
 #include "server/runtime/clock.h"
 #include "server/runtime/json_log.h"
+#include "server/start/repair.h"
 #include "server/start/returning.h"
+#include "storage/cluster/cluster_rows.h"
 
 namespace regent::server {
 namespace {
 
 constexpr Duration kReachedWithin = std::chrono::seconds(10);
-constexpr Duration kPublishAddressAgain = std::chrono::seconds(1);
-
-PeerUrls PeersOf(const std::vector<api::Member>& members) {
-  PeerUrls peers;
-  for (const api::Member& member : members) peers[{member.id}] = ParsePeerUrls(member.peer_urls);
-  return peers;
-}
-
-// The URLs to advertise now. If this machine's address is advertised and has changed, the new one takes its place.
-std::vector<std::string> CurrentPeerUrls(const Settings& settings) {
-  std::vector<std::string> texts;
-  const absl::StatusOr<std::string> own =
-      settings.advertises_own_address ? OwnAddress() : absl::NotFoundError("the address is configured");
-  for (const Url& url : settings.initial_advertise_peer_urls) {
-    const bool is_ipv6 = own.ok() && own->find(':') != std::string::npos;
-    const std::string host = !own.ok() ? "" : is_ipv6 ? "[" + *own + "]" : *own;
-    texts.push_back(own.ok() ? Url::Tcp(url.scheme, host, url.port).text : url.text);
-  }
-  return texts;
-}
+constexpr Duration kCheckMemberFile = std::chrono::seconds(10);
 
 }  // namespace
 
@@ -59,16 +43,17 @@ absl::StatusOr<std::unique_ptr<PeerNetwork>> PeerNetwork::Open(const Settings& s
                                                                std::vector<PeerUrl> listen, uint64_t seed, Loops loops,
                                                                Metrics& metrics) {
   std::unique_ptr<PeerNetwork> network(new PeerNetwork(settings, storage, loops));
-  TransportOptions options{.cluster_id = storage.facts.identity.cluster_id,
-                           .origin = storage.facts.origin,
-                           .self = {storage.facts.identity.node_id},
-                           .incarnation = storage.facts.incarnation,
-                           .listen = std::move(listen),
-                           .advertise = [raw = network.get()] { return raw->Advertise(); },
-                           .tls = network->tls_,
-                           .last_index = storage.recovered.last_index,
-                           .process = seed | 1,
-                           .seed = seed};
+  TransportOptions options{
+      .cluster_id = storage.facts.identity.cluster_id,
+      .origin = storage.facts.origin,
+      .self = {storage.facts.identity.node_id},
+      .incarnation = storage.facts.incarnation,
+      .listen = std::move(listen),
+      .advertise = [settings](const std::string& host) { return ParsePeerUrls(PeerUrlsAt(settings, host)); },
+      .tls = network->tls_,
+      .last_index = storage.recovered.last_index,
+      .process = seed | 1,
+      .seed = seed};
   options.connect_timeout = std::max<Duration>(options.connect_timeout, settings.election_timeout);
   options.hello_timeout = kHandshakeGrowthMax * options.connect_timeout;
   options.unconfirmed_max = std::max(options.unconfirmed_max, 2 * settings.election_timeout);
@@ -77,7 +62,25 @@ absl::StatusOr<std::unique_ptr<PeerNetwork>> PeerNetwork::Open(const Settings& s
   }
   if (MakesPeerCertificate(settings)) options.keys = &network->keys_;
   REGENT_ASSIGN_OR_RETURN(network->transport_, TcpTransport::Open(std::move(options), metrics));
+  const MemberFile file = storage.member_file.value_or(MemberFile());
+  network->addresses_.emplace(network->ForAddresses(), file.interfaces, file.peers);
+  if (RepairsItself(settings)) network->member_file_.emplace(settings, storage);
   return network;
+}
+
+AddressKeeper::Environment PeerNetwork::ForAddresses() {
+  const auto publish = [this](std::vector<std::string> urls, std::function<void()> done) {
+    node_->Propose(api::MemberUpdateRequest{.id = facts_.identity.node_id, .peer_urls = std::move(urls)},
+                   MonotonicTime::max(),
+                   [this, done = std::move(done)](const absl::StatusOr<api::WriteResult>&) { raft_loop_.Post(done); });
+  };
+  return {.settings = settings_,
+          .loop = raft_loop_,
+          .transport = *transport_,
+          .self = facts_.identity.node_id,
+          .has_leader = [this] { return node_->HasLeader(); },
+          .connect = [this](PeerUrls peers) { transport_->SetPeers(std::move(peers)); },
+          .publish = publish};
 }
 
 Introductions::Environment PeerNetwork::ForIntroductions(Loop& background) {
@@ -95,7 +98,7 @@ Introductions::Environment PeerNetwork::ForIntroductions(Loop& background) {
               [this](const std::vector<api::Member>& members) {
                 keys_.SetMembers(WithOwnKey(members));
                 gatekeeper_.incarnations().SetMembers(members);
-                transport_->SetPeers(PeersOf(members));
+                addresses_->SetMembers(WithOwnKey(members));
               },
           .origin = facts_.origin};
 }
@@ -117,7 +120,10 @@ void PeerNetwork::Start(Events events) {
   events_ = std::move(events);
   transport_->Start(MakeEvents());
   if (has_joined_now_) raft_loop_.PostAfter(kReachedWithin, [this] { CheckReachable(); });
-  if (settings_.advertises_own_address) raft_loop_.Post([this] { PublishAddress(); });
+  raft_loop_.Post([this] {
+    addresses_->Start();
+    if (member_file_.has_value()) CheckMemberFile();
+  });
 }
 
 TransportEvents PeerNetwork::MakeEvents() {
@@ -150,7 +156,14 @@ TransportEvents PeerNetwork::MakeEvents() {
               done(std::move(joined));
             });
           },
-      .on_unknown_peer = [this] { introductions_.OnUnknownPeer(); }};
+      .on_unknown_peer = [this] { introductions_.OnUnknownPeer(); },
+      .on_reached =
+          [this](raft::NodeId peer, const std::string& host) {
+            raft_loop_.Post([this, peer, host] {
+              addresses_->OnReached(peer, host);
+              UpdateMemberFile();
+            });
+          }};
 }
 
 // ---- on the transport's thread -------------------------------------------------------------------------------------
@@ -176,19 +189,15 @@ void PeerNetwork::OnRefused(raft::NodeId peer, const Refusal& refusal) {
     }
     case Reaction::kLeave:
       return events_.on_removed();
+    case Reaction::kRepair:
+      RecordForRepair(settings_, DamageRecord::Kind::kUseless,
+                      "the data directory is an older copy of what this member had");
+      [[fallthrough]];
     case Reaction::kFail:
       return events_.on_fatal(refusal.text);
     case Reaction::kJoinAgain:
       return node_->OnLeftBehind(peer, refusal.continued_from);
   }
-}
-
-std::vector<PeerUrl> PeerNetwork::Advertise() {
-  std::vector<std::string> urls = CurrentPeerUrls(settings_);
-  if (settings_.advertises_own_address && urls != std::exchange(advertised_, urls)) {
-    raft_loop_.Post([this] { PublishAddress(); });
-  }
-  return ParsePeerUrls(urls);
 }
 
 // ---- on the raft loop ----------------------------------------------------------------------------------------------
@@ -217,35 +226,45 @@ void PeerNetwork::Return(raft::NodeId through) {
   });
 }
 
-// Tries again until the member list has this member's current address.
-void PeerNetwork::PublishAddress() {
-  if (publishing_) return;
+void PeerNetwork::SetMembers(const std::vector<api::Member>& members) {
+  introductions_.SetMembers(members);
+  UpdateMemberFile();
+}
+
+void PeerNetwork::CheckMemberFile() {
+  raft_loop_.PostAfter(kCheckMemberFile, [this] { CheckMemberFile(); });
+  UpdateMemberFile();
+}
+
+void PeerNetwork::UpdateMemberFile() {
+  if (!member_file_.has_value() || !node_->ready()) return;
+  background_.Post([this, interfaces = addresses_->interfaces()] {
+    member_file_->Update([&] {
+      const auto settings = node_->directory().settings();
+      const auto healing = settings->find(std::string(storage::kHealingSetting));
+      return MemberFileKeeper::Seen{*node_->directory().current(),
+                                    healing != settings->end() && healing->second == "on", interfaces};
+    });
+  });
+}
+
+void PeerNetwork::OnRemoved() {
+  if (member_file_.has_value()) member_file_->Discard();
+}
+
+// A single node may not have published its address yet.
+std::vector<std::string> PeerNetwork::CurrentPeerUrls() const {
   const std::shared_ptr<const std::vector<api::Member>> members = node_->directory().current();
   const api::Member* const own = FindMember(*members, facts_.identity.node_id);
-  std::vector<std::string> urls = CurrentPeerUrls(settings_);
-  if (own != nullptr && own->peer_urls == urls) return;
-  publishing_ = true;
-  const auto again = [this] {
-    raft_loop_.PostAfter(kPublishAddressAgain, [this] {
-      publishing_ = false;
-      PublishAddress();
-    });
-  };
-  if (own == nullptr) return again();  // its addition is not applied here yet
-  // After a power failure, the network may start later than this process. Its address is then not known yet, and the one
-  // from the settings can be 127.0.0.1.
-  if (!OwnAddress().ok()) return again();
-  LOG(INFO) << "this machine has a new address" << Field("peer-urls", absl::StrJoin(urls, " "));
-  node_->Propose(api::MemberUpdateRequest{.id = own->id, .peer_urls = std::move(urls)},
-                 raft_loop_.Now() + std::chrono::seconds(5),
-                 [again](const absl::StatusOr<api::WriteResult>&) { again(); });
+  const std::string published = own == nullptr ? "" : OwnHostIn(settings_, own->peer_urls);
+  return PeerUrlsAt(settings_, members->size() == 1 ? OwnAddress().value_or(published) : published);
 }
 
 void PeerNetwork::CheckReachable() const {
   LOG_IF(ERROR, !was_reached_.load()) << "no member of the cluster can connect to this node, so it receives no data: "
                                          "open the port in the firewalls, or "
                                          "set --initial-advertise-peer-urls to an address that the members can reach"
-                                      << Field("peer-urls", absl::StrJoin(CurrentPeerUrls(settings_), " "));
+                                      << Field("peer-urls", absl::StrJoin(CurrentPeerUrls(), " "));
 }
 
 }  // namespace regent::server

@@ -1,7 +1,6 @@
 // Connects a node with the other members: the transport, and the gatekeeper that decides who may connect.
 //
-// It also keeps this member's address up to date. A member that advertises its own address determines it again for every
-// hello. If it has changed, the others accept the new one because of the member's key, and the member publishes it.
+// It also keeps the addresses (server/peer/address_keeper.h) and the member file (server/start/member_file.h) up to date.
 //
 // Owner: the raft loop, unless a member says otherwise.
 #pragma once
@@ -16,12 +15,14 @@
 #include "absl/status/statusor.h"
 #include "server/config/settings.h"
 #include "server/node/node.h"
+#include "server/peer/address_keeper.h"
 #include "server/peer/gatekeeper.h"
 #include "server/peer/introductions.h"
 #include "server/peer/member_keys.h"
 #include "server/peer/tcp_transport.h"
 #include "server/runtime/loop.h"
 #include "server/runtime/metrics.h"
+#include "server/start/member_file_keeper.h"
 #include "server/start/node_storage.h"
 
 namespace regent::server {
@@ -49,7 +50,13 @@ class PeerNetwork {
   // Call it before the node starts, with the members in the store.
   void Attach(Node& node, const std::vector<api::Member>& members);
   // For NodeOptions::on_members.
-  void SetMembers(const std::vector<api::Member>& members) { introductions_.SetMembers(members); }
+  void SetMembers(const std::vector<api::Member>& members);
+  // For NodeOptions::current_peer_urls.
+  std::vector<std::string> CurrentPeerUrls() const;
+  // Call it when the node has become ready.
+  void UpdateMemberFile();
+  // For NodeOptions::on_removed; on any thread.
+  void OnRemoved();
 
   // For NodeOptions::on_left_behind.
   void Return(raft::NodeId through);
@@ -67,10 +74,10 @@ class PeerNetwork {
   std::optional<Refusal> Judge(const Hello& hello, KeyMatch key);
   bool ListensTo(raft::NodeId peer) const;
   void OnRefused(raft::NodeId peer, const Refusal& refusal);
-  std::vector<PeerUrl> Advertise();
 
   std::vector<api::Member> WithOwnKey(std::vector<api::Member> members) const;
-  void PublishAddress();
+  AddressKeeper::Environment ForAddresses();
+  void CheckMemberFile();
   void CheckReachable() const;
 
   const Settings settings_;
@@ -88,11 +95,9 @@ class PeerNetwork {
   MemberKeys keys_;
   Gatekeeper gatekeeper_;
   Introductions introductions_;
-  bool publishing_ = false;
-  std::atomic<bool> was_reached_{false};  // a member has connected to this one
-
-  // Owned by the transport's thread:
-  std::vector<std::string> advertised_;
+  std::optional<AddressKeeper> addresses_;       // set by Open
+  std::optional<MemberFileKeeper> member_file_;  // only for a node that repairs itself
+  std::atomic<bool> was_reached_{false};         // a member has connected to this one
 };
 
 }  // namespace regent::server

@@ -159,6 +159,7 @@ void ComposedServer::ServeAlone() {
 // On the apply loop.
 void ComposedServer::BeginServing() {
   raft_loop_->Post([this] { StartNetwork(); });  // behind the task that tells the network who the members are
+  raft_loop_->Post([this] { network_->UpdateMemberFile(); });
   const MutexLock lock(stop_mutex_);
   if (stopped_) return;
   if (!std::exchange(serves_clients_, true)) front_->ServeClients();
@@ -178,6 +179,7 @@ void ComposedServer::OnRemoved() {
   for (const api::Member& member : storage_->state_machine->Members()) {
     if (!member.key.empty()) keys.push_back(member.key);
   }
+  network_->OnRemoved();
   const absl::Status recorded = storage_->folder->RecordRemoval(keys);
   LOG_IF(WARNING, !recorded.ok()) << "regent join will not recognise the data of the removed member"
                                   << Field("error", std::string(recorded.message()));
@@ -197,7 +199,10 @@ absl::Status ComposedServer::OpenNode(const Settings& settings, std::vector<Peer
   const int64_t quota_bytes = QuotaBytes(settings);
   StorageParts parts = MakeStorageParts(settings, quota_bytes);
   parts.state_machine.result_bytes_max = response_memory_->response_bytes_max();
-  parts.pause = events_.pause;
+  parts.pause = [this](std::chrono::milliseconds time, const std::string& why) {
+    if (control_socket_ != nullptr) control_socket_->SetObstacle(why);
+    return events_.pause(time, why);
+  };
   parts.on_locked = [this, &settings] { OpenControlSocket(DataDirectory(settings)); };
   REGENT_ASSIGN_OR_RETURN(storage_, OpenNodeStorage(settings, std::move(parts), DrawSeed(), metrics_));
   raft_loop_ = std::make_unique<ThreadLoop>(ThreadLoop::Options{.name = "raft", .any_thread_helps = true});
@@ -229,6 +234,7 @@ absl::Status ComposedServer::OpenNode(const Settings& settings, std::vector<Peer
   options.on_waiting_for_quorum = [this] { ServeAlone(); };
   options.joining = storage_->joining;
   options.key = network_->key();
+  options.current_peer_urls = [this] { return network_->CurrentPeerUrls(); };
   options.on_removed = [this] { OnRemoved(); };
   options.on_left_behind = [this](raft::NodeId by) { network_->Return(by); };
   options.on_forgot = [id = options.member_id] { EndProcess(ForgotText(id)); };
@@ -284,6 +290,7 @@ absl::Status ComposedServer::OpenFront(const Settings& settings, BoundAddresses 
 
 // The server also works without the socket, for example on a file system that has none.
 void ComposedServer::OpenControlSocket(const std::string& data_dir) {
+  if (control_socket_ != nullptr) return;  // the lock is taken again after data was moved aside
   absl::StatusOr<std::unique_ptr<ControlSocket>> opened = ControlSocket::Open(data_dir, metrics_);
   if (opened.ok()) control_socket_ = *std::move(opened);
   LOG_IF(WARNING, !opened.ok()) << "regent status and other commands cannot reach this server"
@@ -298,6 +305,10 @@ void ComposedServer::PublishFacts(const Settings& settings) {
   metrics_.server_id.With({member}).Set(1);
   metrics_.network_known_peers.With({member, member}).Set(1);  // etcd counts itself
   metrics_.debugging_auth_revision.Set(1);                     // its value in a store whose users were never changed
+  if (const std::optional<MemberFile>& file = storage_->member_file) {
+    metrics_.regent_repairs.Set(static_cast<double>(file->repairs));
+    metrics_.regent_last_repair_timestamp_seconds.Set(static_cast<double>(file->repaired_at));
+  }
   for (const FeatureGate& gate : KnownFeatureGates()) {
     const bool enabled = settings.feature_gates.enabled(gate.name);
     metrics_.server_feature_enabled.With({gate.name, gate.stage}).Set(enabled ? 1 : 0);

@@ -11,6 +11,7 @@
 namespace regent::server {
 
 inline constexpr const char* kDataDirectory = "/var/lib/regent";  // as in the unit
+inline constexpr const char* kMemberFileDirectory = "/var/lib/regent-member";
 
 // A missing file is empty. Fails if the variables of the file do not determine how the server runs.
 absl::StatusOr<EnvironmentFile> ReadServiceSettings(const std::string& path);

@@ -98,6 +98,8 @@ class Setup {
   std::string name() const;
   absl::StatusOr<ControlResponse> Ask(std::string method, std::string target, std::chrono::seconds timeout) const;
   std::string wal_dir() const { return DirectoryIn(settings_, "ETCD_WAL_DIR"); }
+  Settings Directories() const;
+  absl::Status ForgetMember() const;
   Surveyed Look() const;
   absl::Status CheckJoin(const Surveyed& found);
   absl::Status ForgetKey(const Surveyed& found) const;
@@ -123,9 +125,23 @@ absl::Status Setup::ReadSettings() {
   return absl::OkStatus();
 }
 
+Settings Setup::Directories() const {
+  return {.data_dir = data_dir(),
+          .wal_dir = wal_dir(),
+          .member_file_dir = DirectoryIn(settings_, "ETCD_MEMBER_FILE_DIR", kMemberFileDirectory)};
+}
+
+// Otherwise, a node without data would return to its former cluster.
+absl::Status Setup::ForgetMember() const {
+  storage::PosixFiles files;
+  if (const auto file = ReadMemberFile(files, Directories()); file.ok() && !file->has_value()) return absl::OkStatus();
+  StopService();
+  return RemoveMemberFile(files, Directories());
+}
+
 Surveyed Setup::Look() const {
   storage::ReadOnlyPosixFiles files;
-  return Survey(files, data_dir(), wal_dir());
+  return Survey(files, Directories());
 }
 
 // The next server must join through the token: not through the member that a return uses (server/start/returning.h).
@@ -150,6 +166,7 @@ absl::Status Setup::CheckData() {
   if (plan_.moves_data_aside && found.has_member_folder && found.contents != Contents::kNothing)
     return MoveDataAside("");
   if (!found.has_member_folder || found.contents == Contents::kNothing || found.contents == Contents::kUnfinished) {
+    REGENT_RETURN_IF_ERROR(ForgetMember());
     if (!joins()) return ForgetKey(found);
     if (plan_.target != SettingIn(settings_, "ETCD_JOIN")) ForgetReturn();
     return absl::OkStatus();
@@ -171,7 +188,7 @@ absl::Status Setup::CheckData() {
 absl::Status Setup::ForgetKey(const Surveyed& found) const {
   const std::string folder = layout::PeerCertificateFolder(data_dir());
   std::error_code ignored;
-  if (found.has_member_folder || found.returning.has_value() || !found.problem.ok()) return absl::OkStatus();
+  if (found.owner.has_value() || found.returning.has_value() || !found.problem.ok()) return absl::OkStatus();
   if (!std::filesystem::exists(SelfKeyPath(folder), ignored)) return absl::OkStatus();
   StopService();
   return RemoveSelfCertificate(folder);
@@ -209,7 +226,9 @@ absl::Status Setup::MoveDataAside(std::string_view why) const {
   absl::Status locked = folder.RefuseForeign();
   if (locked.ok()) locked = folder.TakeLocks();
   if (!locked.ok()) return failed(std::string(locked.message()));
-  const absl::StatusOr<std::string> aside = folder.MoveAside();
+  using Log = storage::DataFolder::Log;
+  const absl::StatusOr<std::string> aside =
+      folder.MoveAside(Look().contents == Contents::kDamaged ? Log::kMayBeLost : Log::kExpected);
   if (!aside.ok()) {
     // A flag in the unit is not visible here.
     const bool lacks_log = absl::IsFailedPrecondition(aside.status());
@@ -220,7 +239,7 @@ absl::Status Setup::MoveDataAside(std::string_view why) const {
   std::cout << why << "The old data is in " << *aside;
   if (!wal_dir().empty()) std::cout << " and " << wal_dir() << aside->substr(aside->rfind('/'));
   std::cout << "\n";
-  return absl::OkStatus();
+  return ForgetMember();
 }
 
 // The token stays in the file: without it, a node that has lost its disk would start a cluster of its own.

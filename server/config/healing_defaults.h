@@ -2,7 +2,7 @@
 //
 //   --name                         the host name in lower case, which is also the name of the Kubernetes node
 //   --data-dir                     unchanged: the default does not follow the new name
-//   --listen-peer-urls             https://0.0.0.0:2380, or https://[::]:2380 on a machine that has only IPv6
+//   --listen-peer-urls             https on port 2380 of all addresses, IPv4 and IPv6
 //   --initial-advertise-peer-urls  the same port at the machine's own address (server/net/own_address.h)
 //   --peer-auto-tls                true, unless --peer-cert-file is set: the member creates its own key
 //   --listen-client-urls           unix://DATA/client/client.sock, which only the server's user and root can open

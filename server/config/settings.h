@@ -45,10 +45,13 @@ struct Settings {
 
   // A cluster that heals itself. These settings change the defaults of others: healing_defaults.h
   bool self_healing = false;
-  std::string join;  // "ADDRESS/TOKEN" or "@FILE" (join_address.h); empty: this member joins no cluster
-  std::string zone;  // empty: the cluster finds it out
+  std::string join;             // "ADDRESS/TOKEN" or "@FILE" (join_address.h); empty: this member joins no cluster
+  std::string zone;             // empty: the cluster finds it out
+  std::string member_file_dir;  // empty: the data directory
+  bool local_announcements = true;
   // initial_advertise_peer_urls has this machine's address by default. The member then follows a change of the address.
   bool advertises_own_address = false;
+  bool listens_for_peers_everywhere = false;  // listen_peer_urls is the default, which stands for IPv4 and IPv6
 
   // Security of client connections
   std::string cert_file;

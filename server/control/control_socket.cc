@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "api/contract/status_macros.h"
+#include "server/runtime/printable.h"
 #include "server/runtime/system_error.h"
 #include "storage/disk/layout.h"
 
@@ -34,17 +35,24 @@ void ControlSocket::Serve(HttpHandler handle) {
   handle_ = std::make_shared<const HttpHandler>(std::move(handle));
 }
 
+void ControlSocket::SetObstacle(const std::string& why) {
+  const MutexLock lock(mutex_);
+  obstacle_ = Printable(why);
+}
+
 void ControlSocket::Stop() { listener_->Stop(); }
 
 void ControlSocket::Handle(const HttpRequest& request, HttpDone done) {
   std::shared_ptr<const HttpHandler> handle;
+  std::string obstacle;
   {
     const MutexLock lock(mutex_);
     handle = handle_;
+    obstacle = obstacle_;
   }
   if (handle != nullptr) return (*handle)(request, std::move(done));
-  HttpResponse response = HttpResponse::Text(503, "The node is starting: it reads its log and its store in " +
-                                                      data_dir_ + ", or waits for its cluster. Its log says more.");
+  if (obstacle.empty()) obstacle = "it reads its log and its store in " + data_dir_ + ", or waits for its cluster";
+  HttpResponse response = HttpResponse::Text(503, "The node is starting: " + obstacle + ". Its log says more.");
   response.headers.emplace_back("Regent-Exit", "3");
   done(std::move(response));
 }

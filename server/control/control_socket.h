@@ -26,6 +26,9 @@ class ControlSocket {
   // `handle` answers all later requests. Thread-safe.
   void Serve(HttpHandler handle);
 
+  // Says what the start waits for. Thread-safe.
+  void SetObstacle(const std::string& why);
+
   // Ends the thread of the socket and removes the socket. Pending requests are dropped.
   void Stop();
 
@@ -36,6 +39,7 @@ class ControlSocket {
   const std::string data_dir_;
   Mutex mutex_;
   std::shared_ptr<const HttpHandler> handle_ ABSL_GUARDED_BY(mutex_);  // null until the node is open
+  std::string obstacle_ ABSL_GUARDED_BY(mutex_);
   std::unique_ptr<Listener> listener_;
 };
 

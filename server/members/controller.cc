@@ -178,7 +178,7 @@ bool Controller::RemoveReplaced(const Observation& seen) {
     if (member.replaces == 0 || !is(member.id, [](const MemberView& one) { return one.able; })) continue;
     for (const api::Member& old : *seen.members) {
       const bool is_left = is(old.id, [](const MemberView& one) { return one.lost && !one.votes; });
-      if (old.id == member.id || old.name != member.name || !is_left) continue;
+      if (old.id == member.id || (old.name != member.name && old.key != member.key) || !is_left) continue;
       LOG(INFO) << "removing the old entry of a machine that has joined again" << Field("member", member.name)
                 << Field("member-id", Hexadecimal(old.id));
       remove_replaced_at_ = now + kRemoveAgain;

@@ -7,6 +7,7 @@
 #include "raft/planted_bug.h"
 #include "server/members/find_member.h"
 #include "server/replica/join_limits.h"
+#include "server/replica/join_request.h"
 #include "storage/cluster/admissions.h"
 #include "storage/cluster/cluster_rows.h"
 
@@ -37,7 +38,29 @@ bool ShareUrl(const api::Member& member, const api::MemberJoinRequest& join) {
                             join.peer_urls.end()) != member.peer_urls.end();
 }
 
+absl::Status CheckSuccessor(const JoinFacts& facts, const api::MemberJoinRequest& join, const NodeMutants& mutants) {
+  if (!facts.healing) return absl::FailedPreconditionError("healing is off: run regent set healing=on");
+  for (const api::Member& member : facts.members) {
+    if (member.key != join.key || facts.is_gone(member.id) || PLANTED(mutants.accept_copied_machine)) continue;
+    return absl::AlreadyExistsError("member " + member.name +
+                                    " has the key of this node, and works or worked a few seconds ago");
+  }
+  if (FindMember(facts.members, join.id) != nullptr || join.replaces != FindPredecessor(facts.members, join)->id) {
+    return absl::AbortedError("the members have changed");
+  }
+  return CheckFields(join);
+}
+
 }  // namespace
+
+const api::Member* FindPredecessor(const std::vector<api::Member>& members, const api::MemberJoinRequest& join) {
+  if (!join.secret_hash.empty() || join.key.empty()) return nullptr;
+  for (const api::Member& member : members) {
+    const auto succeeds = [&member](const api::Member& other) { return Succeeds(other, member); };
+    if (member.key == join.key && std::none_of(members.begin(), members.end(), succeeds)) return &member;
+  }
+  return nullptr;
+}
 
 const api::Member* FindUnfinishedJoin(const std::vector<api::Member>& members, const std::string& key) {
   const auto found = std::find_if(members.begin(), members.end(), [&key](const api::Member& member) {
@@ -49,6 +72,7 @@ const api::Member* FindUnfinishedJoin(const std::vector<api::Member>& members, c
 absl::Status CheckJoin(const JoinFacts& facts, const api::MemberJoinRequest& join, const NodeMutants& mutants) {
   if (FindUnfinishedJoin(facts.members, join.key) != nullptr)
     return absl::AbortedError("the node is registered already");
+  if (FindPredecessor(facts.members, join) != nullptr) return CheckSuccessor(facts, join, mutants);
   REGENT_RETURN_IF_ERROR(CheckToken(facts, join, mutants));
   REGENT_RETURN_IF_ERROR(CheckFields(join));
   size_t replaced = 0;
@@ -66,7 +90,7 @@ absl::Status CheckJoin(const JoinFacts& facts, const api::MemberJoinRequest& joi
             "otherwise choose another name with --name"));
       }
       ++replaced;
-    } else if (ShareUrl(member, join)) {
+    } else if (ShareUrl(member, join) && !facts.is_gone(member.id)) {
       return absl::AlreadyExistsError(absl::StrCat("member ", NameOf(facts.members, member.id),
                                                    " has the same peer URL: choose another one with "
                                                    "--initial-advertise-peer-urls"));

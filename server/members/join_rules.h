@@ -5,8 +5,13 @@
 //      copied machine could act as the original.
 //   3. No other member has its name. A machine that was reinstalled takes the name of its old entry, when the old member is
 //      lost and has been silent for 10 election timeouts. The controller removes the old entry later (controller.h).
-//   4. No other member has its peer URLs.
+//   4. No other member has its peer URLs, except a silent one, whose address may have been given away.
 //   5. The cluster has fewer than 15 members. Those whose name the node takes over do not count.
+//
+// A member whose data is damaged or lost asks with its key and without a token. With healing on, it becomes its own
+// *successor*: a new standby with the same key. The only rule is that all members with this key are lost and have been silent
+// for 10 election timeouts. So a quorum commits the change without them, and refuses them from then on. The old ID counts as
+// a lost voter until the controller moves its vote.
 //
 // The leader checks the rules when it proposes the change. Changes of members and tokens follow one another, so nothing
 // that the rules depend on can change before the entry is applied. Apply checks nothing.
@@ -28,11 +33,15 @@ struct JoinFacts {
   const std::vector<api::Member>& members;
   const std::vector<api::Admission>& admissions;
   std::function<bool(uint64_t id)> is_gone;  // lost, and silent for 10 election timeouts
+  bool healing = false;
 };
 
 // The member that was registered for the owner of this key, but has not started yet. The same node may get its answer
 // again. Null: there is none.
 const api::Member* FindUnfinishedJoin(const std::vector<api::Member>& members, const std::string& key);
+
+// The newest member with the key of a node that asks without a token. Null: this is an ordinary join.
+const api::Member* FindPredecessor(const std::vector<api::Member>& members, const api::MemberJoinRequest& join);
 
 // The error has a text for the newcomer's operator. Aborted: the proposer's member list was too old; try again.
 absl::Status CheckJoin(const JoinFacts& facts, const api::MemberJoinRequest& join, const NodeMutants& mutants);

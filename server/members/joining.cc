@@ -70,8 +70,14 @@ void Joining::Try(std::shared_ptr<Attempt> attempt) {
   const auto old = std::find_if(members->begin(), members->end(),
                                 [&join](const api::Member& member) { return member.name == join.name; });
   join.replaces = old == members->end() ? 0 : old->id;
-  proposer_.ProposeOwn(join, 0, [this, attempt](const absl::Status& status) {
+  const api::Member* const predecessor = FindPredecessor(*members, join);
+  if (predecessor != nullptr) {
+    join.name = predecessor->name;
+    join.replaces = predecessor->id;
+  }
+  proposer_.ProposeOwn(join, 0, [this, attempt, inherits = predecessor != nullptr](const absl::Status& status) {
     if (status.ok()) {
+      if (inherits) Inherit(attempt->request);
       LOG(INFO) << "a node has joined the cluster" << Field("name", attempt->request.name)
                 << Field("member-id", Hexadecimal(attempt->request.id));
       return Answer(*attempt, attempt->request.id);
@@ -82,6 +88,19 @@ void Joining::Try(std::shared_ptr<Attempt> attempt) {
     // The leader knows newer members than this one.
     replica_.seams.raft_loop.PostAfter(kTryAgainAfter, [this, attempt] { Try(attempt); });
   });
+}
+
+// What operators have set for a member also holds for its successor.
+void Joining::Inherit(const api::MemberJoinRequest& join) {
+  const auto settings = directory_.settings();
+  for (const std::string_view kind : {storage::kZoneSettings, storage::kDrainedSettings}) {
+    const auto found = settings->find(storage::MemberSetting(kind, join.replaces));
+    if (found == settings->end()) continue;
+    proposer_.ProposeOwn(api::SettingRequest{storage::MemberSetting(kind, join.id), found->second}, 0,
+                         [](const absl::Status& status) {
+                           LOG_IF(WARNING, !status.ok()) << "a repaired node has lost its zone or drain: " << status;
+                         });
+  }
 }
 
 // A node with this key has joined, and has not started yet as far as this member knows. If this member is behind, the node
@@ -106,7 +125,8 @@ void Joining::Answer(Attempt& attempt, uint64_t member) const {
 
 void Joining::IssueToken(TokenTerms terms, absl::AnyInvocable<void(absl::StatusOr<IssuedToken>)> done) {
   const NodeOptions& options = replica_.options;
-  IssuedToken token{.address = HostAndPort(options.peer_urls), .issuer_key = options.key};
+  IssuedToken token{.address = HostAndPort(options.current_peer_urls ? options.current_peer_urls() : options.peer_urls),
+                    .issuer_key = options.key};
   if (token.issuer_key.empty() || token.address.empty()) {
     return done(absl::UnimplementedError(
         "nodes can join with a token only if the members of the cluster know each other by their keys. For that, all "

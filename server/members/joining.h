@@ -47,6 +47,7 @@ class Joining {
   };
 
   void Try(std::shared_ptr<Attempt> attempt);
+  void Inherit(const api::MemberJoinRequest& join);
   void Repeat(std::shared_ptr<Attempt> attempt);
   void Answer(Attempt& attempt, uint64_t member) const;
   int64_t UnixSeconds() const;

@@ -172,7 +172,7 @@ void MembershipChanges::Refuse(MembershipRequest& request, absl::Status why) {
 // reconfiguration does not concern a join.
 absl::Status MembershipChanges::Check(const Known& known, const api::MemberJoinRequest& join) const {
   if (known.was_removed(join.id)) return absl::AbortedError("the ID belonged to a removed member");
-  return CheckJoin({*known.members, *known.admissions, known.is_gone}, join, options_.mutants);
+  return CheckJoin({*known.members, *known.admissions, known.is_gone, known.healing}, join, options_.mutants);
 }
 
 absl::Status MembershipChanges::Check(const Known& known, const api::MemberAddRequest& add) const {

@@ -46,21 +46,22 @@ std::string SourceAddress(sockaddr* target, socklen_t size_bytes) {
   return Text(reinterpret_cast<sockaddr*>(&source));
 }
 
-std::vector<std::string> Ipv4Addresses() {
+}  // namespace
+
+std::map<std::string, std::string> LocalAddresses() {
   ifaddrs* first = nullptr;
   if (getifaddrs(&first) != 0) return {};
   const std::unique_ptr<ifaddrs, void (*)(ifaddrs*)> owned(first, &freeifaddrs);
-  std::vector<std::string> addresses;
+  std::map<std::string, std::string> addresses;
   for (const ifaddrs* one = first; one != nullptr; one = one->ifa_next) {
     const bool is_usable = (one->ifa_flags & IFF_UP) != 0 && (one->ifa_flags & IFF_LOOPBACK) == 0;
-    if (is_usable && one->ifa_addr != nullptr && one->ifa_addr->sa_family == AF_INET) {
-      addresses.push_back(Text(one->ifa_addr));
+    if (is_usable && one->ifa_addr != nullptr &&
+        (one->ifa_addr->sa_family == AF_INET || one->ifa_addr->sa_family == AF_INET6)) {
+      addresses[Text(one->ifa_addr)] = one->ifa_name;
     }
   }
   return addresses;
 }
-
-}  // namespace
 
 absl::StatusOr<std::string> OwnAddress() {
   sockaddr_in ipv4{.sin_family = AF_INET, .sin_port = htons(1)};
@@ -69,7 +70,10 @@ absl::StatusOr<std::string> OwnAddress() {
   sockaddr_in6 ipv6{.sin6_family = AF_INET6, .sin6_port = htons(1)};
   inet_pton(AF_INET6, kFarIpv6, &ipv6.sin6_addr);
   if (std::string own = SourceAddress(reinterpret_cast<sockaddr*>(&ipv6), sizeof ipv6); !own.empty()) return own;
-  const std::vector<std::string> addresses = Ipv4Addresses();
+  std::vector<std::string> addresses;
+  for (const auto& [address, interface] : LocalAddresses()) {
+    if (address.find(':') == std::string::npos) addresses.push_back(address);
+  }
   if (addresses.size() == 1) return addresses[0];
   if (addresses.empty()) return absl::NotFoundError("this machine has no network address");
   std::string list;

@@ -1,6 +1,7 @@
 // The address at which other machines reach this one.
 #pragma once
 
+#include <map>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -12,5 +13,8 @@ namespace regent::server {
 //
 // Errors: NotFound if the machine has no network; FailedPrecondition, with the candidates, if there are several.
 absl::StatusOr<std::string> OwnAddress();
+
+// Every address of this machine except loopback, with the name of its interface.
+std::map<std::string, std::string> LocalAddresses();
 
 }  // namespace regent::server

@@ -121,21 +121,45 @@ absl::Status Write(const std::string& folder, const std::string& path, std::stri
   return SyncFolder(folder);
 }
 
+KeyHandle ReadKey(const std::string& folder) {
+  const BioHandle file(BIO_new_file(SelfKeyPath(folder).c_str(), "r"));
+  char no_password[] = "";
+  KeyHandle key(file == nullptr ? nullptr : PEM_read_bio_PrivateKey(file.get(), nullptr, nullptr, no_password));
+  ERR_clear_error();
+  return key;
+}
+
+bool HasCertificateFor(EVP_PKEY* key, const std::string& folder) {
+  const BioHandle file(BIO_new_file(SelfCertificatePath(folder).c_str(), "r"));
+  const CertificateHandle found(file == nullptr ? nullptr : PEM_read_bio_X509(file.get(), nullptr, nullptr, nullptr));
+  const bool is_sound = found != nullptr && X509_verify(found.get(), key) == 1;
+  ERR_clear_error();
+  return is_sound;
+}
+
+absl::Status CreatePrivateFolder(const std::string& folder) {
+  std::error_code error;
+  std::filesystem::create_directories(folder, error);
+  if (error) return absl::InternalError("cannot create the directory " + folder + ": " + error.message());
+  if (chmod(folder.c_str(), 0700) != 0) return FileError("chmod", folder);
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::Status EnsureSelfCertificate(const std::string& folder, const std::vector<std::string>& hosts, uint64_t years,
                                    SelfCertificateFor audience) {
   const std::string certificate_path = SelfCertificatePath(folder), key_path = SelfKeyPath(folder);
-  if (Exists(certificate_path) && Exists(key_path)) return absl::OkStatus();
-  std::error_code error;
-  std::filesystem::create_directories(folder, error);
-  if (error) return absl::InternalError("cannot create the directory " + folder + ": " + error.message());
-  if (chmod(folder.c_str(), 0700) != 0) return FileError("chmod", folder);
+  const bool is_for_members = audience == SelfCertificateFor::kMembers;
+  KeyHandle key = is_for_members ? ReadKey(folder) : nullptr;
+  const bool keeps_key = key != nullptr;
+  if (keeps_key ? HasCertificateFor(key.get(), folder) : Exists(certificate_path) && Exists(key_path))
+    return absl::OkStatus();
+  REGENT_RETURN_IF_ERROR(CreatePrivateFolder(folder));
   if (unlink(certificate_path.c_str()) != 0 && errno != ENOENT) return FileError("remove", certificate_path);
   REGENT_RETURN_IF_ERROR(SyncFolder(folder));
   ERR_clear_error();
-  const bool is_for_members = audience == SelfCertificateFor::kMembers;
-  const KeyHandle key(EVP_EC_gen("P-256"));
+  if (key == nullptr) key.reset(EVP_EC_gen("P-256"));
   if (key == nullptr) return Failed("its key");
   REGENT_ASSIGN_OR_RETURN(const CertificateHandle certificate,
                           Sign(key.get(), hosts, years, is_for_members ? "serverAuth,clientAuth" : "serverAuth"));
@@ -145,18 +169,35 @@ absl::Status EnsureSelfCertificate(const std::string& folder, const std::vector<
       PEM_write_bio_X509(certificate_pem.get(), certificate.get()) != 1) {
     return Failed("its text");
   }
-  REGENT_RETURN_IF_ERROR(Write(folder, key_path, Content(key_pem.get()), 0600));
+  if (!keeps_key) REGENT_RETURN_IF_ERROR(Write(folder, key_path, Content(key_pem.get()), 0600));
   REGENT_RETURN_IF_ERROR(Write(folder, certificate_path, Content(certificate_pem.get()), 0600));
-  LOG_IF(INFO, is_for_members) << "generated a key and a certificate for connections between members"
-                               << Field("certificate", certificate_path) << Field("years", years);
+  LOG_IF(INFO, is_for_members) << (keeps_key ? "generated a certificate" : "generated a key and a certificate")
+                               << " for connections between members" << Field("certificate", certificate_path)
+                               << Field("years", years);
   LOG_IF(WARNING, !is_for_members)
       << "automatically generate certificates: connections of clients are encrypted but not authenticated"
       << Field("certificate", certificate_path) << Field("years", years);
   return absl::OkStatus();
 }
 
+std::string ReadSelfKey(const std::string& folder) {
+  const BioHandle file(BIO_new_file(SelfKeyPath(folder).c_str(), "r"));
+  std::string text(16 << 10, '\0');
+  const int size = file == nullptr ? 0 : BIO_read(file.get(), text.data(), static_cast<int>(text.size()));
+  ERR_clear_error();
+  return text.substr(0, size < 0 ? 0 : size);
+}
+
+absl::Status RestoreSelfKey(const std::string& folder, const std::string& text) {
+  if (ReadSelfKey(folder) == text) return absl::OkStatus();
+  LOG(WARNING) << "the key of this member is damaged or missing: writing it again"
+               << Field("path", SelfKeyPath(folder));
+  REGENT_RETURN_IF_ERROR(CreatePrivateFolder(folder));
+  return Write(folder, SelfKeyPath(folder), text, 0600);
+}
+
 absl::Status RemoveSelfCertificate(const std::string& folder) {
-  for (const std::string& path : {SelfCertificatePath(folder), SelfKeyPath(folder)}) {
+  for (const std::string& path : {SelfKeyPath(folder), SelfCertificatePath(folder)}) {
     if (unlink(path.c_str()) != 0 && errno != ENOENT) return FileError("remove", path);
   }
   return SyncFolder(folder);

@@ -10,7 +10,7 @@
 // If both files exist, they are kept, even if the certificate has expired, because members check only the key. Clients may
 // check the rest: to replace an expired certificate of --auto-tls, delete its files.
 //
-// The certificate is written last and deleted first, so a certificate file always has its key file.
+// A member's certificate that is missing or damaged is made again from its key.
 #pragma once
 
 #include <cstdint>
@@ -28,6 +28,11 @@ enum class SelfCertificateFor { kMembers, kClients };
 // file.
 absl::Status EnsureSelfCertificate(const std::string& folder, const std::vector<std::string>& hosts, uint64_t years,
                                    SelfCertificateFor audience = SelfCertificateFor::kMembers);
+
+// The text of the key file, for a copy elsewhere; empty if it cannot be read.
+std::string ReadSelfKey(const std::string& folder);
+// Writes the key file unless it has this text. Call EnsureSelfCertificate afterwards.
+absl::Status RestoreSelfKey(const std::string& folder, const std::string& text);
 
 // Deletes the files, so that the next call of EnsureSelfCertificate generates a new key. For a node that has not joined
 // a cluster yet: a member that loses its key must join again.

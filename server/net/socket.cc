@@ -212,12 +212,10 @@ std::string ToText(const SocketAddress& address) {
   return (is_ipv6 ? "[" + address.host + "]" : address.host) + ":" + std::to_string(address.port);
 }
 
-std::string PeerText(int fd) {
-  RawAddress peer;
-  peer.size_bytes = sizeof peer.storage;
-  if (getpeername(fd, peer.get(), &peer.size_bytes) != 0) return "";
+namespace {
+
+SocketAddress FromRaw(RawAddress& peer) {
   SocketAddress address;
-  if (peer.family() == AF_UNIX) return "@";
   std::array<char, INET6_ADDRSTRLEN> host{};
   const auto* const ipv4 = reinterpret_cast<const sockaddr_in*>(&peer.storage);
   const in6_addr* const ipv6 = &reinterpret_cast<const sockaddr_in6*>(&peer.storage)->sin6_addr;
@@ -230,7 +228,20 @@ std::string PeerText(int fd) {
   }
   address.host = host.data();
   address.port = PortOf(peer);
-  return ToText(address);
+  return address;
+}
+
+}  // namespace
+
+std::string PeerText(int fd) {
+  RawAddress peer{.size_bytes = sizeof(sockaddr_storage)};
+  if (getpeername(fd, peer.get(), &peer.size_bytes) != 0) return "";
+  return peer.family() == AF_UNIX ? "@" : ToText(FromRaw(peer));
+}
+
+std::string LocalHost(int fd) {
+  RawAddress own{.size_bytes = sizeof(sockaddr_storage)};
+  return getsockname(fd, own.get(), &own.size_bytes) != 0 || own.family() == AF_UNIX ? "" : FromRaw(own).host;
 }
 
 }  // namespace regent::server

@@ -64,5 +64,7 @@ std::string ToText(const SocketAddress& address);
 // The address of the other end of a connected socket, in the same format; "@" for a unix socket. IPv4 clients of a
 // dual-stack socket appear with their IPv4 address.
 std::string PeerText(int fd);
+// The IP address of this end; empty for a unix socket.
+std::string LocalHost(int fd);
 
 }  // namespace regent::server

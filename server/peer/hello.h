@@ -101,6 +101,7 @@ enum class RefusalReason : uint8_t {
   kUnknownMember = 10,  // the receiver does not know the sender yet, and asks other members (introductions.h)
   kOlderCopy = 11,      // the sender has an older copy of its member's data directory (copies.h)
   kOrigin = 12,         // the same cluster ID, but not the same restore
+  kReplaced = 13,       // the sender has a successor (server/members/join_rules.h)
 };
 
 struct Refusal {

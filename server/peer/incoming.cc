@@ -115,6 +115,8 @@ void Incoming::OnHello(std::string_view payload) {
   metrics_.emplace(environment_.metrics_of(hello->from));
   reader_.SetFrameBytesMax(options_.frame_bytes_max);
   state_ = State::kOpen;
+  if (!environment_.events.on_reached || hello->lane != Lane::kRaft || !HasListedKey()) return;
+  if (const std::string host = LocalHost(fd()); host != address()) environment_.events.on_reached(hello->from, host);
 }
 
 void Incoming::AnswerMembers(const Hello& hello) {

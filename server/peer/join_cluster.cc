@@ -15,6 +15,7 @@ namespace {
 
 absl::Status FromRefusal(const Refusal& refusal) {
   if (refusal.reason == RefusalReason::kTryAgain) return absl::UnavailableError(refusal.text);
+  if (refusal.reason == RefusalReason::kCopy) return absl::AbortedError(refusal.text);
   if (refusal.reason == RefusalReason::kKeyInUse) return absl::AlreadyExistsError(refusal.text);
   return absl::FailedPreconditionError("the cluster refuses this node: " + refusal.text);
 }
@@ -26,8 +27,10 @@ absl::StatusOr<JoinAnswer> ReadAnswer(const Frame& frame, const std::string& own
     return absl::FailedPreconditionError("the member sent an unexpected answer");
   REGENT_ASSIGN_OR_RETURN(ClusterMembers all,
                           is_restored ? DecodeRestoredMembers(frame.payload) : DecodeKeyedMembers(frame.payload));
-  const auto own = std::find_if(all.members.begin(), all.members.end(),
-                                [&](const api::Member& member) { return member.key == own_key; });
+  // Its predecessors have the same key, but they have started.
+  const auto own = std::find_if(all.members.begin(), all.members.end(), [&](const api::Member& member) {
+    return member.key == own_key && member.incarnation == 0;
+  });
   if (own == all.members.end()) {
     return absl::FailedPreconditionError("the member sent a list without this node");
   }

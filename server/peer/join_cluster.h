@@ -20,6 +20,7 @@ namespace regent::server {
 // secret and no key: they come from the token and from the certificate in `tls`. Errors, with a text for the operator:
 //   Unavailable         the member cannot be reached, or the cluster has no leader at the moment: try again
 //   AlreadyExists       a member has this machine's key: generate another one and try again
+//   Aborted             without a token: the cluster still hears a member with this key or name
 //   Unauthenticated     another member or program answers at the address; it has received nothing
 //   FailedPrecondition  the cluster refuses; the text has its reason, such as an expired token
 absl::StatusOr<JoinAnswer> JoinCluster(const JoinTarget& target, const TlsOptions& tls, JoinRequest request,

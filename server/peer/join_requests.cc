@@ -32,7 +32,8 @@ absl::Status CheckLimits(const JoinRequest& request) {
   return absl::OkStatus();
 }
 
-Refusal RefusalFor(const absl::Status& status) {
+Refusal RefusalFor(const absl::Status& status, bool has_token) {
+  if (!has_token && absl::IsAlreadyExists(status)) return {RefusalReason::kCopy, std::string(status.message())};
   const bool passes = absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
   return {.reason = passes ? RefusalReason::kTryAgain : RefusalReason::kOther, .text = std::string(status.message())};
 }
@@ -79,14 +80,15 @@ void HandleJoin(std::string_view payload, const std::string& key, const Transpor
   }
   absl::StatusOr<JoinRequest> request = DecodeJoin(payload, options.mutants);
   if (!request.ok()) return answer(EncodeRefusal({.text = std::string(request.status().message())}));
-  if (options.keys->IsInUse(key)) {
+  const bool has_token = !request->secret.empty();
+  if (has_token && options.keys->IsInUse(key)) {
     return answer(EncodeRefusal(
         {.reason = RefusalReason::kKeyInUse, .text = "a member of the cluster already has the key of this machine"}));
   }
   request->key = key;
-  events.on_join(*std::move(request), [answer = std::move(answer),
-                                       origin = options.origin](const absl::StatusOr<JoinAnswer>& joined) {
-    if (!joined.ok()) return answer(EncodeRefusal(RefusalFor(joined.status())));
+  events.on_join(*std::move(request), [answer = std::move(answer), origin = options.origin,
+                                       has_token](const absl::StatusOr<JoinAnswer>& joined) {
+    if (!joined.ok()) return answer(EncodeRefusal(RefusalFor(joined.status(), has_token)));
     answer(EncodeKeyedMembers({.cluster_id = joined->cluster_id, .members = joined->members, .origin = origin}));
   });
 }

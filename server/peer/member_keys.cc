@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/contract/hexadecimal.h"
+#include "server/replica/join_request.h"
 
 namespace regent::server {
 
@@ -19,7 +20,9 @@ void MemberKeys::SetMembers(const std::vector<api::Member>& members) {
   for (const api::Member& member : members) {
     const auto before = members_.find(member.id);
     const bool has_known_key = member.key.empty() && before != members_.end();
-    known[member.id] = {has_known_key ? before->second.key : member.key, member.incarnation != 0};
+    known[member.id] = {
+        has_known_key ? before->second.key : member.key, member.incarnation != 0,
+        std::any_of(members.begin(), members.end(), [&](const api::Member& other) { return Succeeds(other, member); })};
   }
   members_ = std::move(known);
 }
@@ -27,10 +30,11 @@ void MemberKeys::SetMembers(const std::vector<api::Member>& members) {
 KeyMatch MemberKeys::Compare(raft::NodeId member, const std::string& key) const {
   const MutexLock lock(mutex_);
   const auto found = members_.find(member.value);
-  if (found == members_.end()) return KeyMatch::kUnknownMember;
-  if (!found->second.key.empty()) return found->second.key == key ? KeyMatch::kSameKey : KeyMatch::kOtherKey;
   const bool is_anothers = std::any_of(members_.begin(), members_.end(),
                                        [&](const auto& one) { return !key.empty() && one.second.key == key; });
+  if (found == members_.end()) return is_anothers ? KeyMatch::kKeyOfAnother : KeyMatch::kUnknownMember;
+  if (found->second.has_successor && found->second.key == key) return KeyMatch::kReplaced;
+  if (!found->second.key.empty()) return found->second.key == key ? KeyMatch::kSameKey : KeyMatch::kOtherKey;
   return is_anothers ? KeyMatch::kOtherKey : KeyMatch::kNotListed;
 }
 

@@ -32,6 +32,8 @@ enum class KeyMatch : uint8_t {
   kNotListed,      // the member is known, but its key is not: the peer may be the member
   kUnknownMember,  // no member has this ID
   kOtherKey,       // the peer is not the member
+  kReplaced,       // the peer was the member, which has a successor now
+  kKeyOfAnother,   // no member has this ID, but one has this key
 };
 
 // The error message for the operator of a process that has a member's ID, but not its key.
@@ -54,6 +56,7 @@ class MemberKeys {
   struct Known {
     std::string key;  // empty: not listed
     bool has_started = false;
+    bool has_successor = false;
   };
 
   mutable Mutex mutex_;

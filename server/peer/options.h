@@ -32,8 +32,8 @@ struct TransportOptions {
   uint64_t incarnation = 0;  // of the data directory; sent to the others (incarnations.h)
   std::vector<PeerUrl> listen;
   // Returns the URLs for the next hello, so that members that do not know this one, or know it at an old address, can
-  // connect back. Called on the transport's thread. If null, the hello contains none.
-  std::function<std::vector<PeerUrl>()> advertise;
+  // connect back. Called on the transport's thread. If null, the hello contains none. `local_host`: of the connection.
+  std::function<std::vector<PeerUrl>(const std::string& local_host)> advertise;
   std::optional<TlsOptions> tls;  // required if a URL is secure
   // Recognises members on connections with TLS (TlsOptions has PinnedKeys). Must outlive the transport. Null: the
   // cluster is not keyed.
@@ -89,6 +89,8 @@ struct TransportEvents {
   // A process with an unknown ID tried to connect as a member of this cluster, and was refused (introductions.h). May be
   // null.
   std::function<void()> on_unknown_peer;
+  // A member on another machine has connected to this address, and has proved its key. May be null.
+  std::function<void(raft::NodeId peer, const std::string& local_host)> on_reached;
 };
 
 }  // namespace regent::server

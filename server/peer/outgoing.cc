@@ -189,6 +189,7 @@ void Outgoing::OnConnected(MonotonicTime now) {
     const MutexLock lock(mutex_);
     sockaddr_storage peer{};
     socklen_t size_bytes = sizeof peer;
+    local_host_ = LocalHost(stream_->fd());
     error = ConnectError(stream_->fd());
     // This is a stale event of an earlier socket with the same file descriptor: the connection is not established yet.
     if (error == 0 && getpeername(stream_->fd(), reinterpret_cast<sockaddr*>(&peer), &size_bytes) != 0) return;
@@ -220,16 +221,17 @@ bool Outgoing::IsPeers(const std::string& key) const {
 }
 
 void Outgoing::Greet(MonotonicTime now) {
-  const std::string hello = EncodeHello({.lane = lane_,
-                                         .cluster_id = options_.cluster_id,
-                                         .from = options_.self,
-                                         .to = peer_,
-                                         .urls = options_.advertise ? options_.advertise() : std::vector<PeerUrl>(),
-                                         .incarnation = options_.incarnation,
-                                         .command_format = options_.command_format,
-                                         .last_index = options_.last_index,
-                                         .process = options_.process,
-                                         .origin = options_.origin});
+  const std::string hello =
+      EncodeHello({.lane = lane_,
+                   .cluster_id = options_.cluster_id,
+                   .from = options_.self,
+                   .to = peer_,
+                   .urls = options_.advertise ? options_.advertise(local_host_) : std::vector<PeerUrl>(),
+                   .incarnation = options_.incarnation,
+                   .command_format = options_.command_format,
+                   .last_index = options_.last_index,
+                   .process = options_.process,
+                   .origin = options_.origin});
   bool sent = false;
   std::string error;
   {

@@ -113,6 +113,7 @@ class Outgoing {
   int handshake_growth_ = 1;
   MonotonicTime opened_at_;
   std::string looking_up_;      // the host name being resolved, whatever the phase; empty: none
+  std::string local_host_;      // of the connection
   std::string read_error_;      // the last error of ReadSome
   std::set<std::string> said_;  // reasons of failed attempts since the last success: each is logged once
   FrameReader reader_{kHelloBytesMax};

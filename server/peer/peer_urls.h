@@ -40,6 +40,9 @@ inline bool IsKeyed(const Settings& settings) {
          std::all_of(urls.begin(), urls.end(), [](const Url& url) { return url.is_secure(); });
 }
 
+// True if this node keeps and uses a member file (server/start/member_file.h).
+inline bool RepairsItself(const Settings& settings) { return settings.self_healing && IsKeyed(settings); }
+
 // The directory of that certificate.
 inline std::string PeerFixtures(const Settings& settings) {
   return layout::PeerCertificateFolder(DataDirectory(settings));

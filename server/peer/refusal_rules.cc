@@ -36,9 +36,14 @@ std::optional<Refusal> JudgeHello(const OwnFacts& own, const KnownSender& sender
   if (!sender.standing.format.ok())
     return Refusal{RefusalReason::kVersion, std::string(sender.standing.format.message())};
   if (sender.key == KeyMatch::kOtherKey) return Refusal{RefusalReason::kForgot, OtherKeyText(hello.from.value)};
+  if (sender.key == KeyMatch::kReplaced || (sender.key == KeyMatch::kKeyOfAnother && sender.standing.removed)) {
+    return Refusal{
+        RefusalReason::kReplaced,
+        "this machine has joined the cluster again since this data was written: its data directory is an older copy"};
+  }
   // Before the next rule, because the key of a removed member is no longer listed.
   if (sender.standing.removed) return Refusal{RefusalReason::kRemoved, "the member was removed from the cluster"};
-  if (sender.key == KeyMatch::kUnknownMember) {
+  if (sender.key == KeyMatch::kUnknownMember || sender.key == KeyMatch::kKeyOfAnother) {
     return Refusal{RefusalReason::kUnknownMember, "this member does not know member " + Hexadecimal(hello.from.value) +
                                                       " yet, and asks the others for it"};
   }
@@ -56,7 +61,8 @@ Reaction OnRefusal(const OwnFacts& own, const Situation& situation, RefusalReaso
       // Restoring the same data twice gives the same origin. Neither side can tell which of them the operator wants.
       return own.restored && !PLANTED(own.mutants.former_cluster_believed) ? Reaction::kShun : Reaction::kFail;
     case RefusalReason::kOlderCopy:
-      return Reaction::kFail;
+    case RefusalReason::kReplaced:
+      return Reaction::kRepair;
     case RefusalReason::kCopy:
       return situation.refused_as_copy >= kCopyFor ? Reaction::kFail : Reaction::kIgnore;
     case RefusalReason::kRecovered:

@@ -46,6 +46,7 @@ enum class Reaction : uint8_t {
   kShun,       // the peer has the same origin, but comes from another restore of that data: refuse it, too
   kLeave,      // the cluster has removed this member: end with success
   kFail,       // this process must not act as the member: end with the text of the refusal
+  kRepair,     // the same, but the machine is the right one: the next start replaces its data
   kJoinAgain,  // if server/members/left_behind.h agrees
 };
 

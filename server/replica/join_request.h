@@ -27,6 +27,11 @@ struct JoinAnswer {
   uint64_t origin = 0;               // storage::NodeFacts::origin; the network adds it
 };
 
+// Whether `member` is the same machine as `former`, after a repair (server/members/join_rules.h).
+inline bool Succeeds(const api::Member& member, const api::Member& former) {
+  return member.replaces == former.id && !member.key.empty() && member.key == former.key;
+}
+
 using JoinDone = absl::AnyInvocable<void(absl::StatusOr<JoinAnswer>)>;
 
 }  // namespace regent::server

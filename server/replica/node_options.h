@@ -82,6 +82,8 @@ struct NodeOptions {
 
   // The wall clock: for one metric, which stays 0 without it, and for the times of voter changes. From any thread.
   std::function<double()> unix_seconds;
+  // For join commands, if the address can differ from peer_urls. From any thread.
+  std::function<std::vector<std::string>()> current_peer_urls;
   // Draws the secret of a join token (16 bytes). Null: from the system's cryptographic generator.
   std::function<std::string()> draw_secret;
   // On the raft loop, once per loss: no leader has been known for three election timeouts.

@@ -61,6 +61,10 @@ struct Metrics {
       "The part of --response-memory-bytes that unread responses and watch events use."};
   Single<Gauge> regent_healing{registry, "regent_healing",
                                "1 if the cluster replaces lost voters by itself, 0 if not."};
+  Single<Gauge> regent_repairs{registry, "regent_repairs",
+                               "How often this node's data was replaced, each time within a day of the one before."};
+  Single<Gauge> regent_last_repair_timestamp_seconds{registry, "regent_last_repair_timestamp_seconds",
+                                                     "When this node's data was last replaced; 0: never."};
   Family<Gauge> regent_members{registry, "regent_members", "Members, by role and state.", {"role", "state"}};
   Family<Gauge> regent_member_silence_seconds{
       registry, "regent_member_silence_seconds", "How long ago this member heard from each other one.", {"member"}};

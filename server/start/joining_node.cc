@@ -11,6 +11,7 @@
 #include "server/peer/peer_urls.h"
 #include "server/runtime/clock.h"
 #include "server/runtime/json_log.h"
+#include "server/start/member_file.h"
 
 namespace regent::server {
 namespace {
@@ -19,12 +20,6 @@ constexpr std::chrono::seconds kAnswerTimeout{15};  // the cluster may have to e
 constexpr std::chrono::seconds kReachTimeout{60};
 constexpr std::chrono::milliseconds kPauseBetween{900};
 constexpr int kNameFreeAfter = 13;  // election timeouts; see server/members/join_rules.h
-
-JoinRequest MakeRequest(const Settings& settings) {
-  JoinRequest request{.name = settings.name, .zone = settings.zone};
-  for (const Url& url : settings.initial_advertise_peer_urls) request.peer_urls.push_back(url.text);
-  return request;
-}
 
 absl::StatusOr<JoinTarget> ReadJoinTarget(const Settings& settings) {
   REGENT_ASSIGN_OR_RETURN(const std::string text, ReadJoinAddress(settings.join));
@@ -47,6 +42,12 @@ absl::Status ReplaceKey(const Settings& settings) {
 
 }  // namespace
 
+JoinRequest MakeJoinRequest(const Settings& settings) {
+  JoinRequest request{.name = settings.name, .zone = settings.zone};
+  for (const Url& url : settings.initial_advertise_peer_urls) request.peer_urls.push_back(url.text);
+  return request;
+}
+
 absl::Status CheckJoinTarget(const Settings& settings, storage::Files& files) {
   if (settings.join.empty()) return absl::OkStatus();
   for (const char* name :
@@ -58,6 +59,7 @@ absl::Status CheckJoinTarget(const Settings& settings, storage::Files& files) {
         << "the data directory has the data of a node already, so --join has no effect";
     return absl::OkStatus();
   }
+  if (ReadMemberFile(files, settings).value_or(std::nullopt).has_value()) return absl::OkStatus();
   REGENT_RETURN_IF_ERROR(CheckKey(settings));
   return ReadJoinTarget(settings).status();
 }
@@ -74,7 +76,8 @@ absl::StatusOr<JoinAnswer> JoinThrough(const Settings& settings, const JoinTarge
   MonotonicTime refusable_until;                   // its former member may keep the name until then
   std::string said;
   while (true) {
-    absl::StatusOr<JoinAnswer> answer = JoinCluster(target, *PeerTls(settings), MakeRequest(settings), kAnswerTimeout);
+    absl::StatusOr<JoinAnswer> answer =
+        JoinCluster(target, *PeerTls(settings), MakeJoinRequest(settings), kAnswerTimeout);
     if (answer.ok()) {
       LOG(INFO) << "joined the cluster" << Field("cluster-id", Hexadecimal(answer->cluster_id))
                 << Field("member-id", Hexadecimal(answer->member_id)) << Field("members", answer->members.size());

@@ -10,6 +10,9 @@
 
 namespace regent::server {
 
+// Without a secret and a key, which JoinCluster adds.
+JoinRequest MakeJoinRequest(const Settings& settings);
+
 // Refuses a wrong --join before anything is written. Does nothing if the node has data, which then does not join.
 absl::Status CheckJoinTarget(const Settings& settings, storage::Files& files);
 

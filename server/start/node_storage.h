@@ -13,6 +13,7 @@
 #include "server/runtime/clock.h"
 #include "server/runtime/metrics.h"
 #include "server/start/folder_snapshots.h"
+#include "server/start/member_file.h"
 #include "server/start/named_cluster.h"
 #include "server/start/pause.h"
 #include "storage/disk/data_folder.h"
@@ -32,8 +33,9 @@ struct NodeStorage {
   std::unique_ptr<storage::LogStore> log;
   std::unique_ptr<FolderSnapshots> snapshots;
   std::unique_ptr<storage::StateMachine> state_machine;
-  std::vector<api::Member> joining;  // the members of the cluster that this member joins
-  storage::NodeFacts facts;          // ids: from the data directory if it has some, else newly assigned
+  std::vector<api::Member> joining;       // the members of the cluster that this member joins
+  storage::NodeFacts facts;               // ids: from the data directory if it has some, else newly assigned
+  std::optional<MemberFile> member_file;  // as the start has found or left it
 };
 
 // What a node's storage is built from. Tests replace single parts.

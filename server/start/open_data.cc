@@ -78,6 +78,7 @@ absl::Status OpenData(const StorageParts& parts, const std::vector<api::Member>&
       std::shared_ptr<storage::Engine> installed,
       opened.snapshots->FinishInstall(opened.recovered.base_index, opened.state_machine->applied()));
   if (installed != nullptr) opened.state_machine->Replace(std::move(installed));
+  REGENT_RETURN_IF_ERROR(CheckAgainstStore(opened.state_machine->applied(), opened.recovered));
   return opened.snapshots->Clean();
 }
 

@@ -6,9 +6,11 @@ namespace {
 // For a node without log entries.
 StartStep Enrol(const StartFacts& facts) {
   if (facts.returning != Returning::kNo) return StartStep::kReturn;
+  if (facts.remembered == Remembered::kPeers) return StartStep::kJoinAsSuccessor;
   if (facts.has_token) return StartStep::kJoinWithToken;
   // A member without entries has joined, and stopped before it received the first one.
   if (facts.expects_cluster || facts.contents == Contents::kMember) return StartStep::kJoinNamed;
+  if (facts.remembered == Remembered::kNobodyToAsk) return StartStep::kRefuse;
   if (facts.peers == NamedPeers::kNotAsked) return StartStep::kAskPeers;
   return facts.peers == NamedPeers::kRestored ? StartStep::kJoinNamed : StartStep::kCreate;
 }
@@ -28,8 +30,17 @@ StartStep NextStep(const StartFacts& facts) {
   if (facts.contents == Contents::kEtcdMovedAside) return StartStep::kFinishTakeOver;
   // The other facts can change while another process has the lock.
   if (facts.stage == Stage::kBegun) return StartStep::kLock;
-  if (facts.returning == Returning::kNamesOwner) return StartStep::kMoveAside;
-  if (facts.contents == Contents::kDamaged || facts.contents == Contents::kMemberWithoutLog) return StartStep::kRefuse;
+  if (facts.returning == Returning::kNamesOwner || facts.repair == Repair::kAgreed) return StartStep::kMoveAside;
+  if (facts.contents == Contents::kMemberWithoutLog) return StartStep::kRefuse;
+  if (facts.remembered == Remembered::kAnotherMember) return StartStep::kDiscardMemberFile;
+  // An operator who continues the cluster with this data does not want it replaced.
+  const bool may_repair =
+      facts.remembered == Remembered::kPeers && !facts.forces && facts.recovery != RecoveryWish::kRecent;
+  if (facts.contents == Contents::kDamaged || facts.repair == Repair::kNeeded) {
+    return may_repair ? StartStep::kAskForRepair : StartStep::kRefuse;
+  }
+  if (facts.is_suspect)
+    return may_repair && facts.repair == Repair::kNotAsked ? StartStep::kAskForRepair : StartStep::kDropSuspicion;
   if (facts.stage == Stage::kLocked) return StartStep::kPrepare;
   if (facts.contents != Contents::kMember) return Enrol(facts);
   if (facts.stage == Stage::kPrepared) return StartStep::kOpen;

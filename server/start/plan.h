@@ -1,4 +1,4 @@
-// How a node starts. The start is a loop (node_storage.cc): Survey finds the facts, NextStep chooses one step, and the step
+// How a node starts. The start is a loop (starter.h): Survey finds the facts, NextStep chooses one step, and the step
 // is carried out. Every step is safe to repeat after a crash. NextStep is pure, and a test tries all combinations of facts.
 #pragma once
 
@@ -12,10 +12,10 @@ enum class Contents : uint8_t {
   kUnfinished,  // the identity of a first start that was interrupted; the member has never run
   kMember,
   kMemberWithoutLog,  // --wal-dir is wrong, or the data is being moved aside
-  kDamaged,
+  kDamaged,           // also data without an identity
   kEtcd,
   kEtcdMovedAside,  // a take-over lacks only its last step
-  kUnusable,  // an interrupted restore, foreign files, data without an identity, an unknown format, or a failing read
+  kUnusable,        // an interrupted restore, foreign files, an unknown format, or a failing read
 };
 
 // The request to join the cluster again (returning.h).
@@ -23,6 +23,17 @@ enum class Returning : uint8_t { kNo, kNamesOwner, kNamesFormerOwner };
 
 // The request of `regent recover`.
 enum class RecoveryWish : uint8_t { kNone, kRecent, kOld };
+
+// member_file.h.
+enum class Remembered : uint8_t {
+  kNothing,
+  kAnotherMember,  // the data or a new token has replaced that member
+  kNobodyToAsk,    // this node was alone, or the file is unreadable
+  kPeers,
+};
+
+// What this process has learned about a repair (repair.h).
+enum class Repair : uint8_t { kNotAsked, kNeeded, kPostponed, kAgreed };
 
 // How far this process has come.
 enum class Stage : uint8_t { kBegun, kLocked, kPrepared, kLogIsEmpty, kLogHasEntries };
@@ -42,6 +53,8 @@ struct StartFacts {
   bool has_take_over_remains = false;
   Returning returning = Returning::kNo;
   RecoveryWish recovery = RecoveryWish::kNone;
+  Remembered remembered = Remembered::kNothing;
+  bool is_suspect = false;  // DamageRecord::Kind::kSuspect
   // From the settings:
   bool has_token = false;        // --join
   bool expects_cluster = false;  // --initial-cluster-state=existing
@@ -50,6 +63,7 @@ struct StartFacts {
   Stage stage = Stage::kBegun;
   NamedPeers peers = NamedPeers::kNotAsked;
   StoredVoters voters = StoredVoters::kNotAsked;
+  Repair repair = Repair::kNotAsked;
   bool has_enrolled = false;  // it has created or joined the cluster
   bool has_forced = false;
 };
@@ -60,13 +74,17 @@ enum class StartStep : uint8_t {
   kFinishTakeOver,
   kLock,
   kMoveAside,  // gives up the lock
-  kPrepare,    // the key, the mode and the control socket
-  kOpen,       // log and store
+  kDiscardMemberFile,
+  kAskForRepair,
+  kDropSuspicion,
+  kPrepare,  // the key, the mode and the control socket
+  kOpen,     // log and store
   kRemoveTakeOverRemains,
   kAskPeers,
   kCreate,
   kJoinNamed,  // the members in --initial-cluster
   kJoinWithToken,
+  kJoinAsSuccessor,
   kReturn,
   kEndReturn,
   kAskVoters,

@@ -1,6 +1,7 @@
 #include "server/start/survey.h"
 
 #include "api/contract/status_macros.h"
+#include "server/peer/peer_urls.h"
 #include "storage/disk/stored_mode.h"
 
 namespace regent::server {
@@ -50,27 +51,59 @@ absl::StatusOr<Contents> FindContents(storage::Files& files, storage::DataFolder
     REGENT_ASSIGN_OR_RETURN(found.is_self_healing, storage::ReadSelfHealing(files, data_dir));
   }
   found.removed_by = folder.RemovedBy().value_or(std::nullopt);  // only a hint: every start finds it out again
-  if (absl::IsFailedPrecondition(found.problem) && folder.complete()) return Contents::kMemberWithoutLog;
-  REGENT_RETURN_IF_ERROR(found.problem);
+  const bool lacks_log = absl::IsFailedPrecondition(found.problem) && folder.complete();
+  if (!lacks_log && !folder.has_lost_identity()) REGENT_RETURN_IF_ERROR(found.problem);
+  REGENT_ASSIGN_OR_RETURN(found.damage, ReadDamageRecord(files, layout::MemberFolder(data_dir)));
+  if (found.damage.has_value() && found.damage->kind != DamageRecord::Kind::kSuspect)
+    return absl::DataLossError(found.damage->what);
+  if (lacks_log) return Contents::kMemberWithoutLog;
+  if (folder.has_lost_identity()) return Contents::kDamaged;
   if (!folder.complete()) return found.owner.has_value() ? Contents::kUnfinished : Contents::kNothing;
   REGENT_ASSIGN_OR_RETURN(found.recovery_requested, folder.RecoveryRequested());
   return Contents::kMember;
 }
 
+Remembered WhatIsRemembered(const Surveyed& found, const Settings& settings) {
+  if (!RepairsItself(settings)) return Remembered::kNothing;
+  if (!found.member_file.ok()) return Remembered::kNobodyToAsk;
+  const std::optional<MemberFile>& file = *found.member_file;
+  if (!file.has_value()) return Remembered::kNothing;
+  if (found.owner.has_value() && found.owner->incarnation != file->incarnation) {
+    // A disk that went back to the time before a repair has the data of a predecessor.
+    const bool is_same_cluster =
+        found.owner->identity.cluster_id == file->cluster_id && found.owner->origin == file->origin;
+    if (!is_same_cluster || found.owner->identity.node_id == file->node_id || file->repairs == 0)
+      return Remembered::kAnotherMember;
+  }
+  if (found.contents == Contents::kNothing && !found.token.empty() && found.token != file->token)
+    return Remembered::kAnotherMember;
+  return file->peers.empty() ? Remembered::kNobodyToAsk : Remembered::kPeers;
+}
+
 }  // namespace
 
-Surveyed Survey(storage::Files& files, const std::string& data_dir, const std::string& wal_dir) {
-  Surveyed found;
-  storage::DataFolder folder(files, {.data_dir = data_dir, .wal_dir = wal_dir});
+Surveyed Survey(storage::Files& files, const Settings& settings) {
+  Surveyed found{.member_file = ReadMemberFile(files, settings)};
+  storage::DataFolder folder(files, {.data_dir = DataDirectory(settings), .wal_dir = settings.wal_dir});
   const absl::StatusOr<Contents> contents = FindContents(files, folder, found);
   found.contents = contents.value_or(absl::IsDataLoss(contents.status()) ? Contents::kDamaged : Contents::kUnusable);
   if (!contents.ok()) found.problem = contents.status();
+  const std::optional<MemberFile> file = found.member_file.value_or(std::nullopt);
+  if (!file.has_value()) return found;
+  found.token = TokenDigest(settings);
+  // A log that was elsewhere may only be unmounted, or the flag may be wrong.
+  if (found.contents == Contents::kMemberWithoutLog && file->separate_log == 0 && settings.wal_dir.empty()) {
+    found.contents = Contents::kDamaged;
+    found.problem = absl::DataLossError("the log in " + folder.wal_path() + " is missing");
+  }
   return found;
 }
 
 void UpdateFacts(const Surveyed& found, const Settings& settings, int64_t unix_seconds, StartFacts& facts) {
   facts.contents = found.contents;
   facts.has_take_over_remains = found.has_take_over_remains;
+  facts.remembered = WhatIsRemembered(found, settings);
+  facts.is_suspect = found.damage.has_value();
   facts.returning = Returning::kNo;
   if (found.returning.has_value()) {
     const bool names_owner = found.owner.has_value() && found.owner->identity.node_id == found.returning->former_id;

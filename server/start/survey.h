@@ -8,6 +8,7 @@
 
 #include "server/config/flags.h"
 #include "server/start/plan.h"
+#include "server/start/repair.h"
 #include "server/start/returning.h"
 #include "storage/disk/data_folder.h"
 
@@ -20,12 +21,16 @@ struct Surveyed {
   bool has_member_folder = false;
   bool has_take_over_remains = false;
   bool is_self_healing = false;  // there is a node, and it ran with this flag
+  absl::StatusOr<std::optional<MemberFile>> member_file = std::optional<MemberFile>();
+  std::optional<DamageRecord> damage;
+  std::string token;  // TokenDigest
   std::optional<ReturnRequest> returning;
   std::optional<int64_t> recovery_requested;           // Unix seconds
   std::optional<std::vector<std::string>> removed_by;  // storage::DataFolder::RemovedBy
 };
 
-Surveyed Survey(storage::Files& files, const std::string& data_dir, const std::string& wal_dir);
+// Of the settings, only the directories and --join count.
+Surveyed Survey(storage::Files& files, const Settings& settings);
 
 // Replaces the facts that come from the disk and the settings.
 void UpdateFacts(const Surveyed& found, const Settings& settings, int64_t unix_seconds, StartFacts& facts);

@@ -30,7 +30,7 @@ absl::Status ReplaceCheckedFile(Files& files, const std::string& folder, const s
   return files.SyncFolder(folder);
 }
 
-absl::StatusOr<std::optional<std::string>> ReadCheckedFile(Files& files, const std::string& folder,
+absl::StatusOr<std::optional<std::string>> PeekCheckedFile(Files& files, const std::string& folder,
                                                            const std::string& name) {
   const std::string path = folder + "/" + name;
   absl::StatusOr<std::unique_ptr<File>> file = files.Open(path, OpenMode::kExisting);
@@ -40,8 +40,6 @@ absl::StatusOr<std::optional<std::string>> ReadCheckedFile(Files& files, const s
   std::string bytes(std::min(size, kCheckedFileBytesMax), '\0');
   REGENT_ASSIGN_OR_RETURN(const size_t count, (*file)->ReadAt(0, bytes.data(), bytes.size()));
   bytes.resize(count);
-  // If only the process died, the name of the file may not be durable yet. Callers act on what they read, so sync it.
-  REGENT_RETURN_IF_ERROR(files.SyncFolder(folder));
   const std::string_view view = bytes;
   const size_t line = kChecksumWord.size() + 8 + 1;
   if (view.size() >= line && view.ends_with('\n')) {
@@ -52,6 +50,15 @@ absl::StatusOr<std::optional<std::string>> ReadCheckedFile(Files& files, const s
     }
   }
   return absl::DataLossError(path + " is damaged at offset 0: its checksum does not match");
+}
+
+absl::StatusOr<std::optional<std::string>> ReadCheckedFile(Files& files, const std::string& folder,
+                                                           const std::string& name) {
+  REGENT_ASSIGN_OR_RETURN(std::optional<std::string> lines, PeekCheckedFile(files, folder, name));
+  if (!lines.has_value()) return lines;
+  // If only the process died, the name of the file may not be durable yet. Callers act on what they read, so sync it.
+  REGENT_RETURN_IF_ERROR(files.SyncFolder(folder));
+  return lines;
 }
 
 }  // namespace regent::storage

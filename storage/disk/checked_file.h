@@ -22,4 +22,8 @@ namespace regent::storage {
 absl::StatusOr<std::optional<std::string>> ReadCheckedFile(Files& files, const std::string& folder,
                                                            const std::string& name);
 
+// The same without a sync, for a caller that does not depend on the durability of what it reads.
+absl::StatusOr<std::optional<std::string>> PeekCheckedFile(Files& files, const std::string& folder,
+                                                           const std::string& name);
+
 }  // namespace regent::storage

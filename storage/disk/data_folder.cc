@@ -76,7 +76,11 @@ absl::Status DataFolder::TakeLocks() {
 
 absl::Status DataFolder::Read() {
   REGENT_RETURN_IF_ERROR(ReadIdentity());
-  if (!facts_) return RefuseLostIdentity();
+  if (!facts_) {
+    const absl::Status lost = RefuseLostIdentity();
+    has_lost_identity_ = absl::IsFailedPrecondition(lost);
+    return lost;
+  }
   if (!complete_) return absl::OkStatus();
   REGENT_RETURN_IF_ERROR(ReadStorePointer());
   return CheckParts();
@@ -301,7 +305,7 @@ absl::Status DataFolder::ForgetRemoval() {
 }
 
 // The log comes first: as long as member/ is in its place, the next attempt continues.
-absl::StatusOr<std::string> DataFolder::MoveAside() {
+absl::StatusOr<std::string> DataFolder::MoveAside(Log log) {
   ReadIdentity().IgnoreError();  // damaged data can be moved, too
   REGENT_ASSIGN_OR_RETURN(const std::vector<std::string> taken, files_.List(data_dir_));
   std::string name;
@@ -310,7 +314,7 @@ absl::StatusOr<std::string> DataFolder::MoveAside() {
   }
   const std::string aside = data_dir_ + "/" + name;
   if (!options_.wal_dir.empty()) REGENT_RETURN_IF_ERROR(MoveLogAside(wal_path_ + "/" + name));
-  if (options_.wal_dir.empty() && complete_) REGENT_RETURN_IF_ERROR(CheckLog());
+  if (options_.wal_dir.empty() && complete_ && log == Log::kExpected) REGENT_RETURN_IF_ERROR(CheckLog());
   REGENT_RETURN_IF_ERROR(files_.Rename(member_, aside));
   REGENT_RETURN_IF_ERROR(files_.SyncFolder(data_dir_));
   return aside;

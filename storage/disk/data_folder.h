@@ -82,6 +82,8 @@ class DataFolder {
   // The owner, as recorded by Claim; nullopt for a new directory.
   const std::optional<NodeFacts>& facts() const { return facts_; }
   bool complete() const { return complete_; }
+  // Whether Read found data without an identity.
+  bool has_lost_identity() const { return has_lost_identity_; }
   // Whether Open found out which store is current.
   bool has_store() const { return store_known_; }
   // The names in <data-dir> that Regent does not use. In a new directory, they suggest that --data-dir is wrong.
@@ -110,7 +112,8 @@ class DataFolder {
   // Renames the directory of a member that will never run again, and returns its new name, <data-dir>/member-ID. The
   // files in --wal-dir move to <wal-dir>/member-ID. After a crash, or an error, it can be repeated. If the identity is
   // unreadable, ID is a small number. This object is of no use afterwards. REQUIRES: it holds the locks.
-  absl::StatusOr<std::string> MoveAside();
+  enum class Log : uint8_t { kExpected, kMayBeLost };
+  absl::StatusOr<std::string> MoveAside(Log log = Log::kExpected);
 
   DataPlaces places() const { return {.data = data_dir_, .wal = wal_path_}; }
   const std::string& wal_path() const { return wal_path_; }
@@ -147,6 +150,7 @@ class DataFolder {
   std::unique_ptr<FileLock> wal_lock_;  // only with --wal-dir
   std::optional<NodeFacts> facts_;
   bool complete_ = false;
+  bool has_lost_identity_ = false;
   bool store_known_ = false;
   uint64_t store_generation_ = 1;
 };

@@ -13,6 +13,8 @@ namespace regent::storage {
 inline constexpr std::string_view kFolderFormat = "1";
 inline constexpr std::string_view kFolderFormatWithOrigin = "2";
 
+inline constexpr char kMemberFileFormat[] = "regent member 1";  // server/start/member_file.h
+
 inline constexpr uint32_t kLogFormatVersion = 1;         // storage/log/log_format.h
 inline constexpr std::string_view kReachMagic = "Rch1";  // storage/log/log_reach.h
 inline constexpr uint32_t kHardStateFormat = 1;          // storage/log/log_hard_state.h

@@ -9,8 +9,10 @@
 //   <data-dir>/member/reserve*           disk space reserved for the case that the disk is full
 //   <data-dir>/member/recover            `regent recover` was run: the next start carries it out and removes the file
 //   <data-dir>/member/removed            the last process ended because the cluster has removed the member
+//   <data-dir>/member/damage             what an earlier process found wrong with this data (server/start/repair.h)
 //   <data-dir>/member-<id>/              data of a member that will never run again; <wal-dir> has such a directory, too
 //   <data-dir>/mode                      whether the node runs with --self-healing (stored_mode.h)
+//   <data-dir>/membership-1, -2          two copies of the member file (server/start/member_file.h)
 //   <data-dir>/return                    the node joins its cluster again (server/start/returning.h)
 //   <data-dir>/fixtures/                 generated keys, in folders of server/net/self_certificate.h
 //   <data-dir>/client/client.sock        for clients on this machine
@@ -31,6 +33,7 @@ namespace regent::layout {
 inline constexpr char kMember[] = "member";
 inline constexpr std::string_view kAsidePrefix = "member-";
 inline constexpr char kMode[] = "mode";
+inline constexpr const char* kMemberFiles[] = {"membership-1", "membership-2"};
 inline constexpr char kReturn[] = "return";
 inline constexpr char kFixtures[] = "fixtures";
 inline constexpr char kClient[] = "client";
@@ -53,6 +56,7 @@ inline constexpr char kStorePointer[] = "store-current";
 inline constexpr char kReserve[] = "reserve";
 inline constexpr char kReserveForStartSuffix[] = "-start";
 inline constexpr char kRecovery[] = "recover";
+inline constexpr char kDamage[] = "damage";
 inline constexpr char kRemoval[] = "removed";
 
 // In member/snap/:
@@ -87,7 +91,8 @@ inline bool IsNoteForEtcd(std::string_view name) { return name.starts_with(kNote
 
 // Whether this name is to be expected in a <data-dir> that has no member yet.
 inline bool BelongsInDataFolder(std::string_view name) {
-  for (const char* own : {kMember, kMode, kReturn, kFixtures, kClient, kControlSocket, kProxy, kLostAndFound}) {
+  for (const char* own : {kMember, kMode, kMemberFiles[0], kMemberFiles[1], kReturn, kFixtures, kClient, kControlSocket,
+                          kProxy, kLostAndFound}) {
     if (name == own) return true;
   }
   return IsNoteForEtcd(name) || IsMovedAside(name);
@@ -96,7 +101,7 @@ inline bool BelongsInDataFolder(std::string_view name) {
 // Whether Regent creates this name in member/.
 inline bool BelongsInMemberFolder(std::string_view name) {
   if (name.ends_with(kReplacementSuffix)) name.remove_suffix(kReplacementSuffix.size());
-  for (const char* own : {kLock, kIdentity, kLog, kSnapshots, kReserve, kRecovery, kRemoval}) {
+  for (const char* own : {kLock, kIdentity, kLog, kSnapshots, kReserve, kRecovery, kDamage, kRemoval}) {
     if (name == own) return true;
   }
   return name == std::string(kReserve) + kReserveForStartSuffix || name.starts_with(kStorePrefix);

@@ -12,7 +12,7 @@ std::string ModeLine(bool self_healing) { return self_healing ? "self-healing 1\
 }  // namespace
 
 absl::StatusOr<bool> ReadSelfHealing(Files& files, const std::string& data_dir) {
-  const absl::StatusOr<std::optional<std::string>> line = ReadCheckedFile(files, data_dir, layout::kMode);
+  const absl::StatusOr<std::optional<std::string>> line = PeekCheckedFile(files, data_dir, layout::kMode);
   if (absl::IsDataLoss(line.status())) return true;
   REGENT_RETURN_IF_ERROR(line.status());
   if (line->has_value()) return **line != ModeLine(false);
@@ -22,7 +22,7 @@ absl::StatusOr<bool> ReadSelfHealing(Files& files, const std::string& data_dir) 
 
 absl::Status StoreSelfHealing(Files& files, const std::string& data_dir, bool self_healing) {
   if (self_healing) {
-    const absl::StatusOr<std::optional<std::string>> line = ReadCheckedFile(files, data_dir, layout::kMode);
+    const absl::StatusOr<std::optional<std::string>> line = PeekCheckedFile(files, data_dir, layout::kMode);
     if (line.ok() && *line == ModeLine(true)) return absl::OkStatus();
   } else {
     REGENT_ASSIGN_OR_RETURN(const bool stored, ReadSelfHealing(files, data_dir));

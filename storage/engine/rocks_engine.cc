@@ -18,6 +18,7 @@
 #include "rocksdb/utilities/checkpoint.h"
 #include "rocksdb/write_buffer_manager.h"
 #include "storage/engine/keys.h"
+#include "storage/engine/rocks_damage.h"
 #include "storage/engine/rocks_log.h"
 #include "storage/engine/rocks_manifest.h"
 #include "storage/engine/rocks_space.h"
@@ -52,8 +53,9 @@ class EventRowTransform final : public rocksdb::SliceTransform {
 
 class RocksIterator final : public RowIterator {
  public:
-  RocksIterator(rocksdb::DB* db, rocksdb::ReadOptions options, std::string upper_bound, Scope scope)
-      : upper_bound_(std::move(upper_bound)), upper_bound_slice_(upper_bound_) {
+  RocksIterator(rocksdb::DB* db, rocksdb::ReadOptions options, std::string upper_bound, Scope scope,
+                const DamageListener& damage)
+      : damage_(damage), upper_bound_(std::move(upper_bound)), upper_bound_slice_(upper_bound_) {
     options.iterate_upper_bound = &upper_bound_slice_;
     options.prefix_same_as_start = scope == Scope::kOneKey;
     options.total_order_seek = scope != Scope::kOneKey;
@@ -76,9 +78,10 @@ class RocksIterator final : public RowIterator {
  private:
   void CheckStatus() const {
     if (!iterator_->Valid())
-      CHECK(iterator_->status().ok()) << "the store cannot be read: " << iterator_->status().ToString();
+      CHECK(iterator_->status().ok()) << "the store cannot be read: " << damage_.Report(iterator_->status());
   }
 
+  const DamageListener& damage_;
   const std::string upper_bound_;
   const rocksdb::Slice upper_bound_slice_;
   std::unique_ptr<rocksdb::Iterator> iterator_;
@@ -87,14 +90,19 @@ class RocksIterator final : public RowIterator {
 class RocksEngine final : public Engine {
  public:
   RocksEngine(std::shared_ptr<FullDiskGuard> guard, std::unique_ptr<rocksdb::DB> db, uint64_t generation,
-              RocksMutant mutant)
-      : guard_(std::move(guard)), db_(std::move(db)), space_(*db_, *guard_), generation_(generation), mutant_(mutant) {}
+              const RocksOptions& options)
+      : guard_(std::move(guard)),
+        db_(std::move(db)),
+        space_(*db_, *guard_),
+        generation_(generation),
+        mutant_(options.mutant),
+        damage_(options) {}
   ~RocksEngine() override { space_.Stop(); }
 
   bool Get(std::string_view row, std::string* value) const override { return Read(Checked(), row, value); }
 
   std::unique_ptr<RowIterator> Iterate(std::string upper_bound, Scope scope) const override {
-    return std::make_unique<RocksIterator>(db_.get(), Checked(), std::move(upper_bound), scope);
+    return std::make_unique<RocksIterator>(db_.get(), Checked(), std::move(upper_bound), scope, damage_);
   }
 
   void Write(const Batch& batch) override {
@@ -185,7 +193,7 @@ class RocksEngine final : public Engine {
 
   bool Read(const rocksdb::ReadOptions& options, std::string_view row, std::string* value) const {
     const rocksdb::Status status = db_->Get(options, ToSlice(row), value);
-    CHECK(status.ok() || status.IsNotFound()) << "the store cannot be read: " << status.ToString();
+    CHECK(status.ok() || status.IsNotFound()) << "the store cannot be read: " << damage_.Report(status);
     return status.ok();
   }
 
@@ -194,6 +202,7 @@ class RocksEngine final : public Engine {
   RocksSpace space_;
   const uint64_t generation_;
   const RocksMutant mutant_;
+  const DamageListener damage_;
 };
 
 // For RocksOptions::unsafe_no_sync: every sync reports success without syncing.
@@ -366,7 +375,7 @@ absl::StatusOr<std::shared_ptr<Engine>> OpenRocksEngine(const std::string& direc
   rocksdb::Status status = rocks.env->CreateDirIfMissing(directory);
   const auto disk = options.environment == nullptr ? FullDiskGuard::Disk::kReal : FullDiskGuard::Disk::kSimulated;
   const auto guard = std::make_shared<FullDiskGuard>(*rocks.env, disk, directory);
-  rocks.listeners.push_back(guard);
+  rocks.listeners = {std::make_shared<DamageListener>(options), guard};  // the guard ends the process
   rocks.env = guard->environment();
   // A compaction must not take the space that the rest of the start needs.
   rocks.disable_auto_compactions = guard->FreeBytes() < rocks.target_file_size_base;
@@ -379,8 +388,12 @@ absl::StatusOr<std::shared_ptr<Engine>> OpenRocksEngine(const std::string& direc
     return absl::ResourceExhaustedError("the disk is full, and the store in " + directory +
                                         " cannot be opened: free some disk space, and start again");
   }
-  if (!status.ok()) return absl::DataLossError("the store in " + directory + " cannot be opened: " + status.ToString());
-  return std::make_shared<RocksEngine>(guard, std::move(db), generation, options.mutant);
+  if (!status.ok()) {
+    return absl::Status(
+        DamageListener::IsDamage(status) ? absl::StatusCode::kDataLoss : absl::StatusCode::kFailedPrecondition,
+        "the store in " + directory + " cannot be opened: " + status.ToString());
+  }
+  return std::make_shared<RocksEngine>(guard, std::move(db), generation, options);
 }
 
 }  // namespace regent::storage

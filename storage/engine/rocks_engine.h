@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -37,6 +38,8 @@ struct RocksOptions {
   rocksdb::Env* environment = nullptr;
   bool options_file_may_fail = false;  // for test environments that omit RocksDB's OPTIONS file
   RocksMutant mutant = RocksMutant::kNone;
+  // Called on any thread when a read finds damage, just before the process ends. May be null.
+  std::function<void(const std::string& what)> on_damage;
 };
 
 // Opens the store, or creates it if `directory` is missing or empty; the parent directory must exist. `generation`

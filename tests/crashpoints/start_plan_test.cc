@@ -1,15 +1,12 @@
 // Tries all combinations of the facts of a start.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
-#include <functional>
-#include <string>
+#include <array>
 
 #include "server/start/plan.h"
 
 namespace regent::server {
 namespace {
-
-using Planner = std::function<StartStep(const StartFacts&)>;
 
 template <typename Fact>
 void Choose(size_t& number, Fact last, Fact& fact) {
@@ -21,15 +18,17 @@ void Choose(size_t& number, Fact last, Fact& fact) {
 // False if `number` is beyond the last combination.
 bool Combination(size_t number, StartFacts& facts) {
   // Does not compile when a fact is added.
-  auto& [contents, remains, returning, recovery, token, expects, forces, stage, peers, voters, enrolled, forced] =
-      facts;
+  auto& [contents, remains, returning, recovery, remembered, suspect, token, expects, forces, stage, peers, voters,
+         repair, enrolled, forced] = facts;
   Choose(number, Contents::kUnusable, contents);
   Choose(number, Returning::kNamesFormerOwner, returning);
   Choose(number, RecoveryWish::kOld, recovery);
   Choose(number, Stage::kLogHasEntries, stage);
   Choose(number, NamedPeers::kRestored, peers);
   Choose(number, StoredVoters::kMostAreSilent, voters);
-  for (bool* fact : {&remains, &token, &expects, &forces, &enrolled, &forced}) Choose(number, true, *fact);
+  Choose(number, Remembered::kPeers, remembered);
+  Choose(number, Repair::kAgreed, repair);
+  for (bool* fact : {&suspect, &remains, &token, &expects, &forces, &enrolled, &forced}) Choose(number, true, *fact);
   return number == 0;
 }
 
@@ -37,7 +36,8 @@ bool Combination(size_t number, StartFacts& facts) {
 bool IsSafe(const StartFacts& facts, StartStep step) {
   using enum StartStep;
   const bool is_empty = facts.contents == Contents::kNothing || facts.contents == Contents::kUnfinished;
-  const bool is_member = facts.contents == Contents::kMember && facts.returning != Returning::kNamesOwner;
+  const bool is_member = facts.contents == Contents::kMember && facts.returning != Returning::kNamesOwner &&
+                         facts.repair != Repair::kNeeded && facts.repair != Repair::kAgreed;
   const bool is_open = is_member && facts.stage >= Stage::kLogIsEmpty;
   const bool has_entries = is_member && facts.stage == Stage::kLogHasEntries;
   const bool is_etcds = facts.contents == Contents::kEtcd || facts.contents == Contents::kEtcdMovedAside;
@@ -50,9 +50,16 @@ bool IsSafe(const StartFacts& facts, StartStep step) {
     case kLock:
       return false;
     case kRefuse:
-      return !is_empty && !is_member;
+      return is_empty ? facts.remembered == Remembered::kNobodyToAsk || facts.repair == Repair::kNeeded : !is_member;
     case kMoveAside:
-      return facts.returning == Returning::kNamesOwner;
+      return facts.returning == Returning::kNamesOwner || facts.repair == Repair::kAgreed;
+    case kDiscardMemberFile:
+      return facts.remembered == Remembered::kAnotherMember;
+    case kAskForRepair:
+      return facts.remembered == Remembered::kPeers && !facts.forces && facts.contents != Contents::kMemberWithoutLog &&
+             (facts.contents == Contents::kDamaged || facts.is_suspect || facts.repair == Repair::kNeeded);
+    case kDropSuspicion:
+      return facts.is_suspect;
     case kPrepare:
       return (is_empty || is_member) && facts.stage == Stage::kLocked;
     case kOpen:
@@ -65,9 +72,10 @@ bool IsSafe(const StartFacts& facts, StartStep step) {
       return facts.peers == NamedPeers::kNotAsked;
     case kCreate:
       return is_empty && facts.peers == NamedPeers::kNoObjection && facts.returning == Returning::kNo &&
-             !facts.has_token && !facts.expects_cluster;
+             !facts.has_token && !facts.expects_cluster && facts.remembered == Remembered::kNothing;
     case kJoinNamed:
     case kJoinWithToken:
+    case kJoinAsSuccessor:
     case kReturn:
       return is_empty || (is_open && !has_entries && !facts.has_enrolled);
     case kAskVoters:
@@ -86,31 +94,22 @@ bool IsSafe(const StartFacts& facts, StartStep step) {
   return false;
 }
 
-std::vector<size_t> UnsafeCombinations(const Planner& plan) {
-  std::vector<size_t> unsafe;
+// Each combination is also judged with dangerous steps planted in place of the right one.
+TEST(StartPlan, NoCombinationDeletesDataOrCreatesAClusterOverIt) {
+  constexpr size_t kSteps = static_cast<size_t>(StartStep::kRun) + 1;
+  constexpr std::array kPlanted = {StartStep::kCreate, StartStep::kMoveAside, StartStep::kRemoveTakeOverRemains,
+                                   StartStep::kRun};
+  std::array<std::array<bool, kPlanted.size()>, kSteps> found{};
   StartFacts facts;
   for (size_t number = 0; Combination(number, facts); ++number) {
-    if (!IsSafe(facts, plan(facts))) unsafe.push_back(number);
-  }
-  return unsafe;
-}
-
-TEST(StartPlan, NoCombinationDeletesDataOrCreatesAClusterOverIt) {
-  EXPECT_THAT(UnsafeCombinations(NextStep), ::testing::IsEmpty());
-}
-
-// This also shows that every step is reached.
-TEST(StartPlan, TheCheckFindsADangerousStepInPlaceOfAnyOther) {
-  for (const StartStep planted :
-       {StartStep::kCreate, StartStep::kMoveAside, StartStep::kRemoveTakeOverRemains, StartStep::kRun}) {
-    for (int number = 0; number <= static_cast<int>(StartStep::kRun); ++number) {
-      const auto right = static_cast<StartStep>(number);
-      const Planner plan = [&](const StartFacts& facts) {
-        return NextStep(facts) == right ? planted : NextStep(facts);
-      };
-      EXPECT_EQ(UnsafeCombinations(plan).empty(), right == planted) << number;
+    const StartStep step = NextStep(facts);
+    if (!IsSafe(facts, step)) FAIL() << "combination " << number << " leads to step " << static_cast<int>(step);
+    for (size_t i = 0; i < kPlanted.size(); ++i) {
+      bool& is_found = found[static_cast<size_t>(step)][i];
+      is_found = is_found || step == kPlanted[i] || !IsSafe(facts, kPlanted[i]);
     }
   }
+  EXPECT_THAT(found, ::testing::Each(::testing::Each(true))) << "every step is reached, and every planted one is found";
 }
 
 }  // namespace

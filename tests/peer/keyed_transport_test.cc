@@ -103,7 +103,7 @@ TEST_F(KeyedTransportTest, AMemberIsFoundAtTheNewAddressInItsHello) {
   server::PeerUrl at;
   Member b(2, [&](server::TransportOptions& options) {
     With("b", keys_)(options);
-    options.advertise = [&at] { return std::vector<server::PeerUrl>{at}; };
+    options.advertise = [&at](const std::string&) { return std::vector<server::PeerUrl>{at}; };
   });
   at = b.url();
   at.address.bound = nullptr;

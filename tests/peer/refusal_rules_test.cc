@@ -41,7 +41,21 @@ TEST(RefusalRules, ARemovedMemberLeavesUnlessItHasALeader) {
 
 TEST(RefusalRules, AMemberWithoutItsDataFails) {
   EXPECT_EQ(OnRefusal({}, {.has_leader = true}, RefusalReason::kForgot), Reaction::kFail);
-  EXPECT_EQ(OnRefusal(kRestoredMember, {}, RefusalReason::kOlderCopy), Reaction::kFail);
+  EXPECT_EQ(OnRefusal(kRestoredMember, {}, RefusalReason::kOlderCopy), Reaction::kRepair);
+}
+
+TEST(RefusalRules, AMemberWithASuccessorIsRefusedBeforeAndAfterItsRemoval) {
+  MemberKeys keys;
+  const api::Member successor{.id = 3, .key = "k", .replaces = 2};
+  const auto refusal = [&](bool removed) {
+    return JudgeHello(kRestoredMember, {{.removed = removed}, keys.Compare({2}, "k")}, HelloOfSecond(5)).value().reason;
+  };
+  keys.SetMembers({{.id = 2, .key = "k"}, successor});
+  EXPECT_EQ(refusal(false), RefusalReason::kReplaced);
+  EXPECT_EQ(keys.Compare({3}, "k"), KeyMatch::kSameKey);
+  keys.SetMembers({successor});
+  EXPECT_EQ(refusal(true), RefusalReason::kReplaced);
+  EXPECT_EQ(refusal(false), RefusalReason::kUnknownMember) << "it may be a successor that is not applied here yet";
 }
 
 TEST(Gatekeeper, AMemberOfAnEarlierRestoreIsRefusedUntilItIsRestoredAgain) {

@@ -71,6 +71,16 @@ TEST_F(SelfCertificateTest, IsGeneratedAgainIfOneFileIsMissing) {
   EXPECT_THAT(std::string(no_folder.message()), ::testing::HasSubstr(folder_ + "/file/fixtures"));
 }
 
+TEST_F(SelfCertificateTest, AMemberKeepsItsKeyWhenItsCertificateIsLostOrDamaged) {
+  const server::TlsOptions tls = Tls("a");
+  const std::string key = ReadAll(tls.key_file);
+  ASSERT_EQ(unlink(tls.certificate_file.c_str()), 0);
+  EXPECT_TRUE(server::CheckTls(Tls("a")).ok());
+  std::ofstream(tls.certificate_file) << "damaged";
+  EXPECT_TRUE(server::CheckTls(Tls("a")).ok());
+  EXPECT_EQ(ReadAll(tls.key_file), key);
+}
+
 TEST_F(SelfCertificateTest, MembersWithSelfSignedCertificatesConnect) {
   const auto with = [](server::TlsOptions tls) {
     return [tls](server::TransportOptions& options) {

@@ -279,7 +279,7 @@ TEST(TransportTest, AnUnknownPeerIsAnsweredAtItsOwnUrlsWhileItIsConnected) {
   const server::PeerUrl at = FreeUrl();
   Member b(2, [&](server::TransportOptions& options) {
     options.listen = {at};
-    options.advertise = [at] { return std::vector<server::PeerUrl>{at}; };
+    options.advertise = [at](const std::string&) { return std::vector<server::PeerUrl>{at}; };
   });
   b.Start();
   b.transport().SetPeers({{a.id(), {a.url()}}});
@@ -298,7 +298,7 @@ TEST(TransportTest, TheNumberOfUnknownPeersThatAreAnsweredIsLimited) {
     const server::PeerUrl at = FreeUrl();
     strangers.push_back(std::make_unique<Member>(id, [&](server::TransportOptions& options) {
       options.listen = {at};
-      options.advertise = [at] { return std::vector<server::PeerUrl>{at}; };
+      options.advertise = [at](const std::string&) { return std::vector<server::PeerUrl>{at}; };
     }));
     strangers.back()->Start();
     strangers.back()->transport().SetPeers({{a.id(), {a.url()}}});

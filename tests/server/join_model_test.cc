@@ -148,6 +148,33 @@ TEST(JoinModel, NoTokenAdmitsMoreNodesThanItMayAndNoKeyJoinsTwice) {
   EXPECT_GT(copies, 10u);
 }
 
+TEST(JoinRules, ASuccessorNeedsHealingAndTheSilenceOfAllMembersWithItsKey) {
+  const std::string key(32, 'k');
+  const std::vector<api::Member> members = {{.id = 1, .name = "n", .incarnation = 1, .key = key},
+                                            {.id = 2, .name = "n", .incarnation = 2, .key = key, .replaces = 1}};
+  api::MemberJoinRequest join{.id = 3, .name = "n", .peer_urls = {"https://n:1"}, .key = key};
+  const auto check = [&](uint64_t heard, bool healing) {
+    return CheckJoin({members, {}, [heard](uint64_t id) { return id != heard; }, healing}, join, {}).code();
+  };
+  EXPECT_EQ(check(0, true), absl::StatusCode::kAborted);
+  join.replaces = 2;
+  EXPECT_EQ(check(0, true), absl::StatusCode::kOk);
+  EXPECT_EQ(check(0, false), absl::StatusCode::kFailedPrecondition);
+  for (const uint64_t heard : {1, 2}) EXPECT_EQ(check(heard, true), absl::StatusCode::kAlreadyExists);
+  join.key = std::string(32, 'x');
+  EXPECT_EQ(check(0, true), absl::StatusCode::kPermissionDenied);
+}
+
+TEST(JoinRules, TheAddressOfASilentMemberIsFree) {
+  const std::string hash(32, 't');
+  const api::MemberJoinRequest join{
+      .id = 2, .name = "new", .peer_urls = {"https://a:1"}, .key = std::string(32, 'k'), .secret_hash = hash};
+  const std::vector<api::Member> members = {{.id = 1, .name = "old", .peer_urls = join.peer_urls}};
+  const std::vector<api::Admission> tokens = {{.hash = hash, .expires = 9, .uses = 1}};
+  for (const bool gone : {false, true})
+    EXPECT_EQ(CheckJoin({members, tokens, [gone](uint64_t) { return gone; }}, join, {}).ok(), gone);
+}
+
 TEST(JoinModel, FindsATokenThatIsSpentTwice) {
   EXPECT_EQ(JoinModel(1, {.spend_token_twice = true}).Run(5'000), "a use of a token was spent twice");
 }

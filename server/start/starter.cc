@@ -1,4 +1,4 @@
-#include "server/start/node_storage.h"
+#include "server/start/starter.h"
 
 #include <chrono>
 #include <utility>
@@ -84,47 +84,13 @@ absl::Status Force(const Settings& settings, const std::optional<Recovery>& reco
   return absl::OkStatus();
 }
 
-// The steps of plan.h, and what they have opened so far.
-class Starter {
- public:
-  Starter(const Settings& settings, StorageParts parts, uint64_t seed, Metrics& metrics, NodeStorage& opened)
-      : settings_(settings), parts_(std::move(parts)), seed_(seed), metrics_(metrics), opened_(opened) {}
+}  // namespace
 
-  absl::Status Run();
-
- private:
-  absl::Status CarryOut(StartStep step);
-  absl::Status Lock();
-  absl::Status MoveAside();
-  absl::Status Prepare();
-  absl::Status Open(const storage::NodeFacts& owner, const std::vector<api::Member>& first_members = {});
-  absl::Status Reopen();
-  absl::Status AskPeers();
-  absl::Status Create();
-  absl::StatusOr<JoinAnswer> AskToJoinAgain() const;
-  absl::Status Join(absl::StatusOr<JoinAnswer> answer);
-  absl::Status Join(absl::StatusOr<Enrolment> joined);
-  absl::Status RefuseAnotherId(const Enrolment& joined);
-  absl::Status AskVoters();
-  absl::Status Recover();
-
-  uint64_t incarnation() const { return IncarnationOf(*opened_.folder, seed_); }
-  int64_t unix_seconds() const { return static_cast<int64_t>(parts_.unix_seconds()); }
-
-  const Settings& settings_;
-  const StorageParts parts_;
-  const uint64_t seed_;
-  Metrics& metrics_;
-  NodeStorage& opened_;
-  storage::Files& files_ = *parts_.files;
-  const std::string data_dir_ = DataDirectory(settings_);
-  Surveyed found_;
-  StartFacts facts_;
-};
+uint64_t Starter::incarnation() const { return IncarnationOf(*opened_.folder, seed_); }
 
 absl::Status Starter::Run() {
   for (StartStep step = StartStep::kLock; step != StartStep::kRun;) {
-    found_ = Survey(files_, data_dir_, settings_.wal_dir);
+    found_ = Survey(files_, settings_);
     UpdateFacts(found_, settings_, unix_seconds(), facts_);
     step = NextStep(facts_);
     const absl::Status done = CarryOut(step);
@@ -137,7 +103,7 @@ absl::Status Starter::CarryOut(StartStep step) {
   const TakeOverOptions take_over{data_dir_, settings_.wal_dir, settings_.name, DrawIncarnation(seed_)};
   switch (step) {
     case StartStep::kRefuse:
-      return found_.problem;
+      return Problem();
     case StartStep::kTakeOver:
       return TakeOverEtcd(files_, parts_.open_engine, take_over);
     case StartStep::kFinishTakeOver:
@@ -146,6 +112,13 @@ absl::Status Starter::CarryOut(StartStep step) {
       return Lock();
     case StartStep::kMoveAside:
       return MoveAside();
+    case StartStep::kDiscardMemberFile:
+      return RemoveMemberFile(files_, settings_);
+    case StartStep::kAskForRepair:
+      return AskForRepair();
+    case StartStep::kDropSuspicion:
+      LOG(WARNING) << "no repair is possible now, so this member continues until it meets the damage again";
+      return files_.Remove(layout::In(layout::MemberFolder(data_dir_), layout::kDamage));
     case StartStep::kPrepare:
       return Prepare();
     case StartStep::kOpen:
@@ -160,6 +133,8 @@ absl::Status Starter::CarryOut(StartStep step) {
       return Join(JoinNamedCluster(settings_, incarnation(), parts_.ask_member));
     case StartStep::kJoinWithToken:
       return Join(JoinWithToken(settings_, parts_.pause));
+    case StartStep::kJoinAsSuccessor:
+      return JoinAsSuccessor();
     case StartStep::kReturn:
       return Join(AskToJoinAgain());
     case StartStep::kEndReturn:
@@ -176,6 +151,7 @@ absl::Status Starter::CarryOut(StartStep step) {
       facts_.has_forced = true;
       return Force(settings_, std::nullopt, opened_);
     case StartStep::kRun:
+      opened_.member_file = found_.member_file.value_or(std::nullopt);
       LOG_IF(WARNING, facts_.forces && !facts_.has_forced) << "--force-new-cluster has no effect: there is no data yet";
   }
   return absl::OkStatus();
@@ -185,14 +161,23 @@ absl::Status Starter::Lock() {
   opened_.folder = std::make_unique<storage::DataFolder>(
       files_, storage::DataFolderOptions{data_dir_, settings_.wal_dir, WaitForLock(data_dir_, parts_.pause)});
   facts_.stage = Stage::kLocked;
-  return opened_.folder->TakeLocks();
+  REGENT_RETURN_IF_ERROR(opened_.folder->TakeLocks());
+  parts_.on_locked();
+  return absl::OkStatus();
 }
 
 absl::Status Starter::MoveAside() {
-  REGENT_ASSIGN_OR_RETURN(const std::string aside, opened_.folder->MoveAside());
-  LOG(WARNING) << "the cluster continued without this member, which joins again. Its former data directory is not "
-                  "needed any more when the node is in sync"
-               << Field("moved-to", aside);
+  using Log = storage::DataFolder::Log;
+  const bool repairs = facts_.repair == Repair::kAgreed;
+  CloseData();
+  REGENT_ASSIGN_OR_RETURN(const std::string aside,
+                          opened_.folder->MoveAside(repairs ? Log::kMayBeLost : Log::kExpected));
+  LOG_IF(WARNING, repairs) << "the cluster has agreed to repair this node, which joins as a new member"
+                           << Field("moved-to", aside);
+  LOG_IF(WARNING, !repairs)
+      << "the cluster continued without this member, which joins again. Its former data directory is not "
+         "needed any more when the node is in sync"
+      << Field("moved-to", aside);
   opened_.folder = nullptr;
   facts_ = {};
   return absl::OkStatus();
@@ -202,9 +187,8 @@ absl::Status Starter::Prepare() {
   REGENT_RETURN_IF_ERROR(opened_.folder->Read());
   REGENT_RETURN_IF_ERROR(opened_.folder->ForgetRemoval());
   facts_.stage = Stage::kPrepared;
-  parts_.on_locked();
   if (!found_.owner.has_value()) REGENT_RETURN_IF_ERROR(WarnOfUnknownNames(*opened_.folder));
-  REGENT_RETURN_IF_ERROR(EnsurePeerCertificate(settings_));
+  REGENT_RETURN_IF_ERROR(RestoreKey());
   const absl::Status stored = storage::StoreSelfHealing(files_, data_dir_, settings_.self_healing);
   // A member must also start on a full disk, and where it may write only in its own folder.
   if (!absl::IsResourceExhausted(stored) && !absl::IsPermissionDenied(stored)) REGENT_RETURN_IF_ERROR(stored);
@@ -222,8 +206,12 @@ absl::Status Starter::Open(const storage::NodeFacts& owner, const std::vector<ap
 }
 
 absl::Status Starter::Reopen() {
-  REGENT_RETURN_IF_ERROR(Open(*found_.owner));
-  return WarnOfIgnoredCluster(settings_, opened_);
+  absl::Status opened = Open(*found_.owner);
+  if (opened.ok()) return WarnOfIgnoredCluster(settings_, opened_);
+  if (!absl::IsDataLoss(opened)) return opened;
+  damage_ = std::move(opened);
+  facts_.repair = Repair::kNeeded;
+  return absl::OkStatus();
 }
 
 absl::Status Starter::AskPeers() {
@@ -306,8 +294,6 @@ absl::Status Starter::Recover() {
   REGENT_RETURN_IF_ERROR(opened_.folder->RemoveRecoveryRequest());
   return forced;
 }
-
-}  // namespace
 
 absl::StatusOr<std::unique_ptr<NodeStorage>> OpenNodeStorage(const Settings& settings, StorageParts parts,
                                                              uint64_t seed, Metrics& metrics) {

@@ -1,0 +1,114 @@
+#include "server/peer/address_keeper.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_join.h"
+#include "server/net/own_address.h"
+#include "server/peer/address_rules.h"
+#include "server/peer/peer_urls.h"
+#include "server/runtime/json_log.h"
+
+namespace regent::server {
+namespace {
+
+constexpr Duration kAddressTick = std::chrono::seconds(1);
+constexpr int kAnnounceAfter = 10;          // election timeouts
+constexpr int kAnnouncementsPerTick = 256;  // that are read
+
+std::string AnnouncementOf(const api::Member& member) { return "REGENT HERE 1\n" + member.key; }
+
+}  // namespace
+
+AddressKeeper::AddressKeeper(Environment environment, std::set<std::string> interfaces,
+                             const std::vector<api::Member>& remembered)
+    : environment_(std::move(environment)), interfaces_(std::move(interfaces)) {
+  for (const api::Member& member : remembered) hints_[{member.id}] = ParsePeerUrls(member.peer_urls);
+}
+
+void AddressKeeper::Start() {
+  if (!settings_.advertises_own_address) return;
+  if (settings_.local_announcements && IsKeyed(settings_)) {
+    absl::StatusOr<BroadcastSocket> opened = BroadcastSocket::Open(settings_.listen_peer_urls.front().port);
+    LOG_IF(WARNING, !opened.ok()) << "this member cannot find the others if all addresses change: " << opened.status();
+    if (opened.ok()) socket_ = *std::move(opened);
+  }
+  announce_at_ = environment_.loop.Now() + kAnnounceAfter * settings_.election_timeout;
+  Tick();
+}
+
+void AddressKeeper::SetMembers(std::vector<api::Member> members) {
+  members_ = std::move(members);
+  Connect();
+}
+
+void AddressKeeper::Connect() const {
+  PeerUrls peers;
+  for (const api::Member& member : members_) {
+    std::vector<PeerUrl>& urls = peers[{member.id}] = ParsePeerUrls(member.peer_urls);
+    const auto hint = hints_.find({member.id});
+    if (hint != hints_.end() && hint->second != urls) urls.insert(urls.end(), hint->second.begin(), hint->second.end());
+  }
+  environment_.connect(std::move(peers));
+}
+
+void AddressKeeper::OnReached(raft::NodeId by, const std::string& local_host) {
+  reached_[by] = local_host;
+  const std::map<std::string, std::string> local = LocalAddresses();
+  if (const auto found = local.find(local_host); found != local.end()) interfaces_.insert(found->second);
+}
+
+void AddressKeeper::Tick() {
+  environment_.loop.PostAfter(kAddressTick, [this] { Tick(); });
+  if (socket_.has_value()) Listen();
+  const auto own = std::find_if(members_.begin(), members_.end(),
+                                [this](const api::Member& member) { return member.id == environment_.self; });
+  if (own == members_.end()) return;
+  const MonotonicTime now = environment_.loop.Now();
+  if (environment_.has_leader()) {
+    announce_at_ = now + kAnnounceAfter * settings_.election_timeout;
+    if (std::erase_if(hints_, [this](const auto& hint) { return IsConnected(hint.first); }) > 0) Connect();
+    if (!publishing_) Publish(*own);
+  } else if (socket_.has_value() && now >= announce_at_) {
+    announce_at_ = now + 2 * kAddressTick;
+    for (const std::string& interface : interfaces_) socket_->Send(interface, AnnouncementOf(*own));
+  }
+}
+
+void AddressKeeper::Listen() {
+  const PeerUrls before = hints_;
+  for (int i = 0; i < kAnnouncementsPerTick; ++i) {
+    const std::optional<BroadcastSocket::Datagram> heard = socket_->Receive();
+    if (!heard.has_value()) break;
+    for (const api::Member& member : members_) {
+      if (member.key.empty() || member.id == environment_.self || heard->bytes != AnnouncementOf(member)) continue;
+      PeerUrl url = ToPeerUrl(settings_.listen_peer_urls.front());
+      url.address.host = heard->from;
+      hints_[{member.id}] = {url};
+    }
+  }
+  if (hints_ != before) Connect();
+}
+
+void AddressKeeper::Publish(const api::Member& own) {
+  std::vector<api::Member> others = members_;
+  std::erase_if(others, [&own](const api::Member& member) { return member.id == own.id; });
+  // Members without keys never connect to an address from a hello, so there is nothing to wait for.
+  AddressFacts facts{.published = OwnHostIn(settings_, own.peer_urls),
+                     .is_alone = others.empty() || !IsKeyed(settings_)};
+  for (const auto& [peer, host] : reached_) {
+    if (IsConnected(peer)) facts.reached.push_back(host);
+  }
+  // Listing the addresses takes long on a machine with many containers.
+  if (std::count(facts.reached.begin(), facts.reached.end(), facts.published) < std::ssize(facts.reached))
+    facts.local = LocalAddresses();
+  if (facts.is_alone) facts.by_default_route = OwnAddress().value_or("");
+  const std::string host = ChooseAddress(facts);
+  std::vector<std::string> urls = PeerUrlsAt(settings_, host, others);
+  if (host.empty() || own.peer_urls == urls || own.peer_urls == PeerUrlsAt(settings_, host)) return;
+  LOG(INFO) << "this machine has a new address" << Field("peer-urls", absl::StrJoin(urls, " "));
+  publishing_ = true;
+  environment_.publish(std::move(urls), [this] { publishing_ = false; });
+}
+
+}  // namespace regent::server

@@ -1,0 +1,67 @@
+// Keeps members in contact whose addresses change, as with DHCP. A key identifies a machine; an address is only a hint.
+//
+//   * Each hello names the address from which it is sent, so the receiver can connect back.
+//   * This member publishes the address at which the others reach it (address_rules.h).
+//   * After 10 election timeouts without a leader, it broadcasts an announcement every two seconds, on the interfaces through
+//     which members have reached it before. Receivers try the sender's address after the one in the member list.
+//
+//   announcement := "REGENT HERE 1\n" api::Member::key
+//
+// Owner: the loop in Environment.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "api/contract/requests.h"
+#include "server/config/settings.h"
+#include "server/net/broadcast.h"
+#include "server/peer/peer_url.h"
+#include "server/replica/transport.h"
+
+namespace regent::server {
+
+class AddressKeeper {
+ public:
+  struct Environment {
+    const Settings& settings;
+    Loop& loop;
+    const Transport& transport;
+    uint64_t self = 0;
+    std::function<bool()> has_leader;
+    std::function<void(PeerUrls)> connect;  // receives all addresses to try, after each change
+    // Calls `done` on the loop, whatever the outcome.
+    std::function<void(std::vector<std::string> peer_urls, std::function<void()> done)> publish;
+  };
+
+  // `interfaces` and `remembered` are from the member file. After a power failure, it can be newer than the store.
+  AddressKeeper(Environment environment, std::set<std::string> interfaces, const std::vector<api::Member>& remembered);
+
+  void Start();
+  void SetMembers(std::vector<api::Member> members);
+  void OnReached(raft::NodeId by, const std::string& local_host);
+  const std::set<std::string>& interfaces() const { return interfaces_; }
+
+ private:
+  void Tick();
+  void Connect() const;
+  void Publish(const api::Member& own);
+  void Listen();
+  bool IsConnected(raft::NodeId peer) const { return environment_.transport.ConnectedSince(peer).has_value(); }
+
+  const Environment environment_;
+  const Settings& settings_ = environment_.settings;
+  std::set<std::string> interfaces_;
+  std::vector<api::Member> members_;
+  PeerUrls hints_;
+  std::map<raft::NodeId, std::string> reached_;
+  std::optional<BroadcastSocket> socket_;
+  MonotonicTime announce_at_;
+  bool publishing_ = false;
+};
+
+}  // namespace regent::server

@@ -1,0 +1,34 @@
+// Which address a member publishes if no flag names one. Pure functions.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "api/contract/requests.h"
+#include "server/config/settings.h"
+
+namespace regent::server {
+
+struct AddressFacts {
+  std::string published;
+  std::map<std::string, std::string> local;  // LocalAddresses()
+  std::vector<std::string> reached;          // the addresses to which the running members have last connected
+  bool is_alone = false;
+  std::string by_default_route;  // OwnAddress(); empty: none
+};
+
+// An address changes only after another member has reached the new one, because the default route can lead through a modem.
+std::string ChooseAddress(const AddressFacts& facts);
+
+// The advertised URLs, with `host` for the listeners on all addresses.
+//
+// No two members can publish the same text. But another member may still be listed with this address: if both have swapped
+// theirs, or if it is off. As long as one of `others` has the URL, the port gets a leading zero.
+std::vector<std::string> PeerUrlsAt(const Settings& settings, const std::string& host,
+                                    const std::vector<api::Member>& others = {});
+
+// The inverse; empty if the URLs do not fit the settings.
+std::string OwnHostIn(const Settings& settings, const std::vector<std::string>& peer_urls);
+
+}  // namespace regent::server

@@ -1,0 +1,56 @@
+#include "server/start/member_file_keeper.h"
+
+#include <utility>
+
+#include "api/contract/status_macros.h"
+#include "server/members/find_member.h"
+#include "server/peer/peer_urls.h"
+#include "server/runtime/json_log.h"
+#include "server/start/repair.h"
+
+namespace regent::server {
+
+MemberFileKeeper::MemberFileKeeper(const Settings& settings, const NodeStorage& storage)
+    : settings_(settings), files_(*storage.files), file_(storage.member_file.value_or(MemberFile())) {
+  file_.cluster_id = storage.facts.identity.cluster_id;
+  file_.origin = storage.facts.origin;
+  file_.node_id = storage.facts.identity.node_id;
+  file_.incarnation = storage.facts.incarnation;
+  file_.separate_log = settings.wal_dir.empty() ? 0 : 1;
+  file_.private_key = ReadSelfKey(PeerFixtures(settings));
+  file_.token = TokenDigest(settings);
+}
+
+void MemberFileKeeper::Update(const std::function<Seen()>& look) {
+  const MutexLock lock(mutex_);
+  if (discarded_ || file_.private_key.empty()) return;
+  const absl::Status written = Write(look());
+  LOG_IF(WARNING, !written.ok() && written != last_) << "cannot write the member file, without which damaged data is "
+                                                        "not repaired: check --member-file-dir and the disk"
+                                                     << Field("error", std::string(written.message()));
+  last_ = written;
+}
+
+absl::Status MemberFileKeeper::Write(const Seen& seen) {
+  const api::Member* const own = FindMember(seen.members, file_.node_id);
+  if (own == nullptr || own->key.empty()) return absl::OkStatus();
+  if (!std::exchange(has_deleted_, true)) {
+    const absl::Status deleted = DeleteReplacedData(files_, settings_, DeleteWhen::kAlways);
+    LOG_IF(WARNING, !deleted.ok()) << "cannot delete the data that a repair has replaced: " << deleted;
+  }
+  if (!seen.healing) return RemoveMemberFile(files_, settings_);
+  SetPeers(seen.members, file_);
+  file_.interfaces.insert(seen.interfaces.begin(), seen.interfaces.end());
+  REGENT_RETURN_IF_ERROR(RestoreSelfKey(PeerFixtures(settings_), file_.private_key));
+  REGENT_RETURN_IF_ERROR(EnsurePeerCertificate(settings_));
+  return WriteMemberFile(files_, settings_, file_);
+}
+
+void MemberFileKeeper::Discard() {
+  const MutexLock lock(mutex_);
+  discarded_ = true;
+  const absl::Status removed = RemoveMemberFile(files_, settings_);
+  LOG_IF(WARNING, !removed.ok()) << "cannot delete the member file: " << removed;
+}
+
+}  // namespace regent::server

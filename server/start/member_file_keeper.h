@@ -1,0 +1,45 @@
+// Keeps the member file of a running node up to date. It also writes the file and the key again if they are damaged.
+//
+// Thread-safe. All functions wait for the disk.
+#pragma once
+
+#include <functional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "server/runtime/mutex.h"
+#include "server/start/node_storage.h"
+
+namespace regent::server {
+
+class MemberFileKeeper {
+ public:
+  struct Seen {
+    std::vector<api::Member> members;
+    bool healing = false;
+    std::set<std::string> interfaces;
+  };
+
+  // `storage` must outlive the keeper.
+  MemberFileKeeper(const Settings& settings, const NodeStorage& storage);
+
+  // REQUIRES: the node has applied everything that was committed before it started.
+  // `look` is called under the lock, so that an older view never replaces a newer one.
+  void Update(const std::function<Seen()>& look);
+  // The member was removed. Later updates do nothing.
+  void Discard();
+
+ private:
+  absl::Status Write(const Seen& seen) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+
+  const Settings settings_;
+  storage::Files& files_;
+  Mutex mutex_;
+  MemberFile file_ ABSL_GUARDED_BY(mutex_);
+  bool discarded_ ABSL_GUARDED_BY(mutex_) = false;
+  bool has_deleted_ ABSL_GUARDED_BY(mutex_) = false;  // the data that a repair has replaced
+  absl::Status last_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace regent::server

@@ -1,0 +1,54 @@
+// How a self-healing member replaces data that is damaged, lost or too old:
+//
+//   1. The start finds the damage, or a record of it that the last process left.
+//   2. It asks the members in its member file for a new ID (server/members/join_rules.h). That needs a quorum without it.
+//   3. When the cluster has agreed, it moves the data aside, asks again, gets the same answer, and joins as a standby.
+//   4. When it is in sync, it deletes the old data; earlier only if both do not fit on the disk.
+//
+// After a crash, the next start continues. Until step 3, the data is unchanged.
+//
+//   damage := ("suspect" | "useless" | "replaced") "\n" text "\n" checksum
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "server/replica/join_request.h"
+#include "server/start/member_file.h"
+#include "server/start/pause.h"
+
+namespace regent::server {
+
+struct DamageRecord {
+  enum class Kind : uint8_t {
+    kSuspect,   // a read of the store has failed. The log is sound, so the member may run if it cannot be replaced
+    kUseless,   // the member must not run with this data, which may be the only copy of some writes
+    kReplaced,  // the same, but the cluster has everything that was committed
+  };
+  Kind kind = Kind::kSuspect;
+  std::string what;
+};
+
+// `folder`: member/, or its name after it was moved aside.
+absl::StatusOr<std::optional<DamageRecord>> ReadDamageRecord(storage::Files& files, const std::string& folder);
+absl::Status WriteDamageRecord(storage::Files& files, const std::string& folder, const DamageRecord& record);
+
+// For a process that is about to end. Does nothing unless the next start can ask other members. Thread-safe.
+void RecordForRepair(const Settings& settings, DamageRecord::Kind kind, const std::string& what);
+
+// How long a node waits before another repair, so that a failing disk does not keep the cluster copying.
+std::chrono::seconds RepairDelay(const MemberFile& file, int64_t unix_seconds);
+void CountRepair(int64_t unix_seconds, MemberFile& file);
+
+// Step 2. Blocks, and tells `pause` what it waits for; `why` names the damage. Errors:
+//   Unavailable  no member has agreed for 10 election timeouts
+//   Aborted      for 60 election timeouts, the cluster has heard another process with this key
+//   Cancelled    the process is to end
+absl::StatusOr<JoinAnswer> AskForNewId(const Settings& settings, const MemberFile& file, const std::string& why,
+                                       const Pause& pause);
+
+// Step 4. Deletes only data with a record of the kind kReplaced.
+enum class DeleteWhen : uint8_t { kAlways, kSpaceIsShort };
+absl::Status DeleteReplacedData(storage::Files& files, const Settings& settings, DeleteWhen when);
+
+}  // namespace regent::server

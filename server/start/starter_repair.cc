@@ -1,0 +1,113 @@
+// The steps of a start that repair a node (repair.h).
+#include "absl/strings/str_cat.h"
+#include "api/contract/status_macros.h"
+#include "server/members/find_member.h"
+#include "server/peer/peer_urls.h"
+#include "server/runtime/json_log.h"
+#include "server/start/starter.h"
+
+namespace regent::server {
+
+absl::Status Starter::Problem() const {
+  if (!found_.problem.ok()) return found_.problem;
+  if (facts_.repair == Repair::kNeeded) return damage_;
+  if (found_.damage.has_value()) return absl::DataLossError("the store is damaged: " + found_.damage->what);
+  const std::string cause = found_.member_file.ok()
+                                ? "the data of this node is gone"
+                                : absl::StrCat("this node has no data, and its member file is unreadable (",
+                                               found_.member_file.status().message(), ")");
+  return absl::FailedPreconditionError(
+      cause +
+      ". It does not begin a new cluster by itself: mount its disk, restore a backup, or use regent join. "
+      "To begin a new cluster, run regent init, or delete " +
+      MemberFilePaths(settings_));
+}
+
+absl::Status Starter::RestoreKey() {
+  if (facts_.remembered != Remembered::kNothing && found_.member_file.ok()) {
+    REGENT_RETURN_IF_ERROR(RestoreSelfKey(PeerFixtures(settings_), (*found_.member_file)->private_key));
+  }
+  return EnsurePeerCertificate(settings_);
+}
+
+void Starter::CloseData() {
+  opened_.state_machine = nullptr;
+  opened_.snapshots = nullptr;
+  opened_.log = nullptr;
+  opened_.recovered = {};
+  facts_.stage = std::min(facts_.stage, Stage::kPrepared);
+}
+
+// The next steps look at the data again: what looked like damage may have passed.
+absl::Status Starter::Postpone(const std::string& why) {
+  CloseData();
+  facts_.repair = Repair::kPostponed;
+  if (why.empty()) return absl::OkStatus();
+  LOG(WARNING) << "waiting for a repair" << Field("reason", why);
+  for (int i = 0; i < 20; ++i) {
+    if (parts_.pause == nullptr || !parts_.pause(std::chrono::milliseconds(500), why)) return absl::CancelledError(why);
+  }
+  return absl::OkStatus();
+}
+
+// nullopt: the cluster has not agreed yet.
+absl::StatusOr<std::optional<JoinAnswer>> Starter::AskCluster(const std::string& why) {
+  REGENT_RETURN_IF_ERROR(RestoreKey());
+  absl::StatusOr<JoinAnswer> answer = AskForNewId(settings_, **found_.member_file, why, parts_.pause);
+  if (answer.ok()) return *std::move(answer);
+  if (absl::IsUnavailable(answer.status()) && parts_.pause != nullptr) return std::nullopt;
+  if (!absl::IsAborted(answer.status())) return answer.status();
+  // Otherwise, a clone would take the place of the original at its next reboot.
+  const DamageRecord clone{DamageRecord::Kind::kUseless,
+                           "this machine is a copy of a running member, and stays out of the cluster. To add it, use "
+                           "regent join --move-data-aside"};
+  REGENT_RETURN_IF_ERROR(WriteDamageRecord(files_, layout::MemberFolder(data_dir_), clone));
+  REGENT_RETURN_IF_ERROR(RemoveMemberFile(files_, settings_));
+  return absl::FailedPreconditionError(clone.what);
+}
+
+absl::Status Starter::AskForRepair() {
+  const MemberFile& file = **found_.member_file;
+  const std::string why(Problem().message());
+  if (const std::chrono::seconds delay = RepairDelay(file, unix_seconds()); delay.count() > 0) {
+    return Postpone(absl::StrCat(why, ". This node was repaired ", file.repairs,
+                                 " times lately: replace its disk. The next repair begins in ", delay.count(), " s"));
+  }
+  REGENT_ASSIGN_OR_RETURN(const std::optional<JoinAnswer> answer, AskCluster(why));
+  if (!answer.has_value()) return Postpone("");
+  const uint64_t former = found_.owner.has_value() ? found_.owner->identity.node_id : file.node_id;
+  if (answer->member_id == former) {
+    return Postpone(why +
+                    ". This node had not finished joining: it begins again when the cluster gives up waiting for it, "
+                    "within ten minutes");
+  }
+  // If the former member is not listed, `regent recover` may have continued without it.
+  const bool is_replaced = FindMember(answer->members, former) != nullptr;
+  const DamageRecord record{is_replaced ? DamageRecord::Kind::kReplaced : DamageRecord::Kind::kUseless, why};
+  storage::ReserveFile reserve(files_, opened_.folder->reserve_path(), parts_.reserve);
+  reserve.GiveUp();
+  REGENT_RETURN_IF_ERROR(WriteDamageRecord(files_, layout::MemberFolder(data_dir_), record));
+  facts_.repair = Repair::kAgreed;
+  return absl::OkStatus();
+}
+
+// The member file changes before the identity, which would otherwise outdate it.
+absl::Status Starter::JoinAsSuccessor() {
+  REGENT_ASSIGN_OR_RETURN(std::optional<JoinAnswer> answer, AskCluster("this node has no data"));
+  if (!answer.has_value()) return absl::OkStatus();
+  if (found_.owner.has_value() && found_.owner->identity.node_id != answer->member_id) {
+    facts_.repair = Repair::kAgreed;  // an earlier attempt took too long, and received nothing
+    return absl::OkStatus();
+  }
+  REGENT_RETURN_IF_ERROR(DeleteReplacedData(files_, settings_, DeleteWhen::kSpaceIsShort));
+  MemberFile file = **found_.member_file;
+  if (std::exchange(file.node_id, answer->member_id) != answer->member_id) CountRepair(unix_seconds(), file);
+  file.incarnation = incarnation();
+  SetPeers(answer->members, file);
+  const absl::Status written = WriteMemberFile(files_, settings_, file);
+  if (ReadMemberFile(files_, settings_).value_or(std::nullopt) != file)
+    REGENT_RETURN_IF_ERROR(written);  // one copy is enough
+  return Join(*std::move(answer));
+}
+
+}  // namespace regent::server
