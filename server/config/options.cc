@@ -173,11 +173,12 @@ constexpr auto kTable = std::to_array<Option>({
      "Failure domain of this machine, such as a data center; by default, the zone of the Kubernetes node with the "
      "member's name. Voters are spread over the zones."},
     {"member-file-dir", kHealing, kActive, &Settings::member_file_dir,
-     "Directory for a second copy of this member's key and the addresses of the others, best on another disk. With it, "
-     "a node whose data directory is lost joins its cluster again by itself. Each node needs its own."},
+     "Directory for a second copy of the member file. It has this member's key and the addresses of the others, so a "
+     "node whose data directory is lost joins its cluster again by itself. Each node needs its own, best on another "
+     "disk."},
     {"local-announcements", kHealing, kActive, &Settings::local_announcements,
-     "While this node finds no leader, broadcast its address on the networks where it has met members, to the peer "
-     "port (UDP). So members find each other when all their addresses have changed."},
+     "Find members whose addresses changed. While this node finds no leader, it broadcasts to the peer port (UDP) on "
+     "the networks where it has met members."},
 
     {"cert-file", kSecurity, kActive, &Settings::cert_file,
      "Server certificate file for clients (PEM). A renewed certificate is used from the next connection."},

@@ -88,7 +88,7 @@ absl::Status Starter::AskForRepair() {
   reserve.GiveUp();
   REGENT_RETURN_IF_ERROR(WriteDamageRecord(files_, layout::MemberFolder(data_dir_), record));
   facts_.repair = Repair::kAgreed;
-  return absl::OkStatus();
+  return found_.returning.has_value() ? RemoveReturnRequest(files_, data_dir_) : absl::OkStatus();
 }
 
 // The member file changes before the identity, which would otherwise outdate it.

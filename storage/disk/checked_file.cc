@@ -35,6 +35,7 @@ absl::StatusOr<std::optional<std::string>> PeekCheckedFile(Files& files, const s
   const std::string path = folder + "/" + name;
   absl::StatusOr<std::unique_ptr<File>> file = files.Open(path, OpenMode::kExisting);
   if (absl::IsNotFound(file.status())) return std::nullopt;
+  if (!file.ok() && !files.Exists(path).value_or(true)) return std::nullopt;  // a part of the path is no folder
   if (!file.ok()) return file.status();
   REGENT_ASSIGN_OR_RETURN(const uint64_t size, (*file)->Size());
   std::string bytes(std::min(size, kCheckedFileBytesMax), '\0');

@@ -155,8 +155,9 @@ absl::Status DataFolder::RefuseLostIdentity() {
   REGENT_ASSIGN_OR_RETURN(const std::vector<std::string> inner_wal_names,
                           NamesIn(files_, layout::DefaultLogFolder(data_dir_)));
   REGENT_ASSIGN_OR_RETURN(const std::vector<std::string> wal_names, NamesIn(files_, wal_path_));
-  const bool has_store = std::any_of(names.begin(), names.end(),
-                                     [](const std::string& name) { return name.starts_with(layout::kStorePrefix); });
+  const bool has_store = std::any_of(names.begin(), names.end(), [](const std::string& name) {
+    return name.starts_with(layout::kStorePrefix) && !name.ends_with(layout::kReplacementSuffix);
+  });
   if (!has_store && !AnyEndsWith(inner_wal_names, layout::kSegmentSuffix) &&
       !AnyEndsWith(wal_names, layout::kSegmentSuffix)) {
     return absl::OkStatus();

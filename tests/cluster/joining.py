@@ -176,7 +176,8 @@ def removed_machine(options):
         if names != ["n1", "n2"] or any(member["id"] == former for member in first.status()["members"]):
             raise Failed(f"after the second join, the members are wrong:\n{first.run('regent', 'status')[1]}")
         first.kill()
-        shutil.rmtree(first.folder + "/lib/regent/member")
+        for folder in ("regent", "regent-member"):  # with its member file, it would wait for a repair
+            shutil.rmtree(f"{first.folder}/lib/{folder}")
         if first.start()[0] == 0 or first.runs():
             raise Failed("without its data, the first machine begins a new cluster")
         with open(first.folder + "/server.log", encoding="utf-8") as log:

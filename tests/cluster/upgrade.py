@@ -49,7 +49,7 @@ def build_older():
 
 def newest_format():
     """Returns the newest command format that this program reads."""
-    with open(os.path.join(ROOT, "storage/state/command.h"), encoding="utf-8") as header:
+    with open(os.path.join(ROOT, "storage/disk/formats.h"), encoding="utf-8") as header:
         return int(re.search(r"kCommandFormatNewest = (\d+);", header.read()).group(1))
 
 

@@ -15,7 +15,8 @@ TEST(MemberKeysTest, AKeyBelongsToOneMember) {
   EXPECT_EQ(keys.Compare({1}, kFirstKey), KeyMatch::kSameKey);
   EXPECT_EQ(keys.Compare({1}, kSecondKey), KeyMatch::kOtherKey);
   EXPECT_EQ(keys.Compare({1}, ""), KeyMatch::kOtherKey);
-  EXPECT_EQ(keys.Compare({3}, kFirstKey), KeyMatch::kUnknownMember);
+  EXPECT_EQ(keys.Compare({3}, kFirstKey), KeyMatch::kKeyOfAnother);
+  EXPECT_EQ(keys.Compare({3}, kForeignKey), KeyMatch::kUnknownMember);
   EXPECT_TRUE(keys.MayListMembers(kSecondKey));
   EXPECT_FALSE(keys.MayListMembers(kForeignKey));
 }

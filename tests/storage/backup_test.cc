@@ -444,7 +444,7 @@ class RocksBackupTest : public ::testing::Test {
     return result.hash;
   }
 
-  static constexpr RocksOptions kSmall{.memory_bytes = 8 << 20};
+  static inline const RocksOptions kSmall{.memory_bytes = 8 << 20};
   const std::string root_ = ::testing::TempDir() + "regent_backup_test";
   const std::atomic<bool> never_{false};
   PosixFiles files_;
