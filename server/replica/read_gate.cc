@@ -14,8 +14,15 @@ constexpr Duration kAskAgain = std::chrono::milliseconds(500);
 
 }  // namespace
 
-ReadGate::ReadGate(Loop& loop, Loop& calls, Applier& applier, Metrics& metrics, std::function<bool(raft::ReadId)> ask)
-    : loop_(loop), calls_(calls), applier_(applier), metrics_(metrics), ask_(std::move(ask)), arrived_(kReadsMax) {}
+ReadGate::ReadGate(Loop& loop, Loop& calls, Applier& applier, Metrics& metrics, Duration election_timeout,
+                   std::function<bool(raft::ReadId)> ask)
+    : loop_(loop),
+      calls_(calls),
+      applier_(applier),
+      metrics_(metrics),
+      ask_again_(std::max(kAskAgain, election_timeout / 2)),
+      ask_(std::move(ask)),
+      arrived_(kReadsMax) {}
 
 void ReadGate::Wait(MonotonicTime deadline, Ready ready) {
   if (local()) return ready(absl::OkStatus());
@@ -99,7 +106,7 @@ void ReadGate::Tick() {
   const MonotonicTime now = loop_.Now();
   std::vector<Waiting> again = std::exchange(unasked_, {});
   for (auto batch = asked_.begin(); batch != asked_.end();) {
-    if (now - batch->second.asked < kAskAgain) {
+    if (now - batch->second.asked < ask_again_) {
       ++batch;
       continue;
     }

@@ -34,7 +34,8 @@ class ReadGate {
 
   // `calls` runs reads whose threads cannot resume them. `ask` calls Core::ReadIndex and runs a turn of the core, on the
   // raft loop.
-  ReadGate(Loop& loop, Loop& calls, Applier& applier, Metrics& metrics, std::function<bool(raft::ReadId)> ask);
+  ReadGate(Loop& loop, Loop& calls, Applier& applier, Metrics& metrics, Duration election_timeout,
+           std::function<bool(raft::ReadId)> ask);
 
   bool local() const { return local_.load(std::memory_order_acquire); }
   void SetLocal(bool local) { local_.store(local, std::memory_order_release); }
@@ -73,6 +74,7 @@ class ReadGate {
   Loop& calls_;
   Applier& applier_;
   Metrics& metrics_;
+  const Duration ask_again_;  // must exceed a few round trips, because a retry discards the earlier answer
   const std::function<bool(raft::ReadId)> ask_;
   std::atomic<bool> local_{false};
   Mailbox<Waiting> arrived_;

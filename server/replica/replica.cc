@@ -37,7 +37,7 @@ Replica::Replica(const NodeSeams& node_seams, const NodeOptions& node_options, r
                .on_applied = [this] { driver.Turn(); },
                .on_taken = [this] { driver.OnApplierTookAll(); }}),
       gate(seams.raft_loop, seams.calls != nullptr ? *seams.calls : seams.background, applier, seams.metrics,
-           [this](raft::ReadId id) { return driver.ReadIndex(id); }),
+           options.election_timeout, [this](raft::ReadId id) { return driver.ReadIndex(id); }),
       driver(seams, options, std::move(core), shown, log, applier, gate,
              {.on_role = std::move(events.on_role),
               .on_configuration_appended = std::move(events.on_configuration_appended),
