@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "api/contract/errors.h"
+#include "server/rpc/http/stall_watch.h"
 #include "tests/server/virtual_node.h"
 
 namespace regent::server {
@@ -46,6 +47,28 @@ TEST_F(ScarceMemory, ALargeReadIsRefusedInTheEnd) {
   Get("large");
   node_.RunFor(WaitingReads::kWaitMax);
   EXPECT_EQ(answer_, api::ErrNoResponseMemory());
+}
+
+TEST_F(ScarceMemory, TheOldestReadFailsWhenTooManyBytesWait) {
+  Get("large");
+  const api::RangeRequest long_request{.key = "large",
+                                       .range_end = std::string(WaitingReads::kRequestBytesMax / 2, 'z')};
+  node_.node().Range(long_request, MonotonicTime::max(), [](const auto&) {});
+  EXPECT_EQ(answer_, std::nullopt);
+  node_.node().Range(long_request, MonotonicTime::max(), [](const auto&) {});
+  EXPECT_EQ(answer_, api::ErrNoResponseMemory());
+}
+
+TEST(StallWatch, AClientThatReadsAFewBytesHasAbandonedItsRangeAfterAMinute) {
+  StallWatch watch;
+  for (int second = 0; second <= 60; ++second) {
+    EXPECT_FALSE(watch.abandoned());
+    watch.OnSent(1000);
+    watch.OnSecond(1 << 20);
+  }
+  EXPECT_TRUE(watch.abandoned());
+  watch.OnSent(64 << 10);
+  EXPECT_FALSE(watch.stalled());
 }
 
 TEST_F(ScarceMemory, AStopEndsTheWait) {
