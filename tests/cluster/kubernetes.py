@@ -85,8 +85,8 @@ class ApiClient:
 class Objects:
     """Creates objects until the `with` block ends, and then checks that all acknowledged ones are listed."""
 
-    def __init__(self, server):
-        self.server, self.stopping, self.acknowledged, self.times = server, threading.Event(), set(), []
+    def __init__(self, server, pause=0.005):
+        self.server, self.pause, self.stopping, self.acknowledged, self.times = server, pause, threading.Event(), set(), []
         self.threads = [threading.Thread(target=self.create, args=(writer,), daemon=True) for writer in range(3)]
 
     def create(self, writer):
@@ -98,7 +98,7 @@ class Objects:
             if status == 201:
                 self.times.append(time.monotonic())
                 self.acknowledged.add(name)
-            time.sleep(0.005)
+            time.sleep(self.pause)
 
     def __enter__(self):
         for thread in self.threads:

@@ -1,9 +1,11 @@
 """Machines on which `regent init` and `regent join` run like on real ones. Each has a network namespace, a host name, and
 its own /etc/default, /etc/systemd/system, /usr/local/bin and /var/lib. A stand-in for systemctl starts the server."""
+import http.client
 import json
 import os
 import shutil
 import signal
+import socket
 import subprocess
 import time
 
@@ -11,6 +13,7 @@ from members import ROOT
 from network import Network
 from operators import DONE, voters
 from regent_test import Failed
+from regent_test.clients import Client
 from time_limits import allowed
 
 # The mounts exist only for the command: "ip netns exec" gives it a mount namespace of its own.
@@ -24,19 +27,37 @@ shift
 exec "$@"
 """
 SOCKET = "unix:///var/lib/regent/client/client.sock"
+LINKS = "/run/machines"  # to the data directories, whose own paths may be too long for the address of a socket
+
+
+class SocketClient(Client):
+    """A client of a Unix socket, whose path is `host`."""
+
+    def connect(self):
+        connection = http.client.HTTPConnection("localhost")
+        connection.sock = socket.socket(socket.AF_UNIX)
+        connection.sock.settimeout(self.timeout)
+        connection.auto_open = False
+        connection.sock.connect(self.host)
+        return connection
 
 
 class Machine:
     def __init__(self, name, folder, binary):
         self.name, self.folder, self.binary = name, os.path.join(folder, name), binary
+        self.client_socket, self.control_socket = f"{LINKS}/{name}/client/client.sock", f"{LINKS}/{name}/control.sock"
+        os.makedirs(LINKS, exist_ok=True)
+        os.symlink(self.folder + "/lib/regent", f"{LINKS}/new")
+        os.replace(f"{LINKS}/new", f"{LINKS}/{name}")
         self.set_up()
 
     def set_up(self):
         """Installs the machine anew: nothing of the old one remains but its name and address."""
         shutil.rmtree(self.folder, ignore_errors=True)
-        for name in ("default", "units", "bin", "lib/regent"):
+        for name in ("default", "units", "bin", "tools", "lib/regent"):
             os.makedirs(os.path.join(self.folder, name))
         os.link(os.path.realpath(self.binary), self.folder + "/bin/regent")
+        shutil.copy(os.path.join(ROOT, "tests/cluster/systemctl"), self.folder + "/tools/systemctl")
 
     def command(self, *words):
         return ["ip", "netns", "exec", self.name, "unshare", "--uts", "bash", "-c", ENTER, "enter", self.name, *words]
@@ -46,8 +67,6 @@ class Machine:
 
     def run(self, *words, standard_input=""):
         """Returns the exit code and what the command printed."""
-        os.makedirs(self.folder + "/tools", exist_ok=True)
-        shutil.copy(os.path.join(ROOT, "tests/cluster/systemctl"), self.folder + "/tools/systemctl")
         done = subprocess.run(self.command(*words), env=self.environment(), input=standard_input, capture_output=True, text=True,
                               timeout=120, check=False)
         return done.returncode, (done.stdout + done.stderr).strip()
@@ -75,6 +94,9 @@ class Machine:
         """Returns ADDRESS/TOKEN."""
         return target_in(self.regent("token", *flags))
 
+    def client(self, timeout=8):
+        return SocketClient(self.client_socket, None, timeout)
+
     def status(self):
         code, said = self.run("regent", "status", "--json")
         return json.loads(said) if code < 3 else None
@@ -100,6 +122,8 @@ class Machine:
                 return stat.read().split(") ")[1][0] != "Z"
         except (OSError, ValueError):  # the file with the ID is not there, or not complete
             return False
+
+    running = runs  # as load.py calls it
 
     def kill(self):
         if self.runs():

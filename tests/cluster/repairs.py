@@ -1,45 +1,13 @@
-"""Nodes whose data is damaged, lost or too old are repaired without a command."""
+"""Nodes whose log or identity is damaged, lost or too old get a new ID and new data without a command."""
 import itertools
-import os
-import random
 import shutil
 import time
 from pathlib import Path
 
 from canaries import must_fail
+from damage import LOG, aside, cut, damage, empty, flip, zero
 from joining import etcdctl
-from machines import SOCKET
-from members import ROOT
-from unvisited import FAST, data_of, log_of, require, unvisited
-
-
-def zero(path):
-    path.write_bytes(bytes(path.stat().st_size))
-
-
-def empty(path):
-    path.write_bytes(b"")
-
-
-def cut(path):
-    os.truncate(path, 5000)
-
-
-def flip(path):
-    content = bytearray(path.read_bytes())
-    content[len(content) // 2] ^= 1
-    path.write_bytes(content)
-
-
-def damage(machine, pattern, change):
-    paths = list(data_of(machine).glob(pattern))
-    require(paths, f"{machine.name} has no file {pattern}")
-    for path in paths:
-        change(path)
-
-
-def aside(machine):
-    return list(Path(machine.folder, "lib").glob("*/member-*"))
+from unvisited import FAST, data_of, log_of, metric_of, require, unvisited
 
 
 def copy_tree(source, target):
@@ -69,13 +37,7 @@ def repair_each(options, scenario, kinds, settings=""):
 
 
 def damaged_log(options):
-    return repair_each(options, "damaged_log", [("member/wal/*.log", zero), ("member/wal/*.log", cut), ("member/wal/*.log", Path.unlink),
-                                                ("member/wal/term-*", empty)])
-
-
-def damaged_store(options):
-    return repair_each(options, "damaged_store", [("member/store-*/*.sst", Path.unlink), ("member/store-*/MANIFEST-*", empty),
-                                                  ("member/store-*/CURRENT", Path.unlink), ("member/store-current", flip)])
+    return repair_each(options, "damaged_log", [(LOG, zero), (LOG, cut), (LOG, Path.unlink), ("member/wal/term-*", empty)])
 
 
 def damaged_identity(options):
@@ -84,27 +46,21 @@ def damaged_identity(options):
                        "ETCD_WAL_DIR=/var/lib/regent-log\n")
 
 
-def damaged_value(options):
-    """Only a read finds this damage. The successor inherits zone and drain."""
-    with unvisited(options, "damaged_value", 4) as site:
+def successor(options):
+    """It inherits zone, drain and the count of repairs."""
+    with unvisited(options, "successor", 4) as site:
         first, second, *_ = site.build()
-        value = random.Random(1).randbytes(20_000).hex()
-        etcdctl(second, "put", "large", value)
-        former = site.row(second)["id"]
         first.regent("set", "n2", "zone=cellar")
         second.regent("drain")
-        site.stop(second)
-        damage(second, "member/store-*/*.blob", flip)
-        site.switch_on(second)
-        site.wait(site.is_whole, "the start")
-        code, said = second.run(os.path.join(ROOT, "out/tools/etcdctl"), "--endpoints=" + SOCKET, "--command-timeout=2s", "get", "large")
-        require(code != 0, f"the damaged value was served: {said[:100]}")
-        await_repair(site, second, former)
-        require(etcdctl(second, "get", "large", "--print-value-only") == value, "the value differs")
+        for _ in range(2):
+            former = site.row(second)["id"]
+            site.stop(second)
+            damage(second, LOG, zero)
+            site.switch_on(second)
+            await_repair(site, second, former)
         row = site.row(second)
-        require(row["zone"] == "cellar" and row["drained"], f"the successor has lost its settings: {row}")
-        read = "import urllib.request as r; print(r.urlopen('http://127.0.0.1:2381/metrics').read().decode())"
-        require("\nregent_repairs 1\n" in second.run("python3", "-c", read)[1], "the metric does not show the repair")
+        require((row["zone"], row["drained"], row["repairs"]) == ("cellar", True, 2), f"the successor has lost its settings: {row}")
+        require(metric_of(second, "regent_repairs") == 2, "the metric does not show the repairs")
         return site.result()
 
 
@@ -168,7 +124,7 @@ def damaged_majority(options):
         first, *damaged = site.build()
         site.switch_off(*damaged)
         for machine in damaged:
-            damage(machine, "member/wal/*.log", zero)
+            damage(machine, LOG, zero)
         site.switch_on(*damaged)
         site.wait(lambda: all("needs a quorum" in one.run("regent", "status")[1] for one in damaged), "an explanation")
         require(not any(map(aside, damaged)), "data was moved without a quorum")
@@ -203,5 +159,5 @@ def no_repair(options):
         return "all three stayed out"
 
 
-SCENARIOS = [damaged_log, damaged_store, damaged_identity, damaged_value, damaged_small_files, wiped_first_node, older_copy,
+SCENARIOS = [damaged_log, damaged_identity, successor, damaged_small_files, wiped_first_node, older_copy,
              damaged_majority, no_repair]

@@ -17,7 +17,6 @@ from starts import log_of
 from time_limits import allowed
 
 OLDER = "1a4d039817046a1c388faaaf2c1091f6145ea13f"  # the last commit without a command format
-OLDER_FOLDER = os.path.join(ROOT, "out/upgrade", OLDER[:7])
 PATIENCE = 120  # seconds; the machine may be busy
 RAISING = "all members can read a newer command format"  # in the leader's log
 REFUSING = "reads command formats up to 1, but the cluster has format"  # in the logs of the other members
@@ -29,22 +28,23 @@ PAUSE_SECONDS_MAX = 10  # between acknowledged writes
 ORDINARY = re.compile("no answer: |etcdserver: (leader changed|no leader|server stopped|request timed out|too many requests)")
 
 
-def build_older():
-    """Returns the path of the older program."""
-    found = subprocess.run(["git", "-C", ROOT, "cat-file", "-e", OLDER + "^{commit}"], capture_output=True, text=True, check=False)
+def build_older(commit=OLDER):
+    """Returns the path of the program of this commit."""
+    folder = os.path.join(ROOT, "out/upgrade", commit[:7])
+    found = subprocess.run(["git", "-C", ROOT, "cat-file", "-e", commit + "^{commit}"], capture_output=True, text=True, check=False)
     if found.returncode != 0:
-        raise Failed(f"the older program cannot be built, because this clone lacks its commit {OLDER[:7]}. If the clone is shallow, "
+        raise Failed(f"the older program cannot be built, because this clone lacks its commit {commit[:7]}. If the clone is shallow, "
                      f"run \"git fetch --unshallow\". git says: {found.stderr.strip()}")
-    if not os.path.exists(OLDER_FOLDER):
-        partial = f"{OLDER_FOLDER}.{os.getpid()}"
+    if not os.path.exists(folder):
+        partial = f"{folder}.{os.getpid()}"
         os.makedirs(partial)
-        archive = subprocess.run(["git", "-C", ROOT, "archive", OLDER], stdout=subprocess.PIPE, check=True).stdout
+        archive = subprocess.run(["git", "-C", ROOT, "archive", commit], stdout=subprocess.PIPE, check=True).stdout
         subprocess.run(["tar", "-x", "-C", partial], input=archive, check=True)
-        os.rename(partial, OLDER_FOLDER)
-    print(f"building the older program in {OLDER_FOLDER}; the first time, this takes about 4 minutes on two cores", flush=True)
-    if subprocess.run(["nice", "deploy/build", "release", "--lenient", "regent"], cwd=OLDER_FOLDER, check=False).returncode != 0:
-        raise Failed(f"the older program cannot be built: see {OLDER_FOLDER}/out/build-release.log")
-    return os.path.join(OLDER_FOLDER, "build/release/server/regent")
+        os.rename(partial, folder)
+    print(f"building the older program in {folder}; the first time, this takes about 4 minutes on two cores", flush=True)
+    if subprocess.run(["nice", "deploy/build", "release", "--lenient", "regent"], cwd=folder, check=False).returncode != 0:
+        raise Failed(f"the older program cannot be built: see {folder}/out/build-release.log")
+    return os.path.join(folder, "build/release/server/regent")
 
 
 def newest_format():
