@@ -87,6 +87,7 @@ def read_state(node):
         status = json.loads(node.control("status", "--json", "--wait=ha" if len(members) > 1 else "--wait=settled"))
         facts["healing"] = status["healing"]
         facts["changes of voters"] = [[change["at"], change["voters"]] for change in status["changes"]]
+        facts.update({f"retired {member['id']}": member["name"] for member in status.get("retired", [])})
         for member in status["members"]:
             facts[f"settings of {member['name']}"] = [member[field] for field in ("zone", "role", "drained")]
     return facts
