@@ -115,6 +115,43 @@ void Core::Tick() {
   }
 }
 
+// Disks that went back in time.
+
+void Core::SetFloor(LogEnd floor) {
+  State& state = *state_;
+  Node& node = state.node;
+  if (floor == node.floor) return;
+  const bool reached = node.ReachesFloor();
+  node.floor = floor;
+  if (reached == node.ReachesFloor()) return;
+  state.changed = true;
+  state.campaign_at_once =
+      node.MayCampaign() && IsSoleVoter(node.membership.current(), node.id) && state.CurrentLeader() == kNobody;
+  const bool campaigns = role() == Role::kPreCandidate || role() == Role::kCandidate;
+  if (campaigns && !node.ReachesFloor()) state.BecomeFollower(node.term(), kNobody);
+}
+
+void Core::LearnCommitted(LogEnd entry) {
+  Node& node = state_->node;
+  if (role() == Role::kLeader || node.durability.InstallPending() || node.log.TermAt(entry.index) != entry.term) return;
+  node.CommitThrough(entry.index);
+  state_->changed = true;
+}
+
+bool Core::Contradicts(const Message& message) const {
+  const Node& node = state_->node;
+  const auto* append = std::get_if<AppendRequest>(&message.body);
+  if (append == nullptr || message.term < node.term()) return false;
+  const auto differs = [&node](Index index, Term term) {
+    return index <= node.commit && node.log.TermAt(index).value_or(term) != term;
+  };
+  if (differs(append->prev_index, append->prev_term)) return true;
+  for (auto entry = append->entries.begin(); entry != append->entries.end() && entry->index <= node.commit; ++entry) {
+    if (differs(entry->index, entry->term)) return true;
+  }
+  return false;
+}
+
 // Clients.
 
 ProposeResult Core::Propose(Bytes data) { return ProposeBatch({&data, 1}); }

@@ -45,6 +45,15 @@ class Core {
   // from the leader and ignore the campaign. A leader treats the messages in flight to `peer` as lost.
   void PeerGone(NodeId peer, Term term);
 
+  // Defences against disks that lose what they have synced. With sound disks, neither changes the winner of an election.
+  //
+  // No log that ends below `floor` gets this node's vote, not even its own. The floor may fall again.
+  void SetFloor(LogEnd floor);
+  // The entry is committed. No effect on a leader, or if the log lacks it.
+  void LearnCommitted(LogEnd entry);
+  // Whether the message names another entry in the place of a committed one. Step would end the process.
+  bool Contradicts(const Message& message) const;
+
   // Client requests. Appending is O(1) for each entry; TakeOutput combines all entries since the last call into few
   // messages and one durable step.
   ProposeResult Propose(Bytes data);

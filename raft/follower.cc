@@ -96,9 +96,14 @@ void Follower::OnAppend(Node& node, NodeId from, AppendRequest request) {
 }
 
 void Follower::OnHeartbeat(Node& node, NodeId from, const Heartbeat& heartbeat) {
-  // A leader only sends a commit index that this node has acknowledged as durable. If the log does not reach it, the
-  // disk has lost data. The index is then ignored, and the leader's next append is rejected and starts the repair.
-  if (heartbeat.commit <= node.log.last_index()) node.CommitThrough(heartbeat.commit);
+  // A leader only sends a commit index that this node has acknowledged as durable. But a disk that went back in time can
+  // have a shorter log, or entries that were overwritten since. A log that ends in the leader's term has none of those.
+  const bool matches = node.log.last_term() == node.term();
+  if (heartbeat.commit > node.log.last_index()) {
+    Reject(node, from, {.prev_index = heartbeat.commit, .prev_term = node.term()});
+  } else if (matches) {
+    node.CommitThrough(heartbeat.commit);
+  }
   node.SendWhenDurable(from, HeartbeatReply{.context = heartbeat.context});
 }
 

@@ -187,11 +187,13 @@ void Leader::OnAppendRejected(Node& node, NodeId from, const AppendRejected& rep
   if (found == peers_.end()) return;
   Progress& peer = found->second;
   peer.recently_heard = true;
+  if (reply.rejected == peer.match && reply.hint_term == Term{}) return;  // the answer to a request of an earlier term
   // The follower's entry at the hint has hint_term, and its earlier entries have no higher term. So this log can only
   // agree at or below its newest entry whose term is at most hint_term. This takes one round trip per term instead of
   // one per entry.
   const Index hint = std::min(reply.hint_index, node.log.last_index());
-  const Index agree = node.log.LastNotAbove(hint, reply.hint_term, std::min(hint, peer.match));
+  const Index known = reply.rejected == peer.match ? Index{} : std::min(hint, peer.match);
+  const Index agree = node.log.LastNotAbove(hint, reply.hint_term, known);
   if (peer.Rejected(reply.rejected, reply.hint_term == Term{} ? hint : agree)) peer.nudge = true;
 }
 

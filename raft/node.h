@@ -36,6 +36,7 @@ struct Node {
   Random random;
   uint64_t read_round;  // the last round number used in a ReadIndexRequest
   Output pending;       // messages, fetches, snapshots and reads collected since the last TakeOutput
+  LogEnd floor{};       // see Core::SetFloor
 
   Term term() const { return durability.current().term; }
 
@@ -71,7 +72,8 @@ struct Node {
   }
 
   // False while a snapshot is being installed, because the log is about to be replaced.
-  bool MayCampaign() const { return membership.MayCampaign(id) && !durability.InstallPending(); }
+  bool MayCampaign() const { return membership.MayCampaign(id) && !durability.InstallPending() && ReachesFloor(); }
+  bool ReachesFloor() const { return LogEnd{log.last_term(), log.last_index()} >= floor; }
 
   // Sends the message at once. It must not reveal anything that is not yet durable.
   void SendNow(NodeId to, MessageBody body) {
@@ -87,6 +89,7 @@ struct Node {
   // True if a log that ends with this entry is at least as up to date as this node's (paper, section 5.4.1).
   bool LogIsUpToDate(Index last_index, Term last_term) const {
     if (PLANTED(mutants.vote_for_shorter_log)) return true;
+    if (LogEnd{last_term, last_index} < floor) return false;
     return last_term > log.last_term() || (last_term == log.last_term() && last_index >= log.last_index());
   }
 

@@ -60,7 +60,13 @@ bool Progress::Accepted(Index acknowledged) {
 }
 
 bool Progress::Rejected(Index rejected, Index hint) {
-  if (state == State::kSnapshot || rejected <= match) return false;
+  if (state == State::kSnapshot || rejected < match) return false;
+  if (rejected == match) {
+    if (hint >= match) return false;
+    match = Index{};
+    ProbeFrom(Index{hint.value + 1});
+    return true;
+  }
   if (state == State::kProbe && rejected.value + 1 != next.value) return false;
   ProbeFrom(std::max(Index{match.value + 1}, Index{std::min(rejected.value, hint.value + 1)}));
   return true;

@@ -50,7 +50,8 @@ struct Progress {
 
   // False: the answer contains nothing new (it is late or a duplicate).
   bool Accepted(Index acknowledged);
-  // `hint`: the newest index at which both logs may agree. False: the answer is late and has no effect.
+  // `hint`: the newest index at which both logs may agree. False: the answer is late and has no effect. A node that rejects
+  // `match` has lost what it acknowledged, so the search begins again. If that answer was only late, this costs a round trip.
   bool Rejected(Index rejected, Index hint);
 
  private:

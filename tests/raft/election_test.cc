@@ -33,6 +33,20 @@ TEST(Election, AFollowerCampaignsAfterOneToTwoElectionTimeoutsOfSilence) {
   EXPECT_EQ(seen.size(), 10u) << "the whole range is used";
 }
 
+TEST(Election, NoLogBelowTheFloorGetsAVote) {
+  Bench bench({.terms = {1, 2}, .options = WithoutPreVote()});
+  bench.core().SetFloor({{2}, {5}});
+  EXPECT_EQ(TicksUntilCampaign(bench.core()), 1000u) << "not even its own";
+  const auto grants = [&bench](uint64_t term, uint64_t last_index) {
+    bench.Step(2, term, VoteRequest{.last_index = {last_index}, .last_term = {2}});
+    return Bodies<VoteReply>(bench.Drain().send).at(0).granted;
+  };
+  EXPECT_FALSE(grants(3, 4));
+  EXPECT_TRUE(grants(4, 5));
+  bench.core().SetFloor({});
+  EXPECT_LT(TicksUntilCampaign(bench.core()), 20u);
+}
+
 TEST(Election, ACandidateRaisesItsTermVotesForItselfAndAsksTheOtherVoters) {
   Bench bench({.terms = {1, 2}, .options = WithoutPreVote()});
   TicksUntilCampaign(bench.core());

@@ -37,6 +37,28 @@ TEST(Follower, ItsHintSkipsEntriesOfHigherTermsThanTheLeaderHasThere) {
             (AppendRejected{.rejected = {3}, .hint_index = {1}, .hint_term = {1}}));
 }
 
+TEST(Follower, WithADiskThatWentBackInTimeCommitsNothingByAHeartbeat) {
+  Bench bench({.terms = {1, 1, 1}});
+  bench.Step(2, 2, Heartbeat{.commit = {2}});
+  EXPECT_TRUE(bench.Drain().apply.empty()) << "the leader may have overwritten these entries";
+  bench.Step(2, 2, Heartbeat{.commit = {5}});
+  EXPECT_EQ(Bodies<AppendRejected>(bench.Drain().send).at(0),
+            (AppendRejected{.rejected = {5}, .hint_index = {3}, .hint_term = {1}}));
+}
+
+TEST(Leader, SendsEntriesAgainThatAFollowerHasAcknowledgedAndLost) {
+  Bench bench({.terms = {1, 1, 1}});
+  bench.BecomeLeader({2});
+  bench.Drain();
+  bench.Step(2, 2, AppendAccepted{.match = {4}});
+  bench.Drain();
+  bench.Step(2, 2, AppendRejected{.rejected = {4}, .hint_index = {2}, .hint_term = {1}});
+  const std::vector<AppendRequest> sent = Bodies<AppendRequest>(bench.Drain().send);
+  ASSERT_EQ(sent.size(), 1u);
+  EXPECT_EQ(sent[0].prev_index, Index{2});
+  EXPECT_EQ(sent[0].entries.size(), 2u);
+}
+
 TEST(Follower, DeletesFromTheFirstConflictOnAndAppendsWhatIsNew) {
   Bench bench({.terms = {1, 1, 2, 2, 2}});
   bench.Step(2, 3, Append(1, 1, {1, 3}));
