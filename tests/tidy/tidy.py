@@ -153,7 +153,7 @@ def check_file_length(tree):
             yield path, lines, "length", f"the file has {lines} lines, more than {FILE_LINES_MAX}"
 
 
-FUNCTION_START = re.compile(r"^( {0,4})(?!namespace|class|struct|enum|union|extern|using|switch|if|for|while|else|do)[\w:<>~&*\[\]].*[)\w] \{$")
+FUNCTION_START = re.compile(r"^( {0,4})(?!namespace|class|struct|enum|union|extern|using|switch|if|for|while|else|do|return\b)[\w:<>~&*\[\]].*[)\w] \{$")
 
 
 def check_function_length(tree):
@@ -166,7 +166,8 @@ def check_function_length(tree):
                 continue
             if re.match(r"\s*(class|struct|enum|namespace|union)\b", line):
                 continue
-            close = match.group(1) + "}"
+            is_initializer = line.lstrip().startswith(": ")  # it is indented further than its constructor
+            close = match.group(1)[4 if is_initializer else 0:] + "}"
             for end in range(number + 1, len(lines)):
                 if lines[end].startswith(close):
                     if end - number > FUNCTION_LINES_MAX:
