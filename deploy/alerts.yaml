@@ -44,7 +44,21 @@ groups:
           severity: warning
         annotations:
           summary: The data of the Regent member {{ $labels.instance }} was damaged or lost, and has been replaced.
-          description: Its log names the cause. If regent_repairs reaches 3, replace the disk.
+          description: Its log names the cause.
+      - alert: RegentFailingDisk
+        expr: max without (instance, pod, node) (regent_member_repairs) >= 3
+        labels:
+          severity: warning
+        annotations:
+          summary: The Regent member {{ $labels.member }} needs repairs again and again.
+          description: Replace its disk. Until then, it is the last choice for a vote.
+      - alert: RegentIncident
+        expr: max without (instance, pod, node) (regent_incidents) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: The Regent cluster {{ $labels.job }} has lost writes, or a member had different data ({{ $labels.kind }}).
+          description: Run "regent status" on any of its machines. It says where the data is kept. Then run "regent confirm".
       - alert: RegentBackupFailed
         expr: increase(regent_backup_failures_total[15m]) > 0
         labels:

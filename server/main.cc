@@ -234,7 +234,7 @@ int RunServer(const ParsedFlags& flags, const Environment& environment, const st
   }
   sigwait(&signals, &number);
   if (!restart.load()) Notify(environment, "STOPPING=1");
-  if (restart.load()) LOG(INFO) << "restarting to recover the cluster";
+  if (restart.load()) LOG(INFO) << "restarting to recover the cluster or to repair this node";
   if (!removed.load() && !restart.load())
     LOG(INFO) << "received signal; shutting down" << Field("signal", strsignal(number));
   const bool is_complete = (*server)->Stop();

@@ -10,8 +10,11 @@
 #include "server/config/version.h"
 #include "server/runtime/clock.h"
 #include "server/runtime/json_log.h"
+#include "server/start/mend_files.h"
 #include "server/start/repair.h"
+#include "storage/disk/applied_file.h"
 #include "storage/disk/posix_files.h"
+#include "storage/engine/rocks_check.h"
 #include "storage/engine/rocks_engine.h"
 
 namespace regent::server {
@@ -52,11 +55,32 @@ StorageParts MakeStorageParts(const Settings& settings, int64_t quota_bytes) {
                   options.on_damage = std::bind_front(RecordForRepair, settings, DamageRecord::Kind::kSuspect);
                 return storage::OpenRocksEngine(directory, generation, options);
               },
-          .state_machine = {.quota_bytes = quota_bytes},
-          .log = {}};
+          .state_machine = {.quota_bytes = quota_bytes, .quota_is_default = settings.quota_backend_bytes == 0},
+          .log = {},
+          .check_store = storage::CheckRocksStore};
 }
 
-NodeOptions MakeNodeOptions(const Settings& settings, int64_t quota_bytes, const storage::NodeFacts& facts) {
+namespace {
+
+void AddRepairs(const Settings& settings, const NodeStorage& storage, NodeOptions& options) {
+  options.quota_is_default = settings.quota_backend_bytes == 0;
+  options.comparison.healing_interval = std::chrono::hours(24);
+  if (settings.self_healing) options.scrub_interval = settings.scrub_interval;
+  options.mend_files = [&storage] { return MendFiles(storage); };
+  options.applied = storage::ReadAppliedFile(*storage.files, storage.folder->applied_path());
+  options.save_applied = [&storage](const std::vector<storage::AppliedEntry>& entries) {
+    const absl::Status written = storage::WriteAppliedFile(*storage.files, storage.folder->applied_path(), entries);
+    LOG_IF_EVERY_N(WARNING, !written.ok(), 1000) << "cannot record what the members have applied: " << written;
+  };
+  if (!storage.member_file.has_value()) return;
+  options.repairs = storage.member_file->repairs;
+  options.repaired_at = static_cast<int64_t>(storage.member_file->repaired_at);
+}
+
+}  // namespace
+
+NodeOptions MakeNodeOptions(const Settings& settings, int64_t quota_bytes, const NodeStorage& storage) {
+  const storage::NodeFacts& facts = storage.facts;
   NodeOptions options;
   options.cluster_id = facts.identity.cluster_id;
   options.member_id = facts.identity.node_id;
@@ -97,6 +121,7 @@ NodeOptions MakeNodeOptions(const Settings& settings, int64_t quota_bytes, const
   options.zone = settings.zone;
   options.self_healing = settings.self_healing;
   options.unix_seconds = UnixSeconds;
+  AddRepairs(settings, storage, options);
   return options;
 }
 

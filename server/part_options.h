@@ -16,6 +16,6 @@ int64_t QuotaBytes(const Settings& settings);
 // The parts for production: the system's files and RocksDB.
 StorageParts MakeStorageParts(const Settings& settings, int64_t quota_bytes);
 
-NodeOptions MakeNodeOptions(const Settings& settings, int64_t quota_bytes, const storage::NodeFacts& facts);
+NodeOptions MakeNodeOptions(const Settings& settings, int64_t quota_bytes, const NodeStorage& storage);
 
 }  // namespace regent::server

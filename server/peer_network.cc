@@ -13,6 +13,7 @@
 #include "server/peer/peer_urls.h"
 #include "server/runtime/clock.h"
 #include "server/runtime/json_log.h"
+#include "server/start/peer_transport.h"
 #include "server/start/repair.h"
 #include "server/start/returning.h"
 #include "storage/cluster/cluster_rows.h"
@@ -43,20 +44,7 @@ absl::StatusOr<std::unique_ptr<PeerNetwork>> PeerNetwork::Open(const Settings& s
                                                                std::vector<PeerUrl> listen, uint64_t seed, Loops loops,
                                                                Metrics& metrics) {
   std::unique_ptr<PeerNetwork> network(new PeerNetwork(settings, storage, loops));
-  TransportOptions options{
-      .cluster_id = storage.facts.identity.cluster_id,
-      .origin = storage.facts.origin,
-      .self = {storage.facts.identity.node_id},
-      .incarnation = storage.facts.incarnation,
-      .listen = std::move(listen),
-      .advertise = [settings](const std::string& host) { return ParsePeerUrls(PeerUrlsAt(settings, host)); },
-      .tls = network->tls_,
-      .last_index = storage.recovered.last_index,
-      .process = seed | 1,
-      .seed = seed};
-  options.connect_timeout = std::max<Duration>(options.connect_timeout, settings.election_timeout);
-  options.hello_timeout = kHandshakeGrowthMax * options.connect_timeout;
-  options.unconfirmed_max = std::max(options.unconfirmed_max, 2 * settings.election_timeout);
+  TransportOptions options = MakeTransportOptions(settings, storage, std::move(listen), seed);
   if (IsKeyed(settings)) {
     REGENT_ASSIGN_OR_RETURN(network->key_, FileKeyDigest(network->tls_->certificate_file));
   }
@@ -189,6 +177,9 @@ void PeerNetwork::OnRefused(raft::NodeId peer, const Refusal& refusal) {
     }
     case Reaction::kLeave:
       return events_.on_removed();
+    case Reaction::kReturn:
+      RecordForRepair(settings_, DamageRecord::Kind::kReplaced, refusal.text);
+      return events_.on_fatal(refusal.text);
     case Reaction::kRepair:
       RecordForRepair(settings_, DamageRecord::Kind::kUseless,
                       "the data directory is an older copy of what this member had");
@@ -240,10 +231,8 @@ void PeerNetwork::UpdateMemberFile() {
   if (!member_file_.has_value() || !node_->ready()) return;
   background_.Post([this, interfaces = addresses_->interfaces()] {
     member_file_->Update([&] {
-      const auto settings = node_->directory().settings();
-      const auto healing = settings->find(std::string(storage::kHealingSetting));
-      return MemberFileKeeper::Seen{*node_->directory().current(),
-                                    healing != settings->end() && healing->second == "on", interfaces};
+      return MemberFileKeeper::Seen{*node_->directory().current(), storage::IsHealingOn(*node_->directory().settings()),
+                                    interfaces};
     });
   });
 }

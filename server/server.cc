@@ -3,6 +3,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <future>
 #include <memory>
 #include <random>
@@ -19,13 +20,17 @@
 #include "server/config/version.h"
 #include "server/control/control_endpoints.h"
 #include "server/control/control_socket.h"
+#include "server/control/describe.h"
 #include "server/control/status_metrics.h"
+#include "server/control/waiting_page.h"
+#include "server/failed_assertions.h"
 #include "server/front/front.h"
 #include "server/net/socket.h"
 #include "server/node/directory_backups.h"
 #include "server/node/node.h"
 #include "server/part_options.h"
 #include "server/peer/incarnations.h"
+#include "server/peer/peer_urls.h"
 #include "server/peer_network.h"
 #include "server/runtime/clock.h"
 #include "server/runtime/json_log.h"
@@ -36,7 +41,9 @@
 #include "server/runtime/thread_loop.h"
 #include "server/start/joining_node.h"
 #include "server/start/node_storage.h"
+#include "server/start/repair.h"
 #include "storage/disk/posix_files.h"
+#include "storage/disk/sync_ancestors.h"
 
 namespace regent::server {
 namespace {
@@ -68,7 +75,8 @@ class ComposedServer final : public Server {
   bool Stop() override;
 
  private:
-  absl::Status OpenNode(const Settings& settings, std::vector<PeerUrl> peer_addresses);
+  absl::Status OpenStorage(const Settings& settings, int64_t quota_bytes, const BoundAddresses& addresses);
+  absl::Status OpenNode(const Settings& settings, int64_t quota_bytes, std::vector<PeerUrl> peer_addresses);
   absl::Status OpenFront(const Settings& settings, BoundAddresses addresses);
   void OpenBackups(const Settings& settings);
   void OpenControlSocket(const std::string& data_dir);
@@ -76,6 +84,7 @@ class ComposedServer final : public Server {
   void ServeAlone();
   void BeginServing();
   void OnRemoved();
+  void OnDamage(const Settings& settings, Damage damage, const std::string& what);
   void Recover(absl::AnyInvocable<void(absl::Status)> done);
   void AwaitPermission();
   void PublishFacts(const Settings& settings);
@@ -115,7 +124,9 @@ absl::Status ComposedServer::Open(const Settings& settings, Events events) {
   storage::PosixFiles files;
   REGENT_RETURN_IF_ERROR(CheckJoinTarget(settings, files));
   REGENT_ASSIGN_OR_RETURN(BoundAddresses addresses, BindAddresses(settings));
-  REGENT_RETURN_IF_ERROR(OpenNode(settings, std::move(addresses.peers)));
+  const int64_t quota_bytes = QuotaBytes(settings);
+  REGENT_RETURN_IF_ERROR(OpenStorage(settings, quota_bytes, addresses));
+  REGENT_RETURN_IF_ERROR(OpenNode(settings, quota_bytes, std::move(addresses.peers)));
   const absl::Status front = OpenFront(settings, std::move(addresses));
   if (!front.ok()) {
     Stop();
@@ -124,14 +135,14 @@ absl::Status ComposedServer::Open(const Settings& settings, Events events) {
   node_started_ = true;
   // Before any member can connect, and before the loop runs that reports changes of the members.
   network_->Attach(*node_, storage_->state_machine->Members());
-  const bool votes_alone = node_->VotesAlone();
+  const bool starts_alone = node_->StartsAlone();
   node_->Start([this] { BeginServing(); });
   if (control_socket_ != nullptr) {
     control_socket_->Serve(
         [this](const HttpRequest& request, HttpDone done) { control_->Handle(request, std::move(done)); });
   }
   front_->ServeMetrics();
-  if (!votes_alone) StartNetwork();
+  if (!starts_alone) StartNetwork();
   return absl::OkStatus();
 }
 
@@ -188,23 +199,49 @@ void ComposedServer::OnRemoved() {
 
 // For `regent recover`: the next process carries out the request.
 void ComposedServer::Recover(absl::AnyInvocable<void(absl::Status)> done) {
-  apply_loop_->Post([this, done = std::move(done)]() mutable {
-    const absl::Status requested = storage_->folder->RequestRecovery(static_cast<int64_t>(UnixSeconds()));
-    if (requested.ok()) apply_loop_->PostAfter(kRestartDelay, [this] { events_.on_restart(); });
-    done(requested);
+  node_->control().ReadStatus([this, done = std::move(done)](const ClusterStatus& status) mutable {
+    const auto voters = static_cast<size_t>(
+        std::ranges::count_if(Voters(status), [](const MemberStatus* voter) { return Responds(*voter); }));
+    apply_loop_->Post([this, voters, done = std::move(done)]() mutable {
+      const absl::Status requested = storage_->folder->RequestRecovery(static_cast<int64_t>(UnixSeconds()), voters);
+      if (requested.ok()) apply_loop_->PostAfter(kRestartDelay, [this] { events_.on_restart(); });
+      done(requested);
+    });
   });
 }
 
-absl::Status ComposedServer::OpenNode(const Settings& settings, std::vector<PeerUrl> peer_addresses) {
-  const int64_t quota_bytes = QuotaBytes(settings);
+// On the raft loop. The next start finds a damaged log by itself.
+void ComposedServer::OnDamage(const Settings& settings, Damage damage, const std::string& what) {
+  if (damage == Damage::kUniqueData) {
+    RecordForRepair(settings, DamageRecord::Kind::kUnique, what);
+    return EndProcess(what);
+  }
+  if (damage == Damage::kStore) RecordForRepair(settings, DamageRecord::Kind::kSuspect, what);
+  events_.on_restart();
+}
+
+absl::Status ComposedServer::OpenStorage(const Settings& settings, int64_t quota_bytes,
+                                         const BoundAddresses& addresses) {
+  WatchAssertions(std::bind_front(RecordForRepair, settings, DamageRecord::Kind::kSuspect));
   StorageParts parts = MakeStorageParts(settings, quota_bytes);
   parts.state_machine.result_bytes_max = response_memory_->response_bytes_max();
-  parts.pause = [this](std::chrono::milliseconds time, const std::string& why) {
+  parts.peer_addresses = addresses.peers;
+  std::optional<WaitingPage> page;
+  parts.pause = [&](std::chrono::milliseconds time, const std::string& why) {
+    if (!page.has_value() && settings.self_healing) page.emplace(addresses.metrics, metrics_);
+    if (page.has_value()) page->SetObstacle(why);
     if (control_socket_ != nullptr) control_socket_->SetObstacle(why);
     return events_.pause(time, why);
   };
   parts.on_locked = [this, &settings] { OpenControlSocket(DataDirectory(settings)); };
   REGENT_ASSIGN_OR_RETURN(storage_, OpenNodeStorage(settings, std::move(parts), DrawSeed(), metrics_));
+  storage::SyncAncestors(*storage_->files, storage_->folder->wal_path());
+  storage::SyncAncestors(*storage_->files, PeerFixtures(settings));
+  return absl::OkStatus();
+}
+
+absl::Status ComposedServer::OpenNode(const Settings& settings, int64_t quota_bytes,
+                                      std::vector<PeerUrl> peer_addresses) {
   raft_loop_ = std::make_unique<ThreadLoop>(ThreadLoop::Options{.name = "raft", .any_thread_helps = true});
   log_loop_ =
       std::make_unique<ThreadLoop>(ThreadLoop::Options{.name = "log", .spin_max = std::chrono::microseconds(120)});
@@ -227,9 +264,10 @@ absl::Status ComposedServer::OpenNode(const Settings& settings, std::vector<Peer
                         .reserve = storage_->reserve.get(),
                         .snapshots = storage_->snapshots.get(),
                         .calls = calls_.get()};
-  NodeOptions options = MakeNodeOptions(settings, quota_bytes, storage_->facts);
+  NodeOptions options = MakeNodeOptions(settings, quota_bytes, *storage_);
   options.response_memory = response_memory_;
   options.on_fatal = EndProcess;
+  if (RepairsItself(settings)) options.on_damage = std::bind_front(&ComposedServer::OnDamage, this, settings);
   options.on_leader_lost = [this] { services_->LeaderLost(); };
   options.on_waiting_for_quorum = [this] { ServeAlone(); };
   options.joining = storage_->joining;

@@ -172,6 +172,9 @@ struct BodyText {
            "] last_term:" + std::to_string(recovery.last_term) + " last_index:" + std::to_string(recovery.last_index) +
            "}";
   }
+  std::string operator()(const IncidentRequest& incident) const {
+    return "incident:{ID:" + Hexadecimal(incident.member_id) + "}";
+  }
   // The hashes of join tokens stay out of logs.
   std::string operator()(const MemberJoinRequest& join) const {
     return "member_join:{ID:" + Hexadecimal(join.id) + " name:" + join.name + " peerURLs:[" +

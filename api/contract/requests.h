@@ -100,6 +100,8 @@ struct AlarmRequest {
   AlarmAction action = AlarmAction::kGet;
   uint64_t member_id = 0;
   AlarmType alarm = AlarmType::kNone;
+  // A member raises NOSPACE, or ends all such alarms if no client has raised one. Clients never set it.
+  bool automatic = false;
   bool operator==(const AlarmRequest&) const = default;
 };
 
@@ -131,6 +133,7 @@ struct MemberAddRequest {
 
 struct MemberRemoveRequest {
   uint64_t id = 0;
+  bool retires = false;  // the machine may join again with its key. Clients never set it
   bool operator==(const MemberRemoveRequest&) const = default;
 };
 
@@ -237,11 +240,31 @@ struct RecoveryRequest {
   bool operator==(const RecoveryRequest&) const = default;
 };
 
+// Records that a member's data contradicts that of the cluster. The member keeps its data aside and is replaced. The record
+// stays until an operator confirms it.
+struct IncidentRequest {
+  enum class Kind : uint8_t {
+    kLoss = 0,        // the member has applied entries that the cluster has lost
+    kDifference = 1,  // the same entries have led to other data
+  };
+  Kind kind = Kind::kLoss;
+  uint64_t member_id = 0;
+  std::string name;  // of the member
+  int64_t unix_seconds = 0;
+  uint64_t term = 0;      // kLoss: of the member's last applied entry
+  int64_t revisions = 0;  // kLoss: as in RecoveryRequest. They are skipped once for each loss
+  bool operator==(const IncidentRequest&) const = default;
+};
+inline const char* IncidentName(IncidentRequest::Kind kind) {
+  return kind == IncidentRequest::Kind::kLoss ? "loss" : "difference";
+}
+
 // Every request that goes through the log, from clients or from the members themselves.
 using WriteRequest =
     std::variant<PutRequest, DeleteRangeRequest, TxnRequest, CompactionRequest, LeaseGrantRequest, LeaseRevokeRequest,
                  AlarmRequest, LeaseExpiryRequest, MemberAddRequest, MemberRemoveRequest, MemberPromoteRequest,
                  MemberUpdateRequest, MemberPublishRequest, MemberBootstrapRequest, FormatRaiseRequest, VotersRequest,
-                 SettingRequest, MemberJoinRequest, TokenCreateRequest, TokensRevokeRequest, RecoveryRequest>;
+                 SettingRequest, MemberJoinRequest, TokenCreateRequest, TokensRevokeRequest, RecoveryRequest,
+                 IncidentRequest>;
 
 }  // namespace regent::api

@@ -127,7 +127,8 @@ class CommandPrinter {
     return JsonObject().Json("member_add", body.Take()).Take();
   }
   absl::StatusOr<std::string> operator()(const api::MemberRemoveRequest& remove) const {
-    return JsonObject().Json("member_remove", JsonObject().Text("ID", std::to_string(remove.id)).Take()).Take();
+    const char* const kind = remove.retires ? "member_retire" : "member_remove";
+    return JsonObject().Json(kind, JsonObject().Text("ID", std::to_string(remove.id)).Take()).Take();
   }
   absl::StatusOr<std::string> operator()(const api::MemberPromoteRequest& promote) const {
     return JsonObject().Json("member_promote", JsonObject().Text("ID", std::to_string(promote.id)).Take()).Take();
@@ -173,6 +174,13 @@ class CommandPrinter {
     body.Texts("lost", lost).Number("last_term", recovery.last_term).Number("last_index", recovery.last_index);
     body.Number("revisions", recovery.revisions).Number("unix_seconds", recovery.unix_seconds);
     return JsonObject().Json("recovery", body.Take()).Take();
+  }
+  absl::StatusOr<std::string> operator()(const api::IncidentRequest& incident) const {
+    JsonObject body;
+    body.Text("kind", api::IncidentName(incident.kind)).Text("ID", std::to_string(incident.member_id));
+    body.Text("name", incident.name).Number("unix_seconds", incident.unix_seconds);
+    body.Number("term", incident.term).Number("revisions", incident.revisions);
+    return JsonObject().Json("incident", body.Take()).Take();
   }
   // Without the hash of the token's secret: nobody needs it here.
   absl::StatusOr<std::string> operator()(const api::MemberJoinRequest& join) const {

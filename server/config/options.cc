@@ -179,6 +179,9 @@ constexpr auto kTable = std::to_array<Option>({
     {"local-announcements", kHealing, kActive, &Settings::local_announcements,
      "Find members whose addresses changed. While this node finds no leader, it broadcasts to the peer port (UDP) on "
      "the networks where it has met members."},
+    {"scrub-interval", kHealing, kActive, &Settings::scrub_interval,
+     "Time between two scrubs, which read the log and the store of a self-healing node slowly to find damage; 0 means "
+     "never. The first one runs within ten minutes of the start."},
 
     {"cert-file", kSecurity, kActive, &Settings::cert_file,
      "Server certificate file for clients (PEM). A renewed certificate is used from the next connection."},
@@ -277,7 +280,8 @@ constexpr auto kTable = std::to_array<Option>({
      "Number of traces to sample per million.", kNoTracing},
 
     {"corrupt-check-time", kFeatures, kActive, &Settings::corrupt_check_time,
-     "Interval between comparisons of all members; 0 means never. A comparison reads all data on every member. If the "
+     "Interval between comparisons of all members; 0 means never, or daily with healing on. A comparison reads all "
+     "data on every member. If the "
      "data of a member differs, the CORRUPT alarm stops all writes."},
     {"compact-hash-check-time", kFeatures, kActive, &Settings::compact_hash_check_time,
      "Interval of checks for a new compaction; after one, the members compare their data. Requires the feature gate "

@@ -130,6 +130,7 @@ absl::Status CheckBackups(const ParsedFlags& flags) {
   if (name.empty() || name == "." || name == ".." || name.find('/') != std::string::npos) {
     return Invalid("--backup-dir needs a --name that can be the name of a directory, not " + Quoted(name));
   }
+  if (settings.scrub_interval.count() < 0) return Invalid("--scrub-interval must not be negative: 0 means never");
   return settings.backup_interval.count() < 0 ? Invalid("--backup-interval must not be negative") : absl::OkStatus();
 }
 

@@ -1,6 +1,5 @@
 #include "server/control/backup_commands.h"
 
-#include <array>
 #include <cstdio>
 #include <string>
 #include <string_view>
@@ -12,17 +11,6 @@
 
 namespace regent::server {
 namespace {
-
-std::string BytesText(uint64_t bytes) {
-  constexpr std::array<std::string_view, 5> kUnits = {"bytes", "KiB", "MiB", "GiB", "TiB"};
-  if (bytes < 1024) return std::to_string(bytes) + " " + std::string(kUnits[0]);
-  auto number = static_cast<double>(bytes);
-  size_t unit = 0;
-  for (; number >= 1024 && unit + 1 < kUnits.size(); ++unit) number /= 1024;
-  std::array<char, 32> text{};
-  std::snprintf(text.data(), text.size(), "%.1f ", number);
-  return text.data() + std::string(kUnits[unit]);
-}
 
 JsonObject SummaryJson(const BackupSummary& backup) {
   JsonObject object;

@@ -123,13 +123,12 @@ void ControlEndpoints::Handle(const HttpRequest& request, HttpDone done) {
   }
   if (path == "/backup") return Backup(request, std::move(done));
   if (path == "/drain" || path == "/undrain" || path == "/remove" || path == "/set" || path == "/recover" ||
-      path == "/token" || path == "/token/revoke") {
+      path == "/confirm" || path == "/token" || path == "/token/revoke") {
     return request.method == "POST" ? Change(request, std::move(done)) : done(RefuseMethod("POST"));
   }
-  done(HttpResponse::Text(
-      404,
-      "there is no " + Printable(path) +
-          "; the paths are /status, /drain, /undrain, /remove, /set, /token, /token/revoke, /backup and /recover"));
+  done(HttpResponse::Text(404, "there is no " + Printable(path) +
+                                   "; the paths are /status, /drain, /undrain, /remove, /set, /token, /token/revoke, "
+                                   "/backup, /confirm and /recover"));
 }
 
 void ControlEndpoints::Status(const HttpRequest& request, HttpDone done) {
@@ -200,6 +199,7 @@ void ControlEndpoints::Change(const HttpRequest& request, HttpDone done) {
   const std::string node(request.Query("node"));
   if (request.path == "/drain") return commands_.Drain(node, *timeout, std::move(answer));
   if (request.path == "/undrain") return commands_.Undrain(node, std::move(answer));
+  if (request.path == "/confirm") return commands_.Confirm(std::move(answer));
   if (request.path == "/set") return Set(request, std::move(answer));
   if (request.path == "/token") return Token(request, std::move(answer));
   if (request.path == "/token/revoke") return RevokeTokens(control_, loop_, std::move(answer));

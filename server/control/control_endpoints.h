@@ -13,6 +13,7 @@
 //   GET  /backup     ?format=json     lists its backups
 //   POST /token      ?ttl=1h&uses=3&format=json   creates a join token; without uses, any number of nodes can use it
 //   POST /token/revoke   revokes all join tokens
+//   POST /confirm    removes the records of all incidents
 //   POST /set        ?voters=5, ?healing=on, or ?node=NAME&zone=b
 //
 // NAME is a member's name or its ID in hexadecimal. Without it, the member that is asked is meant. Only the control socket

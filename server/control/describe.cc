@@ -7,6 +7,8 @@
 #include "api/contract/hexadecimal.h"
 #include "api/contract/request_text.h"
 #include "server/runtime/printable.h"
+#include "server/runtime/time_text.h"
+#include "storage/disk/hex.h"
 
 namespace regent::server {
 namespace {
@@ -20,15 +22,25 @@ std::string LeftBehindAdvice(const ClusterStatus& status) {
          "To continue with its data instead, switch " + by + " off first";
 }
 
+bool WaitsForRepair(const MemberStatus& member) { return !Responds(member) && !member.problem.empty(); }
+
 std::string QuorumAdvice(const ClusterStatus& status) {
   if (status.continued_by != 0) return LeftBehindAdvice(status);
-  std::vector<std::string> missing;
+  std::vector<std::string> missing, waiting;
   const std::vector<const MemberStatus*> voters = Voters(status);
   for (const MemberStatus* voter : voters) {
-    if (!Responds(*voter)) missing.push_back(NameOf(status, voter->id));
+    if (!Responds(*voter)) (WaitsForRepair(*voter) ? waiting : missing).push_back(NameOf(status, voter->id));
   }
   const size_t majority = voters.size() / 2 + 1;
-  const size_t responding = voters.size() - missing.size();
+  const size_t responding = voters.size() - missing.size() - waiting.size();
+  if (responding >= majority && WaitsForBetterLog(status)) {
+    return "a disk went back in time, so the voters that respond may lack acknowledged writes: " +
+           (missing.empty() ? "" : "start " + ListText(missing, "and") + " again, or ") + "run regent recover";
+  }
+  if (responding + missing.size() < majority) {
+    return "the data of " + ListText(waiting, "and") +
+           " is damaged. A store is copied within moments; any other repair needs a quorum, so run regent recover";
+  }
   for (const MemberStatus* voter : voters) {
     if (responding >= majority && voter->state == MemberState::kDiskFull)
       return "free disk space on " + NameOf(status, voter->id);
@@ -53,7 +65,8 @@ std::string TroubleText(const ClusterStatus& status, const MemberStatus& member)
       return "free disk space on " + name;
     case MemberState::kStopping:
     case MemberState::kUnreachable:
-      return "start " + name + " again, or add another machine";
+      return WaitsForRepair(member) ? "wait for the repair of " + name
+                                    : "start " + name + " again, or add another machine";
     case MemberState::kNotStarted:
       return "start " + name;
   }
@@ -75,6 +88,10 @@ std::string AvailabilityAdvice(const ClusterStatus& status) {
   constexpr size_t kVotersMin = 3;
   if (!status.alarms.empty())
     return "the alarm " + std::string(api::AlarmName(status.alarms.front().alarm)) + " stops writes";
+  if (!status.missing_link.empty()) {
+    return "repair the network between " + NameOf(status, status.missing_link[0]) + " and " +
+           NameOf(status, status.missing_link[1]);
+  }
   if (!status.next_voters.empty() && status.next_blocked_by.empty()) {
     return std::string(kWait) + ": " + status.next_why;
   }
@@ -105,6 +122,16 @@ bool IsHighlyAvailable(const ClusterStatus& status) {
 
 bool Responds(const MemberStatus& member) {
   return member.state != MemberState::kUnreachable && member.state != MemberState::kNotStarted;
+}
+
+bool WaitsForBetterLog(const ClusterStatus& status) {
+  if (status.leader != 0) return false;
+  const std::vector<const MemberStatus*> voters = Voters(status);
+  const auto responds = [](const MemberStatus* voter) { return Responds(*voter); };
+  const auto votes = [](const MemberStatus* voter) { return Responds(*voter) && !voter->outdated; };
+  const bool too_few_vote =
+      static_cast<size_t>(std::count_if(voters.begin(), voters.end(), votes)) <= voters.size() / 2;
+  return status.lacks_writes || (too_few_vote && !std::all_of(voters.begin(), voters.end(), responds));
 }
 
 bool IsAble(const MemberStatus& member) {
@@ -197,7 +224,7 @@ std::string StateText(const MemberStatus& member) {
     case MemberState::kStopping:
       return "stopping";
     case MemberState::kUnreachable:
-      return "unreachable for " + DurationText(member.silence);
+      return WaitsForRepair(member) ? "waits for a repair" : "unreachable for " + DurationText(member.silence);
     case MemberState::kNotStarted:
       return "never started";
   }
@@ -236,9 +263,44 @@ std::vector<std::string> AlarmTexts(const ClusterStatus& status) {
         : is_of_all
             ? "the members have different data, so all writes fail. Find out which member is wrong and replace it"
             : name + " has different data, so all writes fail. Replace " + name;
-    texts.push_back(std::string(api::AlarmName(alarm.alarm)) + ": " + what + ", then run etcdctl alarm disarm");
+    texts.push_back(
+        std::string(api::AlarmName(alarm.alarm)) + ": " + what +
+        (status.alarms_end && !is_corrupt ? "; the alarm then ends by itself" : ", then run etcdctl alarm disarm"));
   }
   return texts;
+}
+
+std::vector<std::string> WarningTexts(const ClusterStatus& status) {
+  std::vector<std::string> texts;
+  for (const api::IncidentRequest& incident : status.incidents) {
+    const std::string name = Printable(incident.name);
+    const bool is_loss = incident.kind == api::IncidentRequest::Kind::kLoss;
+    texts.push_back("At " + TimeText(incident.unix_seconds) + ", " + name +
+                    (is_loss ? " returned with acknowledged writes that the cluster had lost"
+                             : " had other data than the majority") +
+                    ". It keeps that data in member-" + storage::ToHex(incident.member_id) +
+                    " in its data directory. When you have seen to it, run regent confirm");
+  }
+  for (const MemberStatus& member : status.members) {
+    if (member.repairs >= kRepairsOfFailingDisk)
+      texts.push_back(NameOf(status, member.id) + " needs repairs again and again: replace its disk");
+  }
+  std::vector<std::string> names;
+  for (const uint64_t id : status.format_held_by) names.push_back(NameOf(status, id));
+  if (status.healing && !names.empty())
+    texts.push_back("Some repairs need all members to run this version: upgrade, start or remove " +
+                    ListText(names, "and"));
+  return texts;
+}
+
+std::vector<std::string> RepairNotes(const MemberStatus& member) {
+  std::vector<std::string> notes;
+  if (!member.problem.empty()) notes.push_back(member.problem);
+  if (member.outdated) notes.emplace_back("its disk went back in time");
+  if (member.repairs > 0)
+    notes.push_back(member.repairs == 1 ? "repaired lately"
+                                        : "repaired " + std::to_string(member.repairs) + " times lately");
+  return notes;
 }
 
 std::string NextChangeText(const ClusterStatus& status) {
@@ -261,6 +323,17 @@ std::string StepText(std::chrono::microseconds step) {
   const double milliseconds = static_cast<double>(step.count()) / 1000;
   std::snprintf(text.data(), text.size(), milliseconds < 10 ? "%.1f ms" : "%.0f ms", milliseconds);
   return text.data();
+}
+
+std::string BytesText(uint64_t bytes) {
+  constexpr std::array<std::string_view, 5> kUnits = {"bytes", "KiB", "MiB", "GiB", "TiB"};
+  if (bytes < 1024) return std::to_string(bytes) + " " + std::string(kUnits[0]);
+  auto number = static_cast<double>(bytes);
+  size_t unit = 0;
+  for (; number >= 1024 && unit + 1 < kUnits.size(); ++unit) number /= 1024;
+  std::array<char, 32> text{};
+  std::snprintf(text.data(), text.size(), "%.1f ", number);
+  return text.data() + std::string(kUnits[unit]);
 }
 
 std::string CountText(uint64_t count) {

@@ -15,6 +15,8 @@ bool IsHighlyAvailable(const ClusterStatus& status);
 
 bool Responds(const MemberStatus& member);
 bool IsAble(const MemberStatus& member);  // in sync, so that its vote counts
+// No leader can be elected although the voters may respond (server/members/history_guard.h).
+bool WaitsForBetterLog(const ClusterStatus& status);
 
 std::vector<const MemberStatus*> Voters(const ClusterStatus& status);
 
@@ -49,12 +51,19 @@ std::string AdviceText(const ClusterStatus& status);
 // What each active alarm means, and what to do: "CORRUPT: n2 has different data, so all writes fail. Replace n2, …".
 std::vector<std::string> AlarmTexts(const ClusterStatus& status);
 
+// What an operator should know, although writes may work: incidents, failing disks, members that hold back an upgrade.
+std::vector<std::string> WarningTexts(const ClusterStatus& status);
+
+// What is wrong with a member's data, and how often it was repaired.
+std::vector<std::string> RepairNotes(const MemberStatus& member);
+
 // The change that the controller wants next: "n4 replaces n2 (lost)". "none" if there is none.
 std::string NextChangeText(const ClusterStatus& status);
 
 std::string DurationText(std::chrono::milliseconds duration);  // "45s", "3m", "2h", "5d"
 std::string StepText(std::chrono::microseconds step);          // "1.2 ms"; "" if it is unknown
-std::string CountText(uint64_t count);                         // "12,345"
+std::string BytesText(uint64_t bytes);
+std::string CountText(uint64_t count);                                                    // "12,345"
 std::string ListText(const std::vector<std::string>& names, std::string_view last_word);  // "a, b or c"
 
 }  // namespace regent::server

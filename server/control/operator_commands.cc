@@ -184,23 +184,67 @@ void OperatorCommands::Undrain(std::string node, Done done) {
   });
 }
 
+void OperatorCommands::RemoveRecords(std::vector<std::string> names, std::string text, Done done) {
+  if (names.empty()) return done({kExitDone, std::move(text)});
+  std::string name = std::move(names.back());
+  names.pop_back();
+  Change(std::move(name), "", std::move(done),
+         [this, names = std::move(names), text = std::move(text)](Done finish) mutable {
+           RemoveRecords(std::move(names), std::move(text), std::move(finish));
+         });
+}
+
+void OperatorCommands::Confirm(Done done) {
+  AwaitQuorum(control_, loop_, std::move(done), [this](const ClusterStatus& status, Done answer) {
+    std::vector<std::string> names;
+    for (const api::IncidentRequest& incident : status.incidents)
+      names.push_back("incident/" + Hexadecimal(incident.member_id));
+    RemoveRecords(std::move(names),
+                  status.incidents.empty()
+                      ? "There is no incident to confirm."
+                      : "All incidents are confirmed. The data that was kept aside stays until you delete it.",
+                  std::move(answer));
+  });
+}
+
+// A name means the member that has it now, not a retired namesake.
 void OperatorCommands::Remove(std::string node, Duration timeout, Confirmed confirmed, Done done) {
+  control_.ReadStatus(
+      [this, node = std::move(node), timeout, confirmed, done = std::move(done)](const ClusterStatus& status) mutable {
+        std::vector<std::string> names;
+        for (const FormerMember& member : status.retired) {
+          if (member.name == node || Hexadecimal(member.id) == node)
+            names.push_back("retired/" + Hexadecimal(member.id));
+        }
+        if (names.empty() || !status.quorum || !absl::IsNotFound(FindMember(status, node).status()))
+          return RemoveListed(std::move(node), timeout, confirmed, std::move(done));
+        RemoveRecords(std::move(names), Printable(node) + " was retired, and may no longer return without a token.",
+                      std::move(done));
+      });
+}
+
+void OperatorCommands::RemoveListed(std::string node, Duration timeout, Confirmed confirmed, Done done) {
   Find(std::move(node), std::move(done),
        [this, timeout, confirmed](const ClusterStatus& status, Target target, Done answer) {
          if (status.members.size() == 1) return answer(Failed(WhyNotRemovable(status, target.id)));
-         if (const std::string loss = LossByRemoval(status, target.id); !loss.empty() && confirmed == Confirmed::kNo) {
-           return answer(Failed(loss + "\nTo remove it anyway: regent remove " + target.argument + " --yes"));
-         }
+         const auto objection = [confirmed, id = target.id, argument = target.argument](const ClusterStatus& seen) {
+           const std::string loss = confirmed == Confirmed::kNo ? LossByRemoval(seen, id) : "";
+           return loss.empty() ? "" : loss + "\nTo remove it anyway: regent remove " + argument + " --yes";
+         };
+         if (const std::string text = objection(status); !text.empty()) return answer(Failed(text));
          // With healing off, a drain moves nothing. It would also fail if the node is dead since before the others were
          // upgraded, because the node then holds the command format back.
          if (!status.healing) return RemoveNow(status, target, std::move(answer));
          const std::string setting = "drained/" + Hexadecimal(target.id);
-         Change(setting, "on", std::move(answer), [this, timeout, target = std::move(target)](Done finish) mutable {
-           AwaitDrained(
-               target.id, timeout,
-               [this, target, finish = CancelOnFailure(target, std::move(finish))](
-                   const ClusterStatus& drained, bool) mutable { RemoveNow(drained, target, std::move(finish)); });
-         });
+         Change(setting, "on", std::move(answer),
+                [this, timeout, status, objection, target = std::move(target)](Done finish) mutable {
+                  AwaitDrained(target.id, timeout,
+                               [this, target, status, objection, finish = CancelOnFailure(target, std::move(finish))](
+                                   const ClusterStatus& drained, bool) mutable {
+                                 const std::string text = objection(WithoutLeaving(status, drained, target.id));
+                                 text.empty() ? RemoveNow(drained, target, std::move(finish)) : finish(Failed(text));
+                               });
+                });
        });
 }
 

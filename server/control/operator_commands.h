@@ -38,6 +38,8 @@ class OperatorCommands {
   // take over, the node keeps its vote; the command then succeeds if the quorum holds without the node. If it fails, the
   // node is not drained.
   void Drain(std::string node, Duration timeout, Done done);
+  // Removes the records of all incidents.
+  void Confirm(Done done);
   void Undrain(std::string node, Done done);
 
   // Drains the node, then removes it from the cluster for good. Without `confirmed`, it refuses to do so if the cluster
@@ -52,6 +54,8 @@ class OperatorCommands {
   void SetZone(std::string node, std::string zone, Done done);
 
  private:
+  void RemoveRecords(std::vector<std::string> names, std::string text, Done done);
+  void RemoveListed(std::string node, Duration timeout, Confirmed confirmed, Done done);
   struct Target;
   void Find(std::string node, Done done, absl::AnyInvocable<void(const ClusterStatus&, Target, Done)> found);
   void ChangeSetting(api::SettingRequest setting, MonotonicTime deadline, absl::AnyInvocable<void(absl::Status)> done);

@@ -55,7 +55,7 @@ bool MajorityResponds(const ClusterStatus& status) {
 
 RecoveryPlan PlanRecovery(const ClusterStatus& status, OperatorCommands::Confirmed confirmed) {
   if (status.quorum) return {.answer = {kExitNot, "The cluster has its quorum: there is nothing to recover."}};
-  if (MajorityResponds(status)) {
+  if (MajorityResponds(status) && !WaitsForBetterLog(status)) {
     return {.answer = {kExitNot, "Most voters respond, so no recovery is needed: " + AdviceText(status) + "."}};
   }
   if (status.continued_by != 0) return {.answer = {kExitNot, "The quorum is lost: " + AdviceText(status) + "."}};
@@ -69,7 +69,7 @@ RecoveryPlan PlanRecovery(const ClusterStatus& status, OperatorCommands::Confirm
   for (const MemberStatus& member : status.members) {
     if (!Answers(status, member)) missing.push_back(NameOf(status, member.id));
   }
-  const std::string gone = ListText(missing, "and");
+  const std::string gone = missing.empty() ? "none" : ListText(missing, "and");
   const std::string list = "The quorum is lost. " + ListMembers(status, *best) + "No response: " + gone + ".\n";
   if (best->id != status.member_id) {
     return {.answer = {kExitNot, list + "Recover the cluster on " + best_name +
@@ -83,7 +83,8 @@ RecoveryPlan PlanRecovery(const ClusterStatus& status, OperatorCommands::Confirm
   }
   return {.may_begin = true,
           .answer = {kExitDone, list + best_name + " continues the cluster alone. Its server restarts now.\n" +
-                                    "Keep " + gone + " switched off until it serves: regent status --wait=synced\n" +
+                                    (missing.empty() ? "Wait" : "Keep " + gone + " switched off") +
+                                    " until it serves: regent status --wait=synced\n" +
                                     "Then add machines, or use these nodes again. In a self-healing cluster, they "
                                     "join by themselves if they have no newer data. With etcd's flags, add them as "
                                     "new members, with empty data directories."}};

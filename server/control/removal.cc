@@ -65,6 +65,14 @@ std::string LossByRemoval(const ClusterStatus& status, uint64_t id) {
   return "";
 }
 
+ClusterStatus WithoutLeaving(ClusterStatus before, const ClusterStatus& now, uint64_t id) {
+  std::erase_if(before.members, [&](const MemberStatus& member) {
+    const MemberStatus* const current = FindId(now, member.id);
+    return member.id != id && (current == nullptr || current->drained);
+  });
+  return before;
+}
+
 std::string WhyNotRemovable(const ClusterStatus& status, uint64_t id) {
   const Remaining remaining = CountWithout(status, id);
   const std::string name = NameOf(status, id);

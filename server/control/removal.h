@@ -16,4 +16,8 @@ std::string LossByRemoval(const ClusterStatus& status, uint64_t id);
 // REQUIRES: `id` is a member.
 std::string WhyNotRemovable(const ClusterStatus& status, uint64_t id);
 
+// The cluster as it was `before`, without the members other than `id` that are drained or gone `now`. Another command may be
+// removing them.
+ClusterStatus WithoutLeaving(ClusterStatus before, const ClusterStatus& now, uint64_t id);
+
 }  // namespace regent::server

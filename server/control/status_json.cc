@@ -48,6 +48,19 @@ std::string AlarmJson(const api::AlarmMember& alarm) {
   return JsonObject().Text("alarm", api::AlarmName(alarm.alarm)).Text("member", Id(alarm.member_id)).Take();
 }
 
+std::string IncidentJson(const api::IncidentRequest& incident) {
+  return JsonObject()
+      .Text("kind", api::IncidentName(incident.kind))
+      .Text("member", Id(incident.member_id))
+      .Text("name", incident.name)
+      .Text("at", TimeText(incident.unix_seconds))
+      .Take();
+}
+
+std::string FormerJson(const FormerMember& member) {
+  return JsonObject().Text("id", Id(member.id)).Text("name", member.name).Take();
+}
+
 std::string ZonesJson(const std::vector<ZoneStatus>& zones) {
   std::string fields;
   for (const ZoneStatus& zone : zones) {
@@ -97,6 +110,12 @@ std::string MemberJson(const MemberStatus& member) {
       .Json("step_ms", FormatMetricValue(static_cast<double>(member.step.count()) / 1000))
       .Texts("peer_urls", member.peer_urls)
       .Text("why_not", member.why_not)
+      .Text("version", member.version)
+      .Number("data_bytes", member.data_bytes)
+      .Number("free_bytes", member.free_bytes)
+      .Number("repairs", member.repairs)
+      .Flag("outdated", member.outdated)
+      .Text("problem", member.problem)
       .Take();
 }
 
@@ -117,7 +136,11 @@ std::string StatusJson(const ClusterStatus& status) {
       .Json("members", Array(status.members, MemberJson))
       .Json("next", next)
       .Json("changes", Array(status.changes, ChangeJson))
-      .Json("alarms", Array(status.alarms, AlarmJson));
+      .Json("alarms", Array(status.alarms, AlarmJson))
+      .Number("quota_bytes", status.quota_bytes)
+      .Json("incidents", Array(status.incidents, IncidentJson))
+      .Json("retired", Array(status.retired, FormerJson))
+      .Texts("format_held_by", Ids(status.format_held_by));
   if (status.backup.has_value()) object.Json("backup", LastBackupJson(*status.backup));
   return object.Take() + "\n";
 }

@@ -23,16 +23,22 @@ void StatusMetrics::Update(const ClusterStatus& status) {
   metrics_.regent_highly_available.Set(IsHighlyAvailable(status) ? 1 : 0);
   metrics_.regent_failure_tolerance.Set(static_cast<double>(status.failure_tolerance));
   metrics_.regent_healing.Set(status.healing ? 1 : 0);
-  std::map<std::vector<std::string>, double> members, silences, steps;
+  std::map<std::vector<std::string>, double> members, silences, steps, repairs, incidents;
+  for (const auto kind : {api::IncidentRequest::Kind::kLoss, api::IncidentRequest::Kind::kDifference})
+    incidents[{api::IncidentName(kind)}] = 0;
+  for (const api::IncidentRequest& incident : status.incidents) incidents[{api::IncidentName(incident.kind)}] += 1;
   for (const MemberStatus& member : status.members) {
     const std::string name = NameOf(status, member.id);
     members[{std::string(RoleName(member.role)), std::string(StateName(member.state))}] += 1;
     silences[{name}] = std::chrono::duration<double>(member.silence).count();
+    repairs[{name}] += static_cast<double>(member.repairs);
     if (member.step.count() > 0) steps[{name}] = std::chrono::duration<double>(member.step).count();
   }
   metrics_.regent_members.SetAll(members);
   metrics_.regent_member_silence_seconds.SetAll(silences);
   metrics_.regent_member_step_seconds.SetAll(steps);
+  metrics_.regent_member_repairs.SetAll(repairs);
+  metrics_.regent_incidents.SetAll(incidents);
   CountChanges(status.changes);
 }
 

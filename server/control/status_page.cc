@@ -104,6 +104,9 @@ std::string Alarms(const ClusterStatus& status) {
   for (const std::string& alarm : AlarmTexts(status)) {
     html += "<header class=bad><h1>Alarm</h1><p>" + Escape(alarm) + ".</p></header>";
   }
+  for (const std::string& warning : WarningTexts(status)) {
+    html += "<header class=warning><h1>Warning</h1><p>" + Escape(warning) + ".</p></header>";
+  }
   return html;
 }
 
@@ -116,7 +119,11 @@ std::string Row(const ClusterStatus& status, const MemberStatus& member) {
   std::string place = AddressOf(member);
   if (!member.zone.empty()) place += (place.empty() ? "zone " : ", zone ") + member.zone;
   std::string state = Mark(LevelOf(member), Capitalized(StateText(member)));
-  std::vector<std::string> notes;
+  if (!member.version.empty()) place += (place.empty() ? "version " : ", version ") + member.version;
+  std::string data;
+  if (member.free_bytes > 0)
+    data = BytesText(member.data_bytes) + "<small>" + BytesText(member.free_bytes) + " free</small>";
+  std::vector<std::string> notes = RepairNotes(member);
   if (member.slow) notes.emplace_back("slow disk");
   if (member.drained) notes.emplace_back("drained");
   if (!notes.empty()) state += "<small>" + Escape(ListText(notes, "")) + "</small>";
@@ -125,8 +132,8 @@ std::string Row(const ClusterStatus& status, const MemberStatus& member) {
   return "<tr role=row><th role=rowheader scope=row>" + Escape(NameOf(status, member.id)) +
          (leads ? " <span class=leader>leader</span>" : "") + "<small>" + Escape(place) + "</small></th>" +
          Cell("State", state) + Cell("Behind", responds ? CountText(member.behind) : "") +
-         Cell("Write time", responds ? StepText(member.step) : "") + Cell("Can stop", member.stoppable ? "yes" : "no") +
-         "</tr>";
+         Cell("Write time", responds ? StepText(member.step) : "") + Cell("Data", data) +
+         Cell("Can stop", member.stoppable ? "yes" : "no") + "</tr>";
 }
 
 std::string Members(const ClusterStatus& status, MemberRole role, std::string_view title, std::string_view meaning) {
@@ -139,7 +146,8 @@ std::string Members(const ClusterStatus& status, MemberRole role, std::string_vi
   return section +
          "<table role=table><thead role=rowgroup><tr role=row><th role=columnheader scope=col>Member</th>"
          "<th role=columnheader scope=col>State</th><th role=columnheader scope=col>Behind</th>"
-         "<th role=columnheader scope=col>Write time</th><th role=columnheader scope=col>Can stop</th></tr>"
+         "<th role=columnheader scope=col>Write time</th><th role=columnheader scope=col>Data</th>"
+         "<th role=columnheader scope=col>Can stop</th></tr>"
          "</thead><tbody role=rowgroup>" +
          rows + "</tbody></table></section>";
 }
@@ -176,8 +184,11 @@ std::string Changes(const ClusterStatus& status) {
   }
   const std::string healing = status.healing ? "on: the cluster replaces lost voters by itself"
                                              : "off: the cluster does not replace lost voters";
+  std::vector<std::string> retired;
+  for (const FormerMember& member : status.retired) retired.push_back(member.name);
   return "<section><h2>Changes of the voters</h2><dl><dt>Next</dt><dd>" + Escape(NextChangeText(status)) +
-         "</dd><dt>Healing</dt><dd>" + healing + "</dd></dl>" +
+         "</dd><dt>Healing</dt><dd>" + healing + "</dd>" +
+         (retired.empty() ? "" : "<dt>Retired</dt><dd>" + Escape(ListText(retired, "")) + "</dd>") + "</dl>" +
          (items.empty() ? "<p class=none>No changes yet.</p>" : "<ol>" + items + "</ol>") + "</section>";
 }
 

@@ -68,6 +68,7 @@ std::string Notes(const ClusterStatus& status, const MemberStatus& member, int64
   if (member.state == MemberState::kCatchingUp) notes.push_back(CountText(member.behind) + " entries behind");
   if (member.slow) notes.push_back("slow disk: " + StepText(member.step) + " per write");
   if (member.drained) notes.emplace_back("drained");
+  for (std::string& note : RepairNotes(member)) notes.push_back(std::move(note));
   if (std::string change = LastChange(status, member, now); !change.empty()) notes.push_back(std::move(change));
   return ListText(notes, "");
 }
@@ -103,6 +104,11 @@ std::string StatusText(const ClusterStatus& status, int64_t now) {
   std::string text = Headline(status) + "\n";
   for (const std::string& alarm : AlarmTexts(status)) text += "Alarm " + Printable(alarm) + "\n";
   text += Table(rows);
+  std::vector<std::string> retired;
+  for (const FormerMember& member : status.retired)
+    retired.push_back(Printable(member.name) + " (" + Hexadecimal(member.id) + ")");
+  if (!retired.empty()) text += "Retired, and may return: " + ListText(retired, "") + "\n";
+  for (const std::string& warning : WarningTexts(status)) text += "Warning: " + warning + "\n";
   if (!status.healing) text += "Healing: off (regent set healing=on lets the cluster replace lost voters)\n";
   text += "Next change: " + NextChangeText(status) + "\n";
   return status.backup.has_value() ? text + "Last backup: " + Printable(LastBackup(*status.backup, now)) + "\n" : text;
@@ -115,6 +121,10 @@ std::string MemberText(const ClusterStatus& status, const MemberStatus& member) 
       {"State", StateText(member) + (member.lost ? ", lost" : "") + (member.slow ? ", slow" : "")},
       {"Zone", member.zone},
       {"Peer URLs", ListText(member.peer_urls, "")},
+      {"Version", member.version},
+      {"Data", member.free_bytes == 0 ? "" : BytesText(member.data_bytes)},
+      {"Free disk space", member.free_bytes == 0 ? "" : BytesText(member.free_bytes)},
+      {"Repairs", ListText(RepairNotes(member), "")},
       {"Entries behind", CountText(member.behind)},
       {"Time per write", StepText(member.step)},
       {"Drained", YesOrNo(member.drained)},

@@ -7,7 +7,9 @@
 #include "absl/strings/str_cat.h"
 #include "api/contract/status_macros.h"
 #include "raft/configuration.h"
+#include "raft/quorum.h"
 #include "server/runtime/random.h"
+#include "storage/disk/layout.h"
 #include "storage/state/command.h"
 
 namespace regent::server {
@@ -112,6 +114,20 @@ absl::StatusOr<std::vector<api::Member>> StoredMembers(storage::LogStore& log, c
 
 namespace {
 
+// In a cluster, the others have the entries (history_guard.h).
+absl::Status CheckOwnBound(const NodeOptions& options, const storage::RecoveredLog& recovered) {
+  for (const storage::AppliedEntry& entry : options.applied) {
+    const raft::LogEnd applied{{entry.term}, {entry.index}};
+    if (entry.member != options.member_id || applied <= raft::LogEnd{recovered.last_term, recovered.last_index})
+      continue;
+    return absl::DataLossError(absl::StrCat("this node has applied entry ", entry.index, ", but its log ends at ",
+                                            recovered.last_index.value,
+                                            ": acknowledged writes are gone. To continue without them, delete ",
+                                            layout::In(layout::kMember, layout::kApplied), " in the data directory"));
+  }
+  return absl::OkStatus();
+}
+
 ShownBefore ShownBeforeStart(raft::Index applied, const storage::RecoveredLog& recovered) {
   return {.committed = std::max(applied, recovered.settled.value_or(applied)),
           .is_all = recovered.settled.has_value() || applied == recovered.last_index,
@@ -145,6 +161,8 @@ absl::StatusOr<NodeStart> MakeNodeStart(const NodeSeams& seams, const NodeOption
   } else if (first.configuration.voters.empty()) {
     first.configuration = {.voters = {{options.member_id}}, .outgoing_voters = {}, .learners = {}};
   }
+  if (raft::IsAlone(later.empty() ? first.configuration : later.back().configuration, {options.member_id}))
+    REGENT_RETURN_IF_ERROR(CheckOwnBound(options, recovered));
   start.shown = ShownBeforeStart(applied, recovered);
   start.core = {.id = {options.member_id},
                 .configuration = std::move(first.configuration),

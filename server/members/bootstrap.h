@@ -19,6 +19,9 @@ namespace regent::server {
 
 inline constexpr raft::Index kBootstrapIndex{1};
 
+// After a loss of writes, so that no revision is used twice.
+inline constexpr int64_t kRevisionsSkipped = 1'000'000'000;
+
 // An entry with the first configuration and its members.
 raft::Entry MakeBootstrapEntry(const std::vector<api::Member>& members, raft::Index index);
 

@@ -46,6 +46,20 @@ struct MemberStatus {
   raft::LogEnd log;                      // the last entry of its log, as it reported
   std::chrono::microseconds step{0};     // median time to make a write durable; 0: unknown
   std::string why_not;                   // for a standby: why it does not vote
+  // The rest is unknown for members of earlier versions.
+  std::string version;
+  uint64_t data_bytes = 0;
+  uint64_t free_bytes = 0;
+  uint64_t repairs = 0;   // in a row, the last one within a day
+  bool outdated = false;  // its disk went back in time, and it waits for a leader
+  std::string problem;    // damage that it has found, or why it waits for a repair
+};
+
+inline constexpr uint64_t kRepairsOfFailingDisk = 3;
+
+struct FormerMember {
+  uint64_t id = 0;
+  std::string name;
 };
 
 struct ZoneStatus {
@@ -66,10 +80,17 @@ struct ClusterStatus {
   std::vector<MemberStatus> members;  // by name
   std::vector<uint64_t> next_voters;  // that the controller wants; empty: no change is wanted
   std::string next_why;
-  std::string next_blocked_by;              // empty: the change comes next
-  std::vector<api::VotersRequest> changes;  // of the voters; newest first, at most 100
-  std::vector<api::AlarmMember> alarms;     // the active ones
-  std::optional<BackupStatus> backup;       // of the member that answers; server/control adds it
+  std::string next_blocked_by;                  // empty: the change comes next
+  std::vector<api::VotersRequest> changes;      // of the voters; newest first, at most 100
+  std::vector<api::AlarmMember> alarms;         // the active ones
+  std::optional<BackupStatus> backup;           // of the member that answers; server/control adds it
+  bool alarms_end = false;                      // NOSPACE ends by itself when there is space
+  int64_t quota_bytes = 0;                      // of the member that answers
+  std::vector<uint64_t> missing_link;           // two voters that must reach each other, but do not; or empty
+  bool lacks_writes = false;                    // no voter that responds has all entries that were applied
+  std::vector<uint64_t> format_held_by;         // members that keep the cluster from using the newest command format
+  std::vector<api::IncidentRequest> incidents;  // that no operator has confirmed; oldest first
+  std::vector<FormerMember> retired;
 };
 
 struct TokenTerms {

@@ -56,7 +56,7 @@ void Controller::Tick() {
 void Controller::Propose(const Plan& plan) {
   api::VotersRequest voters{.why = plan.why};
   for (const raft::NodeId id : plan.voters) voters.ids.push_back(id.value);
-  if (options_.unix_seconds) voters.unix_seconds = static_cast<int64_t>(options_.unix_seconds());
+  voters.unix_seconds = options_.UnixSeconds();
   if (actions_.propose(voters)) LOG(INFO) << "changing the voters: " << plan.why;
 }
 

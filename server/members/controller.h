@@ -20,7 +20,7 @@
 //   * one that was added more than 10 minutes ago and has never run
 //   * the old entry of a reinstalled machine: a lost member whose name a new one has taken over (join_rules.h), as soon as
 //     the new one is able
-// It removes no other members: that is never useful, and other systems have lost data that way.
+// A machine with a key is only retired, and may return (join_rules.h). It removes no other members: that is never useful, and other systems have lost data that way.
 //
 // Every member runs the controller, so that a new leader knows what happened before, and the status of each member says
 // what the leader does next. Times are those that this member has observed: after its start, all changes that it finds

@@ -8,6 +8,9 @@
 #include "glog/logging.h"
 #include "raft/configuration.h"
 #include "server/members/find_member.h"
+#include "server/members/join_rules.h"
+#include "storage/cluster/cluster_rows.h"
+#include "storage/state/quota.h"
 
 namespace regent::server {
 namespace {
@@ -29,6 +32,7 @@ Directory::Directory(Replica& replica, Proposer& proposer, std::vector<NamedMemb
       proposer_(proposer),
       on_changed_(std::move(on_changed)),
       named_(std::move(named)),
+      quota_bytes_(replica.options.quota_bytes),
       current_(std::make_shared<const std::vector<api::Member>>()),
       settings_(std::make_shared<const std::map<std::string, std::string>>()),
       voter_changes_(std::make_shared<const std::vector<api::VotersRequest>>()),
@@ -55,6 +59,8 @@ void Directory::OnApplied() {
   const storage::StateMachine& store = replica_.seams.state_machine;
   std::map<uint64_t, raft::LogEnd> left_behind = store.LeftBehind();
   auto settings = std::make_shared<const std::map<std::string, std::string>>(store.Settings());
+  quota_bytes_.store(storage::QuotaOf(options.quota_bytes, options.quota_is_default, *settings));
+  replica_.seams.metrics.server_quota_backend_bytes.Set(static_cast<double>(quota_bytes()));
   auto voter_changes = std::make_shared<const std::vector<api::VotersRequest>>(store.VoterChanges());
   auto admissions = std::make_shared<const std::vector<api::Admission>>(store.Admissions());
   {
@@ -66,7 +72,7 @@ void Directory::OnApplied() {
     removed_ = std::move(removed);
     left_behind_ = std::move(left_behind);
   }
-  if (removed_here && options.on_removed) options.on_removed();
+  if (removed_here && !IsRetired(options.member_id) && options.on_removed) options.on_removed();
   if (forgot && options.on_forgot) options.on_forgot();
   replica_.seams.raft_loop.Post([this] { Announce(); });
 }
@@ -146,6 +152,10 @@ bool Directory::WasRemoved(uint64_t member) const {
   return removed_.contains(member);
 }
 
+bool Directory::IsRetired(uint64_t member) const {
+  return settings()->contains(storage::MemberSetting(storage::kRetiredRecords, member));
+}
+
 std::optional<raft::LogEnd> Directory::ContinuedWithout(uint64_t member) const {
   const MutexLock lock(mutex_);
   const auto found = left_behind_.find(member);
@@ -169,11 +179,12 @@ void Directory::Publish() {
   const bool key_is_known = std::any_of(members->begin(), members->end(),
                                         [&options](const api::Member& member) { return member.key == options.key; });
   const std::string key = own->key.empty() && can_publish_key && !key_is_known ? options.key : "";
-  const bool same_facts = own->name == options.name && own->client_urls == options.client_urls && same_folder;
+  const std::string name = own->name == WithSuffix(options.name, options.key) ? own->name : options.name;
+  const bool same_facts = own->name == name && own->client_urls == options.client_urls && same_folder;
   if (same_facts && key.empty()) return;
   publishing_ = true;
   const api::MemberPublishRequest publish{.id = options.member_id,
-                                          .name = options.name,
+                                          .name = name,
                                           .client_urls = options.client_urls,
                                           .incarnation = options.incarnation,
                                           .key = key};

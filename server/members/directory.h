@@ -47,6 +47,7 @@ class Directory {
   std::shared_ptr<const std::vector<api::Member>> current() const;
   std::vector<api::Member> ForJoiners() const;
   bool WasRemoved(uint64_t member) const;
+  bool IsRetired(uint64_t member) const;  // it was removed, and may join again with its key
   // If `regent recover` removed the member: the last entry of the member that continued the cluster.
   std::optional<raft::LogEnd> ContinuedWithout(uint64_t member) const;
   std::shared_ptr<const std::map<std::string, std::string>> settings() const;    // storage/cluster/cluster_rows.h
@@ -54,6 +55,7 @@ class Directory {
   std::shared_ptr<const std::vector<api::Admission>> admissions() const;         // who may join
   std::shared_ptr<const std::vector<api::AlarmMember>> alarms() const;           // ascending
   bool is_learner() const { return is_learner_.load(); }                         // this member, as applied here
+  int64_t quota_bytes() const { return quota_bytes_.load(std::memory_order_relaxed); }  // storage::QuotaOf
 
  private:
   void Announce();
@@ -67,6 +69,7 @@ class Directory {
   bool publishing_ = false;
   Loop::Task tried_;
   std::atomic<bool> is_learner_{false};
+  std::atomic<int64_t> quota_bytes_;
   mutable Mutex mutex_;
   std::shared_ptr<const std::vector<api::Member>> current_ ABSL_GUARDED_BY(mutex_);
   std::shared_ptr<const std::map<std::string, std::string>> settings_ ABSL_GUARDED_BY(mutex_);

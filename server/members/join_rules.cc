@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "api/contract/status_macros.h"
 #include "raft/planted_bug.h"
@@ -39,7 +40,8 @@ bool ShareUrl(const api::Member& member, const api::MemberJoinRequest& join) {
 }
 
 absl::Status CheckSuccessor(const JoinFacts& facts, const api::MemberJoinRequest& join, const NodeMutants& mutants) {
-  if (!facts.healing) return absl::FailedPreconditionError("healing is off: run regent set healing=on");
+  if (!facts.healing || PLANTED(mutants.refuse_successor))
+    return absl::FailedPreconditionError("healing is off: run regent set healing=on");
   for (const api::Member& member : facts.members) {
     if (member.key != join.key || facts.is_gone(member.id) || PLANTED(mutants.accept_copied_machine)) continue;
     return absl::AlreadyExistsError("member " + member.name +
@@ -51,7 +53,34 @@ absl::Status CheckSuccessor(const JoinFacts& facts, const api::MemberJoinRequest
   return CheckFields(join);
 }
 
+absl::Status CheckRoom(size_t members) {
+  if (members < kMembersMax) return absl::OkStatus();
+  return absl::ResourceExhaustedError(
+      absl::StrCat("the cluster has ", members, " members, which is the limit: remove one with 'regent remove'"));
+}
+
+absl::Status CheckReturn(const JoinFacts& facts, const api::MemberJoinRequest& join) {
+  const auto collides = [&join](const api::Member& member) { return member.id == join.id || member.name == join.name; };
+  if (join.replaces != 0 || std::any_of(facts.members.begin(), facts.members.end(), collides))
+    return absl::AbortedError("the members have changed");
+  REGENT_RETURN_IF_ERROR(CheckFields(join));
+  return CheckRoom(facts.members.size());
+}
+
 }  // namespace
+
+const storage::RetiredMember* FindRetired(const std::vector<storage::RetiredMember>& retired,
+                                          const api::MemberJoinRequest& join) {
+  const auto found = std::find_if(retired.begin(), retired.end(), [&join](const storage::RetiredMember& member) {
+    return join.secret_hash.empty() && !join.key.empty() && member.key == join.key;
+  });
+  return found == retired.end() ? nullptr : &*found;
+}
+
+std::string WithSuffix(const std::string& name, const std::string& key) {
+  const std::string suffix = "-" + absl::BytesToHexString(key.substr(0, 3));
+  return name.ends_with(suffix) ? name : name.substr(0, kJoinNameBytesMax - suffix.size()) + suffix;
+}
 
 const api::Member* FindPredecessor(const std::vector<api::Member>& members, const api::MemberJoinRequest& join) {
   if (!join.secret_hash.empty() || join.key.empty()) return nullptr;
@@ -73,6 +102,7 @@ absl::Status CheckJoin(const JoinFacts& facts, const api::MemberJoinRequest& joi
   if (FindUnfinishedJoin(facts.members, join.key) != nullptr)
     return absl::AbortedError("the node is registered already");
   if (FindPredecessor(facts.members, join) != nullptr) return CheckSuccessor(facts, join, mutants);
+  if (FindRetired(facts.retired, join) != nullptr) return CheckReturn(facts, join);
   REGENT_RETURN_IF_ERROR(CheckToken(facts, join, mutants));
   REGENT_RETURN_IF_ERROR(CheckFields(join));
   size_t replaced = 0;
@@ -100,9 +130,7 @@ absl::Status CheckJoin(const JoinFacts& facts, const api::MemberJoinRequest& joi
   if (replaced == 0 ? join.replaces != 0 : old == nullptr || old->name != join.name) {
     return absl::AbortedError("the members have changed");
   }
-  if (facts.members.size() - replaced < kMembersMax) return absl::OkStatus();
-  return absl::ResourceExhaustedError(absl::StrCat("the cluster has ", facts.members.size(),
-                                                   " members, which is the limit: remove one with 'regent remove'"));
+  return CheckRoom(facts.members.size() - replaced);
 }
 
 }  // namespace regent::server

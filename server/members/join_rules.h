@@ -6,7 +6,10 @@
 //   3. No other member has its name. A machine that was reinstalled takes the name of its old entry, when the old member is
 //      lost and has been silent for 10 election timeouts. The controller removes the old entry later (controller.h).
 //   4. No other member has its peer URLs, except a silent one, whose address may have been given away.
-//   5. The cluster has fewer than 15 members. Those whose name the node takes over do not count.
+//   5. The cluster has fewer than 15 members. Those whose name the node takes over do not count. To make room, the leader
+//      *retires* the standby that has been lost for the longest time: it removes the member, but admits its key.
+//
+// A retired member asks with its key and without a token. Only rule 5 applies. If its name is taken, it gets a suffix.
 //
 // A member whose data is damaged or lost asks with its key and without a token. With healing on, it becomes its own
 // *successor*: a new standby with the same key. The only rule is that all members with this key are lost and have been silent
@@ -24,6 +27,7 @@
 #include "absl/status/status.h"
 #include "api/contract/requests.h"
 #include "server/replica/mutants.h"
+#include "storage/cluster/healing_records.h"
 
 namespace regent::server {
 
@@ -34,6 +38,7 @@ struct JoinFacts {
   const std::vector<api::Admission>& admissions;
   std::function<bool(uint64_t id)> is_gone;  // lost, and silent for 10 election timeouts
   bool healing = false;
+  std::vector<storage::RetiredMember> retired = {};
 };
 
 // The member that was registered for the owner of this key, but has not started yet. The same node may get its answer
@@ -42,6 +47,13 @@ const api::Member* FindUnfinishedJoin(const std::vector<api::Member>& members, c
 
 // The newest member with the key of a node that asks without a token. Null: this is an ordinary join.
 const api::Member* FindPredecessor(const std::vector<api::Member>& members, const api::MemberJoinRequest& join);
+
+// Null: this is not the return of a retired member.
+const storage::RetiredMember* FindRetired(const std::vector<storage::RetiredMember>& retired,
+                                          const api::MemberJoinRequest& join);
+
+// "n3-5e01c7", for a machine whose name a namesake has taken.
+std::string WithSuffix(const std::string& name, const std::string& key);
 
 // The error has a text for the newcomer's operator. Aborted: the proposer's member list was too old; try again.
 absl::Status CheckJoin(const JoinFacts& facts, const api::MemberJoinRequest& join, const NodeMutants& mutants);

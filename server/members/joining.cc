@@ -51,7 +51,8 @@ void Joining::Join(JoinRequest request, JoinDone done) {
                       .peer_urls = std::move(request.peer_urls),
                       .key = std::move(request.key),
                       .secret_hash = request.secret.empty() ? "" : HashJoinSecret(request.secret),
-                      .unix_seconds = UnixSeconds()};
+                      .unix_seconds = replica_.options.UnixSeconds()};
+  attempt->problem = std::move(request.problem);
   attempt->done = std::move(done);
   replica_.seams.raft_loop.Post([this, attempt = std::move(attempt)]() mutable {
     attempt->deadline = replica_.Bounded(MonotonicTime::max());
@@ -74,6 +75,15 @@ void Joining::Try(std::shared_ptr<Attempt> attempt) {
   if (predecessor != nullptr) {
     join.name = predecessor->name;
     join.replaces = predecessor->id;
+    reports_.OnWaiting({predecessor->id}, attempt->problem);
+  }
+  const std::vector<storage::RetiredMember> retired = storage::RetiredIn(*directory_.settings());
+  if (const storage::RetiredMember* const former = FindRetired(retired, join);
+      former != nullptr && predecessor == nullptr) {
+    const auto has_name = [former](const api::Member& member) { return member.name == former->name; };
+    const bool is_taken = std::any_of(members->begin(), members->end(), has_name);
+    join.name = is_taken ? WithSuffix(former->name, join.key) : former->name;
+    join.replaces = 0;
   }
   proposer_.ProposeOwn(join, 0, [this, attempt, inherits = predecessor != nullptr](const absl::Status& status) {
     if (status.ok()) {
@@ -136,7 +146,7 @@ void Joining::IssueToken(TokenTerms terms, absl::AnyInvocable<void(absl::StatusO
   if (terms.ttl.count() <= 0 || terms.ttl.count() > kTokenSecondsMax) {
     return done(absl::InvalidArgumentError("a join token can be valid for 1 second to 365 days"));
   }
-  const int64_t now = UnixSeconds();
+  const int64_t now = replica_.options.UnixSeconds();
   token.secret = options.draw_secret ? options.draw_secret() : DrawJoinSecret();
   token.expires = now + terms.ttl.count();
   api::TokenCreateRequest create{.secret_hash = HashJoinSecret(token.secret),
@@ -159,10 +169,6 @@ void Joining::RevokeTokens(absl::AnyInvocable<void(absl::Status)> done) {
     if (replica_.stopping.load()) return done(api::ErrStopped());
     proposer_.ProposeOwn(api::TokensRevokeRequest(), 0, std::move(done));
   });
-}
-
-int64_t Joining::UnixSeconds() const {
-  return replica_.options.unix_seconds ? static_cast<int64_t>(replica_.options.unix_seconds()) : 0;
 }
 
 }  // namespace regent::server

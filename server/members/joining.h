@@ -14,6 +14,7 @@
 
 #include "server/members/cluster_status.h"
 #include "server/members/directory.h"
+#include "server/members/member_reports.h"
 #include "server/replica/join_request.h"
 #include "server/replica/proposer.h"
 
@@ -21,8 +22,8 @@ namespace regent::server {
 
 class Joining {
  public:
-  Joining(Replica& replica, Proposer& proposer, const Directory& directory)
-      : replica_(replica), proposer_(proposer), directory_(directory) {}
+  Joining(Replica& replica, Proposer& proposer, const Directory& directory, MemberReports& reports)
+      : replica_(replica), proposer_(proposer), directory_(directory), reports_(reports) {}
 
   // A request without a secret comes from a former member whose key is admitted (api::AdmissionKind::kKey).
   //
@@ -43,6 +44,7 @@ class Joining {
   struct Attempt {
     api::MemberJoinRequest request;
     MonotonicTime deadline;
+    std::string problem;
     JoinDone done;
   };
 
@@ -50,11 +52,11 @@ class Joining {
   void Inherit(const api::MemberJoinRequest& join);
   void Repeat(std::shared_ptr<Attempt> attempt);
   void Answer(Attempt& attempt, uint64_t member) const;
-  int64_t UnixSeconds() const;
 
   Replica& replica_;
   Proposer& proposer_;
   const Directory& directory_;
+  MemberReports& reports_;
 };
 
 }  // namespace regent::server

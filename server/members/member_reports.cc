@@ -12,6 +12,7 @@ namespace {
 
 constexpr Duration kReportInterval = std::chrono::seconds(1);  // the longest
 constexpr int kSyncedBefore = 3;                               // E
+constexpr int kProblemShown = 60;                              // E
 constexpr int kSamplesPerTimeout = 4;                          // of the commit index, per E
 
 }  // namespace
@@ -32,22 +33,53 @@ MonotonicTime MemberReports::Now() {
 
 void MemberReports::Tick(const raft::Configuration& configuration) {
   const MonotonicTime now = Now();
-  const Own own = own_();
+  const Own own = DescribeSelf();
   AdoptMembers(configuration, now);
   NoteCommitted(own, now);
   NoteLeader(own.report.leader, now);
   OnReport(self_, own.report);
   for (auto& [id, peer] : peers_) Update(peer, own, now);
-  if (loop_.Now() < send_at_) return;
+  if (!NoteConnections() && loop_.Now() < send_at_) return;
   send_at_ = loop_.Now() + std::min<Duration>(options_.election_timeout, kReportInterval);
   Send();
 }
 
-void MemberReports::Send() {
-  const MemberReport report = own_().report;
-  for (const auto& [id, peer] : peers_) {
-    if (id != self_ && transport_.CommandFormatOf(id).value_or(0) >= kReportsFormat) transport_.Tell(id, report);
+// Returns whether a member has connected. It may wait for a report before it votes.
+bool MemberReports::NoteConnections() {
+  bool has_new = false;
+  for (auto& [id, peer] : peers_) {
+    const bool connected = id != self_ && transport_.CommandFormatOf(id).value_or(0) >= storage::kRepairsFormat;
+    if (!std::exchange(peer.connected, connected) && connected) has_new = true;
   }
+  return has_new;
+}
+
+MemberReports::Own MemberReports::DescribeSelf() const {
+  Own own = own_();
+  if (!own.report.details.has_value()) return own;
+  for (const auto& [id, peer] : peers_) {
+    if (peer.judgement.silence > kSilentAfter * options_.election_timeout) own.report.details->silent.push_back(id);
+  }
+  return own;
+}
+
+void MemberReports::Send() {
+  const Own own = DescribeSelf();
+  for (const auto& [id, peer] : peers_) {
+    const uint8_t format = id == self_ ? 0 : transport_.CommandFormatOf(id).value_or(0);
+    if (format < kReportsFormat) continue;
+    MemberReport report = own.report;
+    if (std::min(format, options_.command_format_max) < storage::kRepairsFormat) report.details.reset();
+    if (report.details.has_value() && own.address) own.address(id, *report.details);
+    transport_.Tell(id, std::move(report));
+  }
+}
+
+void MemberReports::OnWaiting(raft::NodeId id, const std::string& problem) {
+  const auto peer = peers_.find(id);
+  if (peer == peers_.end()) return;
+  peer->second.problem = problem.substr(0, kProblemBytesMax);
+  peer->second.problem_until = Now() + kProblemShown * options_.election_timeout;
 }
 
 void MemberReports::OnReport(raft::NodeId from, const MemberReport& report) {
@@ -68,6 +100,7 @@ void MemberReports::OnReport(raft::NodeId from, const MemberReport& report) {
     peer->second.judgement.able = false;  // another member may ask for permission to stop before the next tick
   }
   peer->second.heard = now;
+  peer->second.problem.clear();
   peer->second.in_sync = InSync(report);
   newest_committed_ = std::max(newest_committed_, report.applied);
 }
@@ -161,7 +194,9 @@ void MemberReports::Update(Peer& peer, const Own& own, MonotonicTime now) const 
                     .silence = silence,
                     .behind = behind,
                     .step = report.step,
-                    .log = {.term = report.last_term, .index = report.last_index}};
+                    .log = {.term = report.last_term, .index = report.last_index},
+                    .details = report.details,
+                    .waits_for = silent && now < peer.problem_until ? peer.problem : ""};
 }
 
 }  // namespace regent::server

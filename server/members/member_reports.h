@@ -43,6 +43,8 @@ class MemberReports {
     MemberReport report;
     RaftDriver::Position committed;  // the last entry that it knows to be committed
     uint8_t cluster_format = 0;      // the command format that all members can read
+    // Completes `report.details` for one receiver. May be null.
+    std::function<void(raft::NodeId to, ReportDetails&)> address = nullptr;
   };
 
   struct Judgement {
@@ -54,7 +56,9 @@ class MemberReports {
     Duration silence{0};
     uint64_t behind = 0;  // committed entries that it has not acknowledged
     std::chrono::microseconds step{0};
-    raft::LogEnd log;  // its last entry, as reported
+    raft::LogEnd log;                                     // its last entry, as reported
+    std::optional<ReportDetails> details = std::nullopt;  // of its last report
+    std::string waits_for;                                // the problem of a silent member that has asked for a repair
   };
 
   MemberReports(Loop& loop, Transport& transport, const NodeOptions& options, std::function<Own()> own);
@@ -62,6 +66,8 @@ class MemberReports {
   // `configuration`: the newest one. Call it at every heartbeat interval.
   void Tick(const raft::Configuration& configuration);
   void OnReport(raft::NodeId from, const MemberReport& report);
+  // A process that is not in Raft has asked for the repair of this member.
+  void OnWaiting(raft::NodeId id, const std::string& problem);
   // The member got permission to stop. It is not able until it has restarted, or for 15 E.
   void ExpectStop(raft::NodeId id);
   // Sends a report now. Call it when this member is about to stop.
@@ -88,6 +94,9 @@ class MemberReports {
     std::optional<MonotonicTime> may_stop_until;
     MemberHealth health;
     Judgement judgement;
+    bool connected = false;    // at the last tick
+    std::string problem = {};  // from OnWaiting
+    MonotonicTime problem_until = {};
   };
   struct Committed {
     MonotonicTime at;
@@ -99,6 +108,8 @@ class MemberReports {
   void NoteCommitted(const Own& own, MonotonicTime now);
   void NoteLeader(raft::NodeId leader, MonotonicTime now);
   void Update(Peer& peer, const Own& own, MonotonicTime now) const;
+  bool NoteConnections();
+  Own DescribeSelf() const;
   bool InSync(const MemberReport& report) const;
 
   Loop& loop_;

@@ -17,7 +17,8 @@
 namespace regent::server {
 namespace {
 
-using Settings = std::map<std::string, std::string>;
+using Settings = storage::SettingMap;
+using storage::IsHealingOn;
 
 constexpr int kGoneAfter = 10;  // E of silence; then another machine may take over the name of a lost member
 
@@ -26,8 +27,6 @@ std::string Find(const Settings& settings, const std::string& name) {
   const auto found = settings.find(name);
   return found == settings.end() ? "" : found->second;
 }
-
-bool IsHealingOn(const Settings& settings) { return Find(settings, std::string(storage::kHealingSetting)) == "on"; }
 
 // An operator's word beats that of the member, which beats the label of its Kubernetes node.
 std::string ZoneOf(const Settings& settings, uint64_t member) {
@@ -52,14 +51,17 @@ Membership::Membership(Replica& replica, Proposer& proposer, std::vector<NamedMe
                                                 .was_removed = [this](uint64_t id) { return directory.WasRemoved(id); },
                                                 .healing = IsHealingOn(*directory.settings()),
                                                 .admissions = directory.admissions(),
-                                                .is_gone = [this](uint64_t id) { return IsGone(id); }};
+                                                .is_gone = [this](uint64_t id) { return IsGone(id); },
+                                                .settings = directory.settings(),
+                                                .make_room = [this] { return MakeRoom(); }};
               }),
+      history(replica, proposer, directory, [this] { return events_.leads(); }),
       reports(replica.seams.raft_loop, replica.seams.transport, replica.options, [this] { return DescribeSelf(); }),
       controller(replica.seams.raft_loop, replica.options, [this] { return Observe(); },
                  {.propose = [this](const api::VotersRequest& voters) { return changes.ProposeVoters(voters); },
                   .remove =
                       [this](uint64_t id) {
-                        Propose(api::MemberRemoveRequest{.id = id}, [](const absl::Status& status) {
+                        Propose(RetirementOf(id), [](const absl::Status& status) {
                           LOG_IF(WARNING, !status.ok()) << "failed to remove the member: " << status;
                         });
                       }}),
@@ -69,7 +71,7 @@ Membership::Membership(Replica& replica, Proposer& proposer, std::vector<NamedMe
                        .expect_stop = [this](raft::NodeId id) { reports.ExpectStop(id); },
                        .running = [this] { return reports.Running(); }}),
       left_behind(replica.seams.raft_loop, replica.options),
-      joining(replica, proposer, directory),
+      joining(replica, proposer, directory, reports),
       own_settings(replica, proposer, directory, [this] { return events_.leads(); }),
       replica_(replica),
       proposer_(proposer),
@@ -77,12 +79,49 @@ Membership::Membership(Replica& replica, Proposer& proposer, std::vector<NamedMe
 
 void Membership::Tick() {
   changes.Advance();
+  history.Tick();
   reports.Tick(replica_.driver.configuration());
   controller.Tick();
   own_settings.Tick();
   stop_permission.Tick();
   const RaftDriver::Position persisted = replica_.driver.persisted();
   left_behind.Tick(replica_.driver.leader() != 0, {.term = persisted.term, .index = persisted.index});
+}
+
+void Membership::OnReport(raft::NodeId from, MemberReport report) {
+  if (!history.OnReport(from, report)) report.last_index = report.applied = {};
+  reports.OnReport(from, report);
+}
+
+// A machine that is a member under another ID needs no admission.
+api::MemberRemoveRequest Membership::RetirementOf(uint64_t id) const {
+  const std::shared_ptr<const std::vector<api::Member>> members = directory.current();
+  const api::Member* const member = FindMember(*members, id);
+  const bool has_own_key = member != nullptr && !member->key.empty() &&
+                           std::count_if(members->begin(), members->end(),
+                                         [member](const api::Member& one) { return one.key == member->key; }) == 1;
+  return {.id = id, .retires = has_own_key && replica_.applier.command_format() >= storage::kRepairsFormat};
+}
+
+std::optional<api::MemberRemoveRequest> Membership::MakeRoom() const {
+  if (!IsHealingOn(*directory.settings()) || replica_.applier.command_format() < storage::kRepairsFormat)
+    return std::nullopt;
+  raft::NodeId longest;
+  for (const raft::NodeId id : replica_.driver.configuration().learners) {
+    if (IsGone(id.value) && reports.Judge(id).silence > reports.Judge(longest).silence) longest = id;
+  }
+  return longest == raft::kNobody ? std::nullopt : std::optional(RetirementOf(longest.value));
+}
+
+// A sole voter can never stop without a pause, and a copy needs no quorum.
+bool Membership::CanLeaveForRepair() const {
+  const raft::NodeId self{replica_.options.member_id};
+  const VotersView view = View();
+  const bool has_source = std::any_of(view.members.begin(), view.members.end(), [&](const MemberView& member) {
+    return member.id != self && member.able &&
+           reports.Judge(member.id).details.value_or(ReportDetails()).problem.empty();
+  });
+  return has_source && (HoldsWithout(self) || replica_.driver.configuration().voters.size() == 1);
 }
 
 // ---- what this member knows ----------------------------------------------------------------------------------------
@@ -96,9 +135,25 @@ MemberReports::Own Membership::DescribeSelf() {
                      .applied = replica_.applier.applied(),
                      .step = driver.StepMedian(),
                      .has_space = !replica_.log.room_low() && !replica_.log.waits_for_space(),
-                     .stopping = replica_.stopping.load()},
+                     .stopping = replica_.stopping.load(),
+                     .details = DescribeDetails()},
           .committed = driver.committed(),
-          .cluster_format = replica_.applier.command_format()};
+          .cluster_format = replica_.applier.command_format(),
+          .address = [this](raft::NodeId to, ReportDetails& details) { history.Describe(to, details); }};
+}
+
+ReportDetails Membership::DescribeDetails() const {
+  constexpr int64_t kDay = 24 * 3600;
+  const NodeOptions& options = replica_.options;
+  const bool is_recent = options.repairs > 0 && options.UnixSeconds() - options.repaired_at < kDay;
+  ReportDetails details{.quota_bytes = directory.quota_bytes(),
+                        .data_bytes = replica_.log.store_bytes(),
+                        .free_bytes = replica_.log.free_bytes(),
+                        .repairs = is_recent ? options.repairs : 0,
+                        .version = options.version,
+                        .problem = events_.problem().substr(0, kProblemBytesMax)};
+  history.Describe(raft::kNobody, details);
+  return details;
 }
 
 VotersView Membership::View() const {
@@ -122,6 +177,7 @@ VotersView Membership::View() const {
     // A member whose data differs should not vote, but its vote still counts while no standby can take it over.
     const bool differs =
         std::binary_search(alarms->begin(), alarms->end(), api::AlarmMember{id.value, api::AlarmType::kCorrupt});
+    const ReportDetails details = judgement.details.value_or(ReportDetails());
     view.members.push_back(
         {.id = id,
          .votes = std::find(configuration.voters.begin(), configuration.voters.end(), id) != configuration.voters.end(),
@@ -134,7 +190,9 @@ VotersView Membership::View() const {
          .drained = Find(*settings, storage::MemberSetting(storage::kDrainedSettings, id.value)) == "on",
          .differs = differs,
          .zone = ZoneOf(*settings, id.value),
-         .step = judgement.step});
+         .step = judgement.step,
+         .failing = details.repairs >= kRepairsOfFailingDisk,
+         .silent = details.silent});
   }
   return view;
 }
@@ -240,13 +298,38 @@ ClusterStatus Membership::MakeStatus() {
   std::sort(status.members.begin(), status.members.end(), [](const MemberStatus& one, const MemberStatus& other) {
     return std::tie(one.name, one.id) < std::tie(other.name, other.id);
   });
+  AddRepairs(view, status);
   return status;
+}
+
+void Membership::AddRepairs(const VotersView& view, ClusterStatus& status) const {
+  const std::shared_ptr<const Settings> settings = directory.settings();
+  status.alarms_end = status.healing && settings->contains(storage::kAutomaticAlarmRecord);
+  status.quota_bytes = directory.quota_bytes();
+  status.incidents = storage::IncidentsIn(*settings);
+  for (const storage::RetiredMember& member : storage::RetiredIn(*settings))
+    status.retired.push_back({member.id, member.name});
+  if (const auto link = FindMissingLink(view); link.has_value() && status.failure_tolerance > 0) {
+    status.missing_link = {link->first.value, link->second.value};
+    status.failure_tolerance = 0;
+  }
+  status.lacks_writes = status.leader == 0 && history.active();
+  const uint8_t newest = replica_.options.command_format_max;
+  for (const MemberStatus& member : status.members) {
+    const bool can_lead = member.role == MemberRole::kVoter && member.state != MemberState::kUnreachable;
+    if (can_lead && member.log >= history.newest_applied()) status.lacks_writes = false;
+    if (replica_.applier.command_format() < newest && member.id != status.member_id &&
+        replica_.seams.transport.CommandFormatOf({member.id}).value_or(0) < newest) {
+      status.format_held_by.push_back(member.id);
+    }
+  }
 }
 
 MemberStatus Membership::StatusOf(const VotersView& view, const MemberView& member) const {
   const std::shared_ptr<const std::vector<api::Member>> members = directory.current();
   const api::Member* const row = FindMember(*members, member.id.value);
   const MemberReports::Judgement judgement = reports.Judge(member.id);
+  const ReportDetails details = judgement.details.value_or(ReportDetails());
   const bool never_ran = row != nullptr && !HasStarted(*row);
   return {.id = member.id.value,
           .name = row == nullptr ? "" : row->name,
@@ -262,7 +345,13 @@ MemberStatus Membership::StatusOf(const VotersView& view, const MemberView& memb
           .behind = judgement.behind,
           .log = judgement.log,
           .step = member.step,
-          .why_not = member.votes ? "" : std::string(Text(FindWhyNot(view, member.id)))};
+          .why_not = member.votes ? "" : std::string(Text(FindWhyNot(view, member.id))),
+          .version = details.version,
+          .data_bytes = details.data_bytes,
+          .free_bytes = details.free_bytes,
+          .repairs = details.repairs,
+          .outdated = details.outdated && member.reports,
+          .problem = member.reports ? details.problem : judgement.waits_for};
 }
 
 }  // namespace regent::server

@@ -16,6 +16,7 @@
 #include "server/members/cluster_status.h"
 #include "server/members/controller.h"
 #include "server/members/directory.h"
+#include "server/members/history_guard.h"
 #include "server/members/joining.h"
 #include "server/members/left_behind.h"
 #include "server/members/member_reports.h"
@@ -29,14 +30,18 @@ namespace regent::server {
 class Membership final : public ClusterControl {
  public:
   struct Events {
-    std::function<void()> on_changed;  // the directory has changed, and the transport knows it
-    std::function<bool()> leads;       // this member leads and has applied an entry of its term
+    std::function<void()> on_changed;      // the directory has changed, and the transport knows it
+    std::function<bool()> leads;           // this member leads and has applied an entry of its term
+    std::function<std::string()> problem;  // as ReportDetails::problem
   };
 
   // `named`: as NodeStart::named.
   Membership(Replica& replica, Proposer& proposer, std::vector<NamedMember> named, Events events);
 
   void Tick();
+  void OnReport(raft::NodeId from, MemberReport report);
+  // Whether this member can restart now, and then finds a member to copy from.
+  bool CanLeaveForRepair() const;
 
   void ReadStatus(absl::AnyInvocable<void(ClusterStatus)> done) override;
   void ChangeSetting(api::SettingRequest setting, absl::AnyInvocable<void(absl::Status)> done) override;
@@ -46,6 +51,7 @@ class Membership final : public ClusterControl {
 
   Directory directory;
   MembershipChanges changes;
+  HistoryGuard history;
   MemberReports reports;
   Controller controller;
   StopPermission stop_permission;
@@ -55,6 +61,10 @@ class Membership final : public ClusterControl {
 
  private:
   MemberReports::Own DescribeSelf();
+  ReportDetails DescribeDetails() const;
+  api::MemberRemoveRequest RetirementOf(uint64_t id) const;
+  std::optional<api::MemberRemoveRequest> MakeRoom() const;
+  void AddRepairs(const VotersView& view, ClusterStatus& status) const;
   VotersView View() const;
   bool IsGone(uint64_t id) const;
   int ToleranceOf(VotersView view) const;

@@ -149,6 +149,8 @@ bool MembershipChanges::Try(Waiting& waiting) {
   if (const auto* join = std::get_if<api::MemberJoinRequest>(&waiting.body)) broken = Check(known, *join);
   if (const auto* remove = std::get_if<api::MemberRemoveRequest>(&waiting.body)) broken = Check(known, *remove);
   if (const auto* promote = std::get_if<api::MemberPromoteRequest>(&waiting.body)) broken = Check(known, *promote);
+  const bool joins = std::holds_alternative<api::MemberJoinRequest>(waiting.body);
+  if (joins && absl::IsResourceExhausted(broken) && MakeRoom(known)) return false;
   const bool promotes = std::holds_alternative<api::MemberPromoteRequest>(waiting.body);
   if (!broken.ok()) {
     if (promotes) metrics_.server_learner_promote_failures.With({std::string(broken.message())}).Increment();
@@ -159,6 +161,17 @@ bool MembershipChanges::Try(Waiting& waiting) {
   const bool proposed = driver_.ProposeConfiguration(std::move(target), waiting.request);
   if (promotes && proposed) metrics_.server_learner_promote_successes.Increment();
   return proposed;
+}
+
+bool MembershipChanges::MakeRoom(const Known& known) {
+  const std::optional<api::MemberRemoveRequest> removal = known.make_room();
+  if (!removal.has_value()) return false;
+  MembershipRequest request{.command = storage::EncodeCommand({.body = *removal}), .from = raft::kNobody};
+  if (driver_.ProposeConfiguration(Target{driver_.configuration()}(*removal), request)) {
+    LOG(INFO) << "retiring a lost standby, because a node needs its place"
+              << Field("member", NameOf(*known.members, removal->id));
+  }
+  return true;
 }
 
 void MembershipChanges::Refuse(MembershipRequest& request, absl::Status why) {
@@ -172,7 +185,9 @@ void MembershipChanges::Refuse(MembershipRequest& request, absl::Status why) {
 // reconfiguration does not concern a join.
 absl::Status MembershipChanges::Check(const Known& known, const api::MemberJoinRequest& join) const {
   if (known.was_removed(join.id)) return absl::AbortedError("the ID belonged to a removed member");
-  return CheckJoin({*known.members, *known.admissions, known.is_gone, known.healing}, join, options_.mutants);
+  return CheckJoin(
+      {*known.members, *known.admissions, known.is_gone, known.healing, storage::RetiredIn(*known.settings)}, join,
+      options_.mutants);
 }
 
 absl::Status MembershipChanges::Check(const Known& known, const api::MemberAddRequest& add) const {

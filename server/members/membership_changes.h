@@ -15,6 +15,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -22,6 +23,7 @@
 #include "server/replica/applier.h"
 #include "server/replica/node_options.h"
 #include "server/replica/raft_driver.h"
+#include "storage/cluster/healing_records.h"
 
 namespace regent::server {
 
@@ -33,6 +35,9 @@ class MembershipChanges {
     bool healing = false;  // the controller chooses the voters (controller.h)
     std::shared_ptr<const std::vector<api::Admission>> admissions;
     std::function<bool(uint64_t id)> is_gone;  // as JoinFacts::is_gone
+    std::shared_ptr<const storage::SettingMap> settings;
+    // The removal that makes room for a join; nullopt: no member can be retired.
+    std::function<std::optional<api::MemberRemoveRequest>()> make_room;
   };
 
   MembershipChanges(const NodeSeams& seams, const NodeOptions& options, RaftDriver& driver, Applier& applier,
@@ -60,6 +65,7 @@ class MembershipChanges {
   bool CaughtUp(uint64_t id) const;
   // Returns false if the request must keep waiting.
   bool Try(Waiting& waiting);
+  bool MakeRoom(const Known& known);
   bool Settled() const;
   void Refuse(MembershipRequest& request, absl::Status why);
 

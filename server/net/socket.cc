@@ -156,6 +156,11 @@ absl::Status ReserveSocket(SocketAddress& address) {
   return SocketError("listen", address, "listen", errno);
 }
 
+std::shared_ptr<OwnedFd> ShareSocket(const SocketAddress& bound) {
+  OwnedFd fd(bound.bound == nullptr ? -1 : fcntl(bound.bound->get(), F_DUPFD_CLOEXEC, 0));
+  return fd.get() < 0 ? nullptr : std::make_shared<OwnedFd>(std::move(fd));
+}
+
 absl::StatusOr<OwnedFd> OpenListenSocket(SocketAddress& address) {
   if (address.bound == nullptr) {
     if (absl::Status bound = BindSocket(address); !bound.ok()) return bound;

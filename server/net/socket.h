@@ -38,6 +38,8 @@ struct SocketAddress {
 // Like BindSocket, but also listens: connections queue until they are accepted. Only a listening socket reserves the
 // port, because the system may let several processes bind it.
 [[nodiscard]] absl::Status ReserveSocket(SocketAddress& address);
+// A second handle of a bound socket, which a temporary listener can use and close. Null if the process has too many.
+std::shared_ptr<OwnedFd> ShareSocket(const SocketAddress& bound);
 // Starts to listen. Binds the address first unless BindSocket or ReserveSocket has done so.
 absl::StatusOr<OwnedFd> OpenListenSocket(SocketAddress& address);
 

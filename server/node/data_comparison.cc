@@ -13,10 +13,12 @@
 #include "server/members/find_member.h"
 #include "server/members/member_reports.h"
 #include "server/runtime/json_log.h"
+#include "storage/cluster/cluster_rows.h"
 
 namespace regent::server {
 namespace {
 
+constexpr int kFirstSooner = 24;                                // some sites never run for a whole interval
 constexpr Duration kAskAgain = std::chrono::milliseconds(500);  // a member that was behind
 
 }  // namespace
@@ -36,6 +38,7 @@ DataComparison::DataComparison(Replica& replica, Proposer& proposer, Reads& read
                  }),
       last_number_(proposer.random().Next()),
       next_(replica.seams.raft_loop.Now() + replica.options.comparison.interval),
+      next_for_healing_(replica.seams.raft_loop.Now() + replica.options.comparison.healing_interval / kFirstSooner),
       next_look_(replica.seams.raft_loop.Now() + replica.options.comparison.compaction_interval) {}
 
 // ---- when to compare -----------------------------------------------------------------------------------------------
@@ -51,6 +54,7 @@ void DataComparison::BeforeServing(Loop::Task serve) {
 }
 
 void DataComparison::Tick() {
+  LeaveIfRecorded();
   const bool due = IsDue();  // on every member, so that a new leader continues the intervals
   if (round_.has_value()) return Continue();
   if (replica_.stopping.load()) return;
@@ -72,6 +76,10 @@ bool DataComparison::IsDue() {
   if (options.interval > Duration::zero() && now >= next_) {
     next_ = now + options.interval;
     due = true;
+  }
+  if (options.interval == Duration::zero() && options.healing_interval > Duration::zero() && now >= next_for_healing_) {
+    next_for_healing_ = now + options.healing_interval;
+    due = storage::IsHealingOn(*directory_.settings()) && replica_.driver.configuration().voters.size() >= 3;
   }
   if (options.compaction_interval > Duration::zero() && now >= next_look_) {
     next_look_ = now + options.compaction_interval;
@@ -183,8 +191,12 @@ void DataComparison::JudgeOwn(const Round& round) {
           : "most members have other data: remove this member from the cluster, and add it again with an empty data "
             "directory";
   // The first part is etcd's text.
-  replica_.options.on_fatal(absl::StrCat(Hexadecimal(self_), " found data inconsistency with peers (", HashText(round),
-                                         "); ", std::string(advice)));
+  const std::string why = absl::StrCat(Hexadecimal(self_), " found data inconsistency with peers (", HashText(round),
+                                       "); ", std::string(advice));
+  if (FindReplaceable(round, NewestRevisions()) != self_) return replica_.options.on_fatal(why);
+  RecordDifference(self_, round, [this, why](const absl::Status& status) {
+    if (!status.ok()) replica_.options.on_fatal(why);
+  });
 }
 
 // An alarm for a member that was removed in the meantime would stop all writes without a reason.
@@ -198,9 +210,45 @@ void DataComparison::JudgeAll(Round round, const NewestRevisions& newest) {
               << Field("hashes", HashText(round));
     return;
   }
+  if (const std::optional<uint64_t> member = FindReplaceable(round, newest)) {
+    return RecordDifference(*member, round, [](const absl::Status& status) {
+      LOG_IF(WARNING, !status.ok()) << "failed to record the difference: " << status;
+    });
+  }
   LOG(ERROR) << "the members have different data: raising the alarm CORRUPT"
              << Field("revision", round.question.revision) << Field("hashes", HashText(round));
   for (const uint64_t member : different) RaiseAlarm(member);
+}
+
+std::optional<uint64_t> DataComparison::FindReplaceable(const Round& round, const NewestRevisions& newest) const {
+  const std::shared_ptr<const storage::SettingMap> settings = directory_.settings();
+  if (!replica_.options.on_damage || !storage::IsHealingOn(*settings) ||
+      replica_.applier.command_format() < storage::kRepairsFormat)
+    return std::nullopt;
+  const std::optional<uint64_t> member =
+      FindOutvotedMember(round.answers, replica_.driver.configuration().voters, newest, replica_.options.mutants);
+  for (const api::IncidentRequest& incident : storage::IncidentsIn(*settings)) {
+    if (incident.kind == api::IncidentRequest::Kind::kDifference && incident.member_id != member) return std::nullopt;
+  }
+  return member;
+}
+
+void DataComparison::RecordDifference(uint64_t member, const Round& round,
+                                      absl::AnyInvocable<void(absl::Status)> done) {
+  const api::IncidentRequest incident{.kind = api::IncidentRequest::Kind::kDifference,
+                                      .member_id = member,
+                                      .name = NameOf(*directory_.current(), member),
+                                      .unix_seconds = replica_.options.UnixSeconds()};
+  LOG(ERROR) << "the data of one member differs from that of the majority: it is replaced"
+             << Field("member", incident.name) << Field("revision", round.question.revision)
+             << Field("hashes", HashText(round));
+  proposer_.ProposeOwn(incident, 0, std::move(done));
+}
+
+void DataComparison::LeaveIfRecorded() {
+  const bool is_recorded = directory_.settings()->contains(storage::MemberSetting(storage::kIncidentRecords, self_));
+  if (!is_recorded || !replica_.options.on_damage || std::exchange(has_left_, true)) return;
+  replica_.options.on_damage(Damage::kUniqueData, "the data of this node differs from that of the majority");
 }
 
 void DataComparison::RaiseAlarm(uint64_t member) {

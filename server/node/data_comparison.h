@@ -6,6 +6,10 @@
 //   * A member that starts with data compares itself with the others before it serves clients. If it differs, the process
 //     ends.
 //
+// With healing on, a member that FindOutvotedMember names is recorded as an incident instead. It ends, keeps its data aside and
+// is replaced. If another one differs before an operator has confirmed that, the majority may be copies of one bad store, and
+// the rules above apply.
+//
 // ComparisonOptions turn each of them on. One comparison has these steps:
 //   1. All members hash their data at the newest revision of the member that asks (hash_questions.h), at the same time.
 //      It asks those again that are behind or have restarted.
@@ -66,6 +70,9 @@ class DataComparison {
   void Finish();
   void JudgeOwn(const Round& round);
   void JudgeAll(Round round, const NewestRevisions& newest);
+  std::optional<uint64_t> FindReplaceable(const Round& round, const NewestRevisions& newest) const;
+  void RecordDifference(uint64_t member, const Round& round, absl::AnyInvocable<void(absl::Status)> done);
+  void LeaveIfRecorded();
   void RaiseAlarm(uint64_t member);
   void LogLeftOut(const Round& round) const;
   std::string HashText(const Round& round) const;
@@ -78,8 +85,10 @@ class DataComparison {
   const uint64_t self_;
   HashQuestions questions_;
   uint64_t last_number_;
-  bool is_due_ = false;          // but the pause after the last comparison is not over
-  MonotonicTime next_;           // regular comparison
+  bool is_due_ = false;  // but the pause after the last comparison is not over
+  MonotonicTime next_;   // regular comparison
+  MonotonicTime next_for_healing_;
+  bool has_left_ = false;
   MonotonicTime next_look_;      // for a compaction
   int64_t seen_compaction_ = 0;  // at the last look
   std::optional<Round> round_;   // the comparison in progress

@@ -1,6 +1,7 @@
 #include "server/node/different_members.h"
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 #include "raft/planted_bug.h"
@@ -27,6 +28,8 @@ void AddMinority(const std::map<Claim, std::vector<uint64_t>>& claims, size_t me
 
 std::set<uint64_t> FindDifferentMembers(const HashAnswers& answers, size_t members, const NewestRevisions& newest,
                                         const NodeMutants& mutants) {
+  const auto is_done = [](const auto& one) { return one.second.outcome == HashAnswer::Outcome::kDone; };
+  if (PLANTED(mutants.compare_needs_all) && std::cmp_less(std::ranges::count_if(answers, is_done), members)) return {};
   std::map<int64_t, std::map<uint32_t, std::vector<uint64_t>>> by_hash;  // by the compacted revision, then by the hash
   std::map<bool, std::vector<uint64_t>> by_progress;                     // true: it is ahead, which is impossible
   for (const auto& [member, answer] : answers) {
@@ -39,6 +42,25 @@ std::set<uint64_t> FindDifferentMembers(const HashAnswers& answers, size_t membe
   for (const auto& [compacted, hashes] : by_hash) AddMinority(hashes, members, different);
   AddMinority(by_progress, members, different);
   return different;
+}
+
+std::optional<uint64_t> FindOutvotedMember(const HashAnswers& answers, const std::vector<raft::NodeId>& voters,
+                                           const NewestRevisions& newest, const NodeMutants& mutants) {
+  HashAnswers done = answers;
+  std::erase_if(done, [](const auto& one) { return one.second.outcome != HashAnswer::Outcome::kDone; });
+  for (const auto& [suspect, own] : done) {
+    HashAnswers rest = done;
+    rest.erase(suspect);
+    if (!FindDifferentMembers(rest, rest.size(), newest, mutants).empty()) continue;
+    const auto against =
+        static_cast<size_t>(std::count_if(voters.begin(), voters.end(), [&, &own = own](raft::NodeId voter) {
+          const auto other = rest.find(voter.value);
+          return other != rest.end() && other->second.compacted == own.compacted && other->second.hash != own.hash;
+        }));
+    if (against >= 2 && against > voters.size() / 2) return suspect;
+    if (against > 0 && PLANTED(mutants.replace_without_majority)) return suspect;
+  }
+  return std::nullopt;
 }
 
 }  // namespace regent::server

@@ -10,7 +10,9 @@
 #include <cstdint>
 #include <limits>
 #include <map>
+#include <optional>
 #include <set>
+#include <vector>
 
 #include "server/replica/mutants.h"
 #include "server/replica/peer_note.h"
@@ -32,5 +34,9 @@ inline constexpr uint64_t kWholeCluster = 0;
 // `members`: the number of all members. `answers`: those with an outcome other than kDone are ignored.
 std::set<uint64_t> FindDifferentMembers(const HashAnswers& answers, size_t members, const NewestRevisions& newest,
                                         const NodeMutants& mutants = {});
+
+// The only member that differs, if at least two voters that are a majority agree with each other. nullopt: there is none.
+std::optional<uint64_t> FindOutvotedMember(const HashAnswers& answers, const std::vector<raft::NodeId>& voters,
+                                           const NewestRevisions& newest, const NodeMutants& mutants = {});
 
 }  // namespace regent::server

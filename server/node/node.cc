@@ -35,8 +35,13 @@ Node::Node(NodeSeams seams, NodeOptions options, NodeStart start)
                         proposer_.ProposeOwn(api::CompactionRequest{.revision = at}, 0, std::move(done));
                       }}),
       membership_(replica_, proposer_, std::move(start.named),
-                  {.on_changed = [this] { DecideLocal(); }, .leads = [this] { return leases_.keeper().leading(); }}),
-      space_alarm_(replica_, proposer_, membership_.reports),
+                  {.on_changed = [this] { DecideLocal(); },
+                   .leads = [this] { return leases_.keeper().leading(); },
+                   .problem = [this] { return scrub_.problem(); }}),
+      space_alarm_(replica_, proposer_, membership_.directory, membership_.reports),
+      space_keeper_(replica_, proposer_, membership_.directory, membership_.reports,
+                    [this] { return leases_.keeper().leading(); }),
+      scrub_(replica_, seams.seed, [this] { return membership_.CanLeaveForRepair(); }),
       comparison_(replica_, proposer_, reads_, membership_.directory, [this] { return leases_.keeper().leading(); }),
       zones_(replica_, proposer_, membership_.directory, [this] { return leases_.keeper().leading(); }),
       snapshots_(replica_, proposer_.random().Next(),
@@ -80,7 +85,6 @@ Replica::Events Node::MakeEvents() {
 
 void Node::Start(Loop::Task ready) {
   on_ready_ = std::move(ready);
-  seams_.metrics.server_quota_backend_bytes.Set(static_cast<double>(options_.quota_bytes));
   hub_.Start(seams_.state_machine.view());
   leases_.keeper().Start(seams_.state_machine.Leases());
   space_alarm_.OnAlarms();
@@ -100,6 +104,7 @@ void Node::Start(Loop::Task ready) {
   });
   seams_.raft_loop.Post([this] {
     compactor_.Start();
+    membership_.history.Start();
     replica_.driver.Start();
   });
 }
@@ -108,6 +113,8 @@ void Node::OnTick() {
   leases_.Tick();
   membership_.Tick();
   space_alarm_.Review();
+  space_keeper_.Tick();
+  scrub_.Tick();
   comparison_.Tick();
   zones_.Tick();
   snapshots_.Tick();

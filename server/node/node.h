@@ -32,7 +32,9 @@
 #include "server/node/lease_calls.h"
 #include "server/node/quorum_watch.h"
 #include "server/node/reads.h"
+#include "server/node/scrub.h"
 #include "server/node/space_alarm.h"
+#include "server/node/space_keeper.h"
 #include "server/replica/auto_compactor.h"
 #include "server/replica/command_format.h"
 #include "server/replica/peer_standing.h"
@@ -91,12 +93,13 @@ class Node final : public api::Backend {
   // member for the removal is answered now. It takes no part in elections any more.
   void OnRemoved();
   void SetSilent(bool silent) { replica_.driver.SetSilent(silent); }  // see RaftDriver; on the raft loop
-  // The newest configuration has no other voter. Call it before Start.
-  bool VotesAlone() const;
+  // This member becomes ready without any other. Call it before Start.
+  bool StartsAlone() const { return VotesAlone() && !membership_.history.awaits_reports(); }
   absl::Status CheckPeerFormat(raft::NodeId peer, uint8_t readable) const { return format_.CheckPeer(peer, readable); }
   PeerStanding StandingOf(raft::NodeId peer, uint8_t readable) const {
     return {directory().WasRemoved(peer.value), directory().ContinuedWithout(peer.value),
-            CheckPeerFormat(peer, readable)};
+            CheckPeerFormat(peer, readable), directory().IsRetired(peer.value),
+            membership_.history.active() && !HasLeader() && readable >= storage::kRepairsFormat};
   }
 
   const Directory& directory() const { return membership_.directory; }
@@ -113,6 +116,8 @@ class Node final : public api::Backend {
   void OnRole(const raft::RoleChange& change);
   void OnTermApplied(raft::RoleChange change);
   void DecideLocal();
+  bool VotesAlone() const;  // the newest configuration has no other voter
+  void OnCopyRequest(raft::NodeId from, const CopyRequest& request);
   void StopRaft(Loop::Task stopped);
   void StopApply(Loop::Task stopped);
 
@@ -134,6 +139,8 @@ class Node final : public api::Backend {
   AutoCompactor compactor_;
   Membership membership_;
   SpaceAlarm space_alarm_;
+  SpaceKeeper space_keeper_;
+  Scrub scrub_;
   DataComparison comparison_;
   KubernetesZones zones_;
   SnapshotExchange snapshots_;

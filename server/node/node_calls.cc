@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "api/contract/errors.h"
+#include "raft/configuration.h"
 #include "raft/planted_bug.h"
 #include "server/node/node.h"
 #include "storage/state/quota.h"
@@ -19,7 +20,7 @@ void Node::Propose(api::WriteRequest request, api::MonotonicTime deadline, api::
   // Writes that wait for disk space already take memory. Refuse further ones with the error that the alarm would give.
   if (replica_.log.waits_for_space() && storage::QuotaCost(request) > 0) return done(api::ErrNoSpace());
   const bool fills_disks = space_alarm_.disks_are_full() && storage::QuotaCost(request) > 0;
-  if (fills_disks || !storage::FitsQuota(request, replica_.applier.logical_bytes(), options_.quota_bytes)) {
+  if (fills_disks || !storage::FitsQuota(request, replica_.applier.logical_bytes(), directory().quota_bytes())) {
     return space_alarm_.Refuse(std::move(done));
   }
   deadline = replica_.Bounded(deadline);
@@ -46,7 +47,8 @@ void Node::Propose(api::WriteRequest request, api::MonotonicTime deadline, api::
 
 void Node::Reject(api::WriteRequest request, absl::Status why, absl::AnyInvocable<void(absl::Status)> done) {
   if (replica_.stopping.load(std::memory_order_relaxed)) return done(api::ErrStopped());
-  if (storage::FitsQuota(request, replica_.applier.logical_bytes(), options_.quota_bytes)) return done(std::move(why));
+  if (storage::FitsQuota(request, replica_.applier.logical_bytes(), directory().quota_bytes()))
+    return done(std::move(why));
   space_alarm_.Refuse(
       [done = std::move(done)](const absl::StatusOr<api::WriteResult>& result) mutable { done(result.status()); });
 }
@@ -137,7 +139,14 @@ void Node::MoveLeader(uint64_t target, api::Done<std::monostate> done) {
 }
 
 void Node::Step(raft::Message message) {
-  seams_.raft_loop.Post([this, message = std::move(message)]() mutable { replica_.driver.Step(std::move(message)); });
+  seams_.raft_loop.Post([this, message = std::move(message)]() mutable {
+    // Until its log is applied, a recovered member does not refuse the ones that it gave up. Its later term would disturb them.
+    if (!ready() && VotesAlone() && membership_.history.active() && message.term.value < replica_.driver.term() &&
+        !raft::IsMember(replica_.driver.configuration(), message.from)) {
+      return;
+    }
+    if (membership_.history.Admits(message)) replica_.driver.Step(std::move(message));
+  });
 }
 
 void Node::PeerGone(raft::NodeId peer) {
@@ -149,15 +158,27 @@ void Node::OnNote(raft::NodeId from, PeerNote note) {
     if (auto* writes = std::get_if<ForwardedWrites>(&note)) replica_.driver.OnForwarded(from, std::move(*writes));
     if (const auto* refused = std::get_if<WriteRefused>(&note)) replica_.driver.OnRefused(*refused);
     if (const auto* report = std::get_if<MemberReport>(&note)) {
-      membership_.reports.OnReport(from, *report);
+      membership_.OnReport(from, *report);
       space_alarm_.Review();
     }
     if (const auto* request = std::get_if<StopRequest>(&note)) membership_.stop_permission.OnRequest(from, *request);
     if (const auto* answer = std::get_if<StopAnswer>(&note)) membership_.stop_permission.OnAnswer(*answer);
+    if (const auto* request = std::get_if<CopyRequest>(&note)) OnCopyRequest(from, *request);
+    if (const auto* end = std::get_if<SnapshotEnd>(&note); end != nullptr && !end->installed) scrub_.Hurry();
     comparison_.OnNote(from, note);
     leases_.OnNote(from, note);
     snapshots_.OnNote(from, note);
   });
+}
+
+void Node::OnCopyRequest(raft::NodeId from, const CopyRequest& request) {
+  membership_.reports.OnWaiting(from, request.problem);
+  const std::shared_ptr<const std::vector<api::AlarmMember>> alarms = directory().alarms();
+  const bool may_differ = std::any_of(alarms->begin(), alarms->end(), [this](const api::AlarmMember& alarm) {
+    return alarm.alarm == api::AlarmType::kCorrupt &&
+           (alarm.member_id == options_.member_id || alarm.member_id == kWholeCluster);
+  });
+  if (!may_differ && scrub_.problem().empty() && !replica_.stopping.load()) snapshots_.OnCopyRequest(from, request);
 }
 
 void Node::OnLeftBehind(raft::NodeId by, raft::LogEnd continued_from) {
@@ -200,7 +221,7 @@ void Node::Status(api::Done<api::StatusResult> done) {
     done(api::StatusResult{.revision = view->revision(),
                            .db_size = kEmptyStoreBytes + view->logical_size(),
                            .db_size_in_use = kEmptyStoreBytes + view->logical_size_in_use(),
-                           .db_size_quota = options_.quota_bytes,
+                           .db_size_quota = directory().quota_bytes(),
                            .leader = driver.leader(),
                            .raft_index = std::max(known, applied),
                            .raft_applied_index = applied,

@@ -9,6 +9,7 @@
 #include "api/contract/hexadecimal.h"
 #include "api/contract/request_text.h"
 #include "glog/logging.h"
+#include "storage/cluster/cluster_rows.h"
 
 namespace regent::server {
 namespace {
@@ -33,7 +34,9 @@ void SpaceAlarm::Raise(std::vector<api::Done<api::WriteResult>> refused) {
   LOG(WARNING) << "no space for more data, raising the alarm NOSPACE";
   const api::AlarmRequest raise{.action = api::AlarmAction::kActivate,
                                 .member_id = replica_.options.member_id,
-                                .alarm = api::AlarmType::kNoSpace};
+                                .alarm = api::AlarmType::kNoSpace,
+                                .automatic = storage::IsHealingOn(*directory_.settings()) &&
+                                             replica_.applier.command_format() >= storage::kRepairsFormat};
   proposer_.ProposeOwn(raise, 0, [this](const absl::Status&) {
     raising_ = false;
     AnswerRefused();

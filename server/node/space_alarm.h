@@ -6,7 +6,7 @@
 //
 // Full disks do the same, whatever the quota says, but only when the voters with space are no majority: an alarm stops all
 // writes of the cluster. Until then, a leader with a full disk transfers its leadership. A voter that has not reported yet
-// counts as having space. The operator frees space and disarms the alarm.
+// counts as having space. With healing on, the alarm ends by itself (space_keeper.h); otherwise the operator disarms it.
 //
 // Owner: the raft loop, except where a function says otherwise.
 #pragma once
@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "api/service/backend.h"
+#include "server/members/directory.h"
 #include "server/members/member_reports.h"
 #include "server/replica/proposer.h"
 
@@ -23,8 +24,8 @@ namespace regent::server {
 
 class SpaceAlarm {
  public:
-  SpaceAlarm(Replica& replica, Proposer& proposer, MemberReports& reports)
-      : replica_(replica), proposer_(proposer), reports_(reports) {}
+  SpaceAlarm(Replica& replica, Proposer& proposer, const Directory& directory, MemberReports& reports)
+      : replica_(replica), proposer_(proposer), directory_(directory), reports_(reports) {}
 
   // Writes that add data must be refused before they reach the log. From any thread.
   bool disks_are_full() const { return disks_are_full_.load(std::memory_order_relaxed); }
@@ -45,6 +46,7 @@ class SpaceAlarm {
 
   Replica& replica_;
   Proposer& proposer_;
+  const Directory& directory_;
   MemberReports& reports_;
   std::atomic<bool> disks_are_full_{false};
   bool raised_for_disks_ = false;    // since they became full under this leader

@@ -17,12 +17,12 @@ std::string Advice(raft::NodeId member) {
 
 }  // namespace
 
-std::optional<Refusal> Copies::Judge(const Hello& hello, MonotonicTime now) {
+std::optional<Refusal> Copies::Judge(const Hello& hello, MonotonicTime now, bool may_be_outdated) {
   if (hello.process == 0) return std::nullopt;
   if (processes_.size() >= kProcessesMax && !processes_.contains(hello.from)) return std::nullopt;
   Process& known = processes_[hello.from];
   if (known.number == hello.process) return std::nullopt;
-  if (hello.last_index < known.applied) {
+  if (hello.last_index < known.applied && !may_be_outdated) {
     return Refusal{
         RefusalReason::kOlderCopy,
         absl::StrCat("the log of this process ends at index ", hello.last_index.value, ", but its member had ",

@@ -30,7 +30,8 @@ class Copies {
   static constexpr Duration kSilent = std::chrono::seconds(5);
 
   // Returns the refusal for the hello of a member, or nullopt to accept it. Accepts a process that sends no number.
-  std::optional<Refusal> Judge(const Hello& hello, MonotonicTime now);
+  // `may_be_outdated`: as in PeerStanding; rule 1 does not apply.
+  std::optional<Refusal> Judge(const Hello& hello, MonotonicTime now, bool may_be_outdated = false);
   void OnReport(raft::NodeId from, raft::Index applied, MonotonicTime now);
   // The member closed its connection.
   void OnGone(raft::NodeId from);

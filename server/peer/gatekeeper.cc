@@ -13,7 +13,7 @@ std::optional<Refusal> Gatekeeper::Judge(const Hello& hello, PeerStanding standi
   if (std::optional<Refusal> refusal = JudgeHello(own_, sender, hello)) return refusal;
   if (PLANTED(own_.mutants.second_life_heard)) return std::nullopt;
   if (std::optional<Refusal> refusal = incarnations_.Judge(hello)) return refusal;
-  return copies_.Judge(hello, now);
+  return copies_.Judge(hello, now, sender.standing.may_be_outdated);
 }
 
 Reaction Gatekeeper::OnRefused(raft::NodeId by, RefusalReason reason, bool has_leader, MonotonicTime now) {

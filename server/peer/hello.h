@@ -102,6 +102,7 @@ enum class RefusalReason : uint8_t {
   kOlderCopy = 11,      // the sender has an older copy of its member's data directory (copies.h)
   kOrigin = 12,         // the same cluster ID, but not the same restore
   kReplaced = 13,       // the sender has a successor (server/members/join_rules.h)
+  kRetired = 14,        // the sender was removed, and may join again with its key
 };
 
 struct Refusal {

@@ -48,6 +48,7 @@ absl::StatusOr<std::string> EncodeJoin(const JoinRequest& request) {
   AppendBytes(frame, request.zone);
   api::AppendVarint(frame, request.peer_urls.size());
   for (const std::string& url : request.peer_urls) AppendBytes(frame, url);
+  if (!request.problem.empty()) AppendBytes(frame, request.problem.substr(0, kProblemBytesMax));
   EndFrame(frame);
   return frame;
 }
@@ -63,6 +64,7 @@ absl::StatusOr<JoinRequest> DecodeJoin(std::string_view payload, const PeerMutan
     request.peer_urls.emplace_back(reader.Text());
   }
   if (reader.malformed()) return absl::InvalidArgumentError("truncated request to join");
+  if (!reader.rest().empty()) request.problem = reader.Text();
   const bool is_secret = request.secret.empty() || request.secret.size() == kJoinSecretBytes;
   if (!is_secret && !PLANTED(mutants.public_key_as_token)) {
     return absl::InvalidArgumentError("the request to join contains no valid token");

@@ -6,6 +6,7 @@
 //
 //   join       secret text, name text, zone text, URLs count, then each as text   a count is a varint; a text is its
 //                                                                                 length as a varint, then its bytes
+//              then, if a member asks for a repair, its problem as text. Earlier versions skip it
 //
 // Example: secret "0123456789abcdef", name "n2", no zone, URL "https://n2:2380":
 //   10 "0123456789abcdef"  02 "n2"  00  01 0f "https://n2:2380"

@@ -34,7 +34,9 @@ enum class NoteKind : uint8_t {
   kStopRequest = 10,
   kStopAnswer = 11,
   kHashQuestion = 12,
-  kHashAnswer = 13
+  kHashAnswer = 13,
+  kDetailedReport = 14,
+  kCopyRequest = 15
 };
 
 // ---- encoding ------------------------------------------------------------------------------------------------------
@@ -130,13 +132,32 @@ struct NoteWriter {
     for (const int64_t revision : {note.compacted, note.revision}) AppendSigned(out, revision);
   }
   void operator()(const MemberReport& note) const {
-    AppendEnum(out, NoteKind::kMemberReport);
+    AppendEnum(out, note.details.has_value() ? NoteKind::kDetailedReport : NoteKind::kMemberReport);
     for (const uint64_t number : {note.leader.value, note.last_term.value, note.last_index.value, note.applied.value,
                                   static_cast<uint64_t>(note.step.count())}) {
       AppendVarint(out, number);
     }
     AppendEnum(out, note.has_space);
     AppendEnum(out, note.stopping);
+    if (note.details.has_value()) Append(*note.details);
+  }
+  void Append(const ReportDetails& details) const {
+    for (const uint64_t number :
+         {details.applied.term.value, details.applied.index.value, details.receiver_applied.value})
+      AppendVarint(out, number);
+    AppendEnum(out, details.receiver_conflicts);
+    AppendEnum(out, details.outdated);
+    AppendVarint(out, details.silent.size());
+    for (const raft::NodeId id : details.silent) AppendVarint(out, id.value);
+    AppendSigned(out, details.quota_bytes);
+    for (const uint64_t number : {details.data_bytes, details.free_bytes, details.repairs}) AppendVarint(out, number);
+    AppendText(out, details.version);
+    AppendText(out, details.problem);
+  }
+  void operator()(const CopyRequest& note) const {
+    AppendEnum(out, NoteKind::kCopyRequest);
+    for (const uint64_t number : {note.base.term.value, note.base.index.value}) AppendVarint(out, number);
+    AppendText(out, note.problem);
   }
 };
 
@@ -212,12 +233,43 @@ struct NoteReader {
     bad = bad || value > kTimeMax;
     return std::chrono::microseconds(bad ? 0 : value);
   }
+  MemberReport Report() {
+    return {.leader = {Varint()},
+            .last_term = {Position()},
+            .last_index = {Position()},
+            .applied = {Position()},
+            .step = Time(),
+            .has_space = Flag(),
+            .stopping = Flag()};
+  }
+  MemberReport DetailedReport() {
+    MemberReport report = Report();
+    report.details = ReportDetails{.applied = {{Position()}, {Position()}},
+                                   .receiver_applied = {Position()},
+                                   .receiver_conflicts = Flag(),
+                                   .outdated = Flag(),
+                                   .silent = Members(),
+                                   .quota_bytes = Signed(),
+                                   .data_bytes = Position(),
+                                   .free_bytes = Position(),
+                                   .repairs = Varint(),
+                                   .version = Text(),
+                                   .problem = Text()};
+    return report;
+  }
+  std::vector<raft::NodeId> Members() {
+    std::vector<raft::NodeId> ids;
+    const uint64_t count = rest.Varint();
+    bad = failed() || count > rest.rest().size() || count > kTextsMax;
+    for (uint64_t i = 0; i < count && !bad; ++i) ids.push_back({Varint()});
+    return ids;
+  }
   bool failed() const { return bad || rest.malformed(); }
 };
 
 PeerNote ReadNote(NoteReader& reader) {
   // The elements of a braced list are evaluated in order.
-  switch (reader.EnumByte(NoteKind::kHashAnswer)) {
+  switch (reader.EnumByte(NoteKind::kCopyRequest)) {
     case NoteKind::kForwardedWrites:
       return ForwardedWrites{.commands = reader.Texts()};
     case NoteKind::kWriteRefused:
@@ -242,13 +294,11 @@ PeerNote ReadNote(NoteReader& reader) {
     case NoteKind::kSnapshotEnd:
       return SnapshotEnd{.number = reader.Varint(), .installed = reader.Flag()};
     case NoteKind::kMemberReport:
-      return MemberReport{.leader = {reader.Varint()},
-                          .last_term = {reader.Position()},
-                          .last_index = {reader.Position()},
-                          .applied = {reader.Position()},
-                          .step = reader.Time(),
-                          .has_space = reader.Flag(),
-                          .stopping = reader.Flag()};
+      return reader.Report();
+    case NoteKind::kDetailedReport:
+      return reader.DetailedReport();
+    case NoteKind::kCopyRequest:
+      return CopyRequest{.base = {{reader.Position()}, {reader.Position()}}, .problem = reader.Text()};
     case NoteKind::kStopRequest:
       return StopRequest{.number = reader.Varint()};
     case NoteKind::kStopAnswer:

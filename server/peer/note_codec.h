@@ -19,6 +19,10 @@
 //   stop answer       11: number:v yes:b
 //   hash question     12: number:v revision:s compacted:s
 //   hash answer       13: number:v outcome:b hash:v compacted:s revision:s
+//   detailed report   14: as 9, then applied_term:v applied_index:v receiver_applied:v receiver_conflicts:b outdated:b
+//                        count:v (silent:v)* quota:s data:v free:v repairs:v bytes:v version bytes:v problem
+//                        only members that read command format 3 know this note and the next one
+//   copy request      15: term:v index:v bytes:v problem
 //
 // Example: a write with the sequence number 300 was refused with Unavailable, "no": 02 ac 02 0e 02 6e 6f
 #pragma once

@@ -24,6 +24,7 @@ constexpr size_t kEarlyBytesMax = 1 << 20;
 constexpr size_t kFlushBytesMax = 1 << 20;
 constexpr Duration kLookUpTimeout = std::chrono::seconds(5);
 constexpr Duration kStable = std::chrono::seconds(1);  // a connection that lasted this long resets the back-off
+constexpr int kStrangerPauseMax = 20;                  // times the longest delay between attempts
 constexpr size_t kSaidMax = 20;
 constexpr int kPersistentFailures = 16;  // a refusal will probably persist: wait for the longest delay
 // between samples of the round-trip time, while messages are sent
@@ -122,6 +123,9 @@ void Outgoing::Forget() {
 void Outgoing::SetUrls(std::vector<PeerUrl> urls) {
   if (urls == urls_) return;
   urls_ = std::move(urls);
+  std::erase_if(strangers_, [this](const auto& stranger) {
+    return std::ranges::none_of(urls_, [&](const PeerUrl& one) { return ToText(one.address) == stranger.first; });
+  });
   // An open connection still leads to the peer, so it stays open. A pending attempt starts at once with the new URLs.
   if (phase_ == Phase::kWaiting) due_ = MonotonicTime();
 }
@@ -132,6 +136,12 @@ void Outgoing::Tick(MonotonicTime now) {
     handshake_growth_ = std::min(2 * handshake_growth_, kHandshakeGrowthMax);
   if (phase_ != Phase::kWaiting) return Fail("timed out", now);
   if (urls_.empty()) return;
+  if (const auto stranger = strangers_.find(ToText(url().address));
+      stranger != strangers_.end() && now < stranger->second.until) {
+    ++attempt_;
+    due_ = now + options_.retry_min;
+    return;
+  }
   if (!NeedsLookUp(url().address)) return Dial(url().address, now);
   phase_ = Phase::kLookingUp;
   due_ = now + kLookUpTimeout;
@@ -155,19 +165,13 @@ void Outgoing::OnAddresses(const std::string& host, const absl::StatusOr<std::ve
 void Outgoing::Dial(const SocketAddress& address, MonotonicTime now) {
   absl::StatusOr<OwnedFd> fd = BeginConnect(address);
   if (!fd.ok()) return Fail(std::string(fd.status().message()), now);
-  SslHandle ssl;
-  if (url().secure) {
-    if (!options_.tls.has_value()) return Fail("the URL requires TLS, but this member has no certificate", now);
-    absl::StatusOr<SslHandle> made = NewClientTls(*options_.tls, url().address.host);
-    if (!made.ok()) return Fail(std::string(made.status().message()), now);
-    ssl = *std::move(made);
-  }
+  if (url().secure && !options_.tls.has_value())
+    return Fail("the URL requires TLS, but this member has no certificate", now);
   Tune(fd->get(), options_.unconfirmed_max);
-  const int number = fd->get();
-  SetStream(*std::move(fd), std::move(ssl));
+  connecting_ = Connecting{*std::move(fd), url().secure, url().address.host};
   phase_ = Phase::kConnecting;
   due_ = now + options_.connect_timeout;
-  environment_.watch(number);
+  environment_.watch(connecting_->fd.get());
 }
 
 void Outgoing::SetStream(OwnedFd fd, SslHandle ssl) {
@@ -184,17 +188,18 @@ void Outgoing::OnReady(MonotonicTime now) {
 }
 
 void Outgoing::OnConnected(MonotonicTime now) {
-  int error = 0;
-  {
-    const MutexLock lock(mutex_);
-    sockaddr_storage peer{};
-    socklen_t size_bytes = sizeof peer;
-    local_host_ = LocalHost(stream_->fd());
-    error = ConnectError(stream_->fd());
-    // This is a stale event of an earlier socket with the same file descriptor: the connection is not established yet.
-    if (error == 0 && getpeername(stream_->fd(), reinterpret_cast<sockaddr*>(&peer), &size_bytes) != 0) return;
-  }
-  if (error != 0) return Fail("connect: " + SystemError(error), now);
+  const int fd = connecting_->fd.get();
+  if (const int error = ConnectError(fd); error != 0) return Fail("connect: " + SystemError(error), now);
+  sockaddr_storage peer{};
+  socklen_t size_bytes = sizeof peer;
+  // This is a stale event of an earlier socket with the same file descriptor: the connection is not established yet.
+  if (getpeername(fd, reinterpret_cast<sockaddr*>(&peer), &size_bytes) != 0) return;
+  // Only now, because it takes milliseconds, and a dead member is dialled several times a second.
+  absl::StatusOr<SslHandle> ssl = connecting_->secure ? NewClientTls(*options_.tls, connecting_->host) : SslHandle();
+  if (!ssl.ok()) return Fail(std::string(ssl.status().message()), now);
+  local_host_ = LocalHost(fd);
+  SetStream(std::move(connecting_->fd), *std::move(ssl));
+  connecting_.reset();
   phase_ = Phase::kHandshaking;
   due_ = now + handshake_growth_ * options_.connect_timeout;
 }
@@ -210,8 +215,15 @@ void Outgoing::Handshake(MonotonicTime now) {
   }
   if (progress == Progress::kWait) return;
   if (progress != Progress::kDone) return Fail("TLS: " + error, now);
-  if (!IsPeers(key)) return Fail("the process at this address does not have the member's key; nothing was sent", now);
-  Greet(now);
+  if (IsPeers(key)) {
+    strangers_.erase(ToText(url().address));
+    return Greet(now);
+  }
+  // A machine that has inherited the address of dead members would spend its CPU on handshakes. A name may have more addresses.
+  Stranger& stranger = strangers_[ToText(url().address)];
+  stranger.pause = std::clamp(2 * stranger.pause, options_.retry_max, kStrangerPauseMax * options_.retry_max);
+  if (!NeedsLookUp(url().address)) stranger.until = now + stranger.pause;
+  Fail("the process at this address does not have the member's key; nothing was sent", now);
 }
 
 bool Outgoing::IsPeers(const std::string& key) const {
@@ -324,6 +336,7 @@ void Outgoing::Fail(const std::string& why, MonotonicTime now) {
     command_format_.reset();
     stream_.reset();
   }
+  connecting_.reset();
   if (was_open) {
     metrics_.disconnected.Increment();
     SetActive(false);

@@ -15,6 +15,7 @@
 #include <atomic>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -75,6 +76,15 @@ class Outgoing {
 
  private:
   enum class Phase : uint8_t { kWaiting, kLookingUp, kConnecting, kHandshaking, kGreeting, kOpen };
+  struct Stranger {  // another key has answered at an address
+    Duration pause{0};
+    MonotonicTime until;
+  };
+  struct Connecting {
+    OwnedFd fd;
+    bool secure = false;
+    std::string host;
+  };
 
   void Dial(const SocketAddress& address, MonotonicTime now);
   void SetStream(OwnedFd fd, SslHandle ssl);
@@ -107,7 +117,9 @@ class Outgoing {
   // Owned by the transport's thread:
   std::vector<PeerUrl> urls_;
   Phase phase_ = Phase::kWaiting;
-  MonotonicTime due_;  // time of the next attempt, or deadline of the current one
+  std::optional<Connecting> connecting_;       // in Phase::kConnecting
+  std::map<std::string, Stranger> strangers_;  // by address
+  MonotonicTime due_;                          // time of the next attempt, or deadline of the current one
   uint64_t attempt_ = 0;
   int failures_ = 0;  // consecutive
   int handshake_growth_ = 1;

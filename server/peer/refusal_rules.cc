@@ -41,6 +41,8 @@ std::optional<Refusal> JudgeHello(const OwnFacts& own, const KnownSender& sender
         RefusalReason::kReplaced,
         "this machine has joined the cluster again since this data was written: its data directory is an older copy"};
   }
+  if (sender.standing.retired)
+    return Refusal{RefusalReason::kRetired, "the cluster retired the member while it was away"};
   // Before the next rule, because the key of a removed member is no longer listed.
   if (sender.standing.removed) return Refusal{RefusalReason::kRemoved, "the member was removed from the cluster"};
   if (sender.key == KeyMatch::kUnknownMember || sender.key == KeyMatch::kKeyOfAnother) {
@@ -57,6 +59,8 @@ Reaction OnRefusal(const OwnFacts& own, const Situation& situation, RefusalReaso
       // This member may have been removed while it did not run, so that its own log does not say so. But if it follows a
       // leader, its cluster has not removed it. The refusal then comes from a member that left by --force-new-cluster.
       return situation.has_leader ? Reaction::kIgnore : Reaction::kLeave;
+    case RefusalReason::kRetired:
+      return situation.has_leader ? Reaction::kIgnore : Reaction::kReturn;
     case RefusalReason::kForgot:
       // Restoring the same data twice gives the same origin. Neither side can tell which of them the operator wants.
       return own.restored && !PLANTED(own.mutants.former_cluster_believed) ? Reaction::kShun : Reaction::kFail;

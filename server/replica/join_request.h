@@ -18,6 +18,7 @@ struct JoinRequest {
   std::string name;
   std::string zone;  // empty: unknown
   std::vector<std::string> peer_urls;
+  std::string problem;  // why a member asks for a new ID
 };
 
 struct JoinAnswer {

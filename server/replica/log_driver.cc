@@ -203,7 +203,13 @@ void LogDriver::FreeSpace(Loop::Task done) {
 
 void LogDriver::MeasureSpace() {
   const std::shared_ptr<storage::EngineSpace> space = store_.space();
-  const auto measure = [&space] { return space == nullptr ? INT64_MAX : space->Measure().spare_bytes; };
+  const auto measure = [this, &space] {
+    if (space == nullptr) return INT64_MAX;
+    const storage::EngineSpace::Use use = space->Measure();
+    store_bytes_.store(use.file_bytes);
+    free_bytes_.store(use.free_bytes);
+    return use.spare_bytes;
+  };
   const int64_t wanted = store_fits_ ? 0 : kSpareBytesAfterLow;
   int64_t spare = measure();
   if (spare < wanted || room_low_) {

@@ -78,6 +78,9 @@ class LogDriver {
   bool room_low() const { return room_low_.load(); }
   // The disk is full, and the outstanding step waits for space.
   bool waits_for_space() const { return waits_for_space_.load(); }
+  // As last measured; 0 if the store has no disk.
+  uint64_t store_bytes() const { return store_bytes_.load(); }
+  uint64_t free_bytes() const { return free_bytes_.load(); }
 
  private:
   void WriteNow(raft::StepId step, std::optional<raft::HardState> hard_state, std::vector<raft::Entry> entries);
@@ -106,6 +109,7 @@ class LogDriver {
   std::atomic<bool> waits_for_space_{false};
   std::atomic<uint64_t> held_above_{kNothingHeld};
   std::atomic<uint64_t> committed_{0};
+  std::atomic<uint64_t> store_bytes_{0}, free_bytes_{0};
   std::atomic<bool> commit_awaited_{false};  // the log is idle, and its mark can say "all committed" once that is so
 
   // Owned by the log loop:

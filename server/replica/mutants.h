@@ -32,6 +32,16 @@ struct NodeMutants {
   bool accept_copied_machine = false;           // a node joins although another member has its key
   bool give_up_newer_log = false;               // a member that was left behind discards entries that the others lack
   bool compare_across_compactions = false;      // the hashes of members with different compactions are compared
+  bool vote_below_applied = false;              // a log that lacks an applied entry can be elected
+  bool vote_before_reports = false;             // a voter that starts does not wait for the reports of the others
+  bool vote_when_outdated = false;              // a member votes although it knows that its disk went back in time
+  bool overwrite_conflict = false;  // a member whose applied entries the cluster has lost is treated like any other
+  bool copy_behind_log = false;     // a copied store may end before the log begins
+  bool copy_drops_log = false;      // a copied store always replaces the log, with the entries that it has acknowledged
+  bool copy_keeps_other_log = false;      // the log stays although it lacks the last entry of the copied store
+  bool replace_without_majority = false;  // a member whose data differs is replaced on the word of one other
+  bool compare_needs_all = false;         // a comparison finds nothing unless all members answer
+  bool refuse_successor = false;          // a member with damaged data gets no new ID
   VotersMutants voters;
   raft::CoreMutants core;
   WatchMutants watch;

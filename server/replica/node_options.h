@@ -21,6 +21,7 @@
 #include "server/runtime/metrics.h"
 #include "server/runtime/response_memory.h"
 #include "server/watch/watch_hub.h"
+#include "storage/disk/applied_file.h"
 #include "storage/disk/reserve_file.h"
 #include "storage/log/log_store.h"
 #include "storage/state/state_machine.h"
@@ -32,6 +33,14 @@ struct ComparisonOptions {
   Duration interval{0};             // the leader compares all members this often; 0: never
   Duration compaction_interval{0};  // it looks this often for a new compaction, and then compares; 0: never
   bool at_start = false;            // a member that starts with data compares itself before it serves clients
+  Duration healing_interval{0};     // instead of an `interval` of 0, while healing is on
+};
+
+// Why a running node must give up its data, or a part of it.
+enum class Damage : uint8_t {
+  kStore,
+  kLog,
+  kUniqueData,  // it contradicts that of the cluster. The node must not answer another request
 };
 
 struct NodeOptions {
@@ -51,6 +60,9 @@ struct NodeOptions {
   // The members of the cluster that this member joins, as the others reported them. Empty if log and store know the
   // members, or if this member is alone.
   std::vector<api::Member> joining;
+  std::vector<storage::AppliedEntry> applied;  // what save_applied has stored before this start
+  uint64_t repairs = 0;                        // of this node in a row (server/start/repair.h)
+  int64_t repaired_at = 0;                     // Unix seconds
 
   std::chrono::milliseconds heartbeat_interval{100};
   std::chrono::milliseconds election_timeout{1000};
@@ -63,12 +75,14 @@ struct NodeOptions {
   size_t proposals_waiting_bytes_max = 256 << 20;           // of their commands, and again of those without a leader
   uint64_t unapplied_entries_max = 5'000;  // committed but not applied; beyond it, proposals are refused
   int64_t quota_bytes = 0;                 // the state machine's quota; 0 or less: none
+  bool quota_is_default = false;           // as in storage::StateMachineOptions
 
   Duration slow_request = std::chrono::milliseconds(100);  // slower requests are logged (slow_requests.h)
 
   Duration disk_stall_max = std::chrono::seconds(20);  // a log write that takes longer ends the process
   size_t lease_revokes_max = 32;                       // leases revoked by one command
   ComparisonOptions comparison;
+  Duration scrub_interval{0};  // server/node/scrub.h; 0: never
   std::shared_ptr<ResponseMemory> response_memory = std::make_shared<ResponseMemory>();
 
   // Each struct is defined beside the class that it configures.
@@ -100,12 +114,20 @@ struct NodeOptions {
   // On the apply loop: the cluster knows this member with another data directory, which was lost. The new one lacks the
   // votes and entries that the member had acknowledged, so the process must end at once.
   std::function<void()> on_forgot;
+  // On the background pool, one call at a time: makes the entries durable for the next start. May be null.
+  std::function<void(const std::vector<storage::AppliedEntry>&)> save_applied;
+  // On the apply loop: writes the small files of the data directory again if they are damaged. DataLoss: the store is
+  // damaged. May be null.
+  std::function<absl::Status()> mend_files;
+  // On the raft loop, once: this process should end, so that the next start repairs the node. May be null.
+  std::function<void(Damage, const std::string& what)> on_damage;
   // The disk failed or broke a guarantee. This must end the process with a non-zero status. If it returns, the node
   // acknowledges nothing any more.
   std::function<void(const std::string& why)> on_fatal;
 
   NodeMutants mutants;
 
+  int64_t UnixSeconds() const { return unix_seconds ? static_cast<int64_t>(unix_seconds()) : 0; }
   // As etcd's request timeout: kRequestTimeoutBase and two election timeouts.
   Duration request_timeout() const { return api::kRequestTimeoutBase + 2 * election_timeout; }
   // In seconds; a shorter TTL is raised to it.

@@ -9,6 +9,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -87,6 +88,26 @@ struct SnapshotEnd {
   bool operator==(const SnapshotEnd&) const = default;
 };
 
+// The part of a report that only members know which read command format 3.
+struct ReportDetails {
+  // For server/members/history_guard.h:
+  raft::LogEnd applied;          // the newest entry that any process of the sender has applied
+  raft::Index receiver_applied;  // the same of the receiver, as far as the sender knows
+  bool receiver_conflicts =
+      false;              // the sender leads, and the cluster has recorded that it lost the receiver's entries
+  bool outdated = false;  // the sender's disk went back in time
+
+  std::vector<raft::NodeId> silent;  // the members from which it gets no reports
+  int64_t quota_bytes = 0;           // 0 or less: none
+  uint64_t data_bytes = 0;           // of the store's files
+  uint64_t free_bytes = 0;           // on their disk; 0: unknown
+  uint64_t repairs = 0;              // in a row, the last one within a day
+  std::string version;
+  std::string problem;  // damage that it has found; empty: none
+  bool operator==(const ReportDetails&) const = default;
+};
+inline constexpr size_t kProblemBytesMax = 500;
+
 // To every other member, at regular intervals: the state of the sender (server/members/member_reports.h). Members that
 // read only command format 1 do not know this note and would close the connection.
 struct MemberReport {
@@ -97,6 +118,7 @@ struct MemberReport {
   std::chrono::microseconds step{0};  // median time to make a write durable; 0: it has written nothing lately
   bool has_space = true;              // on its disk
   bool stopping = false;              // it is about to stop
+  std::optional<ReportDetails> details = std::nullopt;
   bool operator==(const MemberReport&) const = default;
 };
 
@@ -136,8 +158,15 @@ struct HashAnswer {
   bool operator==(const HashAnswer&) const = default;
 };
 
+// To any member that reads command format 3, from a process whose store is damaged (store_copy.h). The reply is an offer.
+struct CopyRequest {
+  raft::LogEnd base;  // the sender's log begins after this entry, which is committed
+  std::string problem;
+  bool operator==(const CopyRequest&) const = default;
+};
+
 using PeerNote =
     std::variant<ForwardedWrites, WriteRefused, LeaseQuestion, LeaseAnswer, SnapshotOffer, SnapshotFetch, SnapshotPiece,
-                 SnapshotEnd, MemberReport, StopRequest, StopAnswer, HashQuestion, HashAnswer>;
+                 SnapshotEnd, MemberReport, StopRequest, StopAnswer, HashQuestion, HashAnswer, CopyRequest>;
 
 }  // namespace regent::server

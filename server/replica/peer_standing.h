@@ -12,6 +12,10 @@ struct PeerStanding {
   bool removed = false;
   std::optional<raft::LogEnd> continued_without;  // `regent recover` removed it, and continued from this entry
   absl::Status format;                            // an error if it cannot read the cluster's commands
+  bool retired = false;                           // it was removed, and may join again with its key
+  // If its data directory is an older copy, it may be needed for the next election, and knows how to take part
+  // (server/members/history_guard.h).
+  bool may_be_outdated = false;
 };
 
 }  // namespace regent::server

@@ -87,6 +87,10 @@ class RaftDriver {
   void Step(raft::Message message);
   // While silent, this member neither votes nor acknowledges entries, and ignores messages.
   void SetSilent(bool silent) { silent_ = silent; }
+  // As in raft::Core. Both take effect with the next turn.
+  void SetFloor(raft::LogEnd floor) { core_.SetFloor(floor); }
+  void LearnCommitted(raft::LogEnd entry) { core_.LearnCommitted(entry); }
+  bool Contradicts(const raft::Message& message) const { return core_.Contradicts(message); }
   void PeerGone(raft::NodeId peer);
   void OnForwarded(raft::NodeId from, ForwardedWrites writes);
   void OnRefused(const WriteRefused& refused);
@@ -121,6 +125,7 @@ class RaftDriver {
   };
   Position persisted() const { return PositionOf(core_.persisted_index()); }  // the last entry that is durable here
   Position committed() const { return PositionOf(core_.commit()); }
+  Position applied() const { return PositionOf(core_.applied()); }
   std::chrono::microseconds StepMedian() { return step_times_.Median(loop_.Now()); }
 
   uint64_t commit() const { return commit_.load(std::memory_order_relaxed); }

@@ -28,6 +28,7 @@ constexpr auto kKinds = std::to_array<std::string_view>({"Put",
                                                          "TokenCreate",
                                                          "TokensRevoke",
                                                          "Recovery",
+                                                         "Incident",
                                                          /*reads*/ "Range",
                                                          "ReadonlyTxn"});
 static_assert(kKinds.size() == kReadTxnKind + 1);

@@ -1,9 +1,11 @@
 #include "server/replica/snapshot_exchange.h"
 
+#include <algorithm>
 #include <utility>
 #include <variant>
 
 #include "glog/logging.h"
+#include "raft/planted_bug.h"
 
 namespace regent::server {
 namespace {
@@ -26,7 +28,12 @@ SnapshotExchange::SnapshotExchange(Replica& replica, uint64_t seed,
               {.applied = [this] { return replica_.applier.applied(); },
                .report = [this](raft::NodeId peer, raft::Term term, bool sent,
                                 raft::Index index) { replica_.driver.SnapshotReported(peer, term, sent, index); },
-               .hold_log = [this](std::optional<raft::Index> above) { replica_.log.Hold(above); }}),
+               .hold_log = [this](std::optional<raft::Index> above) { Hold(0, above); }}),
+      copies_(SnapshotSeamsOf(replica.seams), replica.seams.state_machine, replica.options.snapshots,
+              seed ^ (uint64_t{1} << 63),
+              {.applied = [this] { return replica_.applier.applied(); },
+               .report = [](raft::NodeId, raft::Term, bool, raft::Index) {},
+               .hold_log = [this](std::optional<raft::Index> above) { Hold(1, above); }}),
       receiver_({replica.options.member_id}, SnapshotSeamsOf(replica.seams), replica.options.snapshots,
                 replica.options.mutants,
                 {.wanted = [this](raft::Index index) { return index.value > replica_.driver.commit(); },
@@ -34,13 +41,31 @@ SnapshotExchange::SnapshotExchange(Replica& replica, uint64_t seed,
 
 void SnapshotExchange::OnNote(raft::NodeId from, PeerNote& note) {
   if (auto* offer = std::get_if<SnapshotOffer>(&note)) receiver_.OnOffer(from, std::move(*offer));
-  if (const auto* fetch = std::get_if<SnapshotFetch>(&note)) sender_.OnFetch(from, *fetch);
   if (auto* piece = std::get_if<SnapshotPiece>(&note)) receiver_.OnPiece(from, std::move(*piece));
-  if (const auto* end = std::get_if<SnapshotEnd>(&note)) sender_.OnEnd(from, *end);
+  for (SnapshotSender* sender : {&sender_, &copies_}) {
+    if (const auto* fetch = std::get_if<SnapshotFetch>(&note)) sender->OnFetch(from, *fetch);
+    if (const auto* end = std::get_if<SnapshotEnd>(&note)) sender->OnEnd(from, *end);
+  }
+}
+
+// Without a leader, only the request tells this member that the entry is committed. A repeated one finds it applied.
+void SnapshotExchange::OnCopyRequest(raft::NodeId from, const CopyRequest& request) {
+  replica_.driver.LearnCommitted(request.base);
+  replica_.driver.Turn();
+  const bool reaches =
+      replica_.applier.applied() >= request.base.index || PLANTED(replica_.options.mutants.copy_behind_log);
+  if (reaches && !copies_.SendsTo(from)) copies_.Request({.to = from, .term = {replica_.driver.term()}});
+}
+
+void SnapshotExchange::Hold(size_t sender, std::optional<raft::Index> above) {
+  held_above_[sender] = above;
+  const auto& [first, second] = held_above_;
+  replica_.log.Hold(first.has_value() && second.has_value() ? std::min(first, second) : std::max(first, second));
 }
 
 void SnapshotExchange::Tick() {
   sender_.Tick();
+  copies_.Tick();
   receiver_.Tick();
   StepArrived();
 }

@@ -1,9 +1,10 @@
 // Snapshots between members: sending them to members that are too far behind for the log, receiving one, and replacing
-// this member's log and store with it.
+// this member's log and store with it. Every member also sends copies to members whose store is damaged (store_copy.h).
 //
 // Owner: the raft loop.
 #pragma once
 
+#include <array>
 #include <functional>
 #include <optional>
 #include <vector>
@@ -29,8 +30,10 @@ class SnapshotExchange {
   void OnNote(raft::NodeId from, PeerNote& note);
   void Tick();
   void StopSending() { sender_.Stop(); }  // call it when this member no longer leads
+  void OnCopyRequest(raft::NodeId from, const CopyRequest& request);
 
  private:
+  void Hold(size_t sender, std::optional<raft::Index> above);
   void OnArrived(raft::Message message);
   void StepArrived();
   void RemoveReplacedLater();
@@ -38,6 +41,8 @@ class SnapshotExchange {
   Replica& replica_;
   const std::function<void(const std::vector<storage::LeaseInfo>&)> on_replaced_;
   SnapshotSender sender_;
+  SnapshotSender copies_;                                 // independent of the role
+  std::array<std::optional<raft::Index>, 2> held_above_;  // by these two
   SnapshotReceiver receiver_;
   std::optional<raft::Message> arrived_;  // waits for the end of a durable step
   bool installing_ = false;

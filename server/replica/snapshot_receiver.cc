@@ -11,6 +11,7 @@ namespace regent::server {
 namespace {
 
 constexpr Duration kRequestAgain = std::chrono::seconds(1);
+constexpr Duration kStillChecking = std::chrono::seconds(3);
 constexpr Duration kProgressTimeout = std::chrono::seconds(30);  // without any progress
 
 }  // namespace
@@ -35,7 +36,7 @@ void SnapshotReceiver::OnOffer(raft::NodeId from, SnapshotOffer offer) {
     return;
   }
   const MonotonicTime now = seams_.raft_loop.Now();
-  if (reception_.has_value()) End(false);
+  if (reception_.has_value()) End(false, Sender::kNotTold);
   reception_.emplace(Reception{.from = from, .offer = std::move(offer), .begun = now, .asked = now, .progress = now});
   seams_.metrics.network_snapshot_receive_inflights_total.With({Hexadecimal(from.value)}).Add(1);
   LOG(INFO) << "receiving a snapshot" << Field("index", reception_->offer.facts.index.value)
@@ -96,12 +97,13 @@ void SnapshotReceiver::OnWritten(uint64_t number, const absl::Status& status, si
 }
 
 void SnapshotReceiver::Complete() {
+  reception_->checking = true;
   reception_->writing = true;
   seams_.background.Post([this, number = reception_->offer.number, facts = reception_->offer.facts] {
     const absl::Status kept = seams_.snapshots->KeepReceived(facts);
     seams_.raft_loop.Post([this, number, kept] {
       if (!Runs(number)) return;
-      reception_->writing = false;
+      reception_->writing = reception_->checking = false;
       if (!kept.ok()) return GiveUp(kept);
       reception_->arrived = true;
       const SnapshotOffer& offer = reception_->offer;
@@ -119,12 +121,15 @@ void SnapshotReceiver::OnInstalled(bool installed) {
   if (!reception_.has_value() || !reception_->arrived) return;
   LOG(INFO) << (installed ? "snapshot installed" : "snapshot not installed: it is no longer needed")
             << Field("index", reception_->offer.facts.index.value);
-  seams_.transport.Tell(reception_->from, SnapshotEnd{.number = reception_->offer.number, .installed = installed});
-  End(installed);
+  End(installed, Sender::kTold);
   DeleteRemains();
 }
 
-void SnapshotReceiver::End(bool installed) {
+void SnapshotReceiver::Release() { End(true, Sender::kTold); }
+
+void SnapshotReceiver::End(bool installed, Sender sender) {
+  if (sender == Sender::kTold)
+    seams_.transport.Tell(reception_->from, SnapshotEnd{.number = reception_->offer.number, .installed = installed});
   Metrics& metrics = seams_.metrics;
   const std::string from = Hexadecimal(reception_->from.value);
   metrics.network_snapshot_receive_inflights_total.With({from}).Add(-1);
@@ -140,8 +145,7 @@ void SnapshotReceiver::End(bool installed) {
 
 void SnapshotReceiver::GiveUp(const absl::Status& why) {
   LOG(WARNING) << "giving up on receiving a snapshot" << Field("error", std::string(why.message()));
-  seams_.transport.Tell(reception_->from, SnapshotEnd{.number = reception_->offer.number, .installed = false});
-  End(false);
+  End(false, Sender::kTold);
   DeleteRemains();
 }
 
@@ -163,8 +167,14 @@ void SnapshotReceiver::DeleteRemains() {
 }
 
 void SnapshotReceiver::Tick() {
-  if (!reception_.has_value() || reception_->writing || reception_->arrived) return;
+  if (!reception_.has_value()) return;
   const MonotonicTime now = seams_.raft_loop.Now();
+  // Checking a large snapshot takes longer than the sender waits, and it must keep the later entries meanwhile.
+  if (reception_->checking && now - reception_->asked >= kStillChecking) {
+    reception_->asked = now;
+    seams_.transport.Tell(reception_->from, SnapshotFetch{.number = reception_->offer.number});
+  }
+  if (reception_->writing || reception_->arrived) return;
   if (now - reception_->progress >= kProgressTimeout)
     return GiveUp(absl::DeadlineExceededError("the sender has stopped sending data"));
   if (now - reception_->asked >= kRequestAgain) Ask();

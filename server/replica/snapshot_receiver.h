@@ -32,9 +32,12 @@ class SnapshotReceiver {
   void OnPiece(raft::NodeId from, SnapshotPiece piece);
   // Reports whether the snapshot that arrived was installed.
   void OnInstalled(bool installed);
+  // Ends the transfer of the snapshot that arrived, and leaves its files to the caller.
+  void Release();
   void Tick();
 
   uint64_t bytes_received() const { return bytes_received_; }
+  bool busy() const { return reception_.has_value() || deleting_; }
 
  private:
   struct Reception {
@@ -43,6 +46,7 @@ class SnapshotReceiver {
     std::shared_ptr<storage::SnapshotWriter> writer;  // null: not created yet
     bool writing = false;                             // a job on the background pool uses it
     bool arrived = false;
+    bool checking = false;  // it is complete, and a job reads it
     MonotonicTime begun;
     MonotonicTime asked;
     MonotonicTime progress;
@@ -54,7 +58,8 @@ class SnapshotReceiver {
   void OnWritten(uint64_t number, const absl::Status& status, size_t bytes);
   void Complete();
   void GiveUp(const absl::Status& why);
-  void End(bool installed);
+  enum class Sender : uint8_t { kTold, kNotTold };
+  void End(bool installed, Sender sender);
   void DeleteRemains();
   bool Runs(uint64_t number) const { return reception_.has_value() && reception_->offer.number == number; }
 

@@ -42,6 +42,7 @@ class SnapshotSender {
 
   // The core wants this member to get a snapshot. This starts when the member is connected and a transfer slot is free.
   void Request(const raft::SnapshotToSend& wanted);
+  bool SendsTo(raft::NodeId peer) const { return transfers_.contains(peer); }
   void OnFetch(raft::NodeId from, const SnapshotFetch& fetch);
   void OnEnd(raft::NodeId from, const SnapshotEnd& end);
   void Tick();

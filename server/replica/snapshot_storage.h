@@ -15,6 +15,7 @@
 #include "server/replica/transport.h"
 #include "server/runtime/loop.h"
 #include "server/runtime/metrics.h"
+#include "storage/disk/file_check.h"
 #include "storage/disk/files.h"
 #include "storage/engine/engine.h"
 #include "storage/state/snapshot.h"
@@ -30,8 +31,11 @@ class SnapshotStorage {
   virtual std::string OutgoingFolder(uint64_t number) const = 0;
   virtual std::string ReceivingFolder() const = 0;
 
-  // ReceivingFolder() is complete: opens it, compares it with `expected`, and durably renames it to `received`.
-  // DataLoss if it differs. On the background pool.
+  // A check of the checkpoint in this folder. Null: the engine has none. From any thread.
+  virtual std::unique_ptr<storage::FileCheck> Check(const std::string& /*folder*/) { return nullptr; }
+
+  // ReceivingFolder() is complete: checks it, compares it with `expected`, and durably renames it to `received`.
+  // DataLoss if it is damaged or differs. On the background pool.
   virtual absl::Status KeepReceived(const storage::SnapshotFacts& expected) = 0;
 
   // Deletes a received snapshot that will not be installed, complete or not. On the background pool.

@@ -65,6 +65,15 @@ struct Metrics {
                                "How often this node's data was replaced, each time within a day of the one before."};
   Single<Gauge> regent_last_repair_timestamp_seconds{registry, "regent_last_repair_timestamp_seconds",
                                                      "When this node's data was last replaced; 0: never."};
+  Family<Gauge> regent_member_repairs{registry,
+                                      "regent_member_repairs",
+                                      "Repairs of each member in a row, if the last one was within a day.",
+                                      {"member"}};
+  Family<Gauge> regent_incidents{registry,
+                                 "regent_incidents",
+                                 "Lost writes (loss) and different data (difference) that wait for regent confirm.",
+                                 {"kind"}};
+  Single<Counter> regent_scrubs_total{registry, "regent_scrubs_total", "Scrubs of this node that found no damage."};
   Family<Gauge> regent_members{registry, "regent_members", "Members, by role and state.", {"role", "state"}};
   Family<Gauge> regent_member_silence_seconds{
       registry, "regent_member_silence_seconds", "How long ago this member heard from each other one.", {"member"}};

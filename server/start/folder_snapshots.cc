@@ -40,6 +40,7 @@ absl::StatusOr<std::shared_ptr<storage::Engine>> FolderSnapshots::FinishInstall(
 }
 
 absl::Status FolderSnapshots::KeepReceived(const storage::SnapshotFacts& expected) {
+  if (const auto check = Check(ReceivingFolder())) REGENT_RETURN_IF_ERROR(storage::Finish(*check));
   {
     REGENT_ASSIGN_OR_RETURN(const std::shared_ptr<storage::Engine> engine, open_engine_(ReceivingFolder(), 0));
     REGENT_ASSIGN_OR_RETURN(const storage::SnapshotFacts facts, storage::ReadSnapshotFacts(*engine));

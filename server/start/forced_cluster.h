@@ -27,12 +27,11 @@
 
 #include "absl/status/statusor.h"
 #include "api/contract/requests.h"
+#include "server/members/bootstrap.h"
 #include "storage/log/log_store.h"
 #include "storage/state/state_machine.h"
 
 namespace regent::server {
-
-inline constexpr int64_t kRevisionsSkipped = 1'000'000'000;
 
 // What `regent recover` adds.
 struct Recovery {

@@ -14,6 +14,7 @@
 #include "storage/disk/formats.h"
 #include "storage/disk/hex.h"
 #include "storage/disk/layout.h"
+#include "storage/disk/sync_ancestors.h"
 
 namespace regent::server {
 namespace {
@@ -66,6 +67,7 @@ absl::Status WriteCopy(storage::Files& files, const CopyPlace& place, const std:
   if (storage::PeekCheckedFile(files, place.folder, place.name).value_or(std::nullopt) == lines)
     return absl::OkStatus();
   REGENT_RETURN_IF_ERROR(files.CreateFolder(place.folder));
+  storage::SyncAncestors(files, place.folder);
   return storage::ReplaceCheckedFile(files, place.folder, place.name, lines);
 }
 

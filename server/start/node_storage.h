@@ -10,6 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "server/config/settings.h"
+#include "server/peer/peer_url.h"
 #include "server/runtime/clock.h"
 #include "server/runtime/metrics.h"
 #include "server/start/folder_snapshots.h"
@@ -51,6 +52,8 @@ struct StorageParts {
   std::function<void()> on_locked = [] {};  // the data directory belongs to this process from now on
   AskMember ask_member = nullptr;           // null: over the network
   std::function<double()> unix_seconds = UnixSeconds;
+  CheckStore check_store = nullptr;
+  std::vector<PeerUrl> peer_addresses = {};  // bound, for a copy of the store; the start leaves them open
 };
 
 // Carries out the steps of plan.h until the node can run. `seed` must be random: the log and the incarnation use it.

@@ -46,8 +46,7 @@ std::string Describe(const std::vector<api::Member>& members) {
 
 }  // namespace
 
-absl::Status OpenData(const StorageParts& parts, const std::vector<api::Member>& first_members, uint64_t seed,
-                      Metrics& metrics, NodeStorage& opened) {
+absl::Status OpenLog(const StorageParts& parts, uint64_t seed, Metrics& metrics, NodeStorage& opened) {
   storage::Files& files = *opened.files;
   storage::DataFolder& folder = *opened.folder;
   REGENT_RETURN_IF_ERROR(folder.Claim(opened.facts));
@@ -65,10 +64,17 @@ absl::Status OpenData(const StorageParts& parts, const std::vector<api::Member>&
                                                               std::move(log_options), &opened.recovered));
   if (parts.wrap_log) opened.log = parts.wrap_log(std::move(opened.log));
   LogFindings(opened.recovered);
+  opened.snapshots = std::make_unique<FolderSnapshots>(files, folder, parts.open_engine, parts.check_store);
+  return absl::OkStatus();
+}
+
+absl::Status OpenData(const StorageParts& parts, const std::vector<api::Member>& first_members, uint64_t seed,
+                      Metrics& metrics, NodeStorage& opened) {
+  storage::DataFolder& folder = *opened.folder;
+  REGENT_RETURN_IF_ERROR(OpenLog(parts, seed, metrics, opened));
   if (!first_members.empty()) {
     REGENT_RETURN_IF_ERROR(WriteBootstrapEntry(*opened.log, first_members, &opened.recovered));
   }
-  opened.snapshots = std::make_unique<FolderSnapshots>(files, folder, parts.open_engine);
   REGENT_ASSIGN_OR_RETURN(std::shared_ptr<storage::Engine> engine,
                           parts.open_engine(folder.store_path(), folder.store_generation()));
   opened.snapshots->SetCurrent(engine);

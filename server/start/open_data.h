@@ -15,4 +15,7 @@ absl::Status OpenData(const StorageParts& parts, const std::vector<api::Member>&
 // Warns if the flag names other members, so that the operator notices that it has no effect.
 absl::Status WarnOfIgnoredCluster(const Settings& settings, NodeStorage& opened);
 
+// The first part of OpenData: everything but the store.
+absl::Status OpenLog(const StorageParts& parts, uint64_t seed, Metrics& metrics, NodeStorage& opened);
+
 }  // namespace regent::server

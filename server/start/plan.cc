@@ -36,11 +36,13 @@ StartStep NextStep(const StartFacts& facts) {
   // An operator who continues the cluster with this data does not want it replaced.
   const bool may_repair =
       facts.remembered == Remembered::kPeers && !facts.forces && facts.recovery != RecoveryWish::kRecent;
-  if (facts.contents == Contents::kDamaged || facts.repair == Repair::kNeeded) {
+  const bool is_damaged = facts.contents == Contents::kDamaged || facts.repair == Repair::kNeeded;
+  const bool wants_repair = is_damaged || (facts.is_suspect && facts.repair == Repair::kNotAsked);
+  if (wants_repair && may_repair && facts.has_sound_log && !facts.has_tried_copy) return StartStep::kCopyStore;
+  if (is_damaged) {
     return may_repair ? StartStep::kAskForRepair : StartStep::kRefuse;
   }
-  if (facts.is_suspect)
-    return may_repair && facts.repair == Repair::kNotAsked ? StartStep::kAskForRepair : StartStep::kDropSuspicion;
+  if (facts.is_suspect) return may_repair && wants_repair ? StartStep::kAskForRepair : StartStep::kDropSuspicion;
   if (facts.stage == Stage::kLocked) return StartStep::kPrepare;
   if (facts.contents != Contents::kMember) return Enrol(facts);
   if (facts.stage == Stage::kPrepared) return StartStep::kOpen;

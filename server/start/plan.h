@@ -54,7 +54,8 @@ struct StartFacts {
   Returning returning = Returning::kNo;
   RecoveryWish recovery = RecoveryWish::kNone;
   Remembered remembered = Remembered::kNothing;
-  bool is_suspect = false;  // DamageRecord::Kind::kSuspect
+  bool is_suspect = false;     // DamageRecord::Kind::kSuspect
+  bool has_sound_log = false;  // nothing speaks against the log and the identity, so any damage is in the store
   // From the settings:
   bool has_token = false;        // --join
   bool expects_cluster = false;  // --initial-cluster-state=existing
@@ -64,7 +65,8 @@ struct StartFacts {
   NamedPeers peers = NamedPeers::kNotAsked;
   StoredVoters voters = StoredVoters::kNotAsked;
   Repair repair = Repair::kNotAsked;
-  bool has_enrolled = false;  // it has created or joined the cluster
+  bool has_tried_copy = false;  // since it last asked for a new ID
+  bool has_enrolled = false;    // it has created or joined the cluster
   bool has_forced = false;
 };
 
@@ -75,6 +77,7 @@ enum class StartStep : uint8_t {
   kLock,
   kMoveAside,  // gives up the lock
   kDiscardMemberFile,
+  kCopyStore,
   kAskForRepair,
   kDropSuspicion,
   kPrepare,  // the key, the mode and the control socket

@@ -17,7 +17,7 @@
 namespace regent::server {
 namespace {
 
-constexpr std::string_view kDamageKinds[] = {"suspect\n", "useless\n", "replaced\n"};
+constexpr std::string_view kDamageKinds[] = {"suspect\n", "useless\n", "replaced\n", "unique\n"};
 constexpr int kUnansweredFor = 10;  // election timeouts
 constexpr int kCloneAfter = 60;     // the same
 constexpr uint64_t kRepairsWithoutDelay = 3;
@@ -29,15 +29,17 @@ uint64_t SecondsSinceRepair(const MemberFile& file, int64_t unix_seconds) {
 }
 
 // An answer of the cluster counts for more than a member that cannot be reached.
-absl::StatusOr<JoinAnswer> AskEachPeer(const Settings& settings, const MemberFile& file,
+absl::StatusOr<JoinAnswer> AskEachPeer(const Settings& settings, const MemberFile& file, const std::string& why,
                                        const std::function<bool()>& may_go_on) {
+  JoinRequest request = MakeJoinRequest(settings);
+  request.problem = why;
   absl::Status best = absl::UnavailableError("it knows no address of another member");
   for (const api::Member& peer : file.peers) {
     for (const PeerUrl& url : ParsePeerUrls(peer.peer_urls)) {
       if (!may_go_on()) return absl::CancelledError("the process was asked to end before the repair");
       const JoinTarget target{.host = url.address.host, .port = url.address.port, .token = {.issuer_key = peer.key}};
       absl::StatusOr<JoinAnswer> answer =
-          JoinCluster(target, *PeerTls(settings), MakeJoinRequest(settings), 6 * PatienceForMemberList(settings));
+          JoinCluster(target, *PeerTls(settings), request, 6 * PatienceForMemberList(settings));
       if (answer.ok() || absl::IsAborted(answer.status())) return answer;
       if (!absl::IsFailedPrecondition(best)) best = answer.status();
     }
@@ -102,8 +104,12 @@ void RecordForRepair(const Settings& settings, DamageRecord::Kind kind, const st
   storage::PosixFiles files;
   const std::optional<MemberFile> file = ReadMemberFile(files, settings).value_or(std::nullopt);
   if (!RepairsItself(settings) || !file.has_value() || file->peers.empty()) return;
-  const absl::Status written = WriteDamageRecord(files, layout::MemberFolder(DataDirectory(settings)), {kind, what});
-  LOG_IF(WARNING, written.ok()) << "the next start replaces the data of this node";
+  const std::string folder = layout::MemberFolder(DataDirectory(settings));
+  // An earlier verdict stays, unless the new one protects more.
+  const std::optional<DamageRecord> earlier = ReadDamageRecord(files, folder).value_or(std::nullopt);
+  if (earlier.has_value() && earlier->kind > kind) return;
+  const absl::Status written = WriteDamageRecord(files, folder, {kind, what});
+  LOG_IF(WARNING, written.ok()) << "the next start repairs this node";
   LOG_IF(ERROR, !written.ok()) << "cannot record the damage for the next start: " << written;
 }
 
@@ -126,7 +132,7 @@ absl::StatusOr<JoinAnswer> AskForNewId(const Settings& settings, const MemberFil
   bool was_heard = false;
   MonotonicTime since = SteadyNow();  // the answers have been of the same kind
   while (true) {
-    absl::StatusOr<JoinAnswer> answer = AskEachPeer(settings, file, may_go_on);
+    absl::StatusOr<JoinAnswer> answer = AskEachPeer(settings, file, why, may_go_on);
     if (answer.ok() || absl::IsCancelled(answer.status())) return answer;
     const bool is_heard = absl::IsAborted(answer.status());
     if (std::exchange(was_heard, is_heard) != is_heard) since = SteadyNow();

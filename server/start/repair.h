@@ -1,4 +1,5 @@
-// How a self-healing member replaces data that is damaged, lost or too old:
+// How a self-healing member replaces data that is damaged, lost or too old. If only its store is damaged, it first tries to copy
+// one (server/replica/store_copy.h). Otherwise:
 //
 //   1. The start finds the damage, or a record of it that the last process left.
 //   2. It asks the members in its member file for a new ID (server/members/join_rules.h). That needs a quorum without it.
@@ -7,7 +8,7 @@
 //
 // After a crash, the next start continues. Until step 3, the data is unchanged.
 //
-//   damage := ("suspect" | "useless" | "replaced") "\n" text "\n" checksum
+//   damage := ("suspect" | "useless" | "replaced" | "unique") "\n" text "\n" checksum
 #pragma once
 
 #include <optional>
@@ -20,10 +21,11 @@
 namespace regent::server {
 
 struct DamageRecord {
-  enum class Kind : uint8_t {
+  enum class Kind : uint8_t {  // a later one is the stronger verdict
     kSuspect,   // a read of the store has failed. The log is sound, so the member may run if it cannot be replaced
     kUseless,   // the member must not run with this data, which may be the only copy of some writes
     kReplaced,  // the same, but the cluster has everything that was committed
+    kUnique,    // the same, and the data contradicts that of the cluster: it is never deleted
   };
   Kind kind = Kind::kSuspect;
   std::string what;

@@ -19,6 +19,7 @@
 #include "server/start/joining_node.h"
 #include "server/start/open_data.h"
 #include "server/start/survey.h"
+#include "storage/disk/applied_file.h"
 #include "storage/disk/stored_mode.h"
 
 namespace regent::server {
@@ -68,6 +69,8 @@ absl::Status Force(const Settings& settings, const std::optional<Recovery>& reco
   for (const Url& url : settings.initial_advertise_peer_urls) self.peer_urls.push_back(url.text);
   REGENT_ASSIGN_OR_RETURN(const std::vector<uint64_t> dropped,
                           ForceNewCluster(*opened.log, *opened.state_machine, self, &opened.recovered, recovery));
+  // The operator accepts that entries are lost.
+  REGENT_RETURN_IF_ERROR(storage::WriteAppliedFile(*opened.files, opened.folder->applied_path(), {}));
   std::string ids;
   for (const uint64_t id : dropped) ids += (ids.empty() ? "" : " ") + Hexadecimal(id);
   if (recovery.has_value()) {
@@ -114,6 +117,8 @@ absl::Status Starter::CarryOut(StartStep step) {
       return MoveAside();
     case StartStep::kDiscardMemberFile:
       return RemoveMemberFile(files_, settings_);
+    case StartStep::kCopyStore:
+      return CopyStore();
     case StartStep::kAskForRepair:
       return AskForRepair();
     case StartStep::kDropSuspicion:
@@ -211,6 +216,9 @@ absl::Status Starter::Reopen() {
   if (!absl::IsDataLoss(opened)) return opened;
   damage_ = std::move(opened);
   facts_.repair = Repair::kNeeded;
+  const bool is_in_log = opened_.log == nullptr || (opened_.state_machine != nullptr &&
+                                                    opened_.state_machine->applied() > opened_.recovered.last_index);
+  facts_.has_tried_copy = facts_.has_tried_copy || is_in_log;
   return absl::OkStatus();
 }
 
@@ -235,6 +243,16 @@ absl::StatusOr<JoinAnswer> Starter::AskToJoinAgain() const {
 
 absl::Status Starter::Join(absl::StatusOr<JoinAnswer> answer) {
   REGENT_RETURN_IF_ERROR(answer.status());
+  // From now on, any member can answer this node, not only the one that has issued its token.
+  const bool is_new = facts_.remembered == Remembered::kNothing && !found_.returning.has_value();
+  if (is_new && RepairsItself(settings_) &&
+      (!found_.owner.has_value() || found_.owner->identity.node_id == answer->member_id)) {
+    const absl::Status written = Remember({.separate_log = settings_.wal_dir.empty() ? 0u : 1u,
+                                           .private_key = ReadSelfKey(PeerFixtures(settings_)),
+                                           .token = TokenDigest(settings_)},
+                                          *answer);
+    LOG_IF(WARNING, !written.ok()) << "cannot write the member file: " << written;
+  }
   const storage::LogIdentity identity{.cluster_id = answer->cluster_id, .node_id = answer->member_id};
   return Join(Enrolment{.facts = {.identity = identity, .name = settings_.name, .origin = answer->origin},
                         .members = std::move(answer->members)});
@@ -282,7 +300,9 @@ absl::Status Starter::AskVoters() {
     const absl::StatusOr<ClusterMembers> known = parts_.ask_member(member.peer_urls, member.key);
     responding += known.ok() && known->cluster_id == own.identity.cluster_id && known->origin == own.origin ? 1 : 0;
   }
-  facts_.voters = voters > 1 && responding > voters / 2 ? StoredVoters::kMostRespond : StoredVoters::kMostAreSilent;
+  // A majority that responded when the operator decided has no log that it may elect.
+  const size_t too_few = std::max(voters / 2, opened_.folder->VotersAtRecoveryRequest());
+  facts_.voters = voters > 1 && responding > too_few ? StoredVoters::kMostRespond : StoredVoters::kMostAreSilent;
   return absl::OkStatus();
 }
 

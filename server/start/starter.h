@@ -38,7 +38,10 @@ class Starter {
   absl::Status Problem() const;
   absl::Status RestoreKey();
   absl::StatusOr<std::optional<JoinAnswer>> AskCluster(const std::string& why);
+  absl::Status CopyStore();
+  absl::Status AdoptCopy(const storage::SnapshotFacts& copy);
   absl::Status AskForRepair();
+  absl::Status Remember(MemberFile file, const JoinAnswer& answer);
   absl::Status JoinAsSuccessor();
   absl::Status Postpone(const std::string& why);
   void CloseData();
@@ -55,6 +58,7 @@ class Starter {
   const std::string data_dir_ = DataDirectory(settings_);
   Surveyed found_;
   StartFacts facts_;
+  uint64_t copies_ = 0;  // attempts; each one is another process to the other members
   absl::Status damage_;  // that opening the log or the store has found
 };
 

@@ -2,9 +2,15 @@
 #include "absl/strings/str_cat.h"
 #include "api/contract/status_macros.h"
 #include "server/members/find_member.h"
+#include "server/members/history_rules.h"
 #include "server/peer/peer_urls.h"
+#include "server/replica/store_copy.h"
 #include "server/runtime/json_log.h"
+#include "server/start/fetch_store.h"
+#include "server/start/open_data.h"
 #include "server/start/starter.h"
+#include "storage/cluster/healing_records.h"
+#include "storage/disk/applied_file.h"
 
 namespace regent::server {
 
@@ -66,7 +72,62 @@ absl::StatusOr<std::optional<JoinAnswer>> Starter::AskCluster(const std::string&
   return absl::FailedPreconditionError(clone.what);
 }
 
+// If anything fails, the node asks for a new ID instead.
+absl::Status Starter::CopyStore() {
+  facts_.has_tried_copy = true;
+  MemberFile file = **found_.member_file;
+  const bool is_this_member = file.node_id == found_.owner->identity.node_id;
+  if (parts_.pause == nullptr || !is_this_member || RepairDelay(file, unix_seconds()).count() > 0)
+    return absl::OkStatus();
+  const std::string why(Problem().message());
+  LOG(WARNING) << "copying the store of another member" << Field("reason", why);
+  REGENT_RETURN_IF_ERROR(RestoreKey());
+  CloseData();
+  opened_.folder->Read().IgnoreError();  // the survey has reported it
+  opened_.facts = *found_.owner;
+  absl::Status copied = OpenLog(parts_, seed_ + ++copies_, metrics_, opened_);
+  if (copied.ok()) {
+    const absl::StatusOr<storage::SnapshotFacts> copy =
+        FetchStore(settings_, file, why, parts_, seed_ + 2 * copies_, metrics_, opened_);
+    copied = copy.ok() ? AdoptCopy(*copy) : copy.status();
+  }
+  CloseData();
+  if (absl::IsCancelled(copied)) return copied;
+  LOG_IF(WARNING, !copied.ok()) << "cannot copy the store" << Field("error", std::string(copied.message()));
+  if (!copied.ok()) return absl::OkStatus();
+  LOG(WARNING) << "the store is repaired";
+  facts_.repair = Repair::kNotAsked;
+  CountRepair(unix_seconds(), file);
+  WriteMemberFile(files_, settings_, file).IgnoreError();  // the running node writes it again
+  return absl::OkStatus();
+}
+
+absl::Status Starter::AdoptCopy(const storage::SnapshotFacts& copy) {
+  std::vector<raft::TermRun> terms;
+  {
+    REGENT_ASSIGN_OR_RETURN(std::shared_ptr<storage::Engine> engine, opened_.snapshots->OpenReceived());
+    REGENT_ASSIGN_OR_RETURN(const auto store, storage::StateMachine::Open(std::move(engine), parts_.state_machine));
+    terms = storage::TermsIn(store->Settings());
+  }
+  raft::LogEnd applied{opened_.recovered.base_term, opened_.recovered.base_index};
+  for (const storage::AppliedEntry& entry : storage::ReadAppliedFile(files_, opened_.folder->applied_path())) {
+    if (entry.member == opened_.facts.identity.node_id && entry.index <= opened_.recovered.last_index.value)
+      applied = std::max(applied, {{entry.term}, {entry.index}});
+  }
+  const std::string member = layout::MemberFolder(data_dir_);
+  if (Conflicts(terms, copy.index, applied)) {
+    const DamageRecord unique{DamageRecord::Kind::kUnique, "the log has writes that the cluster has lost"};
+    REGENT_RETURN_IF_ERROR(WriteDamageRecord(files_, member, unique));
+    return absl::FailedPreconditionError(unique.what);
+  }
+  REGENT_RETURN_IF_ERROR(FitLogToCopy(copy, opened_.recovered, *opened_.log));
+  REGENT_RETURN_IF_ERROR(opened_.snapshots->SwitchToReceived().status());
+  if (found_.damage.has_value()) REGENT_RETURN_IF_ERROR(files_.Remove(layout::In(member, layout::kDamage)));
+  return opened_.folder->RemoveOldStores();
+}
+
 absl::Status Starter::AskForRepair() {
+  facts_.has_tried_copy = false;
   const MemberFile& file = **found_.member_file;
   const std::string why(Problem().message());
   if (const std::chrono::seconds delay = RepairDelay(file, unix_seconds()); delay.count() > 0) {
@@ -83,7 +144,8 @@ absl::Status Starter::AskForRepair() {
   }
   // If the former member is not listed, `regent recover` may have continued without it.
   const bool is_replaced = FindMember(answer->members, former) != nullptr;
-  const DamageRecord record{is_replaced ? DamageRecord::Kind::kReplaced : DamageRecord::Kind::kUseless, why};
+  DamageRecord record{is_replaced ? DamageRecord::Kind::kReplaced : DamageRecord::Kind::kUseless, why};
+  if (found_.damage.has_value()) record.kind = std::max(record.kind, found_.damage->kind);
   storage::ReserveFile reserve(files_, opened_.folder->reserve_path(), parts_.reserve);
   reserve.GiveUp();
   REGENT_RETURN_IF_ERROR(WriteDamageRecord(files_, layout::MemberFolder(data_dir_), record));
@@ -101,13 +163,22 @@ absl::Status Starter::JoinAsSuccessor() {
   }
   REGENT_RETURN_IF_ERROR(DeleteReplacedData(files_, settings_, DeleteWhen::kSpaceIsShort));
   MemberFile file = **found_.member_file;
-  if (std::exchange(file.node_id, answer->member_id) != answer->member_id) CountRepair(unix_seconds(), file);
-  file.incarnation = incarnation();
-  SetPeers(answer->members, file);
-  const absl::Status written = WriteMemberFile(files_, settings_, file);
-  if (ReadMemberFile(files_, settings_).value_or(std::nullopt) != file)
-    REGENT_RETURN_IF_ERROR(written);  // one copy is enough
+  const api::Member* const own = FindMember(answer->members, answer->member_id);
+  const bool was_retired = own == nullptr || own->replaces == 0;
+  if (file.node_id != answer->member_id && !was_retired) CountRepair(unix_seconds(), file);
+  REGENT_RETURN_IF_ERROR(Remember(std::move(file), *answer));
   return Join(*std::move(answer));
+}
+
+absl::Status Starter::Remember(MemberFile file, const JoinAnswer& answer) {
+  file.cluster_id = answer.cluster_id;
+  file.origin = answer.origin;
+  file.node_id = answer.member_id;
+  file.incarnation = incarnation();
+  SetPeers(answer.members, file);
+  const absl::Status written = WriteMemberFile(files_, settings_, file);
+  return ReadMemberFile(files_, settings_).value_or(std::nullopt) == file ? absl::OkStatus()
+                                                                          : written;  // one copy is enough
 }
 
 }  // namespace regent::server

@@ -52,12 +52,14 @@ absl::StatusOr<Contents> FindContents(storage::Files& files, storage::DataFolder
   }
   found.removed_by = folder.RemovedBy().value_or(std::nullopt);  // only a hint: every start finds it out again
   const bool lacks_log = absl::IsFailedPrecondition(found.problem) && folder.complete();
-  if (!lacks_log && !folder.has_lost_identity()) REGENT_RETURN_IF_ERROR(found.problem);
+  if (!lacks_log && !folder.has_lost_identity() && !folder.has_lost_store()) REGENT_RETURN_IF_ERROR(found.problem);
   REGENT_ASSIGN_OR_RETURN(found.damage, ReadDamageRecord(files, layout::MemberFolder(data_dir)));
   if (found.damage.has_value() && found.damage->kind != DamageRecord::Kind::kSuspect)
     return absl::DataLossError(found.damage->what);
   if (lacks_log) return Contents::kMemberWithoutLog;
   if (folder.has_lost_identity()) return Contents::kDamaged;
+  found.has_sound_log = folder.complete();
+  if (folder.has_lost_store()) return Contents::kDamaged;
   if (!folder.complete()) return found.owner.has_value() ? Contents::kUnfinished : Contents::kNothing;
   REGENT_ASSIGN_OR_RETURN(found.recovery_requested, folder.RecoveryRequested());
   return Contents::kMember;
@@ -104,6 +106,7 @@ void UpdateFacts(const Surveyed& found, const Settings& settings, int64_t unix_s
   facts.has_take_over_remains = found.has_take_over_remains;
   facts.remembered = WhatIsRemembered(found, settings);
   facts.is_suspect = found.damage.has_value();
+  facts.has_sound_log = found.has_sound_log;
   facts.returning = Returning::kNo;
   if (found.returning.has_value()) {
     const bool names_owner = found.owner.has_value() && found.owner->identity.node_id == found.returning->former_id;

@@ -19,6 +19,7 @@ struct Surveyed {
   absl::Status problem;  // why a node cannot start with these contents, and what to do
   std::optional<storage::NodeFacts> owner;
   bool has_member_folder = false;
+  bool has_sound_log = false;  // as in StartFacts
   bool has_take_over_remains = false;
   bool is_self_healing = false;  // there is a node, and it ran with this flag
   absl::StatusOr<std::optional<MemberFile>> member_file = std::optional<MemberFile>();

@@ -27,6 +27,28 @@ bool IsAble(const MemberView& member) { return member.able; }
 
 int FailureTolerance(const VotersView& view) { return CountSpareVoters(view, Votes, IsAble); }
 
+std::optional<std::pair<raft::NodeId, raft::NodeId>> FindMissingLink(const VotersView& view) {
+  if (FailureTolerance(view) < 1) return std::nullopt;
+  const auto hears = [](const MemberView& one, const MemberView& other) {
+    return std::ranges::find(one.silent, other.id) == one.silent.end();
+  };
+  for (const MemberView& failed : view.members) {
+    if (!failed.votes) continue;
+    std::optional<std::pair<raft::NodeId, raft::NodeId>> missing;
+    const auto could_lead = [&](const MemberView& leader) {
+      const auto follows = [&](const MemberView& member) {
+        if (!member.able || member.id == failed.id) return false;
+        const bool linked = hears(leader, member) && hears(member, leader);
+        if (!linked && !missing.has_value()) missing = {leader.id, member.id};
+        return linked;
+      };
+      return leader.votes && leader.able && leader.id != failed.id && CountSpareVoters(view, Votes, follows) >= 0;
+    };
+    if (std::ranges::none_of(view.members, could_lead)) return missing;
+  }
+  return std::nullopt;
+}
+
 bool IsStoppable(const VotersView& view, raft::NodeId id) {
   return CountSpareVoters(view, Votes, [id](const MemberView& member) { return member.able && member.id != id; }) >= 0;
 }

@@ -7,8 +7,10 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "raft/types.h"
 #include "server/voters/choose.h"
@@ -22,6 +24,10 @@ namespace regent::server {
 int FailureTolerance(const VotersView& view);
 
 inline bool HasQuorum(const VotersView& view) { return FailureTolerance(view) >= 0; }
+
+// Two able voters that do not hear each other, if the failure of one voter would therefore leave none that reaches a
+// majority. nullopt: there are none, or the cluster survives no failure anyway.
+std::optional<std::pair<raft::NodeId, raft::NodeId>> FindMissingLink(const VotersView& view);
 
 // True if the quorum remains when this member stops now.
 bool IsStoppable(const VotersView& view, raft::NodeId id);

@@ -80,7 +80,7 @@ Candidates::Candidates(const VotersView& view, const VotersMutants& mutants) : m
     if (member.votes && member.able) able_voters_ |= bit;
     if (member.lost) lost_ |= bit;
     if (member.drained || member.differs) drained_ |= bit;
-    if (member.slow) slow_ |= bit;
+    if (member.slow || member.failing) slow_ |= bit;
     if (member.id == view.leader) leader_ |= bit;
     if (!member.zone.empty()) zones[member.zone] |= bit;
     const auto step = static_cast<uint64_t>(std::max<int64_t>(0, member.step.count()));
@@ -187,6 +187,7 @@ std::string_view StateOf(const MemberView& member) {
   if (member.lost) return " (lost)";
   if (member.differs) return " (different data)";
   if (member.drained) return " (drained)";
+  if (member.failing) return " (failing disk)";
   return member.slow ? " (slow)" : "";
 }
 

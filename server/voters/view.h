@@ -21,13 +21,15 @@ struct MemberView {
   // Its last report is at most 3 E old, it follows the same leader as the observer, is in sync, has disk space and is
   // not about to stop.
   bool able = false;
-  bool ready = false;                 // able for long enough to become a voter
-  bool lost = false;                  // not able for so long that another member should take over its vote
-  bool slow = false;                  // takes too long to make writes durable
-  bool drained = false;               // an operator asked that it should not vote
-  bool differs = false;               // its data differs from that of the others; counts like drained
-  std::string zone;                   // its failure domain; empty: it has one of its own
-  std::chrono::microseconds step{0};  // median time to make a write durable; 0: unknown
+  bool ready = false;                     // able for long enough to become a voter
+  bool lost = false;                      // not able for so long that another member should take over its vote
+  bool slow = false;                      // takes too long to make writes durable
+  bool drained = false;                   // an operator asked that it should not vote
+  bool differs = false;                   // its data differs from that of the others; counts like drained
+  std::string zone;                       // its failure domain; empty: it has one of its own
+  std::chrono::microseconds step{0};      // median time to make a write durable; 0: unknown
+  bool failing = false;                   // its data was repaired three times lately; counts like slow
+  std::vector<raft::NodeId> silent = {};  // the members that it does not hear
 };
 
 struct VotersView {

@@ -72,6 +72,11 @@ void VisitClusterRows(const Engine& engine, std::string_view prefix, Visit visit
 
 }  // namespace
 
+bool IsHealingOn(const SettingMap& settings) {
+  const auto found = settings.find(std::string(kHealingSetting));
+  return found != settings.end() && found->second == "on";
+}
+
 std::string MemberSetting(std::string_view kind, uint64_t member) { return std::string(kind) + Hexadecimal(member); }
 
 std::optional<uint64_t> MemberOfSetting(std::string_view name) {
@@ -82,6 +87,7 @@ std::optional<uint64_t> MemberOfSetting(std::string_view name) {
 }
 
 absl::Status CheckSetting(const api::SettingRequest& setting) {
+  if (MayChangeRecord(setting)) return absl::OkStatus();
   for (const SettingRule& rule : kSettingRules) {
     if (IsOfMembers(rule) ? !setting.name.starts_with(rule.name) : setting.name != rule.name) continue;
     if (IsOfMembers(rule) && !MemberOfSetting(setting.name).has_value()) {

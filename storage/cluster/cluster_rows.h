@@ -13,7 +13,7 @@
 //   own-zone/ID   the same                not set  the same, as the member itself was told (--zone)
 //   node-zone/ID  the same                not set  the same, as the label of its Kubernetes node says
 //
-// The first of the three zones that is set counts.
+// The first of the three zones that is set counts. healing_records.h lists further names in the same rows.
 //
 // ID is a member's ID as etcdctl prints it: hexadecimal, in lower case, without leading zeros.
 //
@@ -33,6 +33,7 @@
 
 #include "absl/status/status.h"
 #include "api/contract/requests.h"
+#include "storage/cluster/healing_records.h"
 #include "storage/engine/engine.h"
 
 namespace regent::storage {
@@ -46,6 +47,8 @@ inline constexpr std::string_view kNodeZoneSettings = "node-zone/";
 inline constexpr size_t kVotersDefault = 3;
 
 inline constexpr size_t kVoterChangesKept = 100;
+
+bool IsHealingOn(const SettingMap& settings);
 
 // The name of a member's setting. `kind`: kDrainedSettings or one of the zones.
 std::string MemberSetting(std::string_view kind, uint64_t member);

@@ -76,6 +76,7 @@ void ClusterState::Execute(const api::MemberJoinRequest& request) {
   const bool has_token = !request.secret_hash.empty();
   admissions_.Use(has_token ? api::AdmissionKind::kToken : api::AdmissionKind::kKey,
                   has_token ? request.secret_hash : request.key, mvcc_.batch());
+  if (!request.key.empty()) EndRetirement(request.key);
   PutMember({.id = request.id,
              .name = request.name,
              .peer_urls = request.peer_urls,
@@ -94,8 +95,28 @@ void ClusterState::Execute(const api::MemberAddRequest& request) {
 
 void ClusterState::Execute(const api::MemberRemoveRequest& request) {
   mvcc_.Digest(static_cast<uint64_t>(DigestKind::kMemberRemoved), {}, request.id);
+  const auto found = members_.all().find(request.id);
+  if (request.retires && found != members_.all().end() && !found->second.key.empty()) Retire(found->second);
   members_.Remove(request.id, mvcc_.batch());
   rows_.RemoveSettingsOf(request.id, mvcc_.batch());
+}
+
+void ClusterState::Retire(const api::Member& member) {
+  const std::vector<RetiredMember> retired = RetiredIn(settings());
+  if (retired.size() >= kMemberRecordsKept) Set({.name = RecordOf(retired.front()).name});
+  Set(RecordOf(RetiredMember{member.id, mvcc_.counters().applied_index + 1, member.key, member.name}));
+}
+
+void ClusterState::EndRetirement(const std::string& key) {
+  for (const RetiredMember& member : RetiredIn(settings())) {
+    if (key.empty() || member.key == key) Set({.name = RecordOf(member).name});
+  }
+}
+
+void ClusterState::Execute(const api::IncidentRequest& request) {
+  const std::vector<api::IncidentRequest> incidents = IncidentsIn(settings());
+  if (incidents.size() >= kMemberRecordsKept) Set({.name = RecordOf(incidents.front()).name});
+  Set(RecordOf(request));
 }
 
 void ClusterState::Execute(const api::MemberPromoteRequest& request) { StopAwaitingVote(request.id); }
@@ -174,10 +195,14 @@ absl::Status ClusterState::Execute(const api::SettingRequest& request) {
   REGENT_RETURN_IF_ERROR(CheckSetting(request));
   const std::optional<uint64_t> member = MemberOfSetting(request.name);
   if (member.has_value() && !members_.all().contains(*member)) return api::ErrMemberNotFound();
-  mvcc_.Digest(static_cast<uint64_t>(DigestKind::kSetting), request.name, request.name.size());
-  mvcc_.Digest(static_cast<uint64_t>(DigestKind::kSetting), request.value, request.value.size());
-  rows_.Set(request, mvcc_.batch());
+  Set(request);
   return absl::OkStatus();
+}
+
+void ClusterState::Set(const api::SettingRequest& change) {
+  mvcc_.Digest(static_cast<uint64_t>(DigestKind::kSetting), change.name, change.name.size());
+  mvcc_.Digest(static_cast<uint64_t>(DigestKind::kSetting), change.value, change.value.size());
+  rows_.Set(change, mvcc_.batch());
 }
 
 absl::Status ClusterState::Execute(const api::TokenCreateRequest& request) {
@@ -190,6 +215,7 @@ absl::Status ClusterState::Execute(const api::TokenCreateRequest& request) {
 void ClusterState::Execute(const api::TokensRevokeRequest&) {
   mvcc_.Digest(static_cast<uint64_t>(DigestKind::kAdmissionsRevoked), {}, 0);
   admissions_.RevokeAll(mvcc_.batch());
+  EndRetirement("");
 }
 
 }  // namespace regent::storage

@@ -55,8 +55,15 @@ class ClusterState {
   // These two also come with configuration entries. So no token changes between the check of a join and its entry.
   absl::Status Execute(const api::TokenCreateRequest& request);  // errors: those of Admissions::Add
   void Execute(const api::TokensRevokeRequest& request);
+  // Only the record. StateMachine also skips revisions.
+  void Execute(const api::IncidentRequest& request);
+
+  // Changes a setting or a record of healing_records.h, without any check.
+  void Set(const api::SettingRequest& change);
 
  private:
+  void Retire(const api::Member& member);
+  void EndRetirement(const std::string& key);  // empty: of all keys
   void PutMember(api::Member member);
   void StopAwaitingVote(uint64_t id);
   void AdmitByKey(uint64_t id, int64_t unix_seconds);

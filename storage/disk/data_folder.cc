@@ -20,6 +20,7 @@ namespace regent::storage {
 namespace {
 
 constexpr std::string_view kTitle = "regent data folder\n";
+constexpr std::string_view kVotersLine = "\nvoters ";
 constexpr std::string_view kRecoveryLine = "regent recover at ";  // then the Unix seconds
 
 std::string WithoutTrailingSlashes(std::string path) {
@@ -82,8 +83,10 @@ absl::Status DataFolder::Read() {
     return lost;
   }
   if (!complete_) return absl::OkStatus();
-  REGENT_RETURN_IF_ERROR(ReadStorePointer());
-  return CheckParts();
+  absl::Status read = ReadStorePointer();
+  if (read.ok()) read = CheckParts();
+  has_lost_store_ = absl::IsDataLoss(read) && CheckLog().ok();
+  return read;
 }
 
 absl::StatusOr<std::unique_ptr<DataFolder>> DataFolder::OpenToLook(Files& files, DataFolderOptions options,
@@ -335,8 +338,17 @@ absl::Status DataFolder::MoveLogAside(const std::string& to) {
   return files_.SyncFolder(wal_path_);
 }
 
-absl::Status DataFolder::RequestRecovery(int64_t unix_seconds) {
-  return Replace(layout::kRecovery, std::string(kRecoveryLine) + std::to_string(unix_seconds) + "\n");
+absl::Status DataFolder::RequestRecovery(int64_t unix_seconds, size_t voters) {
+  return Replace(layout::kRecovery, std::string(kRecoveryLine) + std::to_string(unix_seconds) +
+                                        std::string(kVotersLine) + std::to_string(voters) + "\n");
+}
+
+size_t DataFolder::VotersAtRecoveryRequest() {
+  const std::string lines = ReadChecked(layout::kRecovery).value_or(std::nullopt).value_or("");
+  size_t voters = 0;
+  if (const size_t at = lines.find(kVotersLine); at != std::string::npos)
+    std::from_chars(lines.data() + at + kVotersLine.size(), lines.data() + lines.size(), voters);
+  return voters;
 }
 
 absl::StatusOr<std::optional<int64_t>> DataFolder::RecoveryRequested() {
@@ -377,14 +389,28 @@ absl::Status DataFolder::RemoveOldStores() {
   return files_.SyncFolder(member_);
 }
 
-absl::Status DataFolder::WriteIdentity() {
+absl::StatusOr<std::vector<std::string>> DataFolder::Mend() {
+  std::vector<std::string> mended;
+  const std::string pointer = std::string(layout::kStorePrefix) + ToHex(store_generation_) + "\n";
+  for (const auto& [name, lines] :
+       {std::pair<std::string, std::string>(layout::kIdentity, IdentityLines()), {layout::kStorePointer, pointer}}) {
+    const absl::StatusOr<std::optional<std::string>> found = PeekCheckedFile(files_, member_, name);
+    if (found.ok() ? found->has_value() : !absl::IsDataLoss(found.status())) continue;
+    REGENT_RETURN_IF_ERROR(Replace(name, lines));
+    mended.push_back(name);
+  }
+  return mended;
+}
+
+absl::Status DataFolder::WriteIdentity() { return Replace(layout::kIdentity, IdentityLines()); }
+
+std::string DataFolder::IdentityLines() const {
   const bool has_origin = facts_->origin != 0;
-  return Replace(layout::kIdentity,
-                 std::string(kTitle) + "format " + std::string(has_origin ? kFolderFormatWithOrigin : kFolderFormat) +
-                     "\ncluster " + ToHex(facts_->identity.cluster_id) + "\nnode " + ToHex(facts_->identity.node_id) +
-                     "\nincarnation " + ToHex(facts_->incarnation) + "\nname " + facts_->name + "\ncomplete " +
-                     (complete_ ? "1" : "0") + "\n" + (facts_->restored ? "restored 1\n" : "") +
-                     (has_origin ? "origin " + ToHex(facts_->origin) + "\n" : ""));
+  return std::string(kTitle) + "format " + std::string(has_origin ? kFolderFormatWithOrigin : kFolderFormat) +
+         "\ncluster " + ToHex(facts_->identity.cluster_id) + "\nnode " + ToHex(facts_->identity.node_id) +
+         "\nincarnation " + ToHex(facts_->incarnation) + "\nname " + facts_->name + "\ncomplete " +
+         (complete_ ? "1" : "0") + "\n" + (facts_->restored ? "restored 1\n" : "") +
+         (has_origin ? "origin " + ToHex(facts_->origin) + "\n" : "");
 }
 
 absl::Status DataFolder::Replace(const std::string& name, const std::string& lines) {

@@ -86,6 +86,8 @@ class DataFolder {
   bool has_lost_identity() const { return has_lost_identity_; }
   // Whether Open found out which store is current.
   bool has_store() const { return store_known_; }
+  // Whether Read found the identity and the log, but no store.
+  bool has_lost_store() const { return has_lost_store_; }
   // The names in <data-dir> that Regent does not use. In a new directory, they suggest that --data-dir is wrong.
   absl::StatusOr<std::vector<std::string>> UnknownNames() const;
 
@@ -95,8 +97,9 @@ class DataFolder {
   [[nodiscard]] absl::Status Complete();
 
   // The request to continue the cluster alone (server/start/forced_cluster.h). It is durable on return. Remove it when
-  // everything that it asks for is durable.
-  [[nodiscard]] absl::Status RequestRecovery(int64_t unix_seconds);
+  // everything that it asks for is durable. `voters`: how many of them respond.
+  [[nodiscard]] absl::Status RequestRecovery(int64_t unix_seconds, size_t voters = 0);
+  size_t VotersAtRecoveryRequest();  // 0: unknown
   // When it was requested; nullopt: it was not.
   absl::StatusOr<std::optional<int64_t>> RecoveryRequested();
   [[nodiscard]] absl::Status RemoveRecoveryRequest();
@@ -119,6 +122,7 @@ class DataFolder {
   const std::string& wal_path() const { return wal_path_; }
   std::string snap_path() const { return layout::SnapshotFolder(data_dir_); }
   std::string reserve_path() const { return layout::In(member_, layout::kReserve); }
+  std::string applied_path() const { return layout::In(member_, layout::kApplied); }
   std::string store_path() const { return StorePath(store_generation_); }
   std::string next_store_path() const { return StorePath(store_generation_ + 1); }
   uint64_t store_generation() const { return store_generation_; }
@@ -127,6 +131,8 @@ class DataFolder {
   [[nodiscard]] absl::Status SwitchStore();
   // Removes every store except the current one. REQUIRES: nothing reads them.
   [[nodiscard]] absl::Status RemoveOldStores();
+  // Writes the identity and store-current again if they are missing or damaged. Returns the names of these files.
+  absl::StatusOr<std::vector<std::string>> Mend();
 
  private:
   absl::Status RefuseLostIdentity();
@@ -137,6 +143,7 @@ class DataFolder {
   absl::Status CheckParts();
   absl::Status MoveLogAside(const std::string& to);
   absl::Status WriteIdentity();
+  std::string IdentityLines() const;
   absl::Status Replace(const std::string& name, const std::string& lines);
   absl::StatusOr<std::optional<std::string>> ReadChecked(const std::string& name);
   std::string StorePath(uint64_t generation) const;
@@ -151,6 +158,7 @@ class DataFolder {
   std::optional<NodeFacts> facts_;
   bool complete_ = false;
   bool has_lost_identity_ = false;
+  bool has_lost_store_ = false;
   bool store_known_ = false;
   uint64_t store_generation_ = 1;
 };

@@ -14,6 +14,7 @@ inline constexpr std::string_view kFolderFormat = "1";
 inline constexpr std::string_view kFolderFormatWithOrigin = "2";
 
 inline constexpr char kMemberFileFormat[] = "regent member 1";  // server/start/member_file.h
+inline constexpr std::string_view kAppliedMagic = "Apl1";       // applied_file.h
 
 inline constexpr uint32_t kLogFormatVersion = 1;         // storage/log/log_format.h
 inline constexpr std::string_view kReachMagic = "Rch1";  // storage/log/log_reach.h
@@ -21,7 +22,9 @@ inline constexpr uint32_t kHardStateFormat = 1;          // storage/log/log_hard
 inline constexpr uint8_t kRowFormat = 1;                 // storage/engine/keys.h
 
 // storage/state/command.h; the newest that this program can read. 2: settings, keys, tokens, voters and recoveries.
-inline constexpr uint8_t kCommandFormatNewest = 2;
+// 3: the rows of storage/cluster/healing_records.h, and the notes that repairs need.
+inline constexpr uint8_t kRepairsFormat = 3;
+inline constexpr uint8_t kCommandFormatNewest = 3;
 
 inline constexpr std::string_view kBackupFormat = "format 1\n";  // storage/backup/backup_folder.h
 

@@ -9,6 +9,7 @@
 //   <data-dir>/member/reserve*           disk space reserved for the case that the disk is full
 //   <data-dir>/member/recover            `regent recover` was run: the next start carries it out and removes the file
 //   <data-dir>/member/removed            the last process ended because the cluster has removed the member
+//   <data-dir>/member/applied            what each member is known to have applied (applied_file.h)
 //   <data-dir>/member/damage             what an earlier process found wrong with this data (server/start/repair.h)
 //   <data-dir>/member-<id>/              data of a member that will never run again; <wal-dir> has such a directory, too
 //   <data-dir>/mode                      whether the node runs with --self-healing (stored_mode.h)
@@ -56,6 +57,7 @@ inline constexpr char kStorePointer[] = "store-current";
 inline constexpr char kReserve[] = "reserve";
 inline constexpr char kReserveForStartSuffix[] = "-start";
 inline constexpr char kRecovery[] = "recover";
+inline constexpr char kApplied[] = "applied";
 inline constexpr char kDamage[] = "damage";
 inline constexpr char kRemoval[] = "removed";
 
@@ -101,7 +103,7 @@ inline bool BelongsInDataFolder(std::string_view name) {
 // Whether Regent creates this name in member/.
 inline bool BelongsInMemberFolder(std::string_view name) {
   if (name.ends_with(kReplacementSuffix)) name.remove_suffix(kReplacementSuffix.size());
-  for (const char* own : {kLock, kIdentity, kLog, kSnapshots, kReserve, kRecovery, kDamage, kRemoval}) {
+  for (const char* own : {kLock, kIdentity, kLog, kSnapshots, kReserve, kRecovery, kApplied, kDamage, kRemoval}) {
     if (name == own) return true;
   }
   return name == std::string(kReserve) + kReserveForStartSuffix || name.starts_with(kStorePrefix);

@@ -91,6 +91,7 @@ class EngineSpace {
     uint64_t file_bytes = 0;
     // The free space that remains after a flush and a compaction. Negative: they do not fit.
     int64_t spare_bytes = 0;
+    uint64_t free_bytes = 0;  // on the disk
   };
 
   virtual ~EngineSpace() = default;

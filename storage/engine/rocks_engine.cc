@@ -152,7 +152,12 @@ class RocksEngine final : public Engine {
     rocksdb::Status status = rocksdb::Checkpoint::Create(db_.get(), &made);
     const std::unique_ptr<rocksdb::Checkpoint> checkpoint(made);
     if (status.ok()) status = checkpoint->CreateCheckpoint(directory, /*log_size_for_flush=*/UINT64_MAX);
-    if (!status.ok()) return absl::InternalError("cannot create a checkpoint of the store: " + status.ToString());
+    if (!status.ok()) {
+      // Missing and shortened files are damage. An I/O error may concern the copy.
+      const bool is_damage = status.IsCorruption() || status.IsPathNotFound() || status.IsNotFound();
+      return absl::Status(is_damage ? absl::StatusCode::kDataLoss : absl::StatusCode::kInternal,
+                          "cannot create a checkpoint of the store: " + status.ToString());
+    }
     return ReadCopy(directory, rows);
   }
 

@@ -77,7 +77,9 @@ EngineSpace::Use RocksSpace::MeasureOnce() const {
     const uint64_t unfinished = std::max(FolderBytes(), finished) - finished;
     available = std::max(available, guard_.FreeBytes()) + unfinished;
   }
-  return {.file_bytes = tables + blobs, .spare_bytes = static_cast<int64_t>(available) - static_cast<int64_t>(needed)};
+  return {.file_bytes = tables + blobs,
+          .spare_bytes = static_cast<int64_t>(available) - static_cast<int64_t>(needed),
+          .free_bytes = available};
 }
 
 bool RocksSpace::FlushFits() const {

@@ -132,6 +132,22 @@ absl::Status HardStateFiles::Repair() {
   return absl::OkStatus();
 }
 
+absl::StatusOr<bool> HardStateFiles::Mend() {
+  bool mended = false;
+  for (size_t which = 0; which < kCopies; ++which) {
+    Copy found;
+    std::string damage;
+    REGENT_RETURN_IF_ERROR(LoadCopy(which, &found, &damage).status());
+    // A generation of 0 in memory: a full disk has interrupted Save, which is repeated.
+    if (found.generation == copies_[which].generation || copies_[which].generation == 0) continue;
+    copies_[which] = std::move(found);
+    REGENT_RETURN_IF_ERROR(WriteCopy(which, generation_));
+    REGENT_RETURN_IF_ERROR(files_.SyncFolder(directory_));
+    mended = true;
+  }
+  return mended;
+}
+
 absl::Status HardStateFiles::Save(const raft::HardState& state) {
   state_ = state;
   ++generation_;

@@ -52,6 +52,9 @@ class HardStateFiles {
   // Durable on return. ResourceExhausted: the disk holds the old state or this one, and the call may be repeated.
   [[nodiscard]] absl::Status Save(const raft::HardState& state);
 
+  // For a log that is in use: rewrites the copies that no longer have the saved state. Returns whether there was one.
+  absl::StatusOr<bool> Mend();
+
   // Describes the damage that Load found; empty if none.
   const std::string& damage() const { return damage_; }
 

@@ -9,6 +9,7 @@
 #include "api/contract/status_macros.h"
 #include "glog/logging.h"
 #include "raft/planted_bug.h"
+#include "storage/log/log_check.h"
 #include "storage/log/log_folder.h"
 #include "storage/log/log_format.h"
 #include "storage/log/log_hard_state.h"
@@ -43,6 +44,7 @@ class SegmentedLog : public LogStore {
   SegmentedLog(Files& files, const std::string& directory, LogIdentity identity, LogOptions options)
       : options_(std::move(options)),
         identity_(identity),
+        files_(files),
         folder_(files, directory, options_),
         hard_state_(files, directory, identity, options_.mutant),
         writer_(options_) {}
@@ -59,6 +61,8 @@ class SegmentedLog : public LogStore {
   absl::Status WriteMark() override;
   absl::Status Settle(std::optional<raft::Index> through) override;
   absl::StatusOr<bool> Prepare() override;
+  std::unique_ptr<FileCheck> Check() override;
+  absl::StatusOr<bool> MendHardState() override;
   raft::Index base_index() const override { return {index_.base_index()}; }
   raft::Index last_index() const override { return {index_.last_index()}; }
   uint64_t bytes_on_disk() const override;
@@ -79,6 +83,7 @@ class SegmentedLog : public LogStore {
 
   const LogOptions options_;
   const LogIdentity identity_;
+  Files& files_;
   LogFolder folder_;
   HardStateFiles hard_state_;
   LogWriter writer_;
@@ -300,6 +305,20 @@ absl::StatusOr<bool> SegmentedLog::Prepare() {
   if (absl::IsResourceExhausted(more.status())) return false;
   if (!more.ok()) failed_ = more.status();
   return more;
+}
+
+std::unique_ptr<FileCheck> SegmentedLog::Check() {
+  std::vector<WrittenSegment> written;
+  for (const auto& [sequence, segment] : segments_) {
+    if (!written.empty()) written.back().end = segment.header.previous_end;
+    written.push_back({folder_.PathOf(sequence), writer_.position().offset});
+  }
+  return CheckSegments(files_, std::move(written));
+}
+
+absl::StatusOr<bool> SegmentedLog::MendHardState() {
+  if (!failed_.ok()) return failed_;
+  return hard_state_.Mend();
 }
 
 uint64_t SegmentedLog::bytes_on_disk() const {

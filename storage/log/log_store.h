@@ -24,6 +24,7 @@
 
 #include "absl/status/statusor.h"
 #include "raft/types.h"
+#include "storage/disk/file_check.h"
 #include "storage/disk/files.h"
 #include "storage/disk/log_identity.h"
 
@@ -122,6 +123,11 @@ class LogStore {
   // Runs one small step of background work (filling the segment with zeroes, preparing a spare file); returns true
   // while there is more to do. Call it when idle.
   virtual absl::StatusOr<bool> Prepare() = 0;
+
+  // A check of all batches that are written so far (log_check.h), for any thread. Null: this log has none.
+  virtual std::unique_ptr<FileCheck> Check() { return nullptr; }
+  // Writes a copy of term and vote again if it is damaged or missing. Returns whether one was.
+  virtual absl::StatusOr<bool> MendHardState() { return false; }
 
   virtual raft::Index base_index() const = 0;
   virtual raft::Index last_index() const = 0;

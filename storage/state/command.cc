@@ -18,11 +18,14 @@
 //     bootstrap      = 14  count:v member*
 //     format raise   = 15  version                        (raises the cluster to the format of this command)
 //     voters         = 16  count:v (id:v)* seconds:s why  (format 2; Unix seconds)
-//     setting        = 17  name value                     (format 2)
+//     setting        = 17  name value                     (format 2; the names of healing_records.h: format 3)
 //     recovery       = 18  count:v (id:v)* last_term:v last_index:v revisions:s seconds:s     (format 2; Unix seconds)
 //     join           = 19  id:v name zone urls key secret_hash seconds:s replaces:v       (format 2)
 //     create token   = 20  secret_hash expires:s uses:v seconds:s                         (format 2)
 //     revoke tokens  = 21                                                                 (format 2)
+//     automatic alarm = 22 action:1 member:v alarm:1                                      (format 3)
+//     retire member  = 23  id:v                                                           (format 3)
+//     incident       = 24  kind:1 member:v name seconds:s term:v revisions:s              (format 3)
 //   member    = id:v name urls urls flags:1 [incarnation:v]     (peer URLs, client URLs; flags: 1 learner,
 //                                                                2 incarnation follows)
 //   urls      = count:v url*
@@ -147,7 +150,7 @@ class Writer {
     Signed(revoke.id.value);
   }
   void Body(const api::AlarmRequest& alarm) {
-    EnumByte(Kind::kAlarm);
+    EnumByte(alarm.automatic ? Kind::kAutomaticAlarm : Kind::kAlarm);
     EnumByte(alarm.action), Varint(alarm.member_id), EnumByte(alarm.alarm);
   }
   void Body(const api::LeaseExpiryRequest& expiry) {
@@ -159,7 +162,9 @@ class Writer {
     EnumByte(Kind::kMemberAdd);
     Varint(add.id), Texts(add.peer_urls), Byte(Flags(add.is_learner));
   }
-  void Body(const api::MemberRemoveRequest& remove) { EnumByte(Kind::kMemberRemove), Varint(remove.id); }
+  void Body(const api::MemberRemoveRequest& remove) {
+    EnumByte(remove.retires ? Kind::kMemberRetire : Kind::kMemberRemove), Varint(remove.id);
+  }
   void Body(const api::MemberPromoteRequest& promote) { EnumByte(Kind::kMemberPromote), Varint(promote.id); }
   void Body(const api::MemberUpdateRequest& update) {
     EnumByte(Kind::kMemberUpdate);
@@ -209,6 +214,11 @@ class Writer {
     for (const uint64_t id : recovery.lost) Varint(id);
     Varint(recovery.last_term), Varint(recovery.last_index);
     Signed(recovery.revisions), Signed(recovery.unix_seconds);
+  }
+  void Body(const api::IncidentRequest& incident) {
+    EnumByte(Kind::kIncident);
+    EnumByte(incident.kind), Varint(incident.member_id), Bytes(incident.name), Signed(incident.unix_seconds);
+    Varint(incident.term), Signed(incident.revisions);
   }
 
   std::string Take() && { return std::move(out_); }

@@ -69,7 +69,7 @@ class Reader {
   }
 
   api::WriteRequest Body() {
-    switch (EnumByte(Kind::kTokensRevoke)) {
+    switch (EnumByte(Kind::kIncident)) {
       case Kind::kRange:
         return Fail(), api::PutRequest{};
       case Kind::kPut:
@@ -85,7 +85,7 @@ class Reader {
       case Kind::kLeaseRevoke:
         return api::LeaseRevokeRequest{.id = {Signed()}};
       case Kind::kAlarm:
-        return Alarm();
+        return Alarm(/*automatic=*/false);
       case Kind::kLeaseExpiry:
         return LeaseExpiry();
       case Kind::kMemberAdd:
@@ -114,6 +114,12 @@ class Reader {
         return TokenCreate();
       case Kind::kTokensRevoke:
         return api::TokensRevokeRequest();
+      case Kind::kAutomaticAlarm:
+        return Alarm(/*automatic=*/true);
+      case Kind::kMemberRetire:
+        return api::MemberRemoveRequest{.id = Varint(), .retires = true};
+      case Kind::kIncident:
+        return Incident();
     }
     return Fail(), api::PutRequest{};
   }
@@ -271,8 +277,16 @@ class Reader {
     if (recovery.revisions < 0 || recovery.revisions > kRevisionsSkippedMax) Fail();
     return recovery;
   }
-  api::AlarmRequest Alarm() {
-    api::AlarmRequest alarm;
+  api::IncidentRequest Incident() {
+    api::IncidentRequest incident;
+    incident.kind = EnumByte(api::IncidentRequest::Kind::kDifference);
+    incident.member_id = Varint(), incident.name = Bytes(), incident.unix_seconds = Signed();
+    incident.term = Varint(), incident.revisions = Signed();
+    if (incident.revisions < 0 || incident.revisions > kRevisionsSkippedMax) Fail();
+    return incident;
+  }
+  api::AlarmRequest Alarm(bool automatic) {
+    api::AlarmRequest alarm{.automatic = automatic};
     alarm.action = EnumByte(api::AlarmAction::kDeactivate);
     alarm.member_id = Varint();
     alarm.alarm = EnumByte(api::AlarmType::kCorrupt);

@@ -7,6 +7,8 @@
 #include <variant>
 
 #include "api/contract/requests.h"
+#include "storage/cluster/healing_records.h"
+#include "storage/disk/formats.h"
 
 namespace regent::storage {
 
@@ -33,6 +35,9 @@ enum class CommandKind : uint8_t {
   kMemberJoin = 19,
   kTokenCreate = 20,
   kTokensRevoke = 21,
+  kAutomaticAlarm = 22,
+  kMemberRetire = 23,
+  kIncident = 24,
 };
 
 template <typename... Requests>
@@ -40,10 +45,18 @@ inline bool IsOneOfCommands(const api::WriteRequest& body) {
   return (std::holds_alternative<Requests>(body) || ...);
 }
 
+inline bool NeedsRepairsFormat(const api::WriteRequest& body) {
+  if (const auto* alarm = std::get_if<api::AlarmRequest>(&body)) return alarm->automatic;
+  if (const auto* remove = std::get_if<api::MemberRemoveRequest>(&body)) return remove->retires;
+  if (const auto* setting = std::get_if<api::SettingRequest>(&body)) return IsHealingRecord(setting->name);
+  return std::holds_alternative<api::IncidentRequest>(body);
+}
+
 inline uint8_t NeededFormat(const api::WriteRequest& body) {
   if (const auto* raise = std::get_if<api::FormatRaiseRequest>(&body)) {
     return std::max<uint8_t>(raise->format, 2);  // no cluster has to be raised to 1
   }
+  if (NeedsRepairsFormat(body)) return kRepairsFormat;
   const auto* publish = std::get_if<api::MemberPublishRequest>(&body);
   const bool is_new = IsOneOfCommands<api::VotersRequest, api::SettingRequest, api::MemberJoinRequest,
                                       api::TokenCreateRequest, api::TokensRevokeRequest, api::RecoveryRequest>(body) ||

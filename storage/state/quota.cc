@@ -5,6 +5,8 @@
 #include <variant>
 #include <vector>
 
+#include "storage/cluster/cluster_rows.h"
+
 namespace regent::storage {
 namespace {
 
@@ -30,6 +32,10 @@ int64_t TxnCost(const api::TxnRequest& txn) {
 }
 
 }  // namespace
+
+int64_t QuotaOf(int64_t own_bytes, bool is_default, const SettingMap& settings) {
+  return is_default && IsHealingOn(settings) ? std::max(own_bytes, NumberIn(settings, kQuotaRecord)) : own_bytes;
+}
 
 int64_t QuotaCost(const api::WriteRequest& request) {
   if (const auto* put = std::get_if<api::PutRequest>(&request)) return PutCost(*put);

@@ -11,12 +11,16 @@
 #include <cstdint>
 
 #include "api/contract/requests.h"
+#include "storage/cluster/healing_records.h"
 
 namespace regent::storage {
 
 // The reported size of an empty store. It must not be 0, because clients divide by the size.
 inline constexpr int64_t kEmptyStoreBytes = 4096;
 inline constexpr int64_t kLeaseBytes = 64;
+
+// The quota of a member. With healing on, that of the cluster replaces a default that is smaller.
+int64_t QuotaOf(int64_t own_bytes, bool is_default, const SettingMap& settings);
 
 // The bytes that a write may add; 0 for writes without cost. Also accepts invalid requests, with missing operations.
 int64_t QuotaCost(const api::WriteRequest& request);

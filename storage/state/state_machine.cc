@@ -118,10 +118,17 @@ class Machine final : public StateMachine {
   Result Execute(const api::AlarmRequest& request, ApplyOutcome& outcome);
   Result Execute(const api::FormatRaiseRequest& request, ApplyOutcome& outcome);
   Result Execute(const api::RecoveryRequest& request, ApplyOutcome& outcome);
+  Result Execute(const api::IncidentRequest& request, ApplyOutcome& outcome);
   template <typename ClusterRequest>  // all others
   Result Execute(const ClusterRequest& request, ApplyOutcome& outcome);
   Result ShowMembers() const { return api::MembersResult{.revision = {mvcc_->revision()}, .members = Members()}; }
   void SetAlarm(const api::AlarmMember& alarm, bool active, ApplyOutcome& outcome);
+  void EndAutomaticAlarms(ApplyOutcome& outcome);
+  void MarkAlarms(bool automatic, ApplyOutcome& outcome);
+  bool HasAutomaticAlarm() const { return cluster_->settings().contains(kAutomaticAlarmRecord); }
+  void SkipRevisions(int64_t count, ApplyOutcome& outcome);
+  void RecordTerm(const raft::Entry& entry, ApplyOutcome& outcome);
+  void AdoptQuota() { quota_bytes_ = QuotaOf(options_.quota_bytes, options_.quota_is_default, cluster_->settings()); }
   bool HasAlarm(api::AlarmType type) const;
   int64_t LogicalBytes() const;
   void Digest(DigestKind kind, uint64_t first, uint64_t second);
@@ -134,6 +141,8 @@ class Machine final : public StateMachine {
   std::set<api::AlarmMember> alarms_;
   std::optional<ClusterState> cluster_;
   ClusterFormat format_;
+  int64_t quota_bytes_ = 0;
+  raft::Term term_;  // of the entry that is being applied
   std::shared_ptr<SharedState> shared_;
   Published<const View> view_;
 };
@@ -152,6 +161,8 @@ ApplyOutcome Machine::Apply(std::span<const raft::Entry> turn, const WantsPrevio
 }
 
 void Machine::ApplyEntry(const raft::Entry& entry, ApplyOutcome& outcome) {
+  term_ = entry.term;
+  const uint8_t format = format_.number;
   if (entry.type == raft::EntryType::kConfiguration) {
     ApplyConfiguration(entry, outcome);
   } else if (!entry.data.empty()) {
@@ -163,7 +174,15 @@ void Machine::ApplyEntry(const raft::Entry& entry, ApplyOutcome& outcome) {
                                .kind = command.body.index(),
                                .count = expiry == nullptr ? 1 : expiry->ids.size()});
   }
+  if (format_.number >= kRepairsFormat && (format < kRepairsFormat || entry.term != applied_term()))
+    RecordTerm(entry, outcome);
+  if (outcome.members_changed) AdoptQuota();
   mvcc_->EndEntry(entry.index.value, entry.term.value);
+}
+
+void Machine::RecordTerm(const raft::Entry& entry, ApplyOutcome& outcome) {
+  cluster_->Set(WithTerm(cluster_->settings(), {.first = entry.index, .term = entry.term}));
+  outcome.members_changed = true;
 }
 
 // A member that skipped a command would differ from the others, so it stops instead.
@@ -209,7 +228,7 @@ Machine::Result Machine::ApplyCommand(const Command& command, raft::Term term, A
   if (publish != nullptr && !publish->key.empty() && publish->id != command.request.node) {
     return absl::PermissionDeniedError("only the member itself can publish its key");
   }
-  const bool fits = FitsQuota(command.body, LogicalBytes(), options_.quota_bytes);
+  const bool fits = FitsQuota(command.body, LogicalBytes(), quota_bytes_);
   Result result = std::visit([&](const auto& request) { return Execute(request, outcome); }, command.body);
   if (fits || !result.ok()) return result;
   outcome.over_quota = true;
@@ -293,11 +312,15 @@ Machine::Result Machine::Execute(const api::AlarmRequest& request, ApplyOutcome&
       break;
     case api::AlarmAction::kActivate:
       if (request.alarm == api::AlarmType::kNone) break;
+      // The alarm of a client stays until a client ends it.
+      if (request.alarm == api::AlarmType::kNoSpace && !(request.automatic && HasAlarm(request.alarm)))
+        MarkAlarms(request.automatic, outcome);
       SetAlarm(alarm, true, outcome);
       result.alarms.push_back(alarm);
       break;
     case api::AlarmAction::kDeactivate:
-      if (!alarms_.contains(alarm)) break;
+      if (request.automatic) EndAutomaticAlarms(outcome);
+      if (request.automatic || !alarms_.contains(alarm)) break;
       SetAlarm(alarm, false, outcome);
       result.alarms.push_back(alarm);
       break;
@@ -331,11 +354,40 @@ Machine::Result Machine::Execute(const api::RecoveryRequest& request, ApplyOutco
   cluster_->Execute(request);
   outcome.members_changed = true;
   for (const uint64_t id : request.lost) SetAlarm({.member_id = id, .alarm = api::AlarmType::kNoSpace}, false, outcome);
-  mvcc_->SkipRevisions(request.revisions);
+  SkipRevisions(request.revisions, outcome);
+  return ShowMembers();
+}
+
+// Revisions that were skipped in a later term than the lost entry's were skipped after the loss.
+Machine::Result Machine::Execute(const api::IncidentRequest& request, ApplyOutcome& outcome) {
+  cluster_->Execute(request);
+  outcome.members_changed = true;
+  const auto raised_in = static_cast<uint64_t>(NumberIn(cluster_->settings(), kRaisedRecord));
+  if (request.revisions > 0 && request.term >= raised_in) {
+    cluster_->Set({.name = kRaisedRecord, .value = std::to_string(term_.value)});
+    SkipRevisions(request.revisions, outcome);
+  }
+  return ShowMembers();
+}
+
+void Machine::SkipRevisions(int64_t count, ApplyOutcome& outcome) {
+  mvcc_->SkipRevisions(count);
   const int64_t from = mvcc_->counters().compacted;
   const int64_t to = mvcc_->revision();
   if (Compact(to, *mvcc_).ok()) outcome.compactions.push_back({.from = from, .to = to});
-  return ShowMembers();
+}
+
+void Machine::EndAutomaticAlarms(ApplyOutcome& outcome) {
+  if (!HasAutomaticAlarm()) return;
+  for (const api::AlarmMember& alarm : Alarms()) {
+    if (alarm.alarm == api::AlarmType::kNoSpace) SetAlarm(alarm, false, outcome);
+  }
+}
+
+void Machine::MarkAlarms(bool automatic, ApplyOutcome& outcome) {
+  if (automatic == HasAutomaticAlarm()) return;
+  cluster_->Set({.name = kAutomaticAlarmRecord, .value = automatic ? "on" : ""});
+  outcome.members_changed = true;
 }
 
 void Machine::SetAlarm(const api::AlarmMember& alarm, bool active, ApplyOutcome& outcome) {
@@ -349,6 +401,7 @@ void Machine::SetAlarm(const api::AlarmMember& alarm, bool active, ApplyOutcome&
   }
   Digest(active ? DigestKind::kAlarmOn : DigestKind::kAlarmOff, alarm.member_id, static_cast<uint64_t>(alarm.alarm));
   outcome.alarms_changed = true;
+  if (!HasAlarm(api::AlarmType::kNoSpace)) MarkAlarms(false, outcome);
 }
 
 void Machine::Digest(DigestKind kind, uint64_t first, uint64_t second) {
@@ -412,6 +465,7 @@ void Machine::Load(std::shared_ptr<Engine> engine) {
   alarms_ = LoadAlarms(*engine);
   cluster_.emplace(*engine, *mvcc_);
   format_ = LoadFormat(*engine);
+  AdoptQuota();
   const absl::Status readable = CheckReadable(format_, options_.command_format_max);
   CHECK(readable.ok()) << readable.message();
   shared_ = std::make_shared<SharedState>();

@@ -69,7 +69,7 @@ absl::StatusOr<StoredRow> ParseMemberKey(std::string_view id, std::string_view v
 
 absl::StatusOr<StoredRow> ParseSetting(std::string_view name, std::string_view value) {
   api::SettingRequest setting{.name = std::string(name), .value = std::string(value)};
-  if (value.empty() || !CheckSetting(setting).ok()) return Malformed("a setting");
+  if (value.empty() || (!IsHealingRecord(name) && !CheckSetting(setting).ok())) return Malformed("a setting");
   return setting;
 }
 

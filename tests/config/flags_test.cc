@@ -190,7 +190,7 @@ std::string OtherValue(const Option& option) {
 }
 
 TEST(FlagsTest, EveryOptionTakesItsDefaultAndAnotherValueAsFlagAndAsVariable) {
-  EXPECT_EQ(Options().size(), 122u);  // etcd 3.7 has 113 flags
+  EXPECT_EQ(Options().size(), 123u);  // etcd 3.7 has 113 flags
   for (const Option& option : Options()) {
     if (option.name == "version" || option.name == "config-file") continue;
     const std::string name(option.name);

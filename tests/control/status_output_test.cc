@@ -63,6 +63,24 @@ TEST(StatusTextTest, ShowsTheAlarmsAndWhatToDo) {
   EXPECT_THAT(StatusText(status, kNow), HasSubstr("Alarm CORRUPT: the members have different data"));
 }
 
+TEST(StatusTextTest, ShowsRepairsAndIncidentsEverywhere) {
+  ClusterStatus status = Replaced();
+  status.members[0].repairs = 3;
+  status.members[0].version = "9.9.9";
+  status.members[0].free_bytes = 3 << 20;
+  status.members[1].problem = "<b>\x1b[31m is damaged";
+  status.incidents = {
+      {.kind = api::IncidentRequest::Kind::kLoss, .member_id = 0xabc, .name = "n9", .unix_seconds = kNow}};
+  for (const std::string& shown : {StatusText(status, kNow), StatusPage(status)}) {
+    for (const char* part : {"replace its disk", "waits for a repair", "member-0000000000000abc", "regent confirm"})
+      EXPECT_THAT(shown, HasSubstr(part));
+    EXPECT_THAT(shown, Not(HasSubstr("\x1b")));
+  }
+  EXPECT_THAT(StatusPage(status),
+              ::testing::AllOf(HasSubstr("9.9.9"), HasSubstr("3.0 MiB"), HasSubstr("&lt;b&gt;?[31m")));
+  EXPECT_THAT(StatusJson(status), HasSubstr(R"("incidents":[{"kind":"loss","member":"abc","name":"n9",)"));
+}
+
 TEST(StatusTextTest, KeepsControlCharactersFromTheTerminal) {
   for (const std::string& text : {StatusText(OddNames(), kNow), MemberText(OddNames(), OddNames().members[1])}) {
     EXPECT_THAT(text, HasSubstr("?[31mn2??"));
@@ -87,9 +105,10 @@ TEST(StatusJsonTest, HasTheStableFields) {
             R"("zones":{"a":true,"b":false},"healing":false,"leader":"1001","members":[{"id":"1002","name":"n2",)"
             R"("zone":"a","role":"voter","state":"unreachable","lost":true,"slow":false,"drained":false,)"
             R"("stoppable":true,"silent_ms":180000,"behind":0,"step_ms":1.2,"peer_urls":["https://10.0.0.2:2380"],)"
-            R"j("why_not":""}],"next":{"voters":["1001","1003","1004"],"why":"n4 replaces n2 (lost)",)j"
+            R"("why_not":"","version":"","data_bytes":0,"free_bytes":0,"repairs":0,"outdated":false,"problem":""}],)"
+            R"j("next":{"voters":["1001","1003","1004"],"why":"n4 replaces n2 (lost)",)j"
             R"("blocked_by":"healing is off"},"changes":[{"at":"2026-01-01T12:04:54Z","voters":["1001"],)"
-            R"("why":"it \"grows\""}],"alarms":[]})"
+            R"("why":"it \"grows\""}],"alarms":[],"quota_bytes":0,"incidents":[],"retired":[],"format_held_by":[]})"
             "\n");
 }
 

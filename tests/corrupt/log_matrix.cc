@@ -68,16 +68,11 @@ class RegionsOfSegment {
 
  private:
   void AddBatch(const std::string& content, const BatchPlace& batch, const std::string& owner) {
-    regions_.push_back({batch.offset, owner + ": header"});
+    regions_.push_back({batch.offset, owner + ": headers and records"});
     uint64_t at = batch.offset + storage::kBatchHeaderBytes;
     const uint64_t end = batch.offset + batch.bytes;
     while (at < end) {
       const uint64_t payload_bytes = storage::GetU32(content.data() + at + 4);
-      regions_.push_back({at, owner + ": record header"});
-      regions_.push_back({at + storage::kRecordHeaderBytes, owner + ": payload"});
-      if (payload_bytes % 8 != 0) {
-        regions_.push_back({at + storage::kRecordHeaderBytes + payload_bytes, owner + ": padding of a record"});
-      }
       at += storage::RecordBytes(payload_bytes);
     }
     if (end % storage::kSectorBytes != 0) regions_.push_back({end, owner + ": padding of the sector"});

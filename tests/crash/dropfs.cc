@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -57,6 +58,12 @@ int ReadFolder(const char* path, void* buffer, fuse_fill_dir_t fill, off_t, fuse
 
 int MakeFolder(const char* path, mode_t mode) {
   if (mkdir(Real(path).c_str(), mode) != 0) return -errno;
+  Self().journal->Created(path);
+  return 0;
+}
+
+int MakeNode(const char* path, mode_t mode, dev_t device) {  // for sockets
+  if (mknod(Real(path).c_str(), mode, device) != 0) return -errno;
   Self().journal->Created(path);
   return 0;
 }
@@ -151,6 +158,7 @@ fuse_operations Operations() {
   operations.utimens = SetTimes;
   operations.readdir = ReadFolder;
   operations.mkdir = MakeFolder;
+  operations.mknod = MakeNode;
   operations.link = Link;
   operations.unlink = RemoveFile;
   operations.rmdir = RemoveFolder;

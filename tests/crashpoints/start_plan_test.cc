@@ -18,8 +18,8 @@ void Choose(size_t& number, Fact last, Fact& fact) {
 // False if `number` is beyond the last combination.
 bool Combination(size_t number, StartFacts& facts) {
   // Does not compile when a fact is added.
-  auto& [contents, remains, returning, recovery, remembered, suspect, token, expects, forces, stage, peers, voters,
-         repair, enrolled, forced] = facts;
+  auto& [contents, remains, returning, recovery, remembered, suspect, sound_log, token, expects, forces, stage, peers,
+         voters, repair, tried_copy, enrolled, forced] = facts;
   Choose(number, Contents::kUnusable, contents);
   Choose(number, Returning::kNamesFormerOwner, returning);
   Choose(number, RecoveryWish::kOld, recovery);
@@ -28,7 +28,8 @@ bool Combination(size_t number, StartFacts& facts) {
   Choose(number, StoredVoters::kMostAreSilent, voters);
   Choose(number, Remembered::kPeers, remembered);
   Choose(number, Repair::kAgreed, repair);
-  for (bool* fact : {&suspect, &remains, &token, &expects, &forces, &enrolled, &forced}) Choose(number, true, *fact);
+  for (bool* fact : {&suspect, &remains, &token, &expects, &forces, &enrolled, &forced, &sound_log, &tried_copy})
+    Choose(number, true, *fact);
   return number == 0;
 }
 
@@ -55,6 +56,9 @@ bool IsSafe(const StartFacts& facts, StartStep step) {
       return facts.returning == Returning::kNamesOwner || facts.repair == Repair::kAgreed;
     case kDiscardMemberFile:
       return facts.remembered == Remembered::kAnotherMember;
+    case kCopyStore:
+      if (!facts.has_sound_log || facts.has_tried_copy) return false;
+      [[fallthrough]];
     case kAskForRepair:
       return facts.remembered == Remembered::kPeers && !facts.forces && facts.contents != Contents::kMemberWithoutLog &&
              (facts.contents == Contents::kDamaged || facts.is_suspect || facts.repair == Repair::kNeeded);

@@ -1,5 +1,5 @@
-// Opens a data directory in which one of the small files has arbitrary contents: identity, store-current, or a copy of
-// term and vote. Checks that
+// Opens a data directory in which one of the small files has arbitrary contents: identity, store-current, a copy of
+// term and vote, or the applied entries. Checks that
 //   * opening returns the file's contents or an error, without a crash and without confusing the owner;
 //   * accepted contents are accepted again with the same result.
 //
@@ -13,6 +13,7 @@
 #include <string>
 #include <string_view>
 
+#include "storage/disk/applied_file.h"
 #include "storage/disk/crc32c.h"
 #include "storage/disk/data_folder.h"
 #include "storage/disk/log_bytes.h"
@@ -84,6 +85,17 @@ void CheckHardState(std::string content, bool checksum) {
   Require(LogStore::Open(disk, "/wal", kIdentity, options, &recovered).ok() && recovered.hard_state == state);
 }
 
+void CheckApplied(std::string content, bool checksum) {
+  if (checksum && content.size() >= 12) {
+    const size_t members = (content.size() - 12) / 24, end = 8 + 24 * members;
+    content.replace(0, 4, "Apl1");
+    PutU32(content.data() + 4, static_cast<uint32_t>(members));
+    PutU32(content.data() + end, Crc32c(std::string_view(content).substr(0, end)));
+  }
+  const std::vector<AppliedEntry> entries = ParseApplied(content);
+  Require(entries.empty() || content.starts_with(EncodeApplied(entries)));
+}
+
 }  // namespace
 }  // namespace regent::storage
 
@@ -95,5 +107,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (data[0] / 2 % 3 == 0) regent::storage::CheckFolderFile("identity", lines);
   if (data[0] / 2 % 3 == 1) regent::storage::CheckFolderFile("store-current", lines);
   if (data[0] / 2 % 3 == 2) regent::storage::CheckHardState(content, checksum);
+  if (data[0] / 2 % 3 == 2) regent::storage::CheckApplied(content, checksum);
   return 0;
 }

@@ -68,6 +68,19 @@ TEST(DifferentMembersTest, TheMajorityDecides) {
   EXPECT_GT(CountWrongJudgements({.compare_across_compactions = true}), 0) << "the planted bug is not found";
 }
 
+TEST(DifferentMembersTest, OnlyASingleMemberAgainstAMajorityOfTheVotersIsOutvoted) {
+  const std::vector<raft::NodeId> three = {{1}, {2}, {3}};
+  const auto outvoted = [](const HashAnswers& answers, const std::vector<raft::NodeId>& voters) {
+    return FindOutvotedMember(answers, voters, kNewest).value_or(0);
+  };
+  EXPECT_EQ(outvoted({{1, Hash(7)}, {2, Hash(8)}, {3, Hash(7)}}, three), 2u);
+  EXPECT_EQ(outvoted({{1, Hash(7)}, {2, Hash(7)}, {4, Hash(8)}}, three), 4u);
+  EXPECT_EQ(outvoted({{1, Hash(7)}, {2, Hash(8)}, {4, Hash(7)}}, three), 0u) << "a standby is no witness";
+  EXPECT_EQ(outvoted({{1, Hash(7)}, {2, Hash(8)}, {3, Hash(7)}, {4, Hash(9)}}, three), 0u);
+  EXPECT_EQ(outvoted({{1, Hash(7)}, {2, Hash(8)}}, {{1}}), 0u);
+  EXPECT_EQ(outvoted({{1, Hash(7)}, {2, Hash(8)}, {3, Hash(7)}}, {{1}, {2}, {3}, {4}, {5}}), 0u);
+}
+
 // ---- in a cluster --------------------------------------------------------------------------------------------------
 
 class DataComparisonTest : public ::testing::Test {

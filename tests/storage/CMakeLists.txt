@@ -1,5 +1,5 @@
 regent_test(log_tests
-  SOURCES log_benchmark_test.cc log_crash_test.cc log_damage_test.cc log_error_test.cc log_format_test.cc
+  SOURCES log_benchmark_test.cc log_check_test.cc log_crash_test.cc log_damage_test.cc log_error_test.cc log_format_test.cc
           log_inspection_test.cc log_model_test.cc log_posix_test.cc log_regressions_test.cc log_rules_test.cc
           log_workload.cc damaged_log.cc
   DEPS regent_log regent_test_support TIMEOUT 900)
@@ -16,4 +16,5 @@ if(TARGET regent_rocks_engine)
     target_link_libraries(${name} PRIVATE regent_rocks_engine)
     target_compile_definitions(${name} PRIVATE REGENT_STORE_ROCKSDB)
   endforeach()
+  target_sources(store_tests PRIVATE rocks_check_test.cc)
 endif()

@@ -70,5 +70,16 @@ TEST(MayChange, BothMajoritiesMustBeAble) {
   EXPECT_TRUE(MayChange(MakeView({"voter", "voter", "voter", "standby", "standby"}), choice).granted());
 }
 
+TEST(Availability, TwoFollowersMustHearEachOther) {
+  VotersView view = MakeView({"voter leader", "voter", "voter", "standby"});
+  view.members[1].silent = {{4}};
+  EXPECT_FALSE(FindMissingLink(view).has_value());
+  view.members[1].silent = {{3}};
+  EXPECT_EQ(FindMissingLink(view), std::pair(raft::NodeId{2}, raft::NodeId{3}));
+  view = MakeView({"voter leader", "voter", "voter", "voter", "voter"}, 5);
+  view.members[1].silent = {{3}};
+  EXPECT_FALSE(FindMissingLink(view).has_value()) << "another voter reaches a majority";
+}
+
 }  // namespace
 }  // namespace regent::server

@@ -1,0 +1,216 @@
+#include "server/members/history_guard.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "raft/configuration.h"
+#include "raft/planted_bug.h"
+#include "raft/quorum.h"
+#include "server/members/find_member.h"
+#include "server/members/member_health.h"
+#include "server/runtime/json_log.h"
+#include "storage/cluster/cluster_rows.h"
+
+namespace regent::server {
+namespace {
+
+constexpr int kReportsAwaited = 2;  // E
+constexpr Duration kSaveApplied = std::chrono::seconds(2);
+
+// A new cluster may lose its power before the setting is in the flushed store.
+bool Guards(const NodeOptions& options, const storage::SettingMap& settings) {
+  return settings.contains(std::string(storage::kHealingSetting)) ? storage::IsHealingOn(settings)
+                                                                  : options.self_healing;
+}
+
+}  // namespace
+
+HistoryGuard::HistoryGuard(Replica& replica, Proposer& proposer, const Directory& directory,
+                           std::function<bool()> leads)
+    : replica_(replica),
+      proposer_(proposer),
+      directory_(directory),
+      leads_(std::move(leads)),
+      self_{replica.options.member_id},
+      awaits_reports_(Guards(replica.options, replica.seams.state_machine.Settings()) && !replica.driver.Alone() &&
+                      replica.shown_before.last_index > kBootstrapIndex) {}
+
+bool HistoryGuard::active() const { return Guards(replica_.options, *directory_.settings()); }
+
+void HistoryGuard::Start() {
+  started_ = replica_.seams.raft_loop.Now();
+  for (const storage::AppliedEntry& entry : replica_.options.applied) {
+    const raft::LogEnd applied{{entry.term}, {entry.index}};
+    if (!raft::IsMember(replica_.driver.configuration(), {entry.member})) continue;
+    peers_[{entry.member}].applied = applied;
+    replica_.driver.LearnCommitted(applied);
+  }
+  Peer& own = peers_[self_];
+  if (own.applied.index > replica_.driver.persisted().index) own.seen_here = own.applied.index;
+  UpdateFloor();
+}
+
+void HistoryGuard::Tick() {
+  const RaftDriver::Position applied = replica_.driver.applied();
+  peers_[self_].applied = std::max(peers_[self_].applied, {applied.term, applied.index});
+  Forget();
+  UpdateFloor();
+  if (!active() || replica_.stopping.load()) return;
+  if (leads_()) ReportLoss();
+  Save();
+}
+
+bool HistoryGuard::OnReport(raft::NodeId from, const MemberReport& report) {
+  if (!raft::IsMember(replica_.driver.configuration(), from)) return true;
+  Peer& peer = peers_[from];
+  peer.heard = replica_.seams.raft_loop.Now();
+  peer.log = {report.last_term, report.last_index};
+  peer.leader = report.leader;
+  if (!report.details.has_value() || !active()) return true;
+  const ReportDetails& details = *report.details;
+  const uint64_t leader = replica_.driver.leader();
+  if (details.receiver_conflicts && (leader == 0 || leader == from.value) && !std::exchange(has_given_up_, true)) {
+    replica_.driver.SetSilent(true);
+    if (replica_.options.on_damage)
+      replica_.options.on_damage(Damage::kUniqueData,
+                                 "this node has writes that the cluster lost while the node was away");
+  }
+  peer.conflict = ConflictsHere(details.applied) ? std::optional(details.applied) : std::nullopt;
+  if (peer.conflict.has_value()) {
+    peer.seen_here = {};
+  } else {
+    peer.applied = std::max(peer.applied, details.applied);
+    if (details.receiver_applied > replica_.driver.persisted().index) {
+      LOG_IF(WARNING, !IsOutdated())
+          << "the log lacks entries that this member has applied: its disk went back in time, "
+             "or loses writes after a sync"
+          << Field("applied", details.receiver_applied.value);
+      peer.seen_here = details.receiver_applied;
+    }
+  }
+  UpdateFloor();
+  return !peer.conflict.has_value();
+}
+
+// A rejection makes the leader send older entries or a snapshot, so it needs a report that shows no conflict.
+bool HistoryGuard::Admits(const raft::Message& message) const {
+  if (PLANTED(replica_.options.mutants.overwrite_conflict)) return true;
+  const auto peer = peers_.find(message.from);
+  if (peer != peers_.end() && peer->second.conflict.has_value()) return false;
+  if (replica_.driver.Contradicts(message)) return !active();
+  if (!std::holds_alternative<raft::AppendRejected>(message.body) || !active()) return true;
+  return replica_.applier.command_format() < storage::kRepairsFormat || (peer != peers_.end() && IsHeard(peer->second));
+}
+
+void HistoryGuard::Describe(raft::NodeId to, ReportDetails& details) const {
+  const RaftDriver::Position applied = replica_.driver.applied();
+  if (applied.term != raft::Term{}) details.applied = {applied.term, applied.index};
+  if (const auto own = peers_.find(self_); own != peers_.end())
+    details.applied = std::max(details.applied, own->second.applied);
+  details.outdated = IsOutdated();
+  const auto peer = peers_.find(to);
+  if (peer == peers_.end()) return;
+  details.receiver_applied = peer->second.applied.index;
+  details.receiver_conflicts = peer->second.conflict.has_value() && leads_() && HasIncident(to);
+}
+
+raft::LogEnd HistoryGuard::newest_applied() const {
+  raft::LogEnd newest;
+  for (const auto& [id, peer] : peers_) newest = std::max(newest, peer.applied);
+  return newest;
+}
+
+bool HistoryGuard::ConflictsHere(raft::LogEnd entry) {
+  if (PLANTED(replica_.options.mutants.overwrite_conflict)) return false;
+  const raft::Index applied = replica_.applier.applied();  // first, because the settings are published before it
+  if (auto settings = directory_.settings(); settings != parsed_) {
+    terms_ = storage::TermsIn(*settings);
+    parsed_ = std::move(settings);
+  }
+  return Conflicts(terms_, applied, entry);
+}
+
+bool HistoryGuard::IsHeard(const Peer& peer) const {
+  return peer.heard.has_value() &&
+         replica_.seams.raft_loop.Now() - *peer.heard <= kSilentAfter * replica_.options.election_timeout;
+}
+
+bool HistoryGuard::IsOutdated() const {
+  return std::any_of(peers_.begin(), peers_.end(), [](const auto& peer) { return peer.second.seen_here.value != 0; });
+}
+
+bool HistoryGuard::HasIncident(raft::NodeId member) const {
+  return directory_.settings()->contains(storage::MemberSetting(storage::kIncidentRecords, member.value));
+}
+
+// Entries that the cluster has lost would keep this member from voting for ever.
+void HistoryGuard::Forget() {
+  const RaftDriver& driver = replica_.driver;
+  std::erase_if(peers_, [&](const auto& peer) {
+    return peer.first != self_ && !raft::IsMember(driver.configuration(), peer.first);
+  });
+  const RaftDriver::Position applied = driver.applied();
+  const bool follows = driver.leader() != 0 && applied.term.value == driver.term();
+  for (auto& [id, peer] : peers_) {
+    const bool is_lost = ConflictsHere(peer.applied);
+    if (is_lost) peer.applied = {};
+    if (is_lost || (follows && applied.index >= peer.seen_here)) peer.seen_here = {};
+  }
+}
+
+void HistoryGuard::UpdateFloor() {
+  RaftDriver& driver = replica_.driver;
+  const RaftDriver::Position own = driver.persisted();
+  FloorFacts facts{
+      .applied = newest_applied(), .outdated = IsOutdated(), .best_log = raft::LogEnd{own.term, own.index}};
+  bool all_report = true;
+  const raft::Configuration& all = driver.configuration();
+  for (const auto* part : {&all.voters, &all.outgoing_voters, &all.learners}) {
+    for (const raft::NodeId id : *part) {
+      if (id == self_) continue;
+      const Peer& peer = peers_[id];
+      all_report = all_report && peer.heard.has_value();
+      if (part == &all.learners || !facts.best_log.has_value()) continue;
+      facts.best_log = IsHeard(peer) ? std::optional(std::max(*facts.best_log, peer.log)) : std::nullopt;
+    }
+  }
+  const Duration waited = replica_.seams.raft_loop.Now() - started_;
+  if (all_report || driver.leader() != 0 || waited >= kReportsAwaited * replica_.options.election_timeout)
+    awaits_reports_ = false;
+  facts.awaits_reports = awaits_reports_;
+  driver.SetFloor(active() ? ChooseFloor(facts, replica_.options.mutants) : raft::LogEnd());
+}
+
+// A member that follows another leader belongs to a second cluster. Only an operator can choose between the two.
+void HistoryGuard::ReportLoss() {
+  for (const auto& [id, peer] : peers_) {
+    const bool is_alone = peer.leader == raft::kNobody || peer.leader == self_;
+    if (reporting_ || !peer.conflict.has_value() || !IsHeard(peer) || !is_alone || HasIncident(id)) continue;
+    const api::IncidentRequest loss{.kind = api::IncidentRequest::Kind::kLoss,
+                                    .member_id = id.value,
+                                    .name = NameOf(*directory_.current(), id.value),
+                                    .unix_seconds = replica_.options.UnixSeconds(),
+                                    .term = peer.conflict->term.value,
+                                    .revisions = kRevisionsSkipped};
+    LOG(ERROR) << "the cluster has lost acknowledged writes, which a returning member has: it keeps them aside"
+               << Field("member", loss.name) << Field("term", loss.term) << Field("index", peer.conflict->index.value);
+    reporting_ = true;
+    return proposer_.ProposeOwn(loss, 0, [this](const absl::Status&) { reporting_ = false; });
+  }
+}
+
+void HistoryGuard::Save() {
+  Loop& loop = replica_.seams.raft_loop;
+  if (!replica_.options.save_applied || loop.Now() < save_at_) return;
+  save_at_ = MonotonicTime::max();
+  std::vector<storage::AppliedEntry> entries;
+  entries.reserve(peers_.size());
+  for (const auto& [id, peer] : peers_)
+    entries.push_back({id.value, peer.applied.term.value, peer.applied.index.value});
+  replica_.seams.background.Post([this, &loop, entries = std::move(entries)] {
+    replica_.options.save_applied(entries);
+    loop.Post([this, &loop] { save_at_ = loop.Now() + kSaveApplied; });
+  });
+}
+
+}  // namespace regent::server

@@ -1,0 +1,82 @@
+// Protects acknowledged writes from disks that went back in time: a restored image, or a device that lied about a sync. Raft
+// alone trusts every disk. Active with healing on. E is the election timeout.
+//
+// Members report the newest entry that they have applied, and each stores that of all members every two seconds.
+//   1. No member votes for a log that ends below such an entry. With sound disks, no such log could win. After a start, a
+//      voter first waits for the reports of all members, at most 2 E.
+//   2. A member whose log ends before an entry that it has applied is *outdated*. It has forgotten promises, so it votes only
+//      if all voters respond, and only for their best log. That ends when it has caught up with a leader. It keeps its ID:
+//      if several disks go back at once, no quorum would be left to replace them.
+//   3. If all members that know better are off, the others continue, and the writes are lost. A member that returns with
+//      them *conflicts* with the terms in the store. No member listens to it, so that nothing overwrites its data. The leader
+//      records an incident, which raises the revision, and then tells it to keep its data aside and be replaced.
+//
+// Owner: the raft loop.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "server/members/directory.h"
+#include "server/members/history_rules.h"
+#include "storage/cluster/healing_records.h"
+
+namespace regent::server {
+
+class HistoryGuard {
+ public:
+  // `leads`: this member leads and has applied an entry of its term.
+  HistoryGuard(Replica& replica, Proposer& proposer, const Directory& directory, std::function<bool()> leads);
+
+  // Call it before the first turn of the core.
+  void Start();
+  // Call it at every heartbeat interval.
+  void Tick();
+  // Returns false if the sender conflicts, so that the positions in its report mean nothing here.
+  bool OnReport(raft::NodeId from, const MemberReport& report);
+  bool Admits(const raft::Message& message) const;
+  // Fills the fields about entries, for a report to this member.
+  void Describe(raft::NodeId to, ReportDetails& details) const;
+
+  bool active() const;  // from any thread
+  bool awaits_reports() const { return awaits_reports_; }
+  raft::LogEnd newest_applied() const;  // by any member
+
+ private:
+  struct Peer {
+    raft::LogEnd applied;
+    raft::Index seen_here;  // it knows that this member has applied the entry, which the log lacked; 0: none
+    std::optional<MonotonicTime> heard;
+    raft::LogEnd log;
+    raft::NodeId leader;
+    std::optional<raft::LogEnd> conflict;  // its applied entry, if that conflicts
+  };
+
+  bool ConflictsHere(raft::LogEnd entry);
+  bool IsHeard(const Peer& peer) const;
+  bool IsOutdated() const;
+  bool HasIncident(raft::NodeId member) const;
+  void Forget();
+  void UpdateFloor();
+  void ReportLoss();
+  void Save();
+
+  Replica& replica_;
+  Proposer& proposer_;
+  const Directory& directory_;
+  const std::function<bool()> leads_;
+  const raft::NodeId self_;
+  std::map<raft::NodeId, Peer> peers_;  // also this member
+  bool awaits_reports_;
+  MonotonicTime started_;
+  MonotonicTime save_at_;
+  bool reporting_ = false;
+  bool has_given_up_ = false;
+  std::shared_ptr<const storage::SettingMap> parsed_;  // the source of `terms_`
+  std::vector<raft::TermRun> terms_;
+};
+
+}  // namespace regent::server

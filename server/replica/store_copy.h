@@ -1,0 +1,58 @@
+// Repairs a member whose store is damaged and whose log is sound. Before Raft starts, it fetches a checkpoint from any other
+// member, with or without a leader. The member keeps its ID: a store holds only committed entries, and the promises of a
+// member are in its log.
+//
+//   1. StoreCopy asks the other members in turn for a checkpoint that reaches the entry after which the log begins.
+//   2. The checkpoint arrives like a snapshot, and is checked.
+//   3. FitLogToCopy lets the log continue from it.
+//   4. The caller switches stores. After a crash before that, the store is still damaged, and the repair begins again.
+//
+// Owner: SnapshotSeams::raft_loop.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "server/replica/snapshot_receiver.h"
+#include "storage/log/log_store.h"
+
+namespace regent::server {
+
+class StoreCopy {
+ public:
+  struct Options {
+    raft::NodeId self;
+    std::vector<raft::NodeId> sources;
+    CopyRequest request;
+    Duration election_timeout{0};
+    SnapshotOptions snapshots;
+    NodeMutants mutants;
+  };
+  // Called once. OK: the checkpoint waits for SnapshotStorage::SwitchToReceived. Unavailable: for 10 election timeouts, not
+  // counting transfers, no member has delivered one.
+  using Done = std::function<void(absl::StatusOr<storage::SnapshotFacts>)>;
+
+  StoreCopy(const SnapshotSeams& seams, Options options, Done done);
+
+  void Start() { Tick(); }
+  void OnNote(raft::NodeId from, PeerNote note);
+
+ private:
+  void Tick();
+  void OnArrived(const raft::Message& message);
+
+  const SnapshotSeams seams_;
+  const Options options_;
+  Done done_;  // null after its call
+  SnapshotReceiver receiver_;
+  int idle_ticks_ = 0;
+  size_t asked_ = 0;
+};
+
+// Step 3. Keeps the log if it has the copy's last entry. Otherwise its entries were never committed or are in the copy, and
+// it restarts there. `recovered` is outdated afterwards.
+absl::Status FitLogToCopy(const storage::SnapshotFacts& copy, const storage::RecoveredLog& recovered,
+                          storage::LogStore& log, const NodeMutants& mutants = {});
+
+}  // namespace regent::server

@@ -1,0 +1,119 @@
+#include "storage/cluster/healing_records.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "api/contract/hexadecimal.h"
+#include "storage/disk/hex.h"
+
+namespace regent::storage {
+namespace {
+
+struct MemberRecord {
+  uint64_t id = 0;
+  std::string first, second, name;
+};
+
+std::vector<MemberRecord> MemberRecords(const SettingMap& settings, std::string_view kind) {
+  std::vector<MemberRecord> records;
+  for (auto row = settings.lower_bound(std::string(kind)); row != settings.end() && row->first.starts_with(kind);
+       ++row) {
+    const std::string id = row->first.substr(kind.size());
+    const std::vector<std::string> words = absl::StrSplit(row->second, absl::MaxSplits(' ', 2));
+    if (words.size() == 3 && id.size() <= 16)
+      records.push_back({FromHex(id, id.size()).value_or(0), words[0], words[1], words[2]});
+  }
+  return records;
+}
+
+bool IsMemberRecord(std::string_view name) {
+  return name.starts_with(kIncidentRecords) || name.starts_with(kRetiredRecords);
+}
+
+int64_t PositiveNumber(const std::string& text) {
+  int64_t number = 0;
+  return absl::SimpleAtoi(text, &number) && number > 0 && std::to_string(number) == text ? number : 0;
+}
+
+}  // namespace
+
+bool IsHealingRecord(std::string_view name) {
+  return name == kQuotaRecord || name == kAutomaticAlarmRecord || name == kTermsRecord || name == kRaisedRecord ||
+         IsMemberRecord(name);
+}
+
+bool MayChangeRecord(const api::SettingRequest& change) {
+  return change.name == kQuotaRecord ? PositiveNumber(change.value) > 0
+                                     : IsMemberRecord(change.name) && change.value.empty();
+}
+
+int64_t NumberIn(const SettingMap& settings, const std::string& name) {
+  const auto found = settings.find(name);
+  return found == settings.end() ? 0 : PositiveNumber(found->second);
+}
+
+std::vector<raft::TermRun> TermsIn(const SettingMap& settings) {
+  std::vector<raft::TermRun> runs;
+  const auto found = settings.find(kTermsRecord);
+  if (found == settings.end()) return runs;
+  for (const absl::string_view text : absl::StrSplit(found->second, ' ')) {
+    const std::pair<absl::string_view, absl::string_view> numbers = absl::StrSplit(text, ':');
+    raft::TermRun run;
+    if (absl::SimpleAtoi(numbers.first, &run.term.value) && absl::SimpleAtoi(numbers.second, &run.first.value))
+      runs.push_back(run);
+  }
+  return runs;
+}
+
+api::SettingRequest WithTerm(const SettingMap& settings, raft::TermRun newest) {
+  std::vector<raft::TermRun> runs = TermsIn(settings);
+  runs.push_back(newest);
+  api::SettingRequest record{.name = kTermsRecord};
+  for (size_t i = runs.size() - std::min(runs.size(), kTermsKept); i < runs.size(); ++i) {
+    absl::StrAppend(&record.value, record.value.empty() ? "" : " ", runs[i].term.value, ":", runs[i].first.value);
+  }
+  return record;
+}
+
+std::vector<api::IncidentRequest> IncidentsIn(const SettingMap& settings) {
+  using Kind = api::IncidentRequest::Kind;
+  std::vector<api::IncidentRequest> incidents;
+  for (MemberRecord& record : MemberRecords(settings, kIncidentRecords)) {
+    incidents.push_back({.kind = record.first == IncidentName(Kind::kLoss) ? Kind::kLoss : Kind::kDifference,
+                         .member_id = record.id,
+                         .name = std::move(record.name),
+                         .unix_seconds = PositiveNumber(record.second)});
+  }
+  std::stable_sort(incidents.begin(), incidents.end(),
+                   [](const auto& one, const auto& other) { return one.unix_seconds < other.unix_seconds; });
+  return incidents;
+}
+
+api::SettingRequest RecordOf(const api::IncidentRequest& incident) {
+  return {std::string(kIncidentRecords) + Hexadecimal(incident.member_id),
+          absl::StrCat(IncidentName(incident.kind), " ", incident.unix_seconds, " ", incident.name)};
+}
+
+std::vector<RetiredMember> RetiredIn(const SettingMap& settings) {
+  std::vector<RetiredMember> retired;
+  for (MemberRecord& record : MemberRecords(settings, kRetiredRecords)) {
+    retired.push_back({.id = record.id,
+                       .index = static_cast<uint64_t>(PositiveNumber(record.first)),
+                       .key = BytesFromHex(record.second).value_or(""),
+                       .name = std::move(record.name)});
+  }
+  std::stable_sort(retired.begin(), retired.end(),
+                   [](const auto& one, const auto& other) { return one.index < other.index; });
+  return retired;
+}
+
+api::SettingRequest RecordOf(const RetiredMember& member) {
+  return {std::string(kRetiredRecords) + Hexadecimal(member.id),
+          absl::StrCat(member.index, " ", absl::BytesToHexString(member.key), " ", member.name)};
+}
+
+}  // namespace regent::storage

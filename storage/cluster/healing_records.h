@@ -1,0 +1,62 @@
+// What a cluster records in order to heal. The records share the rows of the settings (cluster_rows.h), so they travel in
+// snapshots and a restore drops them. They exist from command format 3 on.
+//
+//   name              value
+//   quota             BYTES                          for members without --quota-backend-bytes; the leader sets it
+//   automatic-alarm   on                             no client has raised one of the active NOSPACE alarms
+//   terms             TERM:INDEX (" " TERM:INDEX)*   the first applied entry of each of the last 512 terms
+//   revisions-raised  TERM                           in which revisions were last skipped because of a loss
+//   incident/ID       ("loss" | "difference") " " UNIX-SECONDS " " NAME
+//   retired/ID        INDEX " " KEY " " NAME         the entry that retired the member, and its key in hexadecimal
+//
+// A SettingRequest can set the quota, and remove an incident or a retired member. Apply writes all other values. All
+// functions are pure, and skip values that are malformed.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "api/contract/requests.h"
+#include "raft/types.h"
+
+namespace regent::storage {
+
+using SettingMap = std::map<std::string, std::string>;
+
+inline constexpr char kQuotaRecord[] = "quota";
+inline constexpr char kAutomaticAlarmRecord[] = "automatic-alarm";
+inline constexpr char kTermsRecord[] = "terms";
+inline constexpr char kRaisedRecord[] = "revisions-raised";
+inline constexpr std::string_view kIncidentRecords = "incident/";
+inline constexpr std::string_view kRetiredRecords = "retired/";
+
+inline constexpr size_t kTermsKept = 512;
+inline constexpr size_t kMemberRecordsKept = 100;  // incidents, and again retired members; the oldest ones go
+
+bool IsHealingRecord(std::string_view name);
+// Whether a SettingRequest may make this change of a record.
+bool MayChangeRecord(const api::SettingRequest& change);
+
+// 0: there is no such record.
+int64_t NumberIn(const SettingMap& settings, const std::string& name);
+
+std::vector<raft::TermRun> TermsIn(const SettingMap& settings);  // ascending
+api::SettingRequest WithTerm(const SettingMap& settings, raft::TermRun newest);
+
+std::vector<api::IncidentRequest> IncidentsIn(const SettingMap& settings);  // oldest first; without term and revisions
+api::SettingRequest RecordOf(const api::IncidentRequest& incident);
+
+struct RetiredMember {
+  uint64_t id = 0;
+  uint64_t index = 0;
+  std::string key;  // as api::Member::key
+  std::string name;
+};
+std::vector<RetiredMember> RetiredIn(const SettingMap& settings);  // oldest first
+api::SettingRequest RecordOf(const RetiredMember& member);
+
+}  // namespace regent::storage

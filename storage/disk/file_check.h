@@ -1,0 +1,25 @@
+// Reads stored data and verifies its checksums, in steps, so that the caller can pause between them.
+//
+// Threads: any, one call at a time.
+#pragma once
+
+#include "absl/status/statusor.h"
+
+namespace regent::storage {
+
+class FileCheck {
+ public:
+  virtual ~FileCheck() = default;
+  // Returns true while there is more to read. DataLoss, with the name of the file: it is damaged. Other errors say nothing
+  // about the data.
+  virtual absl::StatusOr<bool> Step() = 0;
+};
+
+// Runs all steps.
+inline absl::Status Finish(FileCheck& check) {
+  absl::StatusOr<bool> more = true;
+  while (more.ok() && *more) more = check.Step();
+  return more.status();
+}
+
+}  // namespace regent::storage

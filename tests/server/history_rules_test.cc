@@ -1,0 +1,56 @@
+// The rules that protect writes from disks that went back in time. tests/sim/repair_run.h tries them in clusters.
+#include "server/members/history_rules.h"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <random>
+#include <vector>
+
+namespace regent::server {
+namespace {
+
+TEST(HistoryRules, AnEntryConflictsIfItsIndexHasAnotherTerm) {
+  const std::vector<raft::TermRun> terms = {{.first = {10}, .term = {2}}, {.first = {20}, .term = {5}}};
+  const auto conflicts = [&terms](uint64_t term, uint64_t index) { return Conflicts(terms, {30}, {{term}, {index}}); };
+  EXPECT_FALSE(conflicts(2, 19));
+  EXPECT_TRUE(conflicts(2, 20));
+  EXPECT_TRUE(conflicts(3, 19));
+  EXPECT_FALSE(conflicts(5, 99)) << "ahead of this store";
+  EXPECT_FALSE(conflicts(6, 31));
+  EXPECT_TRUE(conflicts(6, 30));
+  EXPECT_TRUE(conflicts(4, 99)) << "terms never fall";
+  EXPECT_FALSE(conflicts(1, 5)) << "before the records";
+  EXPECT_TRUE(conflicts(3, 5));
+  EXPECT_FALSE(Conflicts({}, {30}, {{3}, {5}}));
+}
+
+TEST(HistoryRules, NoEntryOfTheSameHistoryConflicts) {
+  std::mt19937_64 random(1);
+  for (int round = 0; round < 300; ++round) {
+    const uint64_t recorded_from = 1 + random() % 30, applied = 1 + random() % 40;
+    std::vector<raft::LogEnd> history;
+    std::vector<raft::TermRun> terms;
+    for (uint64_t index = 1, term = 1; index <= 40; ++index) {
+      const uint64_t rise = random() % 4 == 0 ? 1 + random() % 3 : 0;
+      term += rise;
+      history.push_back({{term}, {index}});
+      if (index >= recorded_from && index <= applied + 2 && (terms.empty() || rise > 0))
+        terms.push_back({.first = {index}, .term = {term}});
+    }
+    EXPECT_TRUE(std::ranges::none_of(history, [&](raft::LogEnd entry) { return Conflicts(terms, {applied}, entry); }))
+        << round;
+  }
+}
+
+TEST(HistoryRules, AnOutdatedMemberVotesOnlyForTheBestLogOfAllVoters) {
+  const raft::LogEnd applied{{2}, {10}}, best{{2}, {15}}, any{{1000}, {1000}};
+  EXPECT_EQ(ChooseFloor({.applied = applied, .best_log = best}), applied);
+  EXPECT_EQ(ChooseFloor({.applied = applied, .outdated = true, .best_log = best}), best);
+  EXPECT_EQ(ChooseFloor({.applied = best, .outdated = true, .best_log = applied}), best);
+  EXPECT_GT(ChooseFloor({.applied = applied, .outdated = true}), any) << "a voter does not respond";
+  EXPECT_GT(ChooseFloor({.applied = applied, .awaits_reports = true, .best_log = best}), any);
+}
+
+}  // namespace
+}  // namespace regent::server
