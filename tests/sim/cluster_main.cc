@@ -4,6 +4,7 @@
 // sim_cluster --mutant NAME ...               the same with a mutant (a bug planted for tests); the run must fail
 // sim_cluster --canaries [--mutant NAME]      checks that some seed finds each mutant, or the named one
 // sim_cluster --disasters ...                 restores and forced clusters instead of these faults (disaster_run.h)
+// sim_cluster --repairs ...                   faults that a cluster heals by itself (repair_run.h)
 //
 // The last line is "sim: N passed, N failed". A failure prints the command that replays it.
 #include <algorithm>
@@ -18,6 +19,7 @@
 #include "tests/sim/cluster_run.h"
 #include "tests/sim/counters.h"
 #include "tests/sim/disaster_run.h"
+#include "tests/sim/repair_run.h"
 #include "tests/sim/seeds.h"
 
 namespace regent::sim {
@@ -99,12 +101,67 @@ int DisasterMain(bool canaries, const Mutants& mutants, uint64_t seed, uint64_t 
   return runs.Run(seed, seeds, jobs);
 }
 
+CounterFields RepairFields(RepairCounters& c) {
+  return {{"damaged-stores", &c.damaged_stores},
+          {"copies", &c.copies},
+          {"damaged-logs", &c.damaged_logs},
+          {"lost-disks", &c.lost_disks},
+          {"new-ids", &c.new_ids},
+          {"rollbacks", &c.rollbacks},
+          {"losses", &c.losses},
+          {"differences", &c.differences},
+          {"ties", &c.ties},
+          {"full-disks", &c.full_disks},
+          {"alarms", &c.alarms},
+          {"network-faults", &c.network_faults},
+          {"namesakes", &c.namesakes},
+          {"clones-refused", &c.clones_refused},
+          {"writes", &c.writes}};
+}
+
+int RepairMain(const std::vector<std::string_view>& canaries, const Mutants& mutants, uint64_t seed, uint64_t seeds,
+               uint64_t jobs) {
+  if (!canaries.empty()) {
+    return RunCanaries(canaries, seed, kCanarySeeds,
+                       [](const Mutants& planted, uint64_t one) { return RunRepairs(one, planted).broken; });
+  }
+  const SeedRuns<RepairResult> runs{
+      .run = [&](uint64_t one) { return RunRepairs(one, mutants); },
+      .fields = RepairFields,
+      .vacuous = [](const RepairCounters& counters) { return std::string(counters.writes == 0 ? "no writes" : ""); },
+      .replay = "sim_cluster --repairs"};
+  return runs.Run(seed, seeds, jobs);
+}
+
+int ClusterMain(const ClusterRunOptions& options, uint64_t seeds, uint64_t jobs) {
+  const SeedRuns<ClusterResult> runs{
+      .run =
+          [&](uint64_t one) {
+            ClusterRunOptions of_seed = options;
+            of_seed.seed = one;
+            ClusterResult result = RunCluster(of_seed);
+            if (!result.broken.empty()) {
+              for (const std::string& line : result.trace) std::printf("%s\n", line.c_str());
+            }
+            return result;
+          },
+      .fields = Fields,
+      .vacuous =
+          [](const ClusterCounters& counters) {
+            const bool tested = counters.faults >= 5 && counters.virtual_seconds >= 60;
+            return std::string(tested ? "" : "fewer than five faults or sixty seconds of virtual time");
+          },
+      .replay = "sim_cluster --ops " + std::to_string(options.operations),
+      .twice_one_in = 100};
+  return runs.Run(options.seed, seeds, jobs);
+}
+
 int Main(int argc, char** argv) {
   FLAGS_logtostderr = true;
   FLAGS_minloglevel = google::FATAL;  // broken disks and removed members are expected
   uint64_t seeds = 100, operations = 1500, seed = 1, jobs = 1;
   size_t trace_lines = 0;
-  bool canaries = false, disasters = false;
+  bool canaries = false, disasters = false, repairs = false;
   Mutants mutants;
   std::vector<std::string_view> planted_names;
   for (int i = 1; i < argc; ++i) {
@@ -124,6 +181,8 @@ int Main(int argc, char** argv) {
       canaries = true;
     } else if (argument == "--disasters") {
       disasters = true;
+    } else if (argument == "--repairs") {
+      repairs = true;
     } else if (argument == "--verbose") {
       FLAGS_minloglevel = google::INFO;
     } else if (argument == "--mutant" && i + 1 < argc && Plant(argv[i + 1], &mutants)) {
@@ -131,36 +190,23 @@ int Main(int argc, char** argv) {
     } else {
       std::fprintf(stderr,
                    "usage: sim_cluster [--seeds N] [--ops N] [--seed S] [--jobs N] [--trace N] [--mutant NAME] "
-                   "[--verbose] [--canaries] [--disasters]\n");
+                   "[--verbose] [--canaries] [--disasters] [--repairs]\n");
       return EXIT_FAILURE;
     }
   }
   if (disasters) return DisasterMain(canaries, mutants, seed, seeds, jobs);
+  if (repairs) {
+    if (planted_names.empty()) planted_names = RepairMutantNames();
+    return RepairMain(canaries ? planted_names : std::vector<std::string_view>(), mutants, seed, seeds, jobs);
+  }
   if (canaries) {
     return RunCanaries(planted_names.empty() ? ClusterMutantNames() : planted_names, seed, kCanarySeeds,
                        [&](const Mutants& planted, uint64_t one) {
                          return RunCluster({.seed = one, .operations = operations, .mutants = planted}).broken;
                        });
   }
-  const SeedRuns<ClusterResult> runs{
-      .run =
-          [&](uint64_t one) {
-            ClusterResult result =
-                RunCluster({.seed = one, .operations = operations, .trace_lines = trace_lines, .mutants = mutants});
-            if (!result.broken.empty()) {
-              for (const std::string& line : result.trace) std::printf("%s\n", line.c_str());
-            }
-            return result;
-          },
-      .fields = Fields,
-      .vacuous =
-          [](const ClusterCounters& counters) {
-            const bool tested = counters.faults >= 5 && counters.virtual_seconds >= 60;
-            return std::string(tested ? "" : "fewer than five faults or sixty seconds of virtual time");
-          },
-      .replay = "sim_cluster --ops " + std::to_string(operations),
-      .twice_one_in = 100};
-  return runs.Run(seed, seeds, jobs);
+  return ClusterMain({.seed = seed, .operations = operations, .trace_lines = trace_lines, .mutants = mutants}, seeds,
+                     jobs);
 }
 
 }  // namespace

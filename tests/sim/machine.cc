@@ -81,6 +81,7 @@ Machine::Machine(Scheduler& scheduler, uint64_t seed, MachineOptions options, Tr
     for (char& byte : secret) byte = static_cast<char>(random_());
     return secret;
   };
+  options_.node.save_applied = [this](const auto& entries) { options_.node.applied = entries; };
   BeginDisk();
 }
 
@@ -90,6 +91,7 @@ void Machine::BeginDisk() {
   disk_ = std::make_unique<testing::MemoryDisk>();
   store_disk_ = std::make_shared<storage::MemoryDisk>();
   options_.node.incarnation = random_() | 1;
+  options_.node.applied.clear();
   CHECK(disk_->CreateFolder(kLogFolder).ok());
   CHECK(disk_->CreateFolder(testing::MemorySnapshots::kFolder).ok());
 }
@@ -105,7 +107,7 @@ std::optional<raft::Entry> Machine::LogEntry(raft::Index index) const {
   return entries.ok() ? std::optional(entries->front()) : std::nullopt;
 }
 
-void Machine::Start(server::Loop::Task ready, const std::optional<server::Recovery>& recovery) {
+bool Machine::OpenLog(storage::RecoveredLog& recovered) {
   const LoopOptions clock{.clock_rate = options_.clock_rate};
   raft_loop_ = scheduler_.NewLoop("raft", clock);
   log_loop_ = scheduler_.NewLoop("log", clock);
@@ -115,13 +117,59 @@ void Machine::Start(server::Loop::Task ready, const std::optional<server::Recove
   gave_up_ = false;
 
   // Small segments, so that a run uses and deletes several.
-  const storage::LogOptions log_options{.segment_bytes = 256 << 10, .prefill_bytes = 64 << 10, .seed = random_()};
-  storage::RecoveredLog recovered;
+  storage::LogOptions log_options{.segment_bytes = 256 << 10, .prefill_bytes = 64 << 10, .seed = random_()};
+  if (options_.mutants.zeroes_end_the_log) log_options.mutant = storage::LogMutant::kZeroesEndTheLog;
   absl::StatusOr<std::unique_ptr<storage::LogStore>> log = storage::LogStore::Open(
       *disk_, kLogFolder, {.cluster_id = options_.node.cluster_id, .node_id = options_.node.member_id}, log_options,
       &recovered);
-  if (!log.ok()) return verdict_.Broken("the log does not open: " + log.status().ToString());
-  log_ = *std::move(log);
+  if (log.ok()) log_ = *std::move(log);
+  if (log_ == nullptr && !has_damaged_log_) verdict_.Broken("the log does not open: " + log.status().ToString());
+  return log_ != nullptr;
+}
+
+server::StoreCopy* Machine::CopyStore(std::vector<raft::NodeId> sources, std::function<void(bool)> done) {
+  storage::RecoveredLog recovered;
+  if (!OpenLog(recovered)) return nullptr;
+  store_disk_ = std::make_shared<storage::MemoryDisk>();
+  snapshots_ = std::make_unique<testing::MemorySnapshots>(*disk_, store_disk_, 1000 * ++starts_);
+  const server::NodeOptions& node = options_.node;
+  copy_ = std::make_unique<server::StoreCopy>(
+      server::SnapshotSeams{*raft_loop_, *background_, *options_.transport, metrics_, snapshots_.get()},
+      server::StoreCopy::Options{.self = {node.member_id},
+                                 .sources = std::move(sources),
+                                 .request = {{recovered.base_term, recovered.base_index}, "simulated"},
+                                 .election_timeout = node.election_timeout,
+                                 .snapshots = node.snapshots,
+                                 .mutants = node.mutants},
+      [this, recovered, done = std::move(done)](const absl::StatusOr<storage::SnapshotFacts>& copy) {
+        const bool fits = copy.ok() && server::FitLogToCopy(*copy, recovered, *log_, options_.node.mutants).ok();
+        const bool is_interrupted = random_() % 8 == 0;
+        done(fits && !is_interrupted && snapshots_->SwitchToReceived().ok());
+      });
+  copy_->Start();
+  return copy_.get();
+}
+
+void Machine::ZeroLogAt(const std::string& text) {
+  has_damaged_log_ = true;
+  for (const std::string& name : disk_->List(kLogFolder).value_or(std::vector<std::string>())) {
+    const std::string path = absl::StrCat(kLogFolder, "/", name);
+    const size_t at = disk_->Content(path).find(text);
+    if (at == std::string::npos) continue;
+    disk_->Damage(path, at - at % testing::kDiskSectorBytes, std::string(testing::kDiskSectorBytes, '\0'));
+  }
+}
+
+void Machine::RollBack(const Image& image) {
+  LosePower();
+  disk_ = image.disk->AfterCrash([](const testing::UnsyncedPiece&) { return false; });
+  store_disk_ = std::make_shared<storage::MemoryDisk>(image.store);
+  options_.node.applied = image.applied;
+}
+
+void Machine::Start(server::Loop::Task ready, const std::optional<server::Recovery>& recovery) {
+  storage::RecoveredLog recovered;
+  if (!OpenLog(recovered)) return;
   if (!options_.first_members.empty()) {
     const absl::Status written = server::WriteBootstrapEntry(*log_, options_.first_members, &recovered);
     if (!written.ok()) return verdict_.Broken("the first entry cannot be written: " + written.ToString());
@@ -132,8 +180,9 @@ void Machine::Start(server::Loop::Task ready, const std::optional<server::Recove
   engine_ = std::make_shared<storage::MemoryEngine>(store_disk_, generation, disk_.get());
   absl::StatusOr<std::unique_ptr<storage::StateMachine>> state_machine = storage::StateMachine::Open(engine_, {});
   if (!state_machine.ok()) return verdict_.Broken("the store does not open: " + state_machine.status().ToString());
-  std::unique_ptr<storage::StateMachine> spoiled =
-      Spoil(*std::move(state_machine), options_.mutants, truth_.replay().applied(), options_.node.member_id);
+  StoreMutants mutants = options_.mutants;
+  mutants.one_member_differs = is_different_ || (mutants.one_member_differs && options_.node.member_id == 2);
+  std::unique_ptr<storage::StateMachine> spoiled = Spoil(*std::move(state_machine), mutants, truth_.replay().applied());
   state_machine_ = std::make_unique<WatchedStateMachine>(std::move(spoiled), truth_, scheduler_);
   if (state_machine_->applied() < recovered.base_index) {
     absl::StatusOr<std::shared_ptr<storage::Engine>> received = snapshots_->SwitchToReceived();
@@ -206,6 +255,7 @@ void Machine::Release() {
     if (loop != nullptr) loop->Kill();
   }
   node_ = nullptr;
+  copy_ = nullptr;
   state_machine_ = nullptr;
   engine_ = nullptr;
   snapshots_installed_ = snapshots_installed();

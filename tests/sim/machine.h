@@ -3,12 +3,14 @@
 #pragma once
 
 #include <array>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <random>
 #include <vector>
 
 #include "server/node/node.h"
+#include "server/replica/store_copy.h"
 #include "server/start/forced_cluster.h"
 #include "tests/sim/mutants.h"
 #include "tests/sim/scheduler.h"
@@ -54,6 +56,22 @@ class Machine {
   // Loses power and all data on disk. The next start is like the first one, with a new incarnation.
   void LoseDisks();
 
+  // What the disks hold at one moment. RollBack loses power and puts that back.
+  struct Image {
+    std::shared_ptr<testing::MemoryDisk> disk;
+    storage::MemoryDisk store;
+    std::vector<storage::AppliedEntry> applied;
+  };
+  Image TakeImage() const { return {disk_->AfterKill(), *store_disk_, options_.node.applied}; }
+  void RollBack(const Image& image);
+  // Instead of Start: fetches a store from one of `sources` and discards its own. `done` tells whether that worked, and must
+  // not end the process in the same call.
+  server::StoreCopy* CopyStore(std::vector<raft::NodeId> sources, std::function<void(bool)> done);
+  // Zeroes the sector of the log that holds `text`. Start may then refuse the log, which is no failure of the run.
+  void ZeroLogAt(const std::string& text);
+  // From the next start on, the data differs from that of the other members.
+  void MakeDifferent() { is_different_ = true; }
+
   // Leaves almost no free disk space until FreeDisk, even across power losses.
   void FillDisk() { disk_->set_capacity(disk_->bytes_used() + random_() % 2000); }
   void FreeDisk() { disk_->set_capacity(UINT64_MAX); }
@@ -78,7 +96,8 @@ class Machine {
 
  private:
   void BeginDisk();
-  std::array<SimulatedLoop*, 5> Loops() const;  // null while the node does not run
+  bool OpenLog(storage::RecoveredLog& recovered);  // and the loops
+  std::array<SimulatedLoop*, 5> Loops() const;     // null while the node does not run
 
   Scheduler& scheduler_;
   std::mt19937_64 random_;
@@ -91,6 +110,8 @@ class Machine {
   std::unique_ptr<testing::MemoryDisk> disk_;
   uint64_t writes_refused_ = 0;  // on earlier MemoryDisk instances
   bool gave_up_ = false;
+  bool is_different_ = false;
+  bool has_damaged_log_ = false;
   std::shared_ptr<storage::MemoryDisk> store_disk_;
 
   uint64_t starts_ = 0;
@@ -102,6 +123,7 @@ class Machine {
   std::unique_ptr<storage::LogStore> log_;
   std::unique_ptr<storage::StateMachine> state_machine_;
   std::unique_ptr<server::Node> node_;
+  std::unique_ptr<server::StoreCopy> copy_;
 };
 
 }  // namespace regent::sim

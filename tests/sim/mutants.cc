@@ -9,8 +9,6 @@ namespace {
 using storage::Event;
 using storage::EventBatch;
 
-constexpr uint64_t kDifferentMember = 2;
-
 struct Named {
   std::string_view name;
   bool& (*flag)(Mutants& mutants);
@@ -77,6 +75,20 @@ constexpr Named kOfClusters[] = {
 constexpr Named kOfDisasters[] = {
     {"restored_ignores_removal", [](Mutants& mutants) -> bool& { return mutants.peer.restored_ignores_removal; }},
     {"former_cluster_believed", [](Mutants& mutants) -> bool& { return mutants.peer.former_cluster_believed; }},
+};
+
+constexpr Named kOfRepairs[] = {
+    {"vote_below_applied", [](Mutants& mutants) -> bool& { return mutants.node.vote_below_applied; }},
+    {"vote_before_reports", [](Mutants& mutants) -> bool& { return mutants.node.vote_before_reports; }},
+    {"vote_when_outdated", [](Mutants& mutants) -> bool& { return mutants.node.vote_when_outdated; }},
+    {"overwrite_conflict", [](Mutants& mutants) -> bool& { return mutants.node.overwrite_conflict; }},
+    {"copy_behind_log", [](Mutants& mutants) -> bool& { return mutants.node.copy_behind_log; }},
+    {"copy_drops_log", [](Mutants& mutants) -> bool& { return mutants.node.copy_drops_log; }},
+    {"copy_keeps_other_log", [](Mutants& mutants) -> bool& { return mutants.node.copy_keeps_other_log; }},
+    {"replace_without_majority", [](Mutants& mutants) -> bool& { return mutants.node.replace_without_majority; }},
+    {"refuse_successor", [](Mutants& mutants) -> bool& { return mutants.node.refuse_successor; }},
+    {"zeroes_end_the_log", [](Mutants& mutants) -> bool& { return mutants.store.zeroes_end_the_log; }},
+    {"replace_running_member", [](Mutants& mutants) -> bool& { return mutants.node.accept_copied_machine; }},
 };
 
 std::vector<std::string_view> NamesOf(std::span<const Named> table) {
@@ -228,11 +240,12 @@ class SpoiledStateMachine final : public storage::StateMachine {
 std::vector<std::string_view> MutantNames() { return NamesOf(kOfSingleNodes); }
 std::vector<std::string_view> ClusterMutantNames() { return NamesOf(kOfClusters); }
 std::vector<std::string_view> DisasterMutantNames() { return NamesOf(kOfDisasters); }
+std::vector<std::string_view> RepairMutantNames() { return NamesOf(kOfRepairs); }
 
 bool Plant(std::string_view name, Mutants* mutants) {
   for (const std::span<const Named> table :
        {std::span<const Named>(kOfSingleNodes), std::span<const Named>(kOfClusters),
-        std::span<const Named>(kOfDisasters)}) {
+        std::span<const Named>(kOfDisasters), std::span<const Named>(kOfRepairs)}) {
     for (const Named& mutant : table) {
       if (mutant.name == name) return mutant.flag(*mutants) = true;
     }
@@ -241,8 +254,7 @@ bool Plant(std::string_view name, Mutants* mutants) {
 }
 
 std::unique_ptr<storage::StateMachine> Spoil(std::unique_ptr<storage::StateMachine> machine, StoreMutants mutants,
-                                             raft::Index known, uint64_t member) {
-  if (member != kDifferentMember) mutants.one_member_differs = false;
+                                             raft::Index known) {
   const bool spoiled = mutants.ranges_skipped_in_replay || mutants.tombstone_lost_at_compacted ||
                        mutants.event_of_last_turn_again || mutants.hash_of_revision_before ||
                        mutants.one_member_differs;

@@ -18,6 +18,7 @@ struct StoreMutants {
   bool event_of_last_turn_again = false;     // the events of a turn start with the last event of the previous turn
   bool hash_of_revision_before = false;      // the hash for a revision covers the previous revision
   bool one_member_differs = false;           // the hash of one member is always another one
+  bool zeroes_end_the_log = false;           // the log takes a zeroed sector for its end
 };
 
 struct Mutants {
@@ -30,12 +31,13 @@ struct Mutants {
 std::vector<std::string_view> MutantNames();
 std::vector<std::string_view> ClusterMutantNames();
 std::vector<std::string_view> DisasterMutantNames();  // disaster_run.h
+std::vector<std::string_view> RepairMutantNames();    // repair_run.h
 // False: no mutant has this name.
 bool Plant(std::string_view name, Mutants* mutants);
 
 // Returns `machine` itself if no mutant of the store is set. Entries up to `known` were applied before the last
-// restart. `member`: the ID of the machine.
+// restart.
 std::unique_ptr<storage::StateMachine> Spoil(std::unique_ptr<storage::StateMachine> machine, StoreMutants mutants,
-                                             raft::Index known, uint64_t member);
+                                             raft::Index known);
 
 }  // namespace regent::sim

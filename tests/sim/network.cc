@@ -20,12 +20,17 @@ class Network::Link final : public server::Transport {
     }
   }
   bool Tell(raft::NodeId to, server::PeerNote note) override {
+    if (network_.CanCopy(from_, to.value)) {
+      network_.CarryForCopy(from_, to.value, std::move(note));
+      return true;
+    }
     if (!network_.IsUp(to.value)) return false;
     network_.Carry(from_, to.value, Kind::kNote,
                    [from = from_, note = std::move(note)](server::Node& node) { node.OnNote({from}, note); });
     return true;
   }
   std::optional<MonotonicTime> ConnectedSince(raft::NodeId to) const override {
+    if (network_.CanCopy(from_, to.value)) return network_.places_.at(to.value).up_since;
     if (!network_.IsUp(to.value) || network_.IsCut(from_, to.value)) return std::nullopt;
     if (!network_.IsUp(from_) || !network_.ReadTheSame(from_, to.value)) return std::nullopt;
     return network_.places_.at(to.value).up_since;
@@ -60,11 +65,14 @@ void Network::Connect(const Process& process, server::Node& node, const std::vec
   place.gatekeeper->incarnations().SetMembers(members);
 }
 
+void Network::ConnectForCopy(uint64_t id, server::StoreCopy& copy) { places_[id].copy = &copy; }
+
 void Network::SetMembers(uint64_t id, const std::vector<api::Member>& members) {
   if (IsUp(id)) places_.at(id).gatekeeper->incarnations().SetMembers(members);
 }
 
 void Network::Disconnect(uint64_t id) {
+  if (IsCopying(id)) places_[id].copy = nullptr;
   if (!IsUp(id)) return;
   FalseAlarm(id);
   --counters_.false_alarms;  // not a false alarm
@@ -92,6 +100,20 @@ void Network::Isolate(uint64_t id) {
 bool Network::IsUp(uint64_t id) const {
   const auto found = places_.find(id);
   return found != places_.end() && found->second.node != nullptr;
+}
+
+bool Network::CanCopy(uint64_t one, uint64_t other) const {
+  return ((IsCopying(one) && IsUp(other)) || (IsCopying(other) && IsUp(one))) && Reaches(one, other);
+}
+
+void Network::CarryForCopy(uint64_t from, uint64_t to, server::PeerNote note) {
+  if (OneIn(weather_.loss_one_in)) return;
+  loop_->PostAfter(Delay(), [this, from, to, note = std::move(note)]() mutable {
+    if (!CanCopy(from, to)) return;
+    const Place& receiver = places_.at(to);
+    if (receiver.copy != nullptr) return receiver.copy->OnNote({from}, std::move(note));
+    receiver.node->OnNote({from}, std::move(note));
+  });
 }
 
 bool Network::ReadTheSame(uint64_t one, uint64_t other) const {

@@ -1,0 +1,164 @@
+#include "tests/sim/repair_cluster.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+namespace regent::sim {
+
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+
+RepairCluster::RepairCluster(uint64_t seed, size_t size, const Mutants& mutants)
+    : random_(seed), mutants_(mutants), scheduler_(random_()), network_(scheduler_, random_()) {
+  scheduler_.SetStalls(60, milliseconds(4));
+  network_.OnEnd([this](uint64_t id, server::Reaction reaction) { OnEnd(id, reaction); });
+  for (uint64_t id = 1; id <= size; ++id) {
+    owned_.push_back(std::make_unique<RepairSite>(MakeWorld(), id, FirstMembers(size)));
+    all_.push_back(owned_.back().get());
+  }
+  loop_->Post([this] { Act(); });
+}
+
+RepairSite::World RepairCluster::MakeWorld() {
+  const auto any_node = [this] {
+    RepairSite* const site = AnyRunning();
+    return site == nullptr ? nullptr : site->node();
+  };
+  const auto all_ids = [this] {
+    std::vector<raft::NodeId> ids;
+    for (const RepairSite* site : all_) ids.push_back({site->id()});
+    return ids;
+  };
+  return {scheduler_, *loop_, network_, random_, truth_, verdict_, mutants_, counters_, any_node, all_ids};
+}
+
+void RepairCluster::Add(server::JoinRequest request) {
+  owned_.push_back(std::make_unique<RepairSite>(MakeWorld(), std::move(request)));
+  all_.push_back(owned_.back().get());
+  all_.back()->SwitchOn();
+}
+
+RepairSite* RepairCluster::AnyRunning() {
+  Sites running = all_;
+  std::erase_if(running, [](const RepairSite* site) { return site->node() == nullptr; });
+  return running.empty() ? nullptr : running[Draw(running.size())];
+}
+
+void RepairCluster::Act() {
+  loop_->PostAfter(milliseconds(50 + Draw(300)), [this] { Act(); });
+  RepairSite* const site = AnyRunning();
+  if (site == nullptr) return;
+  Write(*site);
+  network_.Greet(site->id(), all_[Draw(all_.size())]->id());
+}
+
+std::string RepairCluster::Write(RepairSite& site) {
+  std::string key = absl::StrCat("key", ++counters_.writes, ".");
+  if (site.node() == nullptr) return key;
+  site.node()->Propose(api::PutRequest{.key = key, .value = key}, scheduler_.now() + seconds(2),
+                       [this, key](const absl::StatusOr<api::WriteResult>& put) {
+                         if (!put.ok()) return;
+                         acknowledged_.insert(key);
+                         revision_ = std::max(revision_, std::get<api::PutResult>(*put).revision.value);
+                       });
+  return key;
+}
+
+void RepairCluster::OnEnd(uint64_t id, server::Reaction reaction) {
+  const auto site = std::find_if(all_.begin(), all_.end(), [id](const RepairSite* one) { return one->id() == id; });
+  if (site == all_.end()) return;
+  if (reaction != server::Reaction::kReturn && reaction != server::Reaction::kRepair)
+    return verdict_.Broken((*site)->request().name + " ends, and does not return");
+  loop_->Post([&site = **site, id] {
+    if (site.id() != id || site.node() == nullptr) return;
+    site.LoseData();
+    site.SwitchOn();
+  });
+}
+
+int64_t RepairCluster::AcceptLoss() {
+  has_lost_writes_ = true;
+  acknowledged_.clear();
+  return revision_;
+}
+
+void RepairCluster::RunFor(Duration duration) {
+  if (!verdict_.broken()) scheduler_.RunFor(duration);
+  if (history_.broken() && !has_lost_writes_) verdict_.Broken(history_.what());
+}
+
+std::optional<server::ClusterStatus> RepairCluster::StatusOf(RepairSite& site) {
+  if (site.node() == nullptr) return std::nullopt;
+  const auto status = std::make_shared<std::optional<server::ClusterStatus>>();
+  site.node()->control().ReadStatus([status](server::ClusterStatus read) { *status = std::move(read); });
+  RunFor(milliseconds(30));
+  return *status;
+}
+
+// Also notes the roles.
+std::string RepairCluster::FindFlaw() {
+  std::optional<server::ClusterStatus> status;
+  for (RepairSite* site : all_) {
+    const std::string& name = site->request().name;
+    status = StatusOf(*site);
+    if (!status.has_value() || site->node() == nullptr || !site->node()->ready()) return name + " does not serve";
+    if (!status->quorum || status->failure_tolerance == 0) return name + " reports no high availability";
+    if (!status->alarms.empty()) return name + " reports an alarm";
+    if (status->members.size() != all_.size()) return name + " lists other members";
+    if (!status->next_voters.empty()) return name + " wants other voters";
+  }
+  leader_ = nullptr;
+  followers_.clear();
+  standbys_.clear();
+  for (size_t i = all_.size(); i > 1; --i) std::swap(all_[i - 1], all_[Draw(i)]);
+  for (RepairSite* site : all_) {
+    const auto member = std::find_if(status->members.begin(), status->members.end(),
+                                     [site](const server::MemberStatus& one) { return one.id == site->id(); });
+    if (member == status->members.end() || member->lost || member->outdated)
+      return site->request().name + " is no sound member";
+    if (site->id() == status->leader) {
+      leader_ = site;
+    } else {
+      (member->role == server::MemberRole::kStandby ? standbys_ : followers_).push_back(site);
+    }
+  }
+  return leader_ != nullptr && followers_.size() == 2 ? "" : "the cluster has not three voters";
+}
+
+void RepairCluster::AwaitWhole(const std::string& fault) {
+  network_.Heal();
+  network_.SetWeather({.delay_max = milliseconds(2)});
+  for (RepairSite* site : all_) site->SwitchOn();
+  const MonotonicTime until = scheduler_.now() + seconds(60);
+  std::string flaw;
+  // What the members know of each other is a few seconds old, so one good look proves little.
+  for (int good = 0; good < 4 && !verdict_.broken(); good = flaw.empty() ? good + 1 : 0) {
+    if (good == 0 && scheduler_.now() > until) return verdict_.Broken(absl::StrCat("after ", fault, ", ", flaw));
+    RunFor(seconds(1));
+    flaw = FindFlaw();
+  }
+  CheckWrites(fault);
+}
+
+void RepairCluster::CheckWrites(const std::string& fault) {
+  for (RepairSite* site : all_) {
+    if (verdict_.broken()) return;
+    const std::set<std::string> expected = acknowledged_;
+    const int64_t revision = revision_;
+    RunFor(milliseconds(300));
+    const auto now = site->machine().state_machine().view();
+    const auto is_missing = [&now](const std::string& key) {
+      const absl::StatusOr<api::RangeResult> found = now->Range({.key = key});
+      return !found.ok() || found->count != 1;
+    };
+    if (now->revision().value < revision || std::any_of(expected.begin(), expected.end(), is_missing))
+      verdict_.Broken(absl::StrCat("after ", fault, ", ", site->request().name, " lacks an acknowledged write"));
+  }
+  const size_t before = acknowledged_.size();
+  RunFor(seconds(1));
+  if (acknowledged_.size() == before) verdict_.Broken(absl::StrCat("after ", fault, ", no write succeeds"));
+}
+
+}  // namespace regent::sim

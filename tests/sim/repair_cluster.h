@@ -1,0 +1,67 @@
+// The machines and clients of repair_run.h, and the check that the cluster is whole.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <random>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "tests/sim/repair_site.h"
+
+namespace regent::sim {
+
+class RepairCluster {
+ public:
+  using Sites = std::vector<RepairSite*>;
+
+  RepairCluster(uint64_t seed, size_t size, const Mutants& mutants);
+
+  void RunFor(Duration duration);
+  // Switches everything on and heals the network. The cluster then has 60 seconds. `fault`: for the verdict.
+  void AwaitWhole(const std::string& fault);
+  std::string Write(RepairSite& site);  // returns the key
+  void Add(server::JoinRequest request);
+  // Forgives the loss of the writes so far, after which members may apply other entries. Returns the newest revision.
+  int64_t AcceptLoss();
+  std::optional<server::ClusterStatus> StatusOf(RepairSite& site);
+
+  // As of the last AwaitWhole, in random order.
+  RepairSite& leader() { return *leader_; }
+  const Sites& followers() const { return followers_; }  // the other voters
+  const Sites& standbys() const { return standbys_; }
+  const Sites& all() const { return all_; }
+
+  Network& network() { return network_; }
+  Verdict& verdict() { return verdict_; }
+  RepairCounters& counters() { return counters_; }
+  uint64_t Draw(uint64_t choices) { return random_() % choices; }
+  RepairResult result() const { return {verdict_.what(), scheduler_.trace_hash(), counters_}; }
+
+ private:
+  RepairSite::World MakeWorld();
+  RepairSite* AnyRunning();
+  void Act();
+  void OnEnd(uint64_t id, server::Reaction reaction);
+  std::string FindFlaw();
+  void CheckWrites(const std::string& fault);
+
+  std::mt19937_64 random_;
+  const Mutants& mutants_;
+  Scheduler scheduler_;
+  Network network_;
+  Verdict verdict_;
+  Verdict history_;  // of the entries that the members apply
+  Truth truth_{history_};
+  RepairCounters counters_;
+  const std::unique_ptr<SimulatedLoop> loop_ = scheduler_.NewLoop("clients");
+  std::set<std::string> acknowledged_;
+  int64_t revision_ = 0;
+  bool has_lost_writes_ = false;
+  std::vector<std::unique_ptr<RepairSite>> owned_;
+  Sites all_, followers_, standbys_;
+  RepairSite* leader_ = nullptr;
+};
+
+}  // namespace regent::sim

@@ -1,0 +1,68 @@
+// A simulated machine of a self-healing cluster, which takes the steps of server/start/plan.h: it copies a store, asks for a
+// new ID, or runs.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <random>
+#include <string>
+#include <vector>
+
+#include "tests/sim/machine.h"
+#include "tests/sim/network.h"
+#include "tests/sim/repair_run.h"
+
+namespace regent::sim {
+
+class RepairSite {
+ public:
+  struct World {
+    Scheduler& scheduler;
+    Loop& loop;
+    Network& network;
+    std::mt19937_64& random;
+    Truth& truth;
+    Verdict& verdict;
+    const Mutants& mutants;
+    RepairCounters& counters;
+    std::function<server::Node*()> any_node;  // null: none runs
+    std::function<std::vector<raft::NodeId>()> all_ids;
+  };
+
+  RepairSite(World world, uint64_t founder, const std::vector<api::Member>& founders);
+  RepairSite(World world, server::JoinRequest request);  // it joins when it is switched on
+  ~RepairSite() { SwitchOff(); }
+
+  void SwitchOn();
+  void SwitchOff();
+  // Both switch it off.
+  void DamageStore();
+  void LoseData();
+  // From now on, it may be told that it has data which contradicts the cluster's. `check` is called at that moment.
+  void ExpectUniqueData(std::function<void()> check) { on_unique_data_ = std::move(check); }
+
+  server::Node* node() const { return machine_ == nullptr ? nullptr : machine_->node(); }
+  Machine& machine() { return *machine_; }  // REQUIRES: it has data
+  uint64_t id() const { return id_; }
+  const server::JoinRequest& request() const { return request_; }
+
+ private:
+  void MakeMachine(MachineOptions options);
+  void Boot();
+  void CopyStore();
+  void AskForNewId();
+  void OnUniqueData();
+  // Runs the task later, unless the process has ended by then.
+  void Later(Duration wait, std::function<void()> task);
+
+  const World world_;
+  server::JoinRequest request_;
+  uint64_t id_ = 0;
+  std::unique_ptr<Machine> machine_;  // null: it needs a new ID
+  bool is_on_ = false;
+  bool has_damaged_store_ = false;
+  uint64_t process_ = 0;
+  std::function<void()> on_unique_data_;
+};
+
+}  // namespace regent::sim
