@@ -208,6 +208,7 @@ void Machine::Start(server::Loop::Task ready, const std::optional<server::Recove
                                 .metrics = metrics_,
                                 .snapshots = snapshots_.get()};
   absl::StatusOr<std::unique_ptr<server::Node>> node = server::Node::Open(seams, options_.node, recovered);
+  if (has_damaged_log_ && absl::IsDataLoss(node.status())) return;
   if (!node.ok()) return verdict_.Broken("the node does not start: " + node.status().ToString());
   node_ = *std::move(node);
   node_->Start(std::move(ready));
