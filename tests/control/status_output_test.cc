@@ -72,7 +72,7 @@ TEST(StatusTextTest, ShowsRepairsAndIncidentsEverywhere) {
   status.incidents = {
       {.kind = api::IncidentRequest::Kind::kLoss, .member_id = 0xabc, .name = "n9", .unix_seconds = kNow}};
   for (const std::string& shown : {StatusText(status, kNow), StatusPage(status)}) {
-    for (const char* part : {"replace its disk", "waits for a repair", "member-0000000000000abc", "regent confirm"})
+    for (const char* part : {"replace its disk", "is damaged", "member-0000000000000abc", "regent confirm"})
       EXPECT_THAT(shown, HasSubstr(part));
     EXPECT_THAT(shown, Not(HasSubstr("\x1b")));
   }
