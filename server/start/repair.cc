@@ -76,7 +76,9 @@ absl::Status DeleteAside(storage::Files& files, const std::string& folder) {
   for (const std::string& name : names) {
     if (name != layout::kDamage) REGENT_RETURN_IF_ERROR(RemoveTree(files, layout::In(folder, name)));
   }
-  return RemoveTree(files, folder);
+  REGENT_RETURN_IF_ERROR(files.SyncFolder(folder));
+  REGENT_RETURN_IF_ERROR(RemoveTree(files, folder));
+  return files.SyncFolder(storage::ParentOf(folder));
 }
 
 }  // namespace
@@ -154,6 +156,8 @@ absl::Status DeleteReplacedData(storage::Files& files, const Settings& settings,
     if (!layout::IsMovedAside(name)) continue;
     const std::string folder = layout::In(data_dir, name);
     const std::optional<DamageRecord> record = ReadDamageRecord(files, folder).value_or(std::nullopt);
+    if (!record.has_value())
+      files.RemoveEmptyFolder(folder).IgnoreError();  // a crash came after the record was deleted
     if (!record.has_value() || record->kind != DamageRecord::Kind::kReplaced) continue;
     REGENT_ASSIGN_OR_RETURN(const uint64_t free_bytes, files.FreeBytes(data_dir));
     if (when == DeleteWhen::kSpaceIsShort && free_bytes / 2 > TreeBytes(files, folder)) continue;
