@@ -31,6 +31,7 @@ def depart(site, machine):
     """Switches the machine off for good. Returns its ID."""
     identifier = await_in_sync(site, machine)
     site.switch_off(machine)
+    site.unplug(machine)
     site.departed.add(identifier)
     site.members = [one for one in site.members if one is not machine]
     return identifier

@@ -76,7 +76,6 @@ def await_sound(site, machine):
     site.wait(lambda: reads_values(machine), f"the values on {machine.name}")
     await_scrub(site, machine)
     site.wait(lambda: reads_values(machine) and site.is_whole(), "a whole cluster")
-    site.wait(lambda: not aside(machine), "the deletion of the damaged data")
     for name in CHANGING_FILES:
         site.wait(lambda name=name: is_sound(data_of(machine) / name), f"a sound {name}")
 
@@ -93,6 +92,7 @@ def play(site, machine, kind, change, is_running):
     if not is_running:
         site.switch_on(machine)
     await_sound(site, machine)
+    site.wait(lambda: not aside(machine), "the deletion of the damaged data")
     repair = NEW_ID if site.row(machine)["id"] != former else COPY if repaired_at(machine) != before else NONE
     largest = NONE if is_running and kind in ("identity", "store-current") else KINDS[kind][1]
     require(repair in (NONE, largest), f"the damage has caused {repair}")
@@ -129,7 +129,7 @@ def any_file(options):
         store_values(site)
         site.flush(first)
         check_kinds(first)
-        with Load(site, pause=0.5) as load:
+        with Load(site, pause=1) as load:
             for role, kind, is_running, change in choose_cases(options):
                 machine = site.with_role(role)
                 case = f"{change.__name__}: {kind} of the {'running' if is_running else 'stopped'} {role} {machine.name}"

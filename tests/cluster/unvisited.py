@@ -6,6 +6,7 @@ import time
 from pathlib import Path
 
 from machines import Machines, SocketClient, target_in
+from network import ip
 from regent_test import Failed
 from regent_test.clients import NO_ANSWER, plain, text
 from time_limits import allowed
@@ -68,6 +69,7 @@ class Site:
         self.network, self.machines = network, list(network.all.values())
         self.folder = Path(self.machines[0].folder).parent
         self.members, self.starts, self.keys, self.longest = [], {}, [], 0
+        self.unplugged = set()
         self.departed = set()  # the IDs of members that are gone for good, and may remain in the list
 
     def build(self, size=None):
@@ -82,6 +84,8 @@ class Site:
 
     def switch_on(self, *machines):
         for machine in machines:
+            if machine in self.unplugged:
+                self.plug_in(machine)
             self.starts[machine] = subprocess.Popen(machine.command("systemctl", "start", "regent"), env=machine.environment())
 
     def switch_off(self, *machines):
@@ -91,6 +95,15 @@ class Site:
             while start and start.poll() is None:
                 time.sleep(0.05)
                 machine.kill()
+
+    def unplug(self, machine):
+        """Until plug_in or switch_on, the address of the machine does not even refuse connections."""
+        ip("link", "set", "to-" + machine.name, "nomaster")
+        self.unplugged.add(machine)
+
+    def plug_in(self, machine):
+        ip("link", "set", "to-" + machine.name, "master", "cluster")
+        self.unplugged.remove(machine)
 
     def stop(self, machine):
         """Stops the server in order, so that its store has tables."""

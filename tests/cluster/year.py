@@ -19,7 +19,7 @@ from any_file import CHANGES, KINDS, await_sound, damage_kind, store_values
 from back_in_time import copy_disk, outlast_older_disk, turn_back
 from canaries import must_fail
 from copies import STORE, lose_stores
-from damage import TABLES, delete
+from damage import TABLES, aside, delete
 from history import Operation
 from kubernetes import ApiServer, Objects
 from load import Load
@@ -96,10 +96,10 @@ class Year:
             self.pass_time(1, 9)
 
     def cut_cable(self):
-        port = "to-" + self.choose_node().name
-        ip("link", "set", port, "nomaster")
+        machine = self.choose_node()
+        self.site.unplug(machine)
         self.pass_time(2, 9)
-        ip("link", "set", port, "master", "cluster")
+        self.site.plug_in(machine)
 
     def slow_link(self):
         with narrow_link(self.choose_node()):
@@ -261,6 +261,15 @@ def check_history(load):
     return verdict
 
 
+def await_deletions(site):
+    """No event has left data that may be the only copy of a write, so nothing may remain aside."""
+    def remains():
+        return {str(folder): [name for _, _, names in os.walk(folder) for name in names] for one in site.members for folder in aside(one)}
+    with contextlib.suppress(Failed):
+        site.wait(lambda: not remains(), "the deletions")
+    require(not remains(), f"replaced data is not deleted: {remains()}")
+
+
 def year_in_an_hour(options):
     porcupine.build()
     events = choose_events(options.seed, options.events)
@@ -276,10 +285,13 @@ def year_in_an_hour(options):
         year.watchers = [running.enter_context(Watcher(machine, first)) for machine in nodes]
         endpoints = ",".join("unix://" + machine.client_socket for machine in nodes)
         server = running.enter_context(ApiServer(site.folder, endpoints, free_ports(1)[0]))
-        with Load(mock.Mock(members=nodes), pause=0.7) as load, Objects(server, pause=3) as objects:
+        with Load(mock.Mock(members=nodes), pause=1) as load, Objects(server, pause=3) as objects:
             replaced = live_through(year, events, objects)
         watches, verdict = check_watches(year, load), check_history(load)
         site.await_whole()
         require(site.losses > 0 or options.events < len(EVENTS), "no power failure has dropped data")
-        return (f"{len(events)} events of {len(set(events))} kinds, {replaced} with a new ID; {site.losses} disks dropped unsynced data; "
-                f"{len(retired(nodes[0]))} members retired; {site.result()}; {load}; {verdict}; {watches}; {len(objects.acknowledged)} objects kept")
+        result = (f"{len(events)} events of {len(set(events))} kinds, {replaced} with a new ID; {site.losses} disks dropped unsynced data; "
+                  f"{len(retired(nodes[0]))} members retired; {site.result()}; {load}; {verdict}; {watches}; {len(objects.acknowledged)} objects kept")
+        site.note(result)
+        await_deletions(site)
+        return result
