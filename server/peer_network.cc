@@ -17,6 +17,7 @@
 #include "server/start/repair.h"
 #include "server/start/returning.h"
 #include "storage/cluster/cluster_rows.h"
+#include "storage/cluster/healing_records.h"
 
 namespace regent::server {
 namespace {
@@ -232,7 +233,7 @@ void PeerNetwork::UpdateMemberFile() {
   background_.Post([this, interfaces = addresses_->interfaces()] {
     member_file_->Update([&] {
       return MemberFileKeeper::Seen{*node_->directory().current(), storage::IsHealingOn(*node_->directory().settings()),
-                                    interfaces};
+                                    interfaces, storage::TermsIn(*node_->directory().settings())};
     });
   });
 }

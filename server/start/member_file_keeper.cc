@@ -35,7 +35,7 @@ absl::Status MemberFileKeeper::Write(const Seen& seen) {
   const api::Member* const own = FindMember(seen.members, file_.node_id);
   if (own == nullptr || own->key.empty()) return absl::OkStatus();
   if (!std::exchange(has_deleted_, true)) {
-    const absl::Status deleted = DeleteReplacedData(files_, settings_, DeleteWhen::kAlways);
+    const absl::Status deleted = DeleteReplacedData(files_, settings_, DeleteWhen::kAlways, seen.terms);
     LOG_IF(WARNING, !deleted.ok()) << "cannot delete the data that a repair has replaced: " << deleted;
   }
   if (!seen.healing) return RemoveMemberFile(files_, settings_);

@@ -19,6 +19,7 @@ class MemberFileKeeper {
     std::vector<api::Member> members;
     bool healing = false;
     std::set<std::string> interfaces;
+    std::vector<raft::TermRun> terms = {};
   };
 
   // `storage` must outlive the keeper.

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "api/contract/status_macros.h"
+#include "server/members/history_rules.h"
 #include "server/peer/join_cluster.h"
 #include "server/peer/peer_urls.h"
 #include "server/restore/new_node.h"
@@ -11,7 +12,9 @@
 #include "server/runtime/json_log.h"
 #include "server/runtime/mutex.h"
 #include "server/start/joining_node.h"
+#include "storage/disk/applied_file.h"
 #include "storage/disk/checked_file.h"
+#include "storage/disk/hex.h"
 #include "storage/disk/posix_files.h"
 
 namespace regent::server {
@@ -149,7 +152,8 @@ absl::StatusOr<JoinAnswer> AskForNewId(const Settings& settings, const MemberFil
   }
 }
 
-absl::Status DeleteReplacedData(storage::Files& files, const Settings& settings, DeleteWhen when) {
+absl::Status DeleteReplacedData(storage::Files& files, const Settings& settings, DeleteWhen when,
+                                const std::vector<raft::TermRun>& terms) {
   const std::string data_dir = DataDirectory(settings);
   REGENT_ASSIGN_OR_RETURN(const std::vector<std::string> names, files.List(data_dir));
   for (const std::string& name : names) {
@@ -159,6 +163,14 @@ absl::Status DeleteReplacedData(storage::Files& files, const Settings& settings,
     if (!record.has_value())
       files.RemoveEmptyFolder(folder).IgnoreError();  // a crash came after the record was deleted
     if (!record.has_value() || record->kind != DamageRecord::Kind::kReplaced) continue;
+    const auto is_lost = [&](const storage::AppliedEntry& entry) {
+      return name.ends_with(storage::ToHex(entry.member)) && Conflicts(terms, {}, {{entry.term}, {entry.index}});
+    };
+    if (std::ranges::any_of(storage::ReadAppliedFile(files, layout::In(folder, layout::kApplied)), is_lost)) {
+      LOG(ERROR) << "the former data of this node has writes that the cluster has lost, and is kept"
+                 << Field("path", folder);
+      continue;
+    }
     REGENT_ASSIGN_OR_RETURN(const uint64_t free_bytes, files.FreeBytes(data_dir));
     if (when == DeleteWhen::kSpaceIsShort && free_bytes / 2 > TreeBytes(files, folder)) continue;
     if (!settings.wal_dir.empty()) REGENT_RETURN_IF_ERROR(RemoveTree(files, layout::In(settings.wal_dir, name)));

@@ -13,7 +13,9 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
+#include "raft/types.h"
 #include "server/replica/join_request.h"
 #include "server/start/member_file.h"
 #include "server/start/pause.h"
@@ -49,8 +51,10 @@ void CountRepair(int64_t unix_seconds, MemberFile& file);
 absl::StatusOr<JoinAnswer> AskForNewId(const Settings& settings, const MemberFile& file, const std::string& why,
                                        const Pause& pause);
 
-// Step 4. Deletes only data with a record of the kind kReplaced.
+// Step 4. Deletes only data with a record of the kind kReplaced. `terms`: those of the new store, if it is in sync. Data whose
+// applied entry conflicts with them has writes that the cluster has lost, and stays.
 enum class DeleteWhen : uint8_t { kAlways, kSpaceIsShort };
-absl::Status DeleteReplacedData(storage::Files& files, const Settings& settings, DeleteWhen when);
+absl::Status DeleteReplacedData(storage::Files& files, const Settings& settings, DeleteWhen when,
+                                const std::vector<raft::TermRun>& terms = {});
 
 }  // namespace regent::server

@@ -90,6 +90,7 @@ class Machine {
   raft::LogEnd log_end() const;                                  // on disk; empty while the node does not run
   std::optional<raft::Entry> LogEntry(raft::Index index) const;  // on disk; nullopt: the log does not hold it
   const storage::StateMachine& state_machine() const { return *state_machine_; }  // while the node runs
+  const std::vector<storage::AppliedEntry>& saved_applied() const { return options_.node.applied; }
   uint64_t incarnation() const { return options_.node.incarnation; }
   int snapshots_installed() const { return snapshots_installed_ + (snapshots_ ? snapshots_->installed() : 0); }
   server::Metrics& metrics() { return metrics_; }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "storage/cluster/healing_records.h"
 
 namespace regent::sim {
 
@@ -71,10 +72,11 @@ void RepairCluster::OnEnd(uint64_t id, server::Reaction reaction) {
   if (site == all_.end()) return;
   if (reaction != server::Reaction::kReturn && reaction != server::Reaction::kRepair)
     return verdict_.Broken((*site)->request().name + " ends, and does not return");
-  loop_->Post([&site = **site, id] {
-    if (site.id() != id || site.node() == nullptr) return;
-    site.LoseData();
-    site.SwitchOn();
+  loop_->Post([this, &site = **site, id] {
+    const auto has_leader = [](const RepairSite* one) { return one->node() != nullptr && one->node()->HasLeader(); };
+    const auto sound = std::ranges::find_if(all_, has_leader);
+    if (site.id() != id || site.node() == nullptr || sound == all_.end()) return;
+    site.Return(storage::TermsIn(*(*sound)->node()->directory().settings()));
   });
 }
 

@@ -1,8 +1,10 @@
 #include "tests/sim/repair_site.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "server/members/find_member.h"
+#include "server/members/history_rules.h"
 
 namespace regent::sim {
 
@@ -58,6 +60,15 @@ void RepairSite::LoseData() {
   has_damaged_store_ = false;
 }
 
+void RepairSite::Return(const std::vector<raft::TermRun>& terms) {
+  const auto is_lost = [&](const storage::AppliedEntry& entry) {
+    return entry.member == id_ && server::Conflicts(terms, {}, {{entry.term}, {entry.index}});
+  };
+  if (std::ranges::any_of(machine_->saved_applied(), is_lost)) return OnUniqueData();
+  LoseData();
+  SwitchOn();
+}
+
 void RepairSite::Boot() {
   if (world_.verdict.broken()) return;
   if (machine_ == nullptr) return AskForNewId();
@@ -109,7 +120,7 @@ void RepairSite::AskForNewId() {
 void RepairSite::OnUniqueData() {
   if (!on_unique_data_) return world_.verdict.Broken(request_.name + " gives up sound data");
   Later(Duration(0), [this] {
-    std::exchange(on_unique_data_, nullptr)();
+    if (on_unique_data_) std::exchange(on_unique_data_, nullptr)();
     LoseData();
     SwitchOn();
   });

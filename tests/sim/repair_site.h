@@ -38,6 +38,8 @@ class RepairSite {
   // Both switch it off.
   void DamageStore();
   void LoseData();
+  // The cluster has retired it. It keeps its data if the terms of a sound store conflict with it.
+  void Return(const std::vector<raft::TermRun>& terms);
   // From now on, it may be told that it has data which contradicts the cluster's. `check` is called at that moment.
   void ExpectUniqueData(std::function<void()> check) { on_unique_data_ = std::move(check); }
 
