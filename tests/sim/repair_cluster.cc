@@ -73,10 +73,11 @@ void RepairCluster::OnEnd(uint64_t id, server::Reaction reaction) {
   if (reaction != server::Reaction::kReturn && reaction != server::Reaction::kRepair)
     return verdict_.Broken((*site)->request().name + " ends, and does not return");
   loop_->Post([this, &site = **site, id] {
-    const auto has_leader = [](const RepairSite* one) { return one->node() != nullptr && one->node()->HasLeader(); };
-    const auto sound = std::ranges::find_if(all_, has_leader);
-    if (site.id() != id || site.node() == nullptr || sound == all_.end()) return;
-    site.Return(storage::TermsIn(*(*sound)->node()->directory().settings()));
+    if (site.id() != id || site.node() == nullptr) return;
+    const auto applied_term = [](RepairSite* one) {
+      return one->node() == nullptr ? uint64_t{0} : one->machine().state_machine().applied_term().value;
+    };
+    site.Return(storage::TermsIn(std::ranges::max(all_, {}, applied_term)->machine().state_machine().Settings()));
   });
 }
 
