@@ -90,8 +90,9 @@ TEST_F(SurveyTest, ADamagedModeKeepsTheDataPrivate) {
 }
 
 TEST_F(SurveyTest, OnlyDataThatTheClusterHasReplacedIsDeleted) {
-  for (const char* aside : {"/data/member-1", "/data/member-2", "/data/member-3"})
+  for (const char* aside : {"/data/member-1", "/data/member-2", "/data/member-3", "/data/member-4"})
     ASSERT_TRUE(disk_.CreateFolder(aside).ok());
+  ASSERT_TRUE(disk_.Open("/data/member-1/identity", storage::OpenMode::kCreateNew).ok());  // member-4 stays empty
   ASSERT_TRUE(WriteDamageRecord(disk_, "/data/member-2", {DamageRecord::Kind::kUseless, "x"}).ok());
   ASSERT_TRUE(WriteDamageRecord(disk_, "/data/member-3", {DamageRecord::Kind::kReplaced, "x"}).ok());
   ASSERT_TRUE(DeleteReplacedData(disk_, settings_, DeleteWhen::kSpaceIsShort).ok());
