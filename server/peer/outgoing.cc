@@ -24,7 +24,6 @@ constexpr size_t kEarlyBytesMax = 1 << 20;
 constexpr size_t kFlushBytesMax = 1 << 20;
 constexpr Duration kLookUpTimeout = std::chrono::seconds(5);
 constexpr Duration kStable = std::chrono::seconds(1);  // a connection that lasted this long resets the back-off
-constexpr int kStrangerPauseMax = 20;                  // times the longest delay between attempts
 constexpr size_t kSaidMax = 20;
 constexpr int kPersistentFailures = 16;  // a refusal will probably persist: wait for the longest delay
 // between samples of the round-trip time, while messages are sent
@@ -123,9 +122,6 @@ void Outgoing::Forget() {
 void Outgoing::SetUrls(std::vector<PeerUrl> urls) {
   if (urls == urls_) return;
   urls_ = std::move(urls);
-  std::erase_if(strangers_, [this](const auto& stranger) {
-    return std::ranges::none_of(urls_, [&](const PeerUrl& one) { return ToText(one.address) == stranger.first; });
-  });
   // An open connection still leads to the peer, so it stays open. A pending attempt starts at once with the new URLs.
   if (phase_ == Phase::kWaiting) due_ = MonotonicTime();
 }
@@ -136,12 +132,6 @@ void Outgoing::Tick(MonotonicTime now) {
     handshake_growth_ = std::min(2 * handshake_growth_, kHandshakeGrowthMax);
   if (phase_ != Phase::kWaiting) return Fail("timed out", now);
   if (urls_.empty()) return;
-  if (const auto stranger = strangers_.find(ToText(url().address));
-      stranger != strangers_.end() && now < stranger->second.until) {
-    ++attempt_;
-    due_ = now + options_.retry_min;
-    return;
-  }
   if (!NeedsLookUp(url().address)) return Dial(url().address, now);
   phase_ = Phase::kLookingUp;
   due_ = now + kLookUpTimeout;
@@ -162,7 +152,26 @@ void Outgoing::OnAddresses(const std::string& host, const absl::StatusOr<std::ve
   Dial(address, now);
 }
 
+bool Outgoing::TakeTurn(const SocketAddress& address, MonotonicTime now) {
+  if (options_.keys == nullptr || !url().secure) return true;
+  const auto is_peers = [this](const std::string& key) { return IsPeers(key); };
+  if (!environment_.addresses.Begin(ToText(address), peer_, is_peers, now)) return false;
+  turn_at_ = ToText(address);
+  return true;
+}
+
+void Outgoing::EndTurn() {
+  if (!turn_at_.empty()) environment_.addresses.End(std::exchange(turn_at_, ""), peer_);
+}
+
 void Outgoing::Dial(const SocketAddress& address, MonotonicTime now) {
+  if (!TakeTurn(address, now)) {
+    phase_ = Phase::kWaiting;
+    due_ = now + (NeedsLookUp(url().address) ? options_.retry_max : options_.retry_min);
+    ++attempt_;
+    const MutexLock lock(mutex_);
+    return Forget();
+  }
   absl::StatusOr<OwnedFd> fd = BeginConnect(address);
   if (!fd.ok()) return Fail(std::string(fd.status().message()), now);
   if (url().secure && !options_.tls.has_value())
@@ -215,14 +224,10 @@ void Outgoing::Handshake(MonotonicTime now) {
   }
   if (progress == Progress::kWait) return;
   if (progress != Progress::kDone) return Fail("TLS: " + error, now);
-  if (IsPeers(key)) {
-    strangers_.erase(ToText(url().address));
-    return Greet(now);
-  }
-  // A machine that has inherited the address of dead members would spend its CPU on handshakes. A name may have more addresses.
-  Stranger& stranger = strangers_[ToText(url().address)];
-  stranger.pause = std::clamp(2 * stranger.pause, options_.retry_max, kStrangerPauseMax * options_.retry_max);
-  if (!NeedsLookUp(url().address)) stranger.until = now + stranger.pause;
+  const bool is_peers = IsPeers(key);
+  if (!turn_at_.empty()) environment_.addresses.OnKey(turn_at_, key, is_peers, now);
+  EndTurn();
+  if (is_peers) return Greet(now);
   Fail("the process at this address does not have the member's key; nothing was sent", now);
 }
 
@@ -337,6 +342,7 @@ void Outgoing::Fail(const std::string& why, MonotonicTime now) {
     stream_.reset();
   }
   connecting_.reset();
+  EndTurn();
   if (was_open) {
     metrics_.disconnected.Increment();
     SetActive(false);

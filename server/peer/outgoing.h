@@ -15,7 +15,6 @@
 #include <atomic>
 #include <deque>
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -27,6 +26,7 @@
 #include "server/peer/frame.h"
 #include "server/peer/options.h"
 #include "server/peer/peer_metrics.h"
+#include "server/peer/shared_addresses.h"
 #include "server/runtime/mutex.h"
 
 namespace regent::server {
@@ -36,6 +36,7 @@ class Outgoing {
   // Called on the transport's thread, except where noted.
   struct Environment {
     const TransportOptions& options;
+    SharedAddresses& addresses;
     std::function<void(int fd)> watch;  // registers the socket with epoll: edge-triggered, both directions
     std::function<void(const std::string& host)> look_up;  // the result arrives in OnAddresses
     std::function<void()> go_on_later;                     // requests a call of OnReady; from any thread
@@ -73,19 +74,18 @@ class Outgoing {
   void OnReady(MonotonicTime now);  // the socket has an event, or go_on_later was called
   void OnAddresses(const std::string& host, const absl::StatusOr<std::vector<std::string>>& addresses,
                    MonotonicTime now);
+  // Lets other peers dial the address of the current attempt. Call it before this connection is dropped.
+  void EndTurn();
 
  private:
   enum class Phase : uint8_t { kWaiting, kLookingUp, kConnecting, kHandshaking, kGreeting, kOpen };
-  struct Stranger {  // another key has answered at an address
-    Duration pause{0};
-    MonotonicTime until;
-  };
   struct Connecting {
     OwnedFd fd;
     bool secure = false;
     std::string host;
   };
 
+  bool TakeTurn(const SocketAddress& address, MonotonicTime now);
   void Dial(const SocketAddress& address, MonotonicTime now);
   void SetStream(OwnedFd fd, SslHandle ssl);
   void OnConnected(MonotonicTime now);
@@ -117,9 +117,9 @@ class Outgoing {
   // Owned by the transport's thread:
   std::vector<PeerUrl> urls_;
   Phase phase_ = Phase::kWaiting;
-  std::optional<Connecting> connecting_;       // in Phase::kConnecting
-  std::map<std::string, Stranger> strangers_;  // by address
-  MonotonicTime due_;                          // time of the next attempt, or deadline of the current one
+  std::optional<Connecting> connecting_;  // in Phase::kConnecting
+  std::string turn_at_;                   // the address of the attempt, in Environment::addresses; empty: none
+  MonotonicTime due_;                     // time of the next attempt, or deadline of the current one
   uint64_t attempt_ = 0;
   int failures_ = 0;  // consecutive
   int handshake_growth_ = 1;

@@ -95,6 +95,7 @@ class EpollTransport final : public TcpTransport {
   OwnedFd epoll_;
   Accepting accepting_{kFirstSocketEvent, "accepting from peers"};
   uint64_t last_id_ = 0;
+  SharedAddresses addresses_{options_.retry_max};
   std::map<uint64_t, std::shared_ptr<Outgoing>> outgoing_by_id_;
   PeerUrls members_;  // from SetPeers
   IncomingConnections incoming_;
@@ -311,7 +312,9 @@ void EpollTransport::ConnectTo(const PeerUrls& all) {
     }
   }
   std::erase_if(outgoing_by_id_, [&](const auto& entry) {
-    return std::none_of(kept.begin(), kept.end(), [&](const auto& one) { return one.second == entry.second; });
+    const bool is_kept = std::ranges::any_of(kept, [&](const auto& one) { return one.second == entry.second; });
+    if (!is_kept) entry.second->EndTurn();
+    return !is_kept;
   });
   const MutexLock lock(mutex_);
   outgoing_.swap(kept);
@@ -320,6 +323,7 @@ void EpollTransport::ConnectTo(const PeerUrls& all) {
 std::shared_ptr<Outgoing> EpollTransport::NewOutgoing(Place place, std::vector<PeerUrl> urls, uint64_t id) {
   Outgoing::Environment environment{
       .options = options_,
+      .addresses = addresses_,
       .watch = [this, id](int fd) { Watch(fd, id, EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET); },
       .look_up = [this, id](const std::string& host) { LookUpLater(id, host); },
       .go_on_later =
