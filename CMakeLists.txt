@@ -25,6 +25,7 @@ if(CCACHE)
   if(NOT REGENT_STRICT)
     set(LENIENT CCACHE_IGNOREOPTIONS=-w)
   endif()
+  add_compile_options(-fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=)
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${LENIENT} ${CCACHE})
 endif()
 find_program(MOLD mold)
@@ -52,6 +53,10 @@ endif()
 if(REGENT_SANITIZE)
   add_compile_options(-fsanitize=${REGENT_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${REGENT_SANITIZE})
+  if(CMAKE_CXX_COMPILER_ID MATCHES Clang AND NOT REGENT_FUZZ)
+    # This saves a quarter of the time to compile.
+    add_compile_options(-fsanitize-ignorelist=${CMAKE_SOURCE_DIR}/tests/sanitizer_ignorelist.txt)
+  endif()
 endif()
 
 # Each folder is a target. Its DEPS are the dependencies listed in docs/architecture.md; tests/tidy checks the includes
@@ -59,7 +64,8 @@ endif()
 #
 #   regent_library(name [DEPS target...] [SOURCES file... | FOLDERS folder... EXCLUDE file...])
 #                                    builds a static library, from all .cc files of FOLDERS (default: this one) or SOURCES
-#   regent_test(name SOURCES file... DEPS target... [ARGS arg...] [TIMEOUT seconds])
+#   regent_test(name SOURCES file... DEPS target... [ARGS arg...] [TIMEOUT seconds] [OPTIMIZED])
+#                                    OPTIMIZED: the test's own code runs long. Without it, it compiles three times as fast
 #
 # Libraries with planted bugs (raft/planted_bug.h) exist twice: <name> for the tests and <name>_shipped for targets with
 # the property REGENT_SHIPPED, such as the program.
@@ -99,9 +105,12 @@ function(regent_library name)
 endfunction()
 
 function(regent_test name)
-  cmake_parse_arguments(ARG "" "TIMEOUT" "SOURCES;DEPS;ARGS" ${ARGN})
+  cmake_parse_arguments(ARG "OPTIMIZED" "TIMEOUT" "SOURCES;DEPS;ARGS" ${ARGN})
   add_executable(${name} ${ARG_SOURCES})
   target_link_libraries(${name} PRIVATE regent_flags ${ARG_DEPS} GTest::gmock GTest::gtest GTest::gtest_main)
+  if(NOT ARG_OPTIMIZED AND NOT REGENT_SANITIZE)
+    target_compile_options(${name} PRIVATE -O0)
+  endif()
   add_test(NAME ${name} COMMAND ${name} ${ARG_ARGS} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
   if(NOT ARG_TIMEOUT)
     set(ARG_TIMEOUT 300)

@@ -1,4 +1,4 @@
-regent_test(raft_tests
+regent_test(raft_tests OPTIMIZED
   SOURCES cluster.cc script.cc explorer.cc
           golden_test.cc explorer_test.cc election_test.cc replication_test.cc commit_test.cc durability_test.cc
           reads_test.cc limits_test.cc parts_test.cc membership_test.cc
