@@ -56,25 +56,42 @@ def python_tool(name):
 
 
 def clang_tidy(paths):
-    """A header is checked with its source file, or alone. Files that passed with the same input are skipped."""
+    """Most of the time goes into the headers of libraries, so the files of a folder are first checked as one.
+
+    If that fails, which a name that two of them use can cause, too, each is checked alone. A header is checked with its
+    source file, or as one. Files that passed with the same input are skipped.
+    """
     setup = output("clang-tidy", "--version") + Path(".clang-tidy").read_text()
 
-    def check(path):
-        header = path.with_suffix(".h")
-        shown = re.escape(str(header)) if header in paths else "^$"
-        source = output("clang++", *COMPILER_FLAGS, "-E", "-C", path)
-        passed = CACHE / hashlib.sha256((setup + shown + source).encode()).hexdigest()
-        if passed.exists():
-            return ""
-        found = findings("clang-tidy", "--quiet", "--config-file=.clang-tidy", f"--header-filter={shown}", path,
+    def headers(units):
+        return "|".join(re.escape(str(unit.with_suffix(".h"))) for unit in units if unit.with_suffix(".h") in paths) or "^$"
+
+    def mark(unit):
+        source = output("clang++", *COMPILER_FLAGS, "-E", "-C", unit)
+        return CACHE / hashlib.sha256((setup + headers([unit]) + source).encode()).hexdigest()
+
+    def check(path, units):
+        found = findings("clang-tidy", "--quiet", "--config-file=.clang-tidy", f"--header-filter={headers(units)}", path,
                          "--", *COMPILER_FLAGS)
-        if not found:
-            passed.touch()
+        for unit in [] if found else units:
+            marks[unit].touch()
         return found
+
+    def check_together(units):
+        with tempfile.NamedTemporaryFile("w", suffix=".cc") as joined:
+            joined.writelines(f'#include "{unit}"\n' if unit.suffix == ".h" else unit.read_text() for unit in units)
+            joined.flush()
+            passed = len(units) > 1 and not check(joined.name, units)
+        return "" if passed else "".join(check(unit, [unit]) for unit in units)
 
     units = [path for path in paths if path.suffix == ".cc" or path.with_suffix(".cc") not in paths]
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        return "".join(pool.map(check, units))
+        marks = dict(zip(units, pool.map(mark, units), strict=True))
+        folders = {}
+        for unit in units:
+            if not marks[unit].exists():
+                folders.setdefault(unit.parent, []).append(unit)
+        return "".join(pool.map(check_together, sorted(folders.values(), key=len, reverse=True)))
 
 
 def ruff(paths):
@@ -117,7 +134,9 @@ def main():
             Path(folder, "go.mod").write_text("module planted\n")
             planted = Path(folder, "planted" + suffix)
             planted.write_text(mistake)
-            found = "" if word in linter([planted]) else "the planted mistake was not found\n"
+            neighbour = Path(folder, "neighbour.cc")  # so that the mistake is checked in a group
+            neighbour.write_text(f"// {folder}\n")
+            found = "" if word in linter([planted, neighbour] if suffix == ".cc" else [planted]) else "the planted mistake was not found\n"
         paths = [path for path in files if language(path) == suffix]
         found += linter(paths) if paths else ""
         print(f"{'FAILED' if found else 'ok'} {linter.__name__}\n{found}", end="", flush=True)
