@@ -9,6 +9,7 @@
 #include "raft/configuration.h"
 #include "server/members/find_member.h"
 #include "server/members/join_rules.h"
+#include "server/replica/join_limits.h"
 #include "storage/cluster/cluster_rows.h"
 #include "storage/state/quota.h"
 
@@ -179,7 +180,9 @@ void Directory::Publish() {
   const bool key_is_known = std::any_of(members->begin(), members->end(),
                                         [&options](const api::Member& member) { return member.key == options.key; });
   const std::string key = own->key.empty() && can_publish_key && !key_is_known ? options.key : "";
-  const std::string name = own->name == WithSuffix(options.name, options.key) ? own->name : options.name;
+  std::string name = options.name;  // with as many suffixes as the member has got
+  while (name.size() < std::min(own->name.size(), kJoinNameBytesMax)) name = WithSuffix(name, options.key);
+  name = name == own->name || own->name == WithSuffix(options.name, options.key) ? own->name : options.name;
   const bool same_facts = own->name == name && own->client_urls == options.client_urls && same_folder;
   if (same_facts && key.empty()) return;
   publishing_ = true;

@@ -79,7 +79,7 @@ const storage::RetiredMember* FindRetired(const std::vector<storage::RetiredMemb
 
 std::string WithSuffix(const std::string& name, const std::string& key) {
   const std::string suffix = "-" + absl::BytesToHexString(key.substr(0, 3));
-  return name.ends_with(suffix) ? name : name.substr(0, kJoinNameBytesMax - suffix.size()) + suffix;
+  return name.substr(0, kJoinNameBytesMax - suffix.size()) + suffix;
 }
 
 const api::Member* FindPredecessor(const std::vector<api::Member>& members, const api::MemberJoinRequest& join) {

@@ -80,9 +80,10 @@ void Joining::Try(std::shared_ptr<Attempt> attempt) {
   const std::vector<storage::RetiredMember> retired = storage::RetiredIn(*directory_.settings());
   if (const storage::RetiredMember* const former = FindRetired(retired, join);
       former != nullptr && predecessor == nullptr) {
-    const auto has_name = [former](const api::Member& member) { return member.name == former->name; };
-    const bool is_taken = std::any_of(members->begin(), members->end(), has_name);
-    join.name = is_taken ? WithSuffix(former->name, join.key) : former->name;
+    join.name = former->name;
+    for (size_t i = 0; i < members->size() && std::ranges::count(*members, join.name, &api::Member::name) > 0; ++i) {
+      join.name = WithSuffix(join.name, join.key);
+    }
     join.replaces = 0;
   }
   proposer_.ProposeOwn(join, 0, [this, attempt, inherits = predecessor != nullptr](const absl::Status& status) {

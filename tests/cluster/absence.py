@@ -102,12 +102,16 @@ def meet_namesake(site, machine, newcomer, target, settings=""):
 
 
 def namesake(options):
-    """The member returns with a suffix, and keeps it."""
+    """The member returns with a suffix, and keeps it. If a machine takes that name, too, it gets a second one."""
     with unvisited(options, "namesake", 4) as site:
         first, _, third, newcomer = site.build(3)
         meet_namesake(site, third, newcomer, first.token())
         row = site.row(third)
         require(re.fullmatch("n3-[0-9a-f]{6}", row["name"]), f"the member has returned as {row['name']}")
+        depart(site, newcomer)
+        meet_namesake(site, third, newcomer, first.token())
+        row = site.row(third)
+        require(re.fullmatch("n3(-[0-9a-f]{6}){2}", row["name"]), f"the member has returned again as {row['name']}")
         depart(site, newcomer)
         site.switch_off(third)
         site.switch_on(third)
