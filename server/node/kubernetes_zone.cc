@@ -3,8 +3,10 @@
 #include <memory>
 #include <utility>
 
+#include "api/contract/hexadecimal.h"
 #include "api/contract/wire.h"
 #include "glog/logging.h"
+#include "server/runtime/json_log.h"
 #include "storage/cluster/cluster_rows.h"
 #include "storage/mvcc/view.h"
 
@@ -26,24 +28,32 @@ std::optional<std::string_view> FindField(std::string_view message, uint32_t tag
   return std::nullopt;
 }
 
-std::string ReadZone(const storage::View& view, const std::string& name) {
+std::optional<std::string_view> FindMetadata(std::string_view object) {
+  if (!object.starts_with(kMagic)) return std::nullopt;
+  object.remove_prefix(kMagic.size());
+  if (!FindField(object, api::BytesTag(3)).value_or("").empty()) return std::nullopt;
+  return FindField(FindField(object, api::BytesTag(2)).value_or(""), api::BytesTag(1));
+}
+
+std::optional<std::string> ReadZone(const storage::View& view, const std::string& name) {
   if (name.empty()) return "";
   const absl::StatusOr<api::RangeResult> found = view.Range({.key = std::string(kNodeKeys) + name});
-  if (!found.ok() || found->count == 0) return "";
+  if (!found.ok()) return std::nullopt;
+  if (found->count == 0) return "";
   std::string field;
   for (const std::string& chunk : found->kvs.chunks()) field += chunk;
   const std::optional<std::string_view> key_value = FindField(field, api::BytesTag(found->kvs.field_number()));
-  if (!key_value.has_value()) return "";
-  return FindZoneLabel(FindField(*key_value, api::BytesTag(5)).value_or("")).value_or("");
+  const std::string_view object = FindField(key_value.value_or(""), api::BytesTag(5)).value_or("");
+  if (!IsReadableNode(object)) return std::nullopt;
+  return FindZoneLabel(object).value_or("");
 }
 
 }  // namespace
 
+bool IsReadableNode(std::string_view object) { return FindMetadata(object).has_value(); }
+
 std::optional<std::string> FindZoneLabel(std::string_view object) {
-  if (!object.starts_with(kMagic)) return std::nullopt;
-  const std::optional<std::string_view> node = FindField(object.substr(kMagic.size()), api::BytesTag(2));
-  if (!node.has_value()) return std::nullopt;
-  const std::optional<std::string_view> metadata = FindField(*node, api::BytesTag(1));
+  const std::optional<std::string_view> metadata = FindMetadata(object);
   if (!metadata.has_value()) return std::nullopt;
   api::WireReader reader(*metadata);
   while (const std::optional<api::WireField> label = reader.Next()) {
@@ -74,7 +84,16 @@ void KubernetesZones::OnRead(const Zones& zones) {
   busy_ = false;
   if (!leads_() || replica_.stopping.load()) return;
   const std::shared_ptr<const std::map<std::string, std::string>> settings = directory_.settings();
-  for (const auto& [member, zone] : zones) {
+  for (const auto& [member, read] : zones) {
+    if (!read.has_value()) {
+      LOG_IF(WARNING, unreadable_.insert(member).second) << "the Kubernetes node of a member is stored encrypted, "
+                                                            "compressed or as JSON, so the member keeps its zone. To "
+                                                            "change it, run regent set NODE zone=ZONE"
+                                                         << Field("member-id", Hexadecimal(member));
+      continue;
+    }
+    unreadable_.erase(member);
+    const std::string& zone = *read;
     api::SettingRequest setting{.name = storage::MemberSetting(storage::kNodeZoneSettings, member), .value = zone};
     const auto known = settings->find(setting.name);
     if ((known == settings->end() ? "" : known->second) == zone || !storage::CheckSetting(setting).ok()) continue;

@@ -3,17 +3,18 @@
 //
 //   key     /registry/minions/NAME
 //   value   "k8s" 00 Unknown        protobuf messages of Kubernetes; only the fields that lead to the label are listed
-//   Unknown    = { raw: bytes = 2 }             raw is the Node
+//   Unknown    = { raw: bytes = 2, encoding: string = 3 }   without an encoding, raw is the Node
 //   Node       = { metadata: ObjectMeta = 1 }
 //   ObjectMeta = { labels: Label* = 11 }
 //   Label      = { key: string = 1, value: string = 2 }
 //
-// Clusters that store JSON, or encrypt Node objects, have no readable label; then the member has no zone from Kubernetes.
+// An object in JSON, or an encrypted or compressed one, is unreadable. Its member keeps the zone that it has.
 #pragma once
 
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -24,6 +25,7 @@ namespace regent::server {
 
 // `object`: the value of the key. nullopt: it has no such label, or it is unreadable.
 std::optional<std::string> FindZoneLabel(std::string_view object);
+bool IsReadableNode(std::string_view object);
 
 // Keeps the settings node-zone/ID in step with the labels. The leader reads them every minute, and when a member has
 // joined.
@@ -39,7 +41,7 @@ class KubernetesZones {
   void Tick();
 
  private:
-  using Zones = std::map<uint64_t, std::string>;  // by member; empty: none
+  using Zones = std::map<uint64_t, std::optional<std::string>>;  // by member; empty: none; nullopt: unreadable
 
   void OnRead(const Zones& zones);
 
@@ -49,7 +51,8 @@ class KubernetesZones {
   const std::function<bool()> leads_;
   bool busy_ = false;
   MonotonicTime next_;
-  size_t members_ = 0;  // when the labels were last read
+  std::set<uint64_t> unreadable_;  // members about which the log has warned
+  size_t members_ = 0;             // when the labels were last read
 };
 
 }  // namespace regent::server

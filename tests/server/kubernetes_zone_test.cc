@@ -40,6 +40,25 @@ TEST(KubernetesZone, AnObjectWithoutTheLabelOrInAnotherFormatHasNoZone) {
   EXPECT_EQ(FindZoneLabel(""), std::nullopt);
 }
 
+TEST(KubernetesZone, AnEncryptedOrCompressedObjectKeepsTheLastZone) {
+  VirtualCluster cluster(3);
+  cluster.AwaitLeader();
+  const auto zone_becomes = [&](const std::string& object, const std::string& zone) {
+    EXPECT_TRUE(cluster.Put(1, "/registry/minions/m2", object).ok());
+    return cluster.RunUntil(
+        [&] {
+          auto settings = cluster.store(1).Settings();
+          return settings["node-zone/2"] == zone;
+        },
+        std::chrono::seconds(65));
+  };
+  const std::string object = NodeObject(Label("topology.kubernetes.io/zone", "b"));
+  EXPECT_TRUE(zone_becomes(object, "b"));
+  EXPECT_FALSE(zone_becomes("k8s:enc:aescbc:v1:key1:" + object, ""));
+  EXPECT_FALSE(zone_becomes(NodeObject("") + Message(3, "gzip"), ""));
+  EXPECT_TRUE(zone_becomes(NodeObject(""), ""));
+}
+
 TEST(KubernetesZone, TheLeaderStoresTheZoneOfEachNodeAndAnOperatorOverridesIt) {
   VirtualCluster cluster(3);
   cluster.AwaitLeader();
