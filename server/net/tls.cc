@@ -12,6 +12,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "api/contract/status_macros.h"
+#include "server/net/certificate_rules.h"
 #include "server/net/ip_address.h"
 #include "server/net/socket.h"
 #include "server/runtime/system_error.h"
@@ -58,8 +59,7 @@ absl::Status UseFiles(SSL_CTX* context, const TlsOptions& options, Side side) {
 
 // Called only if the peer is verified, because reading the system's CA certificates takes a while.
 absl::Status UseAuthorities(SSL_CTX* context, const std::string& file) {
-  // Like Go's TLS library, accept a trusted CA that is not a root.
-  X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
+  UseGoRules(context);
   if (file.empty()) {
     SSL_CTX_set_default_verify_paths(context);
     return absl::OkStatus();
@@ -81,8 +81,9 @@ std::string CipherName(std::string suite) {
 
 // Like in Go's TLS library, the list restricts only TLS 1.2. If it contains no TLS 1.2 suite, only TLS 1.3 remains.
 absl::Status UseCiphers(SSL_CTX* context, const TlsOptions& options) {
-  if (options.cipher_suites.empty()) return absl::OkStatus();
-  std::string names;
+  // Go's defaults: only suites with forward secrecy.
+  constexpr const char* kDefaults = "ECDHE+AESGCM:ECDHE+CHACHA20:ECDHE+AES+SHA1:!aNULL";
+  std::string names = options.cipher_suites.empty() ? kDefaults : "";
   for (const std::string& suite : options.cipher_suites) {
     const std::string name = CipherName(suite);
     if (!name.empty()) absl::StrAppend(&names, names.empty() ? "" : ":", name);
@@ -158,19 +159,6 @@ std::string CommonName(X509* certificate) {
   return name;
 }
 
-// As in Go, only the alternative names count, never the common name. OpenSSL accepts no wildcard for a whole domain such as
-// *.example, but Go does.
-bool IsValidFor(X509* certificate, const std::string& host) {
-  if (IsIpAddress(host)) return X509_check_ip_asc(certificate, host.c_str(), 0) == 1;
-  const auto covers = [certificate](const std::string& name) {
-    return X509_check_host(certificate, name.c_str(), name.size(), X509_CHECK_FLAG_NEVER_CHECK_SUBJECT, nullptr) == 1;
-  };
-  const size_t dot = host.find('.');
-  const bool is_in_top_level_domain =
-      dot != std::string::npos && dot > 0 && host.find('.', dot + 1) == std::string::npos;
-  return covers(host) || (is_in_top_level_domain && covers("*" + host.substr(dot)));
-}
-
 // Whether the certificate lists IP addresses but no host names. Only then is the caller's address checked. Checking
 // host names would take a DNS lookup, and the CA has already signed them.
 bool NamesAddressesAndNoHosts(X509* certificate) {
@@ -206,6 +194,10 @@ absl::StatusOr<ContextHandle> NewServerContext(const TlsOptions& options) {
   SSL_CTX_set_num_tickets(context.get(), 0);
   if (const auto* const callers = std::get_if<TrustedCallers>(&options.callers)) {
     REGENT_RETURN_IF_ERROR(UseAuthorities(context.get(), callers->authorities_file));
+    // A client with several certificates chooses by these names.
+    if (!callers->authorities_file.empty()) {
+      SSL_CTX_set_client_CA_list(context.get(), SSL_load_client_CA_file(callers->authorities_file.c_str()));
+    }
     SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
   }
   if (std::holds_alternative<PinnedKeys>(options.callers)) DemandAnyCertificate(context.get());
@@ -229,7 +221,6 @@ absl::StatusOr<SslHandle> NewClientTls(const TlsOptions& options, const std::str
   if (hosts == nullptr) return ssl;
   SSL_set_verify(ssl.get(), SSL_VERIFY_PEER, nullptr);
   X509_VERIFY_PARAM* const expected = SSL_get0_param(ssl.get());
-  X509_VERIFY_PARAM_set_hostflags(expected, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT);
   const bool is_ip = IsIpAddress(host);
   const int named = is_ip ? X509_VERIFY_PARAM_set1_ip_asc(expected, host.c_str())
                           : X509_VERIFY_PARAM_set1_host(expected, host.c_str(), host.size());

@@ -47,7 +47,7 @@ struct TlsOptions {
   std::string client_key_file;
   std::variant<TrustedHosts, AnyCertificate, PinnedKeys> hosts;
   std::variant<TrustedCallers, AnyCertificate, PinnedKeys> callers;
-  std::vector<std::string> cipher_suites;  // IANA names; TLS 1.3 suites are ignored; empty: OpenSSL's default
+  std::vector<std::string> cipher_suites;  // IANA names; TLS 1.3 suites are ignored; empty: Go's defaults
   bool tls_1_3_at_least = false;
   bool tls_1_2_at_most = false;
 };

@@ -20,7 +20,7 @@ import (
 
 func TestMain(m *testing.M) {
 	os.Exit(counters.Main(m, "handshakes accepted", "handshakes refused", "curl requests", "certificates replaced", "silent connections",
-		"events beside large reads", "clients at once"))
+		"events beside large reads", "clients at once", "chains dialled"))
 }
 
 const handshakePatience = 10 * time.Second
