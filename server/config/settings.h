@@ -24,6 +24,7 @@ struct Settings {
   std::vector<Url> advertise_client_urls = {Url::Tcp("http", "localhost", 2379)};
   std::vector<Url> listen_peer_urls = {Url::Tcp("http", "localhost", 2380)};
   std::vector<Url> listen_metrics_urls;
+  std::string control_socket;  // empty: inside data_dir
   std::chrono::milliseconds heartbeat_interval{100};
   std::chrono::milliseconds election_timeout{1000};
   std::string backup_dir;                                            // empty: no backups
@@ -38,6 +39,8 @@ struct Settings {
   std::string initial_cluster = "default=http://localhost:2380";
   std::string initial_cluster_state = "new";
   std::string initial_cluster_token = "etcd-cluster";
+  std::string discovery_srv;  // a domain; if set, DNS provides initial_cluster
+  std::string discovery_srv_name;
   bool pre_vote = true;
   bool strict_reconfig_check = true;
   int64_t max_learners = 1;
@@ -45,9 +48,11 @@ struct Settings {
 
   // A cluster that heals itself. These settings change the defaults of others: healing_defaults.h
   bool self_healing = false;
-  std::string join;             // "ADDRESS/TOKEN" or "@FILE" (join_address.h); empty: this member joins no cluster
-  std::string zone;             // empty: the cluster finds it out
-  std::string member_file_dir;  // empty: the data directory
+  std::string join;                 // "ADDRESS/TOKEN" or "@FILE" (join_address.h); empty: this member joins no cluster
+  std::string zone;                 // empty: the cluster finds it out
+  std::string member_file_dir;      // empty: the data directory
+  std::string client_socket;        // empty: inside data_dir
+  std::string client_socket_group;  // empty: only the server's user and root may connect
   bool local_announcements = true;
   std::chrono::nanoseconds scrub_interval = std::chrono::hours(168);  // 0: never
   // initial_advertise_peer_urls has this machine's address by default. The member then follows a change of the address.
@@ -80,7 +85,7 @@ struct Settings {
   bool peer_auto_tls = false;              // ignored if peer_cert_file or peer_key_file is set
   uint64_t self_signed_cert_validity = 1;  // years; for clients and members
   std::string peer_crl_file;
-  std::vector<std::string> cipher_suites;  // IANA names; empty: OpenSSL's default
+  std::vector<std::string> cipher_suites;  // IANA names; empty: Go's defaults
   std::string tls_min_version = "TLS1.2";  // TLS1.2 or TLS1.3; empty: TLS1.2
   std::string tls_max_version;             // TLS1.2 or TLS1.3; empty: the latest
 

@@ -50,7 +50,6 @@ absl::Status CheckLogOutputs(const Settings& settings) {
 }
 
 absl::Status CheckLogging(const Settings& settings) {
-  if (settings.logger == "capnslog") return Invalid("--logger=capnslog is removed in v3.5");
   if (settings.logger != "zap") return Invalid("unknown logger option " + Quoted(settings.logger));
   REGENT_RETURN_IF_ERROR(CheckLogOutputs(settings));
   if (!IsLogLevel(settings.log_level)) return Invalid("unrecognized level: " + Quoted(settings.log_level));
@@ -193,12 +192,13 @@ std::string Join(const std::set<std::string>& words) {
   return text;
 }
 
-absl::Status CheckOwnUrls(const Settings& settings, const BootstrapMember& own) {
+absl::Status CheckOwnUrls(const Settings& settings, const BootstrapMember& own, const Resolver& resolver) {
   std::vector<std::string> advertised;
   for (const Url& url : settings.initial_advertise_peer_urls) advertised.push_back(url.text);
   std::sort(advertised.begin(), advertised.end());
   std::vector<std::string> named = own.peer_urls;
   std::sort(named.begin(), named.end());
+  if (AreSameUrls(named, advertised, resolver)) return absl::OkStatus();
   if (const std::string missing = JoinMissing(own.name, named, advertised); !missing.empty()) {
     return Invalid("--initial-cluster has " + missing +
                    " but missing from --initial-advertise-peer-urls=" + JoinUrls(settings.initial_advertise_peer_urls));
@@ -222,6 +222,11 @@ absl::Status ValidateSettings(const ParsedFlags& flags) {
       !flags.given.contains("advertise-client-urls")) {
     return Invalid("--advertise-client-urls is required when --listen-client-urls is set explicitly");
   }
+  if (!settings.discovery_srv.empty() && flags.given.contains("initial-cluster") && !settings.initial_cluster.empty()) {
+    return Invalid(
+        "multiple discovery or bootstrap flags are set. Choose one of \"initial-cluster\", \"discovery-endpoints\" or "
+        "\"discovery-srv\"");
+  }
   REGENT_RETURN_IF_ERROR(ParseAutoCompaction(settings).status());
   REGENT_RETURN_IF_ERROR(CheckEmptyJoin(flags));
   REGENT_RETURN_IF_ERROR(CheckBackups(flags));
@@ -236,13 +241,13 @@ absl::Status ValidateSettings(const ParsedFlags& flags) {
   return CheckAddresses(settings);
 }
 
-absl::Status ValidateBootstrap(const Settings& settings) {
+absl::Status ValidateBootstrap(const Settings& settings, const Resolver& resolver) {
   REGENT_ASSIGN_OR_RETURN(const std::vector<BootstrapMember> members, ParseInitialCluster(InitialCluster(settings)));
   const auto own = std::find_if(members.begin(), members.end(), [&](const auto& m) { return m.name == settings.name; });
   if (own == members.end()) {
     return Invalid("couldn't find local name " + Quoted(settings.name) + " in the initial cluster configuration");
   }
-  REGENT_RETURN_IF_ERROR(CheckOwnUrls(settings, *own));
+  REGENT_RETURN_IF_ERROR(CheckOwnUrls(settings, *own, resolver));
   std::set<std::string> urls, pairs;
   bool has_duplicate = false;
   for (const BootstrapMember& member : members) {

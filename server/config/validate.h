@@ -4,6 +4,7 @@
 
 #include "absl/status/status.h"
 #include "server/config/flags.h"
+#include "server/config/peer_names.h"
 
 namespace regent::server {
 
@@ -13,6 +14,6 @@ absl::Status ValidateSettings(const ParsedFlags& flags);
 
 // For a member without data: checks that the initial cluster lists this member, with exactly the URLs that it
 // advertises, and that no URL appears twice.
-absl::Status ValidateBootstrap(const Settings& settings);
+absl::Status ValidateBootstrap(const Settings& settings, const Resolver& resolver = {});
 
 }  // namespace regent::server

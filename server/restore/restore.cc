@@ -1,19 +1,30 @@
 #include "server/restore/restore.h"
 
 #include <openssl/rand.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
+#include <filesystem>
 #include <iostream>
 #include <memory>
 #include <optional>
+#include <system_error>
 #include <utility>
 
 #include "api/contract/status_macros.h"
 #include "glog/logging.h"
 #include "server/config/help.h"
 #include "server/config/identity.h"
+#include "server/config/peer_names.h"
 #include "server/config/validate.h"
+#include "server/restore/kine_file.h"
+#include "server/restore/microk8s_archive.h"
 #include "server/restore/new_node.h"
+#include "server/restore/source_file.h"
+#include "server/runtime/printable.h"
+#include "server/runtime/system_error.h"
 #include "server/runtime/terminal_line.h"
 #include "server/runtime/time_text.h"
 #include "storage/backup/backup_reader.h"
@@ -89,7 +100,8 @@ absl::Status CheckDirectories(storage::Files& files, const NewNode& node) {
       absl::IsNotFound(names.status()) ||
       (names.ok() && std::all_of(names->begin(), names->end(), [&node](const std::string& name) {
          const bool is_log = name != layout::kMember && node.data_dir + "/" + name == node.wal_dir;
-         return name == layout::kRestoring || name == layout::kLostAndFound || is_log;  // the log is checked below
+         // kube-apiserver may have mounted the directory of the socket. The log is checked below.
+         return name == layout::kRestoring || name == layout::kLostAndFound || name == layout::kClient || is_log;
        }));
   if (!is_free) {
     return absl::FailedPreconditionError("data-dir \"" + node.data_dir + "\" not empty or could not be read" +
@@ -120,7 +132,7 @@ absl::StatusOr<NewNode> Describe(const Settings& settings, uint64_t incarnation)
                                       "cluster, for example --initial-cluster=" +
                                       settings.name + "=http://localhost:2380");
   }
-  REGENT_RETURN_IF_ERROR(ValidateBootstrap(settings));
+  REGENT_RETURN_IF_ERROR(ValidateBootstrap(settings, SystemResolver()));
   REGENT_ASSIGN_OR_RETURN(const std::vector<BootstrapMember> named, ParseInitialCluster(InitialCluster(settings)));
   const std::string data_dir = DataDirectory(settings);
   NewNode node{.data_dir = data_dir,
@@ -146,12 +158,42 @@ absl::StatusOr<std::shared_ptr<storage::Engine>> OpenRestoredStore(const std::st
   return storage::OpenRocksEngine(directory, generation, {});
 }
 
-// Both functions build the member from the source, and return what they have restored, for the operator.
+absl::Status NameSource(const absl::Status& status, const std::string& path, const std::string& expected) {
+  if (!absl::IsDataLoss(status)) return status;
+  return absl::DataLossError(
+      Printable(path + " is damaged or incomplete, or is not " + expected + ": " + std::string(status.message())) +
+      ". Copy or save it again");
+}
 
-absl::StatusOr<std::string> RestoreSnapshot(const RestoreArguments& arguments, storage::Files& source,
+// The functions Restore… build the member from the source, and return what they have restored, for the operator.
+
+absl::StatusOr<std::string> RestoreKeys(const RestoreArguments& arguments, SourceKind kind, storage::Files& files,
+                                        const NewNode& node) {
+  const bool is_kine = kind == SourceKind::kKine;
+  std::string restored;
+  const auto fill = [&](const std::string& directory,
+                        uint64_t generation) -> absl::StatusOr<std::shared_ptr<storage::Engine>> {
+    REGENT_ASSIGN_OR_RETURN(const uint64_t free_bytes, files.FreeBytes(node.data_dir));
+    REGENT_ASSIGN_OR_RETURN(std::shared_ptr<storage::Engine> engine, OpenRestoredStore(directory, generation));
+    KeyImport import(*engine, free_bytes);
+    REGENT_ASSIGN_OR_RETURN(const int64_t newest,
+                            (is_kine ? ReadKineFile : ReadMicroK8sArchive)(arguments.source, import));
+    REGENT_ASSIGN_OR_RETURN(const int64_t revision, import.Finish(newest, arguments.bump_revision));
+    restored = "revision " + std::to_string(revision) + " with " + std::to_string(import.keys()) + " keys";
+    return engine;
+  };
+  REGENT_RETURN_IF_ERROR(NameSource(BuildUnlessTaken(files, node, fill), arguments.source,
+                                    is_kine ? "a database of kine" : "an archive of microk8s dbctl backup"));
+  return restored;
+}
+
+absl::StatusOr<std::string> RestoreSnapshot(const RestoreArguments& arguments, SourceKind kind, storage::Files& source,
                                             storage::Files& files, const NewNode& node) {
-  REGENT_ASSIGN_OR_RETURN(const std::unique_ptr<storage::File> file,
-                          source.Open(arguments.source, storage::OpenMode::kExisting));
+  absl::StatusOr<std::unique_ptr<storage::File>> opened =
+      kind == SourceKind::kSnapshot ? source.Open(arguments.source, storage::OpenMode::kExisting)
+                                    : UnpackSnapshot(arguments.source, kind, files, node.data_dir);
+  REGENT_RETURN_IF_ERROR(NameSource(opened.status(), arguments.source, "a compressed snapshot"));
+  const std::unique_ptr<storage::File> file = *std::move(opened);
   REGENT_RETURN_IF_ERROR(CheckSnapshotHash(*file, arguments));
   REGENT_ASSIGN_OR_RETURN(const std::unique_ptr<storage::BoltReader> reader, storage::BoltReader::Open(*file));
   storage::EtcdImportResult result;
@@ -213,6 +255,37 @@ absl::StatusOr<std::string> RestoreBackup(const storage::FoundBackup& found, int
   return "revision " + std::to_string(revision) + " from the backup " + found.path + " of " + time;
 }
 
+absl::StatusOr<std::string> RestoreFile(const RestoreArguments& arguments, storage::Files& source,
+                                        storage::Files& files, const NewNode& node) {
+  const SourceKind kind = KindOfSource(arguments.source);
+  const bool has_keys = kind == SourceKind::kKine || kind == SourceKind::kMicroK8s;
+  return has_keys ? RestoreKeys(arguments, kind, files, node) : RestoreSnapshot(arguments, kind, source, files, node);
+}
+
+// If root restores into a directory of the server's user, this user gets the new files.
+absl::Status GiveToOwner(const NewNode& node) {
+  struct stat owner {};
+  if (geteuid() != 0 || stat(node.data_dir.c_str(), &owner) != 0 || owner.st_uid == 0) return absl::OkStatus();
+  for (const std::string& top : {node.data_dir, node.wal_dir}) {
+    std::error_code error;
+    std::vector<std::filesystem::path> paths;
+    for (std::filesystem::recursive_directory_iterator one(top, error), end; one != end; one.increment(error))
+      paths.push_back(*one);
+    // The directories come last, so that their new owner cannot replace a part of a path meanwhile.
+    std::ranges::reverse(paths);
+    if (!top.empty()) paths.emplace_back(top);
+    for (const std::filesystem::path& path : paths) {
+      struct stat facts {};
+      if (lstat(path.c_str(), &facts) != 0 || facts.st_uid != 0 || (!S_ISDIR(facts.st_mode) && facts.st_nlink > 1))
+        continue;
+      if (lchown(path.c_str(), owner.st_uid, owner.st_gid) == 0) continue;
+      return absl::PermissionDeniedError("cannot give " + path.string() + " to the owner of " + node.data_dir + ": " +
+                                         SystemError(errno));
+    }
+  }
+  return absl::OkStatus();
+}
+
 absl::Status List(const std::string& directory) {
   storage::ReadOnlyPosixFiles source;
   REGENT_ASSIGN_OR_RETURN(const std::vector<storage::FoundBackup> backups, storage::ListBackups(source, directory));
@@ -243,13 +316,16 @@ absl::Status Restore(const RestoreArguments& arguments, uint64_t incarnation) {
         "all members must restore the same backup, and the newest one in " + arguments.source +
         " may soon be another one. Name it on every member: regent restore " + found->path);
   }
+  const bool had_directory = files.Exists(node.data_dir).value_or(true);
   const absl::StatusOr<std::string> restored = found.has_value()
                                                    ? RestoreBackup(*found, arguments.bump_revision, source, files, node)
-                                                   : RestoreSnapshot(arguments, source, files, node);
+                                                   : RestoreFile(arguments, source, files, node);
+  if (!restored.ok() && !had_directory) files.RemoveEmptyFolder(node.data_dir).IgnoreError();
   REGENT_RETURN_IF_ERROR(restored.status());
   REGENT_RETURN_IF_ERROR(PutInPlace(files, node));
   const std::string wal_dir = node.wal_dir.empty() ? layout::DefaultLogFolder(node.data_dir) : node.wal_dir;
   REGENT_RETURN_IF_ERROR(storage::KeepEtcdOut(files, {.data = node.data_dir, .wal = wal_dir}).status());
+  REGENT_RETURN_IF_ERROR(GiveToOwner(node));
   std::cout << "restored " << *restored << " to " << node.data_dir << "\n";
   return absl::OkStatus();
 }

@@ -1,5 +1,5 @@
-// `regent restore`: creates a member's data directory from a snapshot file or a backup. For files, the errors are those of
-// `etcdutl snapshot restore`.
+// `regent restore`: creates a member's data directory from a backup or a file (source_file.h). For snapshot files, the
+// errors are those of `etcdutl snapshot restore`.
 //
 // A restore that was interrupted leaves <data-dir>/restoring behind. The server refuses such a directory, because it would
 // start with an empty store; another restore replaces it.

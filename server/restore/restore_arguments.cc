@@ -8,6 +8,7 @@
 #include <variant>
 
 #include "server/config/flags.h"
+#include "server/config/healing_defaults.h"
 
 namespace regent::server {
 namespace {
@@ -32,6 +33,10 @@ std::optional<int64_t> ParseCount(std::string_view text) {
   return number;
 }
 
+absl::Status SetRestoreDefaults(ParsedFlags& flags) {
+  return flags.settings.self_healing ? SetHealingDefaults(ThisMachine(), flags) : absl::OkStatus();
+}
+
 }  // namespace
 
 ParsedRestore ParseRestore(const std::vector<std::string>& words) {
@@ -49,6 +54,10 @@ ParsedRestore ParseRestore(const std::vector<std::string>& words) {
     std::string value(flag.substr(std::min(name.size() + 1, flag.size())));
     const bool joined = name.size() < flag.size();
     if (name == "help" || name == "h") return {.help = true};
+    if (name == "self-healing") {
+      of_server.push_back(words[i]);
+      continue;
+    }
     if (IsIn(kSwitches, name)) {
       if (joined && value != "true" && value != "false")
         return RefuseRestore("--" + std::string(name) + " is true or false");
@@ -77,6 +86,8 @@ ParsedRestore ParseRestore(const std::vector<std::string>& words) {
   }
   FlagsOrError parsed = ParseFlags(of_server, {});
   if (const auto* error = std::get_if<UsageError>(&parsed)) return RefuseRestore(error->message);
+  if (const absl::Status set = SetRestoreDefaults(std::get<ParsedFlags>(parsed)); !set.ok())
+    return RefuseRestore(std::string(set.message()));
   arguments.source = files[0];
   arguments.settings = std::move(std::get<ParsedFlags>(parsed).settings);
   return {.arguments = std::move(arguments)};
@@ -90,9 +101,14 @@ std::string RestoreHelp() {
          "in BACKUPS, the directory of --backup-dir. For an older backup, name its file. For a cluster with several\n"
          "members, run the command for each of them, with the same file or backup and the same --initial-cluster.\n"
          "\n"
+         "A snapshot may be compressed with zip or gzip. FILE may also be the SQLite database of kine (k3s, k0s), or "
+         "an\n"
+         "archive of microk8s dbctl backup.\n"
+         "\n"
          "  --list               only list the backups in BACKUPS\n"
          "  --data-dir DIR       the new data directory, which must be empty or missing. Default: NAME.etcd\n"
          "  --wal-dir DIR        a separate directory for the log, which must not exist\n"
+         "  --self-healing       for regent init on this machine: its host name and its address are the defaults\n"
          "  --name NAME          the name of this member. Default: default\n"
          "  --initial-cluster NAME=URL,...\n"
          "                       all members of the new cluster. Default: default=http://localhost:2380\n"
@@ -116,7 +132,7 @@ SubCommand RestoreCommand() {
           .words = {},
           .flags = {"--data-dir", "--wal-dir", "--name", "--initial-cluster", "--initial-cluster-token",
                     "--initial-advertise-peer-urls", "--bump-revision", "--mark-compacted", "--skip-hash-check",
-                    "--list", "--help"},
+                    "--self-healing", "--list", "--help"},
           .text = RestoreHelp()};
 }
 
