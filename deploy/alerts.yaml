@@ -59,6 +59,13 @@ groups:
         annotations:
           summary: The Regent cluster {{ $labels.job }} has lost writes, or a member had different data ({{ $labels.kind }}).
           description: Run "regent status" on any of its machines. It says where the data is kept. Then run "regent confirm".
+      - alert: RegentCertificateExpires
+        expr: regent_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+        labels:
+          severity: warning
+        annotations:
+          summary: The certificate {{ $labels.file }} of the Regent member {{ $labels.instance }} expires within 30 days.
+          description: Renew it; with kubeadm, run "kubeadm certs renew all". Regent needs no restart.
       - alert: RegentBackupFailed
         expr: increase(regent_backup_failures_total[15m]) > 0
         labels:

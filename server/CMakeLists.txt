@@ -15,7 +15,7 @@ add_subdirectory(start)
 
 if(REGENT_RPC AND REGENT_ROCKSDB)
   add_subdirectory(cli)
-  add_executable(regent main.cc server.cc part_options.cc addresses.cc peer_network.cc failed_assertions.cc)
+  add_executable(regent main.cc server.cc part_options.cc addresses.cc peer_network.cc failed_assertions.cc service_notices.cc)
   set_target_properties(regent PROPERTIES REGENT_SHIPPED ON)
   target_compile_definitions(regent PRIVATE REGENT_SHIPPED)
   regent_link(regent regent_cli regent_node regent_start regent_control regent_front regent_rocks_engine)

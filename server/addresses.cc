@@ -1,6 +1,9 @@
 #include "server/addresses.h"
 
+#include <grp.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -9,6 +12,7 @@
 #include <system_error>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "api/contract/status_macros.h"
 #include "server/config/healing_defaults.h"
 #include "server/peer/peer_urls.h"
@@ -18,9 +22,24 @@
 namespace regent::server {
 namespace {
 
-// The socket for clients of this machine is as private as the data. Its directory protects it until it has its mode.
-absl::Status BindClientSocket(ListenAddress& address) {
+// Lets a group use a file, or enter a directory.
+absl::Status ShareWithGroup(const std::string& path, const std::string& name, mode_t mode) {
+  gid_t id = 0;
+  if (!absl::SimpleAtoi(name, &id)) {
+    const group* const found = getgrnam(name.c_str());
+    if (found == nullptr)
+      return absl::InvalidArgumentError("--client-socket-group: there is no group \"" + name + "\"");
+    id = found->gr_gid;
+  }
+  if (chown(path.c_str(), static_cast<uid_t>(-1), id) == 0 && chmod(path.c_str(), mode) == 0) return absl::OkStatus();
+  return absl::UnavailableError("cannot give " + path + " to the group " + name + ": " + SystemError(errno) +
+                                ". The server's user must own it, and be in this group");
+}
+
+// The socket for clients of this machine is as private as the data. It has its mode before it listens.
+absl::Status BindClientSocket(const Settings& settings, ListenAddress& address) {
   const std::filesystem::path folder = std::filesystem::path(address.host).parent_path();
+  bool is_own_folder = settings.client_socket.empty();
   for (const std::filesystem::path& created : {folder.parent_path(), folder}) {
     std::error_code error;
     const bool is_new = std::filesystem::create_directories(created, error);
@@ -28,10 +47,18 @@ absl::Status BindClientSocket(ListenAddress& address) {
     if (error) {
       return absl::UnavailableError("cannot create " + created.string() + ": " + error.message() + kDirectoryAdvice);
     }
+    is_own_folder |= is_new;
   }
-  REGENT_RETURN_IF_ERROR(ReserveSocket(address));
-  if (chmod(address.host.c_str(), S_IRUSR | S_IWUSR) == 0) return absl::OkStatus();
-  return absl::UnavailableError("cannot restrict " + address.host + " to its owner: " + SystemError(errno));
+  REGENT_RETURN_IF_ERROR(BindSocket(address));
+  if (chmod(address.host.c_str(), S_IRUSR | S_IWUSR) != 0) {
+    return absl::UnavailableError("cannot restrict " + address.host + " to its owner: " + SystemError(errno));
+  }
+  if (const std::string& group = settings.client_socket_group; !group.empty()) {
+    if (is_own_folder) REGENT_RETURN_IF_ERROR(ShareWithGroup(folder, group, S_IRWXU | S_IXGRP));
+    REGENT_RETURN_IF_ERROR(ShareWithGroup(address.host, group, S_IRUSR | S_IWUSR | S_IRGRP | S_IWGRP));
+  }
+  if (listen(address.bound->get(), SOMAXCONN) == 0) return absl::OkStatus();
+  return absl::UnavailableError("cannot listen on " + address.host + ": " + SystemError(errno));
 }
 
 absl::Status Bind(const Settings& settings, const std::vector<Url>& urls, ListenAddress::Serves serves,
@@ -52,8 +79,8 @@ absl::Status Bind(const Settings& settings, const std::vector<Url>& urls, Listen
                            .reuse_port = settings.socket_reuse_port && !url.is_unix()},
                           serves,
                           security};
-    const bool is_private = url.is_unix() && url.host == ClientSocketPath(DataDirectory(settings));
-    REGENT_RETURN_IF_ERROR(is_private ? BindClientSocket(address) : ReserveSocket(address));
+    const bool is_private = url.is_unix() && url.host == ClientSocketPath(settings);
+    REGENT_RETURN_IF_ERROR(is_private ? BindClientSocket(settings, address) : ReserveSocket(address));
     bound->push_back(std::move(address));
   }
   return absl::OkStatus();

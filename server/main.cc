@@ -33,11 +33,11 @@
 #include "server/net/socket.h"
 #include "server/net/uninterrupted.h"
 #include "server/peer/join_token.h"
-#include "server/runtime/init_daemon.h"
 #include "server/runtime/json_log.h"
 #include "server/runtime/printable.h"
 #include "server/runtime/server_log.h"
 #include "server/server.h"
+#include "server/service_notices.h"
 #include "server/start/survey.h"
 #include "storage/disk/posix_files.h"
 
@@ -159,6 +159,7 @@ void LogStart(const ParsedFlags& flags) {
   for (const std::string& warning : flags.file_warnings) {
     LOG(WARNING) << "ignored a part of the configuration file" << Field("reason", warning);
   }
+  for (const std::string& warning : flags.outdated) LOG(WARNING) << "an option of an earlier etcd: " << warning;
   for (const WithoutEffect& option : FindWithoutEffect(flags)) {
     LOG(WARNING) << option.shown << " has no effect here: " << option.why << Field("option", option.shown);
   }
@@ -166,18 +167,6 @@ void LogStart(const ParsedFlags& flags) {
     LOG(WARNING) << "exceeded recommended request limit" << Field("max-request-bytes", settings.max_request_bytes)
                  << Field("recommended-request-bytes", kRequestBytesRecommended);
   }
-}
-
-// Notifies the service manager, if one started the process.
-void Notify(const Environment& environment, std::string_view state) {
-  const auto socket = environment.find("NOTIFY_SOCKET");
-  if (socket == environment.end() || socket->second.empty()) return;
-  if (const absl::Status sent = NotifyInitDaemon(socket->second, state); !sent.ok()) {
-    LOG(ERROR) << "failed to notify init daemon" << Field("state", state)
-               << Field("error", std::string(sent.message()));
-    return;
-  }
-  LOG(INFO) << "successfully notified init daemon" << Field("state", state);
 }
 
 // Ends the start on a terminal. Programs read the log line "ready to serve client requests".
@@ -189,20 +178,19 @@ void ShowClientUrls(const std::vector<std::string>& urls, const ServerLog& log) 
 }
 
 // `command_line`: the process's arguments, with join tokens.
-int RunServer(const ParsedFlags& flags, const Environment& environment, const std::vector<std::string>& command_line,
+int RunServer(const ParsedFlags& flags, ServiceNotices& notices, const std::vector<std::string>& command_line,
               const ServerLog& log) {
   const sigset_t signals = BlockEndingSignals();
   RaiseDescriptorLimit();
   std::atomic<bool> removed{false};
   std::atomic<bool> restart{false};
-  int number = 0;        // of the signal that arrived
-  std::string obstacle;  // for the start; systemd shows it
+  int number = 0;  // of the signal that arrived
   Server::Events events;
   events.on_serving = [&](const std::vector<std::string>& client_urls) {
-    if (!obstacle.empty()) Notify(environment, "STATUS=");
-    Notify(environment, "READY=1");
+    notices.OnServing();
     ShowClientUrls(client_urls, log);
   };
+  events.on_waiting_for_quorum = [&notices] { notices.OnWaitingForQuorum(); };
   events.on_removed = [&removed] {
     removed.store(true);
     kill(getpid(), SIGTERM);
@@ -212,8 +200,7 @@ int RunServer(const ParsedFlags& flags, const Environment& environment, const st
     if (!restart.exchange(true)) kill(getpid(), SIGTERM);
   };
   events.pause = [&](std::chrono::milliseconds time, const std::string& why) {
-    if (why != obstacle) Notify(environment, "STATUS=" + why);
-    obstacle = why;
+    notices.OnObstacle(why);
     return !ReceiveWithin(time, signals, &number);
   };
   events.await = [&](int fd) { AwaitReadable(fd, signals, &number); };
@@ -223,8 +210,7 @@ int RunServer(const ParsedFlags& flags, const Environment& environment, const st
     return EndBySignal(number);
   }
   if (!server.ok()) {
-    const std::string_view why(server.status().message().data(), server.status().message().size());
-    Notify(environment, "STATUS=failed to start: " + std::string(why.substr(0, why.find('\n'))));
+    notices.OnFailure(std::string(server.status().message()));
     LOG(ERROR) << "failed to start" << Field("error", std::string(server.status().message()));
     LOG_IF(ERROR, absl::IsDataLoss(server.status()))
         << "to recover from damaged or missing data, restore a snapshot with regent restore into an empty "
@@ -233,7 +219,7 @@ int RunServer(const ParsedFlags& flags, const Environment& environment, const st
     return EXIT_FAILURE;
   }
   sigwait(&signals, &number);
-  if (!restart.load()) Notify(environment, "STOPPING=1");
+  if (!restart.load()) notices.OnStopping();
   if (restart.load()) LOG(INFO) << "restarting to recover the cluster or to repair this node";
   if (!removed.load() && !restart.load())
     LOG(INFO) << "received signal; shutting down" << Field("signal", strsignal(number));
@@ -245,13 +231,13 @@ int RunServer(const ParsedFlags& flags, const Environment& environment, const st
   return removed.load() ? EXIT_SUCCESS : EndBySignal(number);
 }
 
-int LogAndRun(const ParsedFlags& flags, const Environment& environment, const std::vector<std::string>& command_line) {
+int LogAndRun(const ParsedFlags& flags, ServiceNotices& notices, const std::vector<std::string>& command_line) {
   const absl::Status valid = ValidateSettings(flags);
   if (!valid.ok()) return FailWithDefaultLog({UsageError::kBadValue, std::string(valid.message())});
   const auto log = OpenLog(flags.settings);
   if (!log.ok()) return FailWithDefaultLog({UsageError::kBadValue, std::string(log.status().message())});
   LogStart(flags);
-  return RunServer(flags, environment, command_line, **log);
+  return RunServer(flags, notices, command_line, **log);
 }
 
 // Removes join tokens from the list of processes.
@@ -302,7 +288,8 @@ int Main(int argc, char** argv) {
   }
   std::vector<std::string> command_line = arguments;
   command_line.insert(command_line.begin(), argv[0]);
-  return LogAndRun(flags, environment, command_line);
+  ServiceNotices notices(environment, is_member);
+  return LogAndRun(flags, notices, command_line);
 }
 
 }  // namespace

@@ -17,6 +17,7 @@
 #include "api/service/services.h"
 #include "glog/logging.h"
 #include "server/addresses.h"
+#include "server/config/healing_defaults.h"
 #include "server/config/version.h"
 #include "server/control/control_endpoints.h"
 #include "server/control/control_socket.h"
@@ -79,7 +80,7 @@ class ComposedServer final : public Server {
   absl::Status OpenNode(const Settings& settings, int64_t quota_bytes, std::vector<PeerUrl> peer_addresses);
   absl::Status OpenFront(const Settings& settings, BoundAddresses addresses);
   void OpenBackups(const Settings& settings);
-  void OpenControlSocket(const std::string& data_dir);
+  void OpenControlSocket(const Settings& settings);
   void StartNetwork();
   void ServeAlone();
   void BeginServing();
@@ -104,6 +105,7 @@ class ComposedServer final : public Server {
   std::unique_ptr<Node> node_;
   bool node_started_ = false;
   std::unique_ptr<DirectoryBackups> backups_;  // null: without --backup-dir
+  std::unique_ptr<CertificateWatch> certificates_;
   std::unique_ptr<ControlEndpoints> control_;
   std::unique_ptr<StatusMetrics> status_metrics_;
   std::unique_ptr<api::Services> services_;
@@ -165,6 +167,7 @@ void ComposedServer::ServeAlone() {
   if (stopped_ || std::exchange(serves_clients_, true)) return;
   front_->ServeClients();
   LOG(WARNING) << "this member has no quorum yet: it answers status and serializable reads, all other requests wait";
+  events_.on_waiting_for_quorum();
 }
 
 // On the apply loop.
@@ -233,7 +236,7 @@ absl::Status ComposedServer::OpenStorage(const Settings& settings, int64_t quota
     if (control_socket_ != nullptr) control_socket_->SetObstacle(why);
     return events_.pause(time, why);
   };
-  parts.on_locked = [this, &settings] { OpenControlSocket(DataDirectory(settings)); };
+  parts.on_locked = [this, &settings] { OpenControlSocket(settings); };
   REGENT_ASSIGN_OR_RETURN(storage_, OpenNodeStorage(settings, std::move(parts), DrawSeed(), metrics_));
   storage::SyncAncestors(*storage_->files, storage_->folder->wal_path());
   storage::SyncAncestors(*storage_->files, PeerFixtures(settings));
@@ -305,8 +308,10 @@ absl::Status ComposedServer::OpenFront(const Settings& settings, BoundAddresses 
   service_options.is_peer_url = [](const std::string& text) { return ParseUrl(text).ok(); };
   services_ = std::make_unique<api::Services>(*node_, service_options);
   OpenBackups(settings);
+  certificates_ = std::make_unique<CertificateWatch>(settings, *background_, UnixSeconds, metrics_);
   control_ = std::make_unique<ControlEndpoints>(
-      node_->control(), *calls_, UnixSeconds, [this](auto done) { Recover(std::move(done)); }, backups_.get());
+      node_->control(), *calls_, UnixSeconds, [this](auto done) { Recover(std::move(done)); }, backups_.get(),
+      certificates_.get());
   status_metrics_ = std::make_unique<StatusMetrics>(node_->control(), metrics_);
   metrics_.registry.BeforeScrape([this] { node_->RefreshMetrics(); });
   CollectProcessMetrics(metrics_);
@@ -327,9 +332,15 @@ absl::Status ComposedServer::OpenFront(const Settings& settings, BoundAddresses 
 }
 
 // The server also works without the socket, for example on a file system that has none.
-void ComposedServer::OpenControlSocket(const std::string& data_dir) {
+void ComposedServer::OpenControlSocket(const Settings& settings) {
   if (control_socket_ != nullptr) return;  // the lock is taken again after data was moved aside
-  absl::StatusOr<std::unique_ptr<ControlSocket>> opened = ControlSocket::Open(data_dir, metrics_);
+  // Programs that copy the data directory fail at a socket that an earlier process has left.
+  const std::string former = ClientSocketPath({.data_dir = DataDirectory(settings)});
+  const bool is_used =
+      std::ranges::find(settings.listen_client_urls, former, &Url::host) != settings.listen_client_urls.end();
+  if (!settings.client_socket.empty() && !is_used) unlink(former.c_str());
+  absl::StatusOr<std::unique_ptr<ControlSocket>> opened =
+      ControlSocket::Open(DataDirectory(settings), metrics_, settings.control_socket);
   if (opened.ok()) control_socket_ = *std::move(opened);
   LOG_IF(WARNING, !opened.ok()) << "regent status and other commands cannot reach this server"
                                 << Field("error", std::string(opened.status().message()));

@@ -15,10 +15,12 @@ namespace regent::server {
 
 class Server {
  public:
-  struct Events {  // the first three are called on another thread, and on_restart perhaps repeatedly
+  struct Events {  // the first four are called on another thread, and on_restart perhaps repeatedly
     // The node is ready to serve client requests, and the listeners accept connections. On a full disk this may take
     // long, and Stop may be called first. The URLs are for clients on this machine.
     std::function<void(const std::vector<std::string>& client_urls)> on_serving;
+    // The node has waited for a quorum for some time. Until on_serving, it answers only what needs none.
+    std::function<void()> on_waiting_for_quorum;
     // This member was removed from the cluster for good. The owner should stop the server.
     std::function<void()> on_removed;
     // The owner should stop the server, and then replace the process by a new one with the same arguments.

@@ -151,6 +151,8 @@ class Health {
   // False if clients may already have seen a newer state than this member's, as after a restart. Serializable reads
   // then wait for a leader.
   virtual bool ShowsState() const { return true; }
+  // Whether a learner may stay one for good, as a standby of a cluster that heals itself does. It then counts as ready.
+  virtual bool KeepsStandbys() const { return false; }
 
   // Linearizable, unless the request is marked serializable.
   virtual void Range(RangeRequest request, MonotonicTime deadline, Done<RangeResult> done) = 0;

@@ -6,7 +6,7 @@ namespace regent::server {
 namespace {
 
 bool Has(const Command& command, std::string_view flag) {
-  if (flag == "--data-dir=") return command.asks_server;
+  if (flag == "--data-dir=" || flag == "--control-socket=") return command.asks_server;
   return std::find(command.flags.begin(), command.flags.end(), flag) != command.flags.end();
 }
 
@@ -43,7 +43,7 @@ std::string HelpText(const Command& command, std::span<const FlagText> texts) {
   for (const auto& [flag, text] : texts) {
     if (!Has(command, flag)) continue;
     lines += text;
-    if (flag == "--data-dir=") continue;
+    if (flag == "--data-dir=" || flag == "--control-socket=") continue;
     // The example value stands in the text: "  --timeout=60s    how long to wait".
     const size_t end = text.find(' ', 2);
     help += " [" + std::string(text.substr(2, end - 2)) + "]";

@@ -9,6 +9,7 @@
 #include "server/cli/control_arguments.h"
 #include "server/cli/inspect.h"
 #include "server/cli/inspect_arguments.h"
+#include "server/cli/kubeadm_config.h"
 #include "server/cli/setup.h"
 #include "server/config/flags.h"
 #include "server/config/version.h"
@@ -112,6 +113,8 @@ std::vector<OwnCommand> MakeCommands() {
     };
     commands.push_back({std::move(command), run});
   }
+  commands.push_back(
+      {KubeadmConfigCommand(), [](const Words& words, const Environment&) { return RunKubeadmConfig(words); }});
   commands.push_back(
       {RestoreCommand(), [](const Words& words, const Environment&) { return RunWithLog(RunRestore, words); }});
   commands.push_back(

@@ -3,7 +3,9 @@
 #include <poll.h>
 #include <sys/stat.h>
 
+#include <filesystem>
 #include <iostream>
+#include <system_error>
 #include <utility>
 
 #include "server/cli/control_arguments.h"
@@ -35,6 +37,21 @@ std::string FindDataDirectory(const std::map<std::string, std::string>& environm
   if (stat(in_current.c_str(), &entry) == 0) return in_current;
   const absl::StatusOr<EnvironmentFile> service = ReadServiceSettings(kServiceSettings);
   return service.ok() ? DirectoryIn(*service, "ETCD_DATA_DIR", kDataDirectory) : kDataDirectory;
+}
+
+// A server that has its socket elsewhere leaves none in its data directory.
+std::string FindControlSocket(const ControlRequest& request, const std::map<std::string, std::string>& environment) {
+  if (!request.socket.empty()) return request.socket;
+  const std::string data_dir = request.data_dir.empty() ? FindDataDirectory(environment) : request.data_dir;
+  std::error_code ignored;
+  if (std::filesystem::exists(ControlSocketPath(data_dir), ignored)) return ControlSocketPath(data_dir);
+  std::string given = Find(environment, "ETCD_CONTROL_SOCKET");
+  const absl::StatusOr<EnvironmentFile> service = ReadServiceSettings(kServiceSettings);
+  if (given.empty() && service.ok() &&
+      std::filesystem::equivalent(data_dir, DirectoryIn(*service, "ETCD_DATA_DIR", kDataDirectory), ignored)) {
+    given = DirectoryIn(*service, "ETCD_CONTROL_SOCKET");
+  }
+  return ControlSocketPath(data_dir, given);
 }
 
 // With --wait, the server may still be starting, or restarting.
@@ -73,8 +90,7 @@ int RunControl(std::string_view name, const std::vector<std::string>& words,
     std::cerr << UsageErrorText(name, parsed.error);
     return kExitNoAnswer;
   }
-  const std::string& given = parsed.request->data_dir;
-  const std::string socket = ControlSocketPath(given.empty() ? FindDataDirectory(environment) : given);
+  const std::string socket = FindControlSocket(*parsed.request, environment);
   const absl::StatusOr<ControlResponse> response = Send(socket, *parsed.request);
   if (!response.ok()) {
     std::cerr << "regent " << name << ": " << response.status().message() << "\n";

@@ -99,6 +99,10 @@ constexpr auto kFlagTexts = std::to_array<FlagText>({
     {"--data-dir=",
      "  --data-dir=DIR   the data directory of this machine's node. Default: $ETCD_DATA_DIR, else default.etcd in\n"
      "                   the current directory, else the one in /etc/default/regent, else /var/lib/regent\n"},
+    {"--control-socket=",
+     "  --control-socket=PATH\n"
+     "                   the server's socket. Default: control.sock in the data directory, else "
+     "$ETCD_CONTROL_SOCKET\n"},
     {"--ttl=", "  --ttl=1h         how long nodes can join with the token\n"},
     {"--uses=", "  --uses=N         how many nodes can join with it; by default, any number\n"},
 });
@@ -152,6 +156,11 @@ ParsedControl ParseControl(std::string_view name, const std::vector<std::string>
     if (flag == "data-dir") {
       if (value.empty()) return {.error = "--data-dir needs a directory"};
       request.data_dir = value;
+      continue;
+    }
+    if (flag == "control-socket") {
+      if (value.empty()) return {.error = "--control-socket needs a path"};
+      request.socket = value;
       continue;
     }
     if (flag == "timeout") {

@@ -16,6 +16,7 @@ struct ControlRequest {
   std::string method;    // "GET" or "POST"
   std::string target;    // "/status?node=n2"
   std::string data_dir;  // as given; empty: not given
+  std::string socket;    // --control-socket, likewise
   // How long the server may take. With --wait, the command also waits for a server that does not run yet.
   std::chrono::nanoseconds timeout{0};
   bool awaits_server = false;

@@ -74,6 +74,7 @@ absl::Status InstallService() {
     if (access(unit, F_OK) == 0) return absl::OkStatus();
   }
   REGENT_RETURN_IF_ERROR(InstallProgram());
+  Run({"systemd-sysusers", "--inline", "u regent - Regent /var/lib/regent"});  // as in deploy/debian/postinst
   REGENT_RETURN_IF_ERROR(WritePrivateFile(kOwnUnit, kUnitText));
   if (chmod(kOwnUnit, 0644) != 0) return CannotInstall(kOwnUnit, SystemError(errno));
   Run({"systemctl", "daemon-reload"});

@@ -15,7 +15,7 @@ inline constexpr const char* kServiceSettings = "/etc/default/regent";
 // False in most containers. The server is then started with its flags instead.
 bool HasSystemd();
 
-// Installs this program as /usr/local/bin/regent, together with the unit, unless a package or an administrator has
+// Installs this program as /usr/local/bin/regent, together with the unit and its user, unless a package or an administrator has
 // installed a unit already.
 absl::Status InstallService();
 

@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <cstdio>
 
+#include "server/config/healing_defaults.h"
 #include "server/net/socket.h"
 #include "server/runtime/system_error.h"
 
@@ -46,6 +47,11 @@ std::string SettingIn(const EnvironmentFile& file, const std::string& variable, 
 std::string DirectoryIn(const EnvironmentFile& file, const std::string& variable, const std::string& otherwise) {
   const std::string path = SettingIn(file, variable, otherwise);
   return path.empty() || path.starts_with("/") ? path : "/" + path;
+}
+
+std::string ClientSocketOf(const EnvironmentFile& file) {
+  return ClientSocketPath({.data_dir = DirectoryIn(file, "ETCD_DATA_DIR", kDataDirectory),
+                           .client_socket = DirectoryIn(file, "ETCD_CLIENT_SOCKET")});
 }
 
 std::string ReadSmallFile(const std::string& path) {

@@ -22,6 +22,9 @@ std::string SettingIn(const EnvironmentFile& file, const std::string& variable, 
 // Like SettingIn, but returns an absolute path. The service runs in the root directory.
 std::string DirectoryIn(const EnvironmentFile& file, const std::string& variable, const std::string& otherwise = "");
 
+// The absolute path of the socket for clients of the service.
+std::string ClientSocketOf(const EnvironmentFile& file);
+
 // Returns "" if the file does not exist or cannot be read.
 std::string ReadSmallFile(const std::string& path);
 

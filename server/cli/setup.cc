@@ -115,7 +115,7 @@ class Setup {
 std::string Setup::name() const { return SettingIn(settings_, "ETCD_NAME", DefaultName(ThisMachine().host_name)); }
 
 absl::StatusOr<ControlResponse> Setup::Ask(std::string method, std::string target, std::chrono::seconds timeout) const {
-  return SendToControlSocket(ControlSocketPath(data_dir()),
+  return SendToControlSocket(ControlSocketPath(data_dir(), DirectoryIn(settings_, "ETCD_CONTROL_SOCKET")),
                              {.method = std::move(method), .target = std::move(target), .timeout = timeout});
 }
 
@@ -307,7 +307,7 @@ absl::Status Setup::AwaitStart() {
 }
 
 void Setup::PrintResult() {
-  const std::string socket = "unix://" + ClientSocketPath(data_dir());
+  const std::string socket = "unix://" + ClientSocketOf(settings_);
   const absl::StatusOr<std::string> address = OwnAddress();
   std::cout << (joins()
                     ? Printable(name()) + " has joined the cluster and is in sync."

@@ -13,6 +13,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "api/contract/status_macros.h"
+#include "server/config/former_options.h"
 #include "server/config/option_value.h"
 #include "server/config/yaml_document.h"
 
@@ -197,11 +198,13 @@ class FileParser {
   absl::Status ReadSection(const std::string& section, const YamlNode& map);
   absl::Status AddValue(const FileValue& value);
   absl::Status SetOption(const FileValue& value);
+  void AddFormerValue(const FormerOption& former, const YamlNode& node);
   absl::Status CountBytes(size_t line, size_t bytes);
   void Warn(const std::string& warning);
 
   const std::string& path_;
   std::map<std::string, FileValue> values_;  // by key
+  std::vector<FormerValue> former_values_;
   size_t expanded_bytes_ = 0;
   ParsedFlags flags_;
 };
@@ -215,6 +218,7 @@ absl::StatusOr<ParsedFlags> FileParser::Parse(std::string_view text) {
   for (const std::string& warning : document.warnings) Warn(warning);
   REGENT_RETURN_IF_ERROR(ReadSection("", root));
   for (const auto& [key, value] : values_) REGENT_RETURN_IF_ERROR(SetOption(value));
+  REGENT_RETURN_IF_ERROR(SetFormerOptions(former_values_, flags_));
   flags_.settings.config_file = path_;
   return std::move(flags_);
 }
@@ -239,6 +243,9 @@ absl::Status FileParser::ReadSection(const std::string& section, const YamlNode&
       REGENT_RETURN_IF_ERROR(ReadSection(key, *entry.value));
     } else if (const Option* option = OptionOfKey(section, name); option != nullptr) {
       REGENT_RETURN_IF_ERROR(AddValue({.option = option, .key = key, .line = entry.line, .node = entry.value}));
+    } else if (const FormerOption* former = FindFormerOption(key); former != nullptr) {
+      for (const YamlNode* item : entry.value->items) REGENT_RETURN_IF_ERROR(CountBytes(entry.line, item->text.size()));
+      AddFormerValue(*former, *entry.value);
     } else {
       Warn(AtLine(entry.line, "unknown key \"" + prefix + written + "\"" + PlaceOfFlag(name)));
     }
@@ -259,12 +266,23 @@ absl::Status FileParser::AddValue(const FileValue& value) {
   return absl::OkStatus();
 }
 
+void FileParser::AddFormerValue(const FormerOption& former, const YamlNode& node) {
+  if (node.kind == YamlKind::kNull) return;
+  std::string text = node.kind == YamlKind::kText ? node.text : node.normal;
+  for (const YamlNode* item : node.items) text += (text.empty() ? "" : ",") + item->text;
+  const bool is_duration =
+      former.fate == FormerOption::Fate::kRenamed && ShapeOf(*FindOption(former.now)) == Shape::kNanoseconds;
+  if (is_duration && node.kind == YamlKind::kNumber) text += "ns";
+  std::replace(text.begin(), text.end(), '\0', ' ');  // a path would end there
+  former_values_.push_back({&former, std::string(former.name) + " in " + path_, std::move(text)});
+}
+
 absl::Status FileParser::SetOption(const FileValue& value) {
   const Option& option = *value.option;
   if (KeepsDefault(option, *value.node)) return absl::OkStatus();
   std::set<std::string> items;
   for (const YamlNode* item : value.node->items) items.insert(item->text);
-  const std::string text = items.empty() ? value.text() : absl::StrJoin(items, ",");
+  const std::string text = items.empty() ? CurrentValue(option.name, value.text(), flags_) : absl::StrJoin(items, ",");
   const auto* list = std::get_if<std::vector<std::string> Settings::*>(&option.target);
   if (list != nullptr && !items.empty()) {
     (flags_.settings.**list).assign(items.begin(), items.end());  // unlike on the command line, an item may have commas

@@ -5,6 +5,7 @@
 #include <optional>
 #include <set>
 
+#include "server/config/former_options.h"
 #include "server/config/join_address.h"
 #include "server/config/option_value.h"
 #include "server/config/options.h"
@@ -43,8 +44,9 @@ UsageError Usage(std::string message) { return {UsageError::kUsage, std::move(me
 UsageError Leftover(const std::string& word) { return {UsageError::kBadValue, "\"" + word + "\" is not a valid flag"}; }
 
 // Error messages are those of Go's flag package.
-std::optional<UsageError> SetFromWord(const Option& option, const std::string& value, ParsedFlags& flags) {
+std::optional<UsageError> SetFromWord(const Option& option, const std::string& text, ParsedFlags& flags) {
   const std::string name(option.name);
+  const std::string value = CurrentValue(name, text, flags);
   const absl::Status set = SetValue(option, value, flags.settings);
   if (set.ok()) {
     flags.given.insert_or_assign(name, GivenValue{"--" + name, NormalValue(option, value, flags.settings)});
@@ -55,7 +57,8 @@ std::optional<UsageError> SetFromWord(const Option& option, const std::string& v
   return Usage("invalid value \"" + value + "\" for flag -" + name + ": " + why);
 }
 
-std::optional<UsageError> ParseArguments(const std::vector<std::string>& arguments, ParsedFlags& flags) {
+std::optional<UsageError> ParseArguments(const std::vector<std::string>& arguments, ParsedFlags& flags,
+                                         std::vector<FormerValue>& former_values) {
   for (size_t i = 0; i < arguments.size(); ++i) {
     if (arguments[i] == "--")
       return i + 1 < arguments.size() ? std::optional(Leftover(arguments[i + 1])) : std::nullopt;
@@ -73,12 +76,18 @@ std::optional<UsageError> ParseArguments(const std::vector<std::string>& argumen
       continue;
     }
     const Option* option = FindOption(word->name);
-    if (option == nullptr) return Usage("flag provided but not defined: -" + word->name);
-    if (!word->value && !IsSwitch(*option) && i + 1 == arguments.size()) {
+    const FormerOption* former = FindFormerOption(word->name);
+    if (option == nullptr && former == nullptr) return Usage("flag provided but not defined: -" + word->name);
+    const bool is_switch = option != nullptr ? IsSwitch(*option) : former->is_switch;
+    if (!word->value && !is_switch && i + 1 == arguments.size()) {
       return Usage("flag needs an argument: -" + word->name);
     }
-    if (!word->value) word->value = IsSwitch(*option) ? "true" : arguments[++i];
-    if (auto error = SetFromWord(*option, *word->value, flags)) return error;
+    if (!word->value) word->value = is_switch ? "true" : arguments[++i];
+    if (option == nullptr) {
+      former_values.push_back({former, "--" + word->name, *word->value});
+    } else if (auto error = SetFromWord(*option, *word->value, flags)) {
+      return error;
+    }
   }
   return std::nullopt;
 }
@@ -94,8 +103,15 @@ std::vector<std::string_view> NamesWithVariables() {
   return names;
 }
 
-std::optional<UsageError> ParseEnvironment(const std::map<std::string, std::string>& environment, ParsedFlags& flags) {
+std::optional<UsageError> ParseEnvironment(const std::map<std::string, std::string>& environment, ParsedFlags& flags,
+                                           std::vector<FormerValue>& former_values) {
   std::set<std::string> known;
+  for (const FormerOption& former : FormerOptions()) {
+    const auto found = environment.find(EnvironmentName(former.name));
+    if (found == environment.end()) continue;
+    known.insert(found->first);
+    if (!found->second.empty()) former_values.insert(former_values.begin(), {&former, found->first, found->second});
+  }
   std::vector<std::pair<std::string_view, std::string>> set;  // option name, variable name
   for (const std::string_view name : NamesWithVariables()) {
     const std::string variable = EnvironmentName(name);
@@ -112,7 +128,7 @@ std::optional<UsageError> ParseEnvironment(const std::map<std::string, std::stri
     if (!found->second.empty() || name == "join") set.emplace_back(name, variable);
   }
   for (const auto& [name, variable] : set) {
-    const std::string& value = environment.at(variable);
+    const std::string value = CurrentValue(name, environment.at(variable), flags);
     flags.used_environment.emplace_back(variable, name == "join" ? HideJoinToken(value) : value);
     const Option* option = FindOption(name);
     if (option == nullptr) continue;  // one of kIgnored
@@ -133,7 +149,8 @@ std::optional<UsageError> ParseEnvironment(const std::map<std::string, std::stri
 FlagsOrError ParseFlags(const std::vector<std::string>& arguments,
                         const std::map<std::string, std::string>& environment) {
   ParsedFlags flags;
-  if (auto error = ParseArguments(arguments, flags)) return *error;
+  std::vector<FormerValue> former_values;
+  if (auto error = ParseArguments(arguments, flags, former_values)) return *error;
   if (flags.help != HelpRequest::kNone || flags.settings.version) return flags;
   std::string& config_file = flags.settings.config_file;
   if (config_file.empty()) {
@@ -141,7 +158,9 @@ FlagsOrError ParseFlags(const std::vector<std::string>& arguments,
     if (variable != environment.end()) config_file = variable->second;
   }
   if (!config_file.empty()) return flags;
-  if (auto error = ParseEnvironment(environment, flags)) return *error;
+  if (auto error = ParseEnvironment(environment, flags, former_values)) return *error;
+  if (const absl::Status set = SetFormerOptions(former_values, flags); !set.ok())
+    return Usage(std::string(set.message()));
   return flags;
 }
 

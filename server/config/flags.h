@@ -35,6 +35,7 @@ struct ParsedFlags {
   std::vector<std::pair<std::string, std::string>> used_environment;  // variables that set an option, with their values
   std::vector<std::string> unknown_environment;                       // "ETCD_NAME=value" for which there is no option
   std::vector<std::string> file_warnings;                             // ignored parts of the configuration file
+  std::vector<std::string> outdated;                                  // a warning for each option of etcd 3.4 to 3.6
   HelpRequest help = HelpRequest::kNone;                              // unless kNone, everything else is ignored
 };
 

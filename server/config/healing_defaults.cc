@@ -61,7 +61,7 @@ absl::Status SetPeerDefaults(const Machine& machine, ParsedFlags& flags) {
 void SetClientDefaults(ParsedFlags& flags) {
   if (flags.given.contains("listen-client-urls")) return;
   Settings& settings = flags.settings;
-  Url url{.scheme = "unix", .host = ClientSocketPath(DataDirectory(settings))};
+  Url url{.scheme = "unix", .host = ClientSocketPath(settings)};
   url.text = "unix://" + url.host;
   settings.listen_client_urls = {url};
   if (!flags.given.contains("advertise-client-urls")) settings.advertise_client_urls = {url};
@@ -75,10 +75,12 @@ Machine ThisMachine() {
   return {.host_name = name.data(), .address = OwnAddress()};
 }
 
-std::string ClientSocketPath(const std::string& data_dir) {
+std::string ClientSocketPath(const Settings& settings) {
+  const std::string path =
+      settings.client_socket.empty() ? layout::ClientSocket(DataDirectory(settings)) : settings.client_socket;
   std::error_code error;
-  const std::filesystem::path absolute = std::filesystem::absolute(data_dir, error);
-  return layout::ClientSocket(error ? data_dir : absolute.string());
+  const std::filesystem::path absolute = std::filesystem::absolute(path, error);
+  return error ? path : absolute.string();
 }
 
 std::string DefaultName(const std::string& host_name) {

@@ -5,7 +5,7 @@
 //   --listen-peer-urls             https on port 2380 of all addresses, IPv4 and IPv6
 //   --initial-advertise-peer-urls  the same port at the machine's own address (server/net/own_address.h)
 //   --peer-auto-tls                true, unless --peer-cert-file is set: the member creates its own key
-//   --listen-client-urls           unix://DATA/client/client.sock, which only the server's user and root can open
+//   --listen-client-urls           unix://DATA/client/client.sock or --client-socket, which is private
 //   --advertise-client-urls        the same
 //   --listen-metrics-urls          http://127.0.0.1:2381, with the status page
 //
@@ -31,7 +31,7 @@ absl::Status SetHealingDefaults(const Machine& machine, ParsedFlags& flags);
 
 // The absolute path of the socket for clients on this machine. It has a directory of its own, so that a container can
 // mount this directory without getting the control socket and the member's key.
-std::string ClientSocketPath(const std::string& data_dir);
+std::string ClientSocketPath(const Settings& settings);
 
 // The member's name by default: lower case, as Kubernetes names its nodes.
 std::string DefaultName(const std::string& host_name);

@@ -64,6 +64,10 @@ constexpr auto kTable = std::to_array<Option>({
      "share a port."},
     {"listen-client-http-urls", kMember, kActive, &Settings::listen_client_http_urls,
      "URLs to listen on for HTTP/1.1 clients only; comma-separated. --listen-client-urls then serves gRPC only."},
+    {"control-socket", kMember, kActive, &Settings::control_socket,
+     "Path of the socket for Regent's commands; control.sock in the data directory if empty. Only Regent has this "
+     "flag. "
+     "The commands also read it from ETCD_CONTROL_SOCKET."},
     {"max-snapshots", kMember, kNotActive, Unsigned("5"), "Maximum number of snapshot files to keep.", kOtherLog},
     {"max-wals", kMember, kNotActive, Unsigned("5"), "Maximum number of log files to keep.", kOtherLog},
     {"memory-mlock", kMember, kNotActive, kOff, "Lock etcd's memory pages in RAM.",
@@ -87,7 +91,7 @@ constexpr auto kTable = std::to_array<Option>({
     {"max-request-bytes", kMember, kActive, &Settings::max_request_bytes,
      "Maximum size of a request in bytes; at most 134217728 (128 MiB)."},
     {"response-memory-bytes", kMember, kActive, &Settings::response_memory_bytes,
-     "Memory for responses and watch events that clients have not read yet; at least 16777216 (16 MiB)."},
+     "Memory for unread responses; watch events count, too. At least 16777216 (16 MiB)."},
     {"max-concurrent-streams", kMember, kActive, &Settings::max_concurrent_streams,
      "Maximum streams per connection; each request or watch stream in progress is one. 0 means no limit."},
     {"grpc-keepalive-min-time", kMember, kActive, &Settings::grpc_keepalive_min_time,
@@ -142,11 +146,13 @@ constexpr auto kTable = std::to_array<Option>({
      kNothingDiscovered},
     {"discovery-user", kClustering, kNotActive, kText, "User name for the discovery service.", kNothingDiscovered},
     {"discovery-password", kClustering, kNotActive, kText, "Password for the discovery service.", kNothingDiscovered},
-    {"discovery-fallback", kClustering, kRefused, Unread{Form::kText, "exit"},
-     "Action to take when discovery fails: \"exit\" or \"proxy\".",
-     "v2 proxy is deprecated, and --discovery-fallback can't be configured as \"proxy\"", "exit,proxy"},
-    {"discovery-srv", kClustering, kRefused, kText, "DNS domain whose SRV records list the members.", kNoDiscovery},
-    {"discovery-srv-name", kClustering, kRefused, kText, "Suffix of the SRV service name.", kNoDiscovery},
+    {"discovery-fallback", kClustering, kNotActive, Unread{Form::kText, "exit"},
+     "Action to take when discovery fails: \"exit\" or \"proxy\".", kNothingDiscovered, "exit,proxy"},
+    {"discovery-srv", kClustering, kActive, &Settings::discovery_srv,
+     "DNS domain that lists the initial members; instead of --initial-cluster. Its SRV records are "
+     "_etcd-server-ssl._tcp "
+     "for https and _etcd-server._tcp for http. Ignored once the member has data."},
+    {"discovery-srv-name", kClustering, kActive, &Settings::discovery_srv_name, "Suffix of the SRV service name."},
     {"strict-reconfig-check", kClustering, kActive, &Settings::strict_reconfig_check,
      "Reject membership changes that endanger the quorum."},
     {"pre-vote", kClustering, kActive, &Settings::pre_vote,
@@ -167,11 +173,17 @@ constexpr auto kTable = std::to_array<Option>({
      "client/client.sock in the data directory, and http://127.0.0.1:2381 serves metrics and the status page. "
      "The data directory remembers this flag until it is given as false."},
     {"join", kHealing, kActive, &Settings::join,
-     "Join the cluster of ADDRESS/TOKEN, as \"regent token\" prints it; @FILE reads it from a file. Ignored once the "
+     "Join the cluster of ADDRESS/TOKEN; \"regent token\" prints it. @FILE reads it from a file. Ignored once the "
      "member has data. Implies --self-healing."},
     {"zone", kHealing, kActive, &Settings::zone,
-     "Failure domain of this machine, such as a data center; by default, the zone of the Kubernetes node with the "
+     "Failure domain of this machine; for example, a data center. By default, the zone of the Kubernetes node with the "
      "member's name. Voters are spread over the zones."},
+    {"client-socket", kHealing, kActive, &Settings::client_socket,
+     "Path of the socket for clients; client/client.sock in the data directory if empty. Ignored with "
+     "--listen-client-urls, unless they name it."},
+    {"client-socket-group", kHealing, kActive, &Settings::client_socket_group,
+     "Group that may use the socket for clients; a name or a number. The server's user must be in it. If empty, only "
+     "this user and root may."},
     {"member-file-dir", kHealing, kActive, &Settings::member_file_dir,
      "Directory for a second copy of the member file. It has this member's key and the addresses of the others, so a "
      "node whose data directory is lost joins its cluster again by itself. Each node needs its own, best on another "
@@ -180,7 +192,7 @@ constexpr auto kTable = std::to_array<Option>({
      "Find members whose addresses changed. While this node finds no leader, it broadcasts to the peer port (UDP) on "
      "the networks where it has met members."},
     {"scrub-interval", kHealing, kActive, &Settings::scrub_interval,
-     "Time between two scrubs, which read the log and the store of a self-healing node slowly to find damage; 0 means "
+     "Time between two scrubs. They read the log and the store of a self-healing node slowly to find damage; 0 means "
      "never. The first one runs within ten minutes of the start."},
 
     {"cert-file", kSecurity, kActive, &Settings::cert_file,
@@ -228,7 +240,7 @@ constexpr auto kTable = std::to_array<Option>({
     {"peer-skip-client-san-verification", kSecurity, kActive, &Settings::peer_skip_client_san_verification,
      "Do not compare the IP address of a connecting member with its certificate."},
     {"cipher-suites", kSecurity, kActive, &Settings::cipher_suites,
-     "Comma-separated cipher suites for TLS 1.2; the defaults of OpenSSL if empty."},
+     "Comma-separated cipher suites for TLS 1.2; those with ECDHE if empty, as in etcd."},
     {"tls-min-version", kSecurity, kActive, &Settings::tls_min_version, "Minimum TLS version: TLS1.2 or TLS1.3."},
     {"tls-max-version", kSecurity, kActive, &Settings::tls_max_version,
      "Maximum TLS version: TLS1.2 or TLS1.3; the latest if empty."},

@@ -148,6 +148,7 @@ void ControlEndpoints::StatusAfterStart(const HttpRequest& request, HttpDone don
 
 HttpResponse ControlEndpoints::Render(const HttpRequest& request, ClusterStatus status) const {
   if (backups_ != nullptr) status.backup = backups_->status();
+  if (certificates_ != nullptr) status.certificates = certificates_->status();
   const int exit_code = ExitCodeOf(status);
   if (request.path == "/") return WithExit(exit_code, "text/html; charset=utf-8", StatusPage(status));
   const bool json = request.Query("format") == "json";

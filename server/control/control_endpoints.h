@@ -22,6 +22,7 @@
 
 #include <functional>
 
+#include "server/control/certificate_watch.h"
 #include "server/control/operator_commands.h"
 #include "server/members/backup_control.h"
 #include "server/members/cluster_status.h"
@@ -36,15 +37,16 @@ class ControlEndpoints {
   // happens.
   using Recover = std::function<void(absl::AnyInvocable<void(absl::Status)> done)>;
 
-  // `control`, `loop` and `backups` must outlive the endpoints, and the endpoints all pending responses. `unix_seconds` is
+  // `control`, `loop`, `backups` and `certificates` must outlive the endpoints, and the endpoints all pending responses. `unix_seconds` is
   // the wall clock. `backups` is null if this member makes none.
   ControlEndpoints(ClusterControl& control, Loop& loop, std::function<double()> unix_seconds, Recover recover,
-                   BackupControl* backups)
+                   BackupControl* backups, const CertificateWatch* certificates = nullptr)
       : control_(control),
         loop_(loop),
         unix_seconds_(std::move(unix_seconds)),
         recover_(std::move(recover)),
         backups_(backups),
+        certificates_(certificates),
         commands_(control, loop),
         begun_(loop.Now()) {}
 
@@ -68,6 +70,7 @@ class ControlEndpoints {
   const std::function<double()> unix_seconds_;
   const Recover recover_;
   BackupControl* const backups_;
+  const CertificateWatch* const certificates_;
   OperatorCommands commands_;
   const MonotonicTime begun_;
 };

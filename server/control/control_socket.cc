@@ -3,6 +3,8 @@
 #include <sys/stat.h>
 
 #include <cerrno>
+#include <filesystem>
+#include <system_error>
 #include <utility>
 
 #include "api/contract/status_macros.h"
@@ -12,11 +14,20 @@
 
 namespace regent::server {
 
-std::string ControlSocketPath(const std::string& data_dir) { return layout::In(data_dir, layout::kControlSocket); }
+std::string ControlSocketPath(const std::string& data_dir, const std::string& given) {
+  return given.empty() ? layout::In(data_dir, layout::kControlSocket) : given;
+}
 
-absl::StatusOr<std::unique_ptr<ControlSocket>> ControlSocket::Open(const std::string& data_dir, Metrics& metrics) {
+absl::StatusOr<std::unique_ptr<ControlSocket>> ControlSocket::Open(const std::string& data_dir, Metrics& metrics,
+                                                                   const std::string& given) {
   std::unique_ptr<ControlSocket> socket(new ControlSocket(data_dir));
-  ListenAddress address{{.is_unix = true, .host = ControlSocketPath(data_dir)}};
+  ListenAddress address{{.is_unix = true, .host = ControlSocketPath(data_dir, given)}};
+  if (!given.empty()) {
+    std::error_code ignored;  // binding reports it
+    std::filesystem::remove(ControlSocketPath(data_dir),
+                            ignored);  // the commands would prefer that of an earlier process
+    std::filesystem::create_directories(std::filesystem::path(given).parent_path(), ignored);
+  }
   // Nobody can connect before the socket listens, so the mode is set in time.
   REGENT_RETURN_IF_ERROR(BindSocket(address));
   if (chmod(address.host.c_str(), S_IRUSR | S_IWUSR) != 0) {

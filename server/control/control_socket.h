@@ -1,4 +1,4 @@
-// control.sock in the data directory: serves the operators' commands (control_endpoints.h) over HTTP/1.1 on a unix socket
+// --control-socket, or control.sock in the data directory: serves the operators' commands (control_endpoints.h) over HTTP/1.1 on a unix socket
 // that only the owner of the process can open.
 //
 // The socket opens before the node does, so that operators can always ask what the process is doing. Until the node is
@@ -16,12 +16,14 @@
 
 namespace regent::server {
 
-std::string ControlSocketPath(const std::string& data_dir);
+std::string ControlSocketPath(const std::string& data_dir, const std::string& given = "");
 
 class ControlSocket {
  public:
   // Replaces the socket of an earlier process. REQUIRES: this process holds the lock of the data directory.
-  static absl::StatusOr<std::unique_ptr<ControlSocket>> Open(const std::string& data_dir, Metrics& metrics);
+  // `given`: --control-socket.
+  static absl::StatusOr<std::unique_ptr<ControlSocket>> Open(const std::string& data_dir, Metrics& metrics,
+                                                             const std::string& given = "");
 
   // `handle` answers all later requests. Thread-safe.
   void Serve(HttpHandler handle);

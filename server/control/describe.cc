@@ -270,8 +270,20 @@ std::vector<std::string> AlarmTexts(const ClusterStatus& status) {
   return texts;
 }
 
-std::vector<std::string> WarningTexts(const ClusterStatus& status) {
+std::vector<std::string> CertificateWarnings(const std::vector<CertificateStatus>& certificates) {
+  constexpr int64_t kWarningSeconds = int64_t{30} * 24 * 3600;
   std::vector<std::string> texts;
+  for (const CertificateStatus& certificate : certificates) {
+    if (certificate.seconds_left > kWarningSeconds) continue;
+    texts.push_back("The certificate " + Printable(certificate.file) +
+                    (certificate.seconds_left > 0 ? " expires at " : " has expired at ") +
+                    TimeText(certificate.expires) + ". Renew it; the server needs no restart");
+  }
+  return texts;
+}
+
+std::vector<std::string> WarningTexts(const ClusterStatus& status) {
+  std::vector<std::string> texts = CertificateWarnings(status.certificates);
   for (const api::IncidentRequest& incident : status.incidents) {
     const std::string name = Printable(incident.name);
     const bool is_loss = incident.kind == api::IncidentRequest::Kind::kLoss;

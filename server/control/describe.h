@@ -53,6 +53,8 @@ std::vector<std::string> AlarmTexts(const ClusterStatus& status);
 
 // What an operator should know, although writes may work: incidents, failing disks, members that hold back an upgrade.
 std::vector<std::string> WarningTexts(const ClusterStatus& status);
+// The part of them about certificates that expire within 30 days.
+std::vector<std::string> CertificateWarnings(const std::vector<CertificateStatus>& certificates);
 
 // What is wrong with a member's data, and how often it was repaired.
 std::vector<std::string> RepairNotes(const MemberStatus& member);

@@ -61,6 +61,10 @@ std::string FormerJson(const FormerMember& member) {
   return JsonObject().Text("id", Id(member.id)).Text("name", member.name).Take();
 }
 
+std::string CertificateJson(const CertificateStatus& certificate) {
+  return JsonObject().Text("file", certificate.file).Text("expires", TimeText(certificate.expires)).Take();
+}
+
 std::string ZonesJson(const std::vector<ZoneStatus>& zones) {
   std::string fields;
   for (const ZoneStatus& zone : zones) {
@@ -141,6 +145,7 @@ std::string StatusJson(const ClusterStatus& status) {
       .Json("incidents", Array(status.incidents, IncidentJson))
       .Json("retired", Array(status.retired, FormerJson))
       .Texts("format_held_by", Ids(status.format_held_by));
+  if (!status.certificates.empty()) object.Json("certificates", Array(status.certificates, CertificateJson));
   if (status.backup.has_value()) object.Json("backup", LastBackupJson(*status.backup));
   return object.Take() + "\n";
 }

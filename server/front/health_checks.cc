@@ -102,6 +102,7 @@ void HealthChecks::Ask(std::string_view check, Result result) {
     });
   }
   CHECK(check == "non_learner") << check;
+  if (backend_.KeepsStandbys()) return result(absl::OkStatus());
   backend_.Status([result = std::move(result)](absl::StatusOr<api::StatusResult> status) mutable {
     if (!status.ok()) return result(status.status());
     result(status->is_learner ? absl::FailedPreconditionError("not supported for learner") : absl::OkStatus());

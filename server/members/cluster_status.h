@@ -62,6 +62,12 @@ struct FormerMember {
   std::string name;
 };
 
+struct CertificateStatus {
+  std::string file;
+  int64_t expires = 0;  // Unix seconds
+  int64_t seconds_left = 0;
+};
+
 struct ZoneStatus {
   std::string name;
   bool survives = false;  // the quorum remains if all members of this zone fail
@@ -91,6 +97,7 @@ struct ClusterStatus {
   std::vector<uint64_t> format_held_by;         // members that keep the cluster from using the newest command format
   std::vector<api::IncidentRequest> incidents;  // that no operator has confirmed; oldest first
   std::vector<FormerMember> retired;
+  std::vector<CertificateStatus> certificates;  // of the member that answers; server/control adds them
 };
 
 struct TokenTerms {

@@ -7,6 +7,7 @@
 #include "api/contract/status_macros.h"
 #include "glog/logging.h"
 #include "raft/planted_bug.h"
+#include "storage/cluster/cluster_rows.h"
 
 namespace regent::server {
 
@@ -122,6 +123,8 @@ void Node::OnTick() {
   format_.Tick();
   DecideLocal();  // the directory announces changes a moment before the applied index covers them
 }
+
+bool Node::KeepsStandbys() const { return storage::IsHealingOn(*membership_.directory.settings()); }
 
 void Node::OnWaitingForQuorum() {
   replica_.driver.Settle();

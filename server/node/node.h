@@ -58,6 +58,7 @@ class Node final : public api::Backend {
 
   bool ready() const { return replica_.ready.load(std::memory_order_acquire); }
   bool ShowsState() const override { return replica_.shows_state.load(std::memory_order_acquire); }
+  bool KeepsStandbys() const override;
 
   api::Header CurrentHeader() const override;
   bool HasLeader() const override { return replica_.driver.leader() != 0; }

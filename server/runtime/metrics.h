@@ -73,6 +73,10 @@ struct Metrics {
                                  "regent_incidents",
                                  "Lost writes (loss) and different data (difference) that wait for regent confirm.",
                                  {"kind"}};
+  Family<Gauge> regent_certificate_expiry_timestamp_seconds{registry,
+                                                            "regent_certificate_expiry_timestamp_seconds",
+                                                            "When the certificate in each configured file expires.",
+                                                            {"file"}};
   Single<Counter> regent_scrubs_total{registry, "regent_scrubs_total", "Scrubs of this node that found no damage."};
   Family<Gauge> regent_members{registry, "regent_members", "Members, by role and state.", {"role", "state"}};
   Family<Gauge> regent_member_silence_seconds{

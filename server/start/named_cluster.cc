@@ -12,8 +12,11 @@
 namespace regent::server {
 namespace {
 
-absl::StatusOr<std::vector<BootstrapMember>> NamedMembers(const Settings& settings) {
-  REGENT_RETURN_IF_ERROR(ValidateBootstrap(settings));
+absl::StatusOr<std::vector<BootstrapMember>> NamedMembers(Settings settings) {
+  if (!settings.discovery_srv.empty()) {
+    REGENT_ASSIGN_OR_RETURN(settings.initial_cluster, DiscoverCluster(settings, SystemResolver()));
+  }
+  REGENT_RETURN_IF_ERROR(ValidateBootstrap(settings, SystemResolver()));
   return ParseInitialCluster(InitialCluster(settings));
 }
 
@@ -42,12 +45,17 @@ absl::StatusOr<Enrolment> JoinExisting(const Settings& settings, const std::vect
   Enrolment joined{
       .facts = {.identity = {.cluster_id = existing.cluster_id}, .name = settings.name, .origin = existing.origin},
       .members = existing.members};
+  std::vector<api::Member> rest = existing.members;
   for (const BootstrapMember& member : named) {
     const std::vector<std::string> urls = Sorted(member.peer_urls);
-    const auto found = std::find_if(existing.members.begin(), existing.members.end(),
-                                    [&](const api::Member& other) { return Sorted(other.peer_urls) == urls; });
-    if (found == existing.members.end()) return unmatched("unmatched member while checking PeerURLs");
+    auto found = std::ranges::find_if(rest, [&](const api::Member& other) { return Sorted(other.peer_urls) == urls; });
+    if (found == rest.end()) {
+      found = std::ranges::find_if(
+          rest, [&](const api::Member& other) { return AreSameUrls(urls, other.peer_urls, SystemResolver()); });
+    }
+    if (found == rest.end()) return unmatched("unmatched member while checking PeerURLs");
     if (member.name == settings.name) joined.facts.identity.node_id = found->id;
+    rest.erase(found);
   }
   return joined;
 }

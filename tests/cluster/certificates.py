@@ -12,11 +12,12 @@ def make_authority(folder):
     subprocess.run([*NEW, "-subj", "/CN=the test's authority", "-keyout", path + ".key", "-out", path + ".crt"], check=True, capture_output=True)
 
 
-def issue(folder, name, addresses=()):
+def issue(folder, name, addresses=(), hosts=(), days=2):
     """Creates NAME.crt and NAME.key, signed by the folder's authority, for servers on these addresses and for clients."""
     path, authority = os.path.join(folder, name), os.path.join(folder, "ca")
-    names = ["-addext", "subjectAltName=" + ",".join("IP:" + address for address in addresses)] if addresses else []
-    subprocess.run([*NEW, "-subj", f"/CN={name}", "-keyout", path + ".key", "-out", path + ".crt", "-CA", authority + ".crt", "-CAkey", authority + ".key",
+    listed = ["IP:" + address for address in addresses] + ["DNS:" + host for host in hosts]
+    names = ["-addext", "subjectAltName=" + ",".join(listed)] if listed else []
+    subprocess.run([*NEW[:-1], str(days), "-subj", f"/CN={name}", "-keyout", path + ".key", "-out", path + ".crt", "-CA", authority + ".crt", "-CAkey", authority + ".key",
                     *names, "-addext", "extendedKeyUsage=serverAuth,clientAuth", "-addext", "basicConstraints=critical,CA:FALSE"],
                    check=True, capture_output=True)
 

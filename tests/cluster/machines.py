@@ -58,6 +58,7 @@ class Machine:
             os.makedirs(os.path.join(self.folder, name))
         os.link(os.path.realpath(self.binary), self.folder + "/bin/regent")
         shutil.copy(os.path.join(ROOT, "tests/cluster/systemctl"), self.folder + "/tools/systemctl")
+        os.symlink("/bin/true", self.folder + "/tools/systemd-sysusers")  # the machines share /etc/passwd with the host
 
     def command(self, *words):
         return ["ip", "netns", "exec", self.name, "unshare", "--uts", "bash", "-c", ENTER, "enter", self.name, *words]

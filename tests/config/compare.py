@@ -72,8 +72,8 @@ def judge(etcd, regent, features):
             return "valid YAML that etcd refuses"
         # tests/conformance/commandline compares the checks that follow the reading.
         return f"wrong: only etcd says {etcd['error']}" if etcd["error"].startswith(READING_ERRORS) else "invalid settings"
-    if regent["settings"]["discovery-srv"] == etcd["settings"]["discovery-srv"] != "":
-        return "invalid settings"  # Regent does not start with it
+    if etcd["settings"]["discovery-srv"] != "":
+        etcd["settings"].pop("initial-cluster", None)  # etcd clears its default, and Regent ignores it
     theirs, ours = ({flag: value or EMPTY_MEANS.get(flag, value) for flag, value in one["settings"].items()} for one in (etcd, regent))
     differences = {flag: (value, ours[flag]) for flag, value in theirs.items() if value != ours[flag]}
     return f"wrong: (etcd, Regent) read {differences}" if differences else "same settings"

@@ -68,10 +68,7 @@ INSTANTIATE_TEST_SUITE_P(
     All, BadWordsTest,
     testing::Values(
         BadWords{{"--no-such=1"}, 2, "flag provided but not defined: -no-such"},
-        BadWords{{"--discovery=x"}, 2, "flag provided but not defined: -discovery"},
-        BadWords{{"--experimental-initial-corrupt-check"},
-                 2,
-                 "flag provided but not defined: -experimental-initial-corrupt-check"},
+        BadWords{{"--experimental-no-such"}, 2, "flag provided but not defined: -experimental-no-such"},
         BadWords{{"server"}, 1, "\"server\" is not a valid flag"}, BadWords{{"-"}, 1, "\"-\" is not a valid flag"},
         BadWords{{"--", "x"}, 1, "\"x\" is not a valid flag"}, BadWords{{"---name=a"}, 2, "bad flag syntax: ---name=a"},
         BadWords{{"--=x"}, 2, "bad flag syntax: --=x"}, BadWords{{"-=x"}, 2, "bad flag syntax: -=x"},
@@ -158,8 +155,8 @@ TEST(FlagsTest, ABadVariableHasExitCodeOneAndIsNamed) {
 
 TEST(FlagsTest, AnUnknownVariableIsOnlyReported) {
   const ParsedFlags flags =
-      Parse({}, {{"ETCD_ENABLE_V2", "false"}, {"ETCD_VERSION", "3.5.0"}, {"ETCD_V", "1"}, {"HOME", "/"}});
-  EXPECT_THAT(flags.unknown_environment, ElementsAre("ETCD_ENABLE_V2=false", "ETCD_VERSION=3.5.0"));
+      Parse({}, {{"ETCD_NO_SUCH", "false"}, {"ETCD_VERSION", "3.5.0"}, {"ETCD_V", "1"}, {"HOME", "/"}});
+  EXPECT_THAT(flags.unknown_environment, ElementsAre("ETCD_NO_SUCH=false", "ETCD_VERSION=3.5.0"));
 }
 
 TEST(FlagsTest, AConfigurationFileMakesTheEnvironmentIrrelevant) {
@@ -190,9 +187,10 @@ std::string OtherValue(const Option& option) {
 }
 
 TEST(FlagsTest, EveryOptionTakesItsDefaultAndAnotherValueAsFlagAndAsVariable) {
-  EXPECT_EQ(Options().size(), 123u);  // etcd 3.7 has 113 flags
+  EXPECT_EQ(Options().size(), 126u);  // etcd 3.7 has 113 flags
   for (const Option& option : Options()) {
     if (option.name == "version" || option.name == "config-file") continue;
+    if (option.name == "discovery-fallback") continue;  // its other value means the default: former_options_test.cc
     const std::string name(option.name);
     const std::string by_default = FormatValue(option, Settings());
     if (option.choices.empty() || !by_default.empty()) {

@@ -59,8 +59,7 @@ INSTANTIATE_TEST_SUITE_P(
         Invalid{{"--listen-metrics-urls=http://127.0.0.1:70000"}, "listen tcp: address 70000: invalid port"},
         Invalid{{"--advertise-client-urls=http://:1"}, "unexpected empty host"},
         Invalid{{"--log-level=loud"}, "unrecognized level: \"loud\""},
-        Invalid{{"--log-format=xml"}, "unknown log format"}, Invalid{{"--logger=capnslog"}, "removed"},
-        Invalid{{"--logger=x"}, "unknown logger option \"x\""},
+        Invalid{{"--log-format=xml"}, "unknown log format"}, Invalid{{"--logger=x"}, "unknown logger option \"x\""},
         Invalid{{"--log-outputs=default,stderr"}, "multi logoutput"},
         Invalid{{"--enable-log-rotation"}, "requires a single file path"},
         Invalid{{"--enable-log-rotation", "--log-outputs=/a,/b"}, "requires a single file path"},
@@ -85,7 +84,8 @@ INSTANTIATE_TEST_SUITE_P(
         Invalid{{"--auth-token=jwt,sign-method=RS256,ttl=soon"}, "has the ttl \"soon\""},
         Invalid{{"--auth-token=jwt,sign-method=RS256,priv-key=/no/such"}, "names the file /no/such"},
         Invalid{{"--auth-token=jwt,sign-method=HS256,pub-key=/dev/null"}, "auth: missing key data"},
-        Invalid{{"--discovery-fallback=proxy"}, "v2 proxy is deprecated"}));
+        Invalid{{"--discovery-srv=example", "--initial-cluster=a=http://a:1"},
+                "multiple discovery or bootstrap flags"}));
 
 // An unset variable in a script must not start a separate cluster.
 TEST(ValidationTest, AnEmptyAddressToJoinIsRefusedWhereverItStands) {
@@ -112,7 +112,6 @@ TEST(ValidationTest, TheDefaultsAreValid) {
 
 // A valid value that differs from the default, for any refused option.
 std::string RefusedValue(const Option& option) {
-  if (!option.choices.empty()) return "proxy";
   if (IsSwitch(option)) return FormatValue(option, Settings()) == "true" ? "false" : "true";
   const auto* unread = std::get_if<Unread>(&option.target);
   return unread != nullptr && unread->form == Form::kDuration ? "17s" : "17";
@@ -128,7 +127,7 @@ TEST(ValidationTest, EveryRefusedOptionNamesItselfAsFlagAsVariableAndInAFile) {
     EXPECT_THAT(Judge({}, {{EnvironmentName(name), value}}), HasSubstr(EnvironmentName(name) + " is not supported"));
     EXPECT_EQ(Judge({"--" + name + "=" + by_default}), "");
   }
-  EXPECT_GE(refused, 6);
+  EXPECT_EQ(refused, 3);
   const ParsedFlags file = Accepted(ParseConfigText("c.yml", "discovery-config: {token: t}"));
   EXPECT_THAT(std::string(ValidateSettings(file).message()),
               HasSubstr("discovery-config.token in c.yml is not supported"));

@@ -49,7 +49,7 @@ ARROWS = {
     "server/rpc/json": ["server/rpc/grpc", "server/rpc/http", "server/runtime", "api/contract", "api/service"],
     "server/front": ["server/rpc", "server/config", "server/net", "server/runtime", "storage/disk", "api/contract", "api/service"],
     "server/peer": ["server/replica", "server/config", "server/net", "server/runtime", "raft", "storage", "api/contract"],
-    "server/control": ["server/members", "server/peer", "server/front", "server/rpc/http", "server/config", "server/runtime", "storage/disk",
+    "server/control": ["server/members", "server/peer", "server/front", "server/rpc/http", "server/config", "server/net", "server/runtime", "storage/disk",
                        "api/contract"],
     "server/restore": ["server/members", "server/config", "server/runtime", "raft", "storage", "api/contract"],
     "server/start": ["server/restore", "server/peer", "server/members", "server/replica", "server/config", "server/net", "server/runtime", "raft",

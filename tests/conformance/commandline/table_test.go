@@ -41,6 +41,12 @@ func bare(words, says string, differs ...*difference) row {
 	return row{commandLine{arguments: strings.Fields(words)}, says, only(differs)}
 }
 
+// former returns a row with a flag that etcd 3.7 refuses and Regent accepts, as earlier versions of etcd do. Regent
+// ends only at the flag after it.
+func former(words, says string) row {
+	return bare(words+" --auth-token=foo", says, refuses("auth: invalid auth options"))
+}
+
 // variables returns a row with environment variables.
 func variables(environment, words, says string) row {
 	line := commandLine{arguments: append(listeners(), strings.Fields(words)...), environment: strings.Fields(environment)}
@@ -87,10 +93,10 @@ func words() []row {
 		bare("-- x", `"x" is not a valid flag`), bare("-", `"-" is not a valid flag`),
 		bare("---name=a", "bad flag syntax: ---name=a"), bare("--=x", "bad flag syntax: --=x"), bare("-=x", "bad flag syntax: -=x"),
 		bare("--name", "flag needs an argument: -name"),
-		bare("--experimental-initial-corrupt-check=true", "flag provided but not defined: -experimental-initial-corrupt-check"),
-		bare("--enable-v2", "flag provided but not defined: -enable-v2"), bare("--debug", "flag provided but not defined: -debug"),
-		bare("--discovery=x", "flag provided but not defined: -discovery"),
-		bare("--discovery-proxy=x", "flag provided but not defined: -discovery-proxy"),
+		former("--experimental-initial-corrupt-check=true", "flag provided but not defined: -experimental-initial-corrupt-check"),
+		former("--enable-v2", "flag provided but not defined: -enable-v2"), former("--debug", "flag provided but not defined: -debug"),
+		bare("--discovery=x", "flag provided but not defined: -discovery", &difference{2, "name the members with --initial-cluster"}),
+		former("--discovery-proxy=x", "flag provided but not defined: -discovery-proxy"),
 		bare("--force --v --test.outputdir=x --election-timeout=400", tooShort),
 		bare("--retry-interval 3", `"3" is not a valid flag`),
 		bare("--unsafe-no-fsync true", `"true" is not a valid flag`),
@@ -116,7 +122,7 @@ func values() []row {
 		bare("--initial-cluster-state=old", `invalid value "old" for flag -initial-cluster-state: invalid value`),
 		bare("--initial-cluster-state=", `invalid value "" for flag -initial-cluster-state: invalid value`),
 		bare("--discovery-fallback=x", `invalid value "x" for flag -discovery-fallback: invalid value`),
-		bare("--v2-deprecation=not-yet", `invalid value "not-yet" for flag -v2-deprecation: invalid value "not-yet"`),
+		former("--v2-deprecation=not-yet", `invalid value "not-yet" for flag -v2-deprecation: invalid value "not-yet"`),
 		bare("--cors=foo", `invalid value "foo" for flag -cors: URL scheme must be http, https, unix, or unixs: foo`),
 		bare("--cors=", `invalid value "" for flag -cors: URL scheme must be http, https, unix, or unixs: `),
 		bare("--cors=*,http://a:1", `URL scheme must be http, https, unix, or unixs: *`),
@@ -154,7 +160,7 @@ func whole() []row {
 			"cannot bind both --listen-client-urls and --listen-client-http-urls on the same url http://127.9.9.9:23791"),
 		bare("--log-format=xml", "unknown log format: xml, supported values json, console"),
 		bare("--log-level=loud", `unrecognized level: "loud"`, refuses(`unrecognized level: "loud"`)), // etcd panics
-		bare("--logger=capnslog", "--logger=capnslog is removed in v3.5"), bare("--logger=foo", `unknown logger option "foo"`),
+		former("--logger=capnslog", "--logger=capnslog is removed in v3.5"), bare("--logger=foo", `unknown logger option "foo"`),
 		bare("--log-outputs=default,stderr", `multi logoutput for "default" is not supported yet`),
 		bare("--log-outputs=/no/such/x", `open sink "/no/such/x": open /no/such/x: no such file or directory`),
 		bare("--enable-log-rotation", "--log-outputs requires a single file path when --log-rotate-config-json is defined"),
@@ -169,7 +175,7 @@ func whole() []row {
 			"enabling feature gate LeaseCheckpointPersist requires enabling feature gate LeaseCheckpoint"),
 		bare("--compact-hash-check-time=0", "--compact-hash-check-time must be >0 (set to 0s)"),
 		bare("--compact-hash-check-time=-1s", "--compact-hash-check-time must be >0 (set to -1s)"),
-		bare("--discovery-fallback=proxy", `v2 proxy is deprecated, and --discovery-fallback can't be configured as "proxy"`),
+		former("--discovery-fallback=proxy", `v2 proxy is deprecated, and --discovery-fallback can't be configured as "proxy"`),
 		bare("--config-file=/no/such", "open /no/such: no such file or directory"),
 		flags("--data-dir=/dev/null/x", "/dev/null/x"),
 	}

@@ -1,0 +1,97 @@
+#include "server/cli/kubeadm_config.h"
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+#include <iostream>
+#include <system_error>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/substitute.h"
+#include "server/cli/command_line.h"
+#include "server/cli/service.h"
+#include "server/cli/service_settings.h"
+#include "server/control/operator_commands.h"
+#include "server/runtime/json_log.h"
+
+namespace regent::server {
+namespace {
+
+const Command& KubeadmCommand() {
+  static const Command kCommand = {
+      .name = "kubeadm",
+      .arguments = "ENDPOINT",
+      .summary = "Print a configuration for kubeadm init.",
+      .details =
+          "With it, each API server uses the node on its machine. Run regent init first. ENDPOINT is HOST:PORT of the\n"
+          "load balancer, or the name, through which all machines reach the API servers.",
+      .flags = {},
+      .words = {},
+      .asks_server = false};
+  return kCommand;
+}
+
+bool IsEndpoint(const std::string& text) {
+  const auto is_plain = [](char c) {
+    return absl::ascii_isalnum(static_cast<unsigned char>(c)) ||
+           std::string_view(".-:[]").find(c) != std::string_view::npos;
+  };
+  return !text.empty() && std::ranges::all_of(text, is_plain);
+}
+
+}  // namespace
+
+SubCommand KubeadmConfigCommand() { return DescribeCommand(KubeadmCommand(), {}); }
+
+std::string KubeadmConfig(const std::string& socket, const std::string& endpoint) {
+  constexpr const char* kText = R"(apiVersion: kubeadm.k8s.io/v1beta4
+kind: InitConfiguration
+nodeRegistration:
+  ignorePreflightErrors: [ExternalEtcdVersion]  # this check cannot use a socket
+---
+apiVersion: kubeadm.k8s.io/v1beta4
+kind: ClusterConfiguration
+controlPlaneEndpoint: $0
+etcd:
+  external:
+    endpoints: [$1]
+apiServer:
+  extraVolumes:
+    - name: regent
+      hostPath: $2
+      mountPath: $2
+      pathType: Directory  # DirectoryOrCreate would give it to root, and Regent could not use it
+)";
+  return absl::Substitute(kText, JsonString(endpoint), JsonString("unix://" + socket),
+                          JsonString(std::filesystem::path(socket).parent_path().string()));
+}
+
+int RunKubeadmConfig(const std::vector<std::string>& words) {
+  const Command& command = KubeadmCommand();
+  SplitArguments split = Split(command, words);
+  if (split.help) {
+    std::cout << HelpText(command, {});
+    return kExitDone;
+  }
+  if (split.error.empty() && (split.words.size() != 1 || !IsEndpoint(split.words[0]))) {
+    split.error = "name the endpoint of the control plane as HOST:PORT, such as kubernetes.example:6443";
+  }
+  if (!split.error.empty()) {
+    std::cerr << UsageErrorText(command.name, split.error);
+    return kExitNoAnswer;
+  }
+  const absl::StatusOr<EnvironmentFile> settings = ReadServiceSettings(kServiceSettings);
+  const std::string socket = settings.ok() ? ClientSocketOf(*settings) : "";
+  std::error_code ignored;
+  if (!std::filesystem::is_socket(socket, ignored)) {
+    std::cerr << "regent kubeadm: "
+              << (settings.ok() ? "there is no socket " + socket + ": run regent init first, and this command as root"
+                                : std::string(settings.status().message()))
+              << "\n";
+    return kExitNot;
+  }
+  std::cout << KubeadmConfig(socket, split.words[0]);
+  return kExitDone;
+}
+
+}  // namespace regent::server

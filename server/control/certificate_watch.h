@@ -1,0 +1,47 @@
+// Watches when the certificates in the server's settings expire. Generated certificates are left out: nobody checks their
+// dates.
+//
+// Thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "server/config/settings.h"
+#include "server/members/cluster_status.h"
+#include "server/runtime/loop.h"
+#include "server/runtime/metrics.h"
+#include "server/runtime/mutex.h"
+
+namespace regent::server {
+
+class CertificateWatch {
+ public:
+  // Reads the files now, and every ten seconds on `loop`, which must stop before this object is destroyed. Warns in the log
+  // once a day.
+  CertificateWatch(const Settings& settings, Loop& loop, std::function<double()> unix_seconds, Metrics& metrics);
+
+  // Of the files that are readable.
+  std::vector<CertificateStatus> status() const;
+
+ private:
+  struct Watched {
+    std::string path;
+    bool has_authorities = false;
+  };
+
+  void Refresh();
+
+  std::vector<Watched> files_;
+  Loop& loop_;
+  const std::function<double()> unix_seconds_;
+  Metrics& metrics_;
+  mutable Mutex mutex_;
+  std::vector<CertificateStatus> status_ ABSL_GUARDED_BY(mutex_);
+  std::optional<MonotonicTime> warned_at_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace regent::server

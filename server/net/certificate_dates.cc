@@ -1,0 +1,30 @@
+#include "server/net/certificate_dates.h"
+
+#include <openssl/err.h>
+#include <openssl/pem.h>
+
+#include <ctime>
+#include <filesystem>
+#include <system_error>
+
+#include "server/net/openssl_handles.h"
+
+namespace regent::server {
+
+std::vector<int64_t> ExpiryDates(const std::string& path) {
+  std::vector<int64_t> dates;
+  std::error_code ignored;
+  if (!std::filesystem::is_regular_file(path, ignored)) return dates;
+  const BioHandle input(BIO_new_file(path.c_str(), "re"));
+  const auto no_password = [](char*, int, int, void*) { return 0; };
+  while (input != nullptr) {
+    const CertificateHandle certificate(PEM_read_bio_X509(input.get(), nullptr, no_password, nullptr));
+    std::tm date{};
+    if (certificate == nullptr || ASN1_TIME_to_tm(X509_get0_notAfter(certificate.get()), &date) != 1) break;
+    dates.push_back(timegm(&date));
+  }
+  ERR_clear_error();
+  return dates;
+}
+
+}  // namespace regent::server

@@ -1,0 +1,13 @@
+// When certificates expire.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace regent::server {
+
+// Unix seconds, for each certificate in a PEM file. Empty if it is not a readable, regular file.
+std::vector<int64_t> ExpiryDates(const std::string& path);
+
+}  // namespace regent::server

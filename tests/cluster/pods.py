@@ -1,0 +1,109 @@
+"""What kubelets, kubeadm and systemd need from a member: probes, places of sockets, dates of certificates, a start that ends."""
+import json
+import os
+import socket
+import stat
+import subprocess
+import tempfile
+import time
+from pathlib import Path
+
+import certificates
+from machines import SocketClient
+from members import ROOT, Cluster
+from operators import await_status, standbys
+from regent_test import Failed, processes
+from regent_test.clients import fetch
+from regent_test.ports import free_ports
+from unvisited import require
+
+
+def eventually(holds, what):
+    end = time.monotonic() + 60
+    while not holds():
+        if time.monotonic() > end:
+            raise Failed(f"{what} did not come within 60 s")
+        time.sleep(0.1)
+
+
+def execute(*command, **variables):
+    done = subprocess.run(command, env=variables, capture_output=True, text=True, timeout=120, check=False)
+    return done.returncode, done.stdout + done.stderr
+
+
+def ready_standby(cluster, options):
+    """A standby passes /readyz. Without healing, it is a learner like etcd's, and does not."""
+    first = cluster.members[0]
+    control = [options.binary, "set", f"--data-dir={first.folder}/data"]
+    eventually(lambda: execute(*control, "healing=on")[0] == 0, "healing")
+    [name] = standbys(await_status(first, lambda seen: len(standbys(seen)) == 1, "a standby", 60))
+    [standby] = [member for member in cluster.members if member.name == name]
+    eventually(lambda: standby.client().status().get("isLearner"), "the standby's knowledge of its role")
+    eventually(lambda: fetch(standby.host, standby.client_port, "/readyz", timeout=30)[0] == 200, "a ready standby")
+    require(execute(*control, "healing=off")[0] == 0, "healing stays on")
+    eventually(lambda: "non_learner failed" in fetch(standby.host, standby.client_port, "/readyz", timeout=30)[1], "a learner that is not ready")
+    return f"{name} was ready as a standby"
+
+
+def sockets_outside(options):
+    """The data directory has only files that Go programs can copy, also after a server with the default places was killed."""
+    [port] = free_ports(1)
+    with tempfile.TemporaryDirectory() as folder:
+        data, control, client = Path(folder, "data"), f"{folder}/run/control.sock", f"{folder}/clients/etcd.sock"
+        command = [options.binary, "--self-healing", f"--data-dir={data}", f"--listen-peer-urls=https://127.0.0.1:{port}", "--listen-metrics-urls=http://127.0.0.1:0"]
+        status = [options.binary, "status", "--wait=synced"]
+        server = processes.start(command, folder + "/log", env={})
+        try:
+            require(execute(*status, f"--data-dir={data}")[0] == 0, "the server does not start")
+            processes.kill(server)
+            server = processes.start([*command, f"--client-socket={client}", f"--client-socket-group={os.getgid()}"], folder + "/log",
+                                     env={"ETCD_CONTROL_SOCKET": control})
+            require(execute(*status, f"--control-socket={control}")[0] == 0, "--control-socket does not lead to the server")
+            require(execute(*status, f"--data-dir={data}", ETCD_CONTROL_SOCKET=control)[0] == 0, "the variable does not lead to the server")
+            require(SocketClient(client, None).put("a", "b"), "the socket for clients does not work")
+            modes = [stat.S_IMODE(os.stat(path).st_mode) for path in (client, os.path.dirname(client), control)]
+            require(modes == [0o660, 0o710, 0o600], f"the modes are {list(map(oct, modes))}")
+            require(not (left := [path for path in data.rglob("*") if path.is_socket()]), f"the data directory has {left}")
+        finally:
+            processes.kill(server)
+        code, said = execute(*command, "--client-socket-group=no-such-group")
+        require(code == 1 and "there is no group" in said, f"an unknown group gives {code}: {said}")
+    return "both sockets work outside"
+
+
+def expiring_certificate(options):
+    """The warning ends when the certificate is renewed. The CA's stays."""
+    folder = os.path.join(ROOT, "out/cluster", options.server, "expiring_certificate")
+    pki = folder + "-certificates"
+    with Cluster(options.binary, folder, 1, peer_tls=certificates.peer_tls(pki)) as cluster:
+        [member] = cluster.members
+        status = [options.binary, "status", f"--data-dir={member.folder}/data"]
+
+        def days_left():
+            name = f'regent_certificate_expiry_timestamp_seconds{{file="{pki}/peer.crt"}} '
+            return round((float(fetch(member.host, member.client_port, "/metrics", timeout=30)[1].split(name)[1].split()[0]) - time.time()) / 86400)
+
+        member.await_log("peer.crt expires at")
+        require(f"Warning: The certificate {pki}/peer.crt expires at" in execute(*status)[1] and days_left() == 2, "there is no warning")
+        certificates.issue(pki, "peer", ["127.0.0.1"], days=31)
+        eventually(lambda: "peer.crt" not in execute(*status)[1] and days_left() == 31, "the end of the warning")
+        require("ca.crt expires at" in execute(*status)[1], "there is no warning about the CA")
+        files = [one["file"] for one in json.loads(execute(*status, "--json")[1])["certificates"]]
+        require(files == [f"{pki}/peer.crt", f"{pki}/ca.crt"], f"the status lists {files}")
+    return "status, log and metric follow the files"
+
+
+def start_without_quorum(cluster, _options):
+    """The service manager hears that the start is over, and what the member waits for."""
+    for member in cluster.members:
+        member.end()
+    first, second = cluster.members[:2]
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
+        manager.bind(f"\0regent-manager-{first.peer_port}")
+        manager.settimeout(60)
+        first.process = processes.start(first.process.args, first.folder + "/server.log", env={"NOTIFY_SOCKET": f"@regent-manager-{first.peer_port}"})
+        heard = [manager.recv(4096), manager.recv(4096)]
+        second.start()
+        heard.append(manager.recv(4096))
+    require(heard == [b"STATUS=waits for a quorum; regent status says more", b"READY=1", b"STATUS="], f"the service manager hears {heard}")
+    return "ready without a quorum"
