@@ -1,0 +1,78 @@
+#!/bin/sh
+# Runs beside each member, and types the commands that a person would.
+#
+#   keeper.sh prepare    writes the server's settings. Pod 0 begins the cluster; all others wait for a token
+#   keeper.sh keep       keeps the settings up to date. Beside the leader, it also renews the token, and removes members
+#                        above the number of replicas. When the StatefulSet shrinks, it removes its own member
+#
+# The token is in the Secret RELEASE-join. Once it is there, a pod without data joins, and never begins another cluster.
+set -u
+account=/var/run/secrets/kubernetes.io/serviceaccount
+secret=api/v1/namespaces/$NAMESPACE/secrets/$RELEASE-join
+case $KUBERNETES_SERVICE_HOST in *:*) server=[$KUBERNETES_SERVICE_HOST] ;; *) server=$KUBERNETES_SERVICE_HOST ;; esac
+
+kubernetes() { # path option...
+  path=$1
+  shift
+  echo "Authorization: Bearer $(cat $account/token)" >/run/regent/authorization # not in the list of processes
+  curl -fsS --max-time 10 --cacert $account/ca.crt -H @/run/regent/authorization "$@" "https://$server:$KUBERNETES_SERVICE_PORT/$path"
+}
+member() { curl -fsS --max-time 30 --unix-socket /run/regent/control.sock -X "$1" "http://regent/$2"; }
+text_of() { sed -n "s/.*\"$1\": *\"\([^\"]*\)\".*/\1/p"; }
+replace() { cat >"$1.new" && mv "$1.new" "$1"; }
+
+# Kubernetes leaves the number out if it is 0. Stopping all pods removes no member.
+is_surplus() { # pod
+  replicas=$(kubernetes "apis/apps/v1/namespaces/$NAMESPACE/statefulsets/$RELEASE/scale" | tr -d ' \n' | sed -n 's/.*"spec":{"replicas":\([0-9]*\).*/\1/p')
+  [ "${replicas:-0}" -gt 0 ] && [ "${1##*-}" -ge "$replicas" ]
+}
+
+write_settings() {
+  answer=$(kubernetes "$secret") || return 1
+  target=$(echo "$answer" | text_of target | base64 -d)
+  [ -n "$target" ] || [ "${POD##*-}" = 0 ] || return 1
+  echo "$target" | replace /run/regent/join
+  {
+    cat /etc/regent/chart/settings.yaml
+    printf '\nname: %s\n' "$POD"
+    echo "initial-advertise-peer-urls: https://$POD.$DOMAIN:2380"
+    echo "advertise-client-urls: https://$POD.$DOMAIN:2379"
+    if [ -n "$target" ]; then echo 'join: "@/run/regent/join"'; else echo 'self-healing: true'; fi
+  } | replace /run/regent/settings.yaml
+}
+
+# A token leads to the member that has issued it, and lasts for an hour.
+renew_token() {
+  now=$(date +%s)
+  [ "${target%%.*}" != "$POD" ] || [ $((now - renewed)) -gt 1200 ] || return 0
+  target=$(member POST 'token?format=json' | text_of join)
+  [ -n "$target" ] || return 0
+  echo "{\"stringData\": {\"target\": \"$target\"}}" |
+    kubernetes "$secret" -o /dev/null -X PATCH -H 'Content-Type: application/merge-patch+json' --data @- && renewed=$now
+}
+
+# The members that are listed in the status, with the highest number first.
+members() { member GET status | sed -n "s/^  \($RELEASE-[0-9]*\) .*/\1/p" | sed 's/.*-//' | sort -rn | sed "s/^/$RELEASE-/"; }
+leads() { curl -fs --max-time 10 http://127.0.0.1:2381/metrics | grep -q '^etcd_server_is_leader 1'; }
+
+leave() {
+  while is_surplus "$POD" && members | grep -qx "$POD" && ! member POST "remove?node=$POD&timeout=20s&yes"; do sleep 1; done
+  exit 0
+}
+
+if [ "$1" = prepare ]; then
+  until write_settings; do sleep 1; done
+  exit 0
+fi
+
+trap leave TERM
+renewed=0
+while true; do
+  if write_settings && leads; then
+    renew_token
+    last=$(members | head -n 1)
+    if [ -n "$last" ] && is_surplus "$last"; then member POST "remove?node=$last&timeout=20s&yes"; fi
+  fi
+  sleep 5 &
+  wait $!
+done

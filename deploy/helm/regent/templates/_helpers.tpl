@@ -1,0 +1,20 @@
+{{- define "regent.labels" -}}
+{app.kubernetes.io/name: regent, app.kubernetes.io/instance: {{ .Release.Name | quote }}}
+{{- end }}
+
+{{- define "regent.confined" -}}
+{readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
+{{- end }}
+
+{{- define "regent.keeper" -}}
+image: {{ .Values.keeperImage | quote }}
+securityContext: {{ include "regent.confined" . }}
+env:
+  - {name: RELEASE, value: {{ .Release.Name | quote }}}
+  - {name: NAMESPACE, value: {{ .Release.Namespace | quote }}}
+  - {name: DOMAIN, value: "{{ .Release.Name }}-peers.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}"}
+  - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+volumeMounts:
+  - {name: chart, mountPath: /etc/regent/chart}
+  - {name: run, mountPath: /run/regent}
+{{- end }}
