@@ -7,7 +7,8 @@
 # begin a new cluster.
 #
 # kube-apiserver runs on the same machine with --etcd-servers=unix:///var/lib/regent/client/client.sock. Its pod mounts
-# the directory /var/lib/regent/client, and it must run as root or as user 65532.
+# the directory /var/lib/regent/client, and it must run as root or as user 65532. For another user, add
+# "- --client-socket-group=65532" here, and 65532 to the supplementalGroups of its pod.
 apiVersion: v1
 kind: Pod
 metadata:
@@ -49,7 +50,7 @@ spec:
         requests:
           cpu: 100m
           memory: 100Mi
-      # A standby is healthy and serves clients, although it is a learner.
+      # A member that waits for its cluster is alive.
       startupProbe:
         httpGet: {host: 127.0.0.1, port: 2381, path: /livez}
         failureThreshold: 60
@@ -61,7 +62,7 @@ spec:
         periodSeconds: 10
         timeoutSeconds: 15
       readinessProbe:
-        httpGet: {host: 127.0.0.1, port: 2381, path: "/readyz?exclude=non_learner"}
+        httpGet: {host: 127.0.0.1, port: 2381, path: /readyz}
         periodSeconds: 1
         timeoutSeconds: 15
       volumeMounts:
