@@ -1,0 +1,108 @@
+"""The Helm chart on one host. The test stands in for the add-ons: the cluster's DNS, and the address of the API's Service."""
+import contextlib
+import json
+import socket
+import struct
+import threading
+import time
+
+from hosts import GATEWAY, booted, eventually, execute, require
+from kubelets import NEW, blocks, import_images, init, install_kubelets
+from regent_test import Failed
+
+PEERS = ".store-peers.default.svc.cluster.local"
+VOLUME = """apiVersion: v1
+kind: PersistentVolume
+metadata: {{name: volume{0}}}
+spec: {{capacity: {{storage: 8Gi}}, accessModes: [ReadWriteOnce], hostPath: {{path: /srv/volume{0}}}}}
+"""
+
+
+@contextlib.contextmanager
+def cluster_dns(host):
+    addresses, stopped = {}, threading.Event()
+
+    def follow_pods():
+        while not stopped.wait(2):
+            with contextlib.suppress(Failed):
+                listed = host.run("kubectl get pods --output='jsonpath={range .items[*]}{.metadata.name}={.status.podIP} {end}'")
+                addresses.update(pair.split("=") for pair in listed.split())
+
+    def serve():
+        while (received := server.recvfrom(4096))[0]:
+            query, labels, at = received[0], [], 12
+            while query[at]:
+                labels.append(query[at + 1:at + 1 + query[at]].decode())
+                at += query[at] + 1
+            address = addresses.get(".".join(labels).removesuffix(PEERS))
+            record = struct.pack(">3HIH", 0xC00C, 1, 1, 1, 4) + socket.inet_aton(address) if address and query[at + 2] == 1 else b""
+            server.sendto(query[:2] + struct.pack(">5H", 0x8580 if address else 0x8583, 1, bool(record), 0, 0) + query[12:at + 5] + record, received[1])
+
+    with socket.socket(type=socket.SOCK_DGRAM) as server:
+        server.bind((GATEWAY, 53))
+        threads = [threading.Thread(target=work) for work in (follow_pods, serve)]
+        for thread in threads:
+            thread.start()
+        try:
+            yield
+        finally:
+            stopped.set()
+            server.sendto(b"", server.getsockname())
+            for thread in threads:
+                thread.join()
+
+
+def prepare(host):
+    install_kubelets([host], NEW)
+    import_images(host, "etcd", "regent", "keeper")
+    configuration, begin, *_ = blocks("kubeadm.md", "A new cluster")
+    host.write("/root/kubeadm.yaml", configuration)
+    init(host, begin, NEW)
+    execute("ip", "route", "add", "10.88.0.0/24", "via", host.address)
+    host.run("ip address add 10.96.0.1/32 dev lo; "
+             "systemd-run --socket-property=ListenStream=10.96.0.1:443 /lib/systemd/systemd-socket-proxyd 127.0.0.1:6443")
+    host.write("/root/volumes.yaml", "---\n".join(VOLUME.format(number) for number in range(12)))
+    host.run("install -d -o 65532 -g 65532 /srv/volume{0..11}; kubectl apply --filename volumes.yaml")
+
+
+def await_members(host, count):
+    """Returns the cluster's ID, and the ID of each member."""
+    def whole():
+        seen = json.loads(host.run("kubectl exec store-0 -- regent status --json || true") or "{}")
+        members = {one["name"]: one["id"] for one in seen.get("members", []) if one["state"] == "ready"}
+        pods = host.run("kubectl get pods --no-headers").splitlines()
+        is_whole = sorted(members) == [f"store-{number}" for number in range(count)] and len(seen["members"]) == len(pods) == count
+        return is_whole and all(" 2/2 " in pod for pod in pods) and seen["highly_available"] == (count >= 3) and (seen["cluster_id"], members)
+
+    begun = time.monotonic()
+    found = eventually(whole, f"a cluster of {count} pods", 400)
+    print(f"  {count} pods after {time.monotonic() - begun:.0f} s", flush=True)
+    return found
+
+
+def etcdctl(host, command):
+    return eventually(lambda: host.run(
+        "for file in ca.crt tls.crt tls.key; do kubectl get secret store-client --output=\"jsonpath={.data.${file/./\\\\.}}\" | base64 -d >$file; done; "
+        "sed /store.default/d /etc/hosts >hosts; echo $(kubectl get pod store-0 --output='jsonpath={.status.podIP}') store.default >>hosts; cp hosts /etc; "
+        f"etcdctl --endpoints=https://store.default:2379 --cacert=ca.crt --cert=tls.crt --key=tls.key {command}"), f"the answer to {command}")
+
+
+def chart():
+    """It grows, loses the volume of its first pod, loses all addresses at once, shrinks, and grows again."""
+    with booted("chart", 1) as [host]:
+        prepare(host)
+        with cluster_dns(host):
+            install, grow, status = blocks("kubernetes.md", "Inside Kubernetes")[0].splitlines()
+            host.run(install)
+            cluster, _ = await_members(host, 3)
+            etcdctl(host, "put greeting hello")
+            host.run(f"{grow}; {status}")
+            _, before = await_members(host, 5)
+            host.run("kubectl delete pvc data-store-0 --wait=false; kubectl delete pod store-0")
+            require(await_members(host, 5)[1]["store-0"] != before["store-0"], "the pod without its volume has its former ID")
+            host.run("kubectl delete pods --all")
+            await_members(host, 5)
+            for count in (3, 1, 3):
+                host.run(f"kubectl scale statefulset store --replicas={count}")
+                require(await_members(host, count)[0] == cluster, "another cluster has begun")
+            require(etcdctl(host, "get greeting --print-value-only") == "hello\n", "the data is lost")

@@ -1,0 +1,67 @@
+"""docs/kubeadm.md: Regent in the place of kubeadm's etcd."""
+from hosts import booted, eventually, require
+from kubelets import NEW, OLD, blocks, import_images, init, install_kubelets, scale, use_version
+
+MANIFEST = "/etc/kubernetes/manifests/etcd.yaml"
+IMAGE = "localhost/regent/etcd:3.7.3-regent.0.1.0"
+IN_POD = 'kubectl --namespace kube-system exec "etcd-$(hostname)" -- '
+ETCDCTL = IN_POD + "etcdctl --cacert=$pki/ca.crt --cert=$pki/healthcheck-client.crt --key=$pki/healthcheck-client.key ".replace("$pki", "/etc/kubernetes/pki/etcd")
+
+
+def members(host):
+    return sorted(line.split(", ")[2] for line in host.run(ETCDCTL + "member list").splitlines())
+
+
+def serial(host):
+    return host.run("sha256sum /etc/kubernetes/pki/etcd/{server,peer}.crt").splitlines()
+
+
+def new_cluster():
+    """kubeadm 1.33 makes the cluster, and 1.34 upgrades its first node."""
+    configuration, begin, status, checks = blocks("kubeadm.md", "A new cluster")
+    with booted("new_cluster", 3) as hosts:
+        first, _, third = hosts
+        install_kubelets(hosts, OLD)
+        for host in hosts:
+            host.run("ln -s /mnt/images/etcd.tar .; " + blocks("kubeadm.md", "The image")[1])
+        first.write("/root/kubeadm.yaml", configuration)
+        join = init(first, begin, OLD)
+        for host in hosts[1:]:
+            host.run(join)
+        require("Highly available: yes" in eventually(lambda: first.run(status), "a highly available cluster"), "the status is wrong")
+        first.run(checks)
+        require(members(first) == ["n1", "n2", "n3"], f"the members are {members(first)}")
+        require(first.run("find /var/lib/etcd -type s") == "", "the data directory has a socket")
+        scale(first, 1)
+        first.run("kubectl apply --filename deploy/kubernetes/backup-job.yaml; kubectl config set-context --current --namespace kube-system; "
+                  "kubectl create job now --from=cronjob/etcd-backup; kubectl wait --for=condition=complete job/now --timeout=300s; "
+                  "kubectl config set-context --current --namespace default")
+        [saved] = [host for host in hosts if host.path("/var/backups/etcd/snapshot.db").exists()]
+        saved.run("cp /var/backups/etcd/snapshot.db /var/lib/etcd/; " + IN_POD + "etcdutl snapshot status /var/lib/etcd/snapshot.db; rm /var/lib/etcd/snapshot.db")
+        before = serial(first)
+        use_version(first, NEW)
+        first.run(f"kubeadm upgrade apply v{NEW} --yes --ignore-preflight-errors=CoreDNSUnsupportedPlugins,CoreDNSMigration")
+        require(not set(before) & set(serial(first)), "the upgrade has not renewed Regent's certificates")
+        require(IMAGE in first.path(MANIFEST).read_text(), "the upgrade has changed the image")
+        scale(first, 2)
+        third.run("kubeadm reset --force")
+        require(members(first) == ["n1", "n2"], f"after the reset, the members are {members(first)}")
+        scale(first, 3)
+
+
+def take_over():
+    """kubeadm has written the flags for etcd 3.5, and only the image changes."""
+    with booted("take_over", 1) as [host]:
+        install_kubelets([host], OLD)
+        import_images(host, "etcd-3.5", "etcd")
+        configuration, begin, *_ = blocks("kubeadm.md", "A new cluster")
+        host.write("/root/kubeadm.yaml", configuration.split("etcd:\n")[0] + "etcd: {local: {imageTag: 3.5.37-0}}\n")
+        init(host, begin, OLD)
+        scale(host, 1)
+        objects = "kubectl get serviceaccounts,clusterroles,deployments --all-namespaces --output=custom-columns=:metadata.uid,:metadata.resourceVersion"
+        before = host.run(objects)
+        require("--experimental-initial-corrupt-check" in host.path(MANIFEST).read_text(), "kubeadm has written the flags of another version")
+        host.run(f"sed 's#image: .*#image: {IMAGE}#' {MANIFEST} >etcd.yaml; mv etcd.yaml {MANIFEST}")
+        eventually(lambda: "n1" in host.run(IN_POD + "regent status --wait=synced"), "Regent in etcd's pod")
+        require(host.run(objects) == before, "the objects have changed")
+        scale(host, 2)

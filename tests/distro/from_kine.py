@@ -1,0 +1,39 @@
+"""docs/moving.md: a control plane on the real kine moves to Regent."""
+import json
+import textwrap
+
+from hosts import ROOT, booted, eventually, require
+from kubelets import NEW, init, install_kubelets, scale
+from package import INSTALL
+
+KINE = "/var/lib/kine"
+OBJECTS = 'kubectl get "$(kubectl api-resources --verbs=list --output=name | grep -Ev "^(componentstatuses|events|leases)" | paste -sd,)" --all-namespaces --output=json'
+
+
+def objects(host):
+    return {one["metadata"]["uid"]: one["metadata"] for one in json.loads(host.run(OBJECTS))["items"]}
+
+
+def from_kine():
+    with booted("from_kine", 1) as [host]:
+        install_kubelets([host], NEW)
+        host.run(f"mkdir -p {KINE}/client; systemd-run --unit=kine --working-directory={KINE} /mnt/bin/kine "
+                 f"--listen-address=unix://{KINE}/client/client.sock --metrics-bind-address=0")
+        host.run(INSTALL.format("regent") + "; regent init; regent kubeadm kubernetes.example:6443 | sed s#/var/lib/regent#" + KINE + "# >kubeadm.yaml; "
+                 "systemctl disable --now regent; systemctl clean --what=state regent; rm /etc/default/regent")
+        init(host, "kubeadm init --config kubeadm.yaml --upload-certs", NEW)
+        scale(host, 2)
+        host.run("for i in $(seq 20); do kubectl create configmap c$i --from-literal=a=$i; done; kubectl delete configmap c1 c2; kubectl label configmap c3 a=b")
+        before = objects(host)
+        manifest = "/etc/kubernetes/manifests/kube-apiserver.yaml"
+        host.run(f"mv {manifest} .; while pgrep --exact kube-apiserver; do sleep 1; done")
+        host.run(f"systemctl stop kine; cp -r {KINE}/db /root/")
+        commands = textwrap.dedent((ROOT / "docs/moving.md").read_text().split("```sh\n")[1].split("```")[0])
+        host.run(commands.replace("FILE", KINE + "/db/state.db"))
+        host.run(f"sed s#{KINE}#/var/lib/regent# kube-apiserver.yaml >moved.yaml; mv moved.yaml {manifest}")
+        after = eventually(lambda: objects(host), "the API server on Regent")
+        names = {uid: one["name"] for uid, one in before.items()}
+        lost = [name for uid, name in names.items() if uid not in after and not name.startswith("kube-apiserver-")]
+        changed = [name for uid, name in names.items() if name.startswith("c") and name[1:].isdigit() and after.get(uid) != before[uid]]
+        require(len(before) > 150 and not lost and not changed, f"of {len(before)} objects, {lost} are lost and {changed} have changed")
+        scale(host, 3)

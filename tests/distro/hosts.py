@@ -1,0 +1,148 @@
+"""Hosts with real systemd, in containers of systemd-nspawn. Their network is a bridge in the test's own namespace, without a way out."""
+import contextlib
+import os
+import shutil
+import signal
+import subprocess
+import time
+from pathlib import Path
+
+from regent_test import Failed, processes
+
+ROOT = Path(__file__).resolve().parents[2]
+WORK = ROOT / "out/distro"
+SHARE = WORK / "share"  # /mnt in each host
+GATEWAY = "10.77.0.254"
+PACKAGES = ("systemd,systemd-sysv,dbus,iproute2,curl,procps,ca-certificates,containerd,runc,containernetworking-plugins,iptables,"
+            "libunwind8,libsqlite3-0")
+NETWORK = """[Match]
+Name=host0
+[Network]
+Address={address}/24
+Gateway=10.77.0.254
+IPForward=ipv4
+IPv4Forwarding=yes
+LinkLocalAddressing=no
+IPv6AcceptRA=no
+"""
+
+
+def execute(*command, **options):
+    done = subprocess.run([str(word) for word in command], capture_output=True, text=True, check=False, **options)
+    if done.returncode != 0:
+        raise Failed(f"{' '.join(map(str, command))[-300:]} exits with {done.returncode}:\n{(done.stdout + done.stderr)[-3000:]}")
+    return done.stdout
+
+
+def require(holds, what):
+    if not holds:
+        raise Failed(what)
+
+
+def eventually(attempt, what, patience=300):
+    """Returns the first true result. An attempt may fail."""
+    end, last = time.monotonic() + patience, ""
+    while time.monotonic() < end:
+        try:
+            if result := attempt():
+                return result
+        except Failed as failure:
+            last = f": {failure}"
+        time.sleep(1)
+    raise Failed(f"{what} did not come within {patience} s{last}")
+
+
+def make_base(suite):
+    """Needs the way to Debian's packages, so it runs before the test enters its namespaces."""
+    base = WORK / f"base-{suite}"
+    if not (base / "complete").exists():
+        shutil.rmtree(base, ignore_errors=True)
+        base.mkdir(parents=True)
+        execute("debootstrap", "--variant=minbase", f"--include={PACKAGES}", suite, base)
+        execute("systemctl", f"--root={base}", "disable", "containerd", "apt-daily.timer", "apt-daily-upgrade.timer", "fstrim.timer")
+        execute("systemctl", f"--root={base}", "enable", "systemd-networkd")
+        shutil.rmtree(base / "var/cache/apt/archives")
+        (base / "etc/resolv.conf").write_text("")
+        (base / "complete").touch()
+
+
+def own_groups():
+    """Yields the directory of each control group of this process."""
+    mounts = [line.split() for line in Path("/proc/mounts").read_text().splitlines()]
+    for line in Path("/proc/self/cgroup").read_text().splitlines():
+        _, controllers, path = line.split(":", 2)
+        for _, folder, kind, options, *_ in mounts:
+            if kind == ("cgroup" if controllers else "cgroup2") and set(filter(None, controllers.split(","))) <= set(options.split(",")):
+                yield Path(folder + path)
+                break
+
+
+class Host:
+    def __init__(self, scenario, number, suite):
+        self.name, self.address = f"n{number}", f"10.77.0.{number}"
+        self.root, self.log = WORK / scenario / self.name, WORK / scenario / f"{self.name}.log"
+        self.groups = [group / f"distro-{scenario}-{self.name}" for group in own_groups()]  # below ours, so that our limits hold
+        self.nspawn, self.init = None, None
+        shutil.rmtree(self.root, ignore_errors=True)
+        self.log.parent.mkdir(exist_ok=True)
+        self.log.write_text("")
+        execute("cp", "-a", WORK / f"base-{suite}", self.root)
+        self.write("/etc/hostname", self.name + "\n")
+        self.write("/etc/machine-id", f"{number:032x}\n")
+        self.write("/etc/hosts", f"127.0.0.1 localhost\n127.0.1.1 {self.name}\n")
+        self.write("/etc/systemd/network/10-host0.network", NETWORK.format(address=self.address))
+
+    def path(self, inside):
+        return self.root / inside.lstrip("/")
+
+    def write(self, inside, text):
+        self.path(inside).parent.mkdir(parents=True, exist_ok=True)
+        self.path(inside).write_text(text)
+
+    def boot(self):
+        for group in self.groups:
+            group.mkdir(exist_ok=True)
+            for name in ("cpuset.cpus", "cpuset.mems"):
+                if (group / name).exists() and (group.parent / name).exists():
+                    (group / name).write_text((group.parent / name).read_text())
+        enter = "".join(f"echo $$ >{group}/cgroup.procs; " for group in self.groups) + 'exec "$@"'
+        self.nspawn = processes.start(
+            ["sh", "-ec", enter, "enter", "unshare", "--mount", "systemd-nspawn", "--boot", f"--directory={self.root}", f"--machine={self.name}",
+             "--register=no", "--keep-unit", "--private-users=identity", "--private-users-ownership=off", "--network-bridge=br0",
+             "--resolv-conf=off", "--link-journal=no", "--console=read-only", f"--bind-ro={SHARE}:/mnt", "--system-call-filter=@keyring"], self.log)
+        self.init = eventually(lambda: execute("pgrep", "--parent", self.nspawn.pid, "--exact", "systemd"), f"systemd of {self.name}", 60).strip()
+        eventually(lambda: self.run("systemctl is-active basic.target && ip route | grep default"), f"the boot of {self.name}")
+
+    def run(self, script, patience=900):
+        """Runs shell commands as root, and returns their output."""
+        with self.log.open("a") as log:
+            print(f"{time.strftime('%T')} # {script}", file=log)
+        return execute("nsenter", "--target", self.init, "--user", "--mount", "--net", "--pid", "--ipc", "--uts", "--cgroup", "env", "-i",
+                       "HOME=/root", "PATH=/usr/local/bin:/usr/sbin:/usr/bin:/mnt/bin", "KUBECONFIG=/etc/kubernetes/admin.conf",
+                       "DEBIAN_FRONTEND=noninteractive", "timeout", patience, "bash", "-o", "pipefail", "-ec", "cd; " + script, stdin=subprocess.DEVNULL)
+
+    def kill(self):
+        if not processes.running(self.nspawn):
+            return
+        if self.init:
+            os.kill(int(self.init), signal.SIGKILL)
+        processes.stop(self.nspawn, 0, 60)
+        self.init = None
+        subprocess.run(["ip", "link", "delete", f"vb-{self.name}"], capture_output=True, check=False)
+        for group in self.groups:
+            eventually(lambda group=group: execute("find", group, "-depth", "-type", "d", "-delete") == "", f"the end of {group}", 60)
+
+
+@contextlib.contextmanager
+def booted(scenario, count, suite="bookworm"):
+    """The files of the hosts stay in out/distro/SCENARIO if it fails."""
+    execute("ip", "link", "add", "br0", "up", "type", "bridge")
+    execute("ip", "address", "add", GATEWAY + "/24", "dev", "br0")
+    with contextlib.ExitStack() as stack:
+        stack.callback(execute, "ip", "link", "delete", "br0")
+        hosts = [Host(scenario, number, suite) for number in range(1, count + 1)]
+        for host in hosts:
+            stack.callback(host.kill)
+            host.boot()
+        yield hosts
+    shutil.rmtree(WORK / scenario)
