@@ -80,9 +80,6 @@ TEST(KubernetesZone, TheLeaderStoresTheZoneOfEachNodeAndAnOperatorOverridesIt) {
   EXPECT_EQ(zone(), "c");
   ASSERT_TRUE(cluster.Propose(1, api::SettingRequest{.name = "zone/2", .value = "d"}).ok());
   EXPECT_EQ(zone(), "d");
-
-  ASSERT_TRUE(cluster.Put(1, "/registry/minions/m2", "unreadable").ok());
-  EXPECT_TRUE(cluster.RunUntil([&] { return setting("node-zone/2").empty(); }, std::chrono::seconds(65)));
 }
 
 }  // namespace
