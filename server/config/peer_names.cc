@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "api/contract/status_macros.h"
 #include "server/config/url.h"
@@ -58,7 +59,8 @@ absl::StatusOr<std::string> DiscoverCluster(const Settings& settings, const Reso
                                               [&](const Url& own) { return IsSameUrl(url, own.text, resolver); });
       has_own |= is_own;
       const std::string number = std::to_string(members.size());
-      members.push_back((is_own ? settings.name : number == settings.name ? number + "-" : number) + "=" + url);
+      members.push_back(
+          absl::StrCat(is_own ? settings.name : number, !is_own && number == settings.name ? "-=" : "=", url));
     }
   }
   if (has_own) return absl::StrJoin(members, ",");
