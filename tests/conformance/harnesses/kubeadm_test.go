@@ -21,7 +21,7 @@ func TestTheStaticPodOfKubeadm(t *testing.T) {
 	pki := t.TempDir()
 	configuration := &kubeadm.InitConfiguration{
 		ClusterConfiguration: kubeadm.ClusterConfiguration{
-			KubernetesVersion: "v1.36.4",
+			KubernetesVersion: "v1.37.3",
 			CertificatesDir:   pki,
 			Networking:        kubeadm.Networking{ServiceSubnet: "10.96.0.0/12", DNSDomain: "cluster.local"},
 			Etcd:              kubeadm.Etcd{Local: &kubeadm.LocalEtcd{DataDir: t.TempDir()}},

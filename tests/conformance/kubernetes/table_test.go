@@ -60,6 +60,7 @@ func TestKubeAPIServer(t *testing.T) {
 	if wholeTable() {
 		t.Run("ten thousand objects", func(t *testing.T) { manyObjects(t, c) })
 	}
+	t.Run("lists go through RangeStream", func(t *testing.T) { streamedLists(t, c) })
 	t.Run("the record of a killed API server goes", func(t *testing.T) { endpointLeases(t, c) })
 	t.Run("an API server is restarted under write load", func(t *testing.T) { apiServerRestarts(t, c) })
 	t.Run("the datastore is restarted under write load", func(t *testing.T) { datastoreRestarts(t, c) })
