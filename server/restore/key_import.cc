@@ -7,32 +7,14 @@
 #include "api/contract/status_macros.h"
 #include "api/contract/wire.h"
 #include "storage/mvcc/compaction.h"
-#include "storage/state/detached_store.h"
 
 namespace regent::server {
 namespace {
 
 constexpr uint64_t kTurnBytes = 8 << 20;
 constexpr uint64_t kRowOverheadBytes = 64;
-constexpr uint64_t kFreeAfterImport = 64 << 20;  // with less, the server would refuse writes at once
 
 }  // namespace
-
-KeyImport::KeyImport(storage::Engine& engine, uint64_t free_bytes)
-    : mvcc_(engine, {.posted_events_max = 0}), free_bytes_(free_bytes) {
-  BeginTurn();
-}
-
-void KeyImport::BeginTurn() {
-  mvcc_.BeginTurn(wants_previous_);
-  mvcc_.BeginEntry(storage::EntrySize::kUnknown, 0);
-  bytes_before_turn_ = bytes_;
-}
-
-void KeyImport::EndTurn() {
-  mvcc_.EndEntry(storage::kImportedIndex.value, storage::kImportedTerm.value);
-  mvcc_.EndTurn();
-}
 
 absl::Status KeyImport::Add(const ImportedKey& key) {
   if (key.key.empty() || key.mod_revision <= last_revision_ || key.mod_revision > storage::kRevisionMax ||
@@ -41,7 +23,7 @@ absl::Status KeyImport::Add(const ImportedKey& key) {
     return absl::DataLossError("the key of revision " + std::to_string(key.mod_revision) + " is malformed");
   }
   bytes_ += 2 * key.key.size() + key.value.size() + kRowOverheadBytes;
-  if (bytes_ + kFreeAfterImport > free_bytes_) {
+  if (bytes_ + storage::kFreeAfterImport > free_bytes_) {
     return absl::ResourceExhaustedError("the data needs more than the " + std::to_string(free_bytes_ >> 20) +
                                         " MiB of free space on the disk of the data directory");
   }
@@ -56,19 +38,18 @@ absl::Status KeyImport::Add(const ImportedKey& key) {
   last_revision_ = key.mod_revision;
   ++keys_;
   if (bytes_ - bytes_before_turn_ < kTurnBytes) return absl::OkStatus();
-  EndTurn();
-  BeginTurn();
+  writer_.NextTurn();
+  bytes_before_turn_ = bytes_;
   return absl::OkStatus();
 }
 
 absl::StatusOr<int64_t> KeyImport::Finish(int64_t newest, int64_t bump) {
   if (newest > storage::kRevisionMax)
     return absl::DataLossError("the revision " + std::to_string(newest) + " is too large");
-  EndTurn();
-  BeginTurn();
+  writer_.NextTurn();
   mvcc_.SkipTo(std::max({mvcc_.revision(), last_revision_, newest}));
   REGENT_RETURN_IF_ERROR(storage::RaiseRevision(std::max<int64_t>(bump, 1), mvcc_));
-  EndTurn();
+  writer_.Finish();
   return mvcc_.revision();
 }
 

@@ -11,7 +11,7 @@
 
 #include "absl/status/statusor.h"
 #include "storage/engine/engine.h"
-#include "storage/mvcc/mvcc.h"
+#include "storage/state/import_writer.h"
 
 namespace regent::server {
 
@@ -26,7 +26,7 @@ struct ImportedKey {
 class KeyImport {
  public:
   // `free_bytes`: of the disk that holds the store.
-  KeyImport(storage::Engine& engine, uint64_t free_bytes);
+  KeyImport(storage::Engine& engine, uint64_t free_bytes) : writer_(engine), free_bytes_(free_bytes) {}
 
   // REQUIRES: each key comes once. DataLoss: the numbers are impossible, or mod_revision does not ascend.
   // ResourceExhausted: the disk would become full.
@@ -38,11 +38,8 @@ class KeyImport {
   uint64_t keys() const { return keys_; }
 
  private:
-  void BeginTurn();
-  void EndTurn();
-
-  const storage::WantsPrevious wants_previous_;
-  storage::Mvcc mvcc_;
+  storage::ImportWriter writer_;
+  storage::Mvcc& mvcc_ = writer_.mvcc();
   const uint64_t free_bytes_;
   std::set<int64_t> leases_;  // keys with the same time to live share a lease, whose ID is this time
   int64_t last_revision_ = 1;

@@ -9,7 +9,7 @@
 #include "api/contract/status_macros.h"
 #include "storage/engine/keys.h"
 #include "storage/mvcc/compaction.h"
-#include "storage/mvcc/mvcc.h"
+#include "storage/state/import_writer.h"
 
 namespace regent::storage {
 namespace {
@@ -30,14 +30,10 @@ void RemoveClusterRows(Engine& engine) {
 
 absl::StatusOr<int64_t> DetachStore(Engine& engine, int64_t bump_revision) {
   RemoveClusterRows(engine);
-  Mvcc mvcc(engine, {.posted_events_max = 0});
-  const WantsPrevious wants_previous;
-  mvcc.BeginTurn(wants_previous);
-  mvcc.BeginEntry(EntrySize::kUnknown, 0);
-  if (bump_revision > 0) REGENT_RETURN_IF_ERROR(RaiseRevision(bump_revision, mvcc));
-  mvcc.EndEntry(kImportedIndex.value, kImportedTerm.value);
-  mvcc.EndTurn();
-  return mvcc.revision();
+  ImportWriter writer(engine);
+  if (bump_revision > 0) REGENT_RETURN_IF_ERROR(RaiseRevision(bump_revision, writer.mvcc()));
+  writer.Finish();
+  return writer.mvcc().revision();
 }
 
 }  // namespace regent::storage
