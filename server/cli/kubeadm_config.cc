@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdint>
 #include <filesystem>
 #include <iostream>
 #include <system_error>
@@ -11,6 +12,7 @@
 #include "server/cli/command_line.h"
 #include "server/cli/service.h"
 #include "server/cli/service_settings.h"
+#include "server/config/url.h"
 #include "server/control/operator_commands.h"
 #include "server/runtime/json_log.h"
 
@@ -36,7 +38,10 @@ bool IsEndpoint(const std::string& text) {
     return absl::ascii_isalnum(static_cast<unsigned char>(c)) ||
            std::string_view(".-:[]").find(c) != std::string_view::npos;
   };
-  return !text.empty() && std::ranges::all_of(text, is_plain);
+  // Without a port, kubeadm uses that of the API server.
+  const absl::StatusOr<Url> url = ParseUrl("https://" + text + (text.find(':') == std::string::npos ? ":6443" : ""));
+  return std::ranges::all_of(text, is_plain) && url.ok() && !url->host.empty() && url->port > 0 &&
+         url->port <= UINT16_MAX;
 }
 
 }  // namespace
@@ -74,7 +79,8 @@ int RunKubeadmConfig(const std::vector<std::string>& words) {
     return kExitDone;
   }
   if (split.error.empty() && (split.words.size() != 1 || !IsEndpoint(split.words[0]))) {
-    split.error = "name the endpoint of the control plane as HOST:PORT, such as kubernetes.example:6443";
+    split.error =
+        "name the endpoint of the control plane as HOST:PORT, such as kubernetes.example:6443 or [fd00::1]:6443";
   }
   if (!split.error.empty()) {
     std::cerr << UsageErrorText(command.name, split.error);

@@ -180,7 +180,9 @@ absl::Status Setup::CheckData() {
   }
   if (SettingIn(settings_, "ETCD_JOIN").empty()) return absl::OkStatus();
   return absl::FailedPreconditionError(
-      "this machine has joined a cluster already: regent status shows it, and regent token adds another machine");
+      std::string("this machine has joined a cluster already: regent status shows it, and regent token adds another "
+                  "machine. To start from a restored backup instead, delete the line with ETCD_JOIN from ") +
+      kServiceSettings);
 }
 
 // A new cluster gets a new key. Otherwise, the nodes of a former cluster of this machine would take its tokens for their own.

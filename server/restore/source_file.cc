@@ -32,7 +32,7 @@ absl::Status CopySnapshot(ReadPiece read, storage::File& to, uint64_t free_bytes
     REGENT_ASSIGN_OR_RETURN(const size_t size, read(buffer));
     const std::string_view piece(buffer.data(), size);
     if (offset == 0 && !HasAt(piece, kBoltMagicAt, "\xed\xda\x0c\xed"))
-      return absl::DataLossError("it contains no snapshot of etcd");
+      return absl::DataLossError("it contains no snapshot of etcd. If it contains a database of kine, unpack it first");
     if (size == 0) return absl::OkStatus();
     if (offset + size + kFreeAfterUnpacking > free_bytes) {
       return absl::ResourceExhaustedError("the unpacked snapshot needs more than the " +
