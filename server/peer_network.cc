@@ -138,6 +138,10 @@ TransportEvents PeerNetwork::MakeEvents() {
       .judge = [this](const Hello& hello, KeyMatch key) { return Judge(hello, key); },
       .check_format = [this](raft::NodeId peer, uint8_t readable) { return node_->CheckPeerFormat(peer, readable); },
       .members = [this] { return WithOwnKey(gatekeeper_.incarnations().Complete(node_->directory().ForJoiners())); },
+      .page_facts =
+          [this] {
+            return PeerPageFacts{facts_.identity.cluster_id, *node_->directory().current(), node_->IsDowngraded()};
+          },
       .on_join =
           [this](JoinRequest request, JoinDone done) {
             node_->Join(std::move(request), [this, done = std::move(done)](absl::StatusOr<JoinAnswer> joined) mutable {

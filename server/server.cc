@@ -17,6 +17,7 @@
 #include "api/service/services.h"
 #include "glog/logging.h"
 #include "server/addresses.h"
+#include "server/auth/logins.h"
 #include "server/config/healing_defaults.h"
 #include "server/config/version.h"
 #include "server/control/control_endpoints.h"
@@ -50,9 +51,11 @@ namespace regent::server {
 namespace {
 
 constexpr int kBackgroundThreads = 2;
-constexpr int kBackgroundNiceness = 5;            // about a third of the CPU time when all other threads are busy
-constexpr int kCallThreads = 2;                   // for calls over HTTP/1.1
-constexpr std::chrono::seconds kRemovedDelay{1};  // as in etcd
+constexpr int kBackgroundNiceness = 5;  // about a third of the CPU time when all other threads are busy
+constexpr int kCallThreads = 2;         // for calls over HTTP/1.1
+constexpr int kPasswordThreads = 2;
+constexpr int kPasswordNiceness = 10;
+constexpr std::chrono::seconds kRemovedDelay{1};         // as in etcd
 constexpr std::chrono::milliseconds kRestartDelay{200};  // lets the answer to the command reach its client
 constexpr uint64_t kLinksOfBackups = UINT64_MAX;         // a number that no snapshot gets
 constexpr std::chrono::seconds kBackupPatience{5};       // for the disk call that a backup has begun
@@ -79,6 +82,7 @@ class ComposedServer final : public Server {
   absl::Status OpenStorage(const Settings& settings, int64_t quota_bytes, const BoundAddresses& addresses);
   absl::Status OpenNode(const Settings& settings, int64_t quota_bytes, std::vector<PeerUrl> peer_addresses);
   absl::Status OpenFront(const Settings& settings, BoundAddresses addresses);
+  void OpenLogins(LoginOptions options);
   void OpenBackups(const Settings& settings);
   void OpenControlSocket(const Settings& settings);
   void StartNetwork();
@@ -101,9 +105,11 @@ class ComposedServer final : public Server {
   std::unique_ptr<ThreadLoop> watch_loop_;
   std::unique_ptr<Pool> background_;
   std::unique_ptr<Pool> calls_;
+  std::unique_ptr<Pool> passwords_;
   std::unique_ptr<PeerNetwork> network_;
   std::unique_ptr<Node> node_;
   bool node_started_ = false;
+  std::unique_ptr<Logins> logins_;
   std::unique_ptr<DirectoryBackups> backups_;  // null: without --backup-dir
   std::unique_ptr<CertificateWatch> certificates_;
   std::unique_ptr<ControlEndpoints> control_;
@@ -125,10 +131,12 @@ absl::Status ComposedServer::Open(const Settings& settings, Events events) {
             << Field("name", settings.name) << Field("data-dir", DataDirectory(settings));
   storage::PosixFiles files;
   REGENT_RETURN_IF_ERROR(CheckJoinTarget(settings, files));
+  REGENT_ASSIGN_OR_RETURN(LoginOptions login_options, LoginOptions::From(settings));
   REGENT_ASSIGN_OR_RETURN(BoundAddresses addresses, BindAddresses(settings));
   const int64_t quota_bytes = QuotaBytes(settings);
   REGENT_RETURN_IF_ERROR(OpenStorage(settings, quota_bytes, addresses));
   REGENT_RETURN_IF_ERROR(OpenNode(settings, quota_bytes, std::move(addresses.peers)));
+  OpenLogins(std::move(login_options));
   const absl::Status front = OpenFront(settings, std::move(addresses));
   if (!front.ok()) {
     Stop();
@@ -176,6 +184,7 @@ void ComposedServer::BeginServing() {
   raft_loop_->Post([this] { network_->UpdateMemberFile(); });
   const MutexLock lock(stop_mutex_);
   if (stopped_) return;
+  services_->CatchUp();
   if (!std::exchange(serves_clients_, true)) front_->ServeClients();
   if (backups_ != nullptr) backups_->Start();
   LOG(INFO) << "ready to serve client requests" << Field("member-id", Hexadecimal(storage_->facts.identity.node_id))
@@ -276,12 +285,21 @@ absl::Status ComposedServer::OpenNode(const Settings& settings, int64_t quota_by
   options.joining = storage_->joining;
   options.key = network_->key();
   options.current_peer_urls = [this] { return network_->CurrentPeerUrls(); };
+  options.on_logins = [this](const std::vector<api::Login>& logins) {
+    if (services_->has_caught_up()) logins_->OnApplied(logins);  // earlier logins may have expired long ago
+  };
   options.on_removed = [this] { OnRemoved(); };
   options.on_left_behind = [this](raft::NodeId by) { network_->Return(by); };
   options.on_forgot = [id = options.member_id] { EndProcess(ForgotText(id)); };
   options.on_members = [this](const std::vector<api::Member>& members) { network_->SetMembers(members); };
   REGENT_ASSIGN_OR_RETURN(node_, Node::Open(seams, std::move(options), storage_->recovered));
   return absl::OkStatus();
+}
+
+void ComposedServer::OpenLogins(LoginOptions options) {
+  passwords_ = std::make_unique<Pool>("passwords", kPasswordThreads, kPasswordNiceness);
+  logins_ = std::make_unique<Logins>(
+      std::move(options), Logins::Environment{.backend = *node_, .hashing = *passwords_, .unix_seconds = UnixSeconds});
 }
 
 void ComposedServer::OpenBackups(const Settings& settings) {
@@ -305,6 +323,7 @@ absl::Status ComposedServer::OpenFront(const Settings& settings, BoundAddresses 
   service_options.max_txn_ops = settings.max_txn_ops;
   service_options.request_timeout = api::kRequestTimeoutBase + 2 * settings.election_timeout;
   service_options.now = SteadyNow;
+  service_options.credentials = logins_.get();
   service_options.is_peer_url = [](const std::string& text) { return ParseUrl(text).ok(); };
   services_ = std::make_unique<api::Services>(*node_, service_options);
   OpenBackups(settings);
@@ -353,7 +372,6 @@ void ComposedServer::PublishFacts(const Settings& settings) {
   const std::string member = Hexadecimal(storage_->facts.identity.node_id);
   metrics_.server_id.With({member}).Set(1);
   metrics_.network_known_peers.With({member, member}).Set(1);  // etcd counts itself
-  metrics_.debugging_auth_revision.Set(1);                     // its value in a store whose users were never changed
   if (const std::optional<MemberFile>& file = storage_->member_file) {
     metrics_.regent_repairs.Set(static_cast<double>(file->repairs));
     metrics_.regent_last_repair_timestamp_seconds.Set(static_cast<double>(file->repaired_at));
@@ -382,6 +400,7 @@ bool ComposedServer::Stop() {
   }
   if (front_ != nullptr) front_->StopAccepting();
   if (control_socket_ != nullptr) control_socket_->Stop();
+  if (logins_ != nullptr) logins_->Stop();
   if (node_started_) {
     std::promise<void> stopped;
     node_->Stop([&stopped] { stopped.set_value(); });
@@ -394,7 +413,7 @@ bool ComposedServer::Stop() {
   }
   const bool is_complete = backups_ == nullptr || backups_->Stop(kBackupPatience);
   LOG_IF(WARNING, !is_complete) << "the disk of --backup-dir does not respond: stopping without waiting for it";
-  for (const auto& pool : {&calls_, &background_}) {
+  for (const auto& pool : {&passwords_, &calls_, &background_}) {
     if (*pool != nullptr) (*pool)->Stop();
   }
   return is_complete;

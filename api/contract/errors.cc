@@ -97,6 +97,20 @@ absl::Status ErrPermissionNotGranted() {
 absl::Status ErrAuthNotEnabled() {
   return absl::Status(Code::kFailedPrecondition, "etcdserver: authentication is not enabled");
 }
+absl::Status ErrNoPasswordUser() {
+  return absl::Status(Code::kUnknown, "auth: authentication failed, password was given for no password user");
+}
+absl::Status ErrPasswordTooLong() { return absl::Status(Code::kUnknown, "bcrypt: password length exceeds 72 bytes"); }
+absl::Status ErrPasswordHasZero() {
+  return absl::Status(Code::kInvalidArgument, "regent: the password contains a zero byte: choose another one");
+}
+absl::Status ErrVerifyOnlyKey() {
+  return absl::Status(Code::kUnknown, "auth: token signing attempted with verify-only key");
+}
+absl::Status ErrLockSessionExpired() { return absl::Status(Code::kUnknown, "mutex: session is expired"); }
+absl::Status ErrElectionNotLeader() { return absl::Status(Code::kUnknown, "election: not leader"); }
+absl::Status ErrElectionNoLeader() { return absl::Status(Code::kUnknown, "election: no leader"); }
+absl::Status ErrLeaderKeyMissing() { return absl::Status(Code::kUnknown, "\"leader\" field must be provided"); }
 absl::Status ErrInvalidAuthToken() { return absl::Status(Code::kUnauthenticated, "etcdserver: invalid auth token"); }
 absl::Status ErrInvalidAuthManagement() {
   return absl::Status(Code::kInvalidArgument, "etcdserver: invalid auth management");

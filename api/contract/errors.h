@@ -67,6 +67,16 @@ absl::Status ErrAuthNotEnabled();
 absl::Status ErrInvalidAuthToken();
 absl::Status ErrInvalidAuthManagement();
 absl::Status ErrAuthOldRevision();
+absl::Status ErrNoPasswordUser();   // Unknown on the wire
+absl::Status ErrPasswordTooLong();  // Unknown on the wire
+absl::Status ErrPasswordHasZero();  // etcd accepts such a password, but libcrypt would cut it
+absl::Status ErrVerifyOnlyKey();    // Unknown on the wire
+
+// Locks and elections. All are Unknown on the wire.
+absl::Status ErrLockSessionExpired();
+absl::Status ErrElectionNotLeader();
+absl::Status ErrElectionNoLeader();
+absl::Status ErrLeaderKeyMissing();
 
 // Leadership, time, health.
 absl::Status ErrNoLeader();

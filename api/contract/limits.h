@@ -42,9 +42,18 @@ inline constexpr int64_t kQuotaBytesDefault = 2LL * 1024 * 1024 * 1024;
 inline constexpr int64_t kQuotaBytesAdvised = 8LL * 1024 * 1024 * 1024;  // the server warns about larger quotas
 
 // The versions that the server reports. Clients enable features by them.
-inline constexpr char kServerVersion[] = "3.7.3";
+inline constexpr char kServerVersion[] = "3.7.5";
 inline constexpr char kClusterVersion[] = "3.7.0";
 inline constexpr char kStorageVersion[] = "3.7.0";
+// During a downgrade, it is reported as the version of the cluster and of the storage, and snapshots carry it. The
+// replicated setting kDowngradeSetting then has this value.
+inline constexpr char kDowngradeVersion[] = "3.6.0";
+inline constexpr char kDowngradeSetting[] = "downgrade";
+
+// The names of users and roles are keys in etcd's database file, which has this limit.
+inline constexpr size_t kAuthNameBytesMax = 32768;
+// bcrypt reads no further.
+inline constexpr size_t kPasswordBytesMax = 72;
 
 // "3.7": the form of the cluster version in metrics and in responses about downgrades.
 constexpr std::string_view ShortClusterVersion() {

@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <string_view>
 
+#include "api/contract/auth_wire.h"
 #include "api/contract/hexadecimal.h"
 #include "api/contract/utf8.h"
 
@@ -174,6 +175,10 @@ struct BodyText {
   }
   std::string operator()(const IncidentRequest& incident) const {
     return "incident:{ID:" + Hexadecimal(incident.member_id) + "}";
+  }
+  std::string operator()(const AuthRequest& auth) const {
+    return std::string(AuthRequestName(auth.kind)) + ":{" +
+           Fields(Form::kPlain).Bytes("user", auth.user).Bytes("role", auth.role).Take() + "}";
   }
   // The hashes of join tokens stay out of logs.
   std::string operator()(const MemberJoinRequest& join) const {

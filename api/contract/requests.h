@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -259,12 +260,55 @@ inline const char* IncidentName(IncidentRequest::Kind kind) {
   return kind == IncidentRequest::Kind::kLoss ? "loss" : "difference";
 }
 
+// Who makes a request, as long as authentication is enabled.
+struct Identity {
+  std::string user;
+  uint64_t revision = 0;  // the AuthState::revision at which the credentials were valid; 0: the caller has shown none
+  bool operator==(const Identity&) const = default;
+};
+
+// Access to the keys of a range (key_range.h).
+struct Permission {
+  static constexpr int32_t kRead = 0, kWrite = 1, kReadWrite = 2;
+  int32_t type = kRead;  // as in etcd, other values are stored and permit nothing
+  std::string key;
+  std::string range_end;
+  bool operator==(const Permission&) const = default;
+};
+
+// A change of users or roles (auth_state.h), or a login with a simple token. It never contains a password or a token.
+struct AuthRequest {
+  // The log stores these numbers.
+  enum class Kind : uint8_t {
+    kEnable = 0,
+    kDisable = 1,
+    kUserAdd = 2,
+    kUserDelete = 3,
+    kUserChangePassword = 4,
+    kUserGrantRole = 5,
+    kUserRevokeRole = 6,
+    kRoleAdd = 7,
+    kRoleDelete = 8,
+    kRoleGrantPermission = 9,
+    kRoleRevokePermission = 10,
+    kLogin = 11,
+  };
+  Kind kind = Kind::kEnable;
+  std::string user{};
+  std::string role{};
+  std::string hash{};  // bcrypt of the password; kLogin: SHA-256 of the token's secret
+  bool no_password = false;
+  std::optional<Permission> permission{};
+  uint64_t revision = 0;  // kLogin: the AuthState::revision at which the password was checked
+  bool operator==(const AuthRequest&) const = default;
+};
+
 // Every request that goes through the log, from clients or from the members themselves.
 using WriteRequest =
     std::variant<PutRequest, DeleteRangeRequest, TxnRequest, CompactionRequest, LeaseGrantRequest, LeaseRevokeRequest,
                  AlarmRequest, LeaseExpiryRequest, MemberAddRequest, MemberRemoveRequest, MemberPromoteRequest,
                  MemberUpdateRequest, MemberPublishRequest, MemberBootstrapRequest, FormatRaiseRequest, VotersRequest,
                  SettingRequest, MemberJoinRequest, TokenCreateRequest, TokensRevokeRequest, RecoveryRequest,
-                 IncidentRequest>;
+                 IncidentRequest, AuthRequest>;
 
 }  // namespace regent::api

@@ -138,8 +138,19 @@ struct MembersResult {
   std::vector<Member> members;  // all members after the change, ordered by ID
 };
 
+struct AuthResult {
+  Revision revision;
+  uint64_t index = 0;  // of the log entry
+};
+
+// An applied login with a simple token.
+struct Login {
+  uint64_t index = 0;  // of the log entry
+  AuthRequest request;
+};
+
 // Holds the alternative that belongs to the WriteRequest's alternative.
 using WriteResult = std::variant<PutResult, DeleteRangeResult, TxnResult, CompactionResult, LeaseGrantResult,
-                                 LeaseRevokeResult, AlarmResult, LeaseExpiryResult, MembersResult>;
+                                 LeaseRevokeResult, AlarmResult, LeaseExpiryResult, MembersResult, AuthResult>;
 
 }  // namespace regent::api

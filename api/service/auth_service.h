@@ -1,8 +1,5 @@
-// etcdserverpb.Auth. The server does not support authentication, so it answers like an etcd with authentication
-// disabled and without users and roles. Clients that are configured with a user name and password get ErrAuthNotEnabled
-// from Authenticate and continue without a token, as with etcd.
-//
-// UserAdd and RoleAdd return Unimplemented, because the server cannot store users and roles.
+// etcdserverpb.Auth. Every call first waits like a linearizable read. A change that would fail or change nothing is
+// answered without a log entry, and before a password is hashed. The state machine checks all others again.
 #pragma once
 
 #include <vector>

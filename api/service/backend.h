@@ -11,10 +11,12 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
+#include "api/contract/permissions.h"
 #include "api/contract/requests.h"
 #include "api/contract/results.h"
 #include "api/contract/types.h"
@@ -24,6 +26,14 @@ namespace regent::api {
 
 template <typename T>
 using Done = absl::AnyInvocable<void(absl::StatusOr<T>)>;
+using StatusDone = absl::AnyInvocable<void(absl::Status)>;
+
+enum class Freshness : uint8_t {
+  kSerializable,  // everything that clients have seen on this member
+  kLinearizable,  // everything that the cluster has acknowledged
+};
+
+using LeasesCheck = absl::AnyInvocable<absl::Status(KeysOfLease)>;
 
 // The fields of a ResponseHeader. A response that knows its own revision overrides `revision`.
 struct Header {
@@ -61,6 +71,7 @@ struct StatusResult {
   uint64_t raft_term = 0;
   bool is_learner = false;
   std::vector<AlarmMember> alarms;
+  bool is_downgraded = false;
 };
 
 struct WatchCreate {
@@ -73,6 +84,7 @@ struct WatchCreate {
   bool fragment = false;
   bool no_put = false;
   bool no_delete = false;
+  std::string refusal{};  // not empty: the caller may not watch these keys, and the watch is cancelled with this reason
 };
 
 // One WatchResponse before encoding. Each of `events` is an encoded element of WatchResponse.events (tag 11), shared by
@@ -153,6 +165,10 @@ class Health {
   virtual bool ShowsState() const { return true; }
   // Whether a learner may stay one for good, as a standby of a cluster that heals itself does. It then counts as ready.
   virtual bool KeepsStandbys() const { return false; }
+  virtual bool IsDowngraded() const { return false; }  // see kDowngradeVersion
+
+  // Users and roles as applied here, at least as new as the result of every earlier read. Never null.
+  virtual std::shared_ptr<const AuthState> auth() const = 0;
 
   // Linearizable, unless the request is marked serializable.
   virtual void Range(RangeRequest request, MonotonicTime deadline, Done<RangeResult> done) = 0;
@@ -165,8 +181,16 @@ class Backend : public Health {
   // The header for a response sent now: IDs, term and current revision.
   virtual Header CurrentHeader() const = 0;
 
-  // Replicates a write through the log. The result holds the alternative that belongs to the request's.
-  virtual void Propose(WriteRequest request, MonotonicTime deadline, Done<WriteResult> done) = 0;
+  virtual uint64_t applied_index() const = 0;
+  // Waits as a read would.
+  virtual void AwaitState(Freshness freshness, MonotonicTime deadline, StatusDone done) = 0;
+
+  // Replicates a write through the log, where the caller's permissions are checked (permissions.h). The result holds the
+  // alternative that belongs to the request's. The reads below check no permissions.
+  virtual void ProposeAs(Identity caller, WriteRequest request, MonotonicTime deadline, Done<WriteResult> done) = 0;
+  void Propose(WriteRequest request, MonotonicTime deadline, Done<WriteResult> done) {
+    ProposeAs({}, std::move(request), deadline, std::move(done));
+  }
 
   // Answers a request that failed validation with the error `why`. If the request does not fit the quota either, the
   // client gets ErrNoSpace instead, after the alarm is raised: etcd checks the quota before it validates.
@@ -183,6 +207,8 @@ class Backend : public Health {
   virtual void LeaseKeepAlive(LeaseId id, Done<LeaseKeepAliveResult> done) = 0;
   virtual void LeaseTimeToLive(LeaseId id, bool keys, Done<LeaseTimeToLiveResult> done) = 0;
   virtual void LeaseLeases(Done<LeaseLeasesResult> done) = 0;
+  // Runs `check` where it can read the keys of leases. Checks run in the order of the calls.
+  virtual void CheckLeases(LeasesCheck check, StatusDone done) = 0;
 
   // The sink outlives the returned stream.
   virtual std::unique_ptr<WatchStream> OpenWatch(std::shared_ptr<WatchSink> sink) = 0;

@@ -1,7 +1,6 @@
 #include "api/service/decode.h"
 
 #include <algorithm>
-#include <initializer_list>
 #include <memory>
 #include <optional>
 #include <string>
@@ -380,35 +379,12 @@ absl::Status Decode(std::string_view bytes, DowngradeRequest& out) {
   return read;
 }
 
-// Decodes a message for the name in its first field. `other_texts` are other fields that must be UTF-8.
-absl::Status ReadName(std::string_view bytes, std::initializer_list<int> other_texts, std::string& name) {
-  WireReader reader(bytes);
-  while (const std::optional<WireField> field = reader.Next()) {
-    const bool is_name = field->tag == BytesTag(1);
-    const auto is_field = [&](int number) { return field->tag == BytesTag(number); };
-    if (!is_name && std::none_of(other_texts.begin(), other_texts.end(), is_field)) continue;
-    if (!IsUtf8(field->bytes)) return ErrMalformedText();
-    if (is_name) name = field->bytes;
-  }
-  return EndOf(reader);
+absl::Status Decode(std::string_view bytes, HealthCheckRequest& out) {
+  std::vector<std::string> services;
+  const absl::Status read = ReadTexts(bytes, 1, services, [](const WireField&) {});
+  if (!services.empty()) out.service = std::move(services.back());
+  return read;
 }
-
-absl::Status Decode(std::string_view bytes, UserRequest& out) { return ReadName(bytes, {2, 3}, out.name); }
-absl::Status Decode(std::string_view bytes, UserAddRequest& out) { return ReadName(bytes, {2, 4}, out.name); }
-absl::Status Decode(std::string_view bytes, RoleRequest& out) { return ReadName(bytes, {}, out.name); }
-
-absl::Status Decode(std::string_view bytes, RoleGrantPermissionRequest& out) {
-  WireReader reader(bytes);
-  while (const std::optional<WireField> field = reader.Next()) {
-    if (field->tag == BytesTag(1) && !IsUtf8(field->bytes)) return ErrMalformedText();
-    if (field->tag != BytesTag(2)) continue;
-    if (!out.permission) out.permission.emplace();
-    REGENT_RETURN_IF_ERROR(ReadFields(field->bytes, To(2, out.permission->key), To(3, out.permission->range_end)));
-  }
-  return EndOf(reader);
-}
-
-absl::Status Decode(std::string_view bytes, HealthCheckRequest& out) { return ReadName(bytes, {}, out.service); }
 
 absl::Status Decode(std::string_view bytes, EmptyRequest&) { return ReadFields(bytes); }
 

@@ -54,24 +54,6 @@ struct DowngradeRequest {
   std::string version;
 };
 
-// Requests about users and roles. The server stores none, so only these fields matter; the others are just validated.
-struct UserRequest {  // all methods about users except UserAdd, and Authenticate
-  std::string name;
-};
-struct UserAddRequest {
-  std::string name;
-};
-struct RoleRequest {  // all methods about roles except RoleGrantPermission
-  std::string name;
-};
-struct RoleGrantPermissionRequest {
-  struct Permission {
-    std::string key;
-    std::string range_end;
-  };
-  std::optional<Permission> permission;
-};
-
 // For messages without fields: Status, Defragment, Hash, LeaseLeases, health.List and others.
 struct EmptyRequest {};
 
@@ -101,10 +83,6 @@ absl::Status Decode(std::string_view bytes, MemberPromoteRequest& out);
 absl::Status Decode(std::string_view bytes, HashKvRequest& out);
 absl::Status Decode(std::string_view bytes, MoveLeaderRequest& out);
 absl::Status Decode(std::string_view bytes, DowngradeRequest& out);
-absl::Status Decode(std::string_view bytes, UserRequest& out);
-absl::Status Decode(std::string_view bytes, UserAddRequest& out);
-absl::Status Decode(std::string_view bytes, RoleRequest& out);
-absl::Status Decode(std::string_view bytes, RoleGrantPermissionRequest& out);
 absl::Status Decode(std::string_view bytes, HealthCheckRequest& out);
 absl::Status Decode(std::string_view bytes, EmptyRequest& out);
 

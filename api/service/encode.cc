@@ -304,9 +304,12 @@ std::string Encode(const Header& header, const StatusResult& result) {
   for (const AlarmMember& alarm : result.alarms) AppendMessage(out, 8, AlarmText(alarm));
   AppendInt64(out, 9, result.db_size_in_use);
   AppendBool(out, 10, result.is_learner);
-  AppendBytes(out, 11, kStorageVersion);
+  AppendBytes(out, 11, result.is_downgraded ? kDowngradeVersion : kStorageVersion);
   AppendInt64(out, 12, result.db_size_quota);
-  AppendMessage(out, 13, "");  // downgradeInfo: no downgrade in progress
+  std::string downgrade;
+  AppendBool(downgrade, 1, result.is_downgraded);
+  AppendBytes(downgrade, 2, result.is_downgraded ? kDowngradeVersion : "");
+  AppendMessage(out, 13, downgrade);
   return out;
 }
 

@@ -9,6 +9,7 @@
 #include "api/service/encode.h"
 #include "api/service/propose.h"
 #include "api/service/range_stream.h"
+#include "api/service/read_keys.h"
 
 namespace regent::api {
 namespace {
@@ -17,15 +18,6 @@ namespace {
 template <typename Result>
 WireMessage EncodeAnswer(const Header& header, Result result) {
   return Encode(header, std::make_shared<const Result>(std::move(result)));
-}
-
-template <typename Result>
-Done<Result> AnswerTo(ServiceContext& context, std::shared_ptr<Call> call) {
-  return [&context, call = std::move(call)](absl::StatusOr<Result> result) {
-    if (!result.ok()) return Fail(*call, result.status());
-    const Header header = context.HeaderAt(result->revision);
-    Answer(*call, EncodeAnswer(header, *std::move(result)));
-  };
 }
 
 void AnswerRange(ServiceContext& context, Call& call, RangeResult result) {
@@ -37,12 +29,10 @@ void AnswerRange(ServiceContext& context, Call& call, RangeResult result) {
 
 void Range(ServiceContext& context, std::shared_ptr<Call> call, RangeRequest request) {
   if (absl::Status status = Validate(request); !status.ok()) return Fail(*call, status);
-  const MonotonicTime deadline = context.Deadline(*call);
-  context.backend().Range(std::move(request), deadline,
-                          [&context, call = std::move(call)](absl::StatusOr<RangeResult> result) {
-                            if (!result.ok()) return Fail(*call, result.status());
-                            AnswerRange(context, *call, *std::move(result));
-                          });
+  ReadKeys(context, std::move(call), std::move(request), [&context](Call& of, absl::StatusOr<RangeResult> result) {
+    if (!result.ok()) return Fail(of, result.status());
+    AnswerRange(context, of, *std::move(result));
+  });
 }
 
 template <typename Request>
@@ -101,8 +91,11 @@ Method TxnMethod(ServiceContext& context, std::string path) {
     if (!IsReadOnly(request)) {
       return Write<TxnRequest, TxnResult>(context, std::move(call), std::move(request), bytes.size());
     }
-    const MonotonicTime deadline = context.Deadline(*call);
-    context.backend().ReadTxn(std::move(request), deadline, AnswerTo<TxnResult>(context, std::move(call)));
+    ReadKeys(context, std::move(call), std::move(request), [&context](Call& of, absl::StatusOr<TxnResult> result) {
+      if (!result.ok()) return Fail(of, result.status());
+      const Header header = context.HeaderAt(result->revision);
+      Answer(of, EncodeAnswer(header, *std::move(result)));
+    });
   };
   return {.path = std::move(path), .kind = Method::Kind::kUnary, .unary = run, .stream = nullptr};
 }

@@ -13,6 +13,19 @@
 namespace regent::api {
 namespace {
 
+// Like ServiceContext::Permits, for a decision that needs the keys of leases. Root needs none.
+template <typename Decide>
+void PermitLeases(ServiceContext& context, const Call& call, Decide decide, StatusDone done) {
+  std::shared_ptr<const AuthState> state = context.backend().auth();
+  absl::StatusOr<Identity> caller = context.Identify(call, *state);
+  if (!caller.ok()) return done(caller.status());
+  if (Authorize(*state, *caller, Need::kRoot).ok()) return done(absl::OkStatus());
+  auto check = [state = std::move(state), who = *std::move(caller), decide = std::move(decide)](KeysOfLease keys_of) {
+    return decide(*state, who, keys_of);
+  };
+  context.backend().CheckLeases(std::move(check), std::move(done));
+}
+
 void LeaseGrant(ServiceContext& context, std::shared_ptr<Call> call, LeaseGrantRequest request) {
   Propose<LeaseGrantResult>(
       context, std::move(call), request,
@@ -29,6 +42,10 @@ void LeaseTimeToLive(ServiceContext& context, std::shared_ptr<Call> call, LeaseT
       request.id, request.keys,
       [&context, call = std::move(call), id = request.id](absl::StatusOr<LeaseTimeToLiveResult> result) {
         if (!result.ok()) return Fail(*call, result.status());
+        const absl::Status permitted = context.Permits(*call, [&](const AuthState& state, const Identity& caller) {
+          return AuthorizeLeaseKeys(state, caller, result->keys);
+        });
+        if (!permitted.ok()) return Fail(*call, permitted);
         Answer(*call, Encode(context.HeaderAt(result->revision), id, *result));
       });
 }
@@ -36,7 +53,19 @@ void LeaseTimeToLive(ServiceContext& context, std::shared_ptr<Call> call, LeaseT
 void LeaseLeases(ServiceContext& context, std::shared_ptr<Call> call, EmptyRequest) {
   context.backend().LeaseLeases([&context, call = std::move(call)](absl::StatusOr<LeaseLeasesResult> result) {
     if (!result.ok()) return Fail(*call, result.status());
-    Answer(*call, Encode(context.HeaderAt(result->revision), *result));
+    std::string answer = Encode(context.HeaderAt(result->revision), *result);
+    auto decide = [leases = std::move(result->leases)](const AuthState& state, const Identity& caller,
+                                                       KeysOfLease keys_of) {
+      absl::Status permitted;
+      for (size_t i = 0; i < leases.size() && permitted.ok(); ++i) {
+        permitted = AuthorizeLeaseKeys(state, caller, keys_of(leases[i]));
+      }
+      return permitted;
+    };
+    PermitLeases(context, *call, std::move(decide),
+                 [call, answer = std::move(answer)](const absl::Status& permitted) mutable {
+                   permitted.ok() ? Answer(*call, std::move(answer)) : Fail(*call, permitted);
+                 });
   });
 }
 
@@ -67,8 +96,24 @@ class KeepAliveStream : public StreamHandler {
       keep_alives_->call->Finish(ErrTooManyRequests());
       return keep_alives_->Release();
     }
-    context_.backend().LeaseKeepAlive(request.id, [&context = context_, shared = keep_alives_,
-                                                   id = request.id](absl::StatusOr<LeaseKeepAliveResult> result) {
+    const auto decide = [id = request.id](const AuthState& state, const Identity& caller, KeysOfLease keys_of) {
+      return AuthorizeRenewal(state, caller, id, keys_of);
+    };
+    PermitLeases(context_, *keep_alives_->call, decide,
+                 [&context = context_, shared = keep_alives_, id = request.id](const absl::Status& permitted) {
+                   if (permitted.ok()) return Renew(context, shared, id);
+                   shared->call->Finish(permitted);
+                   shared->Release();
+                 });
+  }
+
+  void OnHalfClose() override { keep_alives_->Release(); }
+  void OnSent() override {}
+  void OnDone() override { leader_bound_.reset(); }
+
+ private:
+  static void Renew(ServiceContext& context, const std::shared_ptr<KeepAlives>& shared, LeaseId id) {
+    context.backend().LeaseKeepAlive(id, [&context, shared, id](absl::StatusOr<LeaseKeepAliveResult> result) {
       if (result.ok()) {
         std::string answer = Encode(context.HeaderAt(result->revision), id, *result);
         shared->call->Send({std::make_shared<const std::string>(std::move(answer))});
@@ -79,11 +124,6 @@ class KeepAliveStream : public StreamHandler {
     });
   }
 
-  void OnHalfClose() override { keep_alives_->Release(); }
-  void OnSent() override {}
-  void OnDone() override { leader_bound_.reset(); }
-
- private:
   ServiceContext& context_;
   const std::shared_ptr<KeepAlives> keep_alives_;
   std::optional<LeaderBoundStreams::Registration> leader_bound_;

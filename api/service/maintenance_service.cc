@@ -23,6 +23,10 @@ void Status(ServiceContext& context, std::shared_ptr<Call> call, EmptyRequest) {
 }
 
 void Alarm(ServiceContext& context, std::shared_ptr<Call> call, AlarmRequest request) {
+  const absl::Status permitted = context.Permits(*call, [&](const AuthState& state, const Identity& caller) {
+    return AuthorizeAlarm(state, caller, request.action);
+  });
+  if (!permitted.ok()) return Fail(*call, permitted);
   if (absl::Status status = Validate(request); !status.ok()) return Fail(*call, status);
   if (request.action == AlarmAction::kGet) {
     return context.backend().Alarms(request, [&context, call = std::move(call)](absl::StatusOr<AlarmResult> result) {
@@ -63,7 +67,7 @@ void HashKv(ServiceContext& context, std::shared_ptr<Call> call, HashKvRequest r
   });
 }
 
-// The server does not support downgrades, so there is never one to cancel. It does validate the target version.
+// See kDowngradeVersion. As in etcd, it is no error to cancel a downgrade that is not in progress.
 void Downgrade(ServiceContext& context, std::shared_ptr<Call> call, DowngradeRequest request) {
   if (request.action > DowngradeAction::kCancel) {
     return Fail(*call, absl::UnknownError("etcdserver: unknown method"));
@@ -71,12 +75,20 @@ void Downgrade(ServiceContext& context, std::shared_ptr<Call> call, DowngradeReq
   if (request.action != DowngradeAction::kCancel) {
     if (absl::Status status = CheckDowngradeTarget(request.version); !status.ok()) return Fail(*call, status);
   }
-  if (request.action == DowngradeAction::kEnable) {
-    return Fail(*call, ErrUnimplemented("this server does not support downgrades yet"));
-  }
-  std::string answer = EncodeHeaderOnly(context.HeaderAt({}));
-  AppendBytes(answer, 2, ShortClusterVersion());
-  Answer(*call, std::move(answer));
+  const auto encode = [](const Header& header, const MembersResult&) {
+    std::string answer = EncodeHeaderOnly(header);
+    AppendBytes(answer, 2, ShortClusterVersion());
+    return answer;
+  };
+  const auto decide = [&context, call, encode, action = request.action](const absl::Status& status) {
+    if (!status.ok()) return Fail(*call, status);
+    const bool is_downgraded = context.backend().IsDowngraded();
+    if (is_downgraded && action != DowngradeAction::kCancel) return Fail(*call, ErrDowngradeInProcess());
+    if (!is_downgraded && action != DowngradeAction::kEnable) return Answer(*call, encode(context.HeaderAt({}), {}));
+    Propose<MembersResult>(context, call, SettingRequest{kDowngradeSetting, is_downgraded ? "" : kDowngradeVersion},
+                           encode);
+  };
+  context.AwaitState(Freshness::kLinearizable, *call, decide);
 }
 
 }  // namespace

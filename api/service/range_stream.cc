@@ -10,6 +10,7 @@
 #include "api/contract/status_macros.h"
 #include "api/contract/validate.h"
 #include "api/service/encode.h"
+#include "api/service/read_keys.h"
 
 namespace regent::api {
 namespace {
@@ -32,7 +33,8 @@ class Sender {
  public:
   Sender(ServiceContext& context, std::shared_ptr<Call> call) : context_(context), call_(std::move(call)) {}
 
-  void Begin(std::unique_ptr<SlicedRange> slices) {
+  void Begin(std::unique_ptr<SlicedRange> slices, ReadPermit<RangeRequest> permit) {
+    permit_.emplace(std::move(permit));
     opened_ = std::move(slices);
     begun_.store(true);
     Advance();
@@ -60,6 +62,7 @@ class Sender {
   }
 
   Call& call() const { return *call_; }
+  const std::shared_ptr<Call>& shared_call() const { return call_; }
 
  private:
   // Limits the slices per turn. On a broken call, unsent_bytes() stays small, so without a limit the loop would read
@@ -77,6 +80,10 @@ class Sender {
 
   void SendOne() {
     absl::StatusOr<SlicedRange::Slice> slice = slices_->Next(slice_bytes_);
+    if (permit_.has_value()) {  // the first slice has fixed the revision
+      if (absl::Status confirmed = permit_->Confirm(context_, *call_); !confirmed.ok()) slice = std::move(confirmed);
+      permit_.reset();
+    }
     slice_bytes_ = std::min(2 * slice_bytes_, kSliceBytesMax);
     if (!slice.ok()) {
       slices_ = nullptr;
@@ -93,9 +100,10 @@ class Sender {
   const std::shared_ptr<Call> call_;
   std::atomic<int> turns_{0};  // calls of Advance not yet served; above 0: a thread is sending
   std::atomic<bool> abandoned_{false};
-  std::atomic<bool> begun_{false};       // opened_ is ready to be taken
-  std::unique_ptr<SlicedRange> opened_;  // handed from Begin to the sending thread
-  std::unique_ptr<SlicedRange> slices_;  // used only by the sending thread
+  std::atomic<bool> begun_{false};                  // opened_ is ready to be taken
+  std::unique_ptr<SlicedRange> opened_;             // handed from Begin to the sending thread
+  std::optional<ReadPermit<RangeRequest>> permit_;  // likewise
+  std::unique_ptr<SlicedRange> slices_;             // used only by the sending thread
   size_t slice_bytes_ = kFirstSliceBytes;
 };
 
@@ -111,13 +119,17 @@ class RangeStream : public StreamHandler {
     RangeRequest request;
     if (!Decode(message, request).ok()) return sender_->call().Finish(ErrMalformedStreamMessage());
     if (absl::Status status = ValidateStreamed(request); !status.ok()) return sender_->call().Finish(status);
-    const MonotonicTime deadline = context_.Deadline(sender_->call());
-    if (request.count_only || request.sort_target != SortTarget::kKey) return AskWhole(std::move(request), deadline);
-    context_.backend().OpenRange(std::move(request), deadline,
-                                 [sender = sender_](absl::StatusOr<std::unique_ptr<SlicedRange>> slices) {
-                                   if (!slices.ok()) return sender->call().Finish(slices.status());
-                                   sender->Begin(*std::move(slices));
-                                 });
+    if (request.count_only || request.sort_target != SortTarget::kKey) return AskWhole(std::move(request));
+    auto open = [&context = context_, sender = sender_](const std::shared_ptr<Call>& call, RangeRequest range,
+                                                        ReadPermit<RangeRequest> permit) {
+      context.backend().OpenRange(
+          std::move(range), context.Deadline(*call),
+          [sender, permit = std::move(permit)](absl::StatusOr<std::unique_ptr<SlicedRange>> slices) mutable {
+            if (!slices.ok()) return sender->call().Finish(slices.status());
+            sender->Begin(*std::move(slices), std::move(permit));
+          });
+    };
+    WhenPermitted(context_, sender_->shared_call(), std::move(request), std::move(open), &Fail);
   }
 
   void OnHalfClose() override {
@@ -130,11 +142,12 @@ class RangeStream : public StreamHandler {
   }
 
  private:
-  void AskWhole(RangeRequest request, MonotonicTime deadline) {
-    context_.backend().Range(std::move(request), deadline, [sender = sender_](absl::StatusOr<RangeResult> result) {
-      if (!result.ok()) return sender->call().Finish(result.status());
-      sender->SendWhole(*std::move(result));
-    });
+  void AskWhole(RangeRequest request) {
+    ReadKeys(context_, sender_->shared_call(), std::move(request),
+             [sender = sender_](Call& call, absl::StatusOr<RangeResult> result) {
+               if (!result.ok()) return call.Finish(result.status());
+               sender->SendWhole(*std::move(result));
+             });
   }
 
   ServiceContext& context_;

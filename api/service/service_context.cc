@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "api/contract/errors.h"
+#include "api/contract/status_macros.h"
 #include "api/contract/utf8.h"
 #include "api/contract/wire.h"
 
@@ -22,11 +23,53 @@ class IgnoringStream : public StreamHandler {
 
 }  // namespace
 
+void ServiceContext::CatchUp() {
+  backend_.AwaitState(Freshness::kLinearizable, MonotonicTime::max(), [this](const absl::Status& status) {
+    if (status == ErrTimeout() || status == ErrLeaderChanged()) return CatchUp();
+    if (status.ok()) has_caught_up_.store(true);
+  });
+}
+
+void ServiceContext::AwaitState(Freshness freshness, const Call& call, StatusDone done) {
+  backend_.AwaitState(freshness, Deadline(call),
+                      [this, freshness, done = std::move(done)](absl::Status status) mutable {
+                        if (status.ok() && freshness == Freshness::kLinearizable) has_caught_up_.store(true);
+                        done(std::move(status));
+                      });
+}
+
 absl::Status ServiceContext::Admit(const Call& call) const {
   const auto version = call.Metadata("client-api-version");
   if (version && !IsUtf8(*version)) return ErrInvalidClientApiVersion();
   if (RequiresLeader(call) && !backend_.HasLeader()) return ErrNoLeader();
   return absl::OkStatus();
+}
+
+std::optional<std::string_view> ServiceContext::TokenOf(const Call& call) {
+  constexpr std::string_view kBearer = "Bearer ";
+  std::optional<std::string_view> token = call.Metadata("token");
+  if (!token.has_value()) token = call.Metadata("authorization");
+  if (token.has_value() && token->starts_with(kBearer)) token->remove_prefix(kBearer.size());
+  return token;
+}
+
+absl::StatusOr<Identity> ServiceContext::Identify(const Call& call, const AuthState& state) const {
+  if (!state.enabled) return Identity();
+  if (const std::optional<std::string_view> token = TokenOf(call)) {
+    std::optional<Identity> caller = options_.credentials->Identify(*token, state);
+    if (!caller.has_value()) return ErrInvalidAuthToken();
+    return *std::move(caller);
+  }
+  // The certificate of a JSON gateway in front of this server says nothing about the gateway's clients.
+  if (call.certificate_name().empty() || call.Metadata("grpcgateway-accept").has_value()) return Identity();
+  return Identity{.user = std::string(call.certificate_name()), .revision = state.revision};
+}
+
+absl::Status ServiceContext::Permits(const Call& call,
+                                     absl::FunctionRef<absl::Status(const AuthState&, const Identity&)> decide) const {
+  const std::shared_ptr<const AuthState> state = backend_.auth();
+  REGENT_ASSIGN_OR_RETURN(const Identity caller, Identify(call, *state));
+  return decide(*state, caller);
 }
 
 bool ServiceContext::RequiresLeader(const Call& call) { return call.Metadata("hasleader") == "true"; }

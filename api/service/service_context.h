@@ -8,18 +8,22 @@
 // Threads: everything here may be used from any thread.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "api/contract/limits.h"
 #include "api/service/backend.h"
 #include "api/service/call.h"
+#include "api/service/credentials.h"
 #include "api/service/decode.h"
 #include "api/service/leader_bound_streams.h"
 
@@ -30,6 +34,7 @@ struct ServiceOptions {
   size_t max_txn_ops = kMaxTxnOpsDefault;
   std::chrono::steady_clock::duration request_timeout = kRequestTimeoutBase + std::chrono::seconds(2);
   std::function<MonotonicTime()> now;  // required; services read no clock
+  Credentials* credentials = nullptr;  // required; must outlive the services
   // Returns whether a URL is valid as a peer URL.
   std::function<bool(const std::string&)> is_peer_url = [](const std::string&) { return true; };
 };
@@ -42,7 +47,21 @@ class ServiceContext {
   const ServiceOptions& options() const { return options_; }
   LeaderBoundStreams& leader_bound_streams() { return leader_bound_streams_; }
 
+  // Waits in the background until the member has applied all that the cluster has acknowledged by now.
+  void CatchUp();
+  // Backend::AwaitState. A linearizable wait that succeeds also counts as catching up.
+  void AwaitState(Freshness freshness, const Call& call, StatusDone done);
+  bool has_caught_up() const { return has_caught_up_.load(); }
+
   absl::Status Admit(const Call& call) const;
+
+  // Who calls: by the token, or else by the certificate. Nobody while authentication is disabled.
+  // Errors: ErrInvalidAuthToken.
+  absl::StatusOr<Identity> Identify(const Call& call, const AuthState& state) const;
+  // Identifies the caller, and lets one of the functions in permissions.h decide on the state that is applied here.
+  absl::Status Permits(const Call& call,
+                       absl::FunctionRef<absl::Status(const AuthState&, const Identity&)> decide) const;
+  static std::optional<std::string_view> TokenOf(const Call& call);
 
   // True if the client wants an error when the cluster has no leader.
   static bool RequiresLeader(const Call& call);
@@ -60,6 +79,7 @@ class ServiceContext {
   Backend& backend_;
   const ServiceOptions options_;
   LeaderBoundStreams leader_bound_streams_;
+  std::atomic<bool> has_caught_up_{false};
 };
 
 // Answer and Fail end a unary call.
@@ -84,5 +104,19 @@ Method Unary(ServiceContext& context, std::string path, UnaryHandler<Request> ha
 
 // A handler for streams that are already finished, or that expect no messages from the client.
 std::unique_ptr<StreamHandler> IgnoringHandler();
+
+// The handler for a stream whose state outlives it, because the backend still has to call back.
+template <typename Stream>
+class SharedHandler final : public StreamHandler {
+ public:
+  explicit SharedHandler(std::shared_ptr<Stream> stream) : stream_(std::move(stream)) {}
+  void OnMessage(std::string_view message) override { stream_->OnMessage(message); }
+  void OnHalfClose() override { stream_->OnHalfClose(); }
+  void OnSent() override { stream_->OnSent(); }
+  void OnDone() override { stream_->OnDone(); }
+
+ private:
+  const std::shared_ptr<Stream> stream_;
+};
 
 }  // namespace regent::api

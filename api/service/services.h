@@ -1,9 +1,6 @@
 // All services of the server, as the list of methods that an RPC engine registers.
 //
-// The list includes methods that etcd has but this server does not support. They return Unimplemented with a text that
-// names the method. (kube-apiserver falls back to Range if RangeStream is unimplemented.)
-//
-//   Services services(node, {.now = clock});
+//   Services services(node, {.now = clock, .credentials = &logins});
 //   engine.Register(services.Methods());      // the engine must stop before `services` is destroyed
 //   services.LeaderLost();                    // called by the node when the cluster has no leader for some time
 #pragma once
@@ -18,13 +15,17 @@ namespace regent::api {
 
 class Services {
  public:
-  // `backend` must outlive the services; `options.now` must be set.
+  // `backend` must outlive the services; `options.now` and `options.credentials` must be set.
   Services(Backend& backend, ServiceOptions options);
   Services(const Services&) = delete;
   Services& operator=(const Services&) = delete;
 
   // The methods refer to this object.
   std::vector<Method> Methods();
+
+  // Call it once, when the member is ready. See MethodRule::Users.
+  void CatchUp() { context_.CatchUp(); }
+  bool has_caught_up() const { return context_.has_caught_up(); }
 
   // Ends the streams with the metadata `hasleader: true` with ErrNoLeader. The node calls it, once per loss, when it
   // has known no leader for three election timeouts. From any thread.

@@ -17,12 +17,12 @@ namespace {
 constexpr size_t kMessageBytes = 32 << 10;
 constexpr size_t kReadBytes = 128 << 10;  // at a time, also the bound for what waits to be sent
 
-std::string EncodeSnapshotResponse(uint64_t remaining_bytes, std::string_view blob) {
+std::string EncodeSnapshotResponse(uint64_t remaining_bytes, std::string_view blob, const char* version) {
   std::string message;
   message.reserve(blob.size() + 32);
   AppendUint64(message, 2, remaining_bytes);
   AppendBytes(message, 3, blob);
-  AppendBytes(message, 4, kStorageVersion);
+  AppendBytes(message, 4, version);
   return message;
 }
 
@@ -30,8 +30,8 @@ std::string EncodeSnapshotResponse(uint64_t remaining_bytes, std::string_view bl
 // something to do. Only one thread at a time works; it repeats for the calls that other threads made meanwhile.
 class SnapshotSender : public std::enable_shared_from_this<SnapshotSender> {
  public:
-  SnapshotSender(std::shared_ptr<Call> call, std::unique_ptr<SnapshotStream> stream)
-      : call_(std::move(call)), stream_(std::move(stream)) {}
+  SnapshotSender(std::shared_ptr<Call> call, std::unique_ptr<SnapshotStream> stream, const char* version)
+      : call_(std::move(call)), version_(version), stream_(std::move(stream)) {}
 
   void Advance() {
     if (turns_.fetch_add(1) != 0) return;
@@ -66,12 +66,13 @@ class SnapshotSender : public std::enable_shared_from_this<SnapshotSender> {
       const std::string_view blob = left.substr(0, kMessageBytes);
       left.remove_prefix(blob.size());
       call_->Send({std::make_shared<const std::string>(
-          EncodeSnapshotResponse(piece->remaining_bytes + (piece->is_hash ? 0 : left.size()), blob))});
+          EncodeSnapshotResponse(piece->remaining_bytes + (piece->is_hash ? 0 : left.size()), blob, version_))});
     }
     if (piece->is_hash) call_->Finish(absl::OkStatus());
   }
 
   const std::shared_ptr<Call> call_;
+  const char* const version_;
   std::atomic<int> turns_{0};  // calls of Advance not yet served; above 0: a thread is working
   std::atomic<bool> ended_{false};
   std::atomic<bool> reading_{false};
@@ -87,7 +88,8 @@ class SnapshotHandler : public StreamHandler {
   void OnMessage(std::string_view message) override {
     if (sender_ != nullptr) return;
     if (EmptyRequest request; !Decode(message, request).ok()) return call_->Finish(ErrMalformedStreamMessage());
-    sender_ = std::make_shared<SnapshotSender>(call_, context_.backend().OpenSnapshot());
+    sender_ = std::make_shared<SnapshotSender>(call_, context_.backend().OpenSnapshot(),
+                                               context_.backend().IsDowngraded() ? kDowngradeVersion : kStorageVersion);
     sender_->Advance();
   }
   void OnHalfClose() override {

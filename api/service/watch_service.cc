@@ -35,7 +35,7 @@ class CallSink : public WatchSink {
 
 class WatchHandler : public StreamHandler {
  public:
-  WatchHandler(ServiceContext& context, std::shared_ptr<Call> call) : call_(std::move(call)) {
+  WatchHandler(ServiceContext& context, std::shared_ptr<Call> call) : context_(context), call_(std::move(call)) {
     if (ServiceContext::RequiresLeader(*call_)) leader_bound_.emplace(context.leader_bound_streams(), call_);
     watches_ = context.backend().OpenWatch(std::make_shared<CallSink>(context, call_));
   }
@@ -45,6 +45,7 @@ class WatchHandler : public StreamHandler {
     if (!Decode(message, request).ok()) return call_->Finish(ErrMalformedStreamMessage());
     if (auto* create = std::get_if<WatchCreate>(&request)) {
       if (create->key.empty()) create->key = std::string(1, '\0');  // the smallest key
+      create->refusal = Refusal(*create);
       watches_->Create(std::move(*create));
     } else if (const auto* cancel = std::get_if<WatchCancel>(&request)) {
       watches_->Cancel(cancel->watch_id);
@@ -62,6 +63,19 @@ class WatchHandler : public StreamHandler {
   }
 
  private:
+  // As in etcd, later changes of the permissions do not end a watch. Clients compare the text.
+  std::string Refusal(const WatchCreate& create) const {
+    const absl::Status permitted = context_.Permits(*call_, [&](const AuthState& state, const Identity& caller) {
+      return AuthorizeWatch(state, caller, create.key, create.range_end);
+    });
+    if (permitted.ok()) return {};
+    const char* code = absl::IsUnauthenticated(permitted)    ? "Unauthenticated"
+                       : absl::IsPermissionDenied(permitted) ? "PermissionDenied"
+                                                             : "InvalidArgument";
+    return std::string("rpc error: code = ") + code + " desc = " + std::string(permitted.message());
+  }
+
+  const ServiceContext& context_;
   const std::shared_ptr<Call> call_;
   std::optional<LeaderBoundStreams::Registration> leader_bound_;
   std::unique_ptr<WatchStream> watches_;

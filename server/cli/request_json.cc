@@ -1,5 +1,6 @@
 #include "server/cli/request_json.h"
 
+#include "api/contract/auth_wire.h"
 #include "api/contract/proto/lease.pb.h"
 #include "api/contract/proto/maintenance.pb.h"
 #include "api/contract/proto/range.pb.h"
@@ -182,6 +183,15 @@ class CommandPrinter {
     body.Number("term", incident.term).Number("revisions", incident.revisions);
     return JsonObject().Json("incident", body.Take()).Take();
   }
+  // Without the hash of the password or token.
+  absl::StatusOr<std::string> operator()(const api::AuthRequest& auth) const {
+    JsonObject body;
+    if (!auth.user.empty()) body.Text("user", auth.user);
+    if (!auth.role.empty()) body.Text("role", auth.role);
+    if (auth.no_password) body.Flag("no_password", true);
+    if (auth.permission.has_value()) body.Json("perm", PermissionJson(*auth.permission));
+    return JsonObject().Json(api::AuthRequestName(auth.kind), body.Take()).Take();
+  }
   // Without the hash of the token's secret: nobody needs it here.
   absl::StatusOr<std::string> operator()(const api::MemberJoinRequest& join) const {
     JsonObject body;
@@ -249,7 +259,9 @@ absl::StatusOr<std::string> ConfigurationJson(const api::MessageJson& printer, s
 }
 
 absl::StatusOr<std::string> RequestJson(const api::MessageJson& printer, const storage::Command& command) {
-  return std::visit(CommandPrinter(printer, command.leader_term), command.body);
+  REGENT_ASSIGN_OR_RETURN(std::string json, std::visit(CommandPrinter(printer, command.leader_term), command.body));
+  if (command.caller.revision != 0) json.insert(json.size() - 1, ",\"user\":" + JsonString(command.caller.user));
+  return json;
 }
 
 }  // namespace regent::server

@@ -117,6 +117,21 @@ class RowPrinter {
         .Text("replaces", std::to_string(row.member.replaces))
         .Take();
   }
+  absl::StatusOr<std::string> operator()(const storage::StoredAuth& auth) const {
+    return Begin("auth").Flag("enabled", auth.enabled).Number("revision", auth.revision).Take();
+  }
+  // Without the hash of the password.
+  absl::StatusOr<std::string> operator()(const storage::StoredUser& row) const {
+    JsonObject json = Begin("user");
+    return json.Text("name", row.name).Texts("roles", row.user.roles).Flag("no_password", row.user.no_password).Take();
+  }
+  absl::StatusOr<std::string> operator()(const storage::StoredRole& row) const {
+    std::string permissions;
+    for (const api::Permission& permission : row.role.permissions) {
+      permissions += (permissions.empty() ? "" : ",") + PermissionJson(permission);
+    }
+    return Begin("role").Text("name", row.name).Json("permissions", "[" + permissions + "]").Take();
+  }
   // Without the hash: nobody needs it here.
   absl::StatusOr<std::string> operator()(const api::Admission& admission) const {
     JsonObject row = Begin(admission.kind == api::AdmissionKind::kToken ? "join_token" : "admitted_key");
@@ -135,6 +150,12 @@ class RowPrinter {
 
 absl::StatusOr<std::string> RowJson(const api::MessageJson& printer, const storage::StoredRow& row) {
   return std::visit(RowPrinter(printer), row);
+}
+
+std::string PermissionJson(const api::Permission& permission) {
+  JsonObject json;
+  json.Number("type", permission.type).Base64("key", permission.key).Base64("range_end", permission.range_end);
+  return json.Take();
 }
 
 std::string VotersJson(const api::VotersRequest& voters) {

@@ -24,5 +24,6 @@ absl::StatusOr<std::string> RowJson(const api::MessageJson& printer, const stora
 
 // {"ids":["1","2"],"unix_seconds":3,"why":"…"}
 std::string VotersJson(const api::VotersRequest& voters);
+std::string PermissionJson(const api::Permission& permission);
 
 }  // namespace regent::server

@@ -37,6 +37,9 @@ class StoreSummary {
   void Count(const storage::StoredVoterChange&) {}
   void Count(const storage::StoredMemberKey&) {}
   void Count(const api::Admission&) {}
+  void Count(const storage::StoredAuth&) {}
+  void Count(const storage::StoredUser&) {}
+  void Count(const storage::StoredRole&) {}
 
   std::optional<storage::Counters> counters_;
   storage::PurgeProgress purge_;

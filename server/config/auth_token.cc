@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/strings/str_split.h"
+#include "api/contract/status_macros.h"
 #include "server/config/duration.h"
 
 namespace regent::server {
@@ -44,7 +45,7 @@ absl::Status CheckJwt(std::map<std::string, std::string> options) {
 
 }  // namespace
 
-absl::Status CheckAuthToken(const std::string& text) {
+absl::StatusOr<TokenOptions> ParseAuthToken(const std::string& text) {
   const std::vector<std::string> parts = absl::StrSplit(text, ',');
   std::map<std::string, std::string> options;
   for (size_t i = 1; i < parts.size(); ++i) {
@@ -52,9 +53,21 @@ absl::Status CheckAuthToken(const std::string& text) {
     if (pair.size() != 2) return Invalid("has \"" + parts[i] + "\" where NAME=VALUE is needed");
     if (!options.emplace(pair[0], pair[1]).second) return Invalid("has " + pair[0] + " twice");
   }
-  if (parts[0] == "jwt") return CheckJwt(std::move(options));
-  if (parts[0] == "simple" || parts[0].empty()) return absl::OkStatus();
-  return Invalid("is of the kind \"" + parts[0] + "\"; simple and jwt exist");
+  TokenOptions parsed;
+  parsed.is_simple = parts[0] == "simple";
+  if (parts[0] == "jwt") {
+    REGENT_RETURN_IF_ERROR(CheckJwt(options));
+    JwtOptions& jwt = parsed.jwt.emplace();
+    jwt.method = options["sign-method"];
+    jwt.private_key_file = options["priv-key"];
+    jwt.public_key_file = options["pub-key"];
+    jwt.ttl = ParseDuration(options["ttl"]).value_or(jwt.ttl);
+    for (const char* known : {"sign-method", "priv-key", "pub-key", "ttl"}) options.erase(known);
+  } else if (!parsed.is_simple && !parts[0].empty()) {
+    return Invalid("is of the kind \"" + parts[0] + "\"; simple and jwt exist");
+  }
+  for (const auto& option : options) parsed.unknown.push_back(option.first);
+  return parsed;
 }
 
 }  // namespace regent::server

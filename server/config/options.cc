@@ -32,7 +32,6 @@ constexpr Unread Time(std::string_view by_default) { return {Form::kDuration, by
 
 constexpr std::string_view kNoDiscovery = "cluster discovery is not implemented yet";
 constexpr std::string_view kNothingDiscovered = "cluster discovery is not implemented yet";
-constexpr std::string_view kNoAuth = "authentication is not implemented yet";
 constexpr std::string_view kOwnLimits = "connections between members have fixed timeouts";
 constexpr std::string_view kNoTracing = "distributed tracing is not implemented yet";
 constexpr std::string_view kOtherStore = "data is stored in RocksDB, not in bbolt";
@@ -154,7 +153,7 @@ constexpr auto kTable = std::to_array<Option>({
      "for https and _etcd-server._tcp for http. Ignored once the member has data."},
     {"discovery-srv-name", kClustering, kActive, &Settings::discovery_srv_name, "Suffix of the SRV service name."},
     {"strict-reconfig-check", kClustering, kActive, &Settings::strict_reconfig_check,
-     "Reject membership changes that endanger the quorum."},
+     "Refuse risky membership changes. These would endanger the quorum."},
     {"pre-vote", kClustering, kActive, &Settings::pre_vote,
      "Start an election only if it can succeed; the member asks the others first, so that it does not depose a healthy "
      "leader when it rejoins."},
@@ -201,7 +200,7 @@ constexpr auto kTable = std::to_array<Option>({
     {"client-cert-auth", kSecurity, kActive, &Settings::client_cert_auth,
      "Require a valid certificate from clients; --trusted-ca-file implies it."},
     {"client-cert-file", kSecurity, kActive, &Settings::client_cert_file,
-     "Client certificate file that etcd uses to connect to itself. Regent does not need it and only checks that it can "
+     "Client certificate file. etcd uses it to connect to itself. Regent does not need it and only checks that it can "
      "be read."},
     {"client-key-file", kSecurity, kActive, &Settings::client_key_file, "Key file of --client-cert-file."},
     {"client-crl-file", kSecurity, kActive, &Settings::client_crl_file,
@@ -231,7 +230,8 @@ constexpr auto kTable = std::to_array<Option>({
      "Host names that members may have; comma-separated. The certificate of a connecting member must be valid for one "
      "of them."},
     {"peer-auto-tls", kSecurity, kActive, &Settings::peer_auto_tls,
-     "TLS between members, which recognize each other by their keys; the self-signed certificate is generated in "
+     "Automatic TLS between members. They recognize each other by their keys; the self-signed certificate is generated "
+     "in "
      "fixtures/peer of the data directory. Ignored if --peer-cert-file is set."},
     {"self-signed-cert-validity", kSecurity, kActive, &Settings::self_signed_cert_validity,
      "Self-signed certificate's validity in years; 1 to 1000."},
@@ -250,12 +250,13 @@ constexpr auto kTable = std::to_array<Option>({
      "Host names accepted in HTTP requests; comma-separated. The Host header of a request without TLS must have one of "
      "them. * allows all."},
 
-    {"auth-token", kAuthentication, kNotActive, &Settings::auth_token,
-     "Type of authentication tokens: \"simple\", or \"jwt\" with its options.", kNoAuth},
-    {"bcrypt-cost", kAuthentication, kNotActive, Unsigned("10"), "Cost factor of the bcrypt hashes of passwords.",
-     kNoAuth},
-    {"auth-token-ttl", kAuthentication, kNotActive, Unsigned("300"), "Lifetime of an authentication token in seconds.",
-     kNoAuth},
+    {"auth-token", kAuthentication, kActive, &Settings::auth_token,
+     "Type of tokens. \"simple\", or \"jwt\" with its options, for example "
+     "jwt,sign-method=RS256,priv-key=FILE,pub-key=FILE,ttl=10m."},
+    {"bcrypt-cost", kAuthentication, kActive, &Settings::bcrypt_cost,
+     "Cost of hashing a password; 4 to 31. Each step doubles the time of a login."},
+    {"auth-token-ttl", kAuthentication, kActive, &Settings::auth_token_ttl,
+     "Lifetime of a simple token in seconds. Each use restarts it."},
 
     {"enable-pprof", kMonitoring, kNotActive, kOff, "Serve Go runtime profiles over HTTP.",
      "Regent is not a Go program; profile it with perf"},
@@ -280,7 +281,7 @@ constexpr auto kTable = std::to_array<Option>({
      "limit the rotated files to keep, 0 means no limit. localtime uses local time instead of UTC in their names, and "
      "compress compresses them with gzip."},
     {"warning-unary-request-duration", kLogging, kActive, &Settings::warning_unary_request_duration,
-     "Log a warning for unary requests that take longer than this."},
+     "Time after which a unary call is logged."},
 
     {"enable-distributed-tracing", kTracing, kRefused, kOff, "Send OpenTelemetry traces to a collector.", kNoTracing},
     {"distributed-tracing-address", kTracing, kNotActive, Unread{Form::kText, "localhost:4317"},
@@ -306,14 +307,14 @@ constexpr auto kTable = std::to_array<Option>({
      "Interval between progress notifications; they are sent on idle watches that requested them. 0 means ten "
      "minutes."},
     {"warning-apply-duration", kFeatures, kActive, &Settings::warning_apply_duration,
-     "Log a warning for requests that take longer than this to apply."},
+     "Time after which an apply is logged."},
     {"bootstrap-defrag-threshold-megabytes", kFeatures, kNotActive, Unsigned("0"),
      "Disk space in megabytes that a defragmentation at startup must free to be worth running.",
      "the store reclaims disk space automatically"},
     {"max-learners", kFeatures, kActive, &Settings::max_learners,
      "Maximum number of learners in the cluster. If the cluster heals itself, the limit is 15 members instead."},
     {"downgrade-check-time", kFeatures, kNotActive, Time("5s"), "Interval between checks of the status of a downgrade.",
-     "downgrades are not supported yet"},
+     "a downgrade takes effect at once"},
     {"snapshot-catchup-entries", kFeatures, kActive, &Settings::snapshot_catchup_entries,
      "Log entries to keep for slow followers; a follower that needs older entries receives a snapshot. No entries are "
      "kept in a single-member cluster or while the log exceeds 1 GiB. 0 means the default."},

@@ -107,6 +107,8 @@ struct Settings {
   FeatureGates feature_gates;
   int64_t quota_backend_bytes = 0;    // 0: 2 GiB; negative: none
   std::string auth_token = "simple";  // see auth_token.h
+  uint64_t auth_token_ttl = 300;      // seconds; 0: 300
+  uint64_t bcrypt_cost = 10;
   std::string auto_compaction_mode = "periodic";
   std::string auto_compaction_retention = "0";  // see auto_compaction.h
 

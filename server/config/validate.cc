@@ -233,7 +233,7 @@ absl::Status ValidateSettings(const ParsedFlags& flags) {
   REGENT_RETURN_IF_ERROR(CheckFeatures(settings));
   REGENT_RETURN_IF_ERROR(CheckTlsVersions(settings));
   REGENT_RETURN_IF_ERROR(CheckCipherSuites(settings));
-  REGENT_RETURN_IF_ERROR(CheckAuthToken(settings.auth_token));
+  REGENT_RETURN_IF_ERROR(ParseAuthToken(settings.auth_token).status());
   REGENT_RETURN_IF_ERROR(CheckRefused(flags));
   REGENT_RETURN_IF_ERROR(CheckSelfSigned(settings));
   REGENT_RETURN_IF_ERROR(CheckPeerTls(settings));

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "api/contract/limits.h"
 #include "server/runtime/gzip.h"
 #include "server/runtime/json_log.h"
 
@@ -14,6 +15,8 @@ namespace regent::server {
 namespace {
 
 constexpr std::string_view kOldServices = "/v3beta/";
+
+bool IsForGateway(std::string_view path) { return path.starts_with("/v3/") || path.starts_with(kOldServices); }
 
 HttpResponse NotFound() { return HttpResponse::Text(404, "404 page not found"); }
 
@@ -89,6 +92,11 @@ void HttpEndpoints::Handle(const HttpRequest& request, Scope scope, Done done) {
     refusals_.Add(ClientRefusal::kHttpHost, "protection against DNS rebinding: the request's host is " + host, "");
     return done(HttpResponse::Text(421, UnservedHost(host)));
   }
+  if (!request.certificate_name.empty() && IsForGateway(request.path) && options_.gateway != nullptr &&
+      backend_.auth()->enabled) {
+    return done(HttpResponse::Text(
+        400, "CommonName of client sending a request against gateway will be ignored and not used as expected"));
+  }
   HttpResponse cors;
   AddCors(request, cors);
   if (request.method == "OPTIONS") return done(std::move(cors));
@@ -116,8 +124,7 @@ void HttpEndpoints::AddCors(const HttpRequest& request, HttpResponse& response) 
 void HttpEndpoints::Route(const HttpRequest& request, Scope scope, Done done) {
   if (std::optional<HttpResponse> redirect = Redirect(request, scope)) return done(*std::move(redirect));
   const std::string& path = request.path;
-  const bool to_services = path.starts_with("/v3/") || path.starts_with(kOldServices);
-  if (to_services && scope == Scope::kClient && options_.gateway != nullptr) {
+  if (IsForGateway(path) && scope == Scope::kClient && options_.gateway != nullptr) {
     if (path.starts_with("/v3/")) return options_.gateway(request, std::move(done));
     HttpRequest renamed = request;
     renamed.path = "/v3/" + path.substr(kOldServices.size());
@@ -184,7 +191,8 @@ HttpResponse HttpEndpoints::MetricsPage(bool compressed) const {
 }
 
 HttpResponse HttpEndpoints::VersionPage() const {
-  const Versions versions = options_.versions();
+  Versions versions = options_.versions();
+  if (backend_.IsDowngraded()) versions.cluster = versions.storage = api::kDowngradeVersion;
   return HttpResponse{
       200,
       {{"Content-Type", "application/json"}},

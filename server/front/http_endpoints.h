@@ -25,7 +25,7 @@ class HttpEndpoints {
   enum class Scope { kClient, kMetrics };
 
   struct Versions {
-    std::string server;   // "3.7.3"
+    std::string server;   // "3.7.5"
     std::string cluster;  // "not_decided" until it is known
     std::string storage;  // "unknown" until it is known
     std::string regent;   // Regent's own version; etcd's clients ignore it
@@ -48,6 +48,7 @@ class HttpEndpoints {
   // `backend` and `metrics` must outlive the endpoints and all pending responses.
   HttpEndpoints(Options options, api::Health& backend, Metrics& metrics)
       : options_(std::move(options)),
+        backend_(backend),
         metrics_(metrics),
         refusals_(metrics),
         checks_(backend, metrics, options_.request_timeout) {}
@@ -68,6 +69,7 @@ class HttpEndpoints {
   HttpResponse VarsPage() const;
 
   const Options options_;
+  const api::Health& backend_;
   Metrics& metrics_;
   ClientRefusals refusals_;
   HealthChecks checks_;

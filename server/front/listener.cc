@@ -220,6 +220,8 @@ void EpollListener::OnEvent(uint64_t id, uint32_t events) {
   if (id == kTickEvent) return Tick();
   if (accepting_.IsEvent(id)) return Accept(accepting_.IndexOf(id));
   if (undecided_.count(id) > 0) return Decide(id, events);
+  const auto http = http_.find(id);
+  if (http != http_.end() && (events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR)) != 0) http->second.connection.OnHangUp();
   AdvanceHttp(id);
 }
 
@@ -322,6 +324,8 @@ void EpollListener::AdvanceHttp(uint64_t id) {
     return Close(id);
   }
   if (is_request) {
+    http.connection.Attach(std::make_shared<HttpChannel>(options_.response_memory,
+                                                         [mailbox = mailbox_, id] { mailbox->PostStreaming(id); }));
     handle_(http.connection.request(), http.serves, [mailbox = mailbox_, id](HttpResponse response) {
       mailbox->Post(ListenerMailbox::Answer{id, std::move(response)});
     });
@@ -350,6 +354,7 @@ Queue* EpollListener::QueueOf(HttpConnection::Phase phase) {
     case HttpConnection::Phase::kClosing:
       return &closing_;
     case HttpConnection::Phase::kAnswering:
+    case HttpConnection::Phase::kStreaming:
     case HttpConnection::Phase::kClosed:
       return nullptr;
   }
@@ -404,6 +409,7 @@ void EpollListener::Close(uint64_t id) {
 void EpollListener::TakeMail() {
   ListenerMailbox::Mail mail = mailbox_->Take();
   for (const ListenerMailbox::Answer& answer : mail.answers) Deliver(answer);
+  for (const uint64_t id : mail.streaming) AdvanceHttp(id);
   for (auto& [address, ready] : mail.secured) {
     AddHttp(next_id_++, std::move(ready.stream), options_.addresses[address].serves, std::move(ready.common_name));
   }

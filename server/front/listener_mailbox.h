@@ -32,6 +32,7 @@ class ListenerMailbox {
   struct Mail {
     std::vector<Answer> answers;
     std::vector<Secured> secured;
+    std::vector<uint64_t> streaming;  // connections whose channel has output
   };
 
   ListenerMailbox() : wake_(eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)) { PCHECK(wake_.get() >= 0) << "eventfd"; }
@@ -53,6 +54,13 @@ class ListenerMailbox {
     {
       const MutexLock lock(mutex_);
       mail_.secured.push_back(std::move(secured));
+    }
+    Wake();
+  }
+  void PostStreaming(uint64_t connection) {
+    {
+      const MutexLock lock(mutex_);
+      mail_.streaming.push_back(connection);
     }
     Wake();
   }

@@ -62,7 +62,13 @@ class Node final : public api::Backend {
 
   api::Header CurrentHeader() const override;
   bool HasLeader() const override { return replica_.driver.leader() != 0; }
-  void Propose(api::WriteRequest request, api::MonotonicTime deadline, api::Done<api::WriteResult> done) override;
+  std::shared_ptr<const api::AuthState> auth() const override { return seams_.state_machine.auth(); }
+  bool IsDowngraded() const override { return directory().settings()->contains(api::kDowngradeSetting); }
+  uint64_t applied_index() const override { return replica_.applier.applied().value; }
+  void AwaitState(api::Freshness freshness, api::MonotonicTime deadline, api::StatusDone done) override;
+  void ProposeAs(api::Identity caller, api::WriteRequest request, api::MonotonicTime deadline,
+                 api::Done<api::WriteResult> done) override;
+  void CheckLeases(api::LeasesCheck check, api::StatusDone done) override;
   void Reject(api::WriteRequest request, absl::Status why, absl::AnyInvocable<void(absl::Status)> done) override;
   void Range(api::RangeRequest request, api::MonotonicTime deadline, api::Done<api::RangeResult> done) override;
   void OpenRange(api::RangeRequest request, api::MonotonicTime deadline,
@@ -125,6 +131,10 @@ class Node final : public api::Backend {
   // Writes (node_calls.cc).
   void ProposeGrantWithoutId(api::LeaseGrantRequest grant, MonotonicTime deadline, api::Done<api::WriteResult> done);
   void ProposeMemberWithoutId(api::MemberAddRequest add, MonotonicTime deadline, api::Done<api::WriteResult> done);
+  void ProposeWhenReadable(api::Identity caller, api::WriteRequest request, MonotonicTime patience,
+                           MonotonicTime deadline, api::Done<api::WriteResult> done);
+  void Submit(api::Identity caller, api::WriteRequest request, MonotonicTime deadline,
+              api::Done<api::WriteResult> done);
   api::Done<api::WriteResult> AfterPurge(api::Revision revision, api::Done<api::WriteResult> done);
 
   const NodeSeams seams_;

@@ -15,7 +15,8 @@ using storage::kEmptyStoreBytes;
 
 // ---- writes --------------------------------------------------------------------------------------------------------
 
-void Node::Propose(api::WriteRequest request, api::MonotonicTime deadline, api::Done<api::WriteResult> done) {
+void Node::ProposeAs(api::Identity caller, api::WriteRequest request, api::MonotonicTime deadline,
+                     api::Done<api::WriteResult> done) {
   if (replica_.stopping.load(std::memory_order_relaxed)) return done(api::ErrStopped());
   // Writes that wait for disk space already take memory. Refuse further ones with the error that the alarm would give.
   if (replica_.log.waits_for_space() && storage::QuotaCost(request) > 0) return done(api::ErrNoSpace());
@@ -32,8 +33,32 @@ void Node::Propose(api::WriteRequest request, api::MonotonicTime deadline, api::
   } else if (const auto* compaction = std::get_if<api::CompactionRequest>(&request);
              compaction != nullptr && compaction->physical) {
     done = AfterPurge(compaction->revision, std::move(done));
+  } else if (const auto* setting = std::get_if<api::SettingRequest>(&request);
+             std::holds_alternative<api::AuthRequest>(request) ||
+             (setting != nullptr && setting->name == api::kDowngradeSetting)) {
+    const MonotonicTime patience = std::min(deadline, seams_.raft_loop.Now() + 2 * options_.election_timeout);
+    return ProposeWhenReadable(std::move(caller), std::move(request), patience, deadline, std::move(done));
   }
-  RaftDriver::Request made = proposer_.Make(std::move(request), 0, deadline, std::move(done));
+  Submit(std::move(caller), std::move(request), deadline, std::move(done));
+}
+
+// Scripts add users as soon as a new cluster answers, a moment before its leader raises the command format.
+void Node::ProposeWhenReadable(api::Identity caller, api::WriteRequest request, MonotonicTime patience,
+                               MonotonicTime deadline, api::Done<api::WriteResult> done) {
+  if (replica_.stopping.load()) return done(api::ErrStopped());
+  if (replica_.applier.command_format() >= storage::kAuthFormat || seams_.raft_loop.Now() >= patience) {
+    return Submit(std::move(caller), std::move(request), deadline, std::move(done));
+  }
+  seams_.raft_loop.PostAfter(
+      options_.heartbeat_interval / 4, [this, caller = std::move(caller), request = std::move(request), patience,
+                                        deadline, done = std::move(done)]() mutable {
+        ProposeWhenReadable(std::move(caller), std::move(request), patience, deadline, std::move(done));
+      });
+}
+
+void Node::Submit(api::Identity caller, api::WriteRequest request, MonotonicTime deadline,
+                  api::Done<api::WriteResult> done) {
+  RaftDriver::Request made = proposer_.Make(std::move(request), 0, deadline, std::move(done), std::move(caller));
   if (made.command.size() > options_.request_bytes_max) {
     const Duration took = seams_.raft_loop.Now() - made.proposal.begun;
     replica_.request_metrics.request.Observe(made.proposal.kind, false, took);
@@ -88,6 +113,19 @@ api::Done<api::WriteResult> Node::AfterPurge(api::Revision revision, api::Done<a
 }
 
 // ---- reads, leases, watches ----------------------------------------------------------------------------------------
+
+void Node::AwaitState(api::Freshness freshness, api::MonotonicTime deadline, api::StatusDone done) {
+  if (replica_.stopping.load(std::memory_order_relaxed)) return done(api::ErrStopped());
+  if (freshness == api::Freshness::kSerializable) return reads_.WaitSerializable(deadline, std::move(done));
+  reads_.WaitLinearizable(deadline, std::move(done));
+}
+
+void Node::CheckLeases(api::LeasesCheck check, api::StatusDone done) {
+  if (replica_.stopping.load(std::memory_order_relaxed)) return done(api::ErrStopped());
+  seams_.apply_loop.Post([&machine = seams_.state_machine, check = std::move(check), done = std::move(done)]() mutable {
+    done(check([&machine](api::LeaseId id) { return machine.LeaseKeys(id); }));
+  });
+}
 
 void Node::Range(api::RangeRequest request, api::MonotonicTime deadline, api::Done<api::RangeResult> done) {
   reads_.Range(std::move(request), deadline, std::move(done));
@@ -227,7 +265,8 @@ void Node::Status(api::Done<api::StatusResult> done) {
                            .raft_applied_index = applied,
                            .raft_term = driver.term(),
                            .is_learner = membership_.directory.is_learner(),
-                           .alarms = seams_.state_machine.Alarms()});
+                           .alarms = seams_.state_machine.Alarms(),
+                           .is_downgraded = IsDowngraded()});
   });
 }
 
@@ -277,6 +316,7 @@ void Node::RefreshMetrics() {
   metrics.regent_response_memory_bytes.Set(static_cast<double>(options_.response_memory->used_bytes()));
   metrics.mvcc_db_total_size_in_bytes.Set(static_cast<double>(kEmptyStoreBytes + view->logical_size()));
   metrics.mvcc_db_total_size_in_use_in_bytes.Set(static_cast<double>(kEmptyStoreBytes + view->logical_size_in_use()));
+  metrics.debugging_auth_revision.Set(static_cast<double>(auth()->revision));
   metrics.debugging_mvcc_current_revision.Set(static_cast<double>(view->revision().value));
   metrics.debugging_mvcc_compact_revision.Set(
       view->compacted().value == 0 ? -1.0 : static_cast<double>(view->compacted().value));

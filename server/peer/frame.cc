@@ -46,7 +46,7 @@ std::span<char> FrameReader::Room() {
 }
 
 absl::StatusOr<std::optional<Frame>> FrameReader::Next() {
-  const std::string_view held = std::string_view(buffer_).substr(begin_, end_ - begin_);
+  const std::string_view held = unread();
   if (held.size() < kFrameHeaderBytes) return std::nullopt;
   const size_t bytes = storage::GetU32(held.data());
   if (bytes == 0 || bytes > frame_bytes_max_) {

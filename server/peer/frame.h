@@ -65,6 +65,7 @@ class FrameReader {
   // DataLoss: the stream is malformed; every further call fails as well.
   absl::StatusOr<std::optional<Frame>> Next();
 
+  std::string_view unread() const { return std::string_view(buffer_).substr(begin_, end_ - begin_); }
   size_t held_bytes() const { return buffer_.capacity(); }
 
  private:

@@ -52,6 +52,7 @@ bool Incoming::OnReadable() {
     taken += moved.bytes;
     reader_.Filled(moved.bytes);
     if (metrics_.has_value()) metrics_->received_bytes.Increment(moved.bytes);
+    if (ServePage()) continue;
     while (state_ == State::kUndecided || state_ == State::kOpen) {
       const absl::StatusOr<std::optional<Frame>> frame = reader_.Next();
       if (!frame.ok()) Drop(std::string(frame.status().message()));
@@ -75,6 +76,18 @@ bool Incoming::Handshake() {
   const absl::Status allowed = CheckCaller(stream_, *options_.tls, address());
   if (!allowed.ok()) Drop(std::string(allowed.message()));
   return allowed.ok();
+}
+
+bool Incoming::ServePage() {
+  const std::string_view received = reader_.unread();
+  if (state_ != State::kUndecided || options_.keys != nullptr || !environment_.events.page_facts ||
+      !IsPageRequest(received) || received.size() > kHelloBytesMax) {
+    return false;
+  }
+  if (!IsWholePageRequest(received)) return true;
+  stream_.Write(PeerPage(received, environment_.events.page_facts()));
+  state_ = State::kDropped;
+  return true;
 }
 
 void Incoming::OnFrame(const Frame& frame) {

@@ -53,6 +53,8 @@ class Incoming {
 
  private:
   bool Handshake();
+  // Returns whether the received bytes are a request for a page, or its beginning.
+  bool ServePage();
   void OnFrame(const Frame& frame);
   void OnHello(std::string_view payload);
   void AnswerMembers(const Hello& hello);

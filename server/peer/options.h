@@ -16,6 +16,7 @@
 #include "server/peer/hello.h"
 #include "server/peer/member_keys.h"
 #include "server/peer/mutants.h"
+#include "server/peer/peer_pages.h"
 #include "server/peer/peer_url.h"
 #include "server/replica/join_request.h"
 #include "server/replica/peer_note.h"
@@ -84,6 +85,8 @@ struct TransportEvents {
   std::function<absl::Status(raft::NodeId peer, uint8_t readable)> check_format;
   // The member list, for processes that may ask for it (member_keys.h). If null, such requests get no answer.
   std::function<std::vector<api::Member>()> members;
+  // For the pages of peer_pages.h. If null, there are none.
+  std::function<PeerPageFacts()> page_facts;
   // A node wants to join with a token. `done` may run on any thread. If null, such requests are refused.
   std::function<void(JoinRequest, JoinDone done)> on_join;
   // A process with an unknown ID tried to connect as a member of this cluster, and was refused (introductions.h). May be

@@ -106,6 +106,7 @@ void Applier::ApplyTurn() {
   command_format_.store(state_machine_.command_format().number);  // before on_members, which checks all connections
   // Publish members before the applied index, so that no reader sees the index without them.
   if (outcome.members_changed) events_.on_members();
+  if (!outcome.logins.empty() && options_.on_logins) options_.on_logins(outcome.logins);
   applied_.store(state_machine_.applied().value);
   logical_bytes_.store(state_machine_.view()->logical_size(), std::memory_order_relaxed);
   if (applied_wanted_.load()) raft_loop_.Post([this] { events_.on_applied(); });

@@ -106,6 +106,8 @@ struct NodeOptions {
   std::function<void()> on_waiting_for_quorum;
   // On the raft loop, at start and after every change of the members that the transport must connect to.
   std::function<void(const std::vector<api::Member>&)> on_members;
+  // On the apply loop, before the applied index covers the logins. May be null.
+  std::function<void(const std::vector<api::Login>&)> on_logins;
   // On the apply loop: this member was removed from the cluster for good.
   std::function<void()> on_removed;
   // On the raft loop, repeatedly: the cluster continued without this member by `regent recover`, and this member has no

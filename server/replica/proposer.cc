@@ -8,7 +8,7 @@
 namespace regent::server {
 
 RaftDriver::Request Proposer::Make(api::WriteRequest body, uint64_t leader_term, MonotonicTime deadline,
-                                   api::Done<api::WriteResult> done) {
+                                   api::Done<api::WriteResult> done, api::Identity caller) {
   const uint64_t sequence = next_sequence_.fetch_add(1, std::memory_order_relaxed);
   const size_t kind = body.index();
   const auto* const remove = std::get_if<api::MemberRemoveRequest>(&body);
@@ -16,7 +16,8 @@ RaftDriver::Request Proposer::Make(api::WriteRequest body, uint64_t leader_term,
   const bool raises_format = leader_term != 0 && std::holds_alternative<api::FormatRaiseRequest>(body);
   return {.command = storage::EncodeCommand({.request = {.node = replica_.options.member_id, .sequence = sequence},
                                              .leader_term = leader_term,
-                                             .body = std::move(body)}),
+                                             .body = std::move(body),
+                                             .caller = std::move(caller)}),
           .proposal = {.sequence = sequence,
                        .deadline = deadline,
                        .kind = kind,

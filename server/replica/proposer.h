@@ -18,7 +18,7 @@ class Proposer {
 
   // From any thread. `leader_term`: as Command::leader_term.
   RaftDriver::Request Make(api::WriteRequest body, uint64_t leader_term, MonotonicTime deadline,
-                           api::Done<api::WriteResult> done);
+                           api::Done<api::WriteResult> done, api::Identity caller = {});
 
   // Proposes something that this member itself wants. On the raft loop; `done` runs on it, later.
   void ProposeOwn(api::WriteRequest body, uint64_t leader_term, absl::AnyInvocable<void(absl::Status)> done);

@@ -29,6 +29,7 @@ constexpr auto kKinds = std::to_array<std::string_view>({"Put",
                                                          "TokensRevoke",
                                                          "Recovery",
                                                          "Incident",
+                                                         "Auth",
                                                          /*reads*/ "Range",
                                                          "ReadonlyTxn"});
 static_assert(kKinds.size() == kReadTxnKind + 1);

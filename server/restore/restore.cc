@@ -19,6 +19,7 @@
 #include "server/config/identity.h"
 #include "server/config/peer_names.h"
 #include "server/config/validate.h"
+#include "server/config/version.h"
 #include "server/restore/kine_file.h"
 #include "server/restore/microk8s_archive.h"
 #include "server/restore/new_node.h"
@@ -203,17 +204,14 @@ absl::StatusOr<std::string> RestoreSnapshot(const RestoreArguments& arguments, S
     REGENT_ASSIGN_OR_RETURN(std::shared_ptr<storage::Engine> engine, OpenRestoredStore(directory, generation));
     const Progress progress(reader->size_bytes());
     const storage::EtcdImportOptions options{
-        .bump_revision = arguments.bump_revision, .free_bytes = free_bytes, .progress = [&progress](uint64_t bytes) {
-          progress.Show("restoring", bytes);
-        }};
+        .bump_revision = arguments.bump_revision,
+        .free_bytes = free_bytes,
+        .progress = [&progress](uint64_t bytes) { progress.Show("restoring", bytes); },
+        .version = std::string(kRegentVersion)};
     REGENT_ASSIGN_OR_RETURN(result, storage::ImportEtcdFile(*reader, *engine, options));
     return engine;
   };
   REGENT_RETURN_IF_ERROR(BuildUnlessTaken(files, node, fill));
-  if (result.users > 0) {
-    std::cerr << "regent restore: the snapshot has " << result.users
-              << " users, which were not restored: Regent does not support authentication yet\n";
-  }
   return "revision " + std::to_string(result.revision) + " with " + std::to_string(result.versions) +
          " versions of keys";
 }

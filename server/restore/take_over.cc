@@ -16,6 +16,7 @@
 #include "api/contract/status_macros.h"
 #include "api/contract/wire.h"
 #include "glog/logging.h"
+#include "server/config/version.h"
 #include "server/restore/new_node.h"
 #include "server/runtime/json_log.h"
 #include "storage/disk/etcd_guard.h"
@@ -187,8 +188,10 @@ absl::Status BuildFromEtcd(storage::Files& files, const OpenStore& open_store, c
                         uint64_t generation) -> absl::StatusOr<std::shared_ptr<storage::Engine>> {
     REGENT_ASSIGN_OR_RETURN(const uint64_t free_bytes, files.FreeBytes(options.data_dir));
     REGENT_ASSIGN_OR_RETURN(std::shared_ptr<storage::Engine> engine, open_store(directory, generation));
-    REGENT_ASSIGN_OR_RETURN(result, storage::ImportEtcdFile(*database, *engine, {.free_bytes = free_bytes}));
-    REGENT_ASSIGN_OR_RETURN(const bool complete, storage::ReplayChangesNothing(etcd.log.tail, *database, engine));
+    REGENT_ASSIGN_OR_RETURN(
+        result, storage::ImportEtcdFile(*database, *engine,
+                                        {.free_bytes = free_bytes, .version = std::string(kRegentVersion)}));
+    REGENT_ASSIGN_OR_RETURN(const bool complete, storage::ReplayChangesNothing(etcd.log.tail, engine));
     if (!complete) return WritesOnlyInLog(etcd);
     return engine;
   };
@@ -196,8 +199,6 @@ absl::Status BuildFromEtcd(storage::Files& files, const OpenStore& open_store, c
   REGENT_RETURN_IF_ERROR(BuildNode(files, *node, fill));
   LOG(INFO) << "copied the data of the etcd server" << Field("revision", result.revision)
             << Field("versions", result.versions);
-  LOG_IF(WARNING, result.users > 0) << "the users of the etcd server are not taken over: authentication is off"
-                                    << Field("users", result.users);
   return absl::OkStatus();
 }
 

@@ -1,8 +1,8 @@
 # Only grpc_engine.cc includes grpcpp/.
-regent_library(regent_rpc FOLDERS http grpc json EXCLUDE grpc/grpc_engine.cc json/json_gateway.cc json/json_shape.cc
+regent_library(regent_rpc FOLDERS http grpc json EXCLUDE grpc/grpc_engine.cc json/json_call.cc json/json_gateway.cc json/json_shape.cc json/json_stream.cc
                DEPS regent_net regent_runtime regent_service PkgConfig::NGHTTP2)
 # Only the gateway needs the generated messages; the handlers behind it decode by hand.
-add_library(regent_json_gateway STATIC json/json_gateway.cc json/json_shape.cc)
+add_library(regent_json_gateway STATIC json/json_call.cc json/json_gateway.cc json/json_shape.cc json/json_stream.cc)
 target_link_libraries(regent_json_gateway PUBLIC regent_http PRIVATE regent_message_json regent_proto)
 if(REGENT_RPC)
   add_library(regent_grpc_engine STATIC grpc/grpc_engine.cc)

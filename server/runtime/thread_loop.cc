@@ -58,6 +58,9 @@ void ThreadLoop::Stop() {
     wake_.NotifyOne();
   }
   if (thread_.joinable()) thread_.join();
+  Timers dropped;  // they may hold calls, which must end while the server's other parts exist
+  const MutexLock lock(mutex_);
+  std::swap(dropped, timers_);
 }
 
 void ThreadLoop::Post(Task task) {

@@ -127,6 +127,7 @@ void WatchHub::Create(uint64_t serial, api::WatchCreate request) {
   if (stream == nullptr) return;
   if (request.key.empty()) request.key.assign(1, '\0');
   if (request.start_revision.value < 0) return RejectCreate(*stream, std::string(api::ErrCompacted().message()));
+  if (!request.refusal.empty()) return RejectCreate(*stream, request.refusal);
   if (api::RangeIsEmpty(request.key, request.range_end)) return RejectCreate(*stream, api::kCancelEmptyWatchRange);
   if (request.watch_id == 0) {
     while (stream->watchers.contains(stream->next_id)) ++stream->next_id;

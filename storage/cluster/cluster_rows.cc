@@ -8,6 +8,7 @@
 #include "absl/strings/escaping.h"
 #include "api/contract/hexadecimal.h"
 #include "api/contract/key_range.h"
+#include "api/contract/limits.h"
 #include "api/contract/wire.h"
 #include "glog/logging.h"
 #include "storage/disk/hex.h"
@@ -24,7 +25,7 @@ struct SettingRule {
   std::string_view name;  // ends with a slash if each member has its own value
   bool (*allows)(std::string_view value);
   std::string_view allowed;  // for operators
-  bool is_internal = false;  // set only by the members themselves
+  bool is_internal = false;  // not for `regent set`
 };
 
 bool IsLetterOrDigit(char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
@@ -38,7 +39,7 @@ bool IsLabelValue(std::string_view value) {
 constexpr std::string_view kLabelValues =
     "a Kubernetes label value: at most 63 letters, digits, '-', '_' and '.', with a letter or digit at both ends";
 
-constexpr std::array<SettingRule, 6> kSettingRules = {{
+constexpr std::array<SettingRule, 7> kSettingRules = {{
     {kVotersSetting,
      [](std::string_view value) { return value == "1" || value == "3" || value == "5" || value == "7"; },
      "1, 3, 5 or 7"},
@@ -47,6 +48,8 @@ constexpr std::array<SettingRule, 6> kSettingRules = {{
     {kZoneSettings, IsLabelValue, kLabelValues},
     {kOwnZoneSettings, IsLabelValue, kLabelValues, true},
     {kNodeZoneSettings, IsLabelValue, kLabelValues, true},
+    {api::kDowngradeSetting, [](std::string_view value) { return value == api::kDowngradeVersion; },
+     api::kDowngradeVersion, true},
 }};
 
 bool IsOfMembers(const SettingRule& rule) { return rule.name.ends_with('/'); }

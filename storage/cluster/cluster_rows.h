@@ -12,6 +12,7 @@
 //   zone/ID     a Kubernetes label value  not set  the failure domain of the member, as an operator has set it
 //   own-zone/ID   the same                not set  the same, as the member itself was told (--zone)
 //   node-zone/ID  the same                not set  the same, as the label of its Kubernetes node says
+//   downgrade   3.6.0                     not set  see api::kDowngradeVersion
 //
 // The first of the three zones that is set counts. healing_records.h lists further names in the same rows.
 //

@@ -23,8 +23,10 @@ inline constexpr uint8_t kRowFormat = 1;                 // storage/engine/keys.
 
 // storage/state/command.h; the newest that this program can read. 2: settings, keys, tokens, voters and recoveries.
 // 3: the rows of storage/cluster/healing_records.h, and the notes that repairs need.
+// 4: the callers of commands, the rows of storage/state/auth_rows.h, and downgrades.
 inline constexpr uint8_t kRepairsFormat = 3;
-inline constexpr uint8_t kCommandFormatNewest = 3;
+inline constexpr uint8_t kAuthFormat = 4;
+inline constexpr uint8_t kCommandFormatNewest = 4;
 
 inline constexpr std::string_view kBackupFormat = "format 1\n";  // storage/backup/backup_folder.h
 

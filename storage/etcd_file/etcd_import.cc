@@ -10,16 +10,19 @@
 #include "api/contract/status_macros.h"
 #include "api/contract/wire.h"
 #include "raft/planted_bug.h"
+#include "storage/cluster/format_row.h"
+#include "storage/disk/formats.h"
 #include "storage/etcd_file/etcd_rows.h"
+#include "storage/etcd_file/etcd_users.h"
 #include "storage/mvcc/compaction.h"
 #include "storage/mvcc/mvcc.h"
-#include "storage/state/detached_store.h"
+#include "storage/state/auth_rows.h"
+#include "storage/state/import_writer.h"
 
 namespace regent::storage {
 namespace {
 
 constexpr uint64_t kVersionsInTurn = 10'000;
-constexpr uint64_t kFreeAfterwards = 64 << 20;  // with less, the server would refuse writes at once
 constexpr size_t kRevisionKeyBytes = 17;
 
 absl::Status Malformed(std::string_view what) {
@@ -43,58 +46,29 @@ std::optional<EtcdKeyValue> ParseKeyValue(std::string_view bytes) {
 class Importer {
  public:
   Importer(BoltReader& file, Engine& engine, const EtcdImportOptions& options)
-      : file_(file), options_(options), mvcc_(engine, {.posted_events_max = 0}) {}
+      : file_(file), options_(options), writer_(engine) {}
 
   absl::StatusOr<EtcdImportResult> Run() {
-    REGENT_RETURN_IF_ERROR(RefuseUsers());
     REGENT_RETURN_IF_ERROR(CheckSpace());
-    BeginTurn();
     REGENT_RETURN_IF_ERROR(ImportLeases());
     REGENT_RETURN_IF_ERROR(ImportAlarms());
+    REGENT_RETURN_IF_ERROR(ImportUsers());
     REGENT_RETURN_IF_ERROR(file_.ForEach(
         NameOf(EtcdBucket::kKey), [this](std::string_view key, std::string_view value) { return Import(key, value); }));
-    EndTurn();
-    BeginTurn();
+    writer_.NextTurn();
     REGENT_RETURN_IF_ERROR(ImportCompaction());
-    EndTurn();
+    writer_.Finish();
     result_.revision = mvcc_.revision();
     result_.compacted = std::max<int64_t>(mvcc_.counters().compacted, 0);
     return result_;
   }
 
  private:
-  void BeginTurn() {
-    mvcc_.BeginTurn(wants_previous_);
-    mvcc_.BeginEntry(EntrySize::kUnknown, 0);
-  }
-  void EndTurn() {
-    mvcc_.EndEntry(kImportedIndex.value, kImportedTerm.value);
-    mvcc_.EndTurn();
-  }
-
-  absl::Status RefuseUsers() {
-    bool enabled = false;
-    REGENT_RETURN_IF_ERROR(
-        file_.ForEach(NameOf(EtcdBucket::kAuth), [&](std::string_view key, std::string_view value) -> absl::Status {
-          enabled |= key == "authEnabled" && value == "\1";
-          return absl::OkStatus();
-        }));
-    if (enabled) {
-      return absl::FailedPreconditionError(
-          "the data has authentication enabled, which Regent does not support yet: everybody could read and write it. "
-          "To use it without users, start etcd with it, run etcdctl auth disable, and save a new snapshot");
-    }
-    return file_.ForEach(NameOf(EtcdBucket::kAuthUsers), [&](std::string_view, std::string_view) -> absl::Status {
-      ++result_.users;
-      return absl::OkStatus();
-    });
-  }
-
   // On a full disk, the store would end the process without a word for the operator. A database file may consist mostly of
   // free pages, so its size alone does not decide.
   absl::Status CheckSpace() {
-    if (file_.size_bytes() + kFreeAfterwards <= options_.free_bytes) return absl::OkStatus();
-    uint64_t needed = kFreeAfterwards;
+    if (file_.size_bytes() + kFreeAfterImport <= options_.free_bytes) return absl::OkStatus();
+    uint64_t needed = kFreeAfterImport;
     REGENT_RETURN_IF_ERROR(
         file_.ForEach(NameOf(EtcdBucket::kKey), [&](std::string_view key, std::string_view value) -> absl::Status {
           needed += key.size() + value.size();
@@ -140,6 +114,14 @@ class Importer {
     });
   }
 
+  absl::Status ImportUsers() {
+    REGENT_ASSIGN_OR_RETURN(const api::AuthState auth, ReadEtcdUsers(file_));
+    if (!auth.DiffersFrom({}) && auth.users.empty() && auth.roles.empty()) return absl::OkStatus();
+    WriteAuth({}, auth, mvcc_);
+    mvcc_.batch().Put(kFormatRow, EncodeFormatRow({.number = kAuthFormat, .version = options_.version}));
+    return absl::OkStatus();
+  }
+
   absl::Status Import(std::string_view row, std::string_view value) {
     const std::optional<EtcdRevision> revision = ParseEtcdRevision(row);
     if (!revision.has_value()) return Malformed("a revision");
@@ -166,8 +148,7 @@ class Importer {
   }
 
   void NextTurn() {
-    EndTurn();
-    BeginTurn();
+    writer_.NextTurn();
     versions_in_turn_ = 0;
     if (options_.progress) options_.progress(bytes_);
   }
@@ -196,8 +177,8 @@ class Importer {
 
   BoltReader& file_;
   const EtcdImportOptions& options_;
-  const WantsPrevious wants_previous_;
-  Mvcc mvcc_;
+  ImportWriter writer_;
+  Mvcc& mvcc_ = writer_.mvcc();
   EtcdImportResult result_;
   Position last_ = Through(1);  // of the last row; the history begins at revision 2
   uint64_t versions_in_turn_ = 0;

@@ -1,5 +1,5 @@
-// Fills a new store with the content of etcd's database file: keys with their history, leases and alarms. Members are not
-// taken over. The same file gives the same store on every member.
+// Fills a new store with the content of etcd's database file: keys with their history, leases, alarms, users and roles.
+// Members are not taken over. The same file gives the same store on every member.
 //
 // The whole import counts as the log entry kImportedIndex (detached_store.h). If it is interrupted, the store is useless:
 // delete it.
@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <limits>
+#include <string>
 
 #include "absl/status/statusor.h"
 #include "storage/engine/engine.h"
@@ -23,17 +24,16 @@ struct EtcdImportOptions {
   bool mutant_keeps_revision = false;                          // a bug that a test plants: bump_revision has no effect
   // Called regularly with the number of bytes read so far, approximately.
   std::function<void(uint64_t bytes)> progress = nullptr;
+  std::string version{};  // of this program: older ones cannot open a store with users
 };
 
 struct EtcdImportResult {
   int64_t revision = 0;
   int64_t compacted = 0;  // 0: never
   uint64_t versions = 0;
-  uint64_t users = 0;  // not taken over: authentication is off
 };
 
-// Errors: FailedPrecondition, with a sentence for the operator, if authentication is enabled; ResourceExhausted if the disk
-// has too little free space; DataLoss if the file is damaged.
+// Errors: ResourceExhausted if the disk has too little free space; DataLoss if the file is damaged.
 absl::StatusOr<EtcdImportResult> ImportEtcdFile(BoltReader& file, Engine& engine, const EtcdImportOptions& options);
 
 }  // namespace regent::storage

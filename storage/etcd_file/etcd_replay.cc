@@ -10,29 +10,13 @@
 
 #include "api/contract/errors.h"
 #include "api/contract/status_macros.h"
-#include "api/contract/wire.h"
 #include "storage/etcd_file/etcd_request.h"
-#include "storage/etcd_file/etcd_rows.h"
 #include "storage/state/command.h"
 #include "storage/state/detached_store.h"
 #include "storage/state/state_machine.h"
 
 namespace regent::storage {
 namespace {
-
-// etcd enables authentication only if the user root has the role root. A user is {1: name, 2: password, 3: role ...}.
-absl::StatusOr<bool> HasRootUser(BoltReader& database) {
-  bool found = false;
-  REGENT_RETURN_IF_ERROR(
-      database.ForEach(NameOf(EtcdBucket::kAuthUsers), [&](std::string_view name, std::string_view user) {
-        api::WireReader reader(user);
-        while (const std::optional<api::WireField> field = reader.Next()) {
-          found |= name == "root" && field->tag == api::BytesTag(3) && field->bytes == "root";
-        }
-        return absl::OkStatus();
-      }));
-  return found;
-}
 
 std::map<int64_t, int64_t> LeaseTtls(const StateMachine& machine) {
   std::map<int64_t, int64_t> ttls;
@@ -51,44 +35,40 @@ bool MayPassNoSpace(const api::WriteRequest& request) {
 }
 
 // Applies the request. No later request can undo a change of the history.
-bool ChangesHistory(const api::WriteRequest& request, StateMachine& machine) {
+bool ChangesHistory(const api::WriteRequest& request, const api::Identity& caller, StateMachine& machine) {
   const api::Revision before = machine.view()->revision();
   std::array<raft::Entry, 1> turn;
   turn[0].index = {machine.applied().value + 1};
   turn[0].term = kImportedTerm;
-  turn[0].data = EncodeCommand({.body = request});
+  turn[0].data = EncodeCommand({.body = request, .caller = caller});
   const ApplyOutcome outcome = machine.Apply(turn, nullptr);
   if (outcome.answers.front().result.status() == api::ErrNoSpace()) return MayPassNoSpace(request);
   return machine.view()->revision() != before || !outcome.compactions.empty();
 }
 
-absl::StatusOr<bool> EndsUnchanged(std::span<const EtcdEntry> tail, BoltReader& database, StateMachine& machine) {
-  REGENT_ASSIGN_OR_RETURN(bool may_have_root, HasRootUser(database));
+bool EndsUnchanged(std::span<const EtcdEntry> tail, StateMachine& machine) {
+  const std::shared_ptr<const api::AuthState> auth = machine.auth();
   const std::map<int64_t, int64_t> leases = LeaseTtls(machine);
   const std::vector<api::AlarmMember> alarms = machine.Alarms();
   for (const EtcdEntry& entry : tail) {
     if (entry.type != EtcdEntry::kNormal) continue;
     const EtcdRequest request = DecodeEtcdRequest(entry.data);
     if (const auto* write = std::get_if<api::WriteRequest>(&request)) {
-      if (ChangesHistory(*write, machine)) return false;
-      continue;
+      if (ChangesHistory(*write, DecodeEtcdCaller(entry.data), machine)) return false;
+    } else if (std::get<EtcdOnlyRequest>(request) == EtcdOnlyRequest::kUnknown) {
+      return false;
     }
-    const EtcdOnlyRequest other = std::get<EtcdOnlyRequest>(request);
-    may_have_root |= other == EtcdOnlyRequest::kGrantRole;
-    if (other == EtcdOnlyRequest::kUnknown) return false;
-    if (other == EtcdOnlyRequest::kEnableAuthentication && may_have_root) return false;
   }
-  return LeaseTtls(machine) == leases && machine.Alarms() == alarms;
+  return LeaseTtls(machine) == leases && machine.Alarms() == alarms && !machine.auth()->DiffersFrom(*auth);
 }
 
 }  // namespace
 
-absl::StatusOr<bool> ReplayChangesNothing(std::span<const EtcdEntry> tail, BoltReader& database,
-                                          const std::shared_ptr<Engine>& imported) {
+absl::StatusOr<bool> ReplayChangesNothing(std::span<const EtcdEntry> tail, const std::shared_ptr<Engine>& imported) {
   if (tail.empty()) return true;
   REGENT_ASSIGN_OR_RETURN(const std::unique_ptr<StateMachine> machine,
                           StateMachine::Open(imported, {.posted_events_max = 0}));
-  REGENT_ASSIGN_OR_RETURN(const bool unchanged, EndsUnchanged(tail, database, *machine));
+  const bool unchanged = EndsUnchanged(tail, *machine);
   REGENT_RETURN_IF_ERROR(DetachStore(*imported, 0).status());  // back to kImportedIndex
   return unchanged;
 }

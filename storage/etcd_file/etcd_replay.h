@@ -11,15 +11,13 @@
 
 #include "absl/status/statusor.h"
 #include "storage/engine/engine.h"
-#include "storage/etcd_file/bolt_reader.h"
 #include "storage/etcd_file/etcd_log.h"
 
 namespace regent::storage {
 
-// `imported`: filled from `database` by ImportEtcdFile. False if the normal entries of `tail` change keys, leases, alarms or
-// the compacted revision, may enable authentication, or are unknown. The store is useless then: delete it. The caller checks
+// `imported`: filled by ImportEtcdFile. False if the normal entries of `tail` change keys, leases, alarms, users, roles,
+// authentication or the compacted revision, or are unknown. The store is useless then: delete it. The caller checks
 // the entries that change members.
-absl::StatusOr<bool> ReplayChangesNothing(std::span<const EtcdEntry> tail, BoltReader& database,
-                                          const std::shared_ptr<Engine>& imported);
+absl::StatusOr<bool> ReplayChangesNothing(std::span<const EtcdEntry> tail, const std::shared_ptr<Engine>& imported);
 
 }  // namespace regent::storage

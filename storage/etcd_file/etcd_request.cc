@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "api/contract/auth_wire.h"
 #include "api/contract/proto/lease.pb.h"
 #include "api/contract/proto/maintenance.pb.h"
 #include "api/contract/proto/range.pb.h"
@@ -20,12 +21,26 @@ namespace {
 namespace pb = etcdserverpb;
 
 constexpr std::array kIrrelevantFields = {
-    3,    11,                            // range, lease checkpoint
-    1011, 1012, 1013,                    // disabling authentication, logging in, its status
-    1100, 1101, 1102, 1103, 1105, 1106,  // users
-    1107, 1200, 1201, 1202, 1203, 1204,  // roles
-    1300, 1301, 1302,                    // the cluster's version, a member's attributes, a downgrade
+    3,    11,                // range, lease checkpoint
+    1012, 1013,              // logging in, the status of authentication
+    1102, 1106, 1107, 1202,  // reading users and roles
+    1300, 1301, 1302,        // the cluster's version, a member's attributes, a downgrade
 };
+
+using AuthKind = api::AuthRequest::Kind;
+constexpr auto kAuthFieldNumbers = std::to_array<std::pair<int, AuthKind>>({
+    {1000, AuthKind::kEnable},
+    {1011, AuthKind::kDisable},
+    {1100, AuthKind::kUserAdd},
+    {1101, AuthKind::kUserDelete},
+    {1103, AuthKind::kUserChangePassword},
+    {1104, AuthKind::kUserGrantRole},
+    {1105, AuthKind::kUserRevokeRole},
+    {1200, AuthKind::kRoleAdd},
+    {1201, AuthKind::kRoleGrantPermission},
+    {1203, AuthKind::kRoleRevokePermission},
+    {1204, AuthKind::kRoleDelete},
+});
 
 template <typename Request>
 std::optional<Request> IfValid(Request request) {
@@ -37,12 +52,14 @@ std::optional<api::PutRequest> Convert(const pb::PutRequest& put) {
   return IfValid(api::PutRequest{.key = put.key(),
                                  .value = put.value(),
                                  .lease = {put.lease()},
+                                 .prev_kv = put.prev_kv(),
                                  .ignore_value = put.ignore_value(),
                                  .ignore_lease = put.ignore_lease()});
 }
 
 std::optional<api::DeleteRangeRequest> Convert(const pb::DeleteRangeRequest& range) {
-  return IfValid(api::DeleteRangeRequest{.key = range.key(), .range_end = range.range_end()});
+  return IfValid(
+      api::DeleteRangeRequest{.key = range.key(), .range_end = range.range_end(), .prev_kv = range.prev_kv()});
 }
 
 std::optional<api::CompactionRequest> Convert(const pb::CompactionRequest& compaction) {
@@ -85,9 +102,10 @@ std::optional<api::RequestOp> Convert(const pb::RequestOp& operation) {
   if (operation.has_request_put()) return Convert(operation.request_put());
   if (operation.has_request_delete_range()) return Convert(operation.request_delete_range());
   if (operation.has_request_range()) {
-    // A range matters only if its revision makes the transaction fail.
+    // A range matters only if its revision or a missing permission makes the transaction fail.
     const pb::RangeRequest& range = operation.request_range();
-    return api::RangeRequest{.key = range.key(), .revision = {range.revision()}, .count_only = true};
+    return api::RangeRequest{
+        .key = range.key(), .range_end = range.range_end(), .revision = {range.revision()}, .count_only = true};
   }
   std::optional<api::TxnRequest> nested = Convert(operation.request_txn());  // an empty one if there is no request
   if (!nested.has_value()) return std::nullopt;
@@ -138,11 +156,12 @@ EtcdRequest DecodeRequestField(const api::WireField& field) {
       return DecodeWrite<pb::LeaseRevokeRequest>(field.bytes);
     case api::BytesTag(10):
       return DecodeWrite<pb::AlarmRequest>(field.bytes);
-    case api::BytesTag(1000):
-      return EtcdOnlyRequest::kEnableAuthentication;
-    case api::BytesTag(1104):
-      return EtcdOnlyRequest::kGrantRole;
     default:
+      for (const auto& [number, kind] : kAuthFieldNumbers) {
+        if (field.tag != api::BytesTag(number)) continue;
+        absl::StatusOr<api::AuthMessage> message = api::DecodeAuthMessage(kind, field.bytes);
+        return message.ok() ? EtcdRequest(api::WriteRequest(std::move(message->request))) : EtcdOnlyRequest::kUnknown;
+      }
       for (const int irrelevant : kIrrelevantFields) {
         if (field.tag == api::BytesTag(irrelevant)) return EtcdOnlyRequest::kIrrelevant;
       }
@@ -169,6 +188,20 @@ EtcdRequest DecodeEtcdRequest(std::string_view data) {
   }
   if (reader.malformed()) return EtcdOnlyRequest::kUnknown;
   return request.has_value() ? DecodeRequestField(*request) : EtcdOnlyRequest::kIrrelevant;
+}
+
+api::Identity DecodeEtcdCaller(std::string_view data) {
+  api::Identity caller;
+  api::WireReader reader(data);
+  while (const std::optional<api::WireField> field = reader.Next()) {
+    if (field->tag != api::BytesTag(100)) continue;
+    api::WireReader header(field->bytes);
+    while (const std::optional<api::WireField> part = header.Next()) {
+      if (part->tag == api::BytesTag(2)) caller.user = part->bytes;
+      if (part->tag == api::VarintTag(3)) caller.revision = part->varint;
+    }
+  }
+  return caller;
 }
 
 }  // namespace regent::storage

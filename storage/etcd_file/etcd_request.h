@@ -17,16 +17,18 @@ namespace regent::storage {
 
 // A request that is not one for Regent's state machine.
 enum class EtcdOnlyRequest : uint8_t {
-  // Reads, and changes of what an import leaves out: users, roles, versions, client URLs, the remaining time of leases.
+  // Reads, and changes of what an import leaves out: logins, versions, client URLs, the remaining time of leases.
   kIrrelevant,
-  kGrantRole,
-  kEnableAuthentication,
   kUnknown,  // also malformed data, and a client's write to the API v2
 };
 
 using EtcdRequest = std::variant<EtcdOnlyRequest, api::WriteRequest>;
 
-// A WriteRequest is valid (validate.h). It has the effect of the original, but not its response.
+// A WriteRequest is valid (validate.h). It has the effect of the original, but not its response, and
+// no password.
 EtcdRequest DecodeEtcdRequest(std::string_view data);
+
+// From the header: {2: user, 3: revision of users and roles}.
+api::Identity DecodeEtcdCaller(std::string_view data);
 
 }  // namespace regent::storage

@@ -3,7 +3,8 @@
 //   bucket            key -> value
 //   alarm             AlarmMember -> empty
 //   auth              authRevision -> 8 bytes; authEnabled -> 01 or 00
-//   authRoles, authUsers
+//   authRoles         name -> authpb.Role
+//   authUsers         name -> authpb.User
 //   cluster           clusterVersion -> "3.7.0"; downgrade -> JSON
 //   key               revision:8 '_' sub:8 ['t'] -> mvccpb.KeyValue; with 't' a tombstone, with the key alone
 //   lease             id:8 -> Lease {1: id, 2: ttl}

@@ -17,6 +17,7 @@
 #include "storage/mvcc/event_row.h"
 #include "storage/mvcc/leases.h"
 #include "storage/mvcc/store_view.h"
+#include "storage/state/auth_rows.h"
 
 namespace regent::storage {
 namespace {
@@ -92,6 +93,8 @@ absl::Status EtcdSnapshot::CollectState() {
     return absl::OkStatus();
   }));
   REGENT_RETURN_IF_ERROR(CollectMeta());
+  REGENT_RETURN_IF_ERROR(CollectClusterVersion());
+  REGENT_RETURN_IF_ERROR(CollectUsers());
   REGENT_RETURN_IF_ERROR(ForEach(kLeaseRows, [this](std::string_view id, std::string_view value) {
     const std::optional<int64_t> ttl = ParseLeaseTtl(value);
     CHECK(ttl.has_value()) << "the row of a lease is malformed";
@@ -108,15 +111,11 @@ absl::Status EtcdSnapshot::CollectState() {
 absl::Status EtcdSnapshot::CollectMeta() {
   REGENT_RETURN_IF_ERROR(Add(EtcdBucket::kMeta, "consistent_index", EncodeEtcdNumber(counters_.applied_index)));
   REGENT_RETURN_IF_ERROR(Add(EtcdBucket::kMeta, "term", EncodeEtcdNumber(counters_.applied_term)));
-  REGENT_RETURN_IF_ERROR(Add(EtcdBucket::kMeta, "storageVersion", api::kStorageVersion));
   if (counters_.compacted > 0) {
     const std::string compacted = EncodeEtcdRevision({.position = {counters_.compacted, 0}});
     REGENT_RETURN_IF_ERROR(Add(EtcdBucket::kMeta, "scheduledCompactRev", compacted));
     REGENT_RETURN_IF_ERROR(Add(EtcdBucket::kMeta, "finishedCompactRev", compacted));
   }
-  REGENT_RETURN_IF_ERROR(Add(EtcdBucket::kCluster, "clusterVersion", api::kClusterVersion));
-  REGENT_RETURN_IF_ERROR(Add(EtcdBucket::kCluster, "downgrade", R"({"target-version":"","enabled":false})"));
-  REGENT_RETURN_IF_ERROR(Add(EtcdBucket::kAuth, "authRevision", EncodeEtcdNumber(1)));
   raft::Configuration configuration;
   REGENT_RETURN_IF_ERROR(ForEach(kConfigurationRow, [&](std::string_view, std::string_view value) {
     const std::optional<raft::Entry> entry = ParseConfigurationRow(value);
@@ -127,6 +126,37 @@ absl::Status EtcdSnapshot::CollectMeta() {
   }));
   REGENT_RETURN_IF_ERROR(Add(EtcdBucket::kMeta, "confState", EncodeEtcdConfiguration(configuration)));
   return CollectMembers(configuration);
+}
+
+// etcd 3.6 and 3.7 have the same rows, so a downgrade changes only the versions.
+absl::Status EtcdSnapshot::CollectClusterVersion() {
+  bool is_downgraded = false;
+  REGENT_RETURN_IF_ERROR(ForEach(std::string(kSettingRows) + api::kDowngradeSetting, [&](auto, auto) {
+    is_downgraded = true;
+    return absl::OkStatus();
+  }));
+  REGENT_RETURN_IF_ERROR(
+      Add(EtcdBucket::kMeta, "storageVersion", is_downgraded ? api::kDowngradeVersion : api::kStorageVersion));
+  REGENT_RETURN_IF_ERROR(
+      Add(EtcdBucket::kCluster, "clusterVersion", is_downgraded ? api::kDowngradeVersion : api::kClusterVersion));
+  return Add(EtcdBucket::kCluster, "downgrade", R"({"target-version":"","enabled":false})");
+}
+
+absl::Status EtcdSnapshot::CollectUsers() {
+  StoredAuth auth;
+  REGENT_RETURN_IF_ERROR(ForEach(kAuthRow, [&](std::string_view, std::string_view value) {
+    const std::optional<StoredAuth> stored = ParseAuthRow(value);
+    CHECK(stored.has_value()) << "the row of the authentication is malformed";
+    auth = *stored;
+    return Add(EtcdBucket::kAuth, "authEnabled", std::string(1, auth.enabled ? '\1' : '\0'));
+  }));
+  REGENT_RETURN_IF_ERROR(Add(EtcdBucket::kAuth, "authRevision", EncodeEtcdNumber(auth.revision)));
+  REGENT_RETURN_IF_ERROR(ForEach(kRoleRows, [this](std::string_view name, std::string_view role) {
+    return Add(EtcdBucket::kAuthRoles, name, role);
+  }));
+  return ForEach(kUserRows, [this](std::string_view name, std::string_view user) {
+    return Add(EtcdBucket::kAuthUsers, name, user);
+  });
 }
 
 absl::Status EtcdSnapshot::CollectMembers(const raft::Configuration& configuration) {

@@ -61,6 +61,8 @@ class EtcdSnapshot {
   absl::Status AddVersion(const EtcdRevision& revision, std::string_view value);
   absl::Status CollectState();
   absl::Status CollectMeta();
+  absl::Status CollectClusterVersion();
+  absl::Status CollectUsers();
   absl::Status CollectMembers(const raft::Configuration& configuration);
   absl::Status CollectTombstones();
   absl::Status CollectVersion();

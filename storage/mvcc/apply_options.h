@@ -21,6 +21,9 @@ struct StateMachineOptions {
   // Of the key-values in the answers of one turn. Beyond it, a command with a large result is applied as on every member,
   // but its answer here is ErrResponseDropped.
   size_t result_bytes_max = SIZE_MAX;
+  // Bugs that tests plant.
+  bool mutant_start_raises_auth_revision = false;
+  bool mutant_snapshot_keeps_users = false;
 };
 
 // Operations on keys, counted as etcd counts them: reading a previous value or a compared key is a range, a revoke

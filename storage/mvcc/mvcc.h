@@ -62,6 +62,7 @@ enum class DigestKind : uint64_t {
   kMemberKey = 28,
   kAdmission = 29,
   kAdmissionsRevoked = 30,
+  kAuth = 31,
 };
 
 // Whether the size of an entry's rows is bounded by the size of its request.

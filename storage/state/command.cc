@@ -1,6 +1,7 @@
 // The encoding of a command.
 //
-//   command   = format:1 node:v sequence:v leader_term:v body
+//   command   = format:1 node:v sequence:v leader_term:v [caller] body
+//   caller    = 26 user revision:v                          (format 4; the revision is not 0)
 //   body      = kind:1 fields
 //     put            = 1   key value lease:s flags:1      (flags: 1 prev_kv, 2 ignore_value, 4 ignore_lease)
 //     delete range   = 2   key range_end flags:1          (flags: 1 prev_kv)
@@ -18,7 +19,8 @@
 //     bootstrap      = 14  count:v member*
 //     format raise   = 15  version                        (raises the cluster to the format of this command)
 //     voters         = 16  count:v (id:v)* seconds:s why  (format 2; Unix seconds)
-//     setting        = 17  name value                     (format 2; the names of healing_records.h: format 3)
+//     setting        = 17  name value                     (format 2; the names of healing_records.h: format 3;
+//                                                          downgrade: format 4)
 //     recovery       = 18  count:v (id:v)* last_term:v last_index:v revisions:s seconds:s     (format 2; Unix seconds)
 //     join           = 19  id:v name zone urls key secret_hash seconds:s replaces:v       (format 2)
 //     create token   = 20  secret_hash expires:s uses:v seconds:s                         (format 2)
@@ -26,6 +28,8 @@
 //     automatic alarm = 22 action:1 member:v alarm:1                                      (format 3)
 //     retire member  = 23  id:v                                                           (format 3)
 //     incident       = 24  kind:1 member:v name seconds:s term:v revisions:s              (format 3)
+//     auth           = 25  kind:1 user role hash revision:v flags:1 [type:s key range_end]    (format 4; flags: 1 no
+//                                                                password, 2 the permission follows)
 //   member    = id:v name urls urls flags:1 [incarnation:v]     (peer URLs, client URLs; flags: 1 learner,
 //                                                                2 incarnation follows)
 //   urls      = count:v url*
@@ -37,7 +41,7 @@
 //                          (flags: 1 serializable, 2 keys_only, 4 count_only, 8 the four bounds follow)
 //
 // :1 is one byte, v a varint (seven bits per byte, lowest first), s the varint of a zigzag-encoded signed number. key,
-// range_end, value, name, url, version, why, zone and secret_hash are a length (v) and that many bytes. Fields without brackets are
+// range_end, value, name, url, version, why, zone, user, role, hash and secret_hash are a length (v) and that many bytes. Fields without brackets are
 // mandatory, and no bytes may follow the body.
 //
 // format is 1 unless the table says otherwise. A format raise has the format that it introduces. To add a kind or a
@@ -220,6 +224,13 @@ class Writer {
     EnumByte(incident.kind), Varint(incident.member_id), Bytes(incident.name), Signed(incident.unix_seconds);
     Varint(incident.term), Signed(incident.revisions);
   }
+  void Body(const api::AuthRequest& auth) {
+    EnumByte(Kind::kAuth);
+    EnumByte(auth.kind), Bytes(auth.user), Bytes(auth.role), Bytes(auth.hash), Varint(auth.revision);
+    Byte(Flags(auth.no_password, auth.permission.has_value()));
+    if (!auth.permission.has_value()) return;
+    Signed(auth.permission->type), Bytes(auth.permission->key), Bytes(auth.permission->range_end);
+  }
 
   std::string Take() && { return std::move(out_); }
 
@@ -245,11 +256,14 @@ class Writer {
 }  // namespace
 
 std::string EncodeCommand(const Command& command) {
-  Writer writer(SizeAbout::kHeaderBytes + std::visit(SizeAbout(), command.body));
-  writer.Byte(NeededFormat(command.body));
+  Writer writer(SizeAbout::kHeaderBytes + command.caller.user.size() + std::visit(SizeAbout(), command.body));
+  writer.Byte(NeededFormat(command));
   writer.Varint(command.request.node);
   writer.Varint(command.request.sequence);
   writer.Varint(command.leader_term);
+  if (command.caller.revision != 0) {
+    writer.EnumByte(Kind::kCaller), writer.Bytes(command.caller.user), writer.Varint(command.caller.revision);
+  }
   std::visit([&writer](const auto& request) { writer.Body(request); }, command.body);
   return std::move(writer).Take();
 }

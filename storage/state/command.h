@@ -32,6 +32,7 @@ struct Command {
   // with ErrLeaderChanged. 0: the command came from a client.
   uint64_t leader_term = 0;
   api::WriteRequest body;
+  api::Identity caller{};  // of a client's request while authentication is enabled
 };
 
 std::string EncodeCommand(const Command& command);

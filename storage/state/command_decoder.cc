@@ -68,9 +68,18 @@ class Reader {
     return count > rest_.size() ? Fail() : count;
   }
 
+  api::Identity Caller() {
+    api::Identity caller;
+    if (!rest_.starts_with(static_cast<char>(Kind::kCaller))) return caller;
+    Byte(), caller.user = Bytes(), caller.revision = Varint();
+    if (caller.revision == 0) Fail();
+    return caller;
+  }
+
   api::WriteRequest Body() {
-    switch (EnumByte(Kind::kIncident)) {
+    switch (EnumByte(Kind::kAuth)) {
       case Kind::kRange:
+      case Kind::kCaller:
         return Fail(), api::PutRequest{};
       case Kind::kPut:
         return Put();
@@ -120,6 +129,8 @@ class Reader {
         return api::MemberRemoveRequest{.id = Varint(), .retires = true};
       case Kind::kIncident:
         return Incident();
+      case Kind::kAuth:
+        return Auth();
     }
     return Fail(), api::PutRequest{};
   }
@@ -285,6 +296,18 @@ class Reader {
     if (incident.revisions < 0 || incident.revisions > kRevisionsSkippedMax) Fail();
     return incident;
   }
+  api::AuthRequest Auth() {
+    api::AuthRequest auth;
+    auth.kind = EnumByte(api::AuthRequest::Kind::kLogin);
+    auth.user = Bytes(), auth.role = Bytes(), auth.hash = Bytes(), auth.revision = Varint();
+    const uint8_t flags = FlagsByte(3);
+    auth.no_password = flags & 1;
+    if ((flags & 2) == 0) return auth;
+    const int64_t type = Signed();
+    if (!std::in_range<int32_t>(type)) Fail();
+    auth.permission = {.type = static_cast<int32_t>(type), .key = Bytes(), .range_end = Bytes()};
+    return auth;
+  }
   api::AlarmRequest Alarm(bool automatic) {
     api::AlarmRequest alarm{.automatic = automatic};
     alarm.action = EnumByte(api::AlarmAction::kDeactivate);
@@ -306,9 +329,10 @@ absl::StatusOr<Command> DecodeCommand(std::string_view bytes) {
   command.request.node = reader.Varint();
   command.request.sequence = reader.Varint();
   command.leader_term = reader.Varint();
+  command.caller = reader.Caller();
   command.body = reader.Body();
   if (auto* raise = std::get_if<api::FormatRaiseRequest>(&command.body)) raise->format = format;
-  if (reader.done() && format == NeededFormat(command.body)) return command;
+  if (reader.done() && format == NeededFormat(command)) return command;
   if (format > kCommandFormatNewest) {
     return absl::DataLossError("a command of format " + std::to_string(format) + ", which needs a newer version");
   }

@@ -6,9 +6,11 @@
 #include <cstdint>
 #include <variant>
 
+#include "api/contract/limits.h"
 #include "api/contract/requests.h"
 #include "storage/cluster/healing_records.h"
 #include "storage/disk/formats.h"
+#include "storage/state/command.h"
 
 namespace regent::storage {
 
@@ -38,6 +40,8 @@ enum class CommandKind : uint8_t {
   kAutomaticAlarm = 22,
   kMemberRetire = 23,
   kIncident = 24,
+  kAuth = 25,
+  kCaller = 26,  // precedes the body
 };
 
 template <typename... Requests>
@@ -52,10 +56,18 @@ inline bool NeedsRepairsFormat(const api::WriteRequest& body) {
   return std::holds_alternative<api::IncidentRequest>(body);
 }
 
-inline uint8_t NeededFormat(const api::WriteRequest& body) {
+inline bool NeedsAuthFormat(const Command& command) {
+  const auto* setting = std::get_if<api::SettingRequest>(&command.body);
+  return command.caller.revision != 0 || std::holds_alternative<api::AuthRequest>(command.body) ||
+         (setting != nullptr && setting->name == api::kDowngradeSetting);
+}
+
+inline uint8_t NeededFormat(const Command& command) {
+  const api::WriteRequest& body = command.body;
   if (const auto* raise = std::get_if<api::FormatRaiseRequest>(&body)) {
     return std::max<uint8_t>(raise->format, 2);  // no cluster has to be raised to 1
   }
+  if (NeedsAuthFormat(command)) return kAuthFormat;
   if (NeedsRepairsFormat(body)) return kRepairsFormat;
   const auto* publish = std::get_if<api::MemberPublishRequest>(&body);
   const bool is_new = IsOneOfCommands<api::VotersRequest, api::SettingRequest, api::MemberJoinRequest,

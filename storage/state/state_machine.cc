@@ -9,6 +9,7 @@
 #include "api/contract/errors.h"
 #include "api/contract/key_range.h"
 #include "api/contract/limits.h"
+#include "api/contract/permissions.h"
 #include "api/contract/status_macros.h"
 #include "glog/logging.h"
 #include "raft/configuration.h"
@@ -19,6 +20,7 @@
 #include "storage/mvcc/published.h"
 #include "storage/mvcc/store_view.h"
 #include "storage/state/quota.h"
+#include "storage/state/users.h"
 
 namespace regent::storage {
 namespace {
@@ -65,6 +67,7 @@ class Machine final : public StateMachine {
   raft::Index applied() const override { return {mvcc_->counters().applied_index}; }
   raft::Term applied_term() const override { return {mvcc_->counters().applied_term}; }
   std::shared_ptr<const View> view() const override { return view_.Load(); }
+  std::shared_ptr<const api::AuthState> auth() const override { return users_.published(); }
 
   std::vector<LeaseInfo> Leases() const override;
   std::optional<LeaseInfo> FindLease(api::LeaseId id) const override;
@@ -119,6 +122,9 @@ class Machine final : public StateMachine {
   Result Execute(const api::FormatRaiseRequest& request, ApplyOutcome& outcome);
   Result Execute(const api::RecoveryRequest& request, ApplyOutcome& outcome);
   Result Execute(const api::IncidentRequest& request, ApplyOutcome& outcome);
+  Result Execute(const api::AuthRequest& request, ApplyOutcome& outcome) {
+    return users_.Execute(request, *mvcc_, outcome.logins);
+  }
   template <typename ClusterRequest>  // all others
   Result Execute(const ClusterRequest& request, ApplyOutcome& outcome);
   Result ShowMembers() const { return api::MembersResult{.revision = {mvcc_->revision()}, .members = Members()}; }
@@ -141,6 +147,7 @@ class Machine final : public StateMachine {
   std::set<api::AlarmMember> alarms_;
   std::optional<ClusterState> cluster_;
   ClusterFormat format_;
+  Users users_;
   int64_t quota_bytes_ = 0;
   raft::Term term_;  // of the entry that is being applied
   std::shared_ptr<SharedState> shared_;
@@ -224,6 +231,8 @@ void Machine::ApplyConfiguration(const raft::Entry& entry, ApplyOutcome& outcome
 Machine::Result Machine::ApplyCommand(const Command& command, raft::Term term, ApplyOutcome& outcome) {
   if (absl::Status refused = RefusedByAlarm(command.body); !refused.ok()) return refused;
   if (command.leader_term != 0 && command.leader_term != term.value) return api::ErrLeaderChanged();
+  const auto keys_of = [this](api::LeaseId id) { return LeaseKeys(id); };
+  REGENT_RETURN_IF_ERROR(api::AuthorizeWrite(users_.state(), command.caller, command.body, keys_of));
   const auto* publish = std::get_if<api::MemberPublishRequest>(&command.body);
   if (publish != nullptr && !publish->key.empty() && publish->id != command.request.node) {
     return absl::PermissionDeniedError("only the member itself can publish its key");
@@ -465,6 +474,7 @@ void Machine::Load(std::shared_ptr<Engine> engine) {
   alarms_ = LoadAlarms(*engine);
   cluster_.emplace(*engine, *mvcc_);
   format_ = LoadFormat(*engine);
+  users_.Load(*engine, options_);
   AdoptQuota();
   const absl::Status readable = CheckReadable(format_, options_.command_format_max);
   CHECK(readable.ok()) << readable.message();

@@ -1,4 +1,4 @@
-// The replicated state machine: key-values with their history (MVCC), leases, members and alarms. Its state is a
+// The replicated state machine: key-values with their history (MVCC), leases, users, members and alarms. Its state is a
 // function of the log: no clock, no randomness, no thread of its own.
 //
 // Owner: the apply loop calls every function that is not marked otherwise. A View is immutable, and any thread may use
@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "api/contract/auth_state.h"
 #include "api/contract/requests.h"
 #include "api/contract/results.h"
 #include "raft/types.h"
@@ -56,6 +57,7 @@ struct ApplyOutcome {
   std::vector<Answer> answers;               // in the order of the entries
   std::shared_ptr<const EventBatch> events;  // null if the turn changed no keys
   std::vector<LeaseChange> leases;
+  std::vector<api::Login> logins;
   OperationCounts operations;
   size_t result_bytes = 0;  // of the key-values in `answers`
   bool alarms_changed = false;
@@ -89,6 +91,9 @@ class StateMachine {
 
   // The state after the last Apply. Never null. From any thread.
   virtual std::shared_ptr<const View> view() const = 0;
+
+  // Users and roles, at least as new as any view that was returned before. Never null. From any thread.
+  virtual std::shared_ptr<const api::AuthState> auth() const = 0;
 
   virtual std::vector<LeaseInfo> Leases() const = 0;  // by id
   virtual std::optional<LeaseInfo> FindLease(api::LeaseId id) const = 0;

@@ -1,5 +1,6 @@
 #include "storage/state/stored_row.h"
 
+#include "api/contract/auth_wire.h"
 #include "api/contract/wire.h"
 #include "storage/cluster/admissions.h"
 #include "storage/cluster/cluster_rows.h"
@@ -79,6 +80,12 @@ absl::StatusOr<StoredRow> ParseVoterChangeRow(std::string_view index, std::strin
   return StoredVoterChange{.index = ReadBigEndian64(index), .change = *std::move(change)};
 }
 
+template <typename Row, typename Value>
+absl::StatusOr<StoredRow> Named(std::string_view name, std::optional<Value> value, std::string_view what) {
+  if (name.empty() || !value.has_value()) return Malformed(what);
+  return Row{name, *std::move(value)};
+}
+
 absl::StatusOr<StoredRow> ParseMeta(std::string_view row, std::string_view value) {
   if (row == kCountersRow) return OrMalformed(ParseCounters(value), "the counters");
   if (row == kPurgeRow) return OrMalformed(ParsePurgeProgress(value), "the purge");
@@ -94,6 +101,9 @@ absl::StatusOr<StoredRow> ParseMeta(std::string_view row, std::string_view value
   if (row.starts_with(kAdmissionRows)) return OrMalformed(ParseAdmission(rest, value), "a join token");
   if (row.starts_with(kSettingRows)) return ParseSetting(rest, value);
   if (row.starts_with(kVoterChangeRows)) return ParseVoterChangeRow(rest, value);
+  if (row == kAuthRow) return OrMalformed(ParseAuthRow(value), "the authentication");
+  if (row.starts_with(kUserRows)) return Named<StoredUser>(rest, api::ParseUser(value), "a user");
+  if (row.starts_with(kRoleRows)) return Named<StoredRole>(rest, api::ParseRole(value), "a role");
   if (rest.size() < 8) return Malformed("a lease");
   const api::LeaseId id{static_cast<int64_t>(ReadBigEndian64(rest))};
   if (row.starts_with(kLeaseKeyRows)) return StoredLeaseKey{.id = id, .key = rest.substr(8)};
@@ -112,9 +122,9 @@ absl::StatusOr<StoredRow> ParseStoredRow(std::string_view row, std::string_view 
     if (!bucket) return Malformed("a count");
     return StoredCount{.separator = row.substr(1), .bucket = *bucket};
   }
-  for (const std::string_view meta :
-       {kCountersRow, kPurgeRow, kConfigurationRow, kFormatRow, kLeaseRows, kLeaseKeyRows, kAlarmRows, kMemberRows,
-        kRemovedMemberRows, kSettingRows, kVoterChangeRows, kMemberKeyRows, kAdmissionRows}) {
+  for (const std::string_view meta : {kCountersRow, kPurgeRow, kConfigurationRow, kFormatRow, kLeaseRows, kLeaseKeyRows,
+                                      kAlarmRows, kMemberRows, kRemovedMemberRows, kSettingRows, kVoterChangeRows,
+                                      kMemberKeyRows, kAdmissionRows, kAuthRow, kUserRows, kRoleRows}) {
     if (row.starts_with(meta)) return ParseMeta(row, value);
   }
   return absl::DataLossError("a row of an unknown kind");

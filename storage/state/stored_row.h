@@ -18,6 +18,7 @@
 #include "storage/mvcc/counters.h"
 #include "storage/mvcc/event_row.h"
 #include "storage/mvcc/key_counts.h"
+#include "storage/state/auth_rows.h"
 
 namespace regent::storage {
 
@@ -57,9 +58,19 @@ struct StoredVoterChange {
   api::VotersRequest change;
 };
 
-using StoredRow = std::variant<StoredVersion, StoredEvent, StoredCount, Counters, PurgeProgress, raft::Entry,
-                               StoredLease, StoredLeaseKey, api::AlarmMember, StoredMember, ClusterFormat,
-                               api::SettingRequest, StoredVoterChange, StoredMemberKey, api::Admission>;
+struct StoredUser {
+  std::string_view name;
+  api::User user;
+};
+struct StoredRole {
+  std::string_view name;
+  api::Role role;
+};
+
+using StoredRow =
+    std::variant<StoredVersion, StoredEvent, StoredCount, Counters, PurgeProgress, raft::Entry, StoredLease,
+                 StoredLeaseKey, api::AlarmMember, StoredMember, ClusterFormat, api::SettingRequest, StoredVoterChange,
+                 StoredMemberKey, api::Admission, StoredAuth, StoredUser, StoredRole>;
 
 // Views in the result point into `row` and `value`. DataLoss if the store would not write such a row.
 absl::StatusOr<StoredRow> ParseStoredRow(std::string_view row, std::string_view value);

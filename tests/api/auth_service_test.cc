@@ -51,17 +51,17 @@ TEST_F(AuthServiceTest, TheStateIsThatOfAStoreWithoutUsersAndRoles) {
   }
 }
 
-TEST_F(AuthServiceTest, UsersAndRolesCannotBeStoredAndTheErrorSaysSo) {
+TEST_F(AuthServiceTest, OnlyTheHashOfAPasswordIsProposed) {
   pb::AuthUserAddRequest user;
   EXPECT_EQ(Ask("UserAdd", user), ErrUserEmpty());
+  EXPECT_EQ(Ask("RoleAdd", pb::AuthRoleAddRequest()), ErrRoleEmpty());
+  EXPECT_FALSE(backend_.proposed.has_value());
   user.set_name("root");
-  EXPECT_EQ(Ask("UserAdd", user),
-            ErrUnimplemented("this server does not support authentication yet and cannot store users"));
-  pb::AuthRoleAddRequest role;
-  EXPECT_EQ(Ask("RoleAdd", role), ErrRoleEmpty());
-  role.set_name("root");
-  EXPECT_EQ(Ask("RoleAdd", role),
-            ErrUnimplemented("this server does not support authentication yet and cannot store roles"));
+  user.set_password("secret");
+  backend_.answer_write = WriteResult(AuthResult{});
+  EXPECT_EQ(Ask("UserAdd", user), absl::OkStatus());
+  EXPECT_EQ(std::get<AuthRequest>(*backend_.proposed),
+            (AuthRequest{.kind = AuthRequest::Kind::kUserAdd, .user = "root", .hash = "hash of secret"}));
 }
 
 TEST_F(AuthServiceTest, APermissionIsCheckedBeforeItsRole) {
@@ -92,7 +92,7 @@ TEST_F(AuthServiceTest, TextsMustBeUtf8) {
   EXPECT_EQ(*Unary("/etcdserverpb.Auth/RoleRevokePermission", "\x12\x01\xff")->finished, ErrRoleNotFound());
 }
 
-TEST_F(AuthServiceTest, ADowngradeIsJudgedAndCancelledButNotCarriedOut) {
+TEST_F(AuthServiceTest, ADowngradeIsJudgedAndStored) {
   const auto ask = [this](pb::DowngradeRequest::DowngradeAction action, const std::string& version) {
     pb::DowngradeRequest request;
     request.set_action(action);
@@ -106,8 +106,12 @@ TEST_F(AuthServiceTest, ADowngradeIsJudgedAndCancelledButNotCarriedOut) {
   }
   EXPECT_EQ(*ask(pb::DowngradeRequest::VALIDATE, "x")->finished, ErrWrongDowngradeVersionFormat());
   EXPECT_EQ(*ask(pb::DowngradeRequest::ENABLE, "3.5")->finished, ErrInvalidDowngradeTargetVersion());
-  EXPECT_EQ(*ask(pb::DowngradeRequest::ENABLE, "3.6")->finished,
-            ErrUnimplemented("this server does not support downgrades yet"));
+  EXPECT_FALSE(backend_.proposed.has_value());
+  backend_.answer_write = WriteResult(MembersResult{});
+  EXPECT_EQ(*ask(pb::DowngradeRequest::ENABLE, "3.6")->finished, absl::OkStatus());
+  EXPECT_EQ(std::get<SettingRequest>(*backend_.proposed), (SettingRequest{"downgrade", "3.6.0"}));
+  backend_.is_downgraded = true;
+  EXPECT_EQ(*ask(pb::DowngradeRequest::ENABLE, "3.6")->finished, ErrDowngradeInProcess());
   EXPECT_EQ(*Unary("/etcdserverpb.Maintenance/Downgrade", "\x08\x03")->finished,
             absl::UnknownError("etcdserver: unknown method"));
 }

@@ -210,7 +210,7 @@ TEST(Encode, AStatusNamesTheVersionsTheMissingLeaderAndTheAlarms) {
   pb::StatusResponse response;
   ASSERT_TRUE(response.ParseFromString(Encode(Header{}, status)));
   EXPECT_EQ(response.ShortDebugString(),
-            "header { } version: \"3.7.3\" dbSize: 100 raftIndex: 5 raftTerm: 3 raftAppliedIndex: 4 "
+            "header { } version: \"3.7.5\" dbSize: 100 raftIndex: 5 raftTerm: 3 raftAppliedIndex: 4 "
             "errors: \"etcdserver: no leader\" errors: \"memberID:12 alarm:NOSPACE\" "
             "errors: \"memberID:13 alarm:CORRUPT\" dbSizeInUse: 50 isLearner: true storageVersion: \"3.7.0\" "
             "dbSizeQuota: 2147483648 downgradeInfo { }");

@@ -63,6 +63,13 @@ class FakeBackend : public Backend {
  public:
   Header header{.cluster_id = 11, .member_id = 22, .revision = {33}, .raft_term = 44};
   bool has_leader = true;
+  bool shows_state = true;
+  bool is_downgraded = false;
+  std::shared_ptr<const AuthState> users = std::make_shared<const AuthState>();
+  bool holds_waits = false;
+  std::vector<StatusDone> waits;
+  std::function<void()> during_range = [] {};
+  Identity caller;
 
   std::optional<WriteRequest> proposed;
   std::optional<RangeRequest> ranged;
@@ -98,7 +105,18 @@ class FakeBackend : public Backend {
 
   Header CurrentHeader() const override { return header; }
   bool HasLeader() const override { return has_leader; }
-  void Propose(WriteRequest request, MonotonicTime until, Done<WriteResult> done) override {
+  bool ShowsState() const override { return shows_state; }
+  bool IsDowngraded() const override { return is_downgraded; }
+  std::shared_ptr<const AuthState> auth() const override { return users; }
+  uint64_t applied_index() const override { return 100; }
+  void AwaitState(Freshness, MonotonicTime, StatusDone done) override {
+    holds_waits ? waits.push_back(std::move(done)) : done(absl::OkStatus());
+  }
+  void CheckLeases(LeasesCheck check, StatusDone done) override {
+    done(check([](LeaseId) { return std::vector<std::string>(); }));
+  }
+  void ProposeAs(Identity who, WriteRequest request, MonotonicTime until, Done<WriteResult> done) override {
+    caller = std::move(who);
     proposed = std::move(request);
     deadline = until;
     done(std::move(answer_write));
@@ -110,6 +128,7 @@ class FakeBackend : public Backend {
   void Range(RangeRequest request, MonotonicTime until, Done<RangeResult> done) override {
     ranged = std::move(request);
     deadline = until;
+    during_range();
     done(std::move(answer_range));
   }
   void OpenRange(RangeRequest request, MonotonicTime until, Done<std::unique_ptr<SlicedRange>> done) override {
@@ -170,12 +189,29 @@ class FakeBackend : public Backend {
   };
 };
 
+// A token is the name of a user. The token "ahead" comes from an entry that the backend has not applied.
+class FakeCredentials final : public Credentials {
+ public:
+  void Hash(std::string password, MonotonicTime, Done<std::string> done) override { done("hash of " + password); }
+  void LogIn(std::shared_ptr<const AuthState>, std::string user, std::string, MonotonicTime,
+             Done<std::string> done) override {
+    done(std::move(user));
+  }
+  uint64_t IndexOf(std::string_view token) const override { return token == "ahead" ? 101 : 100; }
+  std::optional<Identity> Identify(std::string_view token, const AuthState& state) override {
+    if (state.FindUser(token) == nullptr) return std::nullopt;
+    return Identity{std::string(token), state.revision};
+  }
+};
+
 // Runs the services with a fake backend and a clock that stands still.
 class ServiceTest : public testing::Test {
  protected:
   static constexpr MonotonicTime kNow{std::chrono::seconds(1000)};
 
-  explicit ServiceTest(ServiceOptions options = {}) : services_(backend_, WithClock(std::move(options))) {
+  explicit ServiceTest(ServiceOptions options = {})
+      : services_(backend_, WithClock(std::move(options), &credentials_)) {
+    services_.CatchUp();
     for (Method& method : services_.Methods()) {
       const std::string path = method.path;
       EXPECT_TRUE(methods_.emplace(path, std::move(method)).second) << path << " is registered twice";
@@ -197,11 +233,13 @@ class ServiceTest : public testing::Test {
   }
 
   FakeBackend backend_;
+  FakeCredentials credentials_;
   Services services_;
   std::map<std::string, Method> methods_;
 
  private:
-  static ServiceOptions WithClock(ServiceOptions options) {
+  static ServiceOptions WithClock(ServiceOptions options, Credentials* credentials) {
+    options.credentials = credentials;
     options.now = [] { return kNow; };
     return options;
   }

@@ -219,7 +219,7 @@ TEST_F(ClusterServiceTest, TheHeaderOfAMemberListHasNoRevision) {
 TEST_F(MaintenanceServiceTest, TheStatusIsOfThisMember) {
   backend_.answer_status = StatusResult{.revision = {33}, .leader = 22, .raft_term = 44};
   const auto status = Parse<pb::StatusResponse>(Unary("/etcdserverpb.Maintenance/Status", "")->sent[0]);
-  EXPECT_EQ(status.version(), "3.7.3");
+  EXPECT_EQ(status.version(), "3.7.5");
   EXPECT_EQ(status.leader(), 22u);
   EXPECT_EQ(status.errors_size(), 0);
 }

@@ -44,7 +44,8 @@ TEST_F(ServiceTest, EveryMethodOfTheContractIsRegisteredOnceAndAsWhatItIs) {
         declared.insert(path);
         const auto found = methods_.find(path);
         ASSERT_NE(found, methods_.end()) << path;
-        const bool streams = method->client_streaming() || method->server_streaming();
+        const bool streams = method->client_streaming() || method->server_streaming() || path.starts_with("/v3");
+        EXPECT_TRUE(RuleOf(path).has_value()) << path;
         EXPECT_EQ(found->second.kind == Method::Kind::kStream, streams) << path;
         EXPECT_EQ(found->second.stream != nullptr, streams) << path;
         EXPECT_EQ(found->second.unary != nullptr, !streams) << path;
@@ -54,8 +55,7 @@ TEST_F(ServiceTest, EveryMethodOfTheContractIsRegisteredOnceAndAsWhatItIs) {
   EXPECT_EQ(methods_.size(), declared.size());
 }
 
-TEST_F(ServiceTest, WhatIsNotThereYetSaysSo) {
-  int unimplemented = 0;
+TEST_F(ServiceTest, NoMethodIsUnimplemented) {
   for (const auto& [path, method] : methods_) {
     auto call = std::make_shared<FakeCall>();
     backend_.answer_write = ErrTimeout();
@@ -66,11 +66,8 @@ TEST_F(ServiceTest, WhatIsNotThereYetSaysSo) {
       handler->OnHalfClose();
       handler->OnDone();
     }
-    if (!call->finished || call->finished->code() != absl::StatusCode::kUnimplemented) continue;
-    ++unimplemented;
-    EXPECT_EQ(std::string(call->finished->message()), "method " + path + " is not implemented by this server");
+    EXPECT_FALSE(absl::IsUnimplemented(call->finished.value_or(absl::OkStatus()))) << path;
   }
-  EXPECT_EQ(unimplemented, 7);
 }
 
 TEST_F(ServiceTest, BytesThatAreNoMessageAreAnsweredAsGrpcGoDoes) {
@@ -84,8 +81,9 @@ TEST_F(ServiceTest, BytesThatAreNoMessageAreAnsweredAsGrpcGoDoes) {
       handler->OnMessage(kNoMessage);
     }
     ASSERT_TRUE(call->finished.has_value()) << path;
-    if (call->finished->code() == absl::StatusCode::kUnimplemented) continue;
-    EXPECT_EQ(*call->finished, handler == nullptr ? ErrMalformedRequest() : ErrMalformedStreamMessage()) << path;
+    EXPECT_EQ(*call->finished,
+              handler == nullptr || path.starts_with("/v3") ? ErrMalformedRequest() : ErrMalformedStreamMessage())
+        << path;
     EXPECT_TRUE(call->sent.empty()) << path;
   }
 }

@@ -57,7 +57,7 @@ struct BadWords {
 
 class BadWordsTest : public testing::TestWithParam<BadWords> {};
 
-// The messages and exit codes are those of etcd 3.7.3; tests/conformance/commandline compares them with a real one.
+// The messages and exit codes are those of etcd 3.7.5; tests/conformance/commandline compares them with a real one.
 TEST_P(BadWordsTest, AreRefusedAsEtcdDoes) {
   const UsageError error = Refusal(GetParam().arguments);
   EXPECT_EQ(error.exit_code, GetParam().exit_code);

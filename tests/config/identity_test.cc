@@ -5,7 +5,7 @@
 namespace regent::server {
 namespace {
 
-// The IDs of a real etcd 3.7.3 that was started with its defaults.
+// The IDs of a real etcd 3.7.5 that was started with its defaults.
 TEST(IdentityTest, TheDefaultMemberHasTheIdsThatEtcdGivesIt) {
   const uint64_t member = DeriveMemberId({"http://localhost:2380"}, "etcd-cluster");
   EXPECT_EQ(member, 0x8e9e05c52164694dU);

@@ -134,9 +134,7 @@ TEST(ValidationTest, EveryRefusedOptionNamesItselfAsFlagAsVariableAndInAFile) {
 }
 
 TEST(ValidationTest, SettingsOfTlsAndTokensAreAcceptedWhereNothingUsesThem) {
-  for (const char* flag :
-       {"--discovery-dial-timeout=1s", "--discovery-user=x",
-        "--auth-token=jwt,sign-method=RS512,pub-key=/dev/null,priv-key=/dev/null,ttl=10m", "--auth-token="}) {
+  for (const char* flag : {"--discovery-dial-timeout=1s", "--discovery-user=x"}) {
     EXPECT_EQ(Judge({flag}), "") << flag;
     EXPECT_EQ(FindWithoutEffect(Parse({flag})).size(), 1u) << flag;
   }
@@ -144,7 +142,8 @@ TEST(ValidationTest, SettingsOfTlsAndTokensAreAcceptedWhereNothingUsesThem) {
        {"--cipher-suites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305",
         "--tls-min-version=TLS1.3", "--tls-min-version=", "--tls-max-version=TLS1.3", "--peer-crl-file=/x",
         "--client-cert-auth", "--trusted-ca-file=/x", "--client-crl-file=/x", "--client-cert-file=/x", "--cert-file=/x",
-        "--client-key-file=/x", "--client-cert-allowed-hostname=x", "--auto-tls"}) {
+        "--client-key-file=/x", "--client-cert-allowed-hostname=x", "--auto-tls",
+        "--auth-token=", "--auth-token=jwt,sign-method=RS512,pub-key=/dev/null,priv-key=/dev/null,ttl=10m"}) {
     EXPECT_EQ(Judge({flag}), "") << flag;
     EXPECT_TRUE(FindWithoutEffect(Parse({flag})).empty()) << flag;
   }

@@ -221,6 +221,7 @@ class Life::Machine final : public storage::StateMachine {
   }
   absl::StatusOr<raft::Index> PersistedApplied() const override { return machine_->PersistedApplied(); }
   uint64_t digest() const override { return machine_->digest(); }
+  std::shared_ptr<const api::AuthState> auth() const override { return machine_->auth(); }
 
  private:
   // The planted bug: also purges the deletes at the compacted revision, which watchers that start there must see.

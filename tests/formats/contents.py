@@ -5,6 +5,7 @@ import hashlib
 import json
 import random
 
+from nodes import PASSWORD
 from regent_test import Failed
 from regent_test.clients import text
 
@@ -37,6 +38,33 @@ def write_round(node, number):
     for action in "ACTIVATE", "DEACTIVATE":
         node.call("maintenance/alarm", action=action, memberID=7, alarm="NOSPACE")
     node.call("kv/compaction", revision=3 + 2 * number, physical=True)
+
+
+def add_user(node, name):
+    """Sends every kind of change of users and roles."""
+    for one in name, "removed":
+        node.call("auth/user/add", name=one, password="first")
+        node.call("auth/role/add", name=one)
+        node.call("auth/user/grant", user=name, role=one)
+        node.call("auth/role/grant", name=name, perm={"permType": "WRITE", "key": text(one), "range_end": "AA=="})
+    node.call("auth/user/add", name=f"{name} by certificate", options={"no_password": True})
+    node.call("auth/user/changepw", name=name, password=PASSWORD)
+    node.call("auth/role/revoke", role=name, key=text("removed"), range_end="AA==")
+    node.call("auth/user/revoke", name=name, role="removed")
+    node.call("auth/role/delete", role="removed")
+    node.call("auth/user/delete", name="removed")
+
+
+def read_users(node):
+    status = node.call("auth/status")
+    facts = {"users": status["authRevision"], "downgrade": node.call("maintenance/status")["downgradeInfo"]}
+    for name in node.call("auth/user/list")["users"]:
+        facts[f"user {name}"] = node.call("auth/user/get", name=name).get("roles")
+        if not name.endswith("certificate"):
+            node.call("auth/authenticate", name=name, password=PASSWORD)
+    for name in node.call("auth/role/list")["roles"]:
+        facts[f"role {name}"] = node.call("auth/role/get", role=name)["perm"]
+    return facts
 
 
 def describe(kv):
@@ -83,6 +111,8 @@ def read_state(node):
     for member in members:
         facts[f"member {member['ID']}"] = [member.get(field) for field in ("name", "peerURLs", "isLearner")]
     facts["alarms"] = node.call("maintenance/alarm").get("alarms", [])
+    if node.token:
+        facts.update(read_users(node))
     if node.healing:
         status = json.loads(node.control("status", "--json", "--wait=ha" if len(members) > 1 else "--wait=settled"))
         facts["healing"] = status["healing"]

@@ -11,11 +11,12 @@ import time
 from pathlib import Path
 
 from regent_test import Failed, processes
-from regent_test.clients import fetch
+from regent_test.clients import Connection
 
 ETCDCTL = Path(__file__).resolve().parents[2] / "out/tools/etcdctl"  # from tests/tools/build etcd
 PATIENCE_SECONDS = 120  # only ends a test that hangs
 CLIENT_PORT, PEER_PORT, METRICS_PORT = 23790, 23800, 23810
+PASSWORD = "fixture"  # of all users
 CLUSTER_SIZE = 4  # three voters and a standby
 
 
@@ -54,6 +55,7 @@ class Node:
         self.client_url = f"http://{self.host}:{CLIENT_PORT}"
         self.peer_url = f"{'https' if healing else 'http'}://{self.host}:{PEER_PORT}"
         self.process = None
+        self.token = {}
 
     def __enter__(self):
         return self
@@ -95,16 +97,22 @@ class Node:
         return execute(self.program, *arguments, f"--data-dir={self.data}")
 
     def request(self, path, message=None):
-        status, answer = fetch(self.host, CLIENT_PORT, path, message, timeout=PATIENCE_SECONDS)
+        """Logs in as root if the server asks for it."""
+        method, body = ("GET", None) if message is None else ("POST", json.dumps(message))
+        with contextlib.closing(Connection(self.host, CLIENT_PORT, PATIENCE_SECONDS)) as connection:
+            status, answer = connection.request(method, path, body, self.token)
+            if b"user name is empty" in answer or b"invalid auth token" in answer:
+                self.token = {"Authorization": self.call("auth/authenticate", name="root", password=PASSWORD)["token"]}
+                status, answer = connection.request(method, path, body, self.token)
         if status != http.HTTPStatus.OK:
-            raise Failed(f"{self.name} {path}: {answer}")
-        return answer
+            raise Failed(f"{self.name} {path}: {answer.decode()}")
+        return answer.decode()
 
     @contextlib.contextmanager
     def watch_all(self, revision):
-        """Yields the responses as lines of JSON. The JSON API has no watches."""
+        """Yields the responses as lines of JSON. The JSON API of the first releases has no watches."""
         command = ["timeout", str(PATIENCE_SECONDS), ETCDCTL, f"--endpoints={self.client_url}", "--write-out=json"]
-        command += ["watch", "", "--prefix", "--prev-kv", f"--rev={revision}"]
+        command += ["watch", "", "--prefix", "--prev-kv", f"--rev={revision}", *([f"--user=root:{PASSWORD}"] if self.token else [])]
         with subprocess.Popen(command, stdout=subprocess.PIPE, env={}) as watch:
             try:
                 yield watch.stdout

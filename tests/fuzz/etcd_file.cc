@@ -110,7 +110,7 @@ void ReplayRequests(const uint8_t* data, size_t size) {
   const std::string disarm = "\x52\x06\x08\x02\x10\x01\x18\x01";
   if (!ImportEtcdFile(*reader, *engine, {}).ok()) std::abort();
   for (const std::string& entry : {disarm, request, std::string(data, data + size)}) {
-    if (!ReplayChangesNothing(std::vector<EtcdEntry>{{.data = entry}}, *reader, engine).ok()) std::abort();
+    if (!ReplayChangesNothing(std::vector<EtcdEntry>{{.data = entry}}, engine).ok()) std::abort();
   }
 }
 

@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "api/contract/auth_wire.h"
 #include "api/contract/validate.h"
 #include "api/service/decode.h"
 #include "tests/api/oracle.h"
@@ -23,5 +24,14 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   }
   regent::api::TxnRequest txn;
   if (regent::api::Decode(bytes, 128, txn).ok()) (void)regent::api::Validate(txn, 128);
+  using AuthKind = regent::api::AuthRequest::Kind;
+  const auto kind = static_cast<AuthKind>(data[0] % (static_cast<int>(AuthKind::kLogin) + 1));
+  if (const auto message = regent::api::DecodeAuthMessage(kind, bytes); message.ok()) {
+    regent::api::AuthState state;
+    state.roles["r"] =
+        std::make_shared<const regent::api::Role>(regent::api::ParseRole(bytes).value_or(regent::api::Role()));
+    state.PutUser("u", regent::api::ParseUser(bytes).value_or(regent::api::User{.roles = {"r"}}));
+    (void)regent::api::AfterRequest(state, message->request);
+  }
   return 0;
 }

@@ -195,6 +195,7 @@ class SpoiledStateMachine : public storage::StateMachine {
   absl::StatusOr<raft::Index> Flush() override { return machine_->Flush(); }
   absl::StatusOr<raft::Index> PersistedApplied() const override { return machine_->PersistedApplied(); }
   uint64_t digest() const override { return machine_->digest(); }
+  std::shared_ptr<const api::AuthState> auth() const override { return machine_->auth(); }
 
  private:
   static std::shared_ptr<const EventBatch> WithWrongPrevious(const EventBatch& events) {

@@ -5,6 +5,7 @@
 
 #include <array>
 
+#include "api/contract/errors.h"
 #include "glog/logging.h"
 #include "tests/server/virtual_cluster.h"
 
@@ -116,6 +117,27 @@ TEST(CommandFormatTest, AMemberThatIsBeingAddedHoldsTheFormatBack) {
   cluster.RunFor(seconds(6));
   ASSERT_TRUE(cluster.Propose(1, api::MemberRemoveRequest{.id = 9}).ok());
   EXPECT_TRUE(cluster.RunUntil([&] { return upgrade.FormatOf(1) == 2; }));
+}
+
+TEST(CommandFormatTest, UsersAndAuthenticationWaitForTheLastUpgrade) {
+  using enum api::AuthRequest::Kind;
+  RollingUpgrade upgrade;
+  VirtualCluster& cluster = upgrade.cluster;
+  const auto restart = [&](uint64_t id, uint8_t format) {
+    upgrade.Restart(id, format);
+    ASSERT_TRUE(cluster.RunUntil([&] { return cluster.AllReady(); }));
+    upgrade.Write(id);
+  };
+  const std::vector<api::AuthRequest> steps = {
+      {.kind = kUserAdd, .user = "root"}, {.kind = kUserGrantRole, .user = "root", .role = "root"}, {.kind = kEnable}};
+  restart(kLast, storage::kRepairsFormat);
+  for (const uint64_t id : {1, 2}) restart(id, storage::kAuthFormat);
+  for (const api::AuthRequest& step : steps) {
+    EXPECT_THAT(std::string(cluster.Propose(1, step).status().message()), HasSubstr("upgrade all members"));
+  }
+  restart(kLast, storage::kAuthFormat);
+  for (const api::AuthRequest& step : steps) EXPECT_EQ(cluster.Propose(1, step).status(), absl::OkStatus());
+  EXPECT_EQ(cluster.Put(2, "key", "value"), api::ErrUserEmpty());
 }
 
 // The last member loses its power before it has stored the raise, so that it could return with the older program.

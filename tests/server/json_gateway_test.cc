@@ -45,9 +45,7 @@ class JsonGatewayTest : public testing::Test {
       call_ = std::move(call);
       request_ = request;
     };
-    api::Method watch{
-        .path = "/etcdserverpb.Watch/Watch", .kind = api::Method::Kind::kStream, .unary = nullptr, .stream = nullptr};
-    gateway_.emplace(JsonGateway::Options{.methods = {put, watch}, .message_bytes_max = 1000}, loop_, metrics_);
+    gateway_.emplace(JsonGateway::Options{.methods = {put}, .message_bytes_max = 1000}, loop_, metrics_);
   }
 
   void Post(const std::string& path, const std::string& body, HttpHeaders headers = {}) {
@@ -141,12 +139,9 @@ TEST_F(JsonGatewayTest, WhatIsTooLargeOrNoMessageNeverReachesTheMethod) {
   EXPECT_EQ(call_, nullptr);
 }
 
-TEST_F(JsonGatewayTest, OtherPathsMethodsAndStreamsAreRefused) {
+TEST_F(JsonGatewayTest, OtherPathsAreRefused) {
   Post("/v3/kv/range", "{}");  // exists in etcd's API, but not in this gateway
   EXPECT_EQ(answer_->status, 404);
-  answer_.reset();
-  Post("/v3/watch", "{}");
-  EXPECT_EQ(answer_->status, 501);
 }
 
 TEST_F(JsonGatewayTest, TheEndpointsHandOverWhatIsBelowV3) {

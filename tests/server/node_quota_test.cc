@@ -182,6 +182,7 @@ class PausedStateMachine final : public storage::StateMachine {
   absl::StatusOr<raft::Index> Flush() override { return machine_->Flush(); }
   absl::StatusOr<raft::Index> PersistedApplied() const override { return machine_->PersistedApplied(); }
   uint64_t digest() const override { return machine_->digest(); }
+  std::shared_ptr<const api::AuthState> auth() const override { return machine_->auth(); }
 
  private:
   const std::unique_ptr<StateMachine> machine_;

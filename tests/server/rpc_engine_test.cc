@@ -79,7 +79,7 @@ class RpcEngineTest : public ::testing::TestWithParam<Engine> {
   Metrics metrics_;
   HttpEndpoints endpoints_{{.versions =
                                 [] {
-                                  return HttpEndpoints::Versions{"3.7.3", "3.7.0", "3.7.0", "0.1.0"};
+                                  return HttpEndpoints::Versions{"3.7.5", "3.7.0", "3.7.0", "0.1.0"};
                                 }},
                            backend_,
                            metrics_};

@@ -36,7 +36,13 @@ class FakeBackend : public api::Backend {
   }
 
   api::Header CurrentHeader() const override { return {}; }
-  void Propose(api::WriteRequest, api::MonotonicTime, api::Done<api::WriteResult>) override { Never(); }
+  std::shared_ptr<const api::AuthState> auth() const override { return std::make_shared<const api::AuthState>(); }
+  uint64_t applied_index() const override { return 0; }
+  void AwaitState(api::Freshness, api::MonotonicTime, api::StatusDone) override { Never(); }
+  void CheckLeases(api::LeasesCheck, api::StatusDone) override { Never(); }
+  void ProposeAs(api::Identity, api::WriteRequest, api::MonotonicTime, api::Done<api::WriteResult>) override {
+    Never();
+  }
   void Reject(api::WriteRequest, absl::Status, absl::AnyInvocable<void(absl::Status)>) override { Never(); }
   void ReadTxn(api::TxnRequest, api::MonotonicTime, api::Done<api::TxnResult>) override { Never(); }
   void LeaseKeepAlive(api::LeaseId, api::Done<api::LeaseKeepAliveResult>) override { Never(); }

@@ -31,7 +31,7 @@ class HttpEndpointsTest : public ::testing::Test {
 
   HttpEndpoints& endpoints() {
     if (endpoints_ == nullptr) {
-      options_.versions = [] { return HttpEndpoints::Versions{"3.7.3", "3.7.0", "3.7.0", "0.1.0"}; };
+      options_.versions = [] { return HttpEndpoints::Versions{"3.7.5", "3.7.0", "3.7.0", "0.1.0"}; };
       endpoints_ = std::make_unique<HttpEndpoints>(options_, backend_, metrics_);
     }
     return *endpoints_;
@@ -121,7 +121,7 @@ TEST_F(HttpEndpointsTest, ALateReadDelaysOnlyItsOwnAnswer) {
 
 TEST_F(HttpEndpointsTest, VersionAndVarsAreJson) {
   options_.command_line = {"etcd", "--name=\"x\""};
-  EXPECT_EQ(Get("/version").body, R"({"etcdserver":"3.7.3","etcdcluster":"3.7.0","storage":"3.7.0","regent":"0.1.0"})");
+  EXPECT_EQ(Get("/version").body, R"({"etcdserver":"3.7.5","etcdcluster":"3.7.0","storage":"3.7.0","regent":"0.1.0"})");
   EXPECT_THAT(Get("/version").headers, Contains(Pair("Content-Type", "application/json")));
   EXPECT_THAT(Get("/debug/vars").body,
               HasSubstr("\"cmdline\": [\"etcd\",\"--name=\\\"x\\\"\"],\n\"file_descriptor_limit\": "));

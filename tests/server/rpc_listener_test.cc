@@ -111,7 +111,7 @@ class ListenerTest : public ::testing::Test {
   uint64_t Refused(std::string_view reason) { return metrics_.client_refused_total.With({reason}).value(); }
 
   HttpEndpoints::Options endpoint_options_{.versions = [] {
-    return HttpEndpoints::Versions{"3.7.3", "3.7.0", "3.7.0", "0.1.0"};
+    return HttpEndpoints::Versions{"3.7.5", "3.7.0", "3.7.0", "0.1.0"};
   }};
   FakeBackend backend_;
   Metrics metrics_;
@@ -125,7 +125,7 @@ class ListenerTest : public ::testing::Test {
 
 constexpr char kGet[] = "GET /version HTTP/1.1\r\nHost: x\r\n\r\n";
 constexpr char kGetAndClose[] = "GET /version HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n";
-constexpr char kVersion[] = R"({"etcdserver":"3.7.3","etcdcluster":"3.7.0","storage":"3.7.0","regent":"0.1.0"})";
+constexpr char kVersion[] = R"({"etcdserver":"3.7.5","etcdcluster":"3.7.0","storage":"3.7.0","regent":"0.1.0"})";
 
 TEST_F(ListenerTest, PortZeroIsReplacedByTheRealPort) {
   Start({{{.host = "127.0.0.1"}}, {{.host = "localhost"}}, {{.host = ""}}});

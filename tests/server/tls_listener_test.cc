@@ -108,7 +108,7 @@ class TlsListenerTest : public ::testing::Test {
 
   const testing::Certificates files_{"tls_listener"};
   HttpEndpoints::Options endpoint_options_{.versions = [] {
-    return HttpEndpoints::Versions{"3.7.3", "3.7.0", "3.7.0", "0.1.0"};
+    return HttpEndpoints::Versions{"3.7.5", "3.7.0", "3.7.0", "0.1.0"};
   }};
   FakeBackend backend_;
   Metrics metrics_;
@@ -127,7 +127,7 @@ TEST_F(TlsListenerTest, TheProtocolIsChosenAsByGosServers) {
   for (const std::vector<std::string>& protocols : {std::vector<std::string>{}, {"http/1.1"}, {"x", "http/1.1"}}) {
     const std::unique_ptr<TlsTunnel> tunnel = Connect({.protocols = protocols});
     EXPECT_EQ(tunnel->protocol(), "");
-    EXPECT_THAT(Ask(tunnel->TakeSocket()), HasSubstr("\"etcdserver\":\"3.7.3\""));
+    EXPECT_THAT(Ask(tunnel->TakeSocket()), HasSubstr("\"etcdserver\":\"3.7.5\""));
   }
 }
 
@@ -158,7 +158,7 @@ TEST_F(TlsListenerTest, RequestsThatAreNotCallsGoToTheHttpEndpoints) {
   const H2TestClient::Stream version = Get(client, "GET", "/version");
   EXPECT_EQ(version.Last(":status"), "200");
   EXPECT_EQ(version.Last("content-type"), "application/json");
-  EXPECT_THAT(version.in, StartsWith("{\"etcdserver\":\"3.7.3\""));
+  EXPECT_THAT(version.in, StartsWith("{\"etcdserver\":\"3.7.5\""));
   const H2TestClient::Stream head = Get(client, "HEAD", "/metrics");
   EXPECT_EQ(head.in, "");
   EXPECT_GT(std::stoul("0" + head.Last("content-length")), 0u);

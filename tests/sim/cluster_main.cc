@@ -116,6 +116,8 @@ CounterFields RepairFields(RepairCounters& c) {
           {"network-faults", &c.network_faults},
           {"namesakes", &c.namesakes},
           {"clones-refused", &c.clones_refused},
+          {"permitted", &c.permitted},
+          {"denied", &c.denied},
           {"writes", &c.writes}};
 }
 

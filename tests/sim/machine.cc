@@ -178,7 +178,9 @@ void Machine::Start(server::Loop::Task ready, const std::optional<server::Recove
   const uint64_t generation = 1000 * ++starts_;
   snapshots_ = std::make_unique<testing::MemorySnapshots>(*disk_, store_disk_, generation);
   engine_ = std::make_shared<storage::MemoryEngine>(store_disk_, generation, disk_.get());
-  absl::StatusOr<std::unique_ptr<storage::StateMachine>> state_machine = storage::StateMachine::Open(engine_, {});
+  absl::StatusOr<std::unique_ptr<storage::StateMachine>> state_machine = storage::StateMachine::Open(
+      engine_, {.mutant_start_raises_auth_revision = options_.mutants.start_raises_auth_revision,
+                .mutant_snapshot_keeps_users = options_.mutants.snapshot_keeps_users});
   if (!state_machine.ok()) return verdict_.Broken("the store does not open: " + state_machine.status().ToString());
   StoreMutants mutants = options_.mutants;
   mutants.one_member_differs = is_different_ || (mutants.one_member_differs && options_.node.member_id == 2);

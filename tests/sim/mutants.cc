@@ -88,6 +88,8 @@ constexpr Named kOfRepairs[] = {
     {"replace_without_majority", [](Mutants& mutants) -> bool& { return mutants.node.replace_without_majority; }},
     {"refuse_successor", [](Mutants& mutants) -> bool& { return mutants.node.refuse_successor; }},
     {"zeroes_end_the_log", [](Mutants& mutants) -> bool& { return mutants.store.zeroes_end_the_log; }},
+    {"start_raises_auth_revision", [](Mutants& mutants) -> bool& { return mutants.store.start_raises_auth_revision; }},
+    {"snapshot_keeps_users", [](Mutants& mutants) -> bool& { return mutants.store.snapshot_keeps_users; }},
     {"replace_running_member", [](Mutants& mutants) -> bool& { return mutants.node.accept_copied_machine; }},
 };
 
@@ -198,6 +200,7 @@ class SpoiledStateMachine final : public storage::StateMachine {
   absl::StatusOr<raft::Index> Flush() override { return machine_->Flush(); }
   absl::StatusOr<raft::Index> PersistedApplied() const override { return machine_->PersistedApplied(); }
   uint64_t digest() const override { return machine_->digest(); }
+  std::shared_ptr<const api::AuthState> auth() const override { return machine_->auth(); }
 
  private:
   static void SkipRanges(raft::Entry& entry) {

@@ -19,6 +19,8 @@ struct StoreMutants {
   bool hash_of_revision_before = false;      // the hash for a revision covers the previous revision
   bool one_member_differs = false;           // the hash of one member is always another one
   bool zeroes_end_the_log = false;           // the log takes a zeroed sector for its end
+  bool start_raises_auth_revision = false;
+  bool snapshot_keeps_users = false;
 };
 
 struct Mutants {

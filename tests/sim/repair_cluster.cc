@@ -19,6 +19,7 @@ RepairCluster::RepairCluster(uint64_t seed, size_t size, const Mutants& mutants)
     owned_.push_back(std::make_unique<RepairSite>(MakeWorld(), id, FirstMembers(size)));
     all_.push_back(owned_.back().get());
   }
+  if (seed % 2 == 0) users_.emplace(seed, counters_.permitted, counters_.denied);
   loop_->Post([this] { Act(); });
 }
 
@@ -52,18 +53,20 @@ void RepairCluster::Act() {
   RepairSite* const site = AnyRunning();
   if (site == nullptr) return;
   Write(*site);
+  if (users_.has_value()) users_->Act(*site->node());
   network_.Greet(site->id(), all_[Draw(all_.size())]->id());
 }
 
 std::string RepairCluster::Write(RepairSite& site) {
   std::string key = absl::StrCat("key", ++counters_.writes, ".");
   if (site.node() == nullptr) return key;
-  site.node()->Propose(api::PutRequest{.key = key, .value = key}, scheduler_.now() + seconds(2),
-                       [this, key](const absl::StatusOr<api::WriteResult>& put) {
-                         if (!put.ok()) return;
-                         acknowledged_.insert(key);
-                         revision_ = std::max(revision_, std::get<api::PutResult>(*put).revision.value);
-                       });
+  const bool has_users = !site.node()->auth()->users.empty();
+  site.node()->ProposeAs(has_users ? UserClient::Root() : api::Identity(), api::PutRequest{.key = key, .value = key},
+                         scheduler_.now() + seconds(2), [this, key](const absl::StatusOr<api::WriteResult>& put) {
+                           if (!put.ok()) return;
+                           acknowledged_.insert(key);
+                           revision_ = std::max(revision_, std::get<api::PutResult>(*put).revision.value);
+                         });
   return key;
 }
 

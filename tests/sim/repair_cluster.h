@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "tests/sim/repair_site.h"
+#include "tests/sim/user_client.h"
 
 namespace regent::sim {
 
@@ -56,6 +57,7 @@ class RepairCluster {
   Truth truth_{history_};
   RepairCounters counters_;
   const std::unique_ptr<SimulatedLoop> loop_ = scheduler_.NewLoop("clients");
+  std::optional<UserClient> users_;
   std::set<std::string> acknowledged_;
   int64_t revision_ = 0;
   bool has_lost_writes_ = false;

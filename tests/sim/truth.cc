@@ -42,6 +42,8 @@ void Truth::OnApply(std::span<const raft::Entry> turn, MonotonicTime now) {
         ended_leases_.push_back(change.id);
       }
     }
+    users_.push_back(replay_->auth());
+    decisions_.push_back(outcome.answers.empty() ? std::nullopt : std::optional(outcome.answers[0].result.status()));
     digests_.push_back(replay_->digest());
     revisions_.push_back(replay_->view()->revision().value);
     if (revisions_.back() < revision_) verdict_.Broken("the revision decreased");
@@ -49,9 +51,25 @@ void Truth::OnApply(std::span<const raft::Entry> turn, MonotonicTime now) {
   }
 }
 
-void Truth::OnApplied(raft::Index index, uint64_t digest, api::Revision revision) {
+void Truth::OnDecided(std::span<const raft::Entry> turn, const std::vector<storage::Answer>& answers) {
+  size_t next = 0;
+  for (const raft::Entry& entry : turn) {
+    if (verdict_.broken()) return;
+    const std::optional<absl::Status>& decision = decisions_[entry.index.value - 1];
+    if (decision.has_value() && (next == answers.size() || answers[next++].result.status() != *decision)) {
+      verdict_.Broken(absl::StrCat("a member decides differently on entry ", entry.index.value));
+    }
+  }
+}
+
+void Truth::OnApplied(const storage::StateMachine& machine) {
   if (verdict_.broken()) return;
-  if (digests_[index.value - 1] != digest || revisions_[index.value - 1] != revision.value) {
+  const raft::Index index = machine.applied();
+  if (machine.auth()->DiffersFrom(*users_[index.value - 1])) {
+    verdict_.Broken(absl::StrCat("a member has other users or roles at entry ", index.value));
+  }
+  if (digests_[index.value - 1] != machine.digest() ||
+      revisions_[index.value - 1] != machine.view()->revision().value) {
     verdict_.Broken(absl::StrCat("the state at entry ", index.value, " differs from a replay of the log"));
   }
 }

@@ -44,8 +44,10 @@ class Truth {
   bool Contradicts(const raft::Entry& entry) const {
     return entry.index.value <= entries_.size() && !(entries_[entry.index.value - 1] == entry);
   }
-  // Called after a node has applied entries: its digest and revision must equal those of the replay at `index`.
-  void OnApplied(raft::Index index, uint64_t digest, api::Revision revision);
+  // Called after a node has applied entries: its digest, revision and users must equal those of the replay at that index.
+  void OnApplied(const storage::StateMachine& machine);
+  // Each command of the turn must be permitted or refused as in the replay.
+  void OnDecided(std::span<const raft::Entry> turn, const std::vector<storage::Answer>& answers);
 
   api::Revision revision() const { return {revision_}; }
   api::Revision compacted() const { return replay_->view()->compacted(); }
@@ -78,9 +80,11 @@ class Truth {
   Verdict& verdict_;
   std::shared_ptr<storage::MemoryEngine> engine_;
   std::unique_ptr<storage::StateMachine> replay_;
-  std::vector<raft::Entry> entries_;  // [i] has index i + 1
-  std::vector<uint64_t> digests_;     // after each entry
-  std::vector<int64_t> revisions_;    // after each entry
+  std::vector<raft::Entry> entries_;                          // [i] has index i + 1
+  std::vector<uint64_t> digests_;                             // after each entry
+  std::vector<int64_t> revisions_;                            // after each entry
+  std::vector<std::shared_ptr<const api::AuthState>> users_;  // after each entry
+  std::vector<std::optional<absl::Status>> decisions_;        // of each entry that has an answer
   int64_t revision_ = 1;
   api::Revision last_delete_;
   std::vector<storage::Event> events_;
@@ -100,7 +104,8 @@ class WatchedStateMachine final : public storage::StateMachine {
   storage::ApplyOutcome Apply(std::span<const raft::Entry> turn, const storage::WantsPrevious& wants) override {
     truth_.OnApply(turn, clock_.now());
     storage::ApplyOutcome outcome = real_->Apply(turn, wants);
-    truth_.OnApplied(real_->applied(), real_->digest(), real_->view()->revision());
+    truth_.OnDecided(turn, outcome.answers);
+    truth_.OnApplied(*real_);
     return outcome;
   }
   raft::Index applied() const override { return real_->applied(); }
@@ -121,7 +126,7 @@ class WatchedStateMachine final : public storage::StateMachine {
   }
   void Replace(std::shared_ptr<storage::Engine> engine) override {
     real_->Replace(std::move(engine));
-    truth_.OnApplied(real_->applied(), real_->digest(), real_->view()->revision());
+    truth_.OnApplied(*real_);
   }
   std::optional<storage::PurgePlan> PlanPurge(const storage::View& view, size_t events_max) const override {
     return real_->PlanPurge(view, events_max);
@@ -132,6 +137,7 @@ class WatchedStateMachine final : public storage::StateMachine {
   absl::StatusOr<raft::Index> Flush() override { return real_->Flush(); }
   absl::StatusOr<raft::Index> PersistedApplied() const override { return real_->PersistedApplied(); }
   uint64_t digest() const override { return real_->digest(); }
+  std::shared_ptr<const api::AuthState> auth() const override { return real_->auth(); }
 
  private:
   const std::unique_ptr<storage::StateMachine> real_;

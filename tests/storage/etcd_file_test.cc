@@ -369,11 +369,9 @@ TEST_F(EtcdFileTest, RK20ABumpCompactsEverythingThatClientsHaveSeen) {
 TEST_F(EtcdFileTest, AReplayKnowsTheRequestsOfOlderVersionsAndRefusesUnknownOnes) {
   const std::string alarm = EncodeEtcdAlarm({.member_id = 1, .alarm = api::AlarmType::kNoSpace});
   const std::string content = WriteBolt({"alarm"}, {{{alarm, ""}}});
-  const std::unique_ptr<File> file = FileWith(disk_, "/db", content);
   const auto accepts = [&](const std::string& request) {
     EXPECT_TRUE(Load(content).ok());
-    return *ReplayChangesNothing(std::vector<EtcdEntry>{{.data = "\x08\x01" + request}}, **BoltReader::Open(*file),
-                                 engine_);
+    return *ReplayChangesNothing(std::vector<EtcdEntry>{{.data = "\x08\x01" + request}}, engine_);
   };
   const auto field = [](int number, std::string_view bytes) {
     std::string encoded;
@@ -385,6 +383,8 @@ TEST_F(EtcdFileTest, AReplayKnowsTheRequestsOfOlderVersionsAndRefusesUnknownOnes
   EXPECT_TRUE(accepts(field(2, "PUT") + field(3, "/0/version")));
   EXPECT_TRUE(accepts(field(1301, "name")));
   EXPECT_FALSE(accepts(field(2, "PUT") + field(3, "/1/key")));
+  EXPECT_TRUE(accepts(field(1101, field(1, "unknown user"))));
+  EXPECT_FALSE(accepts(field(1100, field(1, "new user"))));
   EXPECT_FALSE(accepts(field(12, "")));
   EXPECT_FALSE(accepts(field(4, "malformed")));
   EXPECT_FALSE(accepts("\xff"));
@@ -393,11 +393,11 @@ TEST_F(EtcdFileTest, AReplayKnowsTheRequestsOfOlderVersionsAndRefusesUnknownOnes
   EXPECT_FALSE(accepts(field(6, field(2, field(4, txn))))) << "a nested put passes NOSPACE";
 }
 
-TEST_F(EtcdFileTest, AuthenticationIsRefused) {
+TEST_F(EtcdFileTest, AuthenticationWithoutARootUserIsRefused) {
   std::vector<Content> contents(kEtcdBuckets.size());
   contents[static_cast<size_t>(EtcdBucket::kAuth)]["authEnabled"] = "\1";
   const auto result = Load(WriteBolt({kEtcdBuckets.begin(), kEtcdBuckets.end()}, contents));
-  EXPECT_TRUE(absl::IsFailedPrecondition(result.status())) << result.status();
+  EXPECT_TRUE(absl::IsDataLoss(result.status())) << result.status();
 }
 
 TEST_F(EtcdFileTest, AnImportNeedsDiskSpaceForTheDataButNotForFreePages) {

@@ -138,6 +138,26 @@ TEST(StoreMembers, ARowWithAnIncarnationComesBackAsItWas) {
   }
 }
 
+TEST(StoreMembers, OnlyCommandsWithACallerOrAboutUsersNeedTheirFormat) {
+  const api::AuthRequest grant{.kind = api::AuthRequest::Kind::kRoleGrantPermission,
+                               .user = "u",
+                               .role = "r",
+                               .hash = "h",
+                               .no_password = true,
+                               .permission = api::Permission{-1, "a", "b"},
+                               .revision = 9};
+  const std::string bytes = EncodeCommand({.body = grant, .caller = {"root", 7}});
+  const absl::StatusOr<Command> back = DecodeCommand(bytes);
+  ASSERT_TRUE(back.ok()) << back.status();
+  EXPECT_EQ(std::get<api::AuthRequest>(back->body), grant);
+  EXPECT_EQ(back->caller, (api::Identity{"root", 7}));
+  for (size_t size = 0; size < bytes.size(); ++size) EXPECT_FALSE(DecodeCommand(bytes.substr(0, size)).ok()) << size;
+  EXPECT_EQ(FormatOf(EncodeCommand({.body = grant})), kAuthFormat);
+  EXPECT_EQ(FormatOf(EncodeCommand({.body = api::SettingRequest{"downgrade", ""}})), kAuthFormat);
+  EXPECT_EQ(FormatOf(EncodeCommand({.body = api::PutRequest{.key = "k"}, .caller = {"u", 1}})), kAuthFormat);
+  EXPECT_EQ(FormatOf(EncodeCommand({.body = api::PutRequest{.key = "k"}})), 1);
+}
+
 TEST(StoreMembers, CommandsWithAndWithoutAnIncarnationComeBackAsTheyWere) {
   const auto back = [](const auto& body) {
     const absl::StatusOr<Command> command = DecodeCommand(EncodeCommand({.body = body}));

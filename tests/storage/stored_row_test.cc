@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "api/contract/auth_wire.h"
 #include "api/contract/wire.h"
 #include "storage/cluster/admissions.h"
 #include "storage/cluster/cluster_rows.h"
@@ -43,6 +44,9 @@ std::vector<Row> RowOfEachKind() {
       {std::string(kMemberKeyRows) + std::string("\0\0\0\0\0\0\0\7", 8),
        EncodeMemberKeyRow({.key = std::string(32, 'k'), .replaces = 5})},
       {AdmissionRow({.hash = std::string(32, 'h')}), EncodeAdmission({.expires = 3, .uses = 2, .revoked = true})},
+      {std::string(kAuthRow), std::string("\1\0\0\0\0\0\0\0\5", 9)},
+      {std::string(kUserRows) + "ann", api::EncodeUser("ann", {})},
+      {std::string(kRoleRows) + "reader", api::EncodeRole("reader", {})},
   };
 }
 

@@ -38,6 +38,7 @@ ARROWS = {
     "server/runtime": [],
     "server/net": ["server/runtime", "api/contract"],
     "server/config": ["server/net", "server/runtime", "storage/disk", "api/contract"],
+    "server/auth": ["server/config", "server/net", "server/runtime", "api/contract", "api/service"],
     "server/voters": ["raft"],
     "server/watch": ["server/runtime", "storage", "api/contract", "api/service", "raft"],
     "server/replica": ["server/watch", "server/voters", "server/runtime", "raft", "storage", "api/contract", "api/service"],

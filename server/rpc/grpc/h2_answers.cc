@@ -58,6 +58,10 @@ void H2Connection::Answer(int32_t id, CallOutput outgoing) {
   if (found == streams_.end() || found->second->finish.has_value()) return;
   H2Stream& stream = *found->second;
   if (outgoing.http != nullptr) return AnswerHttp(stream, std::move(*outgoing.http));
+  if (stream.http != nullptr) {
+    if (stream.responded) Respond(stream);
+    return;
+  }
   const std::optional<size_t> size_bytes = MessageBytes(outgoing);
   if (size_bytes.has_value()) {
     absl::Status fits = CheckSentMessage(*size_bytes, stream.method->method.kind);

@@ -25,7 +25,8 @@ struct StreamKey {
   int32_t stream = 0;
 };
 
-// Sent from a call to its stream: a message (complete, or from a source), the final status, or both.
+// Sent from a call to its stream: a message (complete, or from a source), the final status, or both. For an HttpCall,
+// an empty one says that the channel has output.
 struct CallOutput {
   StreamKey to;
   std::optional<api::WireMessage> message;

@@ -28,7 +28,7 @@ HttpHeaders ResponseHeaders(const HttpResponse& response) {
     std::string& lower = headers.emplace_back(name, value).first;
     for (char& c : lower) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
   }
-  headers.emplace_back("content-length", std::to_string(response.body.size()));
+  if (!response.is_streamed) headers.emplace_back("content-length", std::to_string(response.body.size()));
   return headers;
 }
 
@@ -77,6 +77,11 @@ void H2Connection::StartHttp(H2Stream& stream, std::string body) {
   call->service = http_;
   call->request = std::move(stream.http->request);
   call->request.body = std::move(body);
+  call->request.channel = std::make_shared<HttpChannel>(
+      environment_.options.response_memory, [outbox = environment_.outbox, to = StreamKey{id_, stream.id}] {
+        outbox->Post({.to = to, .message = std::nullopt, .finish = std::nullopt});
+      });
+  stream.http->channel = OwnedHttpChannel(call->request.channel);
   call->done = [outbox = environment_.outbox, to = StreamKey{id_, stream.id}](HttpResponse response) {
     outbox->Post({.to = to,
                   .message = std::nullopt,
@@ -88,21 +93,28 @@ void H2Connection::StartHttp(H2Stream& stream, std::string body) {
 
 // The end of a request by the engine, because of a limit or because the server stops.
 void H2Connection::FinishHttp(H2Stream& stream, const absl::Status& status) {
+  if (stream.http->is_streamed) {
+    DropQueue(stream);
+    stream.finish = status;
+    nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, stream.id, NGHTTP2_CANCEL);
+    return;
+  }
   AnswerHttp(stream, HttpResponse::Text(absl::IsResourceExhausted(status) ? 429 : 503, std::string(status.message())));
 }
 
 void H2Connection::AnswerHttp(H2Stream& stream, HttpResponse response) {
   stream.responded = true;
-  stream.finish = absl::OkStatus();
+  stream.http->is_streamed = response.is_streamed;
+  if (!response.is_streamed) stream.finish = absl::OkStatus();
   const HttpHeaders headers = ResponseHeaders(response);
   std::vector<nghttp2_nv> values;
   for (const auto& [name, value] : headers) values.push_back(HttpHeader(name, value));
-  const bool has_body = !response.body.empty() && !stream.http->is_head;
+  const bool has_body = response.is_streamed || (!response.body.empty() && !stream.http->is_head);
   nghttp2_data_provider provider;
   provider.source.ptr = &stream;
   provider.read_callback = SessionCallbacks::ReadData;
   nghttp2_submit_response(session_, stream.id, values.data(), values.size(), has_body ? &provider : nullptr);
-  if (!has_body) return;
+  if (!has_body || response.is_streamed) return;
   stream.queue.Append(std::make_shared<const std::string>(std::move(response.body)));
   CountMemory(stream);
   budget_.OnAnswer(stream.queue.size_bytes());

@@ -26,6 +26,11 @@ void H2Stream::ReadFrom(std::unique_ptr<api::MessageSource> from) {
 
 void H2Stream::Refill() {
   constexpr size_t kLittleBytes = 128 * 1024;
+  if (http != nullptr && http->is_streamed && !finish.has_value() && queue.size_bytes() < kLittleBytes) {
+    HttpChannel::Output output = http->channel->Take();
+    for (std::string& piece : output.pieces) queue.Append(std::make_shared<const std::string>(std::move(piece)));
+    if (output.is_last) finish = absl::OkStatus();
+  }
   while (source != nullptr && queue.size_bytes() < kLittleBytes) {
     const size_t queued = queue.size_bytes();
     AddParts(source->Next(), queue);

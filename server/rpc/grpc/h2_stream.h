@@ -11,6 +11,7 @@
 #include "server/rpc/grpc/grpc_wire.h"
 #include "server/rpc/grpc/h2_call.h"
 #include "server/rpc/grpc/h2_header_rules.h"
+#include "server/rpc/http/http_channel.h"
 #include "server/rpc/http/http_message.h"
 #include "server/rpc/http/stall_watch.h"
 
@@ -44,6 +45,8 @@ struct H2Stream {
   struct Http {
     HttpRequest request;  // until it is complete
     bool is_head = false;
+    OwnedHttpChannel channel;
+    bool is_streamed = false;  // the response's body comes from `channel`
   };
   std::unique_ptr<Http> http;  // null: a gRPC call
 
@@ -62,7 +65,7 @@ struct H2Stream {
 
   void Add(const api::WireMessage& message, size_t size_bytes);
   void ReadFrom(std::unique_ptr<api::MessageSource> from);
-  // Reads more from `source` if the queue is short.
+  // Reads more from `source` or the HTTP channel if the queue is short.
   void Refill();
   // Updates `memory` after a change of `queue` or `source`.
   void CountMemory();

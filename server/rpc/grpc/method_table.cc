@@ -19,6 +19,9 @@ constexpr std::array<std::string_view, 17> kCodeNames = {
 // Engines treat all streams alike. Only the metric's label distinguishes bidirectional streams from server streams.
 std::string_view TypeLabel(const api::Method& method) {
   if (method.kind == api::Method::Kind::kUnary) return "unary";
+  // These calls are streams only inside the server (api/service/key_session.h).
+  const bool is_session = method.path.starts_with("/v3lockpb.") || method.path.starts_with("/v3electionpb.");
+  if (is_session && !method.path.ends_with("/Observe")) return "unary";
   for (const std::string_view path : {"/etcdserverpb.Watch/Watch", "/etcdserverpb.Lease/LeaseKeepAlive"}) {
     if (method.path == path) return "bidi_stream";
   }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "api/contract/free_memory.h"
+#include "api/contract/hexadecimal.h"
 
 namespace regent::server {
 namespace {
@@ -28,6 +29,9 @@ HttpConnection::Phase HttpConnection::Advance() {
         break;
       case Phase::kSending:
         more = SendSome();
+        break;
+      case Phase::kStreaming:
+        more = TakeStreamed();
         break;
       case Phase::kClosing:
         more = Drain();
@@ -83,20 +87,49 @@ bool HttpConnection::ParseReceived() {
   return false;
 }
 
+void HttpConnection::Attach(std::shared_ptr<HttpChannel> channel) {
+  request_.channel = channel;
+  channel_ = OwnedHttpChannel(std::move(channel));
+  if (has_hung_up_) channel_.Close();
+}
+
+void HttpConnection::OnHangUp() {
+  has_hung_up_ = true;
+  channel_.Close();
+}
+
 void HttpConnection::Answer(const HttpResponse& response) {
   CHECK(phase_ == Phase::kAnswering) << static_cast<int>(phase_);
   StartSending(response);
 }
 
 void HttpConnection::StartSending(const HttpResponse& response) {
+  is_streaming_ = response.is_streamed;
+  if (is_streaming_ && request_.is_1_0) request_.keep_alive = false;
   unsent_ = EncodeHttpResponse(response, request_);
   FreeMemory(request_.body);
   unsent_offset_ = 0;
   phase_ = Phase::kSending;
 }
 
+bool HttpConnection::TakeStreamed() {
+  if (has_hung_up_) phase_ = Phase::kClosed;
+  const HttpChannel::Output output = channel_->Take();
+  if (has_hung_up_ || (output.pieces.empty() && !output.is_last)) return false;
+  for (const std::string& piece : output.pieces) {
+    if (!request_.is_1_0) unsent_.append(Hexadecimal(piece.size())).append("\r\n");
+    unsent_.append(piece).append(request_.is_1_0 ? "" : "\r\n");
+  }
+  if (output.is_last && !request_.is_1_0) unsent_ += "0\r\n\r\n";
+  is_streaming_ = !output.is_last;
+  unsent_offset_ = 0;
+  phase_ = Phase::kSending;
+  return true;
+}
+
 bool HttpConnection::SendSome() {
-  const ByteStream::Moved sent = stream_.Write(std::string_view(unsent_).substr(unsent_offset_));
+  const ByteStream::Moved sent = unsent_.empty() ? ByteStream::Moved{.progress = Progress::kDone}
+                                                 : stream_.Write(std::string_view(unsent_).substr(unsent_offset_));
   if (sent.progress == Progress::kWait) return false;
   if (sent.progress != Progress::kDone) {
     phase_ = Phase::kClosed;
@@ -106,6 +139,10 @@ bool HttpConnection::SendSome() {
   stall_.OnSent(sent.bytes);
   if (unsent_offset_ < unsent_.size()) return true;
   FreeMemory(unsent_);
+  if (is_streaming_) {
+    phase_ = Phase::kStreaming;
+    return true;
+  }
   if (request_.keep_alive) {
     phase_ = Phase::kIdle;
     return true;

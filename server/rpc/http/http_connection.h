@@ -7,13 +7,17 @@
 //   receiving ──request complete──▶ answering ──Answer()──▶ sending ──all sent──▶ receiving (keep-alive)
 //       │ refused                                              └──close──▶ closing (until the peer has closed)
 //       └──────────────────────────────────────────────────────▶ sending, then closing
+//
+// A streamed response alternates between sending and streaming, in which it waits for the next pieces of its body.
 #pragma once
 
 #include <cstddef>
+#include <memory>
 #include <string>
 
 #include "server/net/byte_stream.h"
 #include "server/rpc/http/client_refusals.h"
+#include "server/rpc/http/http_channel.h"
 #include "server/rpc/http/http_receiver.h"
 #include "server/rpc/http/stall_watch.h"
 
@@ -21,7 +25,7 @@ namespace regent::server {
 
 class HttpConnection {
  public:
-  enum class Phase { kIdle, kReceiving, kAnswering, kSending, kClosing, kClosed };
+  enum class Phase { kIdle, kReceiving, kAnswering, kSending, kStreaming, kClosing, kClosed };
 
   // `refusals` must outlive the connection. `certificate_name`: see Call::certificate_name.
   HttpConnection(ByteStream stream, std::string certificate_name, const HttpLimits& limits, ClientRefusals& refusals)
@@ -34,6 +38,11 @@ class HttpConnection {
   Phase Advance();
 
   const HttpRequest& request() const { return request_; }
+
+  // Gives request() its channel. Call Advance when the channel has output.
+  void Attach(std::shared_ptr<HttpChannel> channel);
+  // The client has closed its side. As in Go's server, this cancels a call that is still running.
+  void OnHangUp();
 
   // Sets the response to request().
   // REQUIRES: phase kAnswering.
@@ -56,6 +65,7 @@ class HttpConnection {
   // Each function does the work of its phase. It returns false if there is nothing more to do until the next event.
   bool Receive();
   bool SendSome();
+  bool TakeStreamed();
   bool Drain();
   bool ParseReceived();
   void StartSending(const HttpResponse& response);
@@ -66,6 +76,9 @@ class HttpConnection {
   HttpReceiver receiver_;
   Phase phase_ = Phase::kIdle;
   HttpRequest request_;
+  OwnedHttpChannel channel_;
+  bool is_streaming_ = false;  // more of the body follows `unsent_`
+  bool has_hung_up_ = false;
   std::string unsent_;
   size_t unsent_offset_ = 0;
   StallWatch stall_;

@@ -295,7 +295,8 @@ std::string EncodeHttpResponse(const HttpResponse& response, const HttpRequest& 
     out += value;
     out += "\r\n";
   }
-  out += "Content-Length: " + std::to_string(response.body.size()) + "\r\n";
+  if (!response.is_streamed) out += "Content-Length: " + std::to_string(response.body.size()) + "\r\n";
+  if (response.is_streamed && !request.is_1_0) out += "Transfer-Encoding: chunked\r\n";
   if (!request.keep_alive) out += "Connection: close\r\n";
   if (request.keep_alive && request.is_1_0) out += "Connection: keep-alive\r\n";
   out += "\r\n";

@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -20,6 +21,8 @@ namespace regent::server {
 
 using HttpHeaders = std::vector<std::pair<std::string, std::string>>;
 
+class HttpChannel;
+
 struct HttpRequest {
   std::string method;
   std::string target;                                      // as received: path and query, without the host
@@ -27,10 +30,11 @@ struct HttpRequest {
   std::vector<std::pair<std::string, std::string>> query;  // decoded, in order; "?verbose" has an empty value
   HttpHeaders headers;                                     // names are in lower case
   std::string body;
-  bool keep_alive = true;        // keep the connection open after the response
-  bool is_1_0 = false;           // HTTP/1.0
-  bool is_secure = false;        // received over TLS
-  std::string certificate_name;  // see Call::certificate_name
+  bool keep_alive = true;                // keep the connection open after the response
+  bool is_1_0 = false;                   // HTTP/1.0
+  bool is_secure = false;                // received over TLS
+  std::string certificate_name;          // see Call::certificate_name
+  std::shared_ptr<HttpChannel> channel;  // set by the connection
 
   std::optional<std::string_view> Header(std::string_view lower_case_name) const;  // the first one with this name
   bool HasQuery(std::string_view name) const;
@@ -49,6 +53,7 @@ struct HttpResponse {
   int status = 200;
   HttpHeaders headers;  // without Content-Length and Connection, which the writer adds
   std::string body;
+  bool is_streamed = false;  // the body follows through the request's channel
 
   static HttpResponse Text(int status, std::string body);  // like Go's http.Error: plain text, nosniff, newline
   static HttpResponse Refusal(const HttpRefused& refused);
@@ -80,6 +85,7 @@ bool ParseHttpTarget(std::string_view target, HttpRequest& request);
 std::variant<HttpHead, HttpRefused> ParseHttpHead(std::string_view text, const HttpLimits& limits);
 
 // Encodes the response to `request`. The response to a HEAD request has the length of the body but not the body itself.
+// A streamed body follows in chunks, or with HTTP/1.0 until the connection closes.
 std::string EncodeHttpResponse(const HttpResponse& response, const HttpRequest& request);
 
 }  // namespace regent::server

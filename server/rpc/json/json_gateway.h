@@ -1,4 +1,4 @@
-// Serves the unary methods as JSON over HTTP/1.1, with the paths of etcd's gateway, such as POST /v3/kv/put. It
+// Serves the methods as JSON over HTTP, with the paths of etcd's gateway, such as POST /v3/kv/put. It
 // converts a request's JSON to a protobuf message, calls the same method as for gRPC, and converts the response to
 // JSON. For the format, see api/contract/message_json.h.
 //
@@ -7,8 +7,8 @@
 // Metadata from HTTP headers: Authorization becomes `authorization`; Grpc-Metadata-<name> becomes <name>; the standard
 // request headers (RFC 9110) and some others become `grpcgateway-<name>`.
 //
-// The limits and checks of the methods apply, as does the RPC engine's limit on the size of a message. Streams (watch,
-// keepalive, snapshot, observe) are not supported: 501.
+// The limits and checks of the methods apply, as does the RPC engine's limit on the size of a message. For streams, see
+// json_stream.h.
 //
 // Threads: Handle may be called from any thread. Conversions and methods run on `executor`, so that they do not block
 // the thread that reads the sockets. The response is delivered on the executor, too.

@@ -25,7 +25,7 @@ const (
 	nothing        effect = iota
 	besideKeys            // leases, alarms, members or the compacted revision
 	keys                  // the only effect with which etcd 3.4 saves its consistent index
-	authentication        // never taken over
+	authentication        // users_test.go takes it over
 )
 
 // The requests follow "grant 1, grant 2, put k1, put k1, put k2 2". One with "!" must fail.

@@ -19,7 +19,7 @@ func TestStatusTellsTheMembersState(t *testing.T) {
 	c, ctx := s.Client(t), server.Context(t)
 	put(t, c, "a", "1")
 	got := must(c.Status(ctx, s.Endpoint))(t)
-	equal(t, "version", got.Version, "3.7.3")
+	equal(t, "version", got.Version, "3.7.5")
 	equal(t, "storage version", got.StorageVersion, "3.7.0")
 	equal(t, "quota", got.DbSizeQuota, 4294967296)
 	equal(t, "leader", got.Leader, got.Header.MemberId)

@@ -87,7 +87,7 @@ func words() []row {
 		bare("--no-such", "flag provided but not defined: -no-such"),
 		bare("--no-such=1 --help", "flag provided but not defined: -no-such"),
 		bare("--help --no-such", "--unsafe-no-fsync"), bare("-h", "--listen-client-urls"), bare("-h=false", "--feature-gates"),
-		bare("--version", "etcd Version: 3.7.3"), bare("--version foo", `"foo" is not a valid flag`),
+		bare("--version", "etcd Version: 3.7.5"), bare("--version foo", `"foo" is not a valid flag`),
 		bare("--version=false --election-timeout=400", tooShort),
 		bare("foo", `"foo" is not a valid flag`), bare("--name a foo --no-such", `"foo" is not a valid flag`),
 		bare("-- x", `"x" is not a valid flag`), bare("-", `"-" is not a valid flag`),

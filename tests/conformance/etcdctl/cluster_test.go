@@ -173,7 +173,7 @@ func TestMembersAndEndpoints(t *testing.T) {
 		Status   answer
 	}](t, s, "endpoint", "status")
 	equal(t, "endpoint", status[0].Endpoint, s.Endpoint)
-	equal(t, "version", status[0].Status.Version, "3.7.3")
+	equal(t, "version", status[0].Status.Version, "3.7.5")
 	equal(t, "leader", status[0].Status.Leader, listed.Members[0].ID)
 	if status[0].Status.DbSize <= 0 || status[0].Status.RaftTerm == 0 {
 		t.Errorf("the status is %+v", status[0].Status)

@@ -137,7 +137,7 @@ func checks(t testing.TB, url string) string {
 func TestVersionIsOnTheClientPortOnly(t *testing.T) {
 	s := server.Shared(t)
 	got := get(t, s.Endpoint+"/version")
-	want := `{"etcdserver":"3.7.3","etcdcluster":"3.7.0","storage":"3.7.0"}`
+	want := `{"etcdserver":"3.7.5","etcdcluster":"3.7.0","storage":"3.7.0"}`
 	if server.IsRegent() {
 		want = strings.Replace(want, "}", `,"regent":"0.1.0"}`, 1)
 	}

@@ -52,12 +52,12 @@ func TestTheMetricsThatAlertsUseAreThere(t *testing.T) {
 	for name, base := range bases(s) {
 		t.Run(name, func(t *testing.T) {
 			samples := metrics(t, base)
-			if _, named := samples[`regent_build_info{version="0.1.0",etcd_version="3.7.3"}`]; named != server.IsRegent() {
+			if _, named := samples[`regent_build_info{version="0.1.0",etcd_version="3.7.5"}`]; named != server.IsRegent() {
 				t.Errorf("regent_build_info is there: %v", named)
 			}
 			for sample, want := range map[string]float64{
 				`etcd_server_has_leader`: 1, `etcd_server_is_leader`: 1, `etcd_server_is_learner`: 0,
-				`etcd_server_version{server_version="3.7.3"}`:                 1,
+				`etcd_server_version{server_version="3.7.5"}`:                 1,
 				`etcd_cluster_version{cluster_version="3.7"}`:                 1,
 				`etcd_server_quota_backend_bytes`:                             2147483648,
 				`etcd_server_proposals_pending`:                               0,

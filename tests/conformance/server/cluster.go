@@ -91,6 +91,9 @@ func Join(t testing.TB, s *Server) *Server {
 // IsCluster reports whether another member can take over.
 func (d *Datastore) IsCluster() bool { return len(d.members) > 1 }
 
+// Members returns all members.
+func (d *Datastore) Members() []*Server { return d.members }
+
 // Any returns a member that serves requests.
 func (d *Datastore) Any() *Server { return d.members[0] }
 

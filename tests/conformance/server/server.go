@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"regent/tests/conformance/certificates"
@@ -240,7 +241,7 @@ func (s *Server) awaitReady() error {
 		attempt, done := context.WithTimeout(ctx, 5*time.Second)
 		_, err := client.Get(attempt, "health")
 		done()
-		if err == nil {
+		if err == nil || errors.Is(err, rpctypes.ErrUserEmpty) {
 			return nil
 		}
 		if ctx.Err() != nil {

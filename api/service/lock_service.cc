@@ -1,0 +1,327 @@
+#include "api/service/lock_service.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "api/contract/errors.h"
+#include "api/contract/hexadecimal.h"
+#include "api/contract/wire.h"
+#include "api/service/key_session.h"
+
+namespace regent::api {
+namespace {
+
+// LockRequest, CampaignRequest, UnlockRequest (with the key as the name) and LeaderRequest.
+struct NamedRequest {
+  std::string name;
+  LeaseId lease;
+  std::string value;
+};
+
+std::optional<NamedRequest> DecodeNamed(std::string_view bytes) {
+  NamedRequest request;
+  WireReader reader(bytes);
+  while (const std::optional<WireField> field = reader.Next()) {
+    if (field->tag == BytesTag(1)) request.name = field->bytes;
+    if (field->tag == VarintTag(2)) request.lease = {field->int64()};
+    if (field->tag == BytesTag(3)) request.value = field->bytes;
+  }
+  return reader.malformed() ? std::nullopt : std::optional(std::move(request));
+}
+
+// ProclaimRequest and ResignRequest.
+struct LeadersRequest {
+  bool has_leader = false;
+  std::string key;
+  Revision created;
+  LeaseId lease;
+  std::string value;
+};
+
+std::optional<LeadersRequest> DecodeLeaders(std::string_view bytes) {
+  LeadersRequest request;
+  WireReader reader(bytes);
+  while (const std::optional<WireField> field = reader.Next()) {
+    if (field->tag == BytesTag(2)) request.value = field->bytes;
+    if (field->tag != BytesTag(1)) continue;
+    request.has_leader = true;
+    WireReader leader(field->bytes);
+    while (const std::optional<WireField> part = leader.Next()) {
+      if (part->tag == BytesTag(2)) request.key = part->bytes;
+      if (part->tag == VarintTag(3)) request.created = {part->int64()};
+      if (part->tag == VarintTag(4)) request.lease = {part->int64()};
+    }
+    if (leader.malformed()) return std::nullopt;
+  }
+  return reader.malformed() ? std::nullopt : std::optional(std::move(request));
+}
+
+std::string LeaseText(LeaseId lease) {
+  const auto bits = static_cast<uint64_t>(lease.value);
+  return lease.value < 0 ? "-" + Hexadecimal(0 - bits) : Hexadecimal(bits);
+}
+
+std::string AsField(int number, std::string_view bytes) {
+  std::string field;
+  AppendMessage(field, number, bytes);
+  return field;
+}
+
+// Puts its key and waits until the key is the oldest.
+class Contender : public KeySession {
+ public:
+  using KeySession::KeySession;
+
+ protected:
+  // The key is the oldest since `revision`. `entered`: the revision of the first transaction.
+  virtual void OnWon(Revision entered, Revision revision) = 0;
+  virtual absl::Status LostKeyError() const = 0;
+  virtual bool HasValue() const = 0;
+
+  const NamedRequest& request() const { return request_; }
+  const std::string& key() const { return key_; }
+  Revision created() const { return created_; }
+
+ private:
+  bool Begin(std::string_view bytes) override {
+    std::optional<NamedRequest> decoded = DecodeNamed(bytes);
+    if (!decoded.has_value()) return false;
+    request_ = *std::move(decoded);
+    if (!HasValue()) request_.value.clear();
+    WithLease(request_.lease, [this](LeaseId lease) { Enter(lease); });
+    return true;
+  }
+
+  PutRequest OwnPut() const { return {.key = key_, .value = request_.value, .lease = request_.lease}; }
+
+  void Enter(LeaseId lease) {
+    request_.lease = lease;
+    key_ = request_.name + '/' + LeaseText(lease);
+    TxnRequest txn = IfCreatedAt(key_, {}, OwnPut());
+    txn.failure.emplace_back(RangeRequest{.key = key_});
+    if (!HasValue()) {  // a free lock takes a single round trip
+      txn.success.emplace_back(HolderOf(request_.name));
+      txn.failure.emplace_back(HolderOf(request_.name));
+    }
+    Write(std::move(txn), [this](const WriteResult& result) { OnEntered(std::get<TxnResult>(result)); });
+  }
+
+  void OnEntered(const TxnResult& result) {
+    const auto key_in = [&](size_t index) {
+      return FirstKeyOf(std::get<RangeResult>(result.responses[index])).value_or(SessionKey());
+    };
+    entered_ = result.revision;
+    created_ = result.succeeded ? result.revision : key_in(0).create_revision;
+    must_withdraw_ = result.succeeded;
+    if (!HasValue() && key_in(1).create_revision == created_) return OnWon(entered_, entered_);
+    if (!HasValue() || result.succeeded || key_in(0).value == request_.value) return AwaitTurn();
+    Write(IfCreatedAt(key_, created_, OwnPut()), [this](const WriteResult&) { AwaitTurn(); });
+  }
+
+  void AwaitTurn() {
+    RangeRequest before = HolderOf(request_.name);
+    before.sort_order = SortOrder::kDescend;
+    before.keys_only = true;
+    before.max_create_revision = {created_.value - 1};
+    Read(std::move(before), [this](const RangeResult& result) {
+      const std::optional<SessionKey> other = FirstKeyOf(result);
+      if (!other.has_value()) return ConfirmKey();
+      must_withdraw_ = true;
+      Watch(other->key, "", {result.revision.value + 1});
+    });
+  }
+
+  void OnChanges(Revision /*revision*/, const std::vector<Change>& changes) override {
+    const auto is_put = [](const Change& change) { return change.type == EventType::kPut; };
+    if (!changes.empty() && std::all_of(changes.begin(), changes.end(), is_put)) return;
+    EndWatch();
+    AwaitTurn();
+  }
+
+  // The lease may have expired during the wait, and a later contender may have won.
+  void ConfirmKey() {
+    Read({.key = key_, .keys_only = true}, [this](const RangeResult& result) {
+      if (FirstKeyOf(result).value_or(SessionKey()).create_revision == created_)
+        return OnWon(entered_, result.revision);
+      must_withdraw_ = false;
+      Refuse(LostKeyError());
+    });
+  }
+
+  // The token may have expired since the key was put, so only the user's name counts. If this fails, the lease remains.
+  void OnGivenUp() override {
+    if (!std::exchange(must_withdraw_, false)) return;
+    Identity owner = caller();
+    if (owner.revision != 0) owner.revision = context().backend().auth()->revision;
+    context().backend().ProposeAs(std::move(owner), IfCreatedAt(key_, created_, DeleteRangeRequest{.key = key_}),
+                                  MonotonicTime::max(), [](const absl::StatusOr<WriteResult>&) {});
+  }
+
+  NamedRequest request_;
+  std::string key_;
+  Revision entered_;
+  Revision created_;
+  bool must_withdraw_ = false;  // false for a key with which the lease already held the lock
+};
+
+class LockCall final : public Contender {
+ public:
+  using Contender::Contender;
+
+ private:
+  void OnWon(Revision /*entered*/, Revision revision) override { Reply(revision, AsField(2, key())); }
+  absl::Status LostKeyError() const override { return ErrLockSessionExpired(); }
+  bool HasValue() const override { return false; }
+};
+
+class CampaignCall final : public Contender {
+ public:
+  using Contender::Contender;
+
+ private:
+  void OnWon(Revision entered, Revision /*revision*/) override {
+    std::string leader;
+    AppendBytes(leader, 1, request().name);
+    AppendBytes(leader, 2, key());
+    AppendInt64(leader, 3, created().value);
+    AppendInt64(leader, 4, request().lease.value);
+    Reply(entered, AsField(2, leader));
+  }
+  absl::Status LostKeyError() const override { return ErrElectionNotLeader(); }
+  bool HasValue() const override { return true; }
+};
+
+class UnlockCall final : public KeySession {
+ public:
+  using KeySession::KeySession;
+
+ private:
+  bool Begin(std::string_view bytes) override {
+    const std::optional<NamedRequest> request = DecodeNamed(bytes);
+    if (!request.has_value()) return false;
+    Write(DeleteRangeRequest{.key = request->name},
+          [this](const WriteResult& result) { Reply(std::get<DeleteRangeResult>(result).revision); });
+    return true;
+  }
+};
+
+class ProclaimCall final : public KeySession {
+ public:
+  using KeySession::KeySession;
+
+ private:
+  bool Begin(std::string_view bytes) override {
+    std::optional<LeadersRequest> decoded = DecodeLeaders(bytes);
+    if (!decoded.has_value()) return false;
+    if (!decoded->has_leader) return Refuse(ErrLeaderKeyMissing()), true;
+    WithLease(decoded->lease, [this, request = *decoded](LeaseId lease) {
+      const PutRequest put{.key = request.key, .value = request.value, .lease = lease};
+      Write(IfCreatedAt(request.key, request.created, put), [this](const WriteResult& result) {
+        const auto& txn = std::get<TxnResult>(result);
+        txn.succeeded ? Reply(txn.revision) : Refuse(ErrElectionNotLeader());
+      });
+    });
+    return true;
+  }
+};
+
+class ResignCall final : public KeySession {
+ public:
+  using KeySession::KeySession;
+
+ private:
+  bool Begin(std::string_view bytes) override {
+    const std::optional<LeadersRequest> request = DecodeLeaders(bytes);
+    if (!request.has_value()) return false;
+    if (!request->has_leader) return Refuse(ErrLeaderKeyMissing()), true;
+    Write(IfCreatedAt(request->key, request->created, DeleteRangeRequest{.key = request->key}),
+          [this](const WriteResult& result) { Reply(std::get<TxnResult>(result).revision); });
+    return true;
+  }
+};
+
+class LeaderCall final : public KeySession {
+ public:
+  using KeySession::KeySession;
+
+ private:
+  bool Begin(std::string_view bytes) override {
+    const std::optional<NamedRequest> request = DecodeNamed(bytes);
+    if (!request.has_value()) return false;
+    Read(HolderOf(request->name), [this](const RangeResult& result) {
+      const std::optional<SessionKey> leader = FirstKeyOf(result);
+      leader.has_value() ? Reply(result.revision, AsField(2, leader->encoded)) : Refuse(ErrElectionNoLeader());
+    });
+    return true;
+  }
+};
+
+// Sends the leader's key, every later value of it, and then the next leader's key.
+class ObserveCall final : public KeySession {
+ public:
+  using KeySession::KeySession;
+
+ private:
+  bool Begin(std::string_view bytes) override {
+    const std::optional<NamedRequest> request = DecodeNamed(bytes);
+    if (!request.has_value()) return false;
+    holder_ = HolderOf(request->name);
+    BindToLeader();
+    FindLeader();
+    return true;
+  }
+
+  void FindLeader() {
+    EndWatch();
+    Read(holder_, [this](const RangeResult& result) {
+      const std::optional<SessionKey> leader = FirstKeyOf(result);
+      has_leader_ = false;
+      if (leader.has_value()) return Follow(*leader, result.revision);
+      Watch(holder_.key, holder_.range_end, {result.revision.value + 1});
+    });
+  }
+
+  void Follow(const SessionKey& leader, Revision revision) {
+    has_leader_ = true;
+    Send(revision, AsField(2, leader.encoded));
+    Watch(leader.key, "", {revision.value + 1});
+  }
+
+  void OnChanges(Revision revision, const std::vector<Change>& changes) override {
+    if (changes.empty()) return FindLeader();
+    for (const Change& change : changes) {
+      if (change.type == EventType::kDelete) return FindLeader();
+      if (!has_leader_) return Follow(change.key, change.key.mod_revision);
+      Send(revision, AsField(2, change.key.encoded));
+    }
+  }
+
+  // etcd ends the stream without an error if the caller may not read the keys.
+  void Refuse(const absl::Status& status) override {
+    const bool is_denied = status == ErrPermissionDenied() || status == ErrUserEmpty() ||
+                           status == ErrInvalidAuthToken() || status == ErrAuthOldRevision();
+    End(is_denied ? absl::OkStatus() : status);
+  }
+
+  RangeRequest holder_;
+  bool has_leader_ = false;
+};
+
+}  // namespace
+
+std::vector<Method> LockMethods(ServiceContext& context) {
+  return {
+      SessionMethod<LockCall>(context, "/v3lockpb.Lock/Lock"),
+      SessionMethod<UnlockCall>(context, "/v3lockpb.Lock/Unlock"),
+      SessionMethod<CampaignCall>(context, "/v3electionpb.Election/Campaign"),
+      SessionMethod<ProclaimCall>(context, "/v3electionpb.Election/Proclaim"),
+      SessionMethod<LeaderCall>(context, "/v3electionpb.Election/Leader"),
+      SessionMethod<ObserveCall>(context, "/v3electionpb.Election/Observe"),
+      SessionMethod<ResignCall>(context, "/v3electionpb.Election/Resign"),
+  };
+}
+
+}  // namespace regent::api

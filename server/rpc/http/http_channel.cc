@@ -1,0 +1,69 @@
+#include "server/rpc/http/http_channel.h"
+
+namespace regent::server {
+
+void HttpChannel::Listen(std::function<void()> on_change) {
+  {
+    const MutexLock lock(mutex_);
+    if (!is_closed_) return on_change_.swap(on_change);
+  }
+  on_change();
+}
+
+void HttpChannel::Write(std::string piece) {
+  {
+    const MutexLock lock(mutex_);
+    if (is_closed_) return;
+    unsent_.Set(unsent_.bytes() + piece.size());
+    output_.pieces.push_back(std::move(piece));
+    if (output_.pieces.size() > 1) return;
+  }
+  on_output_();
+}
+
+void HttpChannel::End() {
+  std::function<void()> released;
+  {
+    const MutexLock lock(mutex_);
+    output_.is_last = true;
+    released.swap(on_change_);
+  }
+  on_output_();
+}
+
+size_t HttpChannel::unsent_bytes() const {
+  const MutexLock lock(mutex_);
+  return unsent_.bytes();
+}
+
+bool HttpChannel::is_closed() const {
+  const MutexLock lock(mutex_);
+  return is_closed_;
+}
+
+HttpChannel::Output HttpChannel::Take() {
+  Output taken;
+  std::function<void()> on_change;
+  {
+    const MutexLock lock(mutex_);
+    taken = {.pieces = std::exchange(output_.pieces, {}), .is_last = output_.is_last};
+    unsent_.Set(0);
+    if (!taken.pieces.empty()) on_change = on_change_;
+  }
+  if (on_change != nullptr) on_change();
+  return taken;
+}
+
+void HttpChannel::Close() {
+  std::function<void()> on_change;
+  {
+    const MutexLock lock(mutex_);
+    is_closed_ = true;
+    output_.pieces.clear();
+    unsent_.Set(0);
+    on_change.swap(on_change_);
+  }
+  if (on_change != nullptr) on_change();
+}
+
+}  // namespace regent::server

@@ -1,0 +1,179 @@
+#include "server/rpc/json/json_stream.h"
+
+#include <atomic>
+#include <chrono>
+#include <string>
+#include <utility>
+
+#include "api/contract/errors.h"
+#include "api/contract/free_memory.h"
+#include "api/service/serial.h"
+#include "server/rpc/http/http_channel.h"
+
+namespace regent::server {
+namespace {
+
+constexpr size_t kUnsentForRequestsMax = 256 << 10;  // above it, further requests wait
+constexpr int kRequestsPerTurn = 64;
+constexpr int kTasksPerTurn = 8;
+constexpr std::chrono::milliseconds kMemoryReview{100};
+
+// Except for the atomics, the fields belong to the tasks of `serial_`.
+class JsonStream final : public JsonCall, public std::enable_shared_from_this<JsonStream> {
+ public:
+  JsonStream(JsonStreamEnvironment environment, HttpRequest request, HttpDone done)
+      : JsonCall(request.headers),
+        environment_(std::move(environment)),
+        channel_(std::move(request.channel)),
+        body_(std::move(request.body)),
+        unread_(body_),
+        body_memory_(environment_.memory, body_.size()),
+        done_(std::move(done)) {}
+
+  void Start() {
+    Post([this] {
+      counters().Started();
+      handler_ = environment_.endpoint.method->method.stream(shared_from_this());
+      channel_->Listen([self = shared_from_this()] { self->Post([&stream = *self] { stream.OnChannel(); }); });
+      FeedRequests();
+    });
+  }
+
+  void Send(api::WireMessage message) override {
+    const size_t bytes = api::SizeBytes(message);
+    converting_bytes_.fetch_add(bytes);
+    Post([this, bytes, message = std::move(message),
+          share = ResponseMemory::Share(environment_.memory, JsonMemoryBytes(bytes))] {
+      Convert(message);
+      converting_bytes_.fetch_sub(bytes);
+      // The connection may have taken the message already, at a time when it still counted here.
+      if (channel_->unsent_bytes() == 0) OnChannel();
+    });
+  }
+
+  void Finish(absl::Status status) override {
+    Post([this, status = std::move(status)] { End(status); });
+  }
+
+  size_t unsent_bytes() const override { return converting_bytes_.load() + channel_->unsent_bytes(); }
+
+  bool MustWait(Bulk bulk) override {
+    const ResponseMemory& memory = environment_.memory;
+    if (memory.pressure() < ResponseMemory::Pressure::kHigh) return false;
+    if (unsent_bytes() > 0) return true;
+    if (!(bulk == Bulk::kEvents ? memory.stops_watches() : memory.is_scarce())) return false;
+    if (waits_for_memory_.exchange(true)) return true;
+    environment_.executor.PostAfter(kMemoryReview, [self = shared_from_this()] {
+      self->waits_for_memory_.store(false);
+      self->Post([&stream = *self] { stream.OnChannel(); });
+    });
+    return true;
+  }
+
+ private:
+  RpcCounters& counters() const { return environment_.endpoint.method->counters; }
+
+  void Post(api::Serial::Task task) {
+    if (serial_.Add(std::move(task))) TakeTurn();
+  }
+
+  // A busy stream shares the executor with other calls.
+  void TakeTurn() {
+    environment_.executor.Post([self = shared_from_this()] {
+      if (!self->serial_.DrainSome(kTasksPerTurn)) self->TakeTurn();
+    });
+  }
+
+  void OnChannel() {
+    if (handler_ == nullptr) return;
+    if (channel_->is_closed()) return End(api::ErrCallCanceled());
+    handler_->OnSent();
+    FeedRequests();
+  }
+
+  void FeedRequests() {
+    for (int i = 0; handler_ != nullptr && !is_half_closed_ && unsent_bytes() <= kUnsentForRequestsMax; ++i) {
+      if (i == kRequestsPerTurn) {
+        return environment_.executor.Post(
+            [self = shared_from_this()] { self->Post([&stream = *self] { stream.FeedRequests(); }); });
+      }
+      FeedRequest();
+    }
+  }
+
+  void FeedRequest() {
+    const bool has_many = environment_.endpoint.has_many_requests;
+    absl::StatusOr<std::optional<std::string>> taken =
+        TakeJsonRequest(environment_.json, environment_.endpoint, unread_);
+    if (!taken.ok()) return End(taken.status());
+    const bool has_message = taken->has_value();
+    if (has_message || !has_many) {
+      const std::string message = std::move(*taken).value_or("");
+      if (const absl::Status fits = CheckMessageSize(message.size(), environment_.message_bytes_max); !fits.ok())
+        return End(fits);
+      counters().Received(message.size());
+      handler_->OnMessage(message);
+    }
+    if (has_message && has_many) return;
+    is_half_closed_ = true;
+    unread_ = {};
+    FreeMemory(body_);
+    body_memory_.Set(0);
+    handler_->OnHalfClose();
+  }
+
+  void Convert(const api::WireMessage& message) {
+    if (handler_ == nullptr) return;
+    std::string bytes;
+    for (const api::SharedBytes& piece : message) bytes += *piece;
+    counters().Sent(bytes.size());
+    absl::StatusOr<std::string> json = environment_.json.Print(*environment_.endpoint.response, bytes);
+    if (!json.ok()) return End(json.status());
+    if (!environment_.endpoint.has_many_responses) {
+      only_response_ = *std::move(json);
+      return;
+    }
+    if (done_ != nullptr) {
+      HttpResponse head = JsonResponse(200, "");
+      head.is_streamed = true;
+      std::exchange(done_, nullptr)(std::move(head));
+    }
+    channel_->Write("{\"result\":" + *json + "}\n");
+  }
+
+  void End(const absl::Status& status) {
+    if (handler_ == nullptr) return;
+    std::exchange(handler_, nullptr)->OnDone();
+    counters().Handled(status.code(), {});
+    HttpResponse last = status.ok() ? JsonResponse(200, std::move(only_response_)) : ErrorResponse(status);
+    if (!status.ok() && environment_.endpoint.has_many_responses) last.body = "{\"error\":" + last.body + "}\n";
+    if (done_ != nullptr) {
+      std::exchange(done_, nullptr)(std::move(last));
+    } else if (!status.ok()) {
+      channel_->Write(std::move(last.body));
+    }
+    channel_->End();
+  }
+
+  const JsonStreamEnvironment environment_;
+  const std::shared_ptr<HttpChannel> channel_;
+  api::Serial serial_;
+  std::atomic<size_t> converting_bytes_{0};
+  std::atomic<bool> waits_for_memory_{false};
+
+  std::string body_;
+  std::string_view unread_;  // of body_
+  ResponseMemory::Share body_memory_;
+  bool is_half_closed_ = false;
+  HttpDone done_;                                // null: the head of the response is sent
+  std::unique_ptr<api::StreamHandler> handler_;  // null: the call has ended
+  std::string only_response_;
+};
+
+}  // namespace
+
+void ServeJsonStream(JsonStreamEnvironment environment, HttpRequest request, HttpDone done) {
+  std::make_shared<JsonStream>(std::move(environment), std::move(request), std::move(done))->Start();
+}
+
+}  // namespace regent::server
