@@ -180,6 +180,7 @@ H2Connection::Stream* H2Connection::Start(const char* path, OnMessage on_message
   stream->on_message = std::move(on_message);
   stream->on_end = std::move(on_end);
 
+  static const char* const token = std::getenv("BENCH_TOKEN");  // for a server with authentication
   const nghttp2_nv fields[] = {Field(":method", "POST"),
                                Field(":scheme", tls_ == nullptr ? "http" : "https"),
                                Field(":path", path),
@@ -187,11 +188,14 @@ H2Connection::Stream* H2Connection::Start(const char* path, OnMessage on_message
                                Field("content-type", "application/grpc"),
                                Field("te", "trailers"),
                                Field("user-agent", "regent-bench-loader"),
-                               Field("client-api-version", "3.7")};
+                               Field("client-api-version", "3.7"),
+                               Field("token", token == nullptr ? "" : token)};
   nghttp2_data_provider body{};
   body.source.ptr = stream;
   body.read_callback = ReadRequest;
-  stream->id = broken_ ? -1 : nghttp2_submit_request(session_, nullptr, fields, std::size(fields), &body, stream);
+  stream->id = broken_ ? -1
+                       : nghttp2_submit_request(session_, nullptr, fields,
+                                                std::size(fields) - (token == nullptr ? 1 : 0), &body, stream);
   if (stream->id >= 0) return stream;
   std::exchange(stream->on_end, nullptr)(Reply{-1, "the connection is broken", {}});
   free_.push_back(stream);
