@@ -379,6 +379,21 @@ absl::Status Decode(std::string_view bytes, DowngradeRequest& out) {
   return read;
 }
 
+absl::Status Decode(std::string_view bytes, NamedRequest& out) {
+  return ReadFields(bytes, To(1, out.name), To(2, out.lease), To(3, out.value));
+}
+
+absl::Status Decode(std::string_view bytes, LeadersRequest& out) {
+  WireReader reader(bytes);
+  while (const std::optional<WireField> field = reader.Next()) {
+    To(2, out.value).Take(*field);
+    if (field->tag != BytesTag(1)) continue;
+    out.has_leader = true;
+    REGENT_RETURN_IF_ERROR(ReadFields(field->bytes, To(2, out.key), To(3, out.created), To(4, out.lease)));
+  }
+  return EndOf(reader);
+}
+
 absl::Status Decode(std::string_view bytes, HealthCheckRequest& out) {
   std::vector<std::string> services;
   const absl::Status read = ReadTexts(bytes, 1, services, [](const WireField&) {});

@@ -9,7 +9,6 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -54,6 +53,22 @@ struct DowngradeRequest {
   std::string version;
 };
 
+// LockRequest, CampaignRequest, UnlockRequest (with the key as the name) and LeaderRequest.
+struct NamedRequest {
+  std::string name;
+  LeaseId lease;
+  std::string value;
+};
+
+// ProclaimRequest and ResignRequest.
+struct LeadersRequest {
+  bool has_leader = false;
+  std::string key;
+  Revision created;
+  LeaseId lease;
+  std::string value;
+};
+
 // For messages without fields: Status, Defragment, Hash, LeaseLeases, health.List and others.
 struct EmptyRequest {};
 
@@ -83,6 +98,8 @@ absl::Status Decode(std::string_view bytes, MemberPromoteRequest& out);
 absl::Status Decode(std::string_view bytes, HashKvRequest& out);
 absl::Status Decode(std::string_view bytes, MoveLeaderRequest& out);
 absl::Status Decode(std::string_view bytes, DowngradeRequest& out);
+absl::Status Decode(std::string_view bytes, NamedRequest& out);
+absl::Status Decode(std::string_view bytes, LeadersRequest& out);
 absl::Status Decode(std::string_view bytes, HealthCheckRequest& out);
 absl::Status Decode(std::string_view bytes, EmptyRequest& out);
 

@@ -99,7 +99,7 @@ void KeySession::OnMessage(std::string_view message) {
   serial_.Run([this, request = std::string(message)] {
     if (std::exchange(has_request_, true)) return;
     if (const absl::Status admitted = context_.Admit(*call_); !admitted.ok()) return End(admitted);
-    if (!Begin(request)) End(ErrMalformedRequest());
+    Begin(request);
   });
 }
 

@@ -51,8 +51,8 @@ class KeySession : public std::enable_shared_from_this<KeySession> {
     SessionKey key;
   };
 
-  // Starts the call. Returns false if the request is malformed.
-  virtual bool Begin(std::string_view request) = 0;
+  // Starts the call with the client's message.
+  virtual void Begin(std::string_view request) = 0;
   // The call has failed, or its client has gone, and no step is in progress.
   virtual void OnGivenUp() {}
   // Changes of the watched keys, up to `revision`. If `changes` is empty, a compaction has ended the watch.

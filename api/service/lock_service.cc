@@ -14,51 +14,6 @@
 namespace regent::api {
 namespace {
 
-// LockRequest, CampaignRequest, UnlockRequest (with the key as the name) and LeaderRequest.
-struct NamedRequest {
-  std::string name;
-  LeaseId lease;
-  std::string value;
-};
-
-std::optional<NamedRequest> DecodeNamed(std::string_view bytes) {
-  NamedRequest request;
-  WireReader reader(bytes);
-  while (const std::optional<WireField> field = reader.Next()) {
-    if (field->tag == BytesTag(1)) request.name = field->bytes;
-    if (field->tag == VarintTag(2)) request.lease = {field->int64()};
-    if (field->tag == BytesTag(3)) request.value = field->bytes;
-  }
-  return reader.malformed() ? std::nullopt : std::optional(std::move(request));
-}
-
-// ProclaimRequest and ResignRequest.
-struct LeadersRequest {
-  bool has_leader = false;
-  std::string key;
-  Revision created;
-  LeaseId lease;
-  std::string value;
-};
-
-std::optional<LeadersRequest> DecodeLeaders(std::string_view bytes) {
-  LeadersRequest request;
-  WireReader reader(bytes);
-  while (const std::optional<WireField> field = reader.Next()) {
-    if (field->tag == BytesTag(2)) request.value = field->bytes;
-    if (field->tag != BytesTag(1)) continue;
-    request.has_leader = true;
-    WireReader leader(field->bytes);
-    while (const std::optional<WireField> part = leader.Next()) {
-      if (part->tag == BytesTag(2)) request.key = part->bytes;
-      if (part->tag == VarintTag(3)) request.created = {part->int64()};
-      if (part->tag == VarintTag(4)) request.lease = {part->int64()};
-    }
-    if (leader.malformed()) return std::nullopt;
-  }
-  return reader.malformed() ? std::nullopt : std::optional(std::move(request));
-}
-
 std::string LeaseText(LeaseId lease) {
   const auto bits = static_cast<uint64_t>(lease.value);
   return lease.value < 0 ? "-" + Hexadecimal(0 - bits) : Hexadecimal(bits);
@@ -70,10 +25,26 @@ std::string AsField(int number, std::string_view bytes) {
   return field;
 }
 
-// Puts its key and waits until the key is the oldest.
-class Contender : public KeySession {
+// A call that begins with a `Request`.
+template <typename Request>
+class SessionOf : public KeySession {
  public:
   using KeySession::KeySession;
+
+ private:
+  virtual void Start(const Request& request) = 0;
+
+  void Begin(std::string_view bytes) final {
+    Request request;
+    const absl::Status decoded = Decode(bytes, request);
+    decoded.ok() ? Start(request) : End(decoded);
+  }
+};
+
+// Puts its key and waits until the key is the oldest.
+class Contender : public SessionOf<NamedRequest> {
+ public:
+  using SessionOf::SessionOf;
 
  protected:
   // The key is the oldest since `revision`. `entered`: the revision of the first transaction.
@@ -86,13 +57,10 @@ class Contender : public KeySession {
   Revision created() const { return created_; }
 
  private:
-  bool Begin(std::string_view bytes) override {
-    std::optional<NamedRequest> decoded = DecodeNamed(bytes);
-    if (!decoded.has_value()) return false;
-    request_ = *std::move(decoded);
+  void Start(const NamedRequest& received) override {
+    request_ = received;
     if (!HasValue()) request_.value.clear();
     WithLease(request_.lease, [this](LeaseId lease) { Enter(lease); });
-    return true;
   }
 
   PutRequest OwnPut() const { return {.key = key_, .value = request_.value, .lease = request_.lease}; }
@@ -194,84 +162,69 @@ class CampaignCall final : public Contender {
   bool HasValue() const override { return true; }
 };
 
-class UnlockCall final : public KeySession {
+class UnlockCall final : public SessionOf<NamedRequest> {
  public:
-  using KeySession::KeySession;
+  using SessionOf::SessionOf;
 
  private:
-  bool Begin(std::string_view bytes) override {
-    const std::optional<NamedRequest> request = DecodeNamed(bytes);
-    if (!request.has_value()) return false;
-    Write(DeleteRangeRequest{.key = request->name},
+  void Start(const NamedRequest& request) override {
+    Write(DeleteRangeRequest{.key = request.name},
           [this](const WriteResult& result) { Reply(std::get<DeleteRangeResult>(result).revision); });
-    return true;
   }
 };
 
-class ProclaimCall final : public KeySession {
+class ProclaimCall final : public SessionOf<LeadersRequest> {
  public:
-  using KeySession::KeySession;
+  using SessionOf::SessionOf;
 
  private:
-  bool Begin(std::string_view bytes) override {
-    std::optional<LeadersRequest> decoded = DecodeLeaders(bytes);
-    if (!decoded.has_value()) return false;
-    if (!decoded->has_leader) return Refuse(ErrLeaderKeyMissing()), true;
-    WithLease(decoded->lease, [this, request = *decoded](LeaseId lease) {
+  void Start(const LeadersRequest& request) override {
+    if (!request.has_leader) return Refuse(ErrLeaderKeyMissing());
+    WithLease(request.lease, [this, request](LeaseId lease) {
       const PutRequest put{.key = request.key, .value = request.value, .lease = lease};
       Write(IfCreatedAt(request.key, request.created, put), [this](const WriteResult& result) {
         const auto& txn = std::get<TxnResult>(result);
         txn.succeeded ? Reply(txn.revision) : Refuse(ErrElectionNotLeader());
       });
     });
-    return true;
   }
 };
 
-class ResignCall final : public KeySession {
+class ResignCall final : public SessionOf<LeadersRequest> {
  public:
-  using KeySession::KeySession;
+  using SessionOf::SessionOf;
 
  private:
-  bool Begin(std::string_view bytes) override {
-    const std::optional<LeadersRequest> request = DecodeLeaders(bytes);
-    if (!request.has_value()) return false;
-    if (!request->has_leader) return Refuse(ErrLeaderKeyMissing()), true;
-    Write(IfCreatedAt(request->key, request->created, DeleteRangeRequest{.key = request->key}),
+  void Start(const LeadersRequest& request) override {
+    if (!request.has_leader) return Refuse(ErrLeaderKeyMissing());
+    Write(IfCreatedAt(request.key, request.created, DeleteRangeRequest{.key = request.key}),
           [this](const WriteResult& result) { Reply(std::get<TxnResult>(result).revision); });
-    return true;
   }
 };
 
-class LeaderCall final : public KeySession {
+class LeaderCall final : public SessionOf<NamedRequest> {
  public:
-  using KeySession::KeySession;
+  using SessionOf::SessionOf;
 
  private:
-  bool Begin(std::string_view bytes) override {
-    const std::optional<NamedRequest> request = DecodeNamed(bytes);
-    if (!request.has_value()) return false;
-    Read(HolderOf(request->name), [this](const RangeResult& result) {
+  void Start(const NamedRequest& request) override {
+    Read(HolderOf(request.name), [this](const RangeResult& result) {
       const std::optional<SessionKey> leader = FirstKeyOf(result);
       leader.has_value() ? Reply(result.revision, AsField(2, leader->encoded)) : Refuse(ErrElectionNoLeader());
     });
-    return true;
   }
 };
 
 // Sends the leader's key, every later value of it, and then the next leader's key.
-class ObserveCall final : public KeySession {
+class ObserveCall final : public SessionOf<NamedRequest> {
  public:
-  using KeySession::KeySession;
+  using SessionOf::SessionOf;
 
  private:
-  bool Begin(std::string_view bytes) override {
-    const std::optional<NamedRequest> request = DecodeNamed(bytes);
-    if (!request.has_value()) return false;
-    holder_ = HolderOf(request->name);
+  void Start(const NamedRequest& request) override {
+    holder_ = HolderOf(request.name);
     BindToLeader();
     FindLeader();
-    return true;
   }
 
   void FindLeader() {
