@@ -10,6 +10,7 @@
 #include "glog/logging.h"
 #include "server/auth/passwords.h"
 #include "server/runtime/json_log.h"
+#include "server/runtime/secrets.h"
 
 namespace regent::server {
 
@@ -79,7 +80,7 @@ void Logins::IssueSimpleToken(const api::Identity& caller, MonotonicTime deadlin
   if (!secret.ok()) return done(secret.status());
   api::AuthRequest login{.kind = api::AuthRequest::Kind::kLogin,
                          .user = caller.user,
-                         .hash = SimpleTokens::HashOf(*secret),
+                         .hash = HashSecret(*secret),
                          .revision = caller.revision};
   environment_.backend.Propose(
       std::move(login), deadline,

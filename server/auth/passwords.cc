@@ -1,12 +1,12 @@
 #include "server/auth/passwords.h"
 
 #include <crypt.h>
-#include <openssl/crypto.h>
 
 #include <array>
 #include <memory>
 
 #include "api/contract/limits.h"
+#include "server/runtime/secrets.h"
 
 namespace regent::server {
 namespace {
@@ -31,8 +31,7 @@ absl::StatusOr<std::string> HashPassword(const std::string& password, uint64_t c
 
 bool MatchesHash(const std::string& password, const std::string& hash) {
   if (!hash.starts_with("$2") || password.find('\0') != std::string::npos) return false;
-  const std::string computed = Bcrypt(password, hash.c_str());
-  return computed.size() == hash.size() && CRYPTO_memcmp(computed.data(), hash.data(), hash.size()) == 0;
+  return IsSameSecret(Bcrypt(password, hash.c_str()), hash);
 }
 
 }  // namespace regent::server

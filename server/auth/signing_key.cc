@@ -1,6 +1,5 @@
 #include "server/auth/signing_key.h"
 
-#include <openssl/crypto.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/rsa.h>
@@ -15,6 +14,7 @@
 #include "api/contract/errors.h"
 #include "api/contract/status_macros.h"
 #include "server/net/openssl_handles.h"
+#include "server/runtime/secrets.h"
 
 namespace regent::server {
 namespace {
@@ -135,8 +135,7 @@ class JwtLibraryKey final : public SigningKey {
   bool Verifies(std::string_view text, const std::string& signature) const override {
     if (method_.verify == nullptr) {  // cpp-jwt's own comparison takes a time that depends on the secret
       const absl::StatusOr<std::string> expected = Sign(text);
-      return expected.ok() && expected->size() == signature.size() &&
-             CRYPTO_memcmp(expected->data(), signature.data(), signature.size()) == 0;
+      return expected.ok() && IsSameSecret(*expected, signature);
     }
     const auto [is_valid, error] =
         method_.verify(public_, {text.data(), text.size()}, absl::WebSafeBase64Escape(signature));

@@ -1,20 +1,16 @@
 #include "server/auth/simple_tokens.h"
 
-#include <openssl/crypto.h>
 #include <openssl/rand.h>
-#include <openssl/sha.h>
 
 #include <charconv>
+
+#include "server/runtime/secrets.h"
 
 namespace regent::server {
 namespace {
 
 constexpr size_t kSecretLetters = 16;
 constexpr std::string_view kLetters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
-
-bool IsSameSecret(std::string_view one, std::string_view other) {
-  return one.size() == other.size() && CRYPTO_memcmp(one.data(), other.data(), one.size()) == 0;
-}
 
 }  // namespace
 
@@ -26,13 +22,6 @@ absl::StatusOr<std::string> SimpleTokens::DrawSecret() {
     if (const size_t letter = byte % 64; letter < kLetters.size()) secret += kLetters[letter];
   }
   return secret;
-}
-
-std::string SimpleTokens::HashOf(std::string_view secret) {
-  std::string hash(SHA256_DIGEST_LENGTH, '\0');
-  SHA256(reinterpret_cast<const unsigned char*>(secret.data()), secret.size(),
-         reinterpret_cast<unsigned char*>(hash.data()));
-  return hash;
 }
 
 uint64_t SimpleTokens::IndexOf(std::string_view token) {
@@ -62,7 +51,7 @@ std::optional<api::Identity> SimpleTokens::Identify(std::string_view token, cons
   const auto found = sessions_.find(index);
   if (found == sessions_.end()) return std::nullopt;
   Session& session = found->second;
-  if (session.secret.empty() && IsSameSecret(HashOf(secret), session.hash)) session.secret = secret;
+  if (session.secret.empty() && IsSameSecret(HashSecret(secret), session.hash)) session.secret = secret;
   if (!IsSameSecret(secret, session.secret) || now - session.used > ttl_) return std::nullopt;
   const api::User* user = state.FindUser(session.user);
   if (user == nullptr || session.revision < user->tokens_since) return std::nullopt;

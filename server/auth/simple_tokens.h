@@ -31,7 +31,6 @@ class SimpleTokens {
   explicit SimpleTokens(Duration ttl) : ttl_(ttl) {}
 
   static absl::StatusOr<std::string> DrawSecret();
-  static std::string HashOf(std::string_view secret);
   static std::string MakeToken(const std::string& secret, uint64_t index) {
     return secret + '.' + std::to_string(index);
   }

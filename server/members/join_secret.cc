@@ -1,9 +1,9 @@
 #include "server/members/join_secret.h"
 
 #include <openssl/rand.h>
-#include <openssl/sha.h>
 
 #include "glog/logging.h"
+#include "server/runtime/secrets.h"
 
 namespace regent::server {
 
@@ -14,11 +14,6 @@ std::string DrawJoinSecret() {
   return secret;
 }
 
-std::string HashJoinSecret(std::string_view secret) {
-  std::string hash(SHA256_DIGEST_LENGTH, '\0');
-  SHA256(reinterpret_cast<const unsigned char*>(secret.data()), secret.size(),
-         reinterpret_cast<unsigned char*>(hash.data()));
-  return hash;
-}
+std::string HashJoinSecret(std::string_view secret) { return HashSecret(secret); }
 
 }  // namespace regent::server

@@ -9,6 +9,7 @@
 #include "server/auth/passwords.h"
 #include "server/auth/simple_tokens.h"
 #include "server/auth/web_tokens.h"
+#include "server/runtime/secrets.h"
 
 namespace regent::server {
 namespace {
@@ -23,7 +24,7 @@ class SimpleTokensTest : public testing::Test {
   void Change(Kind kind) { state_ = api::AfterRequest(state_, {.kind = kind, .user = "user"}).value(); }
   std::string LogIn(uint64_t index) {
     const std::string secret = SimpleTokens::DrawSecret().value();
-    tokens_.Add({{index, {.user = "user", .hash = SimpleTokens::HashOf(secret), .revision = state_.revision}}}, now_);
+    tokens_.Add({{index, {.user = "user", .hash = HashSecret(secret), .revision = state_.revision}}}, now_);
     return SimpleTokens::MakeToken(secret, index);
   }
   bool IsValid(const std::string& token) { return tokens_.Identify(token, state_, now_).has_value(); }

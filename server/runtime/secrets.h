@@ -1,0 +1,25 @@
+// Hashes and compares the secrets of tokens, by OpenSSL. Threads: any.
+#pragma once
+
+#include <openssl/crypto.h>
+#include <openssl/sha.h>
+
+#include <string>
+#include <string_view>
+
+namespace regent::server {
+
+// SHA-256. A secret must be random: this is too fast for a password.
+inline std::string HashSecret(std::string_view secret) {
+  std::string hash(SHA256_DIGEST_LENGTH, '\0');
+  SHA256(reinterpret_cast<const unsigned char*>(secret.data()), secret.size(),
+         reinterpret_cast<unsigned char*>(hash.data()));
+  return hash;
+}
+
+// The time does not depend on where the two differ.
+inline bool IsSameSecret(std::string_view one, std::string_view other) {
+  return one.size() == other.size() && CRYPTO_memcmp(one.data(), other.data(), one.size()) == 0;
+}
+
+}  // namespace regent::server
