@@ -27,6 +27,7 @@
 
 #include "absl/synchronization/mutex.h"
 #include "server/rpc/grpc/grpc_convert.h"
+#include "server/rpc/grpc/grpc_wire.h"
 #include "server/rpc/grpc/method_table.h"
 #include "server/runtime/clock.h"
 #include "server/runtime/mutex.h"
@@ -246,10 +247,9 @@ void GrpcCall::OnRead(bool ok) {
     return Finish(absl::InternalError("the client sent no request"));
   }
   const size_t size_bytes = received_.Length();
-  if (size_bytes > home_.message_bytes_max) {
+  if (absl::Status fits = CheckReceivedMessage(size_bytes, home_.message_bytes_max); !fits.ok()) {
     received_.Clear();
-    return Finish(absl::ResourceExhaustedError("grpc: received message larger than max (" + std::to_string(size_bytes) +
-                                               " vs. " + std::to_string(home_.message_bytes_max) + ")"));
+    return Finish(std::move(fits));
   }
   method_->counters.Received(size_bytes);
   grpc::Slice slice;

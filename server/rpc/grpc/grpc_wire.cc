@@ -16,6 +16,12 @@ uint32_t SizeOf(std::string_view prefix) {
 
 }  // namespace
 
+absl::Status CheckReceivedMessage(size_t size_bytes, size_t bytes_max) {
+  if (size_bytes <= bytes_max) return absl::OkStatus();
+  return absl::ResourceExhaustedError("grpc: received message larger than max (" + std::to_string(size_bytes) +
+                                      " vs. " + std::to_string(bytes_max) + ")");
+}
+
 absl::Status CheckSentMessage(uint64_t size_bytes, api::Method::Kind kind) {
   if (size_bytes <= kSentMessageBytesMax) return absl::OkStatus();
   return absl::ResourceExhaustedError(
@@ -52,11 +58,7 @@ absl::Status MessageReader::Feed(std::string_view bytes, const std::function<voi
 
 // The error texts are grpc-go's.
 absl::Status MessageReader::CheckPrefix() const {
-  const size_t size_bytes = SizeOf(prefix_);
-  if (size_bytes > message_bytes_max_) {
-    return absl::ResourceExhaustedError("grpc: received message larger than max (" + std::to_string(size_bytes) +
-                                        " vs. " + std::to_string(message_bytes_max_) + ")");
-  }
+  if (absl::Status fits = CheckReceivedMessage(SizeOf(prefix_), message_bytes_max_); !fits.ok()) return fits;
   if (prefix_[0] == 0) return absl::OkStatus();
   if (prefix_[0] != 1) {
     return absl::InternalError("grpc: received unexpected payload format " +

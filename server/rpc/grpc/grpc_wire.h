@@ -25,6 +25,9 @@ inline constexpr uint64_t kSentMessageBytesMax = INT32_MAX;
 // calls and streams.
 absl::Status CheckSentMessage(uint64_t size_bytes, api::Method::Kind kind);
 
+// Returns ResourceExhausted, with grpc-go's text, if a client's message is too large.
+absl::Status CheckReceivedMessage(size_t size_bytes, size_t bytes_max);
+
 // The prefix of an uncompressed message.
 // REQUIRES: CheckSentMessage is OK.
 std::string MessagePrefix(size_t size_bytes);

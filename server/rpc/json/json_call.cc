@@ -89,12 +89,6 @@ absl::StatusOr<std::optional<std::string>> TakeJsonRequest(const api::MessageJso
   return std::optional(std::move(message));
 }
 
-absl::Status CheckMessageSize(size_t bytes, size_t bytes_max) {
-  if (bytes <= bytes_max) return absl::OkStatus();
-  return absl::ResourceExhaustedError("grpc: received message larger than max (" + std::to_string(bytes) + " vs. " +
-                                      std::to_string(bytes_max) + ")");
-}
-
 HttpResponse JsonResponse(int status, std::string body) {
   return {.status = status, .headers = {{"Content-Type", "application/json"}}, .body = std::move(body)};
 }

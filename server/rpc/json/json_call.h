@@ -30,8 +30,6 @@ struct JsonEndpoint {
 // Converts the first JSON value in `body`, and removes it from there. nullopt: only whitespace is left.
 absl::StatusOr<std::optional<std::string>> TakeJsonRequest(const api::MessageJson& json, const JsonEndpoint& endpoint,
                                                            std::string_view& body);
-// The RPC engine's error for a message that is too large.
-absl::Status CheckMessageSize(size_t bytes, size_t bytes_max);
 
 // The message and its JSON are in memory at the same time.
 constexpr size_t JsonMemoryBytes(size_t message_bytes) { return message_bytes * 5 / 2; }

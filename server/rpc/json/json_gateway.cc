@@ -22,6 +22,7 @@
 #include "api/contract/proto/maintenance.pb.h"
 #include "api/contract/proto/range.pb.h"
 #include "api/contract/proto/watch.pb.h"
+#include "server/rpc/grpc/grpc_wire.h"
 #include "server/rpc/grpc/method_table.h"
 #include "server/rpc/json/json_call.h"
 #include "server/rpc/json/json_routes.h"
@@ -95,7 +96,6 @@ class JsonGateway::Served::HttpCall final : public JsonCall {
   size_t unsent_bytes() const override { return 0; }
 
  private:
-  // The message and its JSON are in memory at the same time.
   bool IsTooLarge(size_t bytes) const { return bytes > served_->memory_->response_bytes_max() / 2; }
   bool Reserve(size_t bytes) {
     const bool is_exceeded = served_->memory_->pressure() == ResponseMemory::Pressure::kExceeded;
@@ -159,7 +159,7 @@ void JsonGateway::Served::Serve(const JsonEndpoint& endpoint, HttpRequest reques
   RpcCounters& counters = endpoint.method->counters;
   counters.Started();
   const auto call = std::make_shared<HttpCall>(shared_from_this(), endpoint, request.headers, std::move(done));
-  if (absl::Status fits = CheckMessageSize(message.size(), message_bytes_max_); !fits.ok())
+  if (absl::Status fits = CheckReceivedMessage(message.size(), message_bytes_max_); !fits.ok())
     return call->Finish(std::move(fits));
   counters.Received(message.size());
   endpoint.method->method.unary(call, message);

@@ -8,6 +8,7 @@
 #include "api/contract/errors.h"
 #include "api/contract/free_memory.h"
 #include "api/service/serial.h"
+#include "server/rpc/grpc/grpc_wire.h"
 #include "server/rpc/http/http_channel.h"
 
 namespace regent::server {
@@ -109,7 +110,7 @@ class JsonStream final : public JsonCall, public std::enable_shared_from_this<Js
     const bool has_message = taken->has_value();
     if (has_message || !has_many) {
       const std::string message = std::move(*taken).value_or("");
-      if (const absl::Status fits = CheckMessageSize(message.size(), environment_.message_bytes_max); !fits.ok())
+      if (const absl::Status fits = CheckReceivedMessage(message.size(), environment_.message_bytes_max); !fits.ok())
         return End(fits);
       counters().Received(message.size());
       handler_->OnMessage(message);
