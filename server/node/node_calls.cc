@@ -7,6 +7,7 @@
 #include "raft/configuration.h"
 #include "raft/planted_bug.h"
 #include "server/node/node.h"
+#include "storage/state/command_kind.h"
 #include "storage/state/quota.h"
 
 namespace regent::server {
@@ -33,9 +34,7 @@ void Node::ProposeAs(api::Identity caller, api::WriteRequest request, api::Monot
   } else if (const auto* compaction = std::get_if<api::CompactionRequest>(&request);
              compaction != nullptr && compaction->physical) {
     done = AfterPurge(compaction->revision, std::move(done));
-  } else if (const auto* setting = std::get_if<api::SettingRequest>(&request);
-             std::holds_alternative<api::AuthRequest>(request) ||
-             (setting != nullptr && setting->name == api::kDowngradeSetting)) {
+  } else if (storage::NeedsAuthFormat(request)) {
     const MonotonicTime patience = std::min(deadline, seams_.raft_loop.Now() + 2 * options_.election_timeout);
     return ProposeWhenReadable(std::move(caller), std::move(request), patience, deadline, std::move(done));
   }

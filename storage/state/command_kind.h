@@ -56,9 +56,9 @@ inline bool NeedsRepairsFormat(const api::WriteRequest& body) {
   return std::holds_alternative<api::IncidentRequest>(body);
 }
 
-inline bool NeedsAuthFormat(const Command& command) {
-  const auto* setting = std::get_if<api::SettingRequest>(&command.body);
-  return command.caller.revision != 0 || std::holds_alternative<api::AuthRequest>(command.body) ||
+inline bool NeedsAuthFormat(const api::WriteRequest& body) {
+  const auto* setting = std::get_if<api::SettingRequest>(&body);
+  return std::holds_alternative<api::AuthRequest>(body) ||
          (setting != nullptr && setting->name == api::kDowngradeSetting);
 }
 
@@ -67,7 +67,7 @@ inline uint8_t NeededFormat(const Command& command) {
   if (const auto* raise = std::get_if<api::FormatRaiseRequest>(&body)) {
     return std::max<uint8_t>(raise->format, 2);  // no cluster has to be raised to 1
   }
-  if (NeedsAuthFormat(command)) return kAuthFormat;
+  if (command.caller.revision != 0 || NeedsAuthFormat(body)) return kAuthFormat;
   if (NeedsRepairsFormat(body)) return kRepairsFormat;
   const auto* publish = std::get_if<api::MemberPublishRequest>(&body);
   const bool is_new = IsOneOfCommands<api::VotersRequest, api::SettingRequest, api::MemberJoinRequest,
