@@ -56,7 +56,7 @@ void Logins::Hash(std::string password, MonotonicTime deadline, api::Done<std::s
   });
 }
 
-// If the password changes during the check, the token is as if it had been issued before the change.
+// If the password changes during the check, the token counts as issued before the change.
 void Logins::LogIn(std::shared_ptr<const api::AuthState> state, std::string user, std::string password,
                    MonotonicTime deadline, api::Done<std::string> done) {
   api::Identity caller{.user = std::move(user), .revision = state->revision};

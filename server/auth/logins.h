@@ -1,6 +1,6 @@
 // Passwords and tokens for the services, as --auth-token, --auth-token-ttl and --bcrypt-cost configure them.
 //
-// Threads: any. Passwords are hashed and tokens are signed on `hashing`, so that logins do not delay other calls.
+// Threads: any. Passwords are hashed and tokens are signed on `hashing`, so that logins block no thread that serves calls.
 #pragma once
 
 #include <atomic>

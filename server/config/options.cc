@@ -153,7 +153,7 @@ constexpr auto kTable = std::to_array<Option>({
      "for https and _etcd-server._tcp for http. Ignored once the member has data."},
     {"discovery-srv-name", kClustering, kActive, &Settings::discovery_srv_name, "Suffix of the SRV service name."},
     {"strict-reconfig-check", kClustering, kActive, &Settings::strict_reconfig_check,
-     "Refuse risky membership changes. These would endanger the quorum."},
+     "Protect the quorum. Membership changes that endanger it are refused."},
     {"pre-vote", kClustering, kActive, &Settings::pre_vote,
      "Start an election only if it can succeed; the member asks the others first, so that it does not depose a healthy "
      "leader when it rejoins."},
@@ -281,7 +281,7 @@ constexpr auto kTable = std::to_array<Option>({
      "limit the rotated files to keep, 0 means no limit. localtime uses local time instead of UTC in their names, and "
      "compress compresses them with gzip."},
     {"warning-unary-request-duration", kLogging, kActive, &Settings::warning_unary_request_duration,
-     "Time after which a unary call is logged."},
+     "Warn about unary calls slower than this."},
 
     {"enable-distributed-tracing", kTracing, kRefused, kOff, "Send OpenTelemetry traces to a collector.", kNoTracing},
     {"distributed-tracing-address", kTracing, kNotActive, Unread{Form::kText, "localhost:4317"},
@@ -307,7 +307,7 @@ constexpr auto kTable = std::to_array<Option>({
      "Interval between progress notifications; they are sent on idle watches that requested them. 0 means ten "
      "minutes."},
     {"warning-apply-duration", kFeatures, kActive, &Settings::warning_apply_duration,
-     "Time after which an apply is logged."},
+     "Warn about applies slower than this."},
     {"bootstrap-defrag-threshold-megabytes", kFeatures, kNotActive, Unsigned("0"),
      "Disk space in megabytes that a defragmentation at startup must free to be worth running.",
      "the store reclaims disk space automatically"},
