@@ -110,5 +110,26 @@ TEST_F(GuardTest, ARestartedMemberDecidesOnlyWhenItKnowsItsUsers) {
   EXPECT_TRUE(backend_.watches->closed);
 }
 
+TEST_F(GuardTest, AStreamThatWaitsHoldsFourMebibytes) {
+  backend_.shows_state = false;
+  backend_.holds_waits = true;
+  const auto call = std::make_shared<FakeCall>();
+  const std::unique_ptr<StreamHandler> watch = Open("/etcdserverpb.Watch/Watch", call);
+  const std::string message(1 << 20, 'x');
+  for (int i = 0; i < 3; ++i) watch->OnMessage(message);
+  EXPECT_FALSE(call->finished.has_value());
+  watch->OnMessage(message);
+  EXPECT_EQ(call->finished, ErrTooManyRequests());
+  watch->OnDone();
+}
+
+TEST(AuthNames, MustFitAKeyOfEtcdsDatabaseFile) {
+  for (const Kind kind : {Kind::kUserAdd, Kind::kRoleAdd}) {
+    const auto add = [kind](const std::string& name) { return AfterRequest({}, {kind, name, name}).status(); };
+    EXPECT_EQ(add(std::string(kAuthNameBytesMax, 'n')), absl::OkStatus());
+    EXPECT_EQ(add(std::string(kAuthNameBytesMax + 1, 'n')), ErrRequestTooLarge());
+  }
+}
+
 }  // namespace
 }  // namespace regent::api

@@ -1,15 +1,22 @@
 // The lifetime of tokens in virtual time, and passwords at the limits of bcrypt.
 #include <chrono>
 #include <fstream>
+#include <future>
 #include <memory>
 #include <random>
 #include <string>
+#include <vector>
 
+#include "api/contract/errors.h"
+#include "api/contract/limits.h"
 #include "gtest/gtest.h"
+#include "server/auth/logins.h"
 #include "server/auth/passwords.h"
 #include "server/auth/simple_tokens.h"
 #include "server/auth/web_tokens.h"
+#include "server/runtime/pool.h"
 #include "server/runtime/secrets.h"
+#include "tests/api/fakes.h"
 
 namespace regent::server {
 namespace {
@@ -52,6 +59,15 @@ TEST_F(SimpleTokensTest, ANewUserWithTheSameNameDoesNotInheritTokens) {
   EXPECT_TRUE(IsValid(LogIn(12)));
 }
 
+TEST_F(SimpleTokensTest, BeyondTheLimitTheOldestLoginEnds) {
+  const std::string oldest = LogIn(1), second = LogIn(2);
+  for (uint64_t index = 3; index <= SimpleTokens::kTokensMax; ++index) tokens_.Add({{index, {}}}, now_);
+  EXPECT_TRUE(IsValid(oldest));
+  LogIn(SimpleTokens::kTokensMax + 1);
+  EXPECT_FALSE(IsValid(oldest));
+  EXPECT_TRUE(IsValid(second));
+}
+
 // Changes, removes or adds a byte, before and after the valid token was used.
 template <typename IsValid>
 void ExpectNoOtherTextIsValid(const std::string& token, IsValid is_valid) {
@@ -78,6 +94,35 @@ TEST(WebTokens, ExpireAlsoAfterTheyWereVerified) {
   EXPECT_EQ(tokens.Identify(token, 1059), caller);
   EXPECT_EQ(tokens.Identify(token, 1060), std::nullopt);
   ExpectNoOtherTextIsValid(token, [&](const std::string& other) { return tokens.Identify(other, 1000).has_value(); });
+}
+
+TEST(WebTokens, TheLongestNameFitsAndOutlastsAFullCache) {
+  const JwtOptions options{.method = "HS256", .private_key_file = testing::TempDir() + "jwt-secret-of-long-names"};
+  std::ofstream(options.private_key_file) << "secret";
+  WebTokens tokens(options, SigningKey::Load(options).value());
+  for (uint64_t i = 0; i < 300; ++i) {  // twice through 6 MiB of tokens
+    const api::Identity caller{std::string(api::kAuthNameBytesMax, 'n'), 1 + i % 150};
+    ASSERT_EQ(tokens.Identify(tokens.Make(caller, 0).value(), 0), caller);
+  }
+  const api::Identity too_long{std::string(WebTokens::kTokenBytesMax, 'n'), 1};
+  EXPECT_EQ(tokens.Identify(tokens.Make(too_long, 0).value(), 0), std::nullopt);
+}
+
+TEST(Logins, PasswordsBeyondTheLimitAreRefusedAtOnce) {
+  api::FakeBackend backend;
+  Pool hashing("passwords", 1, 0);
+  Logins logins({}, {.backend = backend, .hashing = hashing, .unix_seconds = nullptr});
+  std::promise<void> resume;
+  hashing.Post([resumed = resume.get_future()] { resumed.wait(); });
+  std::vector<absl::Status> answers;
+  const auto note = [&answers](const absl::StatusOr<std::string>& hash) { answers.push_back(hash.status()); };
+  for (size_t i = 0; i <= Logins::kWaitingMax; ++i) logins.Hash("password", MonotonicTime::max(), note);
+  EXPECT_EQ(answers, std::vector{api::ErrTooManyRequests()});
+  logins.Stop();
+  resume.set_value();
+  hashing.Stop();
+  EXPECT_EQ(answers.size(), Logins::kWaitingMax + 1);
+  EXPECT_EQ(answers.back(), api::ErrStopped());
 }
 
 TEST(Passwords, OnlyTheSamePasswordMatchesAndOnlyWithBcrypt) {
