@@ -2,6 +2,7 @@
 #include <linux/close_range.h>
 #include <poll.h>
 #include <signal.h>
+#include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <unistd.h>
 
@@ -220,7 +221,7 @@ int RunServer(const ParsedFlags& flags, ServiceNotices& notices, const std::vect
   }
   sigwait(&signals, &number);
   if (!restart.load()) notices.OnStopping();
-  if (restart.load()) LOG(INFO) << "restarting to recover the cluster or to repair this node";
+  if (restart.load()) LOG(INFO) << "restarting to recover the cluster, to repair this node or to change its role";
   if (!removed.load() && !restart.load())
     LOG(INFO) << "received signal; shutting down" << Field("signal", strsignal(number));
   const bool is_complete = (*server)->Stop();
@@ -255,6 +256,7 @@ int Main(int argc, char** argv) {
   HideTokens(argc, argv);
   const Environment environment = ReadEnvironment();
   if (const std::optional<int> exit_code = RunCommand(argv[0], arguments, environment)) return *exit_code;
+  prctl(PR_SET_NAME, program_invocation_short_name);  // after Restart, the kernel calls the process "exe"
   FlagsOrError parsed = ParseFlags(arguments, environment);
   if (const auto* flags = std::get_if<ParsedFlags>(&parsed); flags != nullptr && !flags->settings.config_file.empty()) {
     if (flags->help == HelpRequest::kNone && !flags->settings.version)

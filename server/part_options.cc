@@ -10,6 +10,7 @@
 #include "server/config/version.h"
 #include "server/runtime/clock.h"
 #include "server/runtime/json_log.h"
+#include "server/runtime/machine_load.h"
 #include "server/start/mend_files.h"
 #include "server/start/repair.h"
 #include "storage/disk/applied_file.h"
@@ -79,6 +80,14 @@ void AddRepairs(const Settings& settings, const NodeStorage& storage, NodeOption
 
 }  // namespace
 
+Capacity MeasureCapacity() {
+  const MachineLoad load = ReadMachineLoad();
+  return {.memory_bytes = load.memory_bytes,
+          .cpu_pressure = load.cpu_pressure,
+          .io_pressure = load.io_pressure,
+          .memory_pressure = load.memory_pressure};
+}
+
 NodeOptions MakeNodeOptions(const Settings& settings, int64_t quota_bytes, const NodeStorage& storage) {
   const storage::NodeFacts& facts = storage.facts;
   NodeOptions options;
@@ -120,6 +129,12 @@ NodeOptions MakeNodeOptions(const Settings& settings, int64_t quota_bytes, const
   options.comparison.at_start = settings.feature_gates.enabled("InitialCorruptCheck");
   options.zone = settings.zone;
   options.self_healing = settings.self_healing;
+  options.standbys_at_start = "3";
+  options.capacity = [capacity = Capacity(), until = MonotonicTime()]() mutable {
+    if (SteadyNow() < until) return capacity;
+    until = SteadyNow() + std::chrono::seconds(2);  // as often as the kernel computes the pressure
+    return capacity = MeasureCapacity();
+  };
   options.unix_seconds = UnixSeconds;
   AddRepairs(settings, storage, options);
   return options;

@@ -18,4 +18,7 @@ StorageParts MakeStorageParts(const Settings& settings, int64_t quota_bytes);
 
 NodeOptions MakeNodeOptions(const Settings& settings, int64_t quota_bytes, const NodeStorage& storage);
 
+// The memory and the load of this machine, without the disk space.
+Capacity MeasureCapacity();
+
 }  // namespace regent::server

@@ -149,6 +149,7 @@ TransportEvents PeerNetwork::MakeEvents() {
               done(std::move(joined));
             });
           },
+      .on_http2 = events_.on_http2,
       .on_unknown_peer = [this] { introductions_.OnUnknownPeer(); },
       .on_reached =
           [this](raft::NodeId peer, const std::string& host) {
@@ -185,6 +186,8 @@ void PeerNetwork::OnRefused(raft::NodeId peer, const Refusal& refusal) {
     case Reaction::kReturn:
       RecordForRepair(settings_, DamageRecord::Kind::kReplaced, refusal.text);
       return events_.on_fatal(refusal.text);
+    case Reaction::kBeSpare:
+      return member_file_.has_value() ? BecomeSpare() : events_.on_removed();
     case Reaction::kRepair:
       RecordForRepair(settings_, DamageRecord::Kind::kUseless,
                       "the data directory is an older copy of what this member had");
@@ -244,6 +247,18 @@ void PeerNetwork::UpdateMemberFile() {
 
 void PeerNetwork::OnRemoved() {
   if (member_file_.has_value()) member_file_->Discard();
+}
+
+void PeerNetwork::BecomeSpare() {
+  if (becomes_spare_.exchange(true)) return;
+  LOG(INFO) << "the cluster has enough copies, so this standby becomes a spare";
+  background_.Post([this] {
+    const absl::Status written = member_file_->BecomeSpare(node_->directory().ForJoiners());
+    LOG_IF(WARNING, !written.ok()) << "cannot write the member file: " << written;
+    // If no copy was written, the next start asks the cluster.
+    if (!written.ok()) RecordForRepair(settings_, DamageRecord::Kind::kReplaced, "this node has become a spare");
+    events_.on_restart();
+  });
 }
 
 // A single node may not have published its address yet.

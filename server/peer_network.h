@@ -33,6 +33,7 @@ class PeerNetwork {
     std::function<void()> on_removed;                      // as NodeOptions::on_removed; on the transport's thread
     std::function<void(const std::string& why)> on_fatal;  // this process must end
     std::function<void()> on_restart;                      // the process must be replaced; on the background loop
+    std::function<void(ByteStream, const std::string& key)> on_http2;  // as in TransportEvents
   };
   struct Loops {
     Loop& raft;
@@ -57,6 +58,9 @@ class PeerNetwork {
   void UpdateMemberFile();
   // For NodeOptions::on_removed; on any thread.
   void OnRemoved();
+
+  // For NodeOptions::on_spare; on any thread.
+  void BecomeSpare();
 
   // For NodeOptions::on_left_behind.
   void Return(raft::NodeId through);
@@ -98,6 +102,7 @@ class PeerNetwork {
   std::optional<AddressKeeper> addresses_;       // set by Open
   std::optional<MemberFileKeeper> member_file_;  // only for a node that repairs itself
   std::atomic<bool> was_reached_{false};         // a member has connected to this one
+  std::atomic<bool> becomes_spare_{false};
 };
 
 }  // namespace regent::server

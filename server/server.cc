@@ -26,6 +26,7 @@
 #include "server/control/status_metrics.h"
 #include "server/control/waiting_page.h"
 #include "server/failed_assertions.h"
+#include "server/forwarding_at_first.h"
 #include "server/front/front.h"
 #include "server/net/socket.h"
 #include "server/node/directory_backups.h"
@@ -41,6 +42,8 @@
 #include "server/runtime/mutex.h"
 #include "server/runtime/pool.h"
 #include "server/runtime/thread_loop.h"
+#include "server/spare/entrance.h"
+#include "server/spare_server.h"
 #include "server/start/joining_node.h"
 #include "server/start/node_storage.h"
 #include "server/start/repair.h"
@@ -82,17 +85,21 @@ class ComposedServer final : public Server {
   absl::Status OpenStorage(const Settings& settings, int64_t quota_bytes, const BoundAddresses& addresses);
   absl::Status OpenNode(const Settings& settings, int64_t quota_bytes, std::vector<PeerUrl> peer_addresses);
   absl::Status OpenFront(const Settings& settings, BoundAddresses addresses);
+  absl::Status OpenSpare(const Settings& settings, BoundAddresses addresses);
+  void OpenEntrance(const Settings& settings);
   void OpenLogins(LoginOptions options);
   void OpenBackups(const Settings& settings);
   void OpenControlSocket(const Settings& settings);
   void StartNetwork();
   void ServeAlone();
+  void ServeClients();
   void BeginServing();
   void OnRemoved();
   void OnDamage(const Settings& settings, Damage damage, const std::string& what);
   void Recover(absl::AnyInvocable<void(absl::Status)> done);
   void AwaitPermission();
-  void PublishFacts(const Settings& settings);
+  void PublishVersions(const Settings& settings);
+  void PublishFacts();
 
   // In the order of their creation; destroyed in reverse.
   Metrics metrics_;
@@ -115,7 +122,10 @@ class ComposedServer final : public Server {
   std::unique_ptr<ControlEndpoints> control_;
   std::unique_ptr<StatusMetrics> status_metrics_;
   std::unique_ptr<api::Services> services_;
+  std::unique_ptr<Entrance> entrance_;
+  std::unique_ptr<ForwardingAtFirst> forwarding_;  // null: this node was no spare
   std::unique_ptr<Front> front_;
+  std::unique_ptr<SpareServer> spare_;  // instead of everything from the loops on
   Events events_;
   bool removed_ = false;  // owned by the apply loop
   Mutex stop_mutex_;      // Stop may be called while the node becomes ready
@@ -135,6 +145,8 @@ absl::Status ComposedServer::Open(const Settings& settings, Events events) {
   REGENT_ASSIGN_OR_RETURN(BoundAddresses addresses, BindAddresses(settings));
   const int64_t quota_bytes = QuotaBytes(settings);
   REGENT_RETURN_IF_ERROR(OpenStorage(settings, quota_bytes, addresses));
+  PublishVersions(settings);
+  if (storage_->is_spare) return OpenSpare(settings, std::move(addresses));
   REGENT_RETURN_IF_ERROR(OpenNode(settings, quota_bytes, std::move(addresses.peers)));
   OpenLogins(std::move(login_options));
   const absl::Status front = OpenFront(settings, std::move(addresses));
@@ -152,6 +164,7 @@ absl::Status ComposedServer::Open(const Settings& settings, Events events) {
         [this](const HttpRequest& request, HttpDone done) { control_->Handle(request, std::move(done)); });
   }
   front_->ServeMetrics();
+  if (forwarding_ != nullptr) ServeClients();
   if (!starts_alone) StartNetwork();
   return absl::OkStatus();
 }
@@ -166,12 +179,19 @@ void ComposedServer::StartNetwork() {
                          apply_loop_->Post([this] { OnRemoved(); });
                        },
                    .on_fatal = EndProcess,
-                   .on_restart = [this] { events_.on_restart(); }});
+                   .on_restart = [this] { events_.on_restart(); },
+                   .on_http2 = std::bind_front(&Entrance::Add, entrance_.get())});
+}
+
+void ComposedServer::ServeClients() {
+  const MutexLock lock(stop_mutex_);
+  if (!std::exchange(serves_clients_, true)) front_->ServeClients();
 }
 
 // On the raft loop, after some time without a quorum. Until then, clients that have connected wait.
 void ComposedServer::ServeAlone() {
   const MutexLock lock(stop_mutex_);
+  if (forwarding_ != nullptr) events_.on_waiting_for_quorum();
   if (stopped_ || std::exchange(serves_clients_, true)) return;
   front_->ServeClients();
   LOG(WARNING) << "this member has no quorum yet: it answers status and serializable reads, all other requests wait";
@@ -185,6 +205,7 @@ void ComposedServer::BeginServing() {
   const MutexLock lock(stop_mutex_);
   if (stopped_) return;
   services_->CatchUp();
+  if (forwarding_ != nullptr) forwarding_->End(*background_);
   if (!std::exchange(serves_clients_, true)) front_->ServeClients();
   if (backups_ != nullptr) backups_->Start();
   LOG(INFO) << "ready to serve client requests" << Field("member-id", Hexadecimal(storage_->facts.identity.node_id))
@@ -289,11 +310,48 @@ absl::Status ComposedServer::OpenNode(const Settings& settings, int64_t quota_by
     if (services_->has_caught_up()) logins_->OnApplied(logins);  // earlier logins may have expired long ago
   };
   options.on_removed = [this] { OnRemoved(); };
+  if (RepairsItself(settings))
+    options.on_spare = [this] {
+      raft_loop_->Post([this] {
+        StartNetwork();
+        network_->BecomeSpare();
+      });
+    };
   options.on_left_behind = [this](raft::NodeId by) { network_->Return(by); };
   options.on_forgot = [id = options.member_id] { EndProcess(ForgotText(id)); };
   options.on_members = [this](const std::vector<api::Member>& members) { network_->SetMembers(members); };
   REGENT_ASSIGN_OR_RETURN(node_, Node::Open(seams, std::move(options), storage_->recovered));
   return absl::OkStatus();
+}
+
+absl::Status ComposedServer::OpenSpare(const Settings& settings, BoundAddresses addresses) {
+  spare_ = std::make_unique<SpareServer>(
+      settings, *storage_,
+      SpareServer::Events{events_.on_serving, events_.on_waiting_for_quorum, events_.on_removed, events_.on_restart},
+      metrics_);
+  const absl::Status opened = spare_->Open(std::move(addresses), response_memory_, DrawSeed());
+  if (!opened.ok()) Stop();
+  if (opened.ok() && control_socket_ != nullptr) {
+    control_socket_->Serve([this](const HttpRequest& request, HttpDone done) {
+      spare_->HandleControl(request, /*only_reads=*/false, std::move(done));
+    });
+  }
+  return opened;
+}
+
+void ComposedServer::OpenEntrance(const Settings& settings) {
+  const auto control = [this](std::string_view key, ControlCall call, HttpDone done) {
+    call.request.headers.emplace_back(kAskedNode, Hexadecimal(node_->directory().OwnerOf(key)));
+    call.only_reads ? control_->HandleRead(call.request, std::move(done))
+                    : control_->Handle(call.request, std::move(done));
+  };
+  Entrance::Parts parts{.engine = MakeEngineOptions(settings, services_->Methods()),
+                        .health = *node_,
+                        .admits = [this](std::string_view key) { return node_->directory().OwnerOf(key) != 0; },
+                        .on_report = std::bind_front(&Node::OnSpareReport, node_.get()),
+                        .on_control = control};
+  parts.engine.response_memory = response_memory_;
+  entrance_ = std::make_unique<Entrance>(std::move(parts), metrics_);
 }
 
 void ComposedServer::OpenLogins(LoginOptions options) {
@@ -334,7 +392,13 @@ absl::Status ComposedServer::OpenFront(const Settings& settings, BoundAddresses 
   status_metrics_ = std::make_unique<StatusMetrics>(node_->control(), metrics_);
   metrics_.registry.BeforeScrape([this] { node_->RefreshMetrics(); });
   CollectProcessMetrics(metrics_);
-  Front::Parts parts{.methods = services_->Methods(),
+  OpenEntrance(settings);
+  if (storage_->was_spare) {
+    REGENT_ASSIGN_OR_RETURN(Forwarder::Options options,
+                            MakeForwarderOptions(settings, *storage_->member_file, DrawSeed()));
+    forwarding_ = std::make_unique<ForwardingAtFirst>(std::move(options));
+  }
+  Front::Parts parts{.methods = forwarding_ != nullptr ? forwarding_->Wrap(services_->Methods()) : services_->Methods(),
                      .health = *node_,
                      .calls = *calls_,
                      .client_addresses = std::move(addresses.clients),
@@ -346,7 +410,7 @@ absl::Status ComposedServer::OpenFront(const Settings& settings, BoundAddresses 
     status_metrics_->Refresh([this, done = std::move(done)]() mutable { calls_->Post(std::move(done)); });
   };
   REGENT_ASSIGN_OR_RETURN(front_, Front::Open(settings, std::move(parts), metrics_));
-  PublishFacts(settings);
+  PublishFacts();
   return absl::OkStatus();
 }
 
@@ -365,20 +429,23 @@ void ComposedServer::OpenControlSocket(const Settings& settings) {
                                 << Field("error", std::string(opened.status().message()));
 }
 
-void ComposedServer::PublishFacts(const Settings& settings) {
+void ComposedServer::PublishVersions(const Settings& settings) {
   metrics_.regent_build_info.With({kRegentVersion, api::kServerVersion}).Set(1);
   metrics_.server_version.With({api::kServerVersion}).Set(1);
   metrics_.cluster_version.With({api::ShortClusterVersion()}).Set(1);
+  for (const FeatureGate& gate : KnownFeatureGates()) {
+    const bool enabled = settings.feature_gates.enabled(gate.name);
+    metrics_.server_feature_enabled.With({gate.name, gate.stage}).Set(enabled ? 1 : 0);
+  }
+}
+
+void ComposedServer::PublishFacts() {
   const std::string member = Hexadecimal(storage_->facts.identity.node_id);
   metrics_.server_id.With({member}).Set(1);
   metrics_.network_known_peers.With({member, member}).Set(1);  // etcd counts itself
   if (const std::optional<MemberFile>& file = storage_->member_file) {
     metrics_.regent_repairs.Set(static_cast<double>(file->repairs));
     metrics_.regent_last_repair_timestamp_seconds.Set(static_cast<double>(file->repaired_at));
-  }
-  for (const FeatureGate& gate : KnownFeatureGates()) {
-    const bool enabled = settings.feature_gates.enabled(gate.name);
-    metrics_.server_feature_enabled.With({gate.name, gate.stage}).Set(enabled ? 1 : 0);
   }
 }
 
@@ -400,6 +467,9 @@ bool ComposedServer::Stop() {
   }
   if (front_ != nullptr) front_->StopAccepting();
   if (control_socket_ != nullptr) control_socket_->Stop();
+  if (spare_ != nullptr) spare_->Stop();
+  if (entrance_ != nullptr) entrance_->Shutdown();
+  if (forwarding_ != nullptr) forwarding_->Stop();
   if (logins_ != nullptr) logins_->Stop();
   if (node_started_) {
     std::promise<void> stopped;

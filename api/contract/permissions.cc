@@ -159,6 +159,8 @@ absl::Status Authorize(const AuthState& state, const Identity& caller, Need need
   return user->HasRole(kRootName) || keys.Covers(key, range_end) ? absl::OkStatus() : ErrPermissionDenied();
 }
 
+std::span<const MethodRule> AllMethodRules() { return kMethodRules; }
+
 std::optional<MethodRule> RuleOf(std::string_view path) {
   for (const MethodRule& rule : kMethodRules) {
     if (rule.path == path) return rule;

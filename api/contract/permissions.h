@@ -49,6 +49,7 @@ struct MethodRule {
   Users users = Users::kOwn;
 };
 std::optional<MethodRule> RuleOf(std::string_view path);
+std::span<const MethodRule> AllMethodRules();
 // A method without a rule is refused, even to root.
 absl::Status AuthorizeMethod(const AuthState& state, const Identity& caller, const std::optional<MethodRule>& rule);
 

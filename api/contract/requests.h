@@ -134,7 +134,8 @@ struct MemberAddRequest {
 
 struct MemberRemoveRequest {
   uint64_t id = 0;
-  bool retires = false;  // the machine may join again with its key. Clients never set it
+  bool retires = false;        // the machine may join again with its key. Clients never set it
+  bool becomes_spare = false;  // the standby gives up its data, and keeps its ID and settings. Clients never set it
   bool operator==(const MemberRemoveRequest&) const = default;
 };
 
@@ -178,7 +179,7 @@ struct TokensRevokeRequest {
   bool operator==(const TokensRevokeRequest&) const = default;
 };
 
-// Registers a node that joins, as a learner. Clients never send it. server/members/join_rules.h has the rules.
+// Registers a node that joins, as a learner or as a spare. Clients never send it. server/members/join_rules.h has the rules.
 struct MemberJoinRequest {
   uint64_t id = 0;  // chosen by the proposer
   std::string name;
@@ -187,7 +188,8 @@ struct MemberJoinRequest {
   std::string key;           // as Member::key
   std::string secret_hash;   // of its token; empty: it has no token, and its key is admitted
   int64_t unix_seconds = 0;  // the proposer's time
-  uint64_t replaces = 0;     // the lost member whose name the node takes over; 0: none
+  uint64_t replaces = 0;     // the lost member whose name the node takes over, or its own ID as a spare; 0: none
+  bool as_spare = false;
   bool operator==(const MemberJoinRequest&) const = default;
 };
 

@@ -7,6 +7,7 @@
 // has disconnected, Send and Finish do nothing.
 #pragma once
 
+#include <array>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -43,11 +44,15 @@ class MessageSource {
   virtual WireMessage Next() = 0;
 };
 
+// All that the services read.
+inline constexpr auto kMetadataKeys = std::to_array<std::string_view>(
+    {"token", "authorization", "hasleader", "client-api-version", "grpcgateway-accept"});
+
 class Call {
  public:
   virtual ~Call() = default;
 
-  // The first value of a metadata key (in lower case), if the client sent one.
+  // The first value of a metadata key (in lower case), if the client sent one. A spare passes on only kMetadataKeys.
   virtual std::optional<std::string_view> Metadata(std::string_view key) const = 0;
 
   // The client's deadline; MonotonicTime::max() if it has none.
@@ -76,6 +81,12 @@ class Call {
   // worth asking again.
   enum class Bulk { kRange, kEvents };
   virtual bool MustWait(Bulk) { return false; }
+
+  // Streams only: while the input is paused, flow control stops the client. Messages that are on their way still arrive.
+  virtual void PauseInput(bool) {}
+
+  // Only for Method::watches_cancellation, and only inside its function: `cancelled` runs if the call ends unanswered.
+  virtual void WhenCancelled(const std::function<void()>& /*cancelled*/) {}
 };
 
 // One open stream. The engine owns it and destroys it after OnDone has returned.
@@ -97,6 +108,7 @@ struct Method {
   std::function<void(std::shared_ptr<Call>, std::string_view request)> unary;
   // kStream: called when the stream opens, for bidirectional and server streams.
   std::function<std::unique_ptr<StreamHandler>(std::shared_ptr<Call>)> stream;
+  bool watches_cancellation = false;  // kUnary
 };
 
 }  // namespace regent::api

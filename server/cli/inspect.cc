@@ -13,6 +13,7 @@
 #include "server/cli/output.h"
 #include "server/config/help.h"
 #include "server/runtime/printable.h"
+#include "server/start/member_file.h"
 #include "storage/disk/posix_files.h"
 
 namespace regent::server {
@@ -24,6 +25,13 @@ constexpr int kUsage = 2;
 
 absl::Status Inspect(const InspectArguments& arguments, Findings& findings) {
   storage::ReadOnlyPosixFiles files;
+  Settings settings;
+  settings.data_dir = arguments.data_dir;
+  const absl::StatusOr<std::optional<MemberFile>> file = ReadMemberFile(files, settings);
+  if (file.ok() && file->has_value() && (*file)->role == MemberFile::Role::kSpare) {
+    return absl::FailedPreconditionError(arguments.data_dir +
+                                         " belongs to a spare, which has no data: inspect a voter or a standby");
+  }
   std::vector<std::string> damage;
   REGENT_ASSIGN_OR_RETURN(
       const std::unique_ptr<storage::DataFolder> folder,

@@ -128,7 +128,9 @@ class CommandPrinter {
     return JsonObject().Json("member_add", body.Take()).Take();
   }
   absl::StatusOr<std::string> operator()(const api::MemberRemoveRequest& remove) const {
-    const char* const kind = remove.retires ? "member_retire" : "member_remove";
+    const char* const kind = remove.becomes_spare ? "member_to_spare"
+                             : remove.retires     ? "member_retire"
+                                                  : "member_remove";
     return JsonObject().Json(kind, JsonObject().Text("ID", std::to_string(remove.id)).Take()).Take();
   }
   absl::StatusOr<std::string> operator()(const api::MemberPromoteRequest& promote) const {
@@ -197,7 +199,9 @@ class CommandPrinter {
     JsonObject body;
     body.Text("ID", std::to_string(join.id)).Text("name", join.name).Text("zone", join.zone);
     body.Texts("peerURLs", join.peer_urls).Base64("key", join.key).Number("unix_seconds", join.unix_seconds);
-    return JsonObject().Json("member_join", body.Text("replaces", std::to_string(join.replaces)).Take()).Take();
+    return JsonObject()
+        .Json(join.as_spare ? "spare_join" : "member_join", body.Text("replaces", std::to_string(join.replaces)).Take())
+        .Take();
   }
   absl::StatusOr<std::string> operator()(const api::TokenCreateRequest& token) const {
     JsonObject body;

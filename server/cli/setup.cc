@@ -165,6 +165,12 @@ absl::Status Setup::CheckData() {
   }
   if (plan_.moves_data_aside && found.has_member_folder && found.contents != Contents::kNothing)
     return MoveDataAside("");
+  if (found.is_spare && !found.owner.has_value() && !joins()) {
+    return absl::FailedPreconditionError(
+        "this machine is a spare of a cluster: regent status shows it, and regent token adds another machine. To start "
+        "a new cluster instead, stop the service and delete " +
+        MemberFilePaths(Directories()));
+  }
   if (!found.has_member_folder || found.contents == Contents::kNothing || found.contents == Contents::kUnfinished) {
     REGENT_RETURN_IF_ERROR(ForgetMember());
     if (!joins()) return ForgetKey(found);
@@ -312,7 +318,8 @@ void Setup::PrintResult() {
   const std::string socket = "unix://" + ClientSocketOf(settings_);
   const absl::StatusOr<std::string> address = OwnAddress();
   std::cout << (joins()
-                    ? Printable(name()) + " has joined the cluster and is in sync."
+                    ? Printable(name()) + (Look().is_spare ? " has joined the cluster as a spare."
+                                                           : " has joined the cluster and is in sync.")
                     : "Regent is running on " + Printable(name()) + (address.ok() ? " (" + *address + ")" : "") + ".")
             << " To use it for Kubernetes on this machine:\n  kube-apiserver --etcd-servers="
             << SettingIn(settings_, "ETCD_ADVERTISE_CLIENT_URLS", socket) << " …\n";

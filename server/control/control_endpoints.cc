@@ -33,15 +33,6 @@ HttpResponse WithExit(int exit_code, std::string type, std::string body) {
           std::move(body)};
 }
 
-HttpResponse Answer(const CommandAnswer& answer) {
-  // A refusal is a single line, and usually quotes the request.
-  const std::string text = answer.exit_code == kExitNoAnswer ? Printable(answer.text) : answer.text;
-  HttpResponse response = WithExit(answer.exit_code, "text/plain; charset=utf-8", text + "\n");
-  if (answer.exit_code == kExitNot) response.status = 409;
-  if (answer.exit_code == kExitNoAnswer) response.status = 400;
-  return response;
-}
-
 HttpResponse Refuse(std::string why) { return Answer({kExitNoAnswer, std::move(why)}); }
 
 HttpResponse RefuseMethod(std::string allowed) {
@@ -55,9 +46,13 @@ int ExitCodeOf(const ClusterStatus& status) {
   return IsHighlyAvailable(status) ? kExitDone : kExitNot;
 }
 
-// The member that the request names; by default, the one that answers.
+// Empty: the member that answers.
+std::string NodeOf(const HttpRequest& request) {
+  return std::string(request.Query("node").empty() ? request.Header(kAskedNode).value_or("") : request.Query("node"));
+}
+
 absl::StatusOr<const MemberStatus*> MemberOf(const HttpRequest& request, const ClusterStatus& status) {
-  if (!request.Query("node").empty()) return FindMember(status, request.Query("node"));
+  if (const std::string node = NodeOf(request); !node.empty()) return FindMember(status, node);
   for (const MemberStatus& member : status.members) {
     if (member.id == status.member_id) return &member;
   }
@@ -109,6 +104,15 @@ std::optional<std::string> Missing(std::string_view states, const ClusterStatus&
 
 }  // namespace
 
+HttpResponse Answer(const CommandAnswer& answer) {
+  // A refusal is a single line, and usually quotes the request.
+  const std::string text = answer.exit_code == kExitNoAnswer ? Printable(answer.text) : answer.text;
+  HttpResponse response = WithExit(answer.exit_code, "text/plain; charset=utf-8", text + "\n");
+  if (answer.exit_code == kExitNot) response.status = 409;
+  if (answer.exit_code == kExitNoAnswer) response.status = 400;
+  return response;
+}
+
 void ControlEndpoints::HandleRead(const HttpRequest& request, HttpDone done) {
   if (request.method != "GET" && request.method != "HEAD") return done(RefuseMethod("GET"));
   if (request.HasQuery("wait")) return done(Refuse("only the control socket supports wait"));
@@ -149,6 +153,10 @@ void ControlEndpoints::StatusAfterStart(const HttpRequest& request, HttpDone don
 HttpResponse ControlEndpoints::Render(const HttpRequest& request, ClusterStatus status) const {
   if (backups_ != nullptr) status.backup = backups_->status();
   if (certificates_ != nullptr) status.certificates = certificates_->status();
+  if (request.Header(kAskedNode).has_value()) {  // both concern only the member that answers
+    status.backup.reset();
+    status.certificates.clear();
+  }
   const int exit_code = ExitCodeOf(status);
   if (request.path == "/") return WithExit(exit_code, "text/html; charset=utf-8", StatusPage(status));
   const bool json = request.Query("format") == "json";
@@ -197,7 +205,7 @@ void ControlEndpoints::Change(const HttpRequest& request, HttpDone done) {
   absl::StatusOr<std::chrono::nanoseconds> timeout = kTimeoutDefault;
   if (request.HasQuery("timeout")) timeout = ParseDuration(request.Query("timeout"));
   if (!timeout.ok()) return answer({kExitNoAnswer, std::string(timeout.status().message())});
-  const std::string node(request.Query("node"));
+  const std::string node = NodeOf(request);
   if (request.path == "/drain") return commands_.Drain(node, *timeout, std::move(answer));
   if (request.path == "/undrain") return commands_.Undrain(node, std::move(answer));
   if (request.path == "/confirm") return commands_.Confirm(std::move(answer));
@@ -206,7 +214,7 @@ void ControlEndpoints::Change(const HttpRequest& request, HttpDone done) {
   if (request.path == "/token/revoke") return RevokeTokens(control_, loop_, std::move(answer));
   const auto confirmed = request.HasQuery("yes") ? OperatorCommands::Confirmed::kYes : OperatorCommands::Confirmed::kNo;
   if (request.path == "/recover") return BeginRecovery(confirmed, std::move(answer));
-  if (node.empty()) return answer({kExitNoAnswer, "name the node to remove"});
+  if (request.Query("node").empty()) return answer({kExitNoAnswer, "name the node to remove"});
   commands_.Remove(node, *timeout, confirmed, std::move(answer));
 }
 
@@ -251,7 +259,7 @@ void ControlEndpoints::Backup(const HttpRequest& request, HttpDone done) {
 
 void ControlEndpoints::Set(const HttpRequest& request, OperatorCommands::Done done) {
   if (request.HasQuery("zone")) {
-    return commands_.SetZone(std::string(request.Query("node")), std::string(request.Query("zone")), std::move(done));
+    return commands_.SetZone(NodeOf(request), std::string(request.Query("zone")), std::move(done));
   }
   if (request.query.size() != 1) return done({kExitNoAnswer, "expected one setting, such as /set?voters=5"});
   commands_.Set(request.query[0].first, request.query[0].second, std::move(done));

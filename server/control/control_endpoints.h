@@ -16,7 +16,8 @@
 //   POST /confirm    removes the records of all incidents
 //   POST /set        ?voters=5, ?healing=on, or ?node=NAME&zone=b
 //
-// NAME is a member's name or its ID in hexadecimal. Without it, the member that is asked is meant. Only the control socket
+// NAME is a member's name or its ID in hexadecimal. Without it, the node that is asked is meant: a spare passes requests on
+// to a member, and names itself in the header kAskedNode. Only the control socket
 // (control_socket.h) accepts POST and ?wait. The header Regent-Exit of a response is the exit code of the command.
 #pragma once
 
@@ -30,6 +31,11 @@
 #include "server/runtime/loop.h"
 
 namespace regent::server {
+
+inline constexpr char kAskedNode[] = "regent-asked-node";
+
+// The response of a command.
+HttpResponse Answer(const CommandAnswer& answer);
 
 class ControlEndpoints {
  public:

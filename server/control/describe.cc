@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdio>
+#include <map>
 
 #include "api/contract/hexadecimal.h"
 #include "api/contract/request_text.h"
@@ -95,6 +96,13 @@ std::string AvailabilityAdvice(const ClusterStatus& status) {
   if (!status.next_voters.empty() && status.next_blocked_by.empty()) {
     return std::string(kWait) + ": " + status.next_why;
   }
+  if (!status.next_copy_why.empty() && status.next_copy_blocked_by.empty())
+    return std::string(kWait) + ": " + status.next_copy_why;
+  if (const auto small = std::ranges::find(status.spares, false, &MemberStatus::has_room);
+      small != status.spares.end() && status.members.size() < kVotersMin) {
+    return "give " + NameOf(status, small->id) + " " + BytesText(status.disk_bytes_needed) +
+           " of free disk space, or add another machine";
+  }
   if (status.members.size() == 1) return "add two more machines";
   if (status.members.size() == 2) return "add a third machine";
   if (status.voters_max < kVotersMin) return "allow more voters: regent set voters=3";
@@ -156,17 +164,22 @@ absl::StatusOr<const MemberStatus*> FindMember(const ClusterStatus& status, std:
     if (member.name == name_or_id || own_id == id) found.push_back(&member);
     all.push_back(member.name.empty() ? own_id : member.name + " (" + own_id + ")");
   }
+  for (const MemberStatus& spare : status.spares) {
+    if (spare.name == name_or_id || Hexadecimal(spare.id) == id) found.push_back(&spare);
+  }
   if (found.size() == 1) return found.front();
   const std::string quoted = "\"" + std::string(name_or_id) + "\"";
-  const std::string members = "The members are " + ListText(all, "and") + ".";
+  const std::string members = "The members are " + ListText(all, "and") +
+                              (status.spares.empty() ? "." : "; regent status --json also lists the spares.");
   if (found.empty()) return absl::NotFoundError("there is no member " + quoted + ". " + members);
   return absl::InvalidArgumentError("several members match " + quoted + "; use an ID. " + members);
 }
 
 const MemberStatus* FindId(const ClusterStatus& status, uint64_t id) {
-  const auto found = std::find_if(status.members.begin(), status.members.end(),
-                                  [id](const MemberStatus& member) { return member.id == id; });
-  return found == status.members.end() ? nullptr : &*found;
+  for (const std::vector<MemberStatus>* nodes : {&status.members, &status.spares}) {
+    if (const auto found = std::ranges::find(*nodes, id, &MemberStatus::id); found != nodes->end()) return &*found;
+  }
+  return nullptr;
 }
 
 std::string NameOf(const ClusterStatus& status, uint64_t id) {
@@ -208,6 +221,7 @@ std::string AddressOf(const MemberStatus& member) {
 
 std::string_view RoleText(const ClusterStatus& status, const MemberStatus& member) {
   if (member.id == status.leader) return "leader";
+  if (member.role == MemberRole::kSpare) return "spare";
   return member.role == MemberRole::kVoter ? "voter" : "standby";
 }
 
@@ -216,7 +230,7 @@ std::string StateText(const MemberStatus& member) {
     case MemberState::kReady:
       return member.role == MemberRole::kVoter ? "in sync" : "ready";
     case MemberState::kSettling:
-      return "in sync";
+      return member.role == MemberRole::kSpare ? "responds" : "in sync";
     case MemberState::kCatchingUp:
       return "catching up";
     case MemberState::kDiskFull:
@@ -315,9 +329,45 @@ std::vector<std::string> RepairNotes(const MemberStatus& member) {
   return notes;
 }
 
+std::vector<std::string> CapacityNotes(const MemberStatus& node) {
+  std::vector<std::string> notes;
+  if (!node.has_room && node.state != MemberState::kDiskFull) notes.emplace_back("little disk space");
+  if (node.strained) notes.emplace_back(node.busy ? "under pressure" : "under pressure within the last day");
+  return notes;
+}
+
+std::string PressureText(const Capacity& capacity) {
+  return "CPU " + std::to_string(capacity.cpu_pressure) + "%, I/O " + std::to_string(capacity.io_pressure) +
+         "%, memory " + std::to_string(capacity.memory_pressure) + "%";
+}
+
+bool NeedsAttention(const MemberStatus& spare) {
+  return !Responds(spare) || spare.drained || !spare.has_room || !spare.problem.empty();
+}
+
+std::string SparesText(const ClusterStatus& status) {
+  constexpr size_t kZonesShown = 8;
+  std::map<std::string, size_t> zones;
+  size_t responding = 0;
+  for (const MemberStatus& spare : status.spares) {
+    if (!Responds(spare)) continue;
+    ++responding;
+    if (!spare.zone.empty()) ++zones[spare.zone];
+  }
+  std::vector<std::string> counts;
+  for (const auto& [zone, count] : zones) counts.push_back(std::to_string(count) + " in zone " + zone);
+  if (counts.size() > kZonesShown) counts = {"in " + std::to_string(zones.size()) + " zones"};
+  const size_t silent = status.spares.size() - responding;
+  return std::to_string(responding) + " serving" + (counts.empty() ? "" : " (" + ListText(counts, "") + ")") +
+         (silent == 0 ? "" : ", " + std::to_string(silent) + " unreachable");
+}
+
 std::string NextChangeText(const ClusterStatus& status) {
-  if (status.next_voters.empty()) return "none";
-  return Printable(status.next_why + (status.next_blocked_by.empty() ? "" : "; waiting: " + status.next_blocked_by));
+  const auto text = [](const std::string& why, const std::string& blocked_by) {
+    return Printable(why + (blocked_by.empty() ? "" : "; waiting: " + blocked_by));
+  };
+  if (!status.next_voters.empty()) return text(status.next_why, status.next_blocked_by);
+  return status.next_copy_why.empty() ? "none" : text(status.next_copy_why, status.next_copy_blocked_by);
 }
 
 std::string DurationText(std::chrono::milliseconds duration) {

@@ -20,7 +20,7 @@ bool WaitsForBetterLog(const ClusterStatus& status);
 
 std::vector<const MemberStatus*> Voters(const ClusterStatus& status);
 
-// Finds a member by its name or its ID in hexadecimal. The error for an unknown or ambiguous name lists the members.
+// Finds a member or a spare by its name or its ID in hexadecimal. The error for an unknown or ambiguous name lists the members.
 absl::StatusOr<const MemberStatus*> FindMember(const ClusterStatus& status, std::string_view name_or_id);
 
 // A member's name as printable text. Its ID, if it has no name or is no member any more.
@@ -36,8 +36,9 @@ std::vector<const MemberStatus*> ByImportance(const ClusterStatus& status);
 // The hosts of a member's peer URLs, without repetition: "10.0.0.1".
 std::string AddressOf(const MemberStatus& member);
 
-std::string_view RoleText(const ClusterStatus& status, const MemberStatus& member);  // "leader", "voter", "standby"
-std::string StateText(const MemberStatus& member);                                   // "unreachable for 3m"
+std::string_view RoleText(const ClusterStatus& status,
+                          const MemberStatus& member);  // "leader", "voter", "standby", "spare"
+std::string StateText(const MemberStatus& member);      // "unreachable for 3m"
 
 // What the cluster survives: "any 1 of 3 voters, or zone a, b or c". REQUIRES: it is highly available.
 std::string ToleranceText(const ClusterStatus& status);
@@ -58,6 +59,15 @@ std::vector<std::string> CertificateWarnings(const std::vector<CertificateStatus
 
 // What is wrong with a member's data, and how often it was repaired.
 std::vector<std::string> RepairNotes(const MemberStatus& member);
+
+// What limits a node as a holder of a vote or a copy: "under pressure", "too little disk space".
+std::vector<std::string> CapacityNotes(const MemberStatus& node);
+std::string PressureText(const Capacity& capacity);  // "CPU 3%, I/O 0%, memory 0%"
+
+// The spares that an operator should look at: those with a note. The others only need to be counted.
+bool NeedsAttention(const MemberStatus& spare);
+// "34, of which 32 are ready (zone a: 17, zone b: 15)"
+std::string SparesText(const ClusterStatus& status);
 
 // The change that the controller wants next: "n4 replaces n2 (lost)". "none" if there is none.
 std::string NextChangeText(const ClusterStatus& status);

@@ -27,7 +27,7 @@ CommandAnswer Failed(std::string text) { return {kExitNot, std::move(text)}; }
 
 bool HasMoved(const ClusterStatus& status, uint64_t id) {
   const MemberStatus* const member = FindId(status, id);
-  return member == nullptr || (member->role == MemberRole::kStandby && status.leader != id);
+  return member == nullptr || (member->role != MemberRole::kVoter && status.leader != id);
 }
 
 // Whether the cluster intends to take the member's vote away.
@@ -177,9 +177,12 @@ void OperatorCommands::Drain(std::string node, Duration timeout, Done done) {
 }
 
 void OperatorCommands::Undrain(std::string node, Done done) {
-  Find(std::move(node), std::move(done), [this](const ClusterStatus&, Target target, Done answer) {
-    Change("drained/" + Hexadecimal(target.id), "", std::move(answer), [target = std::move(target)](Done finish) {
-      finish({kExitDone, target.name + " is no longer drained: it may vote again."});
+  Find(std::move(node), std::move(done), [this](const ClusterStatus& status, const Target& target, Done answer) {
+    const bool is_spare = FindId(status, target.id)->role == MemberRole::kSpare;
+    const std::string text =
+        target.name + " is no longer drained: it may " + (is_spare ? "get a copy." : "vote again.");
+    Change("drained/" + Hexadecimal(target.id), "", std::move(answer), [text](Done finish) {
+      finish({kExitDone, text});
     });
   });
 }
@@ -226,6 +229,7 @@ void OperatorCommands::Remove(std::string node, Duration timeout, Confirmed conf
 void OperatorCommands::RemoveListed(std::string node, Duration timeout, Confirmed confirmed, Done done) {
   Find(std::move(node), std::move(done),
        [this, timeout, confirmed](const ClusterStatus& status, Target target, Done answer) {
+         if (FindId(status, target.id)->role == MemberRole::kSpare) return RemoveNow(status, target, std::move(answer));
          if (status.members.size() == 1) return answer(Failed(WhyNotRemovable(status, target.id)));
          const auto objection = [confirmed, id = target.id, argument = target.argument](const ClusterStatus& seen) {
            const std::string loss = confirmed == Confirmed::kNo ? LossByRemoval(seen, id) : "";
@@ -272,6 +276,8 @@ void OperatorCommands::RemoveMember(const Target& target, MonotonicTime deadline
 }
 
 void OperatorCommands::Set(std::string name, std::string value, Done done) {
+  // A cluster without this setting keeps all copies, which is not the default.
+  if (name == "standbys" && value.empty()) value = "3";
   AwaitQuorum(control_, loop_, std::move(done),
               [this, name = std::move(name), value = std::move(value)](const ClusterStatus&, Done answer) mutable {
                 const std::string text =

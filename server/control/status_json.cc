@@ -65,6 +65,14 @@ std::string CertificateJson(const CertificateStatus& certificate) {
   return JsonObject().Text("file", certificate.file).Text("expires", TimeText(certificate.expires)).Take();
 }
 
+std::string PressureJson(const Capacity& capacity) {
+  return JsonObject()
+      .Number("cpu", uint64_t{capacity.cpu_pressure})
+      .Number("io", uint64_t{capacity.io_pressure})
+      .Number("memory", uint64_t{capacity.memory_pressure})
+      .Take();
+}
+
 std::string ZonesJson(const std::vector<ZoneStatus>& zones) {
   std::string fields;
   for (const ZoneStatus& zone : zones) {
@@ -96,7 +104,10 @@ std::string_view StateName(MemberState state) {
   return "";
 }
 
-std::string_view RoleName(MemberRole role) { return role == MemberRole::kVoter ? "voter" : "standby"; }
+std::string_view RoleName(MemberRole role) {
+  if (role == MemberRole::kSpare) return "spare";
+  return role == MemberRole::kVoter ? "voter" : "standby";
+}
 
 std::string MemberJson(const MemberStatus& member) {
   return JsonObject()
@@ -120,6 +131,11 @@ std::string MemberJson(const MemberStatus& member) {
       .Number("repairs", member.repairs)
       .Flag("outdated", member.outdated)
       .Text("problem", member.problem)
+      .Number("memory_bytes", member.capacity.memory_bytes)
+      .Json("pressure", PressureJson(member.capacity))
+      .Flag("busy", member.busy)
+      .Flag("strained", member.strained)
+      .Flag("has_room", member.has_room)
       .Take();
 }
 
@@ -144,7 +160,11 @@ std::string StatusJson(const ClusterStatus& status) {
       .Number("quota_bytes", status.quota_bytes)
       .Json("incidents", Array(status.incidents, IncidentJson))
       .Json("retired", Array(status.retired, FormerJson))
-      .Texts("format_held_by", Ids(status.format_held_by));
+      .Texts("format_held_by", Ids(status.format_held_by))
+      .Json("spares", Array(status.spares, MemberJson))
+      .Json("next_copy",
+            JsonObject().Text("why", status.next_copy_why).Text("blocked_by", status.next_copy_blocked_by).Take());
+  if (status.standbys_max.has_value()) object.Number("standbys", *status.standbys_max);
   if (!status.certificates.empty()) object.Json("certificates", Array(status.certificates, CertificateJson));
   if (status.backup.has_value()) object.Json("backup", LastBackupJson(*status.backup));
   return object.Take() + "\n";

@@ -34,6 +34,8 @@ void StatusMetrics::Update(const ClusterStatus& status) {
     repairs[{name}] += static_cast<double>(member.repairs);
     if (member.step.count() > 0) steps[{name}] = std::chrono::duration<double>(member.step).count();
   }
+  for (const MemberStatus& spare : status.spares)
+    members[{std::string(RoleName(spare.role)), std::string(StateName(spare.state))}] += 1;
   metrics_.regent_members.SetAll(members);
   metrics_.regent_member_silence_seconds.SetAll(silences);
   metrics_.regent_member_step_seconds.SetAll(steps);

@@ -124,6 +124,7 @@ std::string Row(const ClusterStatus& status, const MemberStatus& member) {
   if (member.free_bytes > 0)
     data = BytesText(member.data_bytes) + "<small>" + BytesText(member.free_bytes) + " free</small>";
   std::vector<std::string> notes = RepairNotes(member);
+  for (std::string& note : CapacityNotes(member)) notes.push_back(std::move(note));
   if (member.slow) notes.emplace_back("slow disk");
   if (member.drained) notes.emplace_back("drained");
   if (!notes.empty()) state += "<small>" + Escape(ListText(notes, "")) + "</small>";
@@ -150,6 +151,25 @@ std::string Members(const ClusterStatus& status, MemberRole role, std::string_vi
          "<th role=columnheader scope=col>Can stop</th></tr>"
          "</thead><tbody role=rowgroup>" +
          rows + "</tbody></table></section>";
+}
+
+// Those that need attention come first, with the reason. The others are only named.
+std::string Spares(const ClusterStatus& status) {
+  if (status.spares.empty()) return "";
+  std::string troubled;
+  std::vector<std::string> names;
+  for (const MemberStatus& spare : status.spares) {
+    const std::string name = NameOf(status, spare.id);
+    if (!NeedsAttention(spare)) {
+      names.push_back(name);
+      continue;
+    }
+    const std::string why = !Responds(spare) ? StateText(spare) : spare.problem.empty() ? spare.why_not : spare.problem;
+    troubled += "<li>" + Mark(Level::kWarning, name + ": " + why) + "</li>";
+  }
+  return "<section><h2>Spares</h2><p>They forward all calls, and get the data when a copy is lost.</p><ul><li>" +
+         Mark(names.empty() ? Level::kNeutral : Level::kGood, SparesText(status)) + "<small>" +
+         Escape(ListText(names, "")) + "</small></li>" + troubled + "</ul></section>";
 }
 
 // Which failures the cluster survives.
@@ -219,8 +239,9 @@ std::string StatusPage(const ClusterStatus& status) {
          Banner(status) + Alarms(status) + "<div class=columns><div>" +
          Members(status, MemberRole::kVoter, "Voters", "A majority of them must confirm each write.") +
          Members(status, MemberRole::kStandby, "Standbys", "They hold all data and can replace a lost voter.") +
-         "</div><div>" + Failures(status) + Changes(status) + Backup(status) + "</div></div><footer>Cluster " +
-         Hexadecimal(status.cluster_id) + ", as seen by " + Escape(NameOf(status, status.member_id)) +
+         Spares(status) + "</div><div>" + Failures(status) + Changes(status) + Backup(status) +
+         "</div></div><footer>Cluster " + Hexadecimal(status.cluster_id) + ", as seen by " +
+         Escape(NameOf(status, status.member_id)) +
          ". <a href=\"/status?format=json\">JSON</a> <a href=\"/metrics\">Metrics</a></footer></main><script>" +
          std::string(StatusPageScript()) + "</script></body></html>\n";
 }

@@ -16,6 +16,7 @@ namespace regent::server {
 namespace {
 
 constexpr int64_t kChangeShownSeconds = 24 * 60 * 60;
+constexpr size_t kSparesShown = 10;
 
 size_t Columns(std::string_view text) {
   size_t columns = 0;
@@ -64,10 +65,11 @@ std::string LastChange(const ClusterStatus& status, const MemberStatus& member, 
 
 std::string Notes(const ClusterStatus& status, const MemberStatus& member, int64_t now) {
   std::vector<std::string> notes;
-  if (member.role == MemberRole::kStandby || !IsAble(member)) notes.push_back(StateText(member));
+  if (member.role != MemberRole::kVoter || !IsAble(member)) notes.push_back(StateText(member));
   if (member.state == MemberState::kCatchingUp) notes.push_back(CountText(member.behind) + " entries behind");
   if (member.slow) notes.push_back("slow disk: " + StepText(member.step) + " per write");
   if (member.drained) notes.emplace_back("drained");
+  for (std::string& note : CapacityNotes(member)) notes.push_back(std::move(note));
   for (std::string& note : RepairNotes(member)) notes.push_back(std::move(note));
   if (std::string change = LastChange(status, member, now); !change.empty()) notes.push_back(std::move(change));
   return ListText(notes, "");
@@ -96,7 +98,17 @@ std::string YesOrNo(bool value) { return value ? "yes" : "no"; }
 
 std::string StatusText(const ClusterStatus& status, int64_t now) {
   std::vector<Cells> rows;
-  for (const MemberStatus* member : ByImportance(status)) {
+  std::vector<const MemberStatus*> shown = ByImportance(status);
+  size_t hidden = 0;  // spares that need attention
+  for (const MemberStatus& spare : status.spares) {
+    if (status.spares.size() > kSparesShown && !NeedsAttention(spare)) continue;
+    if (shown.size() - status.members.size() < kSparesShown) {
+      shown.push_back(&spare);
+    } else {
+      ++hidden;
+    }
+  }
+  for (const MemberStatus* member : shown) {
     rows.push_back({NameOf(status, member->id), Printable(AddressOf(*member)),
                     member->zone.empty() ? "" : "zone " + Printable(member->zone),
                     std::string(RoleText(status, *member)), Printable(Notes(status, *member, now))});
@@ -104,6 +116,9 @@ std::string StatusText(const ClusterStatus& status, int64_t now) {
   std::string text = Headline(status) + "\n";
   for (const std::string& alarm : AlarmTexts(status)) text += "Alarm " + Printable(alarm) + "\n";
   text += Table(rows);
+  if (hidden > 0) text += "  and " + std::to_string(hidden) + " more spares that need attention\n";
+  if (status.spares.size() > kSparesShown)
+    text += "Spares: " + Printable(SparesText(status)) + ". regent status --json lists all\n";
   std::vector<std::string> retired;
   for (const FormerMember& member : status.retired)
     retired.push_back(Printable(member.name) + " (" + Hexadecimal(member.id) + ")");
@@ -115,6 +130,10 @@ std::string StatusText(const ClusterStatus& status, int64_t now) {
 }
 
 std::string MemberText(const ClusterStatus& status, const MemberStatus& member) {
+  const bool is_spare = member.role == MemberRole::kSpare;
+  const bool has_capacity = member.capacity != Capacity();
+  std::string free = member.free_bytes == 0 ? "" : BytesText(member.free_bytes);
+  if (is_spare && !free.empty()) free += "; a copy needs " + BytesText(status.disk_bytes_needed);
   std::vector<std::pair<std::string, std::string>> lines = {
       {"ID", Hexadecimal(member.id)},
       {"Role", std::string(RoleText(status, member))},
@@ -122,14 +141,18 @@ std::string MemberText(const ClusterStatus& status, const MemberStatus& member) 
       {"Zone", member.zone},
       {"Peer URLs", ListText(member.peer_urls, "")},
       {"Version", member.version},
-      {"Data", member.free_bytes == 0 ? "" : BytesText(member.data_bytes)},
-      {"Free disk space", member.free_bytes == 0 ? "" : BytesText(member.free_bytes)},
+      {"Data", member.free_bytes == 0 || is_spare ? "" : BytesText(member.data_bytes)},
+      {"Free disk space", free},
+      {"Memory it may use", member.capacity.memory_bytes == 0 ? "" : BytesText(member.capacity.memory_bytes)},
+      {"Pressure", has_capacity ? PressureText(member.capacity) : ""},
+      {"Capacity", ListText(CapacityNotes(member), "")},
       {"Repairs", ListText(RepairNotes(member), "")},
-      {"Entries behind", CountText(member.behind)},
+      {"Entries behind", is_spare ? "" : CountText(member.behind)},
       {"Time per write", StepText(member.step)},
       {"Drained", YesOrNo(member.drained)},
       {"Can be stopped", YesOrNo(member.stoppable)},
-      {"Why it does not vote", member.role == MemberRole::kStandby ? member.why_not : ""}};
+      {"Why it does not vote", member.role == MemberRole::kStandby ? member.why_not : ""},
+      {"Why it has no copy", is_spare ? member.why_not : ""}};
   std::string text = NameOf(status, member.id) + "\n";
   constexpr size_t kValueColumn = 24;
   for (auto& [name, value] : lines) {

@@ -43,19 +43,6 @@ void Serve(Listener& listener) {
   }
 }
 
-RpcEngine::Options MakeEngineOptions(const Settings& settings, std::vector<api::Method> methods) {
-  RpcEngine::Options options;
-  options.methods = std::move(methods);
-  options.max_request_bytes = settings.max_request_bytes;
-  // 0 means no limit, as in etcd.
-  options.max_concurrent_streams = settings.max_concurrent_streams == 0 ? UINT32_MAX : settings.max_concurrent_streams;
-  options.metrics_detail = settings.metrics == "extensive" ? MetricsDetail::kExtensive : MetricsDetail::kBasic;
-  options.keepalive_min_time = settings.grpc_keepalive_min_time;
-  options.keepalive_interval = settings.grpc_keepalive_interval;
-  options.keepalive_timeout = settings.grpc_keepalive_timeout;
-  return options;
-}
-
 HttpEndpoints::Options MakeHttpOptions(const Settings& settings) {
   HttpEndpoints::Options options;
   options.versions = [] {
@@ -72,6 +59,19 @@ HttpEndpoints::Options MakeHttpOptions(const Settings& settings) {
 }
 
 }  // namespace
+
+RpcEngine::Options MakeEngineOptions(const Settings& settings, std::vector<api::Method> methods) {
+  RpcEngine::Options options;
+  options.methods = std::move(methods);
+  options.max_request_bytes = settings.max_request_bytes;
+  // 0 means no limit, as in etcd.
+  options.max_concurrent_streams = settings.max_concurrent_streams == 0 ? UINT32_MAX : settings.max_concurrent_streams;
+  options.metrics_detail = settings.metrics == "extensive" ? MetricsDetail::kExtensive : MetricsDetail::kBasic;
+  options.keepalive_min_time = settings.grpc_keepalive_min_time;
+  options.keepalive_interval = settings.grpc_keepalive_interval;
+  options.keepalive_timeout = settings.grpc_keepalive_timeout;
+  return options;
+}
 
 size_t ResponseMemoryBytes(const Settings& settings) {
   return std::max<size_t>(settings.response_memory_bytes, 4 * MessageBytesMax(settings));

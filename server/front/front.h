@@ -22,6 +22,8 @@ size_t ResponseMemoryBytes(const Settings& settings);
 // Larger messages are refused unread.
 size_t MessageBytesMax(const Settings& settings);
 
+RpcEngine::Options MakeEngineOptions(const Settings& settings, std::vector<api::Method> methods);
+
 class Front {
  public:
   struct Parts {

@@ -121,6 +121,7 @@ class MeasuredCall final : public api::Call {
   std::string_view peer() const override { return call_->peer(); }
   std::string_view certificate_name() const override { return call_->certificate_name(); }
   size_t unsent_bytes() const override { return call_->unsent_bytes(); }
+  void WhenCancelled(const std::function<void()>& cancelled) override { call_->WhenCancelled(cancelled); }
   void Send(api::WireMessage message) override { answer_ = std::move(message); }
   void SendFrom(std::unique_ptr<api::MessageSource> source) override { source_ = std::move(source); }
   void Finish(absl::Status status) override {

@@ -91,7 +91,8 @@ std::vector<NamedMember> MembersNamedIn(const raft::Entry& configuration) {
     for (const api::Member& member : bootstrap->members) named.push_back({configuration.index, member});
   } else if (const auto* add = std::get_if<api::MemberAddRequest>(&command->body)) {
     named.push_back({configuration.index, {.id = add->id, .peer_urls = add->peer_urls, .is_learner = add->is_learner}});
-  } else if (const auto* join = std::get_if<api::MemberJoinRequest>(&command->body)) {
+  } else if (const auto* join = std::get_if<api::MemberJoinRequest>(&command->body);
+             join != nullptr && !join->as_spare) {
     named.push_back(
         {configuration.index,
          {.id = join->id, .name = join->name, .peer_urls = join->peer_urls, .is_learner = true, .key = join->key}});

@@ -15,10 +15,11 @@
 #include "api/contract/results.h"
 #include "raft/types.h"
 #include "server/members/backup_control.h"
+#include "server/voters/capacity.h"
 
 namespace regent::server {
 
-enum class MemberRole : uint8_t { kVoter, kStandby };
+enum class MemberRole : uint8_t { kVoter, kStandby, kSpare };
 
 enum class MemberState : uint8_t {
   kReady,       // in sync, and for long enough to become a voter
@@ -45,7 +46,7 @@ struct MemberStatus {
   uint64_t behind = 0;                   // committed entries that it has not acknowledged
   raft::LogEnd log;                      // the last entry of its log, as it reported
   std::chrono::microseconds step{0};     // median time to make a write durable; 0: unknown
-  std::string why_not;                   // for a standby: why it does not vote
+  std::string why_not;                   // why a standby does not vote, or a spare has no copy
   // The rest is unknown for members of earlier versions.
   std::string version;
   uint64_t data_bytes = 0;
@@ -53,6 +54,10 @@ struct MemberStatus {
   uint64_t repairs = 0;   // in a row, the last one within a day
   bool outdated = false;  // its disk went back in time, and it waits for a leader
   std::string problem;    // damage that it has found, or why it waits for a repair
+  Capacity capacity;
+  bool busy = false;      // under pressure at the moment
+  bool strained = false;  // under pressure for minutes, within the last day
+  bool has_room = true;   // for a copy
 };
 
 inline constexpr uint64_t kRepairsOfFailingDisk = 3;
@@ -98,6 +103,11 @@ struct ClusterStatus {
   std::vector<api::IncidentRequest> incidents;  // that no operator has confirmed; oldest first
   std::vector<FormerMember> retired;
   std::vector<CertificateStatus> certificates;  // of the member that answers; server/control adds them
+  std::vector<MemberStatus> spares;             // by name
+  std::optional<size_t> standbys_max;           // nullopt: not set
+  uint64_t disk_bytes_needed = 0;               // for a new copy
+  std::string next_copy_why;                    // empty: no change of the copies is wanted
+  std::string next_copy_blocked_by;
 };
 
 struct TokenTerms {
@@ -121,7 +131,7 @@ class ClusterControl {
   virtual void ReadStatus(absl::AnyInvocable<void(ClusterStatus)> done) = 0;
   // Changes a replicated setting. An empty value removes it. Errors: as for a write.
   virtual void ChangeSetting(api::SettingRequest setting, absl::AnyInvocable<void(absl::Status)> done) = 0;
-  // Removes a member from the cluster for good. Its vote must have been moved before (`drained/ID`), unless it is dead.
+  // Removes a member or a spare from the cluster for good. Its vote must have been moved before (`drained/ID`), unless it is dead.
   virtual void RemoveMember(uint64_t id, absl::AnyInvocable<void(absl::Status)> done) = 0;
   // Creates a token with which nodes can join. Unimplemented: the members do not know each other by their keys, so none
   // can. FailedPrecondition: the cluster's command format is still too old, which passes after a start or an upgrade.

@@ -38,7 +38,8 @@ Directory::Directory(Replica& replica, Proposer& proposer, std::vector<NamedMemb
       settings_(std::make_shared<const std::map<std::string, std::string>>()),
       voter_changes_(std::make_shared<const std::vector<api::VotersRequest>>()),
       admissions_(std::make_shared<const std::vector<api::Admission>>()),
-      alarms_(std::make_shared<const std::vector<api::AlarmMember>>()) {}
+      alarms_(std::make_shared<const std::vector<api::AlarmMember>>()),
+      spares_(std::make_shared<const std::vector<storage::Spare>>()) {}
 
 // If the store lists no members, its first entry is not applied yet, or the node is a single one that was created
 // before members were stored.
@@ -64,8 +65,16 @@ void Directory::OnApplied() {
   replica_.seams.metrics.server_quota_backend_bytes.Set(static_cast<double>(quota_bytes()));
   auto voter_changes = std::make_shared<const std::vector<api::VotersRequest>>(store.VoterChanges());
   auto admissions = std::make_shared<const std::vector<api::Admission>>(store.Admissions());
+  auto spares = std::make_shared<const std::vector<storage::Spare>>(storage::SparesIn(*settings));
+  const bool is_spare = storage::IsSpare(*settings, options.member_id);
+  std::map<std::string, uint64_t, std::less<>> owners;
+  for (const storage::Spare& spare : *spares) owners.emplace(spare.key, spare.id);
+  for (const api::Member& member : members) owners.emplace(member.key, member.id);
+  owners.erase("");
   {
     const MutexLock lock(mutex_);
+    spares_ = std::move(spares);
+    owners_ = std::move(owners);
     settings_ = std::move(settings);
     admissions_ = std::move(admissions);
     voter_changes_ = std::move(voter_changes);
@@ -73,7 +82,8 @@ void Directory::OnApplied() {
     removed_ = std::move(removed);
     left_behind_ = std::move(left_behind);
   }
-  if (removed_here && !IsRetired(options.member_id) && options.on_removed) options.on_removed();
+  if (is_spare && options.on_spare) options.on_spare();
+  if (removed_here && !is_spare && !IsRetired(options.member_id) && options.on_removed) options.on_removed();
   if (forgot && options.on_forgot) options.on_forgot();
   replica_.seams.raft_loop.Post([this] { Announce(); });
 }
@@ -131,6 +141,17 @@ std::shared_ptr<const std::map<std::string, std::string>> Directory::settings() 
 std::shared_ptr<const std::vector<api::VotersRequest>> Directory::voter_changes() const {
   const MutexLock lock(mutex_);
   return voter_changes_;
+}
+
+std::shared_ptr<const std::vector<storage::Spare>> Directory::spares() const {
+  const MutexLock lock(mutex_);
+  return spares_;
+}
+
+uint64_t Directory::OwnerOf(std::string_view key) const {
+  const MutexLock lock(mutex_);
+  const auto found = owners_.find(key);
+  return found == owners_.end() ? 0 : found->second;
 }
 
 std::shared_ptr<const std::vector<api::Admission>> Directory::admissions() const {

@@ -7,7 +7,7 @@
 //   * `ForJoiners`: the list for a new member, which uses it as its configuration until it has a log.
 //
 // Beside the members, the directory holds what the controller (controller.h) needs: its settings and the last changes of
-// voters, as applied here, the active alarms, and who may join the cluster.
+// voters, as applied here, the spares, the active alarms, and who may join the cluster.
 //
 // The directory also publishes this member's own name, client URLs, incarnation and key, when the cluster has others.
 //
@@ -22,11 +22,13 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "server/members/bootstrap.h"
 #include "server/replica/proposer.h"
 #include "server/runtime/mutex.h"
+#include "storage/cluster/healing_records.h"
 
 namespace regent::server {
 
@@ -48,13 +50,16 @@ class Directory {
   std::vector<api::Member> ForJoiners() const;
   bool WasRemoved(uint64_t member) const;
   bool IsRetired(uint64_t member) const;  // it was removed, and may join again with its key
+  // The member or the spare that has this key (api::Member::key); 0: none.
+  uint64_t OwnerOf(std::string_view key) const;
   // If `regent recover` removed the member: the last entry of the member that continued the cluster.
   std::optional<raft::LogEnd> ContinuedWithout(uint64_t member) const;
   std::shared_ptr<const std::map<std::string, std::string>> settings() const;    // storage/cluster/cluster_rows.h
   std::shared_ptr<const std::vector<api::VotersRequest>> voter_changes() const;  // newest first
-  std::shared_ptr<const std::vector<api::Admission>> admissions() const;         // who may join
-  std::shared_ptr<const std::vector<api::AlarmMember>> alarms() const;           // ascending
-  bool is_learner() const { return is_learner_.load(); }                         // this member, as applied here
+  std::shared_ptr<const std::vector<storage::Spare>> spares() const;
+  std::shared_ptr<const std::vector<api::Admission>> admissions() const;                // who may join
+  std::shared_ptr<const std::vector<api::AlarmMember>> alarms() const;                  // ascending
+  bool is_learner() const { return is_learner_.load(); }                                // this member, as applied here
   int64_t quota_bytes() const { return quota_bytes_.load(std::memory_order_relaxed); }  // storage::QuotaOf
 
  private:
@@ -76,6 +81,8 @@ class Directory {
   std::shared_ptr<const std::vector<api::VotersRequest>> voter_changes_ ABSL_GUARDED_BY(mutex_);
   std::shared_ptr<const std::vector<api::Admission>> admissions_ ABSL_GUARDED_BY(mutex_);
   std::shared_ptr<const std::vector<api::AlarmMember>> alarms_ ABSL_GUARDED_BY(mutex_);
+  std::shared_ptr<const std::vector<storage::Spare>> spares_ ABSL_GUARDED_BY(mutex_);
+  std::map<std::string, uint64_t, std::less<>> owners_ ABSL_GUARDED_BY(mutex_);  // by key
   std::set<uint64_t> removed_ ABSL_GUARDED_BY(mutex_);
   std::map<uint64_t, raft::LogEnd> left_behind_ ABSL_GUARDED_BY(mutex_);  // of these
   std::vector<api::Member> for_joiners_ ABSL_GUARDED_BY(mutex_);

@@ -47,24 +47,46 @@ absl::Status CheckSuccessor(const JoinFacts& facts, const api::MemberJoinRequest
     return absl::AlreadyExistsError("member " + member.name +
                                     " has the key of this node, and works or worked a few seconds ago");
   }
-  if (FindMember(facts.members, join.id) != nullptr || join.replaces != FindPredecessor(facts.members, join)->id) {
+  if (join.as_spare || FindMember(facts.members, join.id) != nullptr ||
+      join.replaces != FindPredecessor(facts.members, join)->id) {
     return absl::AbortedError("the members have changed");
   }
   return CheckFields(join);
 }
 
-absl::Status CheckRoom(size_t members) {
-  if (members < kMembersMax) return absl::OkStatus();
+// `members` and `spares`: those that stay.
+absl::Status CheckRoom(const api::MemberJoinRequest& join, size_t members, size_t spares) {
+  if (members + spares >= kNodesMax) {
+    return absl::ResourceExhaustedError(absl::StrCat("the cluster has ", members + spares,
+                                                     " nodes, which is the limit: remove one with 'regent remove'"));
+  }
+  if (join.as_spare || members < kMembersMax) return absl::OkStatus();
   return absl::ResourceExhaustedError(
       absl::StrCat("the cluster has ", members, " members, which is the limit: remove one with 'regent remove'"));
 }
 
 absl::Status CheckReturn(const JoinFacts& facts, const api::MemberJoinRequest& join) {
-  const auto collides = [&join](const api::Member& member) { return member.id == join.id || member.name == join.name; };
-  if (join.replaces != 0 || std::any_of(facts.members.begin(), facts.members.end(), collides))
+  const auto collides = [&join](const auto& node) { return node.id == join.id || node.name == join.name; };
+  if (join.replaces != 0 || std::ranges::any_of(facts.members, collides) || std::ranges::any_of(facts.spares, collides))
     return absl::AbortedError("the members have changed");
   REGENT_RETURN_IF_ERROR(CheckFields(join));
-  return CheckRoom(facts.members.size());
+  return CheckRoom(join, facts.members.size(), facts.spares.size());
+}
+
+absl::Status CheckPromotion(const JoinFacts& facts, const api::MemberJoinRequest& join, const storage::Spare& spare) {
+  // A member that is behind takes a new spare for the standby that it was, and proposes the same join for its successor.
+  if (join.id != facts.promoted || join.as_spare || join.replaces != spare.id ||
+      FindMember(facts.members, join.id) != nullptr)
+    return absl::AbortedError("the node is registered already");
+  REGENT_RETURN_IF_ERROR(CheckFields(join));
+  return CheckRoom(join, facts.members.size(), facts.spares.size() - 1);
+}
+
+absl::Status NameInUse(const std::string& name) {
+  return absl::AlreadyExistsError(
+      absl::StrCat("the cluster has a member with the name ", name,
+                   ", which works or worked a few seconds ago. If this is the same machine, try again in 10 seconds; "
+                   "otherwise choose another name with --name"));
 }
 
 }  // namespace
@@ -75,6 +97,11 @@ const storage::RetiredMember* FindRetired(const std::vector<storage::RetiredMemb
     return join.secret_hash.empty() && !join.key.empty() && member.key == join.key;
   });
   return found == retired.end() ? nullptr : &*found;
+}
+
+const storage::Spare* FindSpare(const std::vector<storage::Spare>& spares, const std::string& key) {
+  const auto found = std::ranges::find(spares, key, &storage::Spare::key);
+  return found == spares.end() ? nullptr : &*found;
 }
 
 std::string WithSuffix(const std::string& name, const std::string& key) {
@@ -101,6 +128,7 @@ const api::Member* FindUnfinishedJoin(const std::vector<api::Member>& members, c
 absl::Status CheckJoin(const JoinFacts& facts, const api::MemberJoinRequest& join, const NodeMutants& mutants) {
   if (FindUnfinishedJoin(facts.members, join.key) != nullptr)
     return absl::AbortedError("the node is registered already");
+  if (const storage::Spare* const spare = FindSpare(facts.spares, join.key)) return CheckPromotion(facts, join, *spare);
   if (FindPredecessor(facts.members, join) != nullptr) return CheckSuccessor(facts, join, mutants);
   if (FindRetired(facts.retired, join) != nullptr) return CheckReturn(facts, join);
   REGENT_RETURN_IF_ERROR(CheckToken(facts, join, mutants));
@@ -113,12 +141,7 @@ absl::Status CheckJoin(const JoinFacts& facts, const api::MemberJoinRequest& joi
                                                    " has the key of this machine, which is probably a copy of it"));
     }
     if (member.name == join.name) {
-      if (!facts.is_gone(member.id)) {
-        return absl::AlreadyExistsError(absl::StrCat(
-            "the cluster has a member with the name ", join.name,
-            ", which works or worked a few seconds ago. If this is the same machine, try again in 10 seconds; "
-            "otherwise choose another name with --name"));
-      }
+      if (!facts.is_gone(member.id)) return NameInUse(join.name);
       ++replaced;
     } else if (ShareUrl(member, join) && !facts.is_gone(member.id)) {
       return absl::AlreadyExistsError(absl::StrCat("member ", NameOf(facts.members, member.id),
@@ -130,7 +153,13 @@ absl::Status CheckJoin(const JoinFacts& facts, const api::MemberJoinRequest& joi
   if (replaced == 0 ? join.replaces != 0 : old == nullptr || old->name != join.name) {
     return absl::AbortedError("the members have changed");
   }
-  return CheckRoom(facts.members.size() - replaced);
+  size_t spares = 0;
+  for (const storage::Spare& spare : facts.spares) {
+    if (spare.id == join.id) return absl::AbortedError("a spare has this ID");
+    if (spare.name == join.name && !facts.is_gone(spare.id)) return NameInUse(join.name);
+    if (spare.name != join.name) ++spares;
+  }
+  return CheckRoom(join, facts.members.size() - (join.as_spare ? 0 : replaced), spares);
 }
 
 }  // namespace regent::server

@@ -6,8 +6,12 @@
 //   3. No other member has its name. A machine that was reinstalled takes the name of its old entry, when the old member is
 //      lost and has been silent for 10 election timeouts. The controller removes the old entry later (controller.h).
 //   4. No other member has its peer URLs, except a silent one, whose address may have been given away.
-//   5. The cluster has fewer than 15 members. Those whose name the node takes over do not count. To make room, the leader
-//      *retires* the standby that has been lost for the longest time: it removes the member, but admits its key.
+//   5. The cluster has fewer than 300 nodes, and fewer than 15 members unless the node is a spare. Those whose name the node
+//      takes over do not count. To make room, the leader *retires* the standby, or else the spare, that has been lost for the
+//      longest time: it removes the node, but admits its key.
+//
+// Spares count as members in rules 2 and 3. A node joins as a spare if it has too little disk space, or if no copy is missing
+// (server/voters/placement.h). The leader makes a spare a standby by a join that replaces the spare's ID. Only rule 5 applies.
 //
 // A retired member asks with its key and without a token. Only rule 5 applies. If its name is taken, it gets a suffix.
 //
@@ -27,11 +31,10 @@
 #include "absl/status/status.h"
 #include "api/contract/requests.h"
 #include "server/replica/mutants.h"
+#include "server/voters/placement.h"
 #include "storage/cluster/healing_records.h"
 
 namespace regent::server {
-
-inline constexpr size_t kMembersMax = 15;  // with healing on; otherwise, NodeOptions::learners_max limits the learners
 
 struct JoinFacts {
   const std::vector<api::Member>& members;
@@ -39,6 +42,8 @@ struct JoinFacts {
   std::function<bool(uint64_t id)> is_gone;  // lost, and silent for 10 election timeouts
   bool healing = false;
   std::vector<storage::RetiredMember> retired = {};
+  std::vector<storage::Spare> spares = {};
+  uint64_t promoted = 0;  // the new ID of the spare that this leader has chosen as a standby
 };
 
 // The member that was registered for the owner of this key, but has not started yet. The same node may get its answer
@@ -51,6 +56,9 @@ const api::Member* FindPredecessor(const std::vector<api::Member>& members, cons
 // Null: this is not the return of a retired member.
 const storage::RetiredMember* FindRetired(const std::vector<storage::RetiredMember>& retired,
                                           const api::MemberJoinRequest& join);
+
+// Null: no spare has this key.
+const storage::Spare* FindSpare(const std::vector<storage::Spare>& spares, const std::string& key);
 
 // "n3-5e01c7", for a machine whose name a namesake has taken.
 std::string WithSuffix(const std::string& name, const std::string& key);

@@ -53,6 +53,7 @@ void Joining::Join(JoinRequest request, JoinDone done) {
                       .secret_hash = request.secret.empty() ? "" : HashJoinSecret(request.secret),
                       .unix_seconds = replica_.options.UnixSeconds()};
   attempt->problem = std::move(request.problem);
+  attempt->free_bytes = request.free_bytes;
   attempt->done = std::move(done);
   replica_.seams.raft_loop.Post([this, attempt = std::move(attempt)]() mutable {
     attempt->deadline = replica_.Bounded(MonotonicTime::max());
@@ -64,7 +65,8 @@ void Joining::Try(std::shared_ptr<Attempt> attempt) {
   if (replica_.stopping.load()) return attempt->done(ErrorForNewcomer(api::ErrStopped()));
   const std::shared_ptr<const std::vector<api::Member>> members = directory_.current();
   api::MemberJoinRequest& join = attempt->request;
-  if (FindUnfinishedJoin(*members, join.key) != nullptr) return Repeat(std::move(attempt));
+  if (FindUnfinishedJoin(*members, join.key) != nullptr || FindSpare(*directory_.spares(), join.key) != nullptr)
+    return Repeat(std::move(attempt));
   do {
     join.id = proposer_.random().Next();
   } while (join.id == 0 || directory_.WasRemoved(join.id));
@@ -81,11 +83,15 @@ void Joining::Try(std::shared_ptr<Attempt> attempt) {
   if (const storage::RetiredMember* const former = FindRetired(retired, join);
       former != nullptr && predecessor == nullptr) {
     join.name = former->name;
-    for (size_t i = 0; i < members->size() && std::ranges::count(*members, join.name, &api::Member::name) > 0; ++i) {
+    for (size_t i = 0; i < kNodesMax && IsNameTaken(join.name); ++i) {
       join.name = WithSuffix(join.name, join.key);
     }
     join.replaces = 0;
   }
+  // The leader also makes it a spare if no copy is missing.
+  join.as_spare = predecessor == nullptr && replica_.applier.command_format() >= storage::kSparesFormat &&
+                  storage::IsHealingOn(*directory_.settings()) &&
+                  !HasRoom({.disk_bytes = attempt->free_bytes}, replica_.log.store_bytes());
   proposer_.ProposeOwn(join, 0, [this, attempt, inherits = predecessor != nullptr](const absl::Status& status) {
     if (status.ok()) {
       if (inherits) Inherit(attempt->request);
@@ -99,6 +105,11 @@ void Joining::Try(std::shared_ptr<Attempt> attempt) {
     // The leader knows newer members than this one.
     replica_.seams.raft_loop.PostAfter(kTryAgainAfter, [this, attempt] { Try(attempt); });
   });
+}
+
+bool Joining::IsNameTaken(const std::string& name) const {
+  return std::ranges::count(*directory_.current(), name, &api::Member::name) > 0 ||
+         std::ranges::count(*directory_.spares(), name, &storage::Spare::name) > 0;
 }
 
 // What operators have set for a member also holds for its successor.
@@ -124,14 +135,23 @@ void Joining::Repeat(std::shared_ptr<Attempt> attempt) {
       const std::shared_ptr<const std::vector<api::Member>> members = directory_.current();
       const api::Member* const own = FindUnfinishedJoin(*members, attempt->request.key);
       if (own != nullptr) return Answer(*attempt, own->id);
+      const std::shared_ptr<const std::vector<storage::Spare>> spares = directory_.spares();
+      if (const storage::Spare* const spare = FindSpare(*spares, attempt->request.key)) {
+        const api::MemberJoinRequest& join = attempt->request;
+        const bool is_copy =
+            !join.secret_hash.empty() && spare->name != join.name && spare->name != WithSuffix(join.name, join.key);
+        return is_copy ? attempt->done(KeyInUseError()) : Answer(*attempt, spare->id);
+      }
       Try(std::move(attempt));  // the leader will refuse it
     });
   });
 }
 
-void Joining::Answer(Attempt& attempt, uint64_t member) const {
-  attempt.done(
-      JoinAnswer{.cluster_id = replica_.options.cluster_id, .member_id = member, .members = directory_.ForJoiners()});
+void Joining::Answer(Attempt& attempt, uint64_t node) const {
+  attempt.done(JoinAnswer{.cluster_id = replica_.options.cluster_id,
+                          .member_id = node,
+                          .members = directory_.ForJoiners(),
+                          .is_spare = storage::IsSpare(*directory_.settings(), node)});
 }
 
 void Joining::IssueToken(TokenTerms terms, absl::AnyInvocable<void(absl::StatusOr<IssuedToken>)> done) {

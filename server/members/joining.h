@@ -5,6 +5,7 @@
 //
 // A node may repeat its request after any failure. Until it has started for the first time, it gets the same answer again,
 // without using up its token: that is the answer to its own request, because only it has the key.
+// A spare always gets the same answer.
 //
 // Owner: the raft loop. The public functions may be called from any thread; `done` runs on the raft loop.
 #pragma once
@@ -30,7 +31,7 @@ class Joining {
   // Errors, with texts for the newcomer's operator:
   //   PermissionDenied    the token is unknown, expired, revoked or used up
   //   AlreadyExists       another member has this key, name or peer URL
-  //   ResourceExhausted   the cluster has the largest number of members
+  //   ResourceExhausted   the cluster has the largest number of nodes
   //   InvalidArgument     the request breaks a limit
   //   FailedPrecondition  the cluster is being upgraded
   //   Unavailable         there is no leader, or the outcome is unknown; the node may repeat the request
@@ -45,13 +46,15 @@ class Joining {
     api::MemberJoinRequest request;
     MonotonicTime deadline;
     std::string problem;
+    uint64_t free_bytes = 0;
     JoinDone done;
   };
 
   void Try(std::shared_ptr<Attempt> attempt);
   void Inherit(const api::MemberJoinRequest& join);
   void Repeat(std::shared_ptr<Attempt> attempt);
-  void Answer(Attempt& attempt, uint64_t member) const;
+  void Answer(Attempt& attempt, uint64_t node) const;
+  bool IsNameTaken(const std::string& name) const;
 
   Replica& replica_;
   Proposer& proposer_;

@@ -34,6 +34,7 @@ class MemberHealth {
   bool ready() const { return ready_; }
   bool lost() const { return lost_; }
   bool slow() const { return slow_; }
+  Duration unable_for(MonotonicTime now) const { return able_since_.has_value() ? Duration(0) : now - unable_since_; }
 
  private:
   void ObserveStep(MonotonicTime now, std::chrono::microseconds step);

@@ -70,6 +70,8 @@ void MemberReports::Send() {
     if (format < kReportsFormat) continue;
     MemberReport report = own.report;
     if (std::min(format, options_.command_format_max) < storage::kRepairsFormat) report.details.reset();
+    if (report.details.has_value() && std::min(format, options_.command_format_max) < storage::kSparesFormat)
+      report.details->offer.reset();
     if (report.details.has_value() && own.address) own.address(id, *report.details);
     transport_.Tell(id, std::move(report));
   }
@@ -196,7 +198,8 @@ void MemberReports::Update(Peer& peer, const Own& own, MonotonicTime now) const 
                     .step = report.step,
                     .log = {.term = report.last_term, .index = report.last_index},
                     .details = report.details,
-                    .waits_for = silent && now < peer.problem_until ? peer.problem : ""};
+                    .waits_for = silent && now < peer.problem_until ? peer.problem : "",
+                    .unable_for = peer.health.unable_for(now)};
 }
 
 }  // namespace regent::server

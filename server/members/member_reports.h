@@ -59,6 +59,7 @@ class MemberReports {
     raft::LogEnd log;                                     // its last entry, as reported
     std::optional<ReportDetails> details = std::nullopt;  // of its last report
     std::string waits_for;                                // the problem of a silent member that has asked for a repair
+    Duration unable_for{0};
   };
 
   MemberReports(Loop& loop, Transport& transport, const NodeOptions& options, std::function<Own()> own);

@@ -19,22 +19,17 @@ namespace {
 
 using Settings = storage::SettingMap;
 using storage::IsHealingOn;
+using storage::ZoneOf;
 
 constexpr int kGoneAfter = 10;  // E of silence; then another machine may take over the name of a lost member
+// Then a spare takes over the copy of a lost member. One that still catches up has longer.
+constexpr int kCopyGoneAfter = 30;  // E without being able
+constexpr Duration kCatchUpMax = std::chrono::hours(1);
 
 // "" if the setting has its default.
 std::string Find(const Settings& settings, const std::string& name) {
   const auto found = settings.find(name);
   return found == settings.end() ? "" : found->second;
-}
-
-// An operator's word beats that of the member, which beats the label of its Kubernetes node.
-std::string ZoneOf(const Settings& settings, uint64_t member) {
-  for (const std::string_view kind : {storage::kZoneSettings, storage::kOwnZoneSettings, storage::kNodeZoneSettings}) {
-    std::string zone = Find(settings, storage::MemberSetting(kind, member));
-    if (!zone.empty()) return zone;
-  }
-  return "";
 }
 
 }  // namespace
@@ -47,13 +42,21 @@ Membership::Membership(Replica& replica, Proposer& proposer, std::vector<NamedMe
                 }),
       changes(replica.seams, replica.options, replica.driver, replica.applier,
               [this] {
-                return MembershipChanges::Known{.members = directory.current(),
-                                                .was_removed = [this](uint64_t id) { return directory.WasRemoved(id); },
-                                                .healing = IsHealingOn(*directory.settings()),
-                                                .admissions = directory.admissions(),
-                                                .is_gone = [this](uint64_t id) { return IsGone(id); },
-                                                .settings = directory.settings(),
-                                                .make_room = [this] { return MakeRoom(); }};
+                return MembershipChanges::Known{
+                    .members = directory.current(),
+                    .was_removed = [this](uint64_t id) { return directory.WasRemoved(id); },
+                    .healing = IsHealingOn(*directory.settings()),
+                    .admissions = directory.admissions(),
+                    .is_gone = [this](uint64_t id) { return IsGone(id); },
+                    .settings = directory.settings(),
+                    .make_room = [this] { return MakeRoom(); },
+                    .has_enough_copies =
+                        [this] {
+                          return IsHealingOn(*directory.settings()) &&
+                                 replica_.applier.command_format() >= storage::kSparesFormat &&
+                                 !LacksCopy({.voters = View(), .copies_wanted = CopiesWanted()});
+                        },
+                    .promoted = promoted_};
               }),
       history(replica, proposer, directory, [this] { return events_.leads(); }),
       reports(replica.seams.raft_loop, replica.seams.transport, replica.options, [this] { return DescribeSelf(); }),
@@ -73,6 +76,9 @@ Membership::Membership(Replica& replica, Proposer& proposer, std::vector<NamedMe
       left_behind(replica.seams.raft_loop, replica.options),
       joining(replica, proposer, directory, reports),
       own_settings(replica, proposer, directory, [this] { return events_.leads(); }),
+      spare_reports(replica.seams.raft_loop, replica.options),
+      loads(replica.options.mutants),
+      copy_controller(replica.seams.raft_loop, replica.options, ForCopies()),
       replica_(replica),
       proposer_(proposer),
       events_(std::move(events)) {}
@@ -81,7 +87,10 @@ void Membership::Tick() {
   changes.Advance();
   history.Tick();
   reports.Tick(replica_.driver.configuration());
+  spare_reports.Tick(*directory.spares());
+  ObserveLoads();
   controller.Tick();
+  copy_controller.Tick();
   own_settings.Tick();
   stop_permission.Tick();
   const RaftDriver::Position persisted = replica_.driver.persisted();
@@ -110,7 +119,13 @@ std::optional<api::MemberRemoveRequest> Membership::MakeRoom() const {
   for (const raft::NodeId id : replica_.driver.configuration().learners) {
     if (IsGone(id.value) && reports.Judge(id).silence > reports.Judge(longest).silence) longest = id;
   }
-  return longest == raft::kNobody ? std::nullopt : std::optional(RetirementOf(longest.value));
+  if (longest != raft::kNobody) return RetirementOf(longest.value);
+  const std::shared_ptr<const std::vector<storage::Spare>> spares = directory.spares();
+  if (spares->empty() || spares->size() + directory.current()->size() < kNodesMax) return std::nullopt;
+  const uint64_t spare = std::ranges::max_element(*spares, {}, [this](const storage::Spare& one) {
+                           return spare_reports.Judge(one.id).silence;
+                         })->id;
+  return IsGone(spare) ? std::optional(api::MemberRemoveRequest{.id = spare, .retires = true}) : std::nullopt;
 }
 
 // A sole voter can never stop without a pause, and a copy needs no quorum.
@@ -152,6 +167,9 @@ ReportDetails Membership::DescribeDetails() const {
                         .repairs = is_recent ? options.repairs : 0,
                         .version = options.version,
                         .problem = events_.problem().substr(0, kProblemBytesMax)};
+  details.offer = {.capacity = options.capacity ? options.capacity() : Capacity(),
+                   .may_be_spare = options.on_spare != nullptr};
+  if (details.free_bytes > 0) details.offer->capacity.disk_bytes = details.free_bytes + details.data_bytes;
   history.Describe(raft::kNobody, details);
   return details;
 }
@@ -192,14 +210,22 @@ VotersView Membership::View() const {
          .zone = ZoneOf(*settings, id.value),
          .step = judgement.step,
          .failing = details.repairs >= kRepairsOfFailingDisk,
-         .silent = details.silent});
+         .silent = details.silent,
+         .gone = judgement.lost &&
+                 judgement.unable_for >= (judgement.state == MemberState::kCatchingUp
+                                              ? kCatchUpMax
+                                              : Duration(kCopyGoneAfter * replica_.options.election_timeout)),
+         .may_be_spare = details.offer.has_value() && details.offer->may_be_spare && RetirementOf(id.value).retires});
+    loads.Describe(*settings, view.members.back());
   }
   return view;
 }
 
 bool Membership::IsGone(uint64_t id) const {
-  const MemberReports::Judgement judgement = reports.Judge({id});
-  return judgement.lost && judgement.silence >= kGoneAfter * replica_.options.election_timeout;
+  const auto is_gone = [this](const auto& judgement) {
+    return judgement.lost && judgement.silence >= kGoneAfter * replica_.options.election_timeout;
+  };
+  return is_gone(reports.Judge({id})) || is_gone(spare_reports.Judge(id));
 }
 
 // During a joint change, both the old and the new voters need a majority. The view has the new ones.
@@ -299,6 +325,7 @@ ClusterStatus Membership::MakeStatus() {
     return std::tie(one.name, one.id) < std::tie(other.name, other.id);
   });
   AddRepairs(view, status);
+  AddSpares(view, status);
   return status;
 }
 
@@ -351,7 +378,11 @@ MemberStatus Membership::StatusOf(const VotersView& view, const MemberView& memb
           .free_bytes = details.free_bytes,
           .repairs = details.repairs,
           .outdated = details.outdated && member.reports,
-          .problem = member.reports ? details.problem : judgement.waits_for};
+          .problem = member.reports ? details.problem : judgement.waits_for,
+          .capacity = loads.CapacityOf(member.id.value),
+          .busy = member.busy,
+          .strained = member.strained,
+          .has_room = member.has_room};
 }
 
 }  // namespace regent::server

@@ -2,7 +2,8 @@
 // parts; each part has its own header.
 //
 //   directory ──members, settings──▶ controller ──voters──▶ changes ──▶ raft
-//   reports   ──which members are able─▲
+//   reports   ──which members are able─▲                        ▲
+//   spares, loads ──▶ copy controller ──joins and removals──────┘
 //
 // It also implements the interface for operators (cluster_status.h).
 //
@@ -15,13 +16,16 @@
 #include "server/members/bootstrap.h"
 #include "server/members/cluster_status.h"
 #include "server/members/controller.h"
+#include "server/members/copy_controller.h"
 #include "server/members/directory.h"
 #include "server/members/history_guard.h"
 #include "server/members/joining.h"
 #include "server/members/left_behind.h"
 #include "server/members/member_reports.h"
 #include "server/members/membership_changes.h"
+#include "server/members/node_loads.h"
 #include "server/members/own_settings.h"
+#include "server/members/spare_reports.h"
 #include "server/members/stop_permission.h"
 #include "server/replica/proposer.h"
 
@@ -40,6 +44,8 @@ class Membership final : public ClusterControl {
 
   void Tick();
   void OnReport(raft::NodeId from, MemberReport report);
+  // From any thread. `key`: of the sender. PermissionDenied: no member or spare has it.
+  void OnSpareReport(std::string key, SpareReport report, SpareDone done);
   // Whether this member can restart now, and then finds a member to copy from.
   bool CanLeaveForRepair() const;
 
@@ -58,6 +64,9 @@ class Membership final : public ClusterControl {
   LeftBehind left_behind;
   Joining joining;
   OwnSettings own_settings;
+  SpareReports spare_reports;
+  NodeLoads loads;
+  CopyController copy_controller;
 
  private:
   MemberReports::Own DescribeSelf();
@@ -75,9 +84,23 @@ class Membership final : public ClusterControl {
   MemberStatus StatusOf(const VotersView& view, const MemberView& member) const;
   void Propose(api::WriteRequest request, absl::AnyInvocable<void(absl::Status)> done);
 
+  // membership_spares.cc
+  CopyController::Environment ForCopies();
+  void ObserveLoads();
+  void AdoptZone(uint64_t spare, const std::string& zone);
+  std::optional<size_t> StandbysMax() const;
+  size_t CopiesWanted() const;
+  PlacementView Placement(VotersView voters) const;
+  std::string FindCopyObstacle() const;
+  void ProposeCopy(const CopyChoice& choice, absl::AnyInvocable<void(absl::Status)> done);
+  SpareAnswer AnswerSpare(uint64_t id, const SpareReport& report) const;
+  void AddSpares(const VotersView& view, ClusterStatus& status) const;
+
   Replica& replica_;
   Proposer& proposer_;
   const Events events_;
+  MonotonicTime observe_loads_at_;
+  uint64_t promoted_ = 0;  // as JoinFacts::promoted
 };
 
 }  // namespace regent::server

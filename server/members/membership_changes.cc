@@ -39,7 +39,7 @@ struct Target {
     return configuration;
   }
   raft::Configuration operator()(const api::MemberJoinRequest& join) {
-    configuration.learners.push_back({join.id});
+    if (!join.as_spare) configuration.learners.push_back({join.id});
     return configuration;
   }
   raft::Configuration operator()(const api::MemberRemoveRequest& remove) {
@@ -145,6 +145,7 @@ bool MembershipChanges::Try(Waiting& waiting) {
   if (!Settled()) return false;
   absl::Status broken = absl::OkStatus();
   const Known known = known_();
+  ChooseRole(known, waiting);
   if (const auto* add = std::get_if<api::MemberAddRequest>(&waiting.body)) broken = Check(known, *add);
   if (const auto* join = std::get_if<api::MemberJoinRequest>(&waiting.body)) broken = Check(known, *join);
   if (const auto* remove = std::get_if<api::MemberRemoveRequest>(&waiting.body)) broken = Check(known, *remove);
@@ -163,12 +164,22 @@ bool MembershipChanges::Try(Waiting& waiting) {
   return proposed;
 }
 
+// A node that replaces another one gets a copy in any case. The controller removes the surplus.
+void MembershipChanges::ChooseRole(const Known& known, Waiting& waiting) {
+  auto* const join = std::get_if<api::MemberJoinRequest>(&waiting.body);
+  if (join == nullptr || join->as_spare || join->replaces != 0 || !known.has_enough_copies()) return;
+  join->as_spare = true;
+  storage::Command command = *storage::DecodeCommand(waiting.request.command);
+  command.body = *join;
+  waiting.request.command = storage::EncodeCommand(command);
+}
+
 bool MembershipChanges::MakeRoom(const Known& known) {
   const std::optional<api::MemberRemoveRequest> removal = known.make_room();
   if (!removal.has_value()) return false;
   MembershipRequest request{.command = storage::EncodeCommand({.body = *removal}), .from = raft::kNobody};
   if (driver_.ProposeConfiguration(Target{driver_.configuration()}(*removal), request)) {
-    LOG(INFO) << "retiring a lost standby, because a node needs its place"
+    LOG(INFO) << "retiring a lost node, because another one needs its place"
               << Field("member", NameOf(*known.members, removal->id));
   }
   return true;
@@ -185,9 +196,9 @@ void MembershipChanges::Refuse(MembershipRequest& request, absl::Status why) {
 // reconfiguration does not concern a join.
 absl::Status MembershipChanges::Check(const Known& known, const api::MemberJoinRequest& join) const {
   if (known.was_removed(join.id)) return absl::AbortedError("the ID belonged to a removed member");
-  return CheckJoin(
-      {*known.members, *known.admissions, known.is_gone, known.healing, storage::RetiredIn(*known.settings)}, join,
-      options_.mutants);
+  return CheckJoin({*known.members, *known.admissions, known.is_gone, known.healing,
+                    storage::RetiredIn(*known.settings), storage::SparesIn(*known.settings), known.promoted},
+                   join, options_.mutants);
 }
 
 absl::Status MembershipChanges::Check(const Known& known, const api::MemberAddRequest& add) const {
@@ -221,6 +232,9 @@ absl::Status MembershipChanges::Check(const Known& known, const api::MemberAddRe
 absl::Status MembershipChanges::Check(const Known& known, const api::MemberRemoveRequest& remove) const {
   const Nodes& voters = driver_.configuration().voters;
   const bool votes = Contains(voters, remove.id);
+  if (storage::IsSpare(*known.settings, remove.id))
+    return remove.becomes_spare ? api::ErrMemberNotFound() : absl::OkStatus();
+  if (votes && remove.becomes_spare) return api::ErrMemberNotLearner();
   if (options_.strict_reconfiguration && votes) {
     if (!EnoughStarted(known, {.but_not = remove.id})) return api::ErrMemberNotEnoughStarted();
     // Removing a member that is down does not reduce the number of healthy voters.

@@ -36,8 +36,10 @@ class MembershipChanges {
     std::shared_ptr<const std::vector<api::Admission>> admissions;
     std::function<bool(uint64_t id)> is_gone;  // as JoinFacts::is_gone
     std::shared_ptr<const storage::SettingMap> settings;
-    // The removal that makes room for a join; nullopt: no member can be retired.
+    // The removal that makes room for a join; nullopt: no node can be retired.
     std::function<std::optional<api::MemberRemoveRequest>()> make_room;
+    std::function<bool()> has_enough_copies;  // so that a node joins as a spare
+    uint64_t promoted = 0;                    // as JoinFacts::promoted
   };
 
   MembershipChanges(const NodeSeams& seams, const NodeOptions& options, RaftDriver& driver, Applier& applier,
@@ -66,6 +68,7 @@ class MembershipChanges {
   // Returns false if the request must keep waiting.
   bool Try(Waiting& waiting);
   bool MakeRoom(const Known& known);
+  static void ChooseRole(const Known& known, Waiting& waiting);
   bool Settled() const;
   void Refuse(MembershipRequest& request, absl::Status why);
 

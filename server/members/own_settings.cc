@@ -36,6 +36,11 @@ std::optional<api::SettingRequest> OwnSettings::FindMissing() const {
   const auto members = directory_.current();
   const std::string healing(storage::kHealingSetting);
   if (options.self_healing && leads_() && !settings->contains(healing)) {
+    const std::string standbys(storage::kStandbysSetting);
+    const bool is_new = replica_.driver.configuration().learners.empty() && !settings->contains(standbys);
+    if (is_new && !options.standbys_at_start.empty() && replica_.applier.command_format() >= storage::kSparesFormat) {
+      return api::SettingRequest{.name = standbys, .value = options.standbys_at_start};
+    }
     return api::SettingRequest{.name = healing, .value = "on"};
   }
   if (options.zone.empty() || FindMember(*members, options.member_id) == nullptr) return std::nullopt;

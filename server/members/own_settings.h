@@ -1,6 +1,7 @@
 // Settings that a member proposes by itself, because its flags say so:
 //
 //   healing=on       --self-healing of the leader. It proposes it once: a setting that exists is never changed.
+//   standbys=3       just before that, unless the cluster has standbys already.
 //   own-zone/ID      --zone of this member. It follows the flag.
 //
 // Owner: the raft loop.

@@ -21,6 +21,13 @@ std::string DigestOfKey(X509* certificate) {
   return {digest.begin(), digest.end()};
 }
 
+std::string DigestOfPem(const BioHandle& input) {
+  const CertificateHandle certificate(input == nullptr ? nullptr
+                                                       : PEM_read_bio_X509(input.get(), nullptr, nullptr, nullptr));
+  ERR_clear_error();
+  return certificate == nullptr ? "" : DigestOfKey(certificate.get());
+}
+
 }  // namespace
 
 std::string PublicKeyDigest(const ByteStream& stream) {
@@ -29,12 +36,13 @@ std::string PublicKeyDigest(const ByteStream& stream) {
   return certificate == nullptr ? "" : DigestOfKey(certificate.get());
 }
 
+std::string PemKeyDigest(std::string_view text) {
+  return DigestOfPem(BioHandle(BIO_new_mem_buf(text.data(), static_cast<int>(text.size()))));
+}
+
 absl::StatusOr<std::string> FileKeyDigest(const std::string& certificate_file) {
   const BioHandle input(BIO_new_file(certificate_file.c_str(), "r"));
-  const CertificateHandle certificate(input == nullptr ? nullptr
-                                                       : PEM_read_bio_X509(input.get(), nullptr, nullptr, nullptr));
-  ERR_clear_error();
-  std::string digest = certificate == nullptr ? "" : DigestOfKey(certificate.get());
+  std::string digest = DigestOfPem(input);
   if (digest.empty()) return absl::InvalidArgumentError("cannot read a certificate from " + certificate_file);
   return digest;
 }

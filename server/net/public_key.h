@@ -3,6 +3,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "absl/status/statusor.h"
 #include "server/net/byte_stream.h"
@@ -12,6 +13,9 @@ namespace regent::server {
 // The key of the other side, after the handshake, which proves that it owns the private key. Never a key from the
 // certificates that it appended to its own. Empty: the connection is plain, or the other side has no certificate.
 std::string PublicKeyDigest(const ByteStream& stream);
+
+// The key of the first certificate in a PEM text. Empty: there is none.
+std::string PemKeyDigest(std::string_view text);
 
 // The key of the first certificate in a PEM file. Error messages name the file.
 absl::StatusOr<std::string> FileKeyDigest(const std::string& certificate_file);

@@ -140,6 +140,14 @@ void DemandAnyCertificate(SSL_CTX* context) {
       context, [](X509_STORE_CTX*, void*) { return 1; }, nullptr);
 }
 
+int ChooseHttp2(SSL*, const unsigned char** chosen, unsigned char* chosen_size, const unsigned char* offered,
+                unsigned int offered_size, void*) {
+  static constexpr std::array<unsigned char, 3> kOwn = {2, 'h', '2'};
+  const int found = SSL_select_next_proto(const_cast<unsigned char**>(chosen), chosen_size, kOwn.data(), kOwn.size(),
+                                          offered, offered_size);
+  return found == OPENSSL_NPN_NEGOTIATED ? SSL_TLSEXT_ERR_OK : SSL_TLSEXT_ERR_NOACK;
+}
+
 absl::StatusOr<SslHandle> NewSsl(SSL_CTX* context) {
   SslHandle ssl(SSL_new(context));  // shares ownership of the context
   if (ssl == nullptr) return SslError("cannot create an OpenSSL connection");
@@ -200,7 +208,10 @@ absl::StatusOr<ContextHandle> NewServerContext(const TlsOptions& options) {
     }
     SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
   }
-  if (std::holds_alternative<PinnedKeys>(options.callers)) DemandAnyCertificate(context.get());
+  if (std::holds_alternative<PinnedKeys>(options.callers)) {
+    DemandAnyCertificate(context.get());
+    SSL_CTX_set_alpn_select_cb(context.get(), ChooseHttp2, nullptr);
+  }
   return context;
 }
 
@@ -250,6 +261,13 @@ absl::Status CheckCaller(const ByteStream& stream, const TlsOptions& options, co
     return absl::OkStatus();
   }
   return absl::UnauthenticatedError("the certificate is not valid for " + address);
+}
+
+bool HasChosenHttp2(const ByteStream& stream) {
+  const unsigned char* name = nullptr;
+  unsigned int size = 0;
+  if (stream.ssl() != nullptr) SSL_get0_alpn_selected(stream.ssl(), &name, &size);
+  return std::string_view(reinterpret_cast<const char*>(name), size) == "h2";
 }
 
 std::string PeerCommonName(const SSL* ssl) {

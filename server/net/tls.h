@@ -22,7 +22,7 @@ namespace regent::server {
 struct AnyCertificate {};
 
 // Both sides must present a certificate, and TLS accepts any. The caller then compares the other side's public key
-// (public_key.h) with the one that it expects, before it sends or answers anything.
+// (public_key.h) with the one that it expects, before it sends or answers anything. A caller may choose HTTP/2.
 struct PinnedKeys {};
 
 // The certificate must come from one of these authorities and be valid for the host of the URL.
@@ -66,6 +66,9 @@ absl::StatusOr<SslHandle> NewClientTls(const TlsOptions& options, const std::str
 // Checks the caller's certificate after the handshake on the accepting side. `address` is the caller's IP address;
 // empty for a unix socket.
 absl::Status CheckCaller(const ByteStream& stream, const TlsOptions& options, const std::string& address);
+
+// Whether both sides have agreed on HTTP/2 in the handshake (ALPN).
+bool HasChosenHttp2(const ByteStream& stream);
 
 // The common name in the other side's certificate, as Go reads it: the last one if there are several. Empty: none.
 std::string PeerCommonName(const SSL* ssl);

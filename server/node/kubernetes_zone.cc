@@ -69,13 +69,15 @@ void KubernetesZones::Tick() {
   const MonotonicTime now = replica_.seams.raft_loop.Now();
   if (busy_ || !leads_() || replica_.stopping.load() || replica_.applier.command_format() < kSettingFormat) return;
   const std::shared_ptr<const std::vector<api::Member>> members = directory_.current();
-  if (now < next_ && members->size() == members_) return;
+  const std::shared_ptr<const std::vector<storage::Spare>> spares = directory_.spares();
+  if (now < next_ && members->size() + spares->size() == members_) return;
   busy_ = true;
   next_ = now + kReadInterval;
-  members_ = members->size();
-  replica_.seams.background.Post([this, members, view = replica_.seams.state_machine.view()] {
+  members_ = members->size() + spares->size();
+  replica_.seams.background.Post([this, members, spares, view = replica_.seams.state_machine.view()] {
     Zones zones;
     for (const api::Member& member : *members) zones.emplace(member.id, ReadZone(*view, member.name));
+    for (const storage::Spare& spare : *spares) zones.emplace(spare.id, ReadZone(*view, spare.name));
     replica_.seams.raft_loop.Post([this, zones = std::move(zones)] { OnRead(zones); });
   });
 }

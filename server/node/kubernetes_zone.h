@@ -52,7 +52,7 @@ class KubernetesZones {
   bool busy_ = false;
   MonotonicTime next_;
   std::set<uint64_t> unreadable_;  // members about which the log has warned
-  size_t members_ = 0;             // when the labels were last read
+  size_t members_ = 0;             // with the spares, when the labels were last read
 };
 
 }  // namespace regent::server

@@ -104,14 +104,20 @@ class Node final : public api::Backend {
   bool StartsAlone() const { return VotesAlone() && !membership_.history.awaits_reports(); }
   absl::Status CheckPeerFormat(raft::NodeId peer, uint8_t readable) const { return format_.CheckPeer(peer, readable); }
   PeerStanding StandingOf(raft::NodeId peer, uint8_t readable) const {
-    return {directory().WasRemoved(peer.value), directory().ContinuedWithout(peer.value),
-            CheckPeerFormat(peer, readable), directory().IsRetired(peer.value),
-            membership_.history.active() && !HasLeader() && readable >= storage::kRepairsFormat};
+    return {directory().WasRemoved(peer.value),
+            directory().ContinuedWithout(peer.value),
+            CheckPeerFormat(peer, readable),
+            directory().IsRetired(peer.value),
+            membership_.history.active() && !HasLeader() && readable >= storage::kRepairsFormat,
+            storage::IsSpare(*directory().settings(), peer.value)};
   }
 
   const Directory& directory() const { return membership_.directory; }
   ClusterControl& control() { return membership_; }
   void Join(JoinRequest request, JoinDone done) { membership_.joining.Join(std::move(request), std::move(done)); }
+  void OnSpareReport(std::string key, SpareReport report, SpareDone done) {
+    membership_.OnSpareReport(std::move(key), std::move(report), std::move(done));
+  }
 
  private:
   Node(NodeSeams seams, NodeOptions options, NodeStart start);

@@ -35,6 +35,7 @@ enum class FrameKind : uint8_t {
   kJoin = 7,             // join_requests.h
   kKeyedMembers = 8,     // hello.h
   kRestoredMembers = 9,  // hello.h
+  kSpare = 10,           // join_requests.h
 };
 
 inline constexpr size_t kFrameHeaderBytes = 8;

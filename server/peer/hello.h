@@ -92,7 +92,7 @@ enum class RefusalReason : uint8_t {
   kVersion = 1,         // no common version, or the sender cannot read the cluster's command format
   kCluster = 2,         // another cluster
   kNotMe = 3,           // the address now belongs to another member
-  kRemoved = 4,         // the sender was removed from the cluster
+  kRemoved = 4,         // the sender was removed from the cluster; to a newcomer: its key is not admitted
   kForgot = 5,          // the sender has a member's ID, but another data directory or another key
   kRecovered = 6,       // the cluster continued without the sender (server/members/left_behind.h)
   kCopy = 7,            // another process of the sender's member is running (copies.h)
@@ -103,6 +103,7 @@ enum class RefusalReason : uint8_t {
   kOrigin = 12,         // the same cluster ID, but not the same restore
   kReplaced = 13,       // the sender has a successor (server/members/join_rules.h)
   kRetired = 14,        // the sender was removed, and may join again with its key
+  kSpare = 15,          // the sender was a standby, and goes on without data
 };
 
 struct Refusal {

@@ -73,6 +73,10 @@ bool Incoming::Handshake() {
   handshaken_ = true;
   key_ = PublicKeyDigest(stream_);
   if (!options_.tls.has_value()) return true;
+  if (!key_.empty() && environment_.events.on_http2 && HasChosenHttp2(stream_)) {
+    state_ = State::kHttp2;
+    return false;
+  }
   const absl::Status allowed = CheckCaller(stream_, *options_.tls, address());
   if (!allowed.ok()) Drop(std::string(allowed.message()));
   return allowed.ok();
@@ -110,6 +114,11 @@ void Incoming::OnHello(std::string_view payload) {
       stream_.Write(
           EncodeRefusal({RefusalReason::kVersion, "a newer version of Regent restored it: upgrade this node"}));
       return Drop("a newcomer's version is too old for a restored cluster");
+    }
+    if (environment_.events.check_format &&
+        !environment_.events.check_format(raft::kNobody, hello->command_format).ok()) {
+      stream_.Write(EncodeRefusal({RefusalReason::kVersion, "it runs a newer version of Regent: upgrade this node"}));
+      return Drop("a newcomer's version is too old for the cluster");
     }
     joining_ = Joining::kHello;
     return;

@@ -23,6 +23,7 @@ class Incoming {
     kOpen,       // the hello was accepted
     kGone,       // the peer closed the connection
     kDropped,    // this side rejects the connection
+    kHttp2,      // the connection is not for the transport: call HandOver
   };
 
   struct Environment {
@@ -38,6 +39,8 @@ class Incoming {
   bool OnReadable();
   // Sends the answer to a newcomer and ends the connection.
   void Answer(const std::string& frame);
+  // Passes the connection to TransportEvents::on_http2. REQUIRES: kHttp2. Nothing else may be called afterwards.
+  void HandOver() { environment_.events.on_http2(std::move(stream_), key_); }
 
   State state() const { return state_; }
   raft::NodeId from() const { return hello_.has_value() ? hello_->from : raft::kNobody; }

@@ -109,7 +109,11 @@ void IncomingConnections::Read(uint64_t id) {
   const Place from{incoming.from(), incoming.lane()};
   if (before == Incoming::State::kUndecided && after != before) silent_.Remove(id);
   if (before == Incoming::State::kUndecided && from.first != raft::kNobody) OnOpened(id, from);
-  if (after != Incoming::State::kGone && after != Incoming::State::kDropped) return;
+  if (after == Incoming::State::kUndecided || after == Incoming::State::kOpen) return;
+  if (after == Incoming::State::kHttp2) {
+    environment_.unwatch(incoming.fd());
+    incoming.HandOver();
+  }
   const bool was_newest = Forget(id);
   if (was_newest && after == Incoming::State::kGone && from.second == Lane::kRaft) OnClosed(from.first);
 }

@@ -28,6 +28,7 @@ class IncomingConnections {
     const TransportEvents& events;
     std::function<uint64_t()> next_id;               // greater than all earlier ones
     std::function<void(int fd, uint64_t id)> watch;  // registers the socket with epoll
+    std::function<void(int fd)> unwatch;
     std::function<PeerMetrics(raft::NodeId)> metrics_of;
     std::function<void(uint64_t id, std::string frame)> answer_later;  // requests a call of Answer; from any thread
     std::function<void()> on_callers;                                  // callers() has changed

@@ -9,6 +9,7 @@
 #include "server/peer/hello.h"
 #include "server/peer/join_requests.h"
 #include "server/runtime/clock.h"
+#include "storage/disk/row_reader.h"
 
 namespace regent::server {
 namespace {
@@ -17,10 +18,13 @@ absl::Status FromRefusal(const Refusal& refusal) {
   if (refusal.reason == RefusalReason::kTryAgain) return absl::UnavailableError(refusal.text);
   if (refusal.reason == RefusalReason::kCopy) return absl::AbortedError(refusal.text);
   if (refusal.reason == RefusalReason::kKeyInUse) return absl::AlreadyExistsError(refusal.text);
-  return absl::FailedPreconditionError("the cluster refuses this node: " + refusal.text);
+  return {
+      refusal.reason == RefusalReason::kRemoved ? absl::StatusCode::kNotFound : absl::StatusCode::kFailedPrecondition,
+      "the cluster refuses this node: " + refusal.text};
 }
 
-absl::StatusOr<JoinAnswer> ReadAnswer(const Frame& frame, const std::string& own_key) {
+// `spare`: the ID of this node if it is a spare; otherwise 0.
+absl::StatusOr<JoinAnswer> ReadAnswer(const Frame& frame, const std::string& own_key, uint64_t spare) {
   if (frame.kind == FrameKind::kRefusal) return FromRefusal(DecodeRefusal(frame.payload));
   const bool is_restored = frame.kind == FrameKind::kRestoredMembers;
   if (frame.kind != FrameKind::kKeyedMembers && !is_restored)
@@ -31,12 +35,15 @@ absl::StatusOr<JoinAnswer> ReadAnswer(const Frame& frame, const std::string& own
   const auto own = std::find_if(all.members.begin(), all.members.end(), [&](const api::Member& member) {
     return member.key == own_key && member.incarnation == 0;
   });
-  if (own == all.members.end()) {
+  if (spare == 0 && own == all.members.end()) {
     return absl::FailedPreconditionError("the member sent a list without this node");
   }
-  const uint64_t id = own->id;
-  return JoinAnswer{
-      .cluster_id = all.cluster_id, .member_id = id, .members = std::move(all.members), .origin = all.origin};
+  const uint64_t id = spare != 0 ? spare : own->id;
+  return JoinAnswer{.cluster_id = all.cluster_id,
+                    .member_id = id,
+                    .members = std::move(all.members),
+                    .origin = all.origin,
+                    .is_spare = spare != 0};
 }
 
 }  // namespace
@@ -60,9 +67,14 @@ absl::StatusOr<JoinAnswer> JoinCluster(const JoinTarget& target, const TlsOption
                                       "Nothing was sent to it. Run `regent token` on a member for a new join command");
   }
   REGENT_RETURN_IF_ERROR(connection->Send(EncodeHello({.lane = Lane::kJoin}) + join));
-  const absl::StatusOr<Frame> frame = connection->Receive(deadline);
+  absl::StatusOr<Frame> frame = connection->Receive(deadline);
+  uint64_t spare = 0;
+  if (frame.ok() && frame->kind == FrameKind::kSpare) {
+    spare = storage::RowReader(frame->payload).Varint();
+    frame = connection->Receive(deadline);
+  }
   if (!frame.ok()) return absl::UnavailableError(where + ": " + std::string(frame.status().message()));
-  return ReadAnswer(*frame, own_key);
+  return ReadAnswer(*frame, own_key, spare);
 }
 
 }  // namespace regent::server

@@ -22,6 +22,7 @@ namespace regent::server {
 //   AlreadyExists       a member has this machine's key: generate another one and try again
 //   Aborted             without a token: the cluster still hears a member with this key or name
 //   Unauthenticated     another member or program answers at the address; it has received nothing
+//   NotFound            without a token: the cluster does not admit this key
 //   FailedPrecondition  the cluster refuses; the text has its reason, such as an expired token
 absl::StatusOr<JoinAnswer> JoinCluster(const JoinTarget& target, const TlsOptions& tls, JoinRequest request,
                                        std::chrono::milliseconds patience);

@@ -32,7 +32,16 @@ absl::Status CheckLimits(const JoinRequest& request) {
   return absl::OkStatus();
 }
 
+std::string EncodeSpare(uint64_t id) {
+  std::string frame = BeginFrame(FrameKind::kSpare);
+  api::AppendVarint(frame, id);
+  EndFrame(frame);
+  return frame;
+}
+
 Refusal RefusalFor(const absl::Status& status, bool has_token) {
+  if (status == KeyInUseError()) return {RefusalReason::kKeyInUse, std::string(status.message())};
+  if (!has_token && absl::IsPermissionDenied(status)) return {RefusalReason::kRemoved, std::string(status.message())};
   if (!has_token && absl::IsAlreadyExists(status)) return {RefusalReason::kCopy, std::string(status.message())};
   const bool passes = absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
   return {.reason = passes ? RefusalReason::kTryAgain : RefusalReason::kOther, .text = std::string(status.message())};
@@ -48,7 +57,9 @@ absl::StatusOr<std::string> EncodeJoin(const JoinRequest& request) {
   AppendBytes(frame, request.zone);
   api::AppendVarint(frame, request.peer_urls.size());
   for (const std::string& url : request.peer_urls) AppendBytes(frame, url);
-  if (!request.problem.empty()) AppendBytes(frame, request.problem.substr(0, kProblemBytesMax));
+  if (!request.problem.empty() || request.free_bytes > 0)
+    AppendBytes(frame, request.problem.substr(0, kProblemBytesMax));
+  if (request.free_bytes > 0) api::AppendVarint(frame, request.free_bytes);
   EndFrame(frame);
   return frame;
 }
@@ -65,6 +76,7 @@ absl::StatusOr<JoinRequest> DecodeJoin(std::string_view payload, const PeerMutan
   }
   if (reader.malformed()) return absl::InvalidArgumentError("truncated request to join");
   if (!reader.rest().empty()) request.problem = reader.Text();
+  if (!reader.rest().empty()) request.free_bytes = reader.Varint();
   const bool is_secret = request.secret.empty() || request.secret.size() == kJoinSecretBytes;
   if (!is_secret && !PLANTED(mutants.public_key_as_token)) {
     return absl::InvalidArgumentError("the request to join contains no valid token");
@@ -84,14 +96,14 @@ void HandleJoin(std::string_view payload, const std::string& key, const Transpor
   if (!request.ok()) return answer(EncodeRefusal({.text = std::string(request.status().message())}));
   const bool has_token = !request->secret.empty();
   if (has_token && options.keys->IsInUse(key)) {
-    return answer(EncodeRefusal(
-        {.reason = RefusalReason::kKeyInUse, .text = "a member of the cluster already has the key of this machine"}));
+    return answer(EncodeRefusal(RefusalFor(KeyInUseError(), has_token)));
   }
   request->key = key;
   events.on_join(*std::move(request), [answer = std::move(answer), origin = options.origin,
                                        has_token](const absl::StatusOr<JoinAnswer>& joined) {
     if (!joined.ok()) return answer(EncodeRefusal(RefusalFor(joined.status(), has_token)));
-    answer(EncodeKeyedMembers({.cluster_id = joined->cluster_id, .members = joined->members, .origin = origin}));
+    answer((joined->is_spare ? EncodeSpare(joined->member_id) : "") +
+           EncodeKeyedMembers({.cluster_id = joined->cluster_id, .members = joined->members, .origin = origin}));
   });
 }
 

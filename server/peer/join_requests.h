@@ -3,10 +3,12 @@
 //   newcomer   hello with lane kJoin
 //   newcomer   join
 //   member     keyed members (hello.h), in which the newcomer finds itself by its key; or a refusal
+//              To a spare, a frame of the kind kSpare precedes the list. It holds the spare's ID as a varint
 //
 //   join       secret text, name text, zone text, URLs count, then each as text   a count is a varint; a text is its
 //                                                                                 length as a varint, then its bytes
 //              then, if a member asks for a repair, its problem as text. Earlier versions skip it
+//              then, if it is known, the free disk space as a varint. The problem precedes it even if it is empty
 //
 // Example: secret "0123456789abcdef", name "n2", no zone, URL "https://n2:2380":
 //   10 "0123456789abcdef"  02 "n2"  00  01 0f "https://n2:2380"

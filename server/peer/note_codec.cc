@@ -36,7 +36,8 @@ enum class NoteKind : uint8_t {
   kHashQuestion = 12,
   kHashAnswer = 13,
   kDetailedReport = 14,
-  kCopyRequest = 15
+  kCopyRequest = 15,
+  kReportWithOffer,
 };
 
 // ---- encoding ------------------------------------------------------------------------------------------------------
@@ -132,7 +133,10 @@ struct NoteWriter {
     for (const int64_t revision : {note.compacted, note.revision}) AppendSigned(out, revision);
   }
   void operator()(const MemberReport& note) const {
-    AppendEnum(out, note.details.has_value() ? NoteKind::kDetailedReport : NoteKind::kMemberReport);
+    const bool has_offer = note.details.has_value() && note.details->offer.has_value();
+    AppendEnum(out, has_offer                  ? NoteKind::kReportWithOffer
+                    : note.details.has_value() ? NoteKind::kDetailedReport
+                                               : NoteKind::kMemberReport);
     for (const uint64_t number : {note.leader.value, note.last_term.value, note.last_index.value, note.applied.value,
                                   static_cast<uint64_t>(note.step.count())}) {
       AppendVarint(out, number);
@@ -153,6 +157,12 @@ struct NoteWriter {
     for (const uint64_t number : {details.data_bytes, details.free_bytes, details.repairs}) AppendVarint(out, number);
     AppendText(out, details.version);
     AppendText(out, details.problem);
+    if (!details.offer.has_value()) return;
+    const Capacity& capacity = details.offer->capacity;
+    for (const uint64_t bytes : {capacity.disk_bytes, capacity.memory_bytes}) AppendVarint(out, bytes);
+    for (const uint8_t percent : {capacity.cpu_pressure, capacity.io_pressure, capacity.memory_pressure})
+      AppendEnum(out, percent);
+    AppendEnum(out, details.offer->may_be_spare);
   }
   void operator()(const CopyRequest& note) const {
     AppendEnum(out, NoteKind::kCopyRequest);
@@ -257,6 +267,13 @@ struct NoteReader {
                                    .problem = Text()};
     return report;
   }
+  MemberReport ReportWithOffer() {
+    constexpr uint8_t kPercentMax = 100;
+    MemberReport report = DetailedReport();
+    report.details->offer = ReportOffer{
+        {Position(), Position(), EnumByte(kPercentMax), EnumByte(kPercentMax), EnumByte(kPercentMax)}, Flag()};
+    return report;
+  }
   std::vector<raft::NodeId> Members() {
     std::vector<raft::NodeId> ids;
     const uint64_t count = rest.Varint();
@@ -269,7 +286,7 @@ struct NoteReader {
 
 PeerNote ReadNote(NoteReader& reader) {
   // The elements of a braced list are evaluated in order.
-  switch (reader.EnumByte(NoteKind::kCopyRequest)) {
+  switch (reader.EnumByte(NoteKind::kReportWithOffer)) {
     case NoteKind::kForwardedWrites:
       return ForwardedWrites{.commands = reader.Texts()};
     case NoteKind::kWriteRefused:
@@ -297,6 +314,8 @@ PeerNote ReadNote(NoteReader& reader) {
       return reader.Report();
     case NoteKind::kDetailedReport:
       return reader.DetailedReport();
+    case NoteKind::kReportWithOffer:
+      return reader.ReportWithOffer();
     case NoteKind::kCopyRequest:
       return CopyRequest{.base = {{reader.Position()}, {reader.Position()}}, .problem = reader.Text()};
     case NoteKind::kStopRequest:

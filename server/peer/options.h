@@ -89,6 +89,9 @@ struct TransportEvents {
   std::function<PeerPageFacts()> page_facts;
   // A node wants to join with a token. `done` may run on any thread. If null, such requests are refused.
   std::function<void(JoinRequest, JoinDone done)> on_join;
+  // A process has completed a TLS handshake for HTTP/2, as spares do (server/spare/entrance.h). `key`: its own. If null, such
+  // connections are closed.
+  std::function<void(ByteStream stream, const std::string& key)> on_http2;
   // A process with an unknown ID tried to connect as a member of this cluster, and was refused (introductions.h). May be
   // null.
   std::function<void()> on_unknown_peer;

@@ -41,6 +41,7 @@ std::optional<Refusal> JudgeHello(const OwnFacts& own, const KnownSender& sender
         RefusalReason::kReplaced,
         "this machine has joined the cluster again since this data was written: its data directory is an older copy"};
   }
+  if (sender.standing.spare) return Refusal{RefusalReason::kSpare, "the member has become a spare"};
   if (sender.standing.retired)
     return Refusal{RefusalReason::kRetired, "the cluster retired the member while it was away"};
   // Before the next rule, because the key of a removed member is no longer listed.
@@ -61,6 +62,8 @@ Reaction OnRefusal(const OwnFacts& own, const Situation& situation, RefusalReaso
       return situation.has_leader ? Reaction::kIgnore : Reaction::kLeave;
     case RefusalReason::kRetired:
       return situation.has_leader ? Reaction::kIgnore : Reaction::kReturn;
+    case RefusalReason::kSpare:
+      return Reaction::kBeSpare;
     case RefusalReason::kForgot:
       // Restoring the same data twice gives the same origin. Neither side can tell which of them the operator wants.
       return own.restored && !PLANTED(own.mutants.former_cluster_believed) ? Reaction::kShun : Reaction::kFail;

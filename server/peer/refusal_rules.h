@@ -48,6 +48,7 @@ enum class Reaction : uint8_t {
   kFail,       // this process must not act as the member: end with the text of the refusal
   kRepair,     // the same, but the machine is the right one: the next start replaces its data
   kReturn,     // the same, and the cluster has all of its data
+  kBeSpare,    // the next process gives up the data
   kJoinAgain,  // if server/members/left_behind.h agrees
 };
 

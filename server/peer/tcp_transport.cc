@@ -369,6 +369,7 @@ IncomingConnections::Environment EpollTransport::ForIncoming() {
           .events = events_,
           .next_id = [this] { return ++last_id_; },
           .watch = [this](int fd, uint64_t id) { Watch(fd, id, EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET); },
+          .unwatch = [this](int fd) { epoll_ctl(epoll_.get(), EPOLL_CTL_DEL, fd, nullptr); },
           .metrics_of = [this](raft::NodeId peer) { return MetricsOf(peer); },
           .answer_later =
               [tasks = tasks_](uint64_t id, std::string frame) {

@@ -1,1 +1,1 @@
-regent_library(regent_replica DEPS regent_watch regent_runtime regent_raft regent_storage regent_service absl::function_ref)
+regent_library(regent_replica DEPS regent_watch regent_voters regent_runtime regent_raft regent_storage regent_service absl::function_ref)

@@ -18,19 +18,26 @@ struct JoinRequest {
   std::string name;
   std::string zone;  // empty: unknown
   std::vector<std::string> peer_urls;
-  std::string problem;  // why a member asks for a new ID
+  std::string problem;      // why a member asks for a new ID
+  uint64_t free_bytes = 0;  // on the disk of its data directory; 0: unknown
 };
 
 struct JoinAnswer {
   uint64_t cluster_id = 0;
   uint64_t member_id = 0;            // of the newcomer
-  std::vector<api::Member> members;  // all members with their keys, the newcomer included
+  std::vector<api::Member> members;  // all members with their keys, the newcomer included unless it is a spare
   uint64_t origin = 0;               // storage::NodeFacts::origin; the network adds it
+  bool is_spare = false;
 };
 
 // Whether `member` is the same machine as `former`, after a repair (server/members/join_rules.h).
 inline bool Succeeds(const api::Member& member, const api::Member& former) {
   return member.replaces == former.id && !member.key.empty() && member.key == former.key;
+}
+
+// For a node with a token and the key of another one. It then generates a new key.
+inline absl::Status KeyInUseError() {
+  return absl::AlreadyExistsError("a member of the cluster already has the key of this machine");
 }
 
 using JoinDone = absl::AnyInvocable<void(absl::StatusOr<JoinAnswer>)>;

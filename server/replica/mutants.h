@@ -42,6 +42,7 @@ struct NodeMutants {
   bool replace_without_majority = false;  // a member whose data differs is replaced on the word of one other
   bool compare_needs_all = false;         // a comparison finds nothing unless all members answer
   bool refuse_successor = false;          // a member with damaged data gets no new ID
+  bool strain_ends_at_once = false;  // a node that was relieved of its copy is a candidate again as soon as it is calm
   VotersMutants voters;
   raft::CoreMutants core;
   WatchMutants watch;

@@ -55,8 +55,9 @@ struct NodeOptions {
   // SHA-256 of this member's public key (32 bytes), published to the other members. Empty: the members do not know each
   // other by their keys, so no node can join with a token.
   std::string key;
-  std::string zone;           // --zone; empty: not given. A Kubernetes label value
-  bool self_healing = false;  // the cluster heals itself from its creation on (server/members/own_settings.h)
+  std::string zone;               // --zone; empty: not given. A Kubernetes label value
+  bool self_healing = false;      // the cluster heals itself from its creation on (server/members/own_settings.h)
+  std::string standbys_at_start;  // the setting `standbys` of a cluster that begins to heal itself; empty: none
   // The members of the cluster that this member joins, as the others reported them. Empty if log and store know the
   // members, or if this member is alone.
   std::vector<api::Member> joining;
@@ -110,6 +111,10 @@ struct NodeOptions {
   std::function<void(const std::vector<api::Login>&)> on_logins;
   // On the apply loop: this member was removed from the cluster for good.
   std::function<void()> on_removed;
+  // On the apply loop: this member has become a spare, so its process must be replaced. Null: it cannot be a spare.
+  std::function<void()> on_spare;
+  // On the raft loop: the memory and the load of this machine. The node knows its disk space itself. May be null.
+  std::function<Capacity()> capacity;
   // On the raft loop, repeatedly: the cluster continued without this member by `regent recover`, and this member has no
   // newer entry (server/members/left_behind.h). It may join again with an empty data directory, for example through `by`.
   std::function<void(raft::NodeId by)> on_left_behind;

@@ -16,6 +16,7 @@
 
 #include "absl/status/status.h"
 #include "api/contract/types.h"
+#include "server/voters/capacity.h"
 #include "storage/state/snapshot.h"
 
 namespace regent::server {
@@ -88,6 +89,13 @@ struct SnapshotEnd {
   bool operator==(const SnapshotEnd&) const = default;
 };
 
+// The part of a report that only members know which read command format 5.
+struct ReportOffer {
+  Capacity capacity;
+  bool may_be_spare = false;
+  bool operator==(const ReportOffer&) const = default;
+};
+
 // The part of a report that only members know which read command format 3.
 struct ReportDetails {
   // For server/members/history_guard.h:
@@ -104,6 +112,7 @@ struct ReportDetails {
   uint64_t repairs = 0;              // in a row, the last one within a day
   std::string version;
   std::string problem;  // damage that it has found; empty: none
+  std::optional<ReportOffer> offer = std::nullopt;
   bool operator==(const ReportDetails&) const = default;
 };
 inline constexpr size_t kProblemBytesMax = 500;

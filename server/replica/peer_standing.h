@@ -16,6 +16,7 @@ struct PeerStanding {
   // If its data directory is an older copy, it may be needed for the next election, and knows how to take part
   // (server/members/history_guard.h).
   bool may_be_outdated = false;
+  bool spare = false;  // it was removed, and goes on without data
 };
 
 }  // namespace regent::server

@@ -61,6 +61,7 @@ struct Metrics {
       "The part of --response-memory-bytes that unread responses and watch events use."};
   Single<Gauge> regent_healing{registry, "regent_healing",
                                "1 if the cluster replaces lost voters by itself, 0 if not."};
+  Single<Gauge> regent_spare{registry, "regent_spare", "1 if this node is a spare, which forwards all calls."};
   Single<Gauge> regent_repairs{registry, "regent_repairs",
                                "How often this node's data was replaced, each time within a day of the one before."};
   Single<Gauge> regent_last_repair_timestamp_seconds{registry, "regent_last_repair_timestamp_seconds",
@@ -78,7 +79,7 @@ struct Metrics {
                                                             "When the certificate in each configured file expires.",
                                                             {"file"}};
   Single<Counter> regent_scrubs_total{registry, "regent_scrubs_total", "Scrubs of this node that found no damage."};
-  Family<Gauge> regent_members{registry, "regent_members", "Members, by role and state.", {"role", "state"}};
+  Family<Gauge> regent_members{registry, "regent_members", "Members and spares, by role and state.", {"role", "state"}};
   Family<Gauge> regent_member_silence_seconds{
       registry, "regent_member_silence_seconds", "How long ago this member heard from each other one.", {"member"}};
   Family<Gauge> regent_member_step_seconds{registry,

@@ -44,7 +44,8 @@ absl::Status Learn(const raft::Entry& entry, Known* known) {
     for (const api::Member& member : bootstrap->members) known->rows.insert(member.id);
   }
   if (const auto* add = std::get_if<api::MemberAddRequest>(&command.body)) known->rows.insert(add->id);
-  if (const auto* join = std::get_if<api::MemberJoinRequest>(&command.body)) known->rows.insert(join->id);
+  if (const auto* join = std::get_if<api::MemberJoinRequest>(&command.body); join != nullptr && !join->as_spare)
+    known->rows.insert(join->id);
   std::vector<uint64_t> removed;
   if (const auto* remove = std::get_if<api::MemberRemoveRequest>(&command.body)) removed = {remove->id};
   if (const auto* recovery = std::get_if<api::RecoveryRequest>(&command.body)) removed = recovery->lost;

@@ -1,5 +1,6 @@
 #include "server/start/joining_node.h"
 
+#include <algorithm>
 #include <chrono>
 #include <string>
 #include <string_view>
@@ -12,6 +13,7 @@
 #include "server/runtime/clock.h"
 #include "server/runtime/json_log.h"
 #include "server/start/member_file.h"
+#include "storage/disk/posix_files.h"
 
 namespace regent::server {
 namespace {
@@ -45,6 +47,9 @@ absl::Status ReplaceKey(const Settings& settings) {
 JoinRequest MakeJoinRequest(const Settings& settings) {
   JoinRequest request{.name = settings.name, .zone = settings.zone};
   for (const Url& url : settings.initial_advertise_peer_urls) request.peer_urls.push_back(url.text);
+  if (const absl::StatusOr<uint64_t> free = storage::PosixFiles().FreeBytes(DataDirectory(settings)); free.ok()) {
+    request.free_bytes = std::max<uint64_t>(*free, 1);
+  }
   return request;
 }
 
@@ -80,7 +85,8 @@ absl::StatusOr<JoinAnswer> JoinThrough(const Settings& settings, const JoinTarge
         JoinCluster(target, *PeerTls(settings), MakeJoinRequest(settings), kAnswerTimeout);
     if (answer.ok()) {
       LOG(INFO) << "joined the cluster" << Field("cluster-id", Hexadecimal(answer->cluster_id))
-                << Field("member-id", Hexadecimal(answer->member_id)) << Field("members", answer->members.size());
+                << Field("member-id", Hexadecimal(answer->member_id)) << Field("members", answer->members.size())
+                << Field("role", answer->is_spare ? "spare" : "standby");
       return answer;
     }
     const std::string why(answer.status().message());

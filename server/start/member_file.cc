@@ -53,6 +53,8 @@ bool ParseMemberLine(const std::vector<std::string>& words, MemberFile& file) {
   for (const auto& [name, field] : kNumbers) {
     if (words[0] == name) file.*field = number();
   }
+  if (words[0] == "called" && file.role != MemberFile::Role::kMember && number() != 0)
+    file.role = MemberFile::Role::kCalled;
   if (words[0] == "private-key") file.private_key = bytes(1);
   if (words[0] == "token") file.token = bytes(1);
   if (words[0] == "interface") file.interfaces.insert(bytes(1));
@@ -82,7 +84,9 @@ absl::Status RemoveCopy(storage::Files& files, const CopyPlace& place) {
 
 std::string EncodeMemberFile(const MemberFile& file) {
   using absl::BytesToHexString;
-  std::string lines = absl::StrCat(storage::kMemberFileFormat, "\n");
+  std::string lines = absl::StrCat(
+      file.role == MemberFile::Role::kMember ? storage::kMemberFileFormat : storage::kSpareFileFormat, "\n");
+  if (file.role == MemberFile::Role::kCalled) absl::StrAppend(&lines, "called ", storage::ToHex(1), "\n");
   for (const auto& [name, field] : kNumbers) absl::StrAppend(&lines, name, " ", storage::ToHex(file.*field), "\n");
   absl::StrAppend(&lines, "private-key ", BytesToHexString(file.private_key), "\ntoken ", BytesToHexString(file.token),
                   "\n");
@@ -97,8 +101,9 @@ std::string EncodeMemberFile(const MemberFile& file) {
 
 std::optional<MemberFile> ParseMemberFile(std::string_view lines) {
   const std::vector<std::string> all = absl::StrSplit(std::string(lines), '\n');
-  if (all.front() != storage::kMemberFileFormat) return std::nullopt;
-  MemberFile file;
+  const bool is_spare = all.front() == storage::kSpareFileFormat;
+  if (!is_spare && all.front() != storage::kMemberFileFormat) return std::nullopt;
+  MemberFile file{.role = is_spare ? MemberFile::Role::kSpare : MemberFile::Role::kMember};
   for (const std::string& line : all) {
     if (!ParseMemberLine(absl::StrSplit(line, ' '), file)) return std::nullopt;
   }

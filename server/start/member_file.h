@@ -2,6 +2,7 @@
 // member/; --member-file-dir moves the second one out of the data directory.
 //
 //   file := "regent member 1\n" line* checksum            see storage/disk/checked_file.h
+//         | "regent member 2\n" line* checksum            of a spare; it also has the number `called`
 //   line := name " " 16 hex digits "\n"                   cluster, origin, node, incarnation, separate-log, repairs, repaired-at
 //         | name " " bytes in hex "\n"                    private-key, token; interface (any number)
 //         | "peer " 16 hex digits (" " bytes in hex)+ "\n"      ID, key and peer URLs
@@ -23,6 +24,12 @@
 namespace regent::server {
 
 struct MemberFile {
+  enum class Role : uint8_t {
+    kMember,
+    kSpare,
+    kCalled,  // a spare that the cluster wants as a member
+  };
+  Role role = Role::kMember;
   uint64_t cluster_id = 0, origin = 0, node_id = 0, incarnation = 0;
   uint64_t separate_log = 0;         // 1: the log is outside the data directory
   uint64_t repairs = 0;              // in a row, each within a day of the one before

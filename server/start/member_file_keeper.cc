@@ -12,6 +12,7 @@ namespace regent::server {
 
 MemberFileKeeper::MemberFileKeeper(const Settings& settings, const NodeStorage& storage)
     : settings_(settings), files_(*storage.files), file_(storage.member_file.value_or(MemberFile())) {
+  file_.role = MemberFile::Role::kMember;
   file_.cluster_id = storage.facts.identity.cluster_id;
   file_.origin = storage.facts.origin;
   file_.node_id = storage.facts.identity.node_id;
@@ -43,6 +44,14 @@ absl::Status MemberFileKeeper::Write(const Seen& seen) {
   file_.interfaces.insert(seen.interfaces.begin(), seen.interfaces.end());
   REGENT_RETURN_IF_ERROR(RestoreSelfKey(PeerFixtures(settings_), file_.private_key));
   REGENT_RETURN_IF_ERROR(EnsurePeerCertificate(settings_));
+  return WriteMemberFile(files_, settings_, file_);
+}
+
+absl::Status MemberFileKeeper::BecomeSpare(const std::vector<api::Member>& members) {
+  const MutexLock lock(mutex_);
+  discarded_ = true;
+  file_.role = MemberFile::Role::kSpare;
+  SetPeers(members, file_);
   return WriteMemberFile(files_, settings_, file_);
 }
 

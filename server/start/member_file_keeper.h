@@ -30,6 +30,8 @@ class MemberFileKeeper {
   void Update(const std::function<Seen()>& look);
   // The member was removed. Later updates do nothing.
   void Discard();
+  // The member has become a spare. Later updates do nothing. `members`: those that it knows.
+  absl::Status BecomeSpare(const std::vector<api::Member>& members);
 
  private:
   absl::Status Write(const Seen& seen) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);

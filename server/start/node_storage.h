@@ -37,6 +37,8 @@ struct NodeStorage {
   std::vector<api::Member> joining;       // the members of the cluster that this member joins
   storage::NodeFacts facts;               // ids: from the data directory if it has some, else newly assigned
   std::optional<MemberFile> member_file;  // as the start has found or left it
+  bool is_spare = false;                  // only the folder is open, and holds the lock
+  bool was_spare = false;                 // until this start
 };
 
 // What a node's storage is built from. Tests replace single parts.

@@ -5,6 +5,7 @@ namespace {
 
 // For a node without log entries.
 StartStep Enrol(const StartFacts& facts) {
+  if (facts.remembered == Remembered::kSpare) return StartStep::kServeAsSpare;
   if (facts.returning != Returning::kNo) return StartStep::kReturn;
   if (facts.remembered == Remembered::kPeers) return StartStep::kJoinAsSuccessor;
   if (facts.has_token) return StartStep::kJoinWithToken;
@@ -33,6 +34,10 @@ StartStep NextStep(const StartFacts& facts) {
   if (facts.returning == Returning::kNamesOwner || facts.repair == Repair::kAgreed) return StartStep::kMoveAside;
   if (facts.contents == Contents::kMemberWithoutLog) return StartStep::kRefuse;
   if (facts.remembered == Remembered::kAnotherMember) return StartStep::kDiscardMemberFile;
+  if (facts.remembered == Remembered::kSpare && facts.contents != Contents::kNothing) {
+    const bool wants_data = facts.forces || facts.recovery == RecoveryWish::kRecent;
+    return wants_data && facts.contents == Contents::kMember ? StartStep::kDiscardMemberFile : StartStep::kGiveUpData;
+  }
   // An operator who continues the cluster with this data does not want it replaced.
   const bool may_repair =
       facts.remembered == Remembered::kPeers && !facts.forces && facts.recovery != RecoveryWish::kRecent;

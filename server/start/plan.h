@@ -30,6 +30,7 @@ enum class Remembered : uint8_t {
   kAnotherMember,  // the data or a new token has replaced that member
   kNobodyToAsk,    // this node was alone, or the file is unreadable
   kPeers,
+  kSpare,  // any data is that of its time as a member
 };
 
 // What this process has learned about a repair (repair.h).
@@ -94,6 +95,8 @@ enum class StartStep : uint8_t {
   kRecover,
   kDropRecovery,
   kContinueAlone,
+  kGiveUpData,
+  kServeAsSpare,  // ends the start, like the next one
   kRun,
 };
 

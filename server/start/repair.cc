@@ -31,32 +31,14 @@ uint64_t SecondsSinceRepair(const MemberFile& file, int64_t unix_seconds) {
   return static_cast<uint64_t>(unix_seconds) - file.repaired_at;
 }
 
-// An answer of the cluster counts for more than a member that cannot be reached.
-absl::StatusOr<JoinAnswer> AskEachPeer(const Settings& settings, const MemberFile& file, const std::string& why,
-                                       const std::function<bool()>& may_go_on) {
-  JoinRequest request = MakeJoinRequest(settings);
-  request.problem = why;
-  absl::Status best = absl::UnavailableError("it knows no address of another member");
-  for (const api::Member& peer : file.peers) {
-    for (const PeerUrl& url : ParsePeerUrls(peer.peer_urls)) {
-      if (!may_go_on()) return absl::CancelledError("the process was asked to end before the repair");
-      const JoinTarget target{.host = url.address.host, .port = url.address.port, .token = {.issuer_key = peer.key}};
-      absl::StatusOr<JoinAnswer> answer =
-          JoinCluster(target, *PeerTls(settings), request, 6 * PatienceForMemberList(settings));
-      if (answer.ok() || absl::IsAborted(answer.status())) return answer;
-      if (!absl::IsFailedPrecondition(best)) best = answer.status();
-    }
-  }
-  return best;
-}
+bool IsRefusal(const absl::Status& status) { return absl::IsFailedPrecondition(status) || absl::IsNotFound(status); }
 
 std::string WaitingText(const absl::Status& refusal) {
   if (absl::IsAborted(refusal))
     return "The cluster replaces this node's data as soon as it has not heard the node for some seconds";
-  const bool is_refused = absl::IsFailedPrecondition(refusal);
   return absl::StrCat(
       "This node waits for a repair, ",
-      is_refused
+      IsRefusal(refusal)
           ? absl::StrCat("but it may have been removed, or the members need an upgrade (", refusal.message(), "). ")
           : "which needs a quorum of the other members: start them, or run regent recover on one of them. ",
       "To join with a new token instead, use regent join --move-data-aside");
@@ -130,6 +112,24 @@ void CountRepair(int64_t unix_seconds, MemberFile& file) {
   file.repaired_at = unix_seconds;
 }
 
+absl::StatusOr<JoinAnswer> AskEachPeer(const Settings& settings, const MemberFile& file, const std::string& why,
+                                       const std::function<bool()>& may_go_on) {
+  JoinRequest request = MakeJoinRequest(settings);
+  request.problem = why;
+  absl::Status best = absl::UnavailableError("it knows no address of another member");
+  for (const api::Member& peer : file.peers) {
+    for (const PeerUrl& url : ParsePeerUrls(peer.peer_urls)) {
+      if (!may_go_on()) return absl::CancelledError("the process was asked to end before the repair");
+      const JoinTarget target{.host = url.address.host, .port = url.address.port, .token = {.issuer_key = peer.key}};
+      absl::StatusOr<JoinAnswer> answer =
+          JoinCluster(target, *PeerTls(settings), request, 6 * PatienceForMemberList(settings));
+      if (answer.ok() || absl::IsAborted(answer.status())) return answer;
+      if (!IsRefusal(best)) best = answer.status();
+    }
+  }
+  return best;
+}
+
 absl::StatusOr<JoinAnswer> AskForNewId(const Settings& settings, const MemberFile& file, const std::string& why,
                                        const Pause& pause) {
   std::string said = why;
@@ -175,7 +175,7 @@ absl::Status DeleteReplacedData(storage::Files& files, const Settings& settings,
     if (when == DeleteWhen::kSpaceIsShort && free_bytes / 2 > TreeBytes(files, folder)) continue;
     if (!settings.wal_dir.empty()) REGENT_RETURN_IF_ERROR(RemoveTree(files, layout::In(settings.wal_dir, name)));
     REGENT_RETURN_IF_ERROR(DeleteAside(files, folder));
-    LOG(INFO) << "deleted the damaged data that a repair has replaced" << Field("path", folder);
+    LOG(INFO) << "deleted former data, which other members have replaced" << Field("path", folder);
   }
   return absl::OkStatus();
 }

@@ -11,6 +11,7 @@
 //   damage := ("suspect" | "useless" | "replaced" | "unique") "\n" text "\n" checksum
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -43,6 +44,11 @@ void RecordForRepair(const Settings& settings, DamageRecord::Kind kind, const st
 // How long a node waits before another repair, so that a failing disk does not keep the cluster copying.
 std::chrono::seconds RepairDelay(const MemberFile& file, int64_t unix_seconds);
 void CountRepair(int64_t unix_seconds, MemberFile& file);
+
+// Asks the members in the file once, without a token, until one agrees. Errors: those of JoinCluster. An answer of the cluster
+// counts for more than a member that cannot be reached.
+absl::StatusOr<JoinAnswer> AskEachPeer(const Settings& settings, const MemberFile& file, const std::string& why,
+                                       const std::function<bool()>& may_go_on);
 
 // Step 2. Blocks, and tells `pause` what it waits for; `why` names the damage. Errors:
 //   Unavailable  no member has agreed for 10 election timeouts

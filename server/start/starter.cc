@@ -92,7 +92,7 @@ absl::Status Force(const Settings& settings, const std::optional<Recovery>& reco
 uint64_t Starter::incarnation() const { return IncarnationOf(*opened_.folder, seed_); }
 
 absl::Status Starter::Run() {
-  for (StartStep step = StartStep::kLock; step != StartStep::kRun;) {
+  for (StartStep step = StartStep::kLock; step != StartStep::kRun && step != StartStep::kServeAsSpare;) {
     found_ = Survey(files_, settings_);
     UpdateFacts(found_, settings_, unix_seconds(), facts_);
     step = NextStep(facts_);
@@ -155,6 +155,13 @@ absl::Status Starter::CarryOut(StartStep step) {
     case StartStep::kContinueAlone:
       facts_.has_forced = true;
       return Force(settings_, std::nullopt, opened_);
+    case StartStep::kGiveUpData:
+      return GiveUpData();
+    case StartStep::kServeAsSpare:
+      opened_.member_file = *found_.member_file;
+      opened_.is_spare = true;
+      LOG_IF(WARNING, facts_.forces) << "--force-new-cluster has no effect: a spare has no data";
+      return found_.returning.has_value() ? RemoveReturnRequest(files_, data_dir_) : absl::OkStatus();
     case StartStep::kRun:
       opened_.member_file = found_.member_file.value_or(std::nullopt);
       LOG_IF(WARNING, facts_.forces && !facts_.has_forced) << "--force-new-cluster has no effect: there is no data yet";
@@ -177,9 +184,11 @@ absl::Status Starter::MoveAside() {
   CloseData();
   REGENT_ASSIGN_OR_RETURN(const std::string aside,
                           opened_.folder->MoveAside(repairs ? Log::kMayBeLost : Log::kExpected));
-  LOG_IF(WARNING, repairs) << "the cluster has agreed to repair this node, which joins as a new member"
-                           << Field("moved-to", aside);
-  LOG_IF(WARNING, !repairs)
+  LOG_IF(INFO, found_.is_spare) << "this spare keeps its former data until enough other copies are in sync"
+                                << Field("moved-to", aside);
+  LOG_IF(WARNING, repairs && !found_.is_spare)
+      << "the cluster has agreed to repair this node, which joins as a new member" << Field("moved-to", aside);
+  LOG_IF(WARNING, !repairs && !found_.is_spare)
       << "the cluster continued without this member, which joins again. Its former data directory is not "
          "needed any more when the node is in sync"
       << Field("moved-to", aside);
@@ -243,6 +252,7 @@ absl::StatusOr<JoinAnswer> Starter::AskToJoinAgain() const {
 
 absl::Status Starter::Join(absl::StatusOr<JoinAnswer> answer) {
   REGENT_RETURN_IF_ERROR(answer.status());
+  if (answer->is_spare) return RememberSpare(*answer);
   // From now on, any member can answer this node, not only the one that has issued its token.
   const bool is_new = facts_.remembered == Remembered::kNothing && !found_.returning.has_value();
   if (is_new && RepairsItself(settings_) &&

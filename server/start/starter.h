@@ -44,6 +44,8 @@ class Starter {
   absl::Status Remember(MemberFile file, const JoinAnswer& answer);
   absl::Status JoinAsSuccessor();
   absl::Status Postpone(const std::string& why);
+  absl::Status RememberSpare(const JoinAnswer& answer);
+  absl::Status GiveUpData();
   void CloseData();
 
   uint64_t incarnation() const;

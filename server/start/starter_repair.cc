@@ -136,6 +136,7 @@ absl::Status Starter::AskForRepair() {
   }
   REGENT_ASSIGN_OR_RETURN(const std::optional<JoinAnswer> answer, AskCluster(why));
   if (!answer.has_value()) return Postpone("");
+  if (answer->is_spare) return RememberSpare(*answer);
   const uint64_t former = found_.owner.has_value() ? found_.owner->identity.node_id : file.node_id;
   if (answer->member_id == former) {
     return Postpone(why +
@@ -157,6 +158,8 @@ absl::Status Starter::AskForRepair() {
 absl::Status Starter::JoinAsSuccessor() {
   REGENT_ASSIGN_OR_RETURN(std::optional<JoinAnswer> answer, AskCluster("this node has no data"));
   if (!answer.has_value()) return absl::OkStatus();
+  if (answer->is_spare) return RememberSpare(*answer);
+  opened_.was_spare = found_.is_spare;
   if (found_.owner.has_value() && found_.owner->identity.node_id != answer->member_id) {
     facts_.repair = Repair::kAgreed;  // an earlier attempt took too long, and received nothing
     return absl::OkStatus();
@@ -165,16 +168,34 @@ absl::Status Starter::JoinAsSuccessor() {
   MemberFile file = **found_.member_file;
   const api::Member* const own = FindMember(answer->members, answer->member_id);
   const bool was_retired = own == nullptr || own->replaces == 0;
-  if (file.node_id != answer->member_id && !was_retired) CountRepair(unix_seconds(), file);
+  if (file.node_id != answer->member_id && !was_retired && !found_.is_spare) CountRepair(unix_seconds(), file);
   REGENT_RETURN_IF_ERROR(Remember(std::move(file), *answer));
   return Join(*std::move(answer));
+}
+
+absl::Status Starter::RememberSpare(const JoinAnswer& answer) {
+  MemberFile file = found_.member_file.value_or(std::nullopt).value_or(MemberFile());
+  file.private_key = ReadSelfKey(PeerFixtures(settings_));
+  file.token = TokenDigest(settings_);
+  return Remember(std::move(file), answer);
+}
+
+// The spare deletes data with this record when the cluster has enough copies.
+absl::Status Starter::GiveUpData() {
+  facts_.repair = Repair::kAgreed;
+  const bool is_unique = found_.damage.has_value() && found_.damage->kind == DamageRecord::Kind::kUnique;
+  if (!found_.owner.has_value() || is_unique) return absl::OkStatus();
+  storage::ReserveFile(files_, opened_.folder->reserve_path(), parts_.reserve).GiveUp();
+  return WriteDamageRecord(files_, layout::MemberFolder(data_dir_),
+                           {DamageRecord::Kind::kReplaced, "this node has become a spare"});
 }
 
 absl::Status Starter::Remember(MemberFile file, const JoinAnswer& answer) {
   file.cluster_id = answer.cluster_id;
   file.origin = answer.origin;
   file.node_id = answer.member_id;
-  file.incarnation = incarnation();
+  file.role = answer.is_spare ? MemberFile::Role::kSpare : MemberFile::Role::kMember;
+  file.incarnation = answer.is_spare && found_.owner.has_value() ? found_.owner->incarnation : incarnation();
   SetPeers(answer.members, file);
   const absl::Status written = WriteMemberFile(files_, settings_, file);
   return ReadMemberFile(files_, settings_).value_or(std::nullopt) == file ? absl::OkStatus()

@@ -65,7 +65,16 @@ absl::StatusOr<Contents> FindContents(storage::Files& files, storage::DataFolder
   return Contents::kMember;
 }
 
+Remembered WhatSpareRemembers(const Surveyed& found, const MemberFile& file, const Settings& settings) {
+  const bool has_other_data = found.owner.has_value() && found.owner->incarnation != file.incarnation;
+  const bool has_new_token = found.contents == Contents::kNothing && !found.token.empty() && found.token != file.token;
+  if (has_other_data || has_new_token) return Remembered::kAnotherMember;
+  if (!IsKeyed(settings)) return Remembered::kNobodyToAsk;
+  return file.role == MemberFile::Role::kSpare ? Remembered::kSpare : Remembered::kPeers;
+}
+
 Remembered WhatIsRemembered(const Surveyed& found, const Settings& settings) {
+  if (found.is_spare) return WhatSpareRemembers(found, **found.member_file, settings);
   if (!RepairsItself(settings)) return Remembered::kNothing;
   if (!found.member_file.ok()) return Remembered::kNobodyToAsk;
   const std::optional<MemberFile>& file = *found.member_file;
@@ -93,6 +102,8 @@ Surveyed Survey(storage::Files& files, const Settings& settings) {
   const std::optional<MemberFile> file = found.member_file.value_or(std::nullopt);
   if (!file.has_value()) return found;
   found.token = TokenDigest(settings);
+  found.is_spare = file->role != MemberFile::Role::kMember;
+  if (found.is_spare && !found.owner.has_value()) found.is_self_healing = true;
   // A log that was elsewhere may only be unmounted, or the flag may be wrong.
   if (found.contents == Contents::kMemberWithoutLog && file->separate_log == 0 && settings.wal_dir.empty()) {
     found.contents = Contents::kDamaged;

@@ -22,6 +22,7 @@ struct Surveyed {
   bool has_sound_log = false;  // as in StartFacts
   bool has_take_over_remains = false;
   bool is_self_healing = false;  // there is a node, and it ran with this flag
+  bool is_spare = false;         // as the member file says
   absl::StatusOr<std::optional<MemberFile>> member_file = std::optional<MemberFile>();
   std::optional<DamageRecord> damage;
   std::string token;  // TokenDigest

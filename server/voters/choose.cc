@@ -56,6 +56,7 @@ class Candidates {
   MemberSet lost_ = 0;
   MemberSet drained_ = 0;
   MemberSet slow_ = 0;
+  MemberSet pressed_ = 0;
   MemberSet leader_ = 0;
 };
 
@@ -81,6 +82,7 @@ Candidates::Candidates(const VotersView& view, const VotersMutants& mutants) : m
     if (member.lost) lost_ |= bit;
     if (member.drained || member.differs) drained_ |= bit;
     if (member.slow || member.failing) slow_ |= bit;
+    if (member.strained || (member.busy && (!member.votes || PLANTED(mutants.move_at_peak)))) pressed_ |= bit;
     if (member.id == view.leader) leader_ |= bit;
     if (!member.zone.empty()) zones[member.zone] |= bit;
     const auto step = static_cast<uint64_t>(std::max<int64_t>(0, member.step.count()));
@@ -113,8 +115,11 @@ Rank Candidates::RankOf(MemberSet set, int size) const {
   int largest_zone = 1;
   for (const MemberSet zone : zones_) largest_zone = std::max(largest_zone, Count(set & zone));
   const int minority = (size - 1) / 2;
-  uint32_t steps = 0;
-  for (MemberSet rest = set; rest != 0; rest &= rest - 1) steps += steps_[std::countr_zero(rest)];
+  uint32_t steps = 0, shortage = 0;
+  for (MemberSet rest = set; rest != 0; rest &= rest - 1) {
+    steps += steps_[std::countr_zero(rest)];
+    shortage += members_[std::countr_zero(rest)]->shortage;
+  }
 
   Rank rank;
   const auto row = [&rank](Row name) -> uint32_t& { return rank[static_cast<size_t>(name)]; };
@@ -122,9 +127,11 @@ Rank Candidates::RankOf(MemberSet set, int size) const {
   row(Row::kDrained) = Count(set & drained_);
   row(Row::kZone) = std::max(0, largest_zone - minority);
   row(Row::kSlow) = Count(set & slow_);
+  row(Row::kPressure) = Count(set & pressed_);
   row(Row::kNewVoters) = Count(set & ~votes_);
   row(Row::kLeader) = Count(leader_ & ~set);
   row(Row::kStep) = steps;
+  row(Row::kShortage) = shortage;
   row(Row::kIds) = ~set;
   return rank;
 }
@@ -168,7 +175,8 @@ Why Candidates::Compare(const Best& best) const {
   const auto better = [&](Row row) { return best.rank[static_cast<size_t>(row)] < today[static_cast<size_t>(row)]; };
   if (better(Row::kLost)) return Why::kLost;
   if (better(Row::kDrained)) return Why::kDrained;
-  return better(Row::kZone) ? Why::kZone : Why::kSlow;
+  if (better(Row::kZone)) return Why::kZone;
+  return better(Row::kSlow) ? Why::kSlow : Why::kPressure;
 }
 
 bool Contains(const std::vector<raft::NodeId>& ids, raft::NodeId id) { return std::ranges::binary_search(ids, id); }
@@ -188,7 +196,8 @@ std::string_view StateOf(const MemberView& member) {
   if (member.differs) return " (different data)";
   if (member.drained) return " (drained)";
   if (member.failing) return " (failing disk)";
-  return member.slow ? " (slow)" : "";
+  if (member.slow) return " (slow)";
+  return member.strained ? " (under pressure)" : "";
 }
 
 }  // namespace
@@ -221,6 +230,8 @@ std::string_view Name(Why why) {
       return "zone";
     case Why::kSlow:
       return "slow";
+    case Why::kPressure:
+      return "pressure";
   }
   return "unknown";
 }
@@ -278,12 +289,16 @@ std::string_view Text(WhyNot why) {
       return "too many voters would be in one zone";
     case WhyNot::kSlow:
       return "more voters would be slow";
+    case WhyNot::kPressure:
+      return "more voters would be under pressure";
     case WhyNot::kEnoughVoters:
       return "there are enough voters";
     case WhyNot::kLeader:
       return "the leader would change";
     case WhyNot::kStep:
       return "other members make writes durable faster";
+    case WhyNot::kShortage:
+      return "other members have less load, or more disk space or memory";
     case WhyNot::kIds:
       return "there are enough voters, and the ones with the lowest ids are chosen";
     case WhyNot::kUnknown:

@@ -1,6 +1,6 @@
 // Chooses the members that should vote. Choose() is a pure function: it has no clock, no randomness and no unordered
 // container, so the controller, the status and the tests agree on its result. MayChange (availability.h) decides
-// whether the cluster may change to that set now. view.h defines able, ready, lost, slow and drained members. Standbys
+// whether the cluster may change to that set now. view.h defines able, ready, lost, slow, busy, strained and drained members. Standbys
 // are members that do not vote.
 //
 // Number of voters: the largest odd number up to `voters_max` and up to the number of eligible members. Members that do
@@ -39,14 +39,16 @@ enum class Row : uint8_t {
   kDrained,    // drained members, and those whose data differs
   kZone,       // voters in one zone beyond a minority: any zone may fail if the distribution over zones allows it
   kSlow,       // slow members
+  kPressure,   // strained members, and busy ones that do not vote today: a short peak moves no vote
   kNewVoters,  // members that do not vote today: no change without a reason
   kLeader,     // changes of the leader
   kStep,       // time to make a write durable, in powers of two; unknown times come last
+  kShortage,   // of disk space, memory and time
   kIds,        // ids, so that the result is always the same
 };
 
 // Why a choice differs from today's voters.
-enum class Why : uint8_t { kUnchanged, kMoreVoters, kFewerVoters, kLost, kDrained, kZone, kSlow };
+enum class Why : uint8_t { kUnchanged, kMoreVoters, kFewerVoters, kLost, kDrained, kZone, kSlow, kPressure };
 
 struct Choice {
   std::vector<raft::NodeId> voters;  // ascending
@@ -71,9 +73,11 @@ enum class WhyNot : uint8_t {
   kDrained,
   kZone,
   kSlow,
+  kPressure,
   kEnoughVoters,
   kLeader,
   kStep,
+  kShortage,
   kIds,
   // No set with this member is possible.
   kUnknown,

@@ -6,6 +6,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -30,6 +31,14 @@ struct MemberView {
   std::chrono::microseconds step{0};      // median time to make a write durable; 0: unknown
   bool failing = false;                   // its data was repaired three times lately; counts like slow
   std::vector<raft::NodeId> silent = {};  // the members that it does not hear
+  bool busy = false;                      // at the moment (capacity.h)
+  bool strained = false;                  // was busy for five minutes without a break, within the last day
+  uint32_t shortage = 0;                  // capacity.h
+  // For placement.h:
+  bool gone = false;          // lost for so long that a spare should take over its copy
+  bool relieved = false;      // it is strained, and has given up its copy
+  bool has_room = true;       // for a copy
+  bool may_be_spare = false;  // its program and its settings allow that
 };
 
 struct VotersView {

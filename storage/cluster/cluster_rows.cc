@@ -39,15 +39,22 @@ bool IsLabelValue(std::string_view value) {
 constexpr std::string_view kLabelValues =
     "a Kubernetes label value: at most 63 letters, digits, '-', '_' and '.', with a letter or digit at both ends";
 
-constexpr std::array<SettingRule, 7> kSettingRules = {{
+constexpr std::array<SettingRule, 9> kSettingRules = {{
     {kVotersSetting,
      [](std::string_view value) { return value == "1" || value == "3" || value == "5" || value == "7"; },
      "1, 3, 5 or 7"},
+    {kStandbysSetting,
+     [](std::string_view value) {
+       return (value.size() == 1 && value[0] >= '0' && value[0] <= '9') || value == "10" || value == "11" ||
+              value == "12";
+     },
+     "a number from 0 to 12"},
     {kHealingSetting, [](std::string_view value) { return value == "on" || value == "off"; }, "on or off"},
     {kDrainedSettings, [](std::string_view value) { return value == "on"; }, "on, or empty to end the drain"},
     {kZoneSettings, IsLabelValue, kLabelValues},
     {kOwnZoneSettings, IsLabelValue, kLabelValues, true},
     {kNodeZoneSettings, IsLabelValue, kLabelValues, true},
+    {kStrainedSettings, [](std::string_view value) { return value == "on"; }, "on", true},
     {api::kDowngradeSetting, [](std::string_view value) { return value == api::kDowngradeVersion; },
      api::kDowngradeVersion, true},
 }};
@@ -78,6 +85,15 @@ void VisitClusterRows(const Engine& engine, std::string_view prefix, Visit visit
 bool IsHealingOn(const SettingMap& settings) {
   const auto found = settings.find(std::string(kHealingSetting));
   return found != settings.end() && found->second == "on";
+}
+
+// An operator's word beats that of the node, which beats the label of its Kubernetes node.
+std::string ZoneOf(const SettingMap& settings, uint64_t node) {
+  for (const std::string_view kind : {kZoneSettings, kOwnZoneSettings, kNodeZoneSettings}) {
+    const auto found = settings.find(MemberSetting(kind, node));
+    if (found != settings.end()) return found->second;
+  }
+  return "";
 }
 
 std::string MemberSetting(std::string_view kind, uint64_t member) { return std::string(kind) + Hexadecimal(member); }

@@ -77,13 +77,40 @@ void ClusterState::Execute(const api::MemberJoinRequest& request) {
   admissions_.Use(has_token ? api::AdmissionKind::kToken : api::AdmissionKind::kKey,
                   has_token ? request.secret_hash : request.key, mvcc_.batch());
   if (!request.key.empty()) EndRetirement(request.key);
-  PutMember({.id = request.id,
-             .name = request.name,
-             .peer_urls = request.peer_urls,
-             .key = request.key,
-             .replaces = request.replaces});
+  EndSpares(request);
+  if (request.as_spare) {
+    Set(RecordOf(Spare{{request.id, mvcc_.counters().applied_index + 1, request.key, request.name}}));
+  } else {
+    PutMember({.id = request.id,
+               .name = request.name,
+               .peer_urls = request.peer_urls,
+               .key = request.key,
+               .replaces = request.replaces});
+  }
   const api::SettingRequest zone{.name = MemberSetting(kOwnZoneSettings, request.id), .value = request.zone};
   if (!zone.value.empty() && CheckSetting(zone).ok()) rows_.Set(zone, mvcc_.batch());
+}
+
+// A spare that becomes a standby keeps its settings. One whose name is taken over may return under another name.
+void ClusterState::EndSpares(const api::MemberJoinRequest& join) {
+  for (const Spare& spare : SparesIn(settings())) {
+    if (spare.key != join.key) {
+      if (spare.name == join.name) RemoveSpare(spare, /*retires=*/true);
+      continue;
+    }
+    for (const std::string_view kind :
+         {kDrainedSettings, kZoneSettings, kOwnZoneSettings, kNodeZoneSettings, kStrainedSettings}) {
+      const auto found = settings().find(MemberSetting(kind, spare.id));
+      if (found != settings().end()) Set({MemberSetting(kind, join.id), found->second});
+    }
+    RemoveSpare(spare, /*retires=*/false);
+  }
+}
+
+void ClusterState::RemoveSpare(const Spare& spare, bool retires) {
+  if (retires) Retire(spare);
+  Set({.name = RecordOf(spare).name});
+  rows_.RemoveSettingsOf(spare.id, mvcc_.batch());
 }
 
 void ClusterState::Execute(const api::MemberAddRequest& request) {
@@ -95,16 +122,26 @@ void ClusterState::Execute(const api::MemberAddRequest& request) {
 
 void ClusterState::Execute(const api::MemberRemoveRequest& request) {
   mvcc_.Digest(static_cast<uint64_t>(DigestKind::kMemberRemoved), {}, request.id);
+  for (const Spare& spare : SparesIn(settings())) {
+    if (spare.id == request.id) return RemoveSpare(spare, request.retires);
+  }
   const auto found = members_.all().find(request.id);
-  if (request.retires && found != members_.all().end() && !found->second.key.empty()) Retire(found->second);
+  if (found != members_.all().end() && !found->second.key.empty()) {
+    const RetiredMember node{request.id, mvcc_.counters().applied_index + 1, found->second.key, found->second.name};
+    if (request.retires) Retire(node);
+    if (request.becomes_spare) Set(RecordOf(Spare{node}));
+  }
   members_.Remove(request.id, mvcc_.batch());
-  rows_.RemoveSettingsOf(request.id, mvcc_.batch());
+  if (!request.becomes_spare) return rows_.RemoveSettingsOf(request.id, mvcc_.batch());
+  if (const std::string mark = MemberSetting(kStrainedSettings, request.id); settings().contains(mark))
+    Set({mark, kRelieved});
 }
 
-void ClusterState::Retire(const api::Member& member) {
+void ClusterState::Retire(RetiredMember node) {
   const std::vector<RetiredMember> retired = RetiredIn(settings());
   if (retired.size() >= kMemberRecordsKept) Set({.name = RecordOf(retired.front()).name});
-  Set(RecordOf(RetiredMember{member.id, mvcc_.counters().applied_index + 1, member.key, member.name}));
+  node.index = mvcc_.counters().applied_index + 1;
+  Set(RecordOf(node));
 }
 
 void ClusterState::EndRetirement(const std::string& key) {
@@ -194,7 +231,8 @@ absl::Status ClusterState::Execute(const api::MemberPublishRequest& request) {
 absl::Status ClusterState::Execute(const api::SettingRequest& request) {
   REGENT_RETURN_IF_ERROR(CheckSetting(request));
   const std::optional<uint64_t> member = MemberOfSetting(request.name);
-  if (member.has_value() && !members_.all().contains(*member)) return api::ErrMemberNotFound();
+  if (member.has_value() && !members_.all().contains(*member) && !IsSpare(settings(), *member))
+    return api::ErrMemberNotFound();
   Set(request);
   return absl::OkStatus();
 }

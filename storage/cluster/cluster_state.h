@@ -50,7 +50,7 @@ class ClusterState {
   absl::Status Execute(const api::MemberUpdateRequest& request);
   // Errors: ErrMemberNotFound; FailedPrecondition if the member has published another incarnation before.
   absl::Status Execute(const api::MemberPublishRequest& request);
-  // Errors: those of CheckSetting; ErrMemberNotFound for the setting of an unknown member.
+  // Errors: those of CheckSetting; ErrMemberNotFound for the setting of an unknown node.
   absl::Status Execute(const api::SettingRequest& request);
   // These two also come with configuration entries. So no token changes between the check of a join and its entry.
   absl::Status Execute(const api::TokenCreateRequest& request);  // errors: those of Admissions::Add
@@ -62,7 +62,9 @@ class ClusterState {
   void Set(const api::SettingRequest& change);
 
  private:
-  void Retire(const api::Member& member);
+  void Retire(RetiredMember node);
+  void EndSpares(const api::MemberJoinRequest& join);
+  void RemoveSpare(const Spare& spare, bool retires);
   void EndRetirement(const std::string& key);  // empty: of all keys
   void PutMember(api::Member member);
   void StopAwaitingVote(uint64_t id);

@@ -39,11 +39,30 @@ int64_t PositiveNumber(const std::string& text) {
   return absl::SimpleAtoi(text, &number) && number > 0 && std::to_string(number) == text ? number : 0;
 }
 
+template <typename Node>
+std::vector<Node> KeyRecords(const SettingMap& settings, std::string_view kind) {
+  std::vector<Node> nodes;
+  for (MemberRecord& record : MemberRecords(settings, kind)) {
+    nodes.push_back(Node{RetiredMember{.id = record.id,
+                                       .index = static_cast<uint64_t>(PositiveNumber(record.first)),
+                                       .key = BytesFromHex(record.second).value_or(""),
+                                       .name = std::move(record.name)}});
+  }
+  std::stable_sort(nodes.begin(), nodes.end(),
+                   [](const auto& one, const auto& other) { return one.index < other.index; });
+  return nodes;
+}
+
+api::SettingRequest KeyRecord(std::string_view kind, const RetiredMember& node) {
+  return {std::string(kind) + Hexadecimal(node.id),
+          absl::StrCat(node.index, " ", absl::BytesToHexString(node.key), " ", node.name)};
+}
+
 }  // namespace
 
 bool IsHealingRecord(std::string_view name) {
   return name == kQuotaRecord || name == kAutomaticAlarmRecord || name == kTermsRecord || name == kRaisedRecord ||
-         IsMemberRecord(name);
+         IsMemberRecord(name) || name.starts_with(kSpareRecords);
 }
 
 bool MayChangeRecord(const api::SettingRequest& change) {
@@ -99,21 +118,17 @@ api::SettingRequest RecordOf(const api::IncidentRequest& incident) {
 }
 
 std::vector<RetiredMember> RetiredIn(const SettingMap& settings) {
-  std::vector<RetiredMember> retired;
-  for (MemberRecord& record : MemberRecords(settings, kRetiredRecords)) {
-    retired.push_back({.id = record.id,
-                       .index = static_cast<uint64_t>(PositiveNumber(record.first)),
-                       .key = BytesFromHex(record.second).value_or(""),
-                       .name = std::move(record.name)});
-  }
-  std::stable_sort(retired.begin(), retired.end(),
-                   [](const auto& one, const auto& other) { return one.index < other.index; });
-  return retired;
+  return KeyRecords<RetiredMember>(settings, kRetiredRecords);
 }
 
-api::SettingRequest RecordOf(const RetiredMember& member) {
-  return {std::string(kRetiredRecords) + Hexadecimal(member.id),
-          absl::StrCat(member.index, " ", absl::BytesToHexString(member.key), " ", member.name)};
+api::SettingRequest RecordOf(const RetiredMember& member) { return KeyRecord(kRetiredRecords, member); }
+
+std::vector<Spare> SparesIn(const SettingMap& settings) { return KeyRecords<Spare>(settings, kSpareRecords); }
+
+api::SettingRequest RecordOf(const Spare& spare) { return KeyRecord(kSpareRecords, spare); }
+
+bool IsSpare(const SettingMap& settings, uint64_t id) {
+  return settings.contains(std::string(kSpareRecords) + Hexadecimal(id));
 }
 
 }  // namespace regent::storage

@@ -8,6 +8,7 @@
 //   revisions-raised  TERM                           in which revisions were last skipped because of a loss
 //   incident/ID       ("loss" | "difference") " " UNIX-SECONDS " " NAME
 //   retired/ID        INDEX " " KEY " " NAME         the entry that retired the member, and its key in hexadecimal
+//   spare/ID          INDEX " " KEY " " NAME         the same of a node without data; from command format 5 on
 //
 // A SettingRequest can set the quota, and remove an incident or a retired member. Apply writes all other values. All
 // functions are pure, and skip values that are malformed.
@@ -33,6 +34,7 @@ inline constexpr char kTermsRecord[] = "terms";
 inline constexpr char kRaisedRecord[] = "revisions-raised";
 inline constexpr std::string_view kIncidentRecords = "incident/";
 inline constexpr std::string_view kRetiredRecords = "retired/";
+inline constexpr std::string_view kSpareRecords = "spare/";
 
 inline constexpr size_t kTermsKept = 512;
 inline constexpr size_t kMemberRecordsKept = 100;  // incidents, and again retired members; the oldest ones go
@@ -58,5 +60,11 @@ struct RetiredMember {
 };
 std::vector<RetiredMember> RetiredIn(const SettingMap& settings);  // oldest first
 api::SettingRequest RecordOf(const RetiredMember& member);
+
+// Raft knows no spares. A standby that becomes one keeps its ID; a spare that becomes a standby gets a new one.
+struct Spare : RetiredMember {};
+std::vector<Spare> SparesIn(const SettingMap& settings);  // oldest first
+api::SettingRequest RecordOf(const Spare& spare);
+bool IsSpare(const SettingMap& settings, uint64_t id);
 
 }  // namespace regent::storage

@@ -14,6 +14,7 @@ inline constexpr std::string_view kFolderFormat = "1";
 inline constexpr std::string_view kFolderFormatWithOrigin = "2";
 
 inline constexpr char kMemberFileFormat[] = "regent member 1";  // server/start/member_file.h
+inline constexpr char kSpareFileFormat[] = "regent member 2";   // the same, of a node without data
 inline constexpr std::string_view kAppliedMagic = "Apl1";       // applied_file.h
 
 inline constexpr uint32_t kLogFormatVersion = 1;         // storage/log/log_format.h
@@ -24,13 +25,15 @@ inline constexpr uint8_t kRowFormat = 1;                 // storage/engine/keys.
 // storage/state/command.h; the newest that this program can read. 2: settings, keys, tokens, voters and recoveries.
 // 3: the rows of storage/cluster/healing_records.h, and the notes that repairs need.
 // 4: the callers of commands, the rows of storage/state/auth_rows.h, and downgrades.
+// 5: spares, the number of standbys, and reports with a node's capacity.
 inline constexpr uint8_t kRepairsFormat = 3;
 inline constexpr uint8_t kAuthFormat = 4;
-inline constexpr uint8_t kCommandFormatNewest = 4;
+inline constexpr uint8_t kSparesFormat = 5;
+inline constexpr uint8_t kCommandFormatNewest = 5;
 
 inline constexpr std::string_view kBackupFormat = "format 1\n";  // storage/backup/backup_folder.h
 
-// server/peer/hello.h. 2: hellos and member lists have an origin.
+// server/peer/hello.h. 2: hellos and member lists have an origin. Only programs that read kSparesFormat meet spares.
 inline constexpr uint16_t kPeerVersionMin = 1;
 inline constexpr uint16_t kPeerVersionWithOrigin = 2;
 inline constexpr uint16_t kPeerVersionMax = 2;

@@ -20,7 +20,7 @@
 //     format raise   = 15  version                        (raises the cluster to the format of this command)
 //     voters         = 16  count:v (id:v)* seconds:s why  (format 2; Unix seconds)
 //     setting        = 17  name value                     (format 2; the names of healing_records.h: format 3;
-//                                                          downgrade: format 4)
+//                                                          downgrade: format 4; standbys, strained: 5)
 //     recovery       = 18  count:v (id:v)* last_term:v last_index:v revisions:s seconds:s     (format 2; Unix seconds)
 //     join           = 19  id:v name zone urls key secret_hash seconds:s replaces:v       (format 2)
 //     create token   = 20  secret_hash expires:s uses:v seconds:s                         (format 2)
@@ -30,6 +30,8 @@
 //     incident       = 24  kind:1 member:v name seconds:s term:v revisions:s              (format 3)
 //     auth           = 25  kind:1 user role hash revision:v flags:1 [type:s key range_end]    (format 4; flags: 1 no
 //                                                                password, 2 the permission follows)
+//     join as spare  = 27  as join                                                        (format 5)
+//     become spare   = 28  id:v                                                           (format 5)
 //   member    = id:v name urls urls flags:1 [incarnation:v]     (peer URLs, client URLs; flags: 1 learner,
 //                                                                2 incarnation follows)
 //   urls      = count:v url*
@@ -167,7 +169,8 @@ class Writer {
     Varint(add.id), Texts(add.peer_urls), Byte(Flags(add.is_learner));
   }
   void Body(const api::MemberRemoveRequest& remove) {
-    EnumByte(remove.retires ? Kind::kMemberRetire : Kind::kMemberRemove), Varint(remove.id);
+    const Kind leaves = remove.retires ? Kind::kMemberRetire : Kind::kMemberRemove;
+    EnumByte(remove.becomes_spare ? Kind::kMemberToSpare : leaves), Varint(remove.id);
   }
   void Body(const api::MemberPromoteRequest& promote) { EnumByte(Kind::kMemberPromote), Varint(promote.id); }
   void Body(const api::MemberUpdateRequest& update) {
@@ -202,7 +205,7 @@ class Writer {
     Bytes(setting.name), Bytes(setting.value);
   }
   void Body(const api::MemberJoinRequest& join) {
-    EnumByte(Kind::kMemberJoin);
+    EnumByte(join.as_spare ? Kind::kSpareJoin : Kind::kMemberJoin);
     Varint(join.id), Bytes(join.name), Bytes(join.zone), Texts(join.peer_urls);
     Bytes(join.key), Bytes(join.secret_hash), Signed(join.unix_seconds), Varint(join.replaces);
   }

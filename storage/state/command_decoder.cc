@@ -77,7 +77,7 @@ class Reader {
   }
 
   api::WriteRequest Body() {
-    switch (EnumByte(Kind::kAuth)) {
+    switch (EnumByte(Kind::kMemberToSpare)) {
       case Kind::kRange:
       case Kind::kCaller:
         return Fail(), api::PutRequest{};
@@ -118,7 +118,12 @@ class Reader {
       case Kind::kRecovery:
         return Recovery();
       case Kind::kMemberJoin:
-        return MemberJoin();
+        return MemberJoin(/*as_spare=*/false);
+      case Kind::kSpareJoin:
+        return MemberJoin(/*as_spare=*/true);
+      case Kind::kMemberToSpare:
+        return api::MemberRemoveRequest{.id = Varint(), .becomes_spare = true};
+
       case Kind::kTokenCreate:
         return TokenCreate();
       case Kind::kTokensRevoke:
@@ -242,8 +247,8 @@ class Reader {
     if (has_key ? publish.key.empty() : publish.incarnation == 0) Fail();
     return publish;
   }
-  api::MemberJoinRequest MemberJoin() {
-    api::MemberJoinRequest join;
+  api::MemberJoinRequest MemberJoin(bool as_spare) {
+    api::MemberJoinRequest join{.as_spare = as_spare};
     join.id = Varint(), join.name = Bytes(), join.zone = Bytes(), join.peer_urls = Texts();
     join.key = Bytes(), join.secret_hash = Bytes(), join.unix_seconds = Signed(), join.replaces = Varint();
     return join;

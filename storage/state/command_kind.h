@@ -8,6 +8,7 @@
 
 #include "api/contract/limits.h"
 #include "api/contract/requests.h"
+#include "storage/cluster/cluster_rows.h"
 #include "storage/cluster/healing_records.h"
 #include "storage/disk/formats.h"
 #include "storage/state/command.h"
@@ -42,6 +43,8 @@ enum class CommandKind : uint8_t {
   kIncident = 24,
   kAuth = 25,
   kCaller = 26,  // precedes the body
+  kSpareJoin = 27,
+  kMemberToSpare = 28,
 };
 
 template <typename... Requests>
@@ -62,11 +65,19 @@ inline bool NeedsAuthFormat(const api::WriteRequest& body) {
          (setting != nullptr && setting->name == api::kDowngradeSetting);
 }
 
+inline bool NeedsSparesFormat(const api::WriteRequest& body) {
+  if (const auto* join = std::get_if<api::MemberJoinRequest>(&body)) return join->as_spare;
+  if (const auto* remove = std::get_if<api::MemberRemoveRequest>(&body)) return remove->becomes_spare;
+  const auto* setting = std::get_if<api::SettingRequest>(&body);
+  return setting != nullptr && (setting->name == kStandbysSetting || setting->name.starts_with(kStrainedSettings));
+}
+
 inline uint8_t NeededFormat(const Command& command) {
   const api::WriteRequest& body = command.body;
   if (const auto* raise = std::get_if<api::FormatRaiseRequest>(&body)) {
     return std::max<uint8_t>(raise->format, 2);  // no cluster has to be raised to 1
   }
+  if (NeedsSparesFormat(body)) return kSparesFormat;
   if (command.caller.revision != 0 || NeedsAuthFormat(body)) return kAuthFormat;
   if (NeedsRepairsFormat(body)) return kRepairsFormat;
   const auto* publish = std::get_if<api::MemberPublishRequest>(&body);

@@ -131,6 +131,17 @@ inline ClusterStatus FifteenMembers() {
   return status;
 }
 
+inline ClusterStatus HundredNodes() {
+  ClusterStatus status = Replaced();
+  for (uint64_t number = 6; number <= 100; ++number) {
+    status.spares.push_back(Member(number, number % 2 == 0 ? "a" : "b", MemberRole::kSpare,
+                                   number == 6 ? MemberState::kUnreachable : MemberState::kReady));
+  }
+  status.spares[1].has_room = false;
+  status.spares[1].why_not = "it has too little disk space";
+  return status;
+}
+
 // Names, zones and addresses that could break the output.
 inline ClusterStatus OddNames() {
   ClusterStatus status = ThreeNodes();
@@ -147,7 +158,7 @@ inline std::vector<std::pair<std::string, ClusterStatus>> AllClusters() {
   return {{"one-node", OneNode()},       {"two-nodes", TwoNodes()}, {"three-nodes", ThreeNodes()},
           {"one-lost", OneLost()},       {"replaced", Replaced()},  {"no-quorum", NoQuorum()},
           {"healing-off", HealingOff()}, {"drained", Drained()},    {"fifteen-members", FifteenMembers()},
-          {"odd-names", OddNames()},     {"alarmed", Alarmed()}};
+          {"odd-names", OddNames()},     {"alarmed", Alarmed()},    {"hundred-nodes", HundredNodes()}};
 }
 
 }  // namespace regent::server

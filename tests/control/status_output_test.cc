@@ -50,6 +50,18 @@ TEST(StatusTextTest, ShowsTheTroublesOfMembers) {
   }
 }
 
+TEST(StatusTextTest, CountsManySparesAndListsThoseThatNeedAttention) {
+  ClusterStatus status = HundredNodes();
+  const std::string text = StatusText(status, kNow);
+  EXPECT_EQ(std::ranges::count(text, '\n'), 10);
+  EXPECT_THAT(text, HasSubstr("spare     ready, little disk space\n"));
+  EXPECT_THAT(text, HasSubstr("\nSpares: 94 serving (47 in zone a, 47 in zone b), 1 unreachable."));
+  EXPECT_THAT(StatusPage(status), HasSubstr("n7: it has too little disk space"));
+  EXPECT_THAT(MemberText(status, status.spares[1]), HasSubstr("Why it has no copy    it has too little disk space\n"));
+  for (MemberStatus& spare : status.spares) spare.drained = true;
+  EXPECT_THAT(StatusText(status, kNow), HasSubstr("  and 85 more spares that need attention\n"));
+}
+
 TEST(StatusTextTest, ShowsTheAlarmsAndWhatToDo) {
   ClusterStatus status = Alarmed();
   EXPECT_THAT(
@@ -100,16 +112,19 @@ TEST(StatusJsonTest, HasTheStableFields) {
   status.members = {status.members[1]};
   status.members[0].zone = "a";
   status.changes = {{.ids = {0x1001}, .why = "it \"grows\"", .unix_seconds = kNow}};
-  EXPECT_EQ(StatusJson(status),
-            R"({"cluster_id":"c1c1","highly_available":false,"quorum":true,"failure_tolerance":0,)"
-            R"("zones":{"a":true,"b":false},"healing":false,"leader":"1001","members":[{"id":"1002","name":"n2",)"
-            R"("zone":"a","role":"voter","state":"unreachable","lost":true,"slow":false,"drained":false,)"
-            R"("stoppable":true,"silent_ms":180000,"behind":0,"step_ms":1.2,"peer_urls":["https://10.0.0.2:2380"],)"
-            R"("why_not":"","version":"","data_bytes":0,"free_bytes":0,"repairs":0,"outdated":false,"problem":""}],)"
-            R"j("next":{"voters":["1001","1003","1004"],"why":"n4 replaces n2 (lost)",)j"
-            R"("blocked_by":"healing is off"},"changes":[{"at":"2026-01-01T12:04:54Z","voters":["1001"],)"
-            R"("why":"it \"grows\""}],"alarms":[],"quota_bytes":0,"incidents":[],"retired":[],"format_held_by":[]})"
-            "\n");
+  EXPECT_EQ(
+      StatusJson(status),
+      R"({"cluster_id":"c1c1","highly_available":false,"quorum":true,"failure_tolerance":0,)"
+      R"("zones":{"a":true,"b":false},"healing":false,"leader":"1001","members":[{"id":"1002","name":"n2",)"
+      R"("zone":"a","role":"voter","state":"unreachable","lost":true,"slow":false,"drained":false,)"
+      R"("stoppable":true,"silent_ms":180000,"behind":0,"step_ms":1.2,"peer_urls":["https://10.0.0.2:2380"],)"
+      R"("why_not":"","version":"","data_bytes":0,"free_bytes":0,"repairs":0,"outdated":false,"problem":"",)"
+      R"("memory_bytes":0,"pressure":{"cpu":0,"io":0,"memory":0},"busy":false,"strained":false,"has_room":true}],)"
+      R"j("next":{"voters":["1001","1003","1004"],"why":"n4 replaces n2 (lost)",)j"
+      R"("blocked_by":"healing is off"},"changes":[{"at":"2026-01-01T12:04:54Z","voters":["1001"],)"
+      R"("why":"it \"grows\""}],"alarms":[],"quota_bytes":0,"incidents":[],"retired":[],"format_held_by":[],)"
+      R"("spares":[],"next_copy":{"why":"","blocked_by":""}})"
+      "\n");
 }
 
 // Every start tag has its end tag, in order.

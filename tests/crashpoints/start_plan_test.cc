@@ -26,7 +26,7 @@ bool Combination(size_t number, StartFacts& facts) {
   Choose(number, Stage::kLogHasEntries, stage);
   Choose(number, NamedPeers::kRestored, peers);
   Choose(number, StoredVoters::kMostAreSilent, voters);
-  Choose(number, Remembered::kPeers, remembered);
+  Choose(number, Remembered::kSpare, remembered);
   Choose(number, Repair::kAgreed, repair);
   for (bool* fact : {&suspect, &remains, &token, &expects, &forces, &enrolled, &forced, &sound_log, &tried_copy})
     Choose(number, true, *fact);
@@ -42,6 +42,8 @@ bool IsSafe(const StartFacts& facts, StartStep step) {
   const bool is_open = is_member && facts.stage >= Stage::kLogIsEmpty;
   const bool has_entries = is_member && facts.stage == Stage::kLogHasEntries;
   const bool is_etcds = facts.contents == Contents::kEtcd || facts.contents == Contents::kEtcdMovedAside;
+  const bool is_data_wanted =
+      facts.contents == Contents::kMember && (facts.forces || facts.recovery == RecoveryWish::kRecent);
   if (facts.contents == Contents::kUnusable) return step == kRefuse;
   if (is_etcds) return step == (facts.contents == Contents::kEtcd ? kTakeOver : kFinishTakeOver);
   if (facts.stage == Stage::kBegun) return step == kLock;
@@ -55,7 +57,12 @@ bool IsSafe(const StartFacts& facts, StartStep step) {
     case kMoveAside:
       return facts.returning == Returning::kNamesOwner || facts.repair == Repair::kAgreed;
     case kDiscardMemberFile:
-      return facts.remembered == Remembered::kAnotherMember;
+      return facts.remembered == Remembered::kAnotherMember ||
+             (facts.remembered == Remembered::kSpare && is_data_wanted);
+    case kGiveUpData:
+      return facts.remembered == Remembered::kSpare && !is_data_wanted && facts.contents != Contents::kNothing;
+    case kServeAsSpare:
+      return facts.remembered == Remembered::kSpare && facts.contents == Contents::kNothing;
     case kCopyStore:
       if (!facts.has_sound_log || facts.has_tried_copy) return false;
       [[fallthrough]];
@@ -102,7 +109,7 @@ bool IsSafe(const StartFacts& facts, StartStep step) {
 TEST(StartPlan, NoCombinationDeletesDataOrCreatesAClusterOverIt) {
   constexpr size_t kSteps = static_cast<size_t>(StartStep::kRun) + 1;
   constexpr std::array kPlanted = {StartStep::kCreate, StartStep::kMoveAside, StartStep::kRemoveTakeOverRemains,
-                                   StartStep::kRun};
+                                   StartStep::kGiveUpData, StartStep::kRun};
   std::array<std::array<bool, kPlanted.size()>, kSteps> found{};
   StartFacts facts;
   for (size_t number = 0; Combination(number, facts); ++number) {

@@ -118,6 +118,12 @@ def read_state(node):
         facts["healing"] = status["healing"]
         facts["changes of voters"] = [[change["at"], change["voters"]] for change in status["changes"]]
         facts.update({f"retired {member['id']}": member["name"] for member in status.get("retired", [])})
+        if status.get("spares"):
+            facts["standbys"] = status["standbys"]
+        for spare in status.get("spares", []):
+            facts[f"spare {spare['name']}"] = [spare[field] for field in ("id", "zone", "drained")]
+            if spare["name"] == node.name:
+                facts["self"] = spare["id"]  # the header names the member that has answered
         for member in status["members"]:
             facts[f"settings of {member['name']}"] = [member[field] for field in ("zone", "role", "drained")]
     return facts

@@ -11,12 +11,23 @@ namespace regent::server {
 namespace {
 
 TEST(FuzzMemberFile, ChangedFilesParseOrFail) {
-  const MemberFile file{
-      1, 2, 3, 4, 1, 6, 7, "key\n", "token", {"eth 0"}, {{.id = 8, .peer_urls = {"a", "b"}, .key = "k"}}};
+  MemberFile file{MemberFile::Role::kMember,
+                  1,
+                  2,
+                  3,
+                  4,
+                  1,
+                  6,
+                  7,
+                  "key\n",
+                  "token",
+                  {"eth 0"},
+                  {{.id = 8, .peer_urls = {"a", "b"}, .key = "k"}}};
   ASSERT_EQ(ParseMemberFile(EncodeMemberFile(file)), file);
   std::mt19937_64 random(1);
   int refused = 0;
   for (int i = 0; i < 5'000; ++i) {
+    file.role = static_cast<MemberFile::Role>(i % 3);
     std::string input = EncodeMemberFile(file);
     input[random() % input.size()] = "0f \nz"[random() % 5];
     if (random() % 4 == 0) input.resize(random() % input.size());

@@ -92,6 +92,7 @@ TEST(NoteCodecTest, NotesRoundTripAndAnythingElseIsRefused) {
           .leader = {1}, .last_term = {2}, .last_index = {300}, .applied = {299}, .step = std::chrono::milliseconds(7)},
       MemberReport{.last_index = {1}, .has_space = false, .stopping = true},
       MemberReport{.details = ReportDetails{}},
+      MemberReport{.details = ReportDetails{.offer = ReportOffer{{1 << 30, 300, 100, 2, 3}, true}}},
       MemberReport{.details = ReportDetails{.applied = {{2}, {300}},
                                             .receiver_applied = {7},
                                             .receiver_conflicts = true,

@@ -165,6 +165,18 @@ TEST(JoinRules, ASuccessorNeedsHealingAndTheSilenceOfAllMembersWithItsKey) {
   EXPECT_EQ(check(0, true), absl::StatusCode::kPermissionDenied);
 }
 
+TEST(JoinRules, OnlyTheLeadersChoiceMakesASpareAStandby) {
+  const std::string key(32, 'k');
+  const std::vector<api::Member> members;
+  const std::vector<api::Admission> tokens;
+  JoinFacts facts{
+      .members = members, .admissions = tokens, .healing = true, .spares = {{{.id = 2, .key = key, .name = "n"}}}};
+  const api::MemberJoinRequest join{.id = 3, .name = "n", .peer_urls = {"https://n:1"}, .key = key, .replaces = 2};
+  EXPECT_EQ(CheckJoin(facts, join, {}).code(), absl::StatusCode::kAborted);
+  facts.promoted = 3;
+  EXPECT_EQ(CheckJoin(facts, join, {}).code(), absl::StatusCode::kOk);
+}
+
 TEST(JoinRules, TheAddressOfASilentMemberIsFree) {
   const std::string hash(32, 't');
   const api::MemberJoinRequest join{

@@ -8,6 +8,7 @@
 #include <set>
 
 #include "server/members/join_secret.h"
+#include "server/voters/placement.h"
 #include "storage/cluster/cluster_rows.h"
 #include "tests/server/virtual_cluster.h"
 
@@ -190,6 +191,75 @@ TEST_F(JoiningTest, TheStoreHoldsTheHashOfASecretButNotTheSecret) {
   EXPECT_EQ(admissions[0].hash, HashJoinSecret(secret));
   EXPECT_EQ(cluster_.FilesWith(1, HashJoinSecret(secret)) > 0, true) << "the search works";
   EXPECT_EQ(cluster_.FilesWith(1, secret), 0u);
+}
+
+class SparesTest : public JoiningTest {
+ protected:
+  SparesTest() { EXPECT_TRUE(cluster_.Propose(1, api::SettingRequest{"standbys", "0"}).ok()); }
+
+  absl::StatusOr<SpareAnswer> Report(char key, uint64_t process = 1) {
+    return cluster_.Await<SpareAnswer>([&](api::Done<SpareAnswer> done) {
+      cluster_.node(cluster_.leader())
+          .OnSpareReport(std::string(32, key), {.process = process, .peer_urls = {"https://s:1"}}, std::move(done));
+    });
+  }
+  storage::SettingMap Settings() { return cluster_.store(cluster_.leader()).Settings(); }
+
+  const std::string secret_ = Token();
+};
+
+TEST_F(SparesTest, ASpareIsNoMemberAndAlwaysGetsTheSameAnswer) {
+  const absl::StatusOr<JoinAnswer> joined = Join(secret_, "s", 'a', cluster_.AnyFollower());
+  ASSERT_TRUE(joined.ok()) << joined.status();
+  EXPECT_TRUE(joined->is_spare);
+  EXPECT_THAT(Members(), SizeIs(3));
+  for (const std::string& secret : {secret_, std::string()})
+    EXPECT_EQ(Join(secret, "s", 'a', 2)->member_id, joined->member_id);
+  EXPECT_EQ(Join(secret_, "copy", 'a').status(), KeyInUseError());
+  EXPECT_THAT(std::string(Join(secret_, "s", 'b').status().message()), HasSubstr("--name"));
+  EXPECT_THAT(Report('a')->members, SizeIs(3));
+  ASSERT_TRUE(cluster_.Propose(cluster_.leader(), api::MemberRemoveRequest{.id = joined->member_id}).ok());
+  EXPECT_TRUE(absl::IsPermissionDenied(Report('a').status()));
+  EXPECT_TRUE(absl::IsPermissionDenied(Join("", "s", 'a').status()));
+}
+
+TEST_F(SparesTest, ASpareWithATwinWaitsAndThenKeepsItsSettingsAsAStandby) {
+  const uint64_t spare = Join(secret_, "s", 'a')->member_id;
+  ASSERT_TRUE(cluster_.Propose(1, api::SettingRequest{storage::MemberSetting("zone/", spare), "b"}).ok());
+  ASSERT_TRUE(cluster_.Propose(1, api::SettingRequest{"standbys", "1"}).ok());
+  for (uint64_t second = 0; second < 20; ++second, cluster_.RunFor(seconds(1)))
+    ASSERT_FALSE(Report('a', second % 2)->is_member);
+  for (int second = 0; second < 45 && !Report('a')->is_member; ++second) cluster_.RunFor(seconds(1));
+  const absl::StatusOr<JoinAnswer> standby = Join("", "s", 'a');
+  ASSERT_TRUE(standby.ok() && !standby->is_spare) << standby.status();
+  EXPECT_EQ(storage::ZoneOf(Settings(), standby->member_id), "b");
+  EXPECT_THAT(storage::SparesIn(Settings()), SizeIs(0));
+}
+
+TEST_F(SparesTest, ANamesakeRetiresASilentSpareWhichReturnsWithASuffix) {
+  ASSERT_TRUE(Join(secret_, "s", 'a').ok());
+  cluster_.RunFor(seconds(12));
+  ASSERT_TRUE(Join(secret_, "s", 'b').ok());
+  ASSERT_TRUE(Join("", "s", 'a')->is_spare);
+  EXPECT_THAT(storage::SparesIn(Settings()),
+              ::testing::ElementsAre(::testing::Field(&storage::Spare::name, "s"),
+                                     ::testing::Field(&storage::Spare::name, "s-616161")));
+}
+
+TEST_F(SparesTest, BeyondTheLimitANodeIsRefusedUntilASpareIsLost) {
+  const auto join = [this](size_t number) {
+    const std::string name = "s" + std::to_string(1000 + number);
+    return cluster_.Await<JoinAnswer>([&](api::Done<JoinAnswer> done) {
+      cluster_.node(1).Join(
+          {.secret = secret_, .key = name + std::string(27, '.'), .name = name, .peer_urls = {"https://s:1"}},
+          std::move(done));
+    });
+  };
+  for (size_t number = 3; number < kNodesMax; ++number) ASSERT_EQ(join(number).status(), absl::OkStatus());
+  EXPECT_THAT(std::string(join(kNodesMax).status().message()), HasSubstr("300 nodes, which is the limit"));
+  cluster_.RunFor(seconds(12));
+  EXPECT_EQ(join(kNodesMax).status(), absl::OkStatus());
+  EXPECT_THAT(storage::RetiredIn(Settings()), SizeIs(1));
 }
 
 // The command does not repeat such a request.

@@ -154,6 +154,8 @@ TEST(StoreMembers, OnlyCommandsWithACallerOrAboutUsersNeedTheirFormat) {
   for (size_t size = 0; size < bytes.size(); ++size) EXPECT_FALSE(DecodeCommand(bytes.substr(0, size)).ok()) << size;
   EXPECT_EQ(FormatOf(EncodeCommand({.body = grant})), kAuthFormat);
   EXPECT_EQ(FormatOf(EncodeCommand({.body = api::SettingRequest{"downgrade", ""}})), kAuthFormat);
+  for (const char* name : {"standbys", "strained/1"})
+    EXPECT_EQ(FormatOf(EncodeCommand({.body = api::SettingRequest{name, ""}})), kSparesFormat);
   EXPECT_EQ(FormatOf(EncodeCommand({.body = api::PutRequest{.key = "k"}, .caller = {"u", 1}})), kAuthFormat);
   EXPECT_EQ(FormatOf(EncodeCommand({.body = api::PutRequest{.key = "k"}})), 1);
 }

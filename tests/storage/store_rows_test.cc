@@ -148,6 +148,8 @@ TEST(StoreCommand, EveryCommandComesBackAndEncodesToTheSameBytes) {
                              .secret_hash = std::string(32, 'h'),
                              .unix_seconds = -1,
                              .replaces = ~uint64_t{0}},
+      api::MemberJoinRequest{.id = 7, .as_spare = true},
+      api::MemberRemoveRequest{.id = 7, .becomes_spare = true},
       api::MemberJoinRequest{},
       api::TokenCreateRequest{.secret_hash = std::string(32, 'h'), .expires = INT64_MAX, .uses = 3, .unix_seconds = 1},
       api::TokensRevokeRequest{},

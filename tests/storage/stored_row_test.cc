@@ -50,6 +50,12 @@ std::vector<Row> RowOfEachKind() {
   };
 }
 
+TEST(StoredRowOfSetting, WhatOnlyApplyWritesIsNoDamage) {
+  EXPECT_TRUE(ParseStoredRow("mgspare/1", "7 6b n1").ok());
+  EXPECT_TRUE(ParseStoredRow("mgstrained/1", "relieved").ok());
+  EXPECT_FALSE(ParseStoredRow("mgstrained/1", "other").ok());
+}
+
 TEST(StoredRow, EveryKindIsKnown) {
   const std::vector<Row> rows = RowOfEachKind();
   ASSERT_EQ(rows.size(), std::variant_size_v<StoredRow>);

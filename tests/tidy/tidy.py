@@ -50,6 +50,7 @@ ARROWS = {
     "server/rpc/json": ["server/rpc/grpc", "server/rpc/http", "server/runtime", "api/contract", "api/service"],
     "server/front": ["server/rpc", "server/config", "server/net", "server/runtime", "storage/disk", "api/contract", "api/service"],
     "server/peer": ["server/replica", "server/config", "server/net", "server/runtime", "raft", "storage", "api/contract"],
+    "server/spare": ["server/peer", "server/rpc", "server/replica", "server/net", "server/runtime", "api/contract", "api/service"],
     "server/control": ["server/members", "server/peer", "server/front", "server/rpc/http", "server/config", "server/net", "server/runtime", "storage/disk",
                        "api/contract"],
     "server/restore": ["server/members", "server/config", "server/runtime", "raft", "storage", "api/contract"],
@@ -68,7 +69,7 @@ BANNED = {
     r"random_device": ["server/server.cc", "tests/"],
     r"\bstd::atomic_(load|store|exchange)\b": [],  # of a shared_ptr it is deprecated: storage/mvcc/published.h
     r"\brocksdb/": ["storage/engine/rocks_", "tests/support/rocks_disk.cc"],
-    r"\bgrpcpp/": ["server/rpc/grpc/grpc_", "tests/"],
+    r"\bgrpcpp/": ["server/rpc/grpc/grpc_", "server/spare/grpc_", "tests/"],
     r"\bthrow\b": ["tests/"],
     r"^ *[\w.>-]+ = std::string\(\);": ["tests/"],  # keeps the memory: api/contract/free_memory.h
     r"\bTODO\b|\bFIXME\b|\bXXX\b": [],

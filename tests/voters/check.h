@@ -14,7 +14,7 @@ namespace regent::server {
 
 struct Counters {
   std::array<uint64_t, 10> views_by_changes{};  // how many views were stable after so many changes
-  std::array<uint64_t, static_cast<size_t>(Why::kSlow) + 1> choices{};
+  std::array<uint64_t, static_cast<size_t>(Why::kPressure) + 1> choices{};
   uint64_t blocked = 0;
 };
 

@@ -33,6 +33,7 @@ constexpr Canary kCanaries[] = {
     {"ignore-able-voters", {.ignore_able_voters = true}},
     {"shrink-after-failure", {.shrink_after_failure = true}},
     {"ignore-majorities", {.ignore_majorities = true}},
+    {"move-at-peak", {.move_at_peak = true}},
 };
 
 bool RunViews(const Size& size, uint64_t views, uint64_t first_seed) {

@@ -12,7 +12,7 @@ namespace {
 using Members = std::vector<const MemberView*>;  // ascending by id
 
 struct Score {
-  std::array<int64_t, 7> rows{};
+  std::array<int64_t, 9> rows{};
   std::vector<uint64_t> ids;  // the last row
   auto operator<=>(const Score&) const = default;
 };
@@ -50,13 +50,15 @@ Score Rate(const VotersView& view, const Members& set) {
     score.rows[0] += member->lost;
     score.rows[1] += member->drained;
     score.rows[3] += member->slow;
-    score.rows[4] += !member->votes;
+    score.rows[4] += member->votes ? member->strained : member->strained || member->busy;
+    score.rows[5] += !member->votes;
     leader_stays = leader_stays || member->id == view.leader;
-    score.rows[6] += StepCost(*member);
+    score.rows[7] += StepCost(*member);
+    score.rows[8] += member->shortage;
     score.ids.push_back(member->id.value);
   }
   score.rows[2] = VotersBeyondMinority(set);
-  score.rows[5] = !leader_stays;
+  score.rows[6] = !leader_stays;
   return score;
 }
 

@@ -14,6 +14,9 @@ void SetHealth(MemberView& member, uint64_t trouble, Random& random) {
   member.lost = member.able ? !member.ready && random.OneIn(3) : random.OneIn(2);
   member.slow = random.OneIn(trouble + 1);
   member.drained = random.OneIn(trouble + 2);
+  member.busy = random.OneIn(trouble + 1);
+  member.strained = random.OneIn(trouble + 3);
+  member.shortage = random.OneIn(2) ? 0 : random.Below(20);
 }
 
 }  // namespace
@@ -56,6 +59,9 @@ std::string Print(const VotersView& view) {
     if (member.lost) text += " lost";
     if (member.slow) text += " slow";
     if (member.drained) text += " drained";
+    if (member.busy) text += " busy";
+    if (member.strained) text += " strained";
+    text += " shortage=" + std::to_string(member.shortage);
     if (member.id == view.leader) text += " leader";
     text += " zone=" + member.zone + " step=" + std::to_string(member.step.count()) + "\n";
   }

@@ -57,6 +57,7 @@ void H2Connection::Answer(int32_t id, CallOutput outgoing) {
   const auto found = streams_.find(id);
   if (found == streams_.end() || found->second->finish.has_value()) return;
   H2Stream& stream = *found->second;
+  if (outgoing.resumes_input) return OpenWindows(stream);
   if (outgoing.http != nullptr) return AnswerHttp(stream, std::move(*outgoing.http));
   if (stream.http != nullptr) {
     if (stream.responded) Respond(stream);
@@ -188,6 +189,9 @@ void H2Connection::Release(H2Stream& stream, absl::StatusCode result) {
   if (stream.open != nullptr) {
     stream.backlog->unsent_bytes.store(0, std::memory_order_relaxed);
     environment_.events.push_back({.kind = CallEvent::Kind::kDone, .stream = std::move(stream.open)});
+  }
+  if (std::shared_ptr<api::Call> call = stream.sent_end ? nullptr : stream.watched.lock()) {
+    environment_.events.push_back({.kind = CallEvent::Kind::kCancelled, .call = std::move(call)});
   }
   nghttp2_session_set_stream_user_data(session_, stream.id, nullptr);
   streams_.erase(stream.id);

@@ -34,6 +34,11 @@ bool H2Call::MustWait(Bulk bulk) {
   return true;
 }
 
+void H2Call::PauseInput(bool paused) {
+  if (facts_.backlog->pauses_input.exchange(paused) && !paused)
+    outbox_->Post({.to = facts_.key, .resumes_input = true});
+}
+
 void H2Call::SendFrom(std::unique_ptr<api::MessageSource> source) {
   if (!facts_.is_unary) return Call::SendFrom(std::move(source));
   source_ = std::move(source);
@@ -79,6 +84,8 @@ void CallEvent::Run() {
       stream->handler->OnDone();
       stream->handler.reset();
       return;
+    case Kind::kCancelled:
+      return static_cast<H2Call&>(*call).OnCancelled();
     case Kind::kHttp:
       return http->service->handle(http->request, std::move(http->done));
   }

@@ -34,6 +34,7 @@ struct CallOutput {
   std::optional<absl::Status> finish;
   std::unique_ptr<HttpResponse> http = nullptr;  // used instead of the others: the response to an HttpCall
   ResponseMemory::Share memory{};                // until the stream counts the message
+  bool resumes_input = false;                    // used instead of the others
 };
 
 class CallOutbox {
@@ -46,6 +47,7 @@ class CallOutbox {
 struct StreamBacklog {
   std::atomic<size_t> unsent_bytes{0};
   std::atomic<bool> waits_for_memory{false};  // the handler needs OnSent even if nothing is sent
+  std::atomic<bool> pauses_input{false};
 };
 
 // The facts about a connection that its calls share.
@@ -84,6 +86,11 @@ class H2Call final : public api::Call {
     return facts_.backlog == nullptr ? 0 : facts_.backlog->unsent_bytes.load(std::memory_order_relaxed);
   }
   bool MustWait(Bulk bulk) override;
+  void PauseInput(bool paused) override;
+  void WhenCancelled(const std::function<void()>& cancelled) override { cancelled_ = cancelled; }
+  void OnCancelled() const {
+    if (cancelled_) cancelled_();
+  }  // on the engine thread
 
  private:
   const std::shared_ptr<CallOutbox> outbox_;
@@ -91,6 +98,7 @@ class H2Call final : public api::Call {
   std::optional<api::WireMessage> answer_;      // unary calls: kept until Finish, to be sent with the status
   std::unique_ptr<api::MessageSource> source_;  // unary calls: used instead of answer_
   std::atomic<bool> finished_{false};
+  std::function<void()> cancelled_;
 };
 
 // The handler of an open stream, until OnDone. Used only by the engine thread.
@@ -108,11 +116,11 @@ struct HttpCall {
 
 // A call from an engine thread to a handler. Runs outside all locks.
 struct CallEvent {
-  enum class Kind : uint8_t { kUnary, kOpen, kMessage, kHalfClose, kSent, kDone, kHttp };
+  enum class Kind : uint8_t { kUnary, kOpen, kMessage, kHalfClose, kSent, kDone, kHttp, kCancelled };
   Kind kind = Kind::kUnary;
   ServedMethod* method = nullptr;      // kUnary, kOpen
-  std::shared_ptr<api::Call> call;     // kUnary, kOpen
-  std::shared_ptr<OpenStream> stream;  // all kinds except kUnary and kHttp
+  std::shared_ptr<api::Call> call;     // kUnary, kOpen, kCancelled
+  std::shared_ptr<OpenStream> stream;  // all kinds except kUnary, kHttp and kCancelled
   ReceivedMessage message;             // kUnary, kMessage
   size_t message_bytes_max = 0;        // limit for a message after decompression
   std::unique_ptr<HttpCall> http;      // kHttp

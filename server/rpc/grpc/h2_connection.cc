@@ -347,6 +347,7 @@ void H2Connection::OpenStalledWindows() {
 void H2Connection::OpenWindow(H2Stream& stream) {
   if (stream.window_bytes == 0) return;
   if (stream.backlog != nullptr && stream.backlog->unsent_bytes.load(std::memory_order_relaxed) > kUnsentMax) return;
+  if (stream.backlog != nullptr && stream.backlog->pauses_input.load()) return;
   nghttp2_session_consume_stream(session_, stream.id, std::exchange(stream.window_bytes, 0));
 }
 
@@ -373,6 +374,7 @@ void H2Connection::TakeMessage(H2Stream& stream, ReceivedMessage message) {
 void H2Connection::StartUnary(H2Stream& stream, ReceivedMessage message) {
   budget_.OnStart();
   if (stream.http != nullptr) return StartHttp(stream, std::move(message.bytes));
+  if (stream.method->method.watches_cancellation) stream.watched = stream.call;
   environment_.events.push_back({.kind = CallEvent::Kind::kUnary,
                                  .method = stream.method,
                                  .call = std::move(stream.call),

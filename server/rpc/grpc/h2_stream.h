@@ -33,6 +33,7 @@ struct H2Stream {
   ServedMethod* method = nullptr;
   api::MonotonicTime deadline = api::MonotonicTime::max();
   std::shared_ptr<api::Call> call;         // unary calls: until the request is complete
+  std::weak_ptr<api::Call> watched;        // afterwards, if the method watches for cancellation
   std::shared_ptr<OpenStream> open;        // streams only
   std::shared_ptr<StreamBacklog> backlog;  // streams only
   MessageReader reader;

@@ -1,0 +1,138 @@
+#include "server/spare/entrance.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "api/contract/errors.h"
+#include "api/service/service_context.h"
+#include "server/rpc/grpc/h2_engine.h"
+#include "server/runtime/json_log.h"
+
+namespace regent::server {
+namespace {
+
+constexpr std::chrono::milliseconds kEntranceDrain{100};
+
+absl::Status ErrNoNode() { return absl::UnavailableError("regent: this spare is no node of the cluster"); }
+
+// A forwarded call, as the services see it. The connection's certificate name is the key of the spare.
+class RelayedCall final : public api::Call {
+ public:
+  using Admits = std::function<bool(std::string_view key)>;
+
+  // Null: the call is refused and finished.
+  static std::shared_ptr<RelayedCall> Open(const std::shared_ptr<api::Call>& call, api::Method::Kind kind,
+                                           const Admits& admits) {
+    std::optional<ForwardedCaller> caller = DecodeCaller(call->Metadata(kCallerKey).value_or(""));
+    if (caller.has_value() && admits(call->certificate_name()))
+      return std::make_shared<RelayedCall>(call, *std::move(caller), kind, admits);
+    call->Finish(MarkAsMembers(caller.has_value() ? ErrNoNode() : api::ErrMalformedRequest()));
+    return nullptr;
+  }
+
+  RelayedCall(std::shared_ptr<api::Call> call, ForwardedCaller caller, api::Method::Kind kind, const Admits& admits)
+      : call_(std::move(call)), caller_(std::move(caller)), kind_(kind), admits_(admits) {}
+
+  std::string_view key() const { return call_->certificate_name(); }
+
+  std::optional<std::string_view> Metadata(std::string_view name) const override {
+    for (const auto& [known, value] : caller_.metadata) {
+      if (known == name) return value;
+    }
+    return std::nullopt;
+  }
+  api::MonotonicTime deadline() const override { return call_->deadline(); }
+  std::string_view peer() const override { return caller_.address; }
+  std::string_view certificate_name() const override { return caller_.certificate_name; }
+  // A unary call gets its response in any case: it may be the one that has removed the spare.
+  void Send(api::WireMessage message) override {
+    kind_ == api::Method::Kind::kUnary || admits_(key()) ? call_->Send(std::move(message)) : Finish(ErrNoNode());
+  }
+  void SendFrom(std::unique_ptr<api::MessageSource> source) override { call_->SendFrom(std::move(source)); }
+  void Finish(absl::Status status) override { call_->Finish(MarkAsMembers(status)); }
+  size_t unsent_bytes() const override { return call_->unsent_bytes(); }
+  bool MustWait(Bulk bulk) override { return call_->MustWait(bulk); }
+
+ private:
+  const std::shared_ptr<api::Call> call_;
+  const ForwardedCaller caller_;
+  const api::Method::Kind kind_;
+  const Admits& admits_;
+};
+
+std::string KeyOf(const std::shared_ptr<api::Call>& call) {
+  return std::string(static_cast<RelayedCall&>(*call).key());
+}
+
+}  // namespace
+
+void Entrance::Add(ByteStream stream, const std::string& key) {
+  if (!parts_.admits(key)) {
+    LOG_EVERY_N(WARNING, 100) << "refused a spare whose key this member does not know"
+                              << Field("remote-addr", PeerText(stream.fd()));
+    return;
+  }
+  const MutexLock lock(mutex_);
+  if (is_shut_) return;
+  if (engine_ == nullptr) {
+    RpcEngine::Options options = parts_.engine;
+    std::ranges::move(OwnMethods(), std::back_inserter(options.methods));
+    for (api::Method& method : options.methods) method = Relay(std::move(method));
+    options.max_concurrent_streams = UINT32_MAX;  // the spare limits each of its clients
+    engine_ = StartH2Engine(std::move(options), metrics_);
+  }
+  engine_->AddSecureConnection({.stream = std::move(stream), .certificate_name = key});
+}
+
+void Entrance::Shutdown() {
+  RpcEngine* engine = nullptr;
+  {
+    const MutexLock lock(mutex_);
+    if (!std::exchange(is_shut_, true)) engine = engine_.get();
+  }
+  if (engine != nullptr) engine->Shutdown(kEntranceDrain);
+}
+
+api::Method Entrance::Relay(api::Method method) const {
+  if (method.kind == api::Method::Kind::kUnary) {
+    method.unary = [this, run = std::move(method.unary)](const std::shared_ptr<api::Call>& call,
+                                                         std::string_view request) {
+      if (std::shared_ptr<api::Call> relayed = RelayedCall::Open(call, api::Method::Kind::kUnary, parts_.admits))
+        run(std::move(relayed), request);
+    };
+    return method;
+  }
+  method.stream = [this, open = std::move(method.stream)](const std::shared_ptr<api::Call>& call) {
+    std::shared_ptr<api::Call> relayed = RelayedCall::Open(call, api::Method::Kind::kStream, parts_.admits);
+    return relayed == nullptr ? api::IgnoringHandler() : open(std::move(relayed));
+  };
+  return method;
+}
+
+std::vector<api::Method> Entrance::OwnMethods() const {
+  const auto report = [this](const std::shared_ptr<api::Call>& call, std::string_view request) {
+    std::optional<SpareReport> decoded = DecodeSpareReport(request);
+    if (!decoded.has_value()) return call->Finish(api::ErrMalformedRequest());
+    parts_.on_report(KeyOf(call), *std::move(decoded), [call](const absl::StatusOr<SpareAnswer>& answer) {
+      answer.ok() ? api::Answer(*call, EncodeSpareAnswer(*answer)) : call->Finish(answer.status());
+    });
+  };
+  const auto control = [this](const std::shared_ptr<api::Call>& call, std::string_view request) {
+    std::optional<ControlCall> decoded = DecodeControlCall(request);
+    if (!decoded.has_value()) return call->Finish(api::ErrMalformedRequest());
+    parts_.on_control(KeyOf(call), *std::move(decoded),
+                      [call](const HttpResponse& response) { api::Answer(*call, EncodeControlResponse(response)); });
+  };
+  const auto check = [this](const std::shared_ptr<api::Call>& call, std::string_view) {
+    parts_.health.Range({.key = "health", .limit = 1, .keys_only = true}, call->deadline(),
+                        [call](const absl::StatusOr<api::RangeResult>& read) {
+                          read.ok() ? api::Answer(*call, std::string()) : call->Finish(read.status());
+                        });
+  };
+  return {{.path = kReportPath, .unary = report},
+          {.path = kControlPath, .unary = control},
+          {.path = kCheckPath, .unary = check}};
+}
+
+}  // namespace regent::server

@@ -1,0 +1,298 @@
+// A forwarder and the entrances of members with scripted methods, over TLS on the loopback interface.
+#include "server/spare/forwarder.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <fstream>
+#include <sstream>
+#include <thread>
+
+#include "api/contract/errors.h"
+#include "api/service/services.h"
+#include "server/net/public_key.h"
+#include "server/net/self_certificate.h"
+#include "server/peer/tcp_transport.h"
+#include "server/runtime/clock.h"
+#include "server/spare/entrance.h"
+#include "tests/api/fakes.h"
+
+namespace regent::server {
+namespace {
+
+using std::chrono::milliseconds;
+
+constexpr char kPut[] = "/etcdserverpb.KV/Put";
+constexpr char kWatch[] = "/etcdserverpb.Watch/Watch";
+
+bool Eventually(const std::function<bool()>& holds) {
+  for (const MonotonicTime end = SteadyNow() + std::chrono::minutes(1); !holds();
+       std::this_thread::sleep_for(milliseconds(1))) {
+    if (SteadyNow() > end) return false;
+  }
+  return true;
+}
+
+struct Identity {
+  explicit Identity(const std::string& name)
+      : folder(::testing::TempDir() + "spare-" + std::to_string(getpid()) + name) {
+    EXPECT_TRUE(EnsureSelfCertificate(folder, {"localhost"}, 1).ok());
+    key = FileKeyDigest(SelfCertificatePath(folder)).value_or("");
+  }
+  ~Identity() { std::filesystem::remove_all(folder); }
+
+  const std::string folder;
+  std::string key;
+};
+
+// A client that reads only when the test says so.
+struct ClientCall final : api::Call {
+  std::optional<std::string_view> Metadata(std::string_view name) const override {
+    return name == "token" ? std::optional<std::string_view>("any\tbytes\xff") : std::nullopt;
+  }
+  std::string_view certificate_name() const override { return "alice"; }
+  MonotonicTime deadline() const override { return until; }
+  void Send(api::WireMessage message) override { unsent += api::SizeBytes(message); }
+  void Finish(absl::Status given) override {
+    status = std::move(given);
+    ++finishes;
+  }
+  size_t unsent_bytes() const override { return unsent; }
+  void PauseInput(bool pause) override { is_paused = pause; }
+  void WhenCancelled(const std::function<void()>& cancelled) override { cancel = cancelled; }
+  absl::Status Await() {
+    return Eventually([this] { return finishes > 0; }) ? status : absl::DataLossError("no status");
+  }
+
+  MonotonicTime until = MonotonicTime::max();
+  std::atomic<size_t> unsent{0};
+  std::atomic<int> finishes{0};
+  std::atomic<bool> is_paused{false};
+  std::function<void()> cancel;
+  absl::Status status;
+};
+
+// Keeps its calls for the test, which answers them.
+class Member {
+ public:
+  Member(uint64_t id, const std::string& spare_key) : id_(id), identity_(std::to_string(id)) {
+    const api::Method put{
+        .path = kPut, .unary = [this](std::shared_ptr<api::Call> call, std::string_view) { Keep(std::move(call)); }};
+    const api::Method watch{
+        .path = kWatch, .kind = api::Method::Kind::kStream, .stream = [this](std::shared_ptr<api::Call> call) {
+          Keep(std::move(call));
+          return std::make_unique<Stream>(*this);
+        }};
+    entrance_.emplace(
+        Entrance::Parts{.engine = {.methods = {put, watch}},
+                        .health = backend_,
+                        .admits = [this, spare_key](std::string_view key) { return admits && key == spare_key; },
+                        .on_report =
+                            [this](const std::string&, const SpareReport&, SpareDone done) {
+                              ++reports;
+                              done(SpareAnswer{.serves = serves, .members = *members});
+                            }},
+        metrics_);
+    const TlsOptions tls{.certificate_file = SelfCertificatePath(identity_.folder),
+                         .key_file = SelfKeyPath(identity_.folder),
+                         .hosts = PinnedKeys(),
+                         .callers = PinnedKeys()};
+    transport_ = *TcpTransport::Open(
+        {.self = {id}, .listen = {{.secure = true, .address = {.host = "127.0.0.1"}}}, .tls = tls}, metrics_);
+    transport_->Start({.on_http2 = std::bind_front(&Entrance::Add, &*entrance_)});
+  }
+  ~Member() { Stop(); }
+
+  void Stop() {
+    transport_->Stop();
+    entrance_->Shutdown();
+  }
+  ListedMember listed() const {
+    return {.id = id_, .key = identity_.key, .peer_urls = {"https://" + ToText(transport_->listen()[0].address)}};
+  }
+  std::shared_ptr<api::Call> AwaitCall(size_t number) {
+    EXPECT_TRUE(Eventually([&] { return calls() > number; }));
+    const MutexLock lock(mutex_);
+    return calls_.at(number);
+  }
+  size_t calls() {
+    const MutexLock lock(mutex_);
+    return calls_.size();
+  }
+
+  const std::vector<ListedMember>* members = nullptr;
+  std::atomic<bool> admits{true}, serves{true};
+  std::atomic<size_t> reports{0}, received_bytes{0}, half_closes{0}, ended_streams{0};
+
+ private:
+  struct Stream final : api::StreamHandler {
+    explicit Stream(Member& of) : member(of) {}
+    void OnMessage(std::string_view message) override { member.received_bytes += message.size(); }
+    void OnHalfClose() override { ++member.half_closes; }
+    void OnSent() override {}
+    void OnDone() override { ++member.ended_streams; }
+    Member& member;
+  };
+  void Keep(std::shared_ptr<api::Call> call) {
+    const MutexLock lock(mutex_);
+    calls_.push_back(std::move(call));
+  }
+
+  const uint64_t id_;
+  const Identity identity_;
+  Metrics metrics_;
+  api::FakeBackend backend_;
+  std::optional<Entrance> entrance_;
+  std::unique_ptr<TcpTransport> transport_;
+  Mutex mutex_;
+  std::vector<std::shared_ptr<api::Call>> calls_;
+};
+
+class ForwarderTest : public ::testing::Test {
+ protected:
+  ForwarderTest() { members_.push_back(first_.listed()); }
+
+  void Start(Duration request_timeout = std::chrono::minutes(1)) {
+    first_.members = second_.members = &members_;
+    std::ostringstream certificate;
+    certificate << std::ifstream(SelfCertificatePath(spare_.folder)).rdbuf();
+    forwarder_.emplace(Forwarder::Options{.certificate = certificate.str(),
+                                          .private_key = ReadSelfKey(spare_.folder),
+                                          .members = members_,
+                                          .election_timeout = std::chrono::seconds(1),
+                                          .request_timeout = request_timeout,
+                                          .describe = [] { return SpareReport(); }});
+    methods_ = forwarder_->Methods();
+  }
+  const api::Method& Find(std::string_view path) { return *std::ranges::find(methods_, path, &api::Method::path); }
+  std::shared_ptr<ClientCall> Put(MonotonicTime deadline = MonotonicTime::max()) {
+    auto call = std::make_shared<ClientCall>();
+    call->until = deadline;
+    Find(kPut).unary(call, "request");
+    return call;
+  }
+  // So that calls go to the first member, and later to the second.
+  void StartWithBoth() {
+    members_.push_back(second_.listed());
+    second_.serves = false;
+    Start();
+    ASSERT_TRUE(Eventually([this] { return first_.reports > 2 && second_.reports > 2; }));
+    second_.serves = true;
+  }
+
+  const Identity spare_{"spare"};
+  std::vector<ListedMember> members_;
+  Member first_{1, spare_.key}, second_{2, spare_.key};
+  std::optional<Forwarder> forwarder_;
+  std::vector<api::Method> methods_;
+};
+
+TEST_F(ForwarderTest, ItHasAllMethodsOfTheServices) {
+  Start();
+  api::FakeBackend backend;
+  api::FakeCredentials credentials;
+  api::Services services(backend, {.now = SteadyNow, .credentials = &credentials});
+  const auto kinds = [](const std::vector<api::Method>& methods) {
+    std::map<std::string, api::Method::Kind> by_path;
+    for (const api::Method& method : methods) by_path.emplace(method.path, method.kind);
+    return by_path;
+  };
+  EXPECT_EQ(kinds(methods_), kinds(services.Methods()));
+}
+
+TEST_F(ForwarderTest, TheMemberSeesTheCallerAndTheDeadlineAndTheClientItsError) {
+  Start();
+  const MonotonicTime deadline = SteadyNow() + std::chrono::hours(1);
+  const auto put = Put(deadline);
+  const std::shared_ptr<api::Call> call = first_.AwaitCall(0);
+  EXPECT_EQ(call->Metadata("token"), "any\tbytes\xff");
+  EXPECT_EQ(call->certificate_name(), "alice");
+  EXPECT_LT(std::chrono::abs(call->deadline() - deadline), std::chrono::minutes(2));
+  call->Finish(absl::UnknownError("100% \xc3\xa4"));
+  EXPECT_EQ(put->Await(), absl::UnknownError("100% \xc3\xa4"));
+  EXPECT_EQ(Put(SteadyNow() + milliseconds(20))->Await(), api::ErrCallDeadlineExceeded());
+}
+
+TEST_F(ForwarderTest, AMemberWithAnotherKeyGetsNothing) {
+  members_[0].key = second_.listed().key;
+  Start(milliseconds(1));
+  EXPECT_EQ(Put()->Await(), api::ErrTimeout());
+  EXPECT_EQ(first_.reports + first_.calls(), 0U);
+}
+
+TEST_F(ForwarderTest, ARemovedSpareLosesItsStreamsAndGetsNoFurtherCall) {
+  Start(milliseconds(1));
+  ASSERT_TRUE(Eventually([this] { return forwarder_->answer() != nullptr; }));
+  const auto watch = std::make_shared<ClientCall>();
+  const auto handler = Find(kWatch).stream(watch);
+  const std::shared_ptr<api::Call> call = first_.AwaitCall(0);
+  first_.admits = false;
+  call->Send({std::make_shared<const std::string>("secret")});
+  EXPECT_TRUE(absl::IsUnavailable(watch->Await()));
+  EXPECT_TRUE(absl::IsUnavailable(Put()->Await()));
+  EXPECT_EQ(std::pair(watch->unsent.load(), first_.calls()), std::pair(size_t{0}, size_t{1}));
+}
+
+TEST_F(ForwarderTest, AWriteIsNotSentAgainWhenItsMemberFails) {
+  StartWithBoth();
+  const auto put = Put();
+  first_.AwaitCall(0);
+  first_.Stop();
+  EXPECT_TRUE(absl::IsUnavailable(put->Await()));
+  const auto next = Put();
+  api::Answer(*second_.AwaitCall(0), "response");
+  EXPECT_EQ(next->Await(), absl::OkStatus());
+  EXPECT_EQ(std::tuple(second_.calls(), put->finishes.load(), next->unsent.load()), std::tuple(1U, 1, 8U));
+}
+
+TEST_F(ForwarderTest, AStreamLeavesAMemberThatIsCutOff) {
+  StartWithBoth();
+  const auto watch = std::make_shared<ClientCall>();
+  const auto handler = Find(kWatch).stream(watch);
+  first_.AwaitCall(0);
+  first_.serves = false;
+  EXPECT_EQ(watch->Await(), api::ErrTimeoutDueToConnectionLost());
+  EXPECT_TRUE(Eventually([this] { return first_.ended_streams == 1; }));
+}
+
+TEST_F(ForwarderTest, ACancelledCallEndsOnTheMemberOrNeverReachesIt) {
+  first_.admits = false;
+  Start();
+  Put()->cancel();
+  first_.admits = true;
+  const auto handler = Find(kWatch).stream(std::make_shared<ClientCall>());
+  handler->OnMessage("early");
+  handler->OnHalfClose();
+  ASSERT_TRUE(Eventually([this] { return first_.half_closes == 1; }));
+  handler->OnDone();
+  EXPECT_TRUE(Eventually([this] { return first_.ended_streams == 1; }));
+  EXPECT_EQ(std::pair(first_.calls(), first_.received_bytes.load()), std::pair(size_t{1}, size_t{5}));
+}
+
+TEST_F(ForwarderTest, AClientThatDoesNotReadSlowsBothDirectionsAndNobodyElse) {
+  constexpr size_t kPiece = 64 << 10, kAll = 256 * kPiece;
+  Start();
+  const auto watch = std::make_shared<ClientCall>();
+  const auto handler = Find(kWatch).stream(watch);
+  const std::shared_ptr<api::Call> call = first_.AwaitCall(0);
+  const auto piece = std::make_shared<const std::string>(kPiece, 'x');
+  for (size_t sent = 0; sent < kAll; sent += kPiece) call->Send({piece});
+  ASSERT_TRUE(Eventually([&] { return watch->unsent > 0; }));
+  for (size_t sent = 0; sent < kAll / 8; sent += kPiece) handler->OnMessage(*piece);
+  const auto put = Put();
+  api::Answer(*first_.AwaitCall(1), "");
+  EXPECT_EQ(put->Await(), absl::OkStatus());
+  EXPECT_LT(watch->unsent, kAll / 16);
+  EXPECT_GT(call->unsent_bytes(), kAll / 2);
+  EXPECT_TRUE(watch->is_paused);
+  size_t read = 0;
+  EXPECT_TRUE(Eventually([&] {
+    read += watch->unsent.exchange(0);
+    handler->OnSent();
+    return read == kAll && first_.received_bytes == kAll / 8 && !watch->is_paused;
+  }));
+}
+
+}  // namespace
+}  // namespace regent::server
