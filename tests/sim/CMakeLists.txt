@@ -6,8 +6,8 @@ add_library(regent_network STATIC network.cc)
 target_link_libraries(regent_network PUBLIC regent_flags regent_scheduler regent_node regent_start)
 
 add_library(regent_sim STATIC run.cc canaries.cc cluster_run.cc counters.cc disaster_run.cc healing_checker.cc installation.cc join_client.cc machine.cc membership_client.cc message_text.cc mutants.cc
-                              raft_invariants.cc recoveries.cc repair_cluster.cc repair_run.cc repair_site.cc settled.cc workload.cc watch_client.cc truth.cc user_client.cc)
-target_link_libraries(regent_sim PUBLIC regent_flags regent_network regent_node regent_memory_engine
+                              raft_invariants.cc recoveries.cc repair_cluster.cc repair_run.cc repair_site.cc settled.cc spare_run.cc spare_site.cc workload.cc watch_client.cc truth.cc user_client.cc)
+target_link_libraries(regent_sim PUBLIC regent_flags regent_network regent_node regent_route regent_memory_engine
                                         regent_test_support glog::glog)
 add_executable(sim main.cc)
 target_link_libraries(sim PRIVATE regent_sim)

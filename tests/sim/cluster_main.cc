@@ -5,6 +5,7 @@
 // sim_cluster --canaries [--mutant NAME]      checks that some seed finds each mutant, or the named one
 // sim_cluster --disasters ...                 restores and forced clusters instead of these faults (disaster_run.h)
 // sim_cluster --repairs ...                   faults that a cluster heals by itself (repair_run.h)
+// sim_cluster --spares ...                    more machines than copies (spare_run.h)
 //
 // The last line is "sim: N passed, N failed". A failure prints the command that replays it.
 #include <algorithm>
@@ -21,6 +22,7 @@
 #include "tests/sim/disaster_run.h"
 #include "tests/sim/repair_run.h"
 #include "tests/sim/seeds.h"
+#include "tests/sim/spare_run.h"
 
 namespace regent::sim {
 namespace {
@@ -135,6 +137,33 @@ int RepairMain(const std::vector<std::string_view>& canaries, const Mutants& mut
   return runs.Run(seed, seeds, jobs);
 }
 
+CounterFields SpareFields(SpareCounters& c) {
+  return {{"copies-made", &c.copies_made},
+          {"copies-dropped", &c.copies_dropped},
+          {"deaths", &c.deaths},
+          {"reboots", &c.reboots},
+          {"cuts", &c.cuts},
+          {"settings", &c.settings},
+          {"peaks", &c.peaks},
+          {"strains", &c.strains},
+          {"small-disks", &c.small_disks},
+          {"writes", &c.writes}};
+}
+
+int SpareMain(const std::vector<std::string_view>& canaries, const Mutants& mutants, uint64_t seed, uint64_t seeds,
+              uint64_t jobs) {
+  if (!canaries.empty()) {
+    return RunCanaries(canaries, seed, kCanarySeeds,
+                       [](const Mutants& planted, uint64_t one) { return RunSpares(one, planted).broken; });
+  }
+  const SeedRuns<SpareResult> runs{
+      .run = [&](uint64_t one) { return RunSpares(one, mutants); },
+      .fields = SpareFields,
+      .vacuous = [](const SpareCounters& counters) { return std::string(counters.writes == 0 ? "no writes" : ""); },
+      .replay = "sim_cluster --spares"};
+  return runs.Run(seed, seeds, jobs);
+}
+
 int ClusterMain(const ClusterRunOptions& options, uint64_t seeds, uint64_t jobs) {
   const SeedRuns<ClusterResult> runs{
       .run =
@@ -163,7 +192,7 @@ int Main(int argc, char** argv) {
   FLAGS_minloglevel = google::FATAL;  // broken disks and removed members are expected
   uint64_t seeds = 100, operations = 1500, seed = 1, jobs = 1;
   size_t trace_lines = 0;
-  bool canaries = false, disasters = false, repairs = false;
+  bool canaries = false, disasters = false, repairs = false, spares = false;
   Mutants mutants;
   std::vector<std::string_view> planted_names;
   for (int i = 1; i < argc; ++i) {
@@ -185,6 +214,8 @@ int Main(int argc, char** argv) {
       disasters = true;
     } else if (argument == "--repairs") {
       repairs = true;
+    } else if (argument == "--spares") {
+      spares = true;
     } else if (argument == "--verbose") {
       FLAGS_minloglevel = google::INFO;
     } else if (argument == "--mutant" && i + 1 < argc && Plant(argv[i + 1], &mutants)) {
@@ -192,14 +223,15 @@ int Main(int argc, char** argv) {
     } else {
       std::fprintf(stderr,
                    "usage: sim_cluster [--seeds N] [--ops N] [--seed S] [--jobs N] [--trace N] [--mutant NAME] "
-                   "[--verbose] [--canaries] [--disasters] [--repairs]\n");
+                   "[--verbose] [--canaries] [--disasters] [--repairs] [--spares]\n");
       return EXIT_FAILURE;
     }
   }
   if (disasters) return DisasterMain(canaries, mutants, seed, seeds, jobs);
-  if (repairs) {
-    if (planted_names.empty()) planted_names = RepairMutantNames();
-    return RepairMain(canaries ? planted_names : std::vector<std::string_view>(), mutants, seed, seeds, jobs);
+  if (repairs || spares) {
+    if (planted_names.empty()) planted_names = spares ? SpareMutantNames() : RepairMutantNames();
+    return (spares ? SpareMain : RepairMain)(canaries ? planted_names : std::vector<std::string_view>(), mutants, seed,
+                                             seeds, jobs);
   }
   if (canaries) {
     return RunCanaries(planted_names.empty() ? ClusterMutantNames() : planted_names, seed, kCanarySeeds,

@@ -77,6 +77,15 @@ constexpr Named kOfDisasters[] = {
     {"former_cluster_believed", [](Mutants& mutants) -> bool& { return mutants.peer.former_cluster_believed; }},
 };
 
+constexpr Named kOfSpares[] = {
+    {"move_at_peak", [](Mutants& mutants) -> bool& { return mutants.node.voters.move_at_peak; }},
+    {"copy_without_room", [](Mutants& mutants) -> bool& { return mutants.node.voters.copy_without_room; }},
+    {"drop_early", [](Mutants& mutants) -> bool& { return mutants.node.voters.drop_early; }},
+    {"move_without_gain", [](Mutants& mutants) -> bool& { return mutants.node.voters.move_without_gain; }},
+    {"count_gone_copies", [](Mutants& mutants) -> bool& { return mutants.node.voters.count_gone_copies; }},
+    {"strain_ends_at_once", [](Mutants& mutants) -> bool& { return mutants.node.strain_ends_at_once; }},
+};
+
 constexpr Named kOfRepairs[] = {
     {"vote_below_applied", [](Mutants& mutants) -> bool& { return mutants.node.vote_below_applied; }},
     {"vote_before_reports", [](Mutants& mutants) -> bool& { return mutants.node.vote_before_reports; }},
@@ -244,11 +253,12 @@ std::vector<std::string_view> MutantNames() { return NamesOf(kOfSingleNodes); }
 std::vector<std::string_view> ClusterMutantNames() { return NamesOf(kOfClusters); }
 std::vector<std::string_view> DisasterMutantNames() { return NamesOf(kOfDisasters); }
 std::vector<std::string_view> RepairMutantNames() { return NamesOf(kOfRepairs); }
+std::vector<std::string_view> SpareMutantNames() { return NamesOf(kOfSpares); }
 
 bool Plant(std::string_view name, Mutants* mutants) {
   for (const std::span<const Named> table :
        {std::span<const Named>(kOfSingleNodes), std::span<const Named>(kOfClusters),
-        std::span<const Named>(kOfDisasters), std::span<const Named>(kOfRepairs)}) {
+        std::span<const Named>(kOfDisasters), std::span<const Named>(kOfRepairs), std::span<const Named>(kOfSpares)}) {
     for (const Named& mutant : table) {
       if (mutant.name == name) return mutant.flag(*mutants) = true;
     }

@@ -11,8 +11,12 @@ namespace regent::sim {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-RepairCluster::RepairCluster(uint64_t seed, size_t size, const Mutants& mutants)
-    : random_(seed), mutants_(mutants), scheduler_(random_()), network_(scheduler_, random_()) {
+RepairCluster::RepairCluster(uint64_t seed, size_t size, const Mutants& mutants, std::string standbys)
+    : random_(seed),
+      mutants_(mutants),
+      standbys_setting_(std::move(standbys)),
+      scheduler_(random_()),
+      network_(scheduler_, random_()) {
   scheduler_.SetStalls(60, milliseconds(4));
   network_.OnEnd([this](uint64_t id, server::Reaction reaction) { OnEnd(id, reaction); });
   for (uint64_t id = 1; id <= size; ++id) {
@@ -33,13 +37,26 @@ RepairSite::World RepairCluster::MakeWorld() {
     for (const RepairSite* site : all_) ids.push_back({site->id()});
     return ids;
   };
-  return {scheduler_, *loop_, network_, random_, truth_, verdict_, mutants_, counters_, any_node, all_ids};
+  const auto node_of = [this](uint64_t id) {
+    const auto site = std::ranges::find(all_, id, &RepairSite::id);
+    return site == all_.end() ? nullptr : (*site)->node();
+  };
+  return {scheduler_, *loop_,    network_, random_, truth_,  verdict_,
+          mutants_,   counters_, any_node, all_ids, node_of, standbys_setting_};
 }
 
-void RepairCluster::Add(server::JoinRequest request) {
+RepairSite& RepairCluster::Add(server::JoinRequest request, const std::function<void(RepairSite&)>& prepare) {
   owned_.push_back(std::make_unique<RepairSite>(MakeWorld(), std::move(request)));
   all_.push_back(owned_.back().get());
+  prepare(*all_.back());
   all_.back()->SwitchOn();
+  return *all_.back();
+}
+
+void RepairCluster::Discard(RepairSite& site) {
+  site.SwitchOff();
+  std::erase(all_, &site);
+  ++discarded_members_;
 }
 
 RepairSite* RepairCluster::AnyRunning() {
@@ -52,27 +69,30 @@ void RepairCluster::Act() {
   loop_->PostAfter(milliseconds(50 + Draw(300)), [this] { Act(); });
   RepairSite* const site = AnyRunning();
   if (site == nullptr) return;
-  Write(*site);
+  RepairSite& entry = *all_[standbys_setting_.empty() ? 0 : Draw(all_.size())];
+  Write(entry.is_spare() ? entry : *site);
   if (users_.has_value()) users_->Act(*site->node());
   network_.Greet(site->id(), all_[Draw(all_.size())]->id());
 }
 
 std::string RepairCluster::Write(RepairSite& site) {
   std::string key = absl::StrCat("key", ++counters_.writes, ".");
-  if (site.node() == nullptr) return key;
-  const bool has_users = !site.node()->auth()->users.empty();
-  site.node()->ProposeAs(has_users ? UserClient::Root() : api::Identity(), api::PutRequest{.key = key, .value = key},
-                         scheduler_.now() + seconds(2), [this, key](const absl::StatusOr<api::WriteResult>& put) {
-                           if (!put.ok()) return;
-                           acknowledged_.insert(key);
-                           revision_ = std::max(revision_, std::get<api::PutResult>(*put).revision.value);
-                         });
+  server::Node* const node = site.server();
+  if (node == nullptr) return key;
+  const bool has_users = !node->auth()->users.empty();
+  node->ProposeAs(has_users ? UserClient::Root() : api::Identity(), api::PutRequest{.key = key, .value = key},
+                  scheduler_.now() + seconds(2), [this, key](const absl::StatusOr<api::WriteResult>& put) {
+                    if (!put.ok()) return;
+                    acknowledged_.insert(key);
+                    revision_ = std::max(revision_, std::get<api::PutResult>(*put).revision.value);
+                  });
   return key;
 }
 
 void RepairCluster::OnEnd(uint64_t id, server::Reaction reaction) {
   const auto site = std::find_if(all_.begin(), all_.end(), [id](const RepairSite* one) { return one->id() == id; });
   if (site == all_.end()) return;
+  if (reaction == server::Reaction::kBeSpare) return (*site)->BecomeSpare();
   if (reaction != server::Reaction::kReturn && reaction != server::Reaction::kRepair)
     return verdict_.Broken((*site)->request().name + " ends, and does not return");
   loop_->Post([this, &site = **site, id] {
@@ -106,20 +126,32 @@ std::optional<server::ClusterStatus> RepairCluster::StatusOf(RepairSite& site) {
 // Also notes the roles.
 std::string RepairCluster::FindFlaw() {
   std::optional<server::ClusterStatus> status;
+  const auto spares = static_cast<size_t>(std::ranges::count_if(all_, &RepairSite::is_spare));
   for (RepairSite* site : all_) {
     const std::string& name = site->request().name;
+    if (site->is_spare() && site->server() == nullptr) return name + " finds no member";
+    if (site->is_spare()) continue;
     status = StatusOf(*site);
     if (!status.has_value() || site->node() == nullptr || !site->node()->ready()) return name + " does not serve";
     if (!status->quorum || status->failure_tolerance == 0) return name + " reports no high availability";
     if (!status->alarms.empty()) return name + " reports an alarm";
-    if (status->members.size() != all_.size()) return name + " lists other members";
+    if (status->members.size() != all_.size() - spares + discarded_members_) return name + " lists other members";
+    if (static_cast<size_t>(
+            std::ranges::count(status->spares, server::MemberState::kReady, &server::MemberStatus::state)) != spares)
+      return name + " lists other spares";
+    if (!status->next_copy_why.empty()) return name + " wants a change: " + status->next_copy_why;
     if (!status->next_voters.empty()) return name + " wants other voters";
   }
   leader_ = nullptr;
   followers_.clear();
   standbys_.clear();
+  spares_.clear();
   for (size_t i = all_.size(); i > 1; --i) std::swap(all_[i - 1], all_[Draw(i)]);
   for (RepairSite* site : all_) {
+    if (site->is_spare()) {
+      spares_.push_back(site);
+      continue;
+    }
     const auto member = std::find_if(status->members.begin(), status->members.end(),
                                      [site](const server::MemberStatus& one) { return one.id == site->id(); });
     if (member == status->members.end() || member->lost || member->outdated)
@@ -133,11 +165,11 @@ std::string RepairCluster::FindFlaw() {
   return leader_ != nullptr && followers_.size() == 2 ? "" : "the cluster has not three voters";
 }
 
-void RepairCluster::AwaitWhole(const std::string& fault) {
+void RepairCluster::AwaitWhole(const std::string& fault, Duration patience) {
   network_.Heal();
   network_.SetWeather({.delay_max = milliseconds(2)});
   for (RepairSite* site : all_) site->SwitchOn();
-  const MonotonicTime until = scheduler_.now() + seconds(60);
+  const MonotonicTime until = scheduler_.now() + patience;
   std::string flaw;
   // What the members know of each other is a few seconds old, so one good look proves little.
   for (int good = 0; good < 4 && !verdict_.broken(); good = flaw.empty() ? good + 1 : 0) {
@@ -153,7 +185,8 @@ void RepairCluster::CheckWrites(const std::string& fault) {
     if (verdict_.broken()) return;
     const std::set<std::string> expected = acknowledged_;
     const int64_t revision = revision_;
-    RunFor(milliseconds(300));
+    if (!site->is_spare()) RunFor(milliseconds(300));
+    if (site->node() == nullptr) continue;
     const auto now = site->machine().state_machine().view();
     const auto is_missing = [&now](const std::string& key) {
       const absl::StatusOr<api::RangeResult> found = now->Range({.key = key});

@@ -26,10 +26,15 @@ void RepairSite::MakeMachine(MachineOptions options) {
   node.key = request_.key;
   node.peer_urls = request_.peer_urls;
   node.self_healing = true;
-  node.comparison = {.healing_interval = std::chrono::seconds(10)};
+  // Runs with spares are long, and damage no data.
+  node.comparison = {.healing_interval = std::chrono::seconds(world_.standbys.empty() ? 10 : 600)};
   node.unix_seconds = [] { return 1.0; };
   node.on_members = [this](const std::vector<api::Member>& members) { world_.network.SetMembers(id_, members); };
   node.on_removed = [] {};  // the next refusal says what to do
+  node.zone = request_.zone;
+  node.standbys_at_start = world_.standbys;
+  node.capacity = [this] { return traits_.capacity(); };
+  node.on_spare = [this] { BecomeSpare(); };
   node.on_forgot = [this] { world_.verdict.Broken(request_.name + " runs under an ID whose data is lost"); };
   node.on_damage = [this](server::Damage, const std::string&) { OnUniqueData(); };
   options.mutants = world_.mutants.store;
@@ -46,6 +51,7 @@ void RepairSite::SwitchOff() {
   if (!std::exchange(is_on_, false)) return;
   ++process_;
   world_.network.Disconnect(id_);
+  if (is_spare()) spare_->Stop();
   if (machine_ != nullptr) machine_->LosePower();
 }
 
@@ -58,6 +64,7 @@ void RepairSite::LoseData() {
   SwitchOff();
   machine_ = nullptr;
   has_damaged_store_ = false;
+  spare_ = nullptr;
 }
 
 void RepairSite::Return(const std::vector<raft::TermRun>& terms) {
@@ -71,6 +78,7 @@ void RepairSite::Return(const std::vector<raft::TermRun>& terms) {
 
 void RepairSite::Boot() {
   if (world_.verdict.broken()) return;
+  if (is_spare()) return spare_->Start(world_.random());
   if (machine_ == nullptr) return AskForNewId();
   if (has_damaged_store_) return CopyStore();
   machine_->Start([] {});
@@ -97,14 +105,21 @@ void RepairSite::CopyStore() {
 
 void RepairSite::AskForNewId() {
   Later(std::chrono::seconds(1), [this] {
-    if (machine_ == nullptr) AskForNewId();
+    if (machine_ == nullptr && !is_spare()) AskForNewId();
   });
   server::Node* const asked = world_.any_node();
   if (asked == nullptr) return;
+  request_.free_bytes = traits_.capacity().disk_bytes;
   asked->Join(request_, [this, process = process_](const absl::StatusOr<server::JoinAnswer>& answer) {
     if (!answer.ok() || process != process_) return;
     Later(Duration(0), [this, answer = *answer] {
-      if (machine_ != nullptr || answer.member_id == id_) return;
+      if (machine_ != nullptr || is_spare() || (answer.member_id == id_ && !answer.is_spare)) return;
+      if (answer.is_spare) {
+        id_ = answer.member_id;
+        request_.secret.clear();
+        return RunAsSpare(answer.members);
+      }
+      traits_.on_role(/*has_copy=*/true);
       ++world_.counters.new_ids;
       id_ = answer.member_id;
       request_.secret.clear();
@@ -115,6 +130,30 @@ void RepairSite::AskForNewId() {
       Boot();
     });
   });
+}
+
+void RepairSite::BecomeSpare() {
+  Later(Duration(0), [this] {
+    if (node() == nullptr) return;
+    const std::vector<api::Member> members = node()->directory().ForJoiners();
+    traits_.on_role(/*has_copy=*/false);
+    LoseData();
+    is_on_ = true;
+    RunAsSpare(members);
+  });
+}
+
+void RepairSite::RunAsSpare(const std::vector<api::Member>& members) {
+  const auto on_called = [this] {
+    Later(Duration(0), [this] {
+      LoseData();
+      SwitchOn();
+    });
+  };
+  spare_ = std::make_unique<SpareSite>(
+      SpareSite::World{world_.loop, world_.network, world_.node_of, [this] { return traits_.capacity(); }, on_called},
+      id_, request_, members);
+  Boot();
 }
 
 void RepairSite::OnUniqueData() {

@@ -1,5 +1,5 @@
 // A simulated machine of a self-healing cluster, which takes the steps of server/start/plan.h: it copies a store, asks for a
-// new ID, or runs.
+// new ID, runs, or is a spare.
 #pragma once
 
 #include <functional>
@@ -11,6 +11,7 @@
 #include "tests/sim/machine.h"
 #include "tests/sim/network.h"
 #include "tests/sim/repair_run.h"
+#include "tests/sim/spare_site.h"
 
 namespace regent::sim {
 
@@ -27,6 +28,8 @@ class RepairSite {
     RepairCounters& counters;
     std::function<server::Node*()> any_node;  // null: none runs
     std::function<std::vector<raft::NodeId>()> all_ids;
+    std::function<server::Node*(uint64_t id)> node_of;  // null: it does not run
+    std::string standbys;                               // of the new cluster
   };
 
   RepairSite(World world, uint64_t founder, const std::vector<api::Member>& founders);
@@ -43,6 +46,18 @@ class RepairSite {
   // From now on, it may be told that it has data which contradicts the cluster's. `check` is called at that moment.
   void ExpectUniqueData(std::function<void()> check) { on_unique_data_ = std::move(check); }
 
+  // What it reports from now on. Each of `on_role` is called when the node gets a copy or gives it up.
+  struct Traits {
+    std::function<server::Capacity()> capacity = [] { return server::Capacity(); };
+    std::function<void(bool has_copy)> on_role = [](bool) {};
+  };
+  Traits& traits() { return traits_; }
+  void BecomeSpare();
+  bool is_spare() const { return spare_ != nullptr; }
+  bool is_on() const { return is_on_; }
+  // The node that answers its clients; null: none.
+  server::Node* server() const { return is_spare() ? spare_->Choose() : node(); }
+
   server::Node* node() const { return machine_ == nullptr ? nullptr : machine_->node(); }
   Machine& machine() { return *machine_; }  // REQUIRES: it has data
   uint64_t id() const { return id_; }
@@ -54,6 +69,7 @@ class RepairSite {
   void CopyStore();
   void AskForNewId();
   void OnUniqueData();
+  void RunAsSpare(const std::vector<api::Member>& members);
   // Runs the task later, unless the process has ended by then.
   void Later(Duration wait, std::function<void()> task);
 
@@ -65,6 +81,8 @@ class RepairSite {
   bool has_damaged_store_ = false;
   uint64_t process_ = 0;
   std::function<void()> on_unique_data_;
+  Traits traits_;
+  std::unique_ptr<SpareSite> spare_;
 };
 
 }  // namespace regent::sim
