@@ -61,6 +61,7 @@ def all_slots_taken(options):
     member returns, unless an operator has ended its admission."""
     with unvisited(options, "all_slots_taken", 7) as site:
         first, *_, visitor = site.build(6)
+        first.regent("set", "standbys=12")
         returning, removed, revoked = away = site.roles()[2]
         ids = []
         for machine in away:
