@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/status"
@@ -85,6 +86,9 @@ func (d *side) call(t *testing.T, caller string, r request) answer {
 		if errors.Is(err, io.EOF) {
 			err = nil
 		}
+	}
+	if name == "MemberAdd" && d.IsSpare() && strings.Contains(status.Convert(err).Message(), "use regent join") {
+		err = rpctypes.ErrGRPCPeerURLExist // either way, the caller has the permission
 	}
 	if err != nil {
 		return answer{err: fmt.Sprint(status.Code(err), ": ", status.Convert(err).Message())}

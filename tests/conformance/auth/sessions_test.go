@@ -146,8 +146,15 @@ func TestTheGatewayRefusesACommonNameButHealthNeedsNoUser(t *testing.T) {
 	enable(t, s.Client(t))
 	client := http.Client{Transport: &http.Transport{TLSClientConfig: server.ClientTLS()}}
 	defer client.CloseIdleConnections()
-	response := must(client.Post(s.Endpoint+"/v3/kv/range", "application/json", strings.NewReader(`{"key":"YQ=="}`)))
-	want(t, "the gateway", response.Status+": "+string(must(io.ReadAll(response.Body))),
+	ask := func() string {
+		response := must(client.Post(s.Endpoint+"/v3/kv/range", "application/json", strings.NewReader(`{"key":"YQ=="}`)))
+		return response.Status + ": " + string(must(io.ReadAll(response.Body)))
+	}
+	// A spare learns of the users with its next report. Until then, the member refuses the call.
+	for end := time.Now().Add(server.CallPatience); s.IsSpare() && strings.Contains(ask(), "user name is empty") && time.Now().Before(end); {
+		time.Sleep(50 * time.Millisecond)
+	}
+	want(t, "the gateway", ask(),
 		"400 Bad Request: CommonName of client sending a request against gateway will be ignored and not used as expected\n")
 	for _, path := range []string{"/health", "/readyz", "/livez", "/version"} {
 		want(t, path, must(client.Get(s.Endpoint+path)).Status, "200 OK")

@@ -58,6 +58,7 @@ func TestMemberListShowsTheOnlyMember(t *testing.T) {
 }
 
 func TestMembershipRequestsThatAreRefused(t *testing.T) {
+	server.NotThroughSpare(t, "nodes join with a token")
 	s := server.Start(t)
 	ctx := server.Context(t)
 	cluster := pb.NewClusterClient(s.Connection(t))
@@ -84,6 +85,7 @@ func TestMembershipRequestsThatAreRefused(t *testing.T) {
 }
 
 func TestALearnerThatNeverStartsCanBeAddedAndRemoved(t *testing.T) {
+	server.NotThroughSpare(t, "nodes join with a token")
 	s := server.Start(t)
 	c, ctx := s.Client(t), server.Context(t)
 	added := must(c.MemberAddAsLearner(ctx, []string{"http://127.0.0.1:1"}))(t)

@@ -310,7 +310,6 @@ func TestAStreamGoesOnAfterACompactionHasCancelledAWatch(t *testing.T) {
 // An overlap that etcd does not detect crashes its process: at once, or when a compaction has removed a version that
 // its index still refers to.
 func TestAPutBehindADeleteWithoutAnEndDoesNotEndTheServer(t *testing.T) {
-	flags := append([]string{}, identity...)
 	keep := &pb.PutRequest{Key: []byte("b"), IgnoreValue: true}
 	for name, requests := range map[string][]request{
 		"a value to keep": {call("KV/Txn", then(deleteOp(deleteOf("a", "\x00")), putOp(keep)))},
@@ -318,6 +317,7 @@ func TestAPutBehindADeleteWithoutAnEndDoesNotEndTheServer(t *testing.T) {
 			compact(3), put("a", "1"), everything()},
 	} {
 		t.Run(name, func(t *testing.T) {
+			flags := server.SameIdentity(t)
 			servers := [2]*server.Server{tested: server.Start(t, flags...), etcd: server.StartEtcd(t, flags...)}
 			connections := [2]*grpc.ClientConn{}
 			for side, s := range servers {

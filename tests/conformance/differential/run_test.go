@@ -24,9 +24,6 @@ const (
 	streamsMin  = 1000
 )
 
-// Flags that give both servers the same IDs, so that headers are equal.
-var identity = []string{"--initial-advertise-peer-urls=http://127.0.0.1:2380", "--initial-cluster=conformance=http://127.0.0.1:2380"}
-
 // pair is the server under test and the real etcd, with connections to both.
 type pair struct {
 	servers     [2]*server.Server
@@ -35,7 +32,7 @@ type pair struct {
 
 func startPair(t testing.TB, flags ...string) *pair {
 	t.Helper()
-	flags = append(append([]string{}, identity...), flags...)
+	flags = append(server.SameIdentity(t), flags...)
 	p := &pair{servers: [2]*server.Server{tested: server.Start(t, flags...), etcd: server.StartEtcd(t, flags...)}}
 	for side, s := range p.servers {
 		connection, err := dial(s.Endpoint)

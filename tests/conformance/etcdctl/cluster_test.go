@@ -190,6 +190,7 @@ func TestMembersAndEndpoints(t *testing.T) {
 }
 
 func TestLearnersInTheMemberList(t *testing.T) {
+	server.NotThroughSpare(t, "nodes join with a token")
 	s := server.Start(t)
 	added := succeed(t, s, "member", "add", "other", "--peer-urls=http://127.0.0.1:1", "--learner")
 	for _, want := range []string{`ETCD_NAME="other"`, `ETCD_INITIAL_CLUSTER_STATE="existing"`, "conformance=" + s.Peer} {

@@ -42,6 +42,7 @@ func StartSecureDatastore(t testing.TB, program string, flags ...string) *Datast
 // StartCluster starts `count` members. They are stopped when the test ends.
 func StartCluster(t testing.TB, count int, flags ...string) *Datastore {
 	t.Helper()
+	NotThroughSpare(t, "the cluster has etcd's flags")
 	d := &Datastore{}
 	var endpoints, peers []string
 	for number := 1; number <= count; number++ {
@@ -72,6 +73,7 @@ func StartCluster(t testing.TB, count int, flags ...string) *Datastore {
 // stopped when the test ends.
 func Join(t testing.TB, s *Server) *Server {
 	t.Helper()
+	NotThroughSpare(t, "nodes join with a token")
 	member := &Server{name: t.Name() + "/joins", program: s.program, flags: append([]string{"--initial-cluster-state=existing"}, s.flags...), member: "joins", secure: s.secure}
 	if err := member.allocate(); err != nil {
 		t.Fatal(err)

@@ -51,6 +51,10 @@ type Server struct {
 	tls    []string
 	// The values of --name and --initial-cluster.
 	member, initialCluster string
+	// The member behind a spare, and the flags of both; see spare.go.
+	behind                  *Process
+	behindFlags, spareFlags []string
+	behindMetrics           string
 }
 
 // Start starts a member that only this test uses. It serves requests when Start returns, and is stopped when the test
@@ -134,7 +138,7 @@ func Shared(t testing.TB) *Server {
 // EndShared stops the shared member, if there is one. The package's TestMain calls it.
 func EndShared() {
 	if shared.server != nil {
-		shared.server.process.Terminate(stopPatience)
+		shared.server.Stop()
 		os.RemoveAll(shared.server.DataDir)
 	}
 }
@@ -156,7 +160,7 @@ func startProgram(program, test, endpoint string, secure bool, flags []string) (
 		if err = server.launch(); err == nil {
 			return server, nil
 		}
-		server.process.Kill()
+		server.Kill()
 		os.RemoveAll(server.DataDir)
 		if !strings.Contains(server.process.Tail(), "address already in use") {
 			break
@@ -196,14 +200,21 @@ func (s *Server) launch() error {
 	return s.awaitReady()
 }
 
+func (s *Server) advertised() string {
+	if strings.HasPrefix(s.Endpoint, "unix:") {
+		return s.Peer
+	}
+	return s.Endpoint
+}
+
 func (s *Server) spawn() error {
-	advertised := s.Endpoint
-	if strings.HasPrefix(advertised, "unix:") {
-		advertised = s.Peer
+	if throughSpare && s.program == Binary() {
+		s.process = &Process{exited: closed(), Log: os.DevNull, Command: s.program}
+		return s.spawnBehindSpare()
 	}
 	arguments := append(s.Membership(),
 		"--listen-client-urls="+s.Endpoint,
-		"--advertise-client-urls="+advertised,
+		"--advertise-client-urls="+s.advertised(),
 		"--listen-peer-urls="+s.Peer,
 		"--listen-metrics-urls="+s.Metrics,
 		"--log-level=warn")
@@ -251,10 +262,18 @@ func (s *Server) awaitReady() error {
 }
 
 // Kill kills the server, like a crash.
-func (s *Server) Kill() { s.process.Kill() }
+func (s *Server) Kill() {
+	if s.behind != nil {
+		s.behind.Kill()
+	}
+	s.process.Kill()
+}
 
 // Stop stops the server with SIGTERM and reports whether it exited in time.
-func (s *Server) Stop() bool { return s.process.Terminate(stopPatience) }
+func (s *Server) Stop() bool {
+	inTime := s.behind == nil || s.behind.Terminate(stopPatience)
+	return s.process.Terminate(stopPatience) && inTime
+}
 
 // Restart starts the server again with the same data, ports and flags, and waits until it serves requests.
 func (s *Server) Restart(t testing.TB) {
@@ -285,7 +304,7 @@ func (s *Server) end(t testing.TB) {
 		}
 	default:
 	}
-	s.process.Kill()
+	s.Kill()
 	os.RemoveAll(s.DataDir)
 	if t.Failed() {
 		t.Logf("server: %s\nlog: %s", s.process.Command, s.process.Log)

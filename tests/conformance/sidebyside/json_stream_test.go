@@ -137,7 +137,7 @@ func TestAClientThatLeavesEndsItsJSONCalls(t *testing.T) {
 	for _, s := range []*server.Server{server.Start(t), server.StartProgramSecurely(t, server.Binary(), t.Name()+"/tls")} {
 		client := s.Client(t)
 		hasWatchers := func(count int) bool {
-			page := must(http.Get(s.Metrics + "/metrics"))(t)
+			page := must(http.Get(s.MemberMetrics() + "/metrics"))(t)
 			return bytes.Contains(must(io.ReadAll(page.Body))(t), fmt.Appendf(nil, "\netcd_debugging_mvcc_watcher_total %d\n", count))
 		}
 		contenders := func() int64 { return must(client.Get(server.Context(t), "l/", clientv3.WithPrefix()))(t).Count }
@@ -196,6 +196,7 @@ func TestJSONWatchesThatAreNotReadStayWithinTheBudget(t *testing.T) {
 }
 
 func TestThePagesOfThePeerPortAreTheSame(t *testing.T) {
+	server.NotThroughSpare(t, "a spare has no peer port")
 	p := startPair(t)
 	ids := regexp.MustCompile(`"id":\d+`)
 	page := func(s *server.Server, path string) string {

@@ -257,6 +257,7 @@ func slowApplies(t *testing.T, s *server.Server) int {
 }
 
 func TestSlowRequestsAreLoggedAsEtcdLogsThem(t *testing.T) {
+	server.NotThroughSpare(t, "it reads the member's log")
 	p := startPair(t, everythingIsSlow...)
 	both := []*server.Server{p.tested, p.etcd}
 	var offsets, applies [2]int64
