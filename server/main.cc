@@ -34,6 +34,7 @@
 #include "server/net/socket.h"
 #include "server/net/uninterrupted.h"
 #include "server/peer/join_token.h"
+#include "server/program_pages.h"
 #include "server/runtime/json_log.h"
 #include "server/runtime/printable.h"
 #include "server/runtime/server_log.h"
@@ -190,6 +191,7 @@ int RunServer(const ParsedFlags& flags, ServiceNotices& notices, const std::vect
   events.on_serving = [&](const std::vector<std::string>& client_urls) {
     notices.OnServing();
     ShowClientUrls(client_urls, log);
+    ReleaseProgramPages();
   };
   events.on_waiting_for_quorum = [&notices] { notices.OnWaitingForQuorum(); };
   events.on_removed = [&removed] {
