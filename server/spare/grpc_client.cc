@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/synchronization/mutex.h"
 #include "api/contract/errors.h"
 #include "glog/logging.h"
 #include "server/net/ip_address.h"
@@ -58,6 +59,7 @@ GrpcClient::GrpcClient(std::string certificate, std::string private_key)
     : certificate_(std::move(certificate)),
       private_key_(std::move(private_key)),
       queue_(std::make_unique<grpc::CompletionQueue>()) {
+  absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);  // on in Debian's build, and costly
   gpr_set_log_function([](gpr_log_func_args* line) { LOG_EVERY_N(WARNING, 100) << "gRPC: " << line->message; });
   thread_ = std::thread([this] { Run(); });
   pthread_setname_np(thread_.native_handle(), "forward");
@@ -81,6 +83,8 @@ std::shared_ptr<GrpcChannel> GrpcClient::Open(const SocketAddress& address, cons
   for (const char* off :
        {GRPC_ARG_ENABLE_RETRIES, GRPC_ARG_ENABLE_HTTP_PROXY, GRPC_ARG_ENABLE_CHANNELZ, GRPC_ARG_HTTP2_BDP_PROBE})
     arguments.SetInt(off, 0);
+  arguments.SetInt(GRPC_ARG_MINIMAL_STACK, 1);
+  arguments.SetInt(GRPC_ARG_ENABLE_DEADLINE_CHECKS, 1);  // which the minimal stack lacks
   arguments.SetInt(GRPC_ARG_SERVICE_CONFIG_DISABLE_RESOLUTION, 1);
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
   arguments.SetInt(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, kUnreadBytesMax);
