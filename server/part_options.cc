@@ -40,6 +40,11 @@ int64_t QuotaBytes(const Settings& settings) {
   return quota;
 }
 
+MemoryPlan PlanMemory(const Settings& settings) {
+  static const uint64_t limit = ReadMemoryLimit();
+  return {settings.memory_bytes, limit};
+}
+
 StorageParts MakeStorageParts(const Settings& settings, int64_t quota_bytes) {
   if (settings.unsafe_no_fsync) {
     LOG(WARNING)
@@ -47,21 +52,42 @@ StorageParts MakeStorageParts(const Settings& settings, int64_t quota_bytes) {
            "or the whole store; use it only for tests";
   }
   const storage::Syncs syncs = settings.unsafe_no_fsync ? storage::Syncs::kSkippedUnsafely : storage::Syncs::kDone;
+  const MemoryPlan memory = PlanMemory(settings);
+  LOG_IF(INFO, memory.bytes() != kMemoryForFullSizes)
+      << "sized the caches and queues" << Field("memory-bytes", memory.bytes());
+  storage::StateMachineOptions state_machine{.quota_bytes = quota_bytes,
+                                             .quota_is_default = settings.quota_backend_bytes == 0};
+  for (size_t* bytes : {&state_machine.head_cache_bytes_max, &state_machine.posted_bytes_max})
+    *bytes = memory.Share(*bytes);
   return {.files = std::make_shared<storage::PosixFiles>(syncs),
           .open_engine =
-              [settings](const std::string& directory, uint64_t generation) {
-                storage::RocksOptions options{.unsafe_no_sync = settings.unsafe_no_fsync};
+              [settings, memory](const std::string& directory, uint64_t generation) {
+                storage::RocksOptions options{.memory_bytes = memory.cache_bytes(),
+                                              .unsafe_no_sync = settings.unsafe_no_fsync};
                 const bool is_received = generation == 0;  // a snapshot that is not installed yet
                 if (!is_received)
                   options.on_damage = std::bind_front(RecordForRepair, settings, DamageRecord::Kind::kSuspect);
                 return storage::OpenRocksEngine(directory, generation, options);
               },
-          .state_machine = {.quota_bytes = quota_bytes, .quota_is_default = settings.quota_backend_bytes == 0},
+          .state_machine = state_machine,
           .log = {},
           .check_store = storage::CheckRocksStore};
 }
 
 namespace {
+
+void FitIntoMemory(const MemoryPlan& memory, NodeOptions& options) {
+  options.raft.memory_tail_bytes_max = memory.Share(options.raft.memory_tail_bytes_max);
+  for (size_t* bytes :
+       {&options.watch.recent_bytes_max, &options.watch.waiting_bytes_max, &options.watch.kept_bytes_max})
+    *bytes = memory.Share(*bytes);
+  // The largest request must still find room beside others.
+  const auto for_proposals = [&](uint64_t full_bytes) {
+    return std::min(full_bytes, std::max(memory.Share(full_bytes), 4 * options.request_bytes_max));
+  };
+  options.proposals_waiting_bytes_max = for_proposals(options.proposals_waiting_bytes_max);
+  options.raft.uncommitted_bytes_max = for_proposals(options.raft.uncommitted_bytes_max);
+}
 
 void AddRepairs(const Settings& settings, const NodeStorage& storage, NodeOptions& options) {
   options.quota_is_default = settings.quota_backend_bytes == 0;
@@ -136,6 +162,7 @@ NodeOptions MakeNodeOptions(const Settings& settings, int64_t quota_bytes, const
     return capacity = MeasureCapacity();
   };
   options.unix_seconds = UnixSeconds;
+  FitIntoMemory(PlanMemory(settings), options);
   AddRepairs(settings, storage, options);
   return options;
 }

@@ -3,6 +3,7 @@
 
 #include <vector>
 
+#include "server/config/memory_plan.h"
 #include "server/config/settings.h"
 #include "server/replica/node_options.h"
 #include "server/start/node_storage.h"
@@ -12,6 +13,9 @@ namespace regent::server {
 
 // Returns the quota according to the settings, negative for none, and logs it.
 int64_t QuotaBytes(const Settings& settings);
+
+// From --memory-bytes and the limit that the cgroup had when the process first asked.
+MemoryPlan PlanMemory(const Settings& settings);
 
 // The parts for production: the system's files and RocksDB.
 StorageParts MakeStorageParts(const Settings& settings, int64_t quota_bytes);

@@ -136,7 +136,7 @@ class ComposedServer final : public Server {
 
 absl::Status ComposedServer::Open(const Settings& settings, Events events) {
   events_ = std::move(events);
-  response_memory_ = std::make_shared<ResponseMemory>(ResponseMemoryBytes(settings));
+  response_memory_ = std::make_shared<ResponseMemory>(ResponseMemoryBytes(settings, PlanMemory(settings)));
   LOG(INFO) << "starting regent" << Field("version", kRegentVersion) << Field("etcd-version", api::kServerVersion)
             << Field("name", settings.name) << Field("data-dir", DataDirectory(settings));
   storage::PosixFiles files;

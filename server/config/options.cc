@@ -89,6 +89,9 @@ constexpr auto kTable = std::to_array<Option>({
     {"max-txn-ops", kMember, kActive, &Settings::max_txn_ops, "Maximum operations in a transaction."},
     {"max-request-bytes", kMember, kActive, &Settings::max_request_bytes,
      "Maximum size of a request in bytes; at most 134217728 (128 MiB)."},
+    {"memory-bytes", kMember, kActive, &Settings::memory_bytes,
+     "Memory to stay within; at least 134217728 (128 MiB). 0 follows the limit of the cgroup, up to "
+     "1 GiB."},
     {"response-memory-bytes", kMember, kActive, &Settings::response_memory_bytes,
      "Memory for unread responses; watch events count, too. At least 16777216 (16 MiB)."},
     {"max-concurrent-streams", kMember, kActive, &Settings::max_concurrent_streams,
@@ -238,7 +241,7 @@ constexpr auto kTable = std::to_array<Option>({
     {"peer-crl-file", kSecurity, kActive, &Settings::peer_crl_file,
      "File of revoked member certificates (DER); read again for every connection."},
     {"peer-skip-client-san-verification", kSecurity, kActive, &Settings::peer_skip_client_san_verification,
-     "Do not compare the IP address of a connecting member with its certificate."},
+     "Do not check the IP address of a member; otherwise it must match the certificate with which it connects."},
     {"cipher-suites", kSecurity, kActive, &Settings::cipher_suites,
      "Comma-separated cipher suites for TLS 1.2; those with ECDHE if empty, as in etcd."},
     {"tls-min-version", kSecurity, kActive, &Settings::tls_min_version, "Minimum TLS version: TLS1.2 or TLS1.3."},

@@ -13,6 +13,7 @@
 #include "server/config/auto_compaction.h"
 #include "server/config/identity.h"
 #include "server/config/log_rotation.h"
+#include "server/config/memory_plan.h"
 #include "server/config/option_value.h"
 #include "server/config/tls_settings.h"
 
@@ -97,6 +98,10 @@ absl::Status CheckTiming(const Settings& settings) {
 }
 
 absl::Status CheckLimits(const Settings& settings) {
+  if (settings.memory_bytes != 0 && settings.memory_bytes < kMemorySettingMin) {
+    return Invalid("--memory-bytes=" + std::to_string(settings.memory_bytes) + " is too small: give at least " +
+                   std::to_string(kMemorySettingMin) + " (128 MiB), or 0 to follow the limit of the cgroup");
+  }
   if (settings.response_memory_bytes < api::kResponseMemoryBytesMin) {
     return Invalid("--response-memory-bytes=" + std::to_string(settings.response_memory_bytes) +
                    " is too small: give at least " + std::to_string(api::kResponseMemoryBytesMin) + " (16 MiB)");

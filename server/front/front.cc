@@ -73,8 +73,10 @@ RpcEngine::Options MakeEngineOptions(const Settings& settings, std::vector<api::
   return options;
 }
 
-size_t ResponseMemoryBytes(const Settings& settings) {
-  return std::max<size_t>(settings.response_memory_bytes, 4 * MessageBytesMax(settings));
+size_t ResponseMemoryBytes(const Settings& settings, const MemoryPlan& memory) {
+  const uint64_t bytes = settings.response_memory_bytes;
+  return std::max<size_t>(bytes == api::kResponseMemoryBytesDefault ? memory.Share(bytes) : bytes,
+                          4 * MessageBytesMax(settings));
 }
 
 size_t MessageBytesMax(const Settings& settings) { return settings.max_request_bytes + RpcEngine::kOverheadBytes; }

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "server/config/memory_plan.h"
 #include "server/config/settings.h"
 #include "server/front/listener.h"
 #include "server/rpc/grpc/rpc_engine.h"
@@ -17,7 +18,7 @@
 namespace regent::server {
 
 // Large enough to read every value that can be written, also as JSON.
-size_t ResponseMemoryBytes(const Settings& settings);
+size_t ResponseMemoryBytes(const Settings& settings, const MemoryPlan& memory);
 
 // Larger messages are refused unread.
 size_t MessageBytesMax(const Settings& settings);

@@ -35,6 +35,7 @@ INSTANTIATE_TEST_SUITE_P(
         Invalid{{"--election-timeout=60000"}, "is too long, and should be set less than 50000ms"},
         Invalid{{"--response-memory-bytes=" + std::to_string(api::kResponseMemoryBytesMin - 1)},
                 "--response-memory-bytes="},
+        Invalid{{"--memory-bytes=128"}, "--memory-bytes=128 is too small: give at least 134217728"},
         Invalid{{"--heartbeat-interval=0"}, "--heartbeat-interval must be >0 (set to 0ms)"},
         Invalid{{"--max-request-bytes=134217729"}, "--max-request-bytes=134217729 is too large: at most 134217728"},
         Invalid{{"--max-request-bytes=18446744073709551615"}, "is too large: at most 134217728"},

@@ -1,0 +1,34 @@
+// How the server divides its memory (--memory-bytes). Each cache and queue has a full size, which it gets from 1 GiB on. With
+// less, all of them shrink in proportion.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+
+namespace regent::server {
+
+inline constexpr uint64_t kMemorySettingMin = uint64_t{128} << 20;
+inline constexpr uint64_t kMemoryForFullSizes = uint64_t{1} << 30;
+
+class MemoryPlan {
+ public:
+  // `setting`: 0 follows `cgroup_limit`, which is 0 if there is none. A larger limit is often that of a whole machine, and
+  // raises nothing.
+  constexpr MemoryPlan(uint64_t setting, uint64_t cgroup_limit)
+      : bytes_(setting != 0        ? setting
+               : cgroup_limit != 0 ? std::clamp(cgroup_limit, kMemorySettingMin, kMemoryForFullSizes)
+                                   : kMemoryForFullSizes) {}
+
+  constexpr uint64_t bytes() const { return bytes_; }
+  // The store's cache, which includes the memtables. It alone grows beyond its full size.
+  constexpr uint64_t cache_bytes() const { return bytes_ / 4; }
+  // REQUIRES: full_bytes < 16 GiB
+  constexpr uint64_t Share(uint64_t full_bytes) const {
+    return full_bytes * std::min(bytes_, kMemoryForFullSizes) / kMemoryForFullSizes;
+  }
+
+ private:
+  uint64_t bytes_;
+};
+
+}  // namespace regent::server

@@ -1,0 +1,32 @@
+#include "server/config/memory_plan.h"
+
+#include "gtest/gtest.h"
+
+namespace regent::server {
+namespace {
+
+constexpr uint64_t kMebibyte = 1 << 20;
+
+TEST(MemoryPlanTest, WithoutASmallLimitEverythingHasItsFullSize) {
+  for (const uint64_t limit : {uint64_t{0}, 1024 * kMebibyte, 256'000 * kMebibyte}) {
+    const MemoryPlan plan(0, limit);
+    EXPECT_EQ(plan.cache_bytes(), 256 * kMebibyte) << limit;
+    EXPECT_EQ(plan.Share(64 * kMebibyte), 64 * kMebibyte) << limit;
+  }
+}
+
+TEST(MemoryPlanTest, FollowsTheCgroupDownToTheMinimum) {
+  EXPECT_EQ(MemoryPlan(0, 512 * kMebibyte).Share(64 * kMebibyte), 32 * kMebibyte);
+  EXPECT_EQ(MemoryPlan(0, 128 * kMebibyte).cache_bytes(), 32 * kMebibyte);
+  EXPECT_EQ(MemoryPlan(0, 50 * kMebibyte).bytes(), kMemorySettingMin);
+}
+
+TEST(MemoryPlanTest, TheSettingWinsAndRaisesOnlyTheCache) {
+  const MemoryPlan plan(8192 * kMebibyte, 128 * kMebibyte);
+  EXPECT_EQ(plan.cache_bytes(), 2048 * kMebibyte);
+  EXPECT_EQ(plan.Share(64 * kMebibyte), 64 * kMebibyte);
+  EXPECT_EQ(MemoryPlan(UINT64_MAX, 0).Share(256 * kMebibyte), 256 * kMebibyte);
+}
+
+}  // namespace
+}  // namespace regent::server
