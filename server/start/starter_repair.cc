@@ -166,8 +166,8 @@ absl::Status Starter::JoinAsSuccessor() {
   }
   REGENT_RETURN_IF_ERROR(DeleteReplacedData(files_, settings_, DeleteWhen::kSpaceIsShort));
   MemberFile file = **found_.member_file;
-  const api::Member* const own = FindMember(answer->members, answer->member_id);
-  const bool was_retired = own == nullptr || own->replaces == 0;
+  // An answer has no Member::replaces, but it lists a predecessor until its successor runs.
+  const bool was_retired = FindMember(answer->members, file.node_id) == nullptr;
   if (file.node_id != answer->member_id && !was_retired && !found_.is_spare) CountRepair(unix_seconds(), file);
   REGENT_RETURN_IF_ERROR(Remember(std::move(file), *answer));
   return Join(*std::move(answer));
