@@ -87,8 +87,11 @@ void Forwarder::Send(std::shared_ptr<Forwarded> call, bool needs_leader) {
   absl::Status refusal;
   {
     const MutexLock lock(mutex_);
+    const auto current = links_.find(chosen_);
     if (stopped_) {
       refusal = api::ErrStopped();
+    } else if (current != links_.end() && Serves(current->second) && current->second.channel->is_connected()) {
+      channel = current->second.channel;  // each answer to a report looks for a better one
     } else if (const Link* const link = Choose()) {
       channel = link->channel;
     } else if (needs_leader && SteadyNow() - begun_ > kFailedAfter * options_.election_timeout) {
