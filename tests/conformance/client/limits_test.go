@@ -55,13 +55,20 @@ func TestTheRequestLimitIsAnOption(t *testing.T) {
 func TestTheLargestRequestIsReplicatedFromAFollower(t *testing.T) {
 	const limit, overhead = 128 << 20, 1024
 	cluster := server.StartCluster(t, 3, fmt.Sprint("--max-request-bytes=", limit), "--election-timeout=10000")
-	ctx, cancel := context.WithTimeout(t.Context(), 3*server.CallPatience)
+	ctx, cancel := context.WithTimeout(t.Context(), 9*server.CallPatience)
 	defer cancel()
-	follower := cluster.Follower(t)
 	value := bytes.Repeat([]byte("0123456789abcdef"), (limit-overhead)/16)
-	_, err := kv(t, follower).Put(ctx, &pb.PutRequest{Key: []byte("a"), Value: value}, grpc.MaxCallSendMsgSize(1<<30))
-	if err != nil {
-		t.Fatal(err)
+	var follower *server.Server
+	for attempt := 1; ; attempt++ {
+		follower = cluster.Follower(t)
+		_, err := kv(t, follower).Put(ctx, &pb.PutRequest{Key: []byte("a"), Value: value}, grpc.MaxCallSendMsgSize(1<<30))
+		if err == nil {
+			break
+		}
+		if attempt == 3 || status.Convert(err).Message() != "etcdserver: leader changed" {
+			t.Fatal(err)
+		}
+		t.Log("the machine has stalled, and the leader has changed")
 	}
 	if got := must(cluster.Leader(t).Client(t).Get(ctx, "a"))(t).Kvs; len(got) != 1 || !bytes.Equal(got[0].Value, value) {
 		t.Error("the leader has another value")
