@@ -60,13 +60,13 @@ std::vector<std::string> CertificateWarnings(const std::vector<CertificateStatus
 // What is wrong with a member's data, and how often it was repaired.
 std::vector<std::string> RepairNotes(const MemberStatus& member);
 
-// What limits a node as a holder of a vote or a copy: "under pressure", "too little disk space".
+// What limits a node as a holder of a vote or a copy: "under pressure", "little disk space".
 std::vector<std::string> CapacityNotes(const MemberStatus& node);
 std::string PressureText(const Capacity& capacity);  // "CPU 3%, I/O 0%, memory 0%"
 
-// The spares that an operator should look at: those with a note. The others only need to be counted.
+// Whether the status lists this spare even among many. It only counts the others.
 bool NeedsAttention(const MemberStatus& spare);
-// "34, of which 32 are ready (zone a: 17, zone b: 15)"
+// "32 serving (17 in zone a, 15 in zone b), 2 unreachable"
 std::string SparesText(const ClusterStatus& status);
 
 // The change that the controller wants next: "n4 replaces n2 (lost)". "none" if there is none.
