@@ -1,35 +1,15 @@
 #include "storage/disk/crc32c.h"
 
+#include <isa-l/crc.h>
+
+#include <algorithm>
 #include <array>
 #include <cstddef>
-#include <cstring>
-
-#if defined(__x86_64__)
-#include <nmmintrin.h>
-#endif
 
 namespace regent::storage {
 namespace {
 
 constexpr uint32_t kPolynomialReflected = 0x82F63B78;
-
-using Tables = std::array<std::array<uint32_t, 256>, 8>;
-
-// tables[k][b]: the effect of byte b followed by k zero bytes ("slicing by eight").
-constexpr Tables MakeTables() {
-  Tables tables{};
-  for (uint32_t byte = 0; byte < 256; ++byte) {
-    uint32_t crc = byte;
-    for (int bit = 0; bit < 8; ++bit) crc = (crc >> 1) ^ ((crc & 1) != 0 ? kPolynomialReflected : 0);
-    tables[0][byte] = crc;
-  }
-  for (uint32_t byte = 0; byte < 256; ++byte) {
-    for (size_t k = 1; k < 8; ++k) tables[k][byte] = (tables[k - 1][byte] >> 8) ^ tables[0][tables[k - 1][byte] & 0xFF];
-  }
-  return tables;
-}
-
-constexpr Tables kTables = MakeTables();
 
 // The product of two polynomials modulo the CRC polynomial; bit 31 is the coefficient of x^0.
 constexpr uint32_t MultiplyModulo(uint32_t a, uint32_t b) {
@@ -51,37 +31,7 @@ constexpr std::array<uint32_t, 64> MakeZeroBytesPowers() {
 
 constexpr std::array<uint32_t, 64> kZeroBytesPowers = MakeZeroBytesPowers();
 
-#if defined(__x86_64__)
-__attribute__((target("sse4.2"))) uint32_t ExtendByInstruction(uint32_t before, std::string_view bytes) {
-  uint64_t crc = ~before;
-  const char* at = bytes.data();
-  size_t left = bytes.size();
-  for (; left >= 8; at += 8, left -= 8) {
-    uint64_t word;
-    std::memcpy(&word, at, sizeof(word));
-    crc = _mm_crc32_u64(crc, word);
-  }
-  auto narrow = static_cast<uint32_t>(crc);
-  for (; left > 0; ++at, --left) narrow = _mm_crc32_u8(narrow, static_cast<unsigned char>(*at));
-  return ~narrow;
-}
-#endif
-
 }  // namespace
-
-uint32_t ExtendCrc32cByTable(uint32_t before, std::string_view bytes) {
-  uint32_t crc = ~before;
-  const auto* at = reinterpret_cast<const unsigned char*>(bytes.data());
-  size_t left = bytes.size();
-  for (; left >= 8; at += 8, left -= 8) {
-    crc ^= static_cast<uint32_t>(at[0]) | static_cast<uint32_t>(at[1]) << 8 | static_cast<uint32_t>(at[2]) << 16 |
-           static_cast<uint32_t>(at[3]) << 24;
-    crc = kTables[7][crc & 0xFF] ^ kTables[6][(crc >> 8) & 0xFF] ^ kTables[5][(crc >> 16) & 0xFF] ^
-          kTables[4][crc >> 24] ^ kTables[3][at[4]] ^ kTables[2][at[5]] ^ kTables[1][at[6]] ^ kTables[0][at[7]];
-  }
-  for (; left > 0; ++at, --left) crc = (crc >> 8) ^ kTables[0][(crc ^ *at) & 0xFF];
-  return ~crc;
-}
 
 uint32_t ConcatCrc32c(uint32_t first, uint32_t second, uint64_t second_bytes) {
   for (size_t k = 0; second_bytes != 0; ++k, second_bytes >>= 1) {
@@ -91,11 +41,14 @@ uint32_t ConcatCrc32c(uint32_t first, uint32_t second, uint64_t second_bytes) {
 }
 
 uint32_t ExtendCrc32c(uint32_t before, std::string_view bytes) {
-#if defined(__x86_64__)
-  static const bool has_instruction = __builtin_cpu_supports("sse4.2");
-  if (has_instruction) return ExtendByInstruction(before, bytes);
-#endif
-  return ExtendCrc32cByTable(before, bytes);
+  constexpr size_t kPieceBytesMax = 1 << 30;  // the library takes the length as an int
+  uint32_t crc = ~before;
+  while (!bytes.empty()) {
+    const size_t size = std::min(bytes.size(), kPieceBytesMax);
+    crc = crc32_iscsi(reinterpret_cast<unsigned char*>(const_cast<char*>(bytes.data())), static_cast<int>(size), crc);
+    bytes.remove_prefix(size);
+  }
+  return ~crc;
 }
 
 }  // namespace regent::storage

@@ -1,5 +1,5 @@
-// CRC-32C (Castagnoli), the checksum of everything that the log writes. Uses the processor's CRC instruction if there
-// is one, otherwise tables. Crc32c("123456789") is 0xE3069283.
+// CRC-32C (Castagnoli), the checksum of everything that the log writes. ISA-L computes it, with the CRC instruction
+// of x86-64 and arm64. Crc32c("123456789") is 0xE3069283.
 #pragma once
 
 #include <cstdint>
@@ -14,8 +14,5 @@ inline uint32_t Crc32c(std::string_view bytes) { return ExtendCrc32c(0, bytes); 
 
 // The checksum of two concatenated pieces, computed from their checksums without reading the bytes again.
 uint32_t ConcatCrc32c(uint32_t first, uint32_t second, uint64_t second_bytes);
-
-// The table-based version, for processors without the instruction. ExtendCrc32c selects the version.
-uint32_t ExtendCrc32cByTable(uint32_t before, std::string_view bytes);
 
 }  // namespace regent::storage

@@ -14,7 +14,7 @@ WORK = ROOT / "out/distro"
 SHARE = WORK / "share"  # /mnt in each host
 GATEWAY = "10.77.0.254"
 PACKAGES = ("systemd,systemd-sysv,dbus,iproute2,curl,procps,ca-certificates,containerd,runc,containernetworking-plugins,iptables,"
-            "libunwind8,libsqlite3-0")
+            "libunwind8,libisal2,libsqlite3-0")
 NETWORK = """[Match]
 Name=host0
 [Network]

@@ -35,7 +35,16 @@ std::string ToHexDump(std::string_view bytes) {
   return text;
 }
 
-TEST(Crc32c, KnownVectorsComeOutByInstructionAndByTable) {
+uint32_t Crc32cBitByBit(std::string_view bytes) {
+  uint32_t crc = UINT32_MAX;
+  for (const char byte : bytes) {
+    crc ^= static_cast<unsigned char>(byte);
+    for (int bit = 0; bit < 8; ++bit) crc = (crc >> 1) ^ ((crc & 1) != 0 ? 0x82F63B78 : 0);
+  }
+  return ~crc;
+}
+
+TEST(Crc32c, KnownVectorsComeOut) {
   const std::string ascending = [] {
     std::string bytes;
     for (char c = 0; c < 32; ++c) bytes += c;
@@ -51,18 +60,18 @@ TEST(Crc32c, KnownVectorsComeOutByInstructionAndByTable) {
                                                       {descending, 0x113FDB5C}};
   for (const auto& [bytes, expected] : vectors) {
     EXPECT_EQ(Crc32c(bytes), expected) << bytes;
-    EXPECT_EQ(ExtendCrc32cByTable(0, bytes), expected) << bytes;
+    EXPECT_EQ(Crc32cBitByBit(bytes), expected) << bytes;
   }
 }
 
 TEST(Crc32c, AnyCutGivesTheSame) {
   std::mt19937_64 random(1);
   for (int i = 0; i < 2000; ++i) {
-    std::string bytes(random() % 100, '\0');
+    std::string bytes(random() % (i % 2 == 0 ? 100 : 10'000), '\0');
     for (char& byte : bytes) byte = static_cast<char>(random());
     const size_t cut = random() % (bytes.size() + 1);
     const std::string_view view = bytes;
-    EXPECT_EQ(ExtendCrc32c(Crc32c(view.substr(0, cut)), view.substr(cut)), ExtendCrc32cByTable(0, view));
+    EXPECT_EQ(ExtendCrc32c(Crc32c(view.substr(0, cut)), view.substr(cut)), Crc32cBitByBit(view));
   }
 }
 
