@@ -36,9 +36,9 @@
 //                                                             batch without entries at the start of a 4096-byte page. A
 //                                                             filler batch before it completes the page of the last
 //                                                             entries, so that the loss of one page cannot destroy both
-//                                                             the entries and the mark.
-//   settled       := record                                   A filler without payload; its index is that of
-//                                                             LogStore::Settle.
+//                                                             the entries and the mark. A batch that follows a mark
+//                                                             completes its page itself, with a filler record.
+//   settled       := record                                   A filler without payload, whose index is Settle's.
 //
 // Checksums are CRC-32C. "Of seed" means that the eight bytes of the segment's seed come first.
 //

@@ -21,7 +21,18 @@ uint64_t LogWriter::Add(RecordKind kind, uint64_t term, uint64_t index, std::str
   return offset;
 }
 
+// A batch that follows a mark is probably followed by one, too. That mark then needs no filler batch, which would write this
+// page a second time.
+void LogWriter::FillPageAfterMark() {
+  const uint64_t end = at_.end + encoder_.bytes();
+  const uint64_t room = ZeroesInPageAfter(end);
+  const bool follows_mark = !at_.entries_unmarked && at_.end > kSegmentHeaderBytes;
+  if (!follows_mark || room < kSectorBytes || end + room > options_.segment_bytes) return;
+  encoder_.Add(RecordKind::kFiller, 0, 0, std::string(room - kRecordHeaderBytes, '\0'));
+}
+
 absl::Status LogWriter::Commit() {
+  FillPageAfterMark();
   const uint64_t bytes = encoder_.Finish(position(), at_.checksum).size();
   const uint64_t zeroes = ZeroesInPageAfter(at_.end + bytes);
   REGENT_RETURN_IF_ERROR(WriteAndSync(encoder_.FinishedAndZeroes(zeroes), zeroes));

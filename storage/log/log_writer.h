@@ -67,6 +67,7 @@ class LogWriter {
 
  private:
   uint64_t FillerBytes() const;
+  void FillPageAfterMark();
   // How many bytes of the page follow `end`, if the file has them. Nothing there is needed, and writing zeroes saves a read:
   // the system must read a page that it no longer caches if a write covers only a part of it.
   uint64_t ZeroesInPageAfter(uint64_t end) const;

@@ -3,7 +3,9 @@
 
 #include <chrono>
 #include <memory>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "storage/log/log_format.h"
@@ -205,6 +207,30 @@ TEST_F(LogRules, TheObserverSeesEverySyncOfABatchWithTheOwnersClock) {
   ASSERT_EQ(seen.size(), 1u);
   EXPECT_EQ(seen[0].first, std::chrono::microseconds(5));
   EXPECT_EQ(seen[0].second, storage::kSectorBytes);
+}
+
+// Flash wears with every write of a page.
+TEST_F(LogRules, InAQuietLogAnEntryAndItsMarkWriteOnePageEach) {
+  options_.segment_bytes = options_.prefill_bytes = 64 << 10;
+  Reopen();
+  while (*opened_.log->Prepare()) {
+  }
+  Append(1, 1, 1, 500);
+  ASSERT_TRUE(opened_.log->Settle(raft::Index{1}).ok());
+  std::set<std::pair<uint64_t, uint64_t>> pages;  // call, page
+  disk_.set_observer([&](uint64_t call) {
+    for (const UnsyncedPiece& piece : disk_.Unsynced()) {
+      if (piece.call == call && !piece.names) pages.emplace(call, piece.offset / storage::kPageBytes);
+    }
+  });
+  for (uint64_t index = 2; index <= 6; ++index) {
+    Append(index, 1, 1, 500);
+    ASSERT_TRUE(opened_.log->Settle(raft::Index{index}).ok());
+  }
+  disk_.set_observer(nullptr);
+  EXPECT_EQ(pages.size(), 2 * 5u);
+  Reopen();
+  EXPECT_EQ(TermsFrom(1), std::vector<uint64_t>(6, 1));
 }
 
 // Otherwise the system must first read the page if it no longer caches it.
