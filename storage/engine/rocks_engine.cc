@@ -42,12 +42,14 @@ class KeyPrefixTransform final : public rocksdb::SliceTransform {
   bool FullLengthEnabled(size_t* /*length*/) const override { return false; }
 };
 
-// Event rows are written in ascending order, so the memtable can insert each one after the previous one without a
-// search.
-class EventRowTransform final : public rocksdb::SliceTransform {
+// Event rows are written in ascending order, and every batch writes the counters. The memtable can insert such a row beside
+// the previous one without a search.
+class InsertHintTransform final : public rocksdb::SliceTransform {
  public:
-  const char* Name() const override { return "regent.EventRow.1"; }
-  bool InDomain(const rocksdb::Slice& row) const override { return row.size() > 1 && row[0] == kEventRows; }
+  const char* Name() const override { return "regent.InsertHint.1"; }
+  bool InDomain(const rocksdb::Slice& row) const override {
+    return (row.size() > 1 && row[0] == kEventRows) || row == ToSlice(kCountersRow);
+  }
   rocksdb::Slice Transform(const rocksdb::Slice& row) const override { return rocksdb::Slice(row.data(), 1); }
 };
 
@@ -315,19 +317,18 @@ rocksdb::Options MakeOptions(const RocksOptions& options) {
   result.max_write_buffer_number = 4;
   result.prefix_extractor = std::make_shared<KeyPrefixTransform>();
   result.memtable_prefix_bloom_size_ratio = 0.05;
-  result.memtable_insert_with_hint_prefix_extractor = std::make_shared<EventRowTransform>();
+  result.memtable_insert_with_hint_prefix_extractor = std::make_shared<InsertHintTransform>();
   result.allow_concurrent_memtable_write = false;  // there is one writer
   result.table_factory.reset(rocksdb::NewBlockBasedTableFactory(TableOptions(cache)));
   result.compression = FastCompression();
   // A flush writes large values once, to blob files. Compactions then move only the small rows that refer to them. Blob
   // garbage collection rewrites the remaining values of the oldest files when half of such a file is garbage, or when a
-  // compaction processes the row.
+  // compaction processes the row. RocksSpace enables it while there is much garbage.
   result.enable_blob_files = true;
   result.min_blob_size = kBlobBytesMin;
   result.blob_file_size = memtable_bytes * 5 / 4;  // one flush; collecting a file needs that much free space
   result.blob_compression_type = result.compression;
   result.blob_cache = cache;
-  result.enable_blob_garbage_collection = true;
   result.blob_garbage_collection_age_cutoff = 0.1;
   result.blob_garbage_collection_force_threshold = 0.5;
   result.level_compaction_dynamic_level_bytes = true;

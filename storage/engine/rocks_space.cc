@@ -21,7 +21,9 @@ using Properties = rocksdb::DB::Properties;
 constexpr uint64_t kInFlightBytes = 16 << 20;  // writes that are accepted, but not yet in the store
 constexpr int kPauseCalls = 30;                // after a failed compaction, so that attempts do not wear out the disk
 constexpr uint64_t kShortagesConfirmed = 8;
-constexpr uint64_t kGarbageShareKept = 32;  // Defragment leaves blob files alone if less than 1/32 is garbage
+constexpr uint64_t kGarbageShareKept = 32;    // Defragment leaves blob files alone if less than 1/32 is garbage
+constexpr uint64_t kGarbageShareToStart = 5;  // compactions collect garbage once it is 1/5 of the blob files
+constexpr uint64_t kGarbageShareToStop = 10;  // and until it is 1/10
 
 absl::Status NoSpaceToDefragment() {
   return absl::ResourceExhaustedError(
@@ -94,13 +96,32 @@ void RocksSpace::Stop() {
 
 void RocksSpace::Maintain() {
   const std::lock_guard lock(mutex_);
+  SwitchCompactions();
+  SwitchGarbageCollection();
+}
+
+void RocksSpace::SwitchCompactions() {
   pause_calls_ = guard_.TakeFailedCompaction() ? kPauseCalls : std::max(pause_calls_ - 1, 0);
   const bool compacts = pause_calls_ == 0 && (compacts_ || Measure().spare_bytes >= 0);
   if (compacts == compacts_ || guard_.stopped()) return;
   compacts_ = compacts;
   LOG(WARNING) << (compacts ? "the disk has free space again: compactions of the store resume"
                             : "the disk is nearly full: compactions of the store are disabled");
-  const rocksdb::Status set = db_.SetOptions({{"disable_auto_compactions", compacts ? "false" : "true"}});
+  SetOption("disable_auto_compactions", !compacts);
+}
+
+// While RocksDB collects garbage, every compaction copies the values of the oldest files, whether they hold garbage or not.
+void RocksSpace::SwitchGarbageCollection() {
+  const uint64_t share = collects_ ? kGarbageShareToStop : kGarbageShareToStart;
+  const bool collects =
+      Property(Properties::kLiveBlobFileGarbageSize) > Property(Properties::kLiveBlobFileSize) / share;
+  if (collects == collects_ || !compacts_ || guard_.stopped() || !FlushFits()) return;
+  collects_ = collects;
+  SetOption("enable_blob_garbage_collection", collects);
+}
+
+void RocksSpace::SetOption(const std::string& name, bool value) {
+  const rocksdb::Status set = db_.SetOptions({{name, value ? "true" : "false"}});
   // Nothing reads the OPTIONS file. Any other error concerns the MANIFEST.
   CHECK(set.ok() || guard_.stopped() || set.ToString().find("persist options") != std::string::npos)
       << "the store cannot be written: " << set.ToString();

@@ -26,6 +26,9 @@ class RocksSpace final : public EngineSpace {
 
  private:
   Use MeasureOnce() const;
+  void SwitchCompactions();
+  void SwitchGarbageCollection();
+  void SetOption(const std::string& name, bool value);
   uint64_t Property(const std::string& name) const;
   uint64_t FolderBytes() const;
   absl::Status RewriteBlobFiles();
@@ -37,9 +40,10 @@ class RocksSpace final : public EngineSpace {
   const rocksdb::Options options_;
   std::atomic<bool> cancelled_{false};
   mutable std::atomic<uint64_t> shortages_{0};  // results of Measure in a row
-  std::mutex mutex_;                            // held during Maintain; guards the next two
+  std::mutex mutex_;                            // held during Maintain; guards the next three
   bool compacts_;
-  int pause_calls_ = 0;  // of Maintain, before compactions may resume
+  bool collects_ = false;  // compactions collect the garbage of blob files
+  int pause_calls_ = 0;    // of Maintain, before compactions may resume
 };
 
 }  // namespace regent::storage

@@ -1,5 +1,8 @@
 #include "storage/mvcc/counters.h"
 
+#include <bit>
+#include <cstring>
+
 #include "api/contract/wire.h"
 #include "glog/logging.h"
 #include "storage/disk/formats.h"
@@ -50,14 +53,16 @@ uint64_t ChainDigest(uint64_t digest, uint64_t number) {
 
 uint64_t ChainDigest(uint64_t digest, std::string_view bytes) {
   digest = ChainDigest(digest, bytes.size());
-  while (!bytes.empty()) {
-    uint64_t word = 0;
-    const size_t size = bytes.size() < 8 ? bytes.size() : 8;
-    for (size_t i = 0; i < size; ++i) word |= uint64_t{static_cast<unsigned char>(bytes[i])} << (8 * i);
+  static_assert(std::endian::native == std::endian::little, "all members must compute the same digest");
+  for (; bytes.size() >= 8; bytes.remove_prefix(8)) {
+    uint64_t word;
+    std::memcpy(&word, bytes.data(), 8);
     digest = ChainDigest(digest, word);
-    bytes.remove_prefix(size);
   }
-  return digest;
+  if (bytes.empty()) return digest;
+  uint64_t rest = 0;
+  std::memcpy(&rest, bytes.data(), bytes.size());
+  return ChainDigest(digest, rest);
 }
 
 }  // namespace regent::storage

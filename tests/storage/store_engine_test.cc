@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 #include <random>
+#include <set>
 #include <string>
 #include <thread>
 #include <vector>
@@ -196,6 +197,55 @@ TEST(RocksEngine, ItWritesNoLogOfItsOwn) {
   for (const auto& file : std::filesystem::directory_iterator(folder)) {
     EXPECT_FALSE(file.path().filename().string().starts_with("LOG")) << file.path();
   }
+}
+
+class BlobGarbage : public ::testing::Test {
+ protected:
+  BlobGarbage() {
+    std::filesystem::remove_all(folder_);
+    engine_ = *OpenRocksEngine(folder_, 1, {.memory_bytes = 8 << 20, .unsafe_no_sync = true});
+  }
+
+  // Writes one blob file, with rows from the whole range of keys. A pause lets the compaction run.
+  void WriteFile(int file, int rows) {
+    Batch batch;
+    for (int row = 0; row < rows; ++row) {
+      std::string value(2 * kBlobBytesMin, '\0');
+      for (char& c : value) c = static_cast<char>(random_());
+      batch.Put(std::to_string(row) + "/" + std::to_string(file), value);
+    }
+    engine_->Write(batch);
+    ASSERT_TRUE(engine_->Flush().ok());
+    std::this_thread::sleep_for(std::chrono::milliseconds(5));
+    engine_->space()->Maintain();
+  }
+
+  std::string OldestBlobFile() const {
+    std::set<std::string> names;
+    for (const auto& file : std::filesystem::directory_iterator(folder_)) {
+      if (file.path().extension() == ".blob") names.insert(file.path().filename());
+    }
+    return names.empty() ? "" : *names.begin();
+  }
+
+  const std::string folder_ = ::testing::TempDir() + "regent_blob_garbage_test";
+  std::shared_ptr<Engine> engine_;
+  std::mt19937_64 random_{1};
+};
+
+TEST_F(BlobGarbage, FilesWithoutGarbageAreNotRewritten) {
+  WriteFile(0, 20);
+  const std::string first = OldestBlobFile();
+  ASSERT_NE(first, "");
+  for (int file = 1; file < 60; ++file) WriteFile(file, 20);
+  EXPECT_EQ(OldestBlobFile(), first);
+}
+
+TEST_F(BlobGarbage, FilesWithMuchGarbageAreCollected) {
+  for (int file = 0; file < 30; ++file) WriteFile(file, 20);
+  const std::string first = OldestBlobFile();
+  for (int turn = 0; turn < 2000 && OldestBlobFile() == first; ++turn) WriteFile(turn % 30, 15);
+  EXPECT_NE(OldestBlobFile(), first);
 }
 
 // If RocksDB tunes the rate of flushes by demand, it allows only a twentieth after ten idle seconds. Then the next burst of
