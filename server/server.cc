@@ -55,7 +55,7 @@ namespace {
 
 constexpr int kBackgroundThreads = 2;
 constexpr int kBackgroundNiceness = 5;  // about a third of the CPU time when all other threads are busy
-constexpr int kCallThreads = 2;         // for calls over HTTP/1.1
+constexpr int kCallThreads = 2 + WaitingReads::kAtOnceMax;  // for calls over HTTP/1.1, and for large reads
 constexpr int kPasswordThreads = 2;
 constexpr int kPasswordNiceness = 10;
 constexpr std::chrono::seconds kRemovedDelay{1};         // as in etcd

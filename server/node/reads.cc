@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "api/contract/errors.h"
+#include "api/contract/key_range.h"
 #include "raft/planted_bug.h"
 #include "server/replica/view_slices.h"
 
@@ -14,6 +15,25 @@ namespace {
 // A larger result is read while it is sent: it may be as large as the store, and memory is not.
 constexpr size_t kWholeRangeBytes = 4 << 20;
 constexpr size_t kCallBytes = 2 << 10;  // about the memory of a call, without its keys
+// A larger result is read on another thread, so that the other calls of the connection's thread do not wait for it.
+constexpr size_t kQuickResultBytes = 256 << 10;
+
+// Whether a small result may take a long scan.
+bool ScansMoreThanItReturns(const api::RangeRequest& request) {
+  if (api::IsSingleKey(request.range_end) || request.count_only) return false;
+  const bool sorts = request.sort_target != api::SortTarget::kKey || request.sort_order == api::SortOrder::kDescend;
+  const bool filters = request.min_mod_revision.value != 0 || request.max_mod_revision.value != 0 ||
+                       request.min_create_revision.value != 0 || request.max_create_revision.value != 0;
+  return sorts || filters || request.keys_only;
+}
+
+bool ScansMoreThanItReturns(const api::TxnRequest& request) {
+  const auto scans = [](const api::RequestOp& operation) {
+    const auto* range = std::get_if<api::RangeRequest>(&operation);
+    return range != nullptr && ScansMoreThanItReturns(*range);
+  };
+  return std::ranges::any_of(request.success, scans) || std::ranges::any_of(request.failure, scans);
+}
 
 size_t MemoryOf(const api::RangeRequest& request) {
   return sizeof(request) + request.key.size() + request.range_end.size();
@@ -96,13 +116,17 @@ void Reads::Txn(api::TxnRequest request, MonotonicTime deadline, api::Done<api::
 // Only the attempt shows whether a result is small. A read that has waited sees a later state, which keeps it linearizable.
 template <typename Request, typename Result>
 void Reads::Answer(Request request, MonotonicTime begun, api::Done<Result> done) {
-  const bool is_scarce = replica_.options.response_memory->is_scarce();
-  const MonotonicTime read = replica_.seams.raft_loop.Now();
-  absl::StatusOr<Result> result =
-      ReadNow(request, is_scarce ? storage::ReadLimits{.held_bytes_max = api::kSmallResponseBytes} : Limits());
-  if (!is_scarce || result.status() != api::ErrResponseTooLarge()) {
-    Count(request, result, begun, read);
-    return done(std::move(result));
+  const ResponseMemory& memory = *replica_.options.response_memory;
+  const bool is_scarce = memory.is_scarce();
+  if (is_scarce || !ScansMoreThanItReturns(request)) {  // a small result must not wait for memory
+    const MonotonicTime read = replica_.seams.raft_loop.Now();
+    const size_t bytes_max = is_scarce ? api::kSmallResponseBytes : kQuickResultBytes;
+    absl::StatusOr<Result> result =
+        ReadNow(request, {.held_bytes_max = std::min(bytes_max, memory.response_bytes_max())});
+    if (result.ok() || result.status() != api::ErrResponseTooLarge()) {
+      Count(request, result, begun, read);
+      return done(std::move(result));
+    }
   }
   const size_t bytes = kCallBytes + MemoryOf(request);
   waiting_.Add(bytes, [this, begun, request = std::move(request), done = std::move(done)](absl::Status status) mutable {

@@ -31,12 +31,12 @@ class Reads {
   // The same for a serializable read.
   void WaitSerializable(MonotonicTime deadline, ReadGate::Ready ready);
 
-  // Fails the reads that wait for memory.
+  // Fails the large reads that still wait.
   void Stop() { waiting_.Stop(); }
 
  private:
   std::shared_ptr<const storage::View> View();
-  // Reads now, or when there is memory for the result. `begun`: when the call arrived.
+  // Reads now if the read is small, otherwise through waiting_. `begun`: when the call arrived.
   template <typename Request, typename Result>
   void Answer(Request request, MonotonicTime begun, api::Done<Result> done);
   storage::ReadLimits Limits() const;

@@ -1,5 +1,6 @@
 #include "server/node/waiting_reads.h"
 
+#include <iterator>
 #include <utility>
 #include <vector>
 
@@ -14,15 +15,16 @@ constexpr Duration kLookForMemoryAfter = std::chrono::milliseconds(5);
 }  // namespace
 
 void WaitingReads::Add(size_t request_bytes, Read read) {
-  bool was_scheduled = false;
+  bool adds_runner = false;
   {
     const MutexLock lock(mutex_);
     waiters_.push_back({.until = loop_.Now() + kWaitMax, .request_bytes = request_bytes, .read = std::move(read)});
     request_bytes_ += request_bytes;
-    was_scheduled = std::exchange(scheduled_, true);
+    adds_runner = runners_ < RunnersAllowed();
+    if (adds_runner) ++runners_;
   }
   FailOverdue();
-  if (!was_scheduled) loop_.Post([this] { RunNext(); });
+  if (adds_runner) loop_.Post([this] { RunNext(); });
 }
 
 void WaitingReads::Stop() {
@@ -38,12 +40,17 @@ void WaitingReads::RunNext() {
   Read read;
   {
     const MutexLock lock(mutex_);
-    scheduled_ = !waiters_.empty();
-    if (!scheduled_) return;
-    if (!memory_.is_scarce()) {
-      read = std::move(waiters_.back().read);
-      request_bytes_ -= waiters_.back().request_bytes;
-      waiters_.pop_back();
+    const bool is_scarce = memory_.is_scarce();
+    newest_first_ = !waiters_.empty() && (newest_first_ || is_scarce);
+    if (waiters_.empty() || runners_ > RunnersAllowed()) {
+      --runners_;
+      return;
+    }
+    if (!is_scarce) {
+      const auto next = newest_first_ ? std::prev(waiters_.end()) : waiters_.begin();
+      read = std::move(next->read);
+      request_bytes_ -= next->request_bytes;
+      waiters_.erase(next);
     }
   }
   if (read != nullptr) read(absl::OkStatus());

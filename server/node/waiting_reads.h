@@ -1,7 +1,8 @@
-// Large reads that wait because memory for responses is scarce (server/runtime/response_memory.h). The newest one runs
+// Large reads, which wait for a thread other than that of their connection, and while memory for responses is scarce
+// (server/runtime/response_memory.h). They run in order. Once memory has been scarce, and until none waits, the newest one runs
 // first: under overload, the old ones mostly belong to the clients that cause it, or that have given up.
 //
-// Threads: any. The reads run on `loop`, one at a time.
+// Threads: any. The reads run on `loop`: up to kAtOnceMax while memory is ample, otherwise one at a time.
 #pragma once
 
 #include <chrono>
@@ -19,6 +20,7 @@ class WaitingReads {
  public:
   static constexpr Duration kWaitMax = std::chrono::seconds(30);
   static constexpr size_t kRequestBytesMax = 16 << 20;  // of all waiting reads; beyond it, the oldest ones fail
+  static constexpr int kAtOnceMax = 4;
 
   using Read = absl::AnyInvocable<void(absl::Status)>;
 
@@ -38,13 +40,15 @@ class WaitingReads {
 
   void RunNext();
   void FailOverdue();
+  int RunnersAllowed() const { return memory_.pressure() == ResponseMemory::Pressure::kNone ? kAtOnceMax : 1; }
 
   Loop& loop_;
   const ResponseMemory& memory_;
   Mutex mutex_;
   std::deque<Waiter> waiters_ ABSL_GUARDED_BY(mutex_);  // oldest first
   size_t request_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
-  bool scheduled_ ABSL_GUARDED_BY(mutex_) = false;  // RunNext runs, or will
+  int runners_ ABSL_GUARDED_BY(mutex_) = 0;  // calls of RunNext that run, or will
+  bool newest_first_ ABSL_GUARDED_BY(mutex_) = false;
   bool stopped_ ABSL_GUARDED_BY(mutex_) = false;
 };
 

@@ -4,6 +4,8 @@
 #include <chrono>
 #include <memory>
 #include <optional>
+#include <utility>
+#include <vector>
 
 #include "api/contract/errors.h"
 #include "server/rpc/http/stall_watch.h"
@@ -57,6 +59,46 @@ TEST_F(ScarceMemory, TheOldestReadFailsWhenTooManyBytesWait) {
   EXPECT_EQ(answer_, std::nullopt);
   node_.node().Range(long_request, MonotonicTime::max(), [](const auto&) {});
   EXPECT_EQ(answer_, api::ErrNoResponseMemory());
+}
+
+class AmpleMemory : public ScarceMemory {
+ protected:
+  AmpleMemory() {
+    unread_.Set(0);
+    for (const char* key : {"list/1", "list/2", "list/3"})
+      EXPECT_TRUE(node_.Write(api::PutRequest{.key = key, .value = std::string(100'000, 'x')}).ok());
+  }
+  void Start(int number, api::RangeRequest request) {
+    node_.node().Range(std::move(request), MonotonicTime::max(), [this, number](const auto& result) {
+      EXPECT_TRUE(result.ok()) << result.status();
+      answered_.push_back(number);
+    });
+  }
+
+  const api::RangeRequest list_{.key = "list/", .range_end = "list0"};
+  std::vector<int> answered_;
+};
+
+TEST_F(AmpleMemory, LongScansLeaveTheThreadOfTheCallToOtherReads) {
+  Start(1, list_);
+  Start(2, {.key = "list/", .range_end = "list0", .keys_only = true});
+  Start(3, {.key = "list/", .range_end = "list0", .limit = 1});
+  Start(4, {.key = "small"});
+  EXPECT_EQ(answered_, (std::vector{3, 4}));
+  node_.RunFor(std::chrono::milliseconds(20));
+  EXPECT_EQ(answered_, (std::vector{3, 4, 1, 2}));
+}
+
+TEST_F(AmpleMemory, LargeReadsRunInOrderUnlessMemoryHasBeenScarce) {
+  for (int number = 1; number <= 6; ++number) Start(number, list_);
+  node_.RunFor(std::chrono::milliseconds(20));
+  EXPECT_EQ(std::exchange(answered_, {}), (std::vector{1, 2, 3, 4, 5, 6}));
+  unread_.Set(12 << 20);
+  for (int number = 1; number <= 3; ++number) Start(number, list_);
+  node_.RunFor(std::chrono::milliseconds(20));
+  unread_.Set(0);
+  node_.RunFor(std::chrono::milliseconds(20));
+  EXPECT_EQ(answered_, (std::vector{3, 2, 1}));
 }
 
 TEST(StallWatch, AClientThatReadsAFewBytesHasAbandonedItsRangeAfterAMinute) {
