@@ -89,7 +89,7 @@ def groups(sizes):
     a_run = sizes.seconds + sizes.warmup + 4
     return [
         Group([Row("3c", f"3 members: put at {SHARE_OF_MAXIMUM:.0%} of etcd’s maximum",
-                   [latency("p99", 3, 10), latency("p99.9", 3, 10), cpu()],
+                   [latency("p99", 3, 10), latency("p99.9", 3, 10), cpu(3)],
                    lambda session: puts_at_rate(session, sizes.keys, session.duration(), MEMBERS))], a_run, members=MEMBERS),
         Group([Row("17", f"3 members: put 256 B, {CLIENTS} clients", [rate(2, 4), cpu()], puts)], a_run, members=MEMBERS),
         Group([Row("17l", "3 members and a learner: put 256 B", [rate(), at_least("rate with / without it", None, None,

@@ -1,9 +1,9 @@
-"""Row 20: the effect on a cluster's API server. It does most of the work itself, so the ratios are small."""
+"""Rows 4k and 20: Kubernetes' own clients. An API server does most of the work itself, so its ratios are small."""
 import os
 import time
 
 from apiserver import ApiServer
-from metrics import lower, path
+from metrics import cpu, lower, path, rate
 from regent_test import Failed
 from rows import Group, Row
 from servers import ROOT
@@ -34,9 +34,14 @@ def run(session):
         api.kill()
 
 
+def go_updates(session):
+    return session.run("go-updates", ["--clients", 64, "--value-bytes", 2048] + session.duration())
+
+
 def groups(sizes):
     title = f"kube-apiserver, {count_text(sizes.objects)} objects"
-    return [Group([Row("20", title, [lower("created in", "s", 1, None, path("create_seconds")),
+    return [Group([Row("4k", "Kubernetes’ update of 2 kB, 64 Go clients", [rate(), cpu(5)], go_updates)], sizes.seconds + 3, with_kine=True),
+            Group([Row("20", title, [lower("created in", "s", 1, None, path("create_seconds")),
                                      lower("listed in", "s", 1, None, path("list_seconds")),
                                      lower("restarted in", "s", 1, None, path("restart_seconds"))], run)],
-                  25 + sizes.objects / 300)]
+                  25 + sizes.objects / 300, with_kine=True)]

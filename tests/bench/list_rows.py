@@ -4,7 +4,7 @@ The server is restarted before each measurement, so that a list does not reuse m
 Then all objects are read once in small pages, to fill the caches (etcd reads its whole file when it starts). Memory
 beyond that is caused by the list itself.
 """
-from metrics import lower, path, scaled
+from metrics import Metric, latency, lower, path, scaled
 from rows import Group, Row
 from sizes import count_text
 
@@ -27,6 +27,16 @@ def listing(workload, page_limit, clients):
     return run
 
 
+def reads_beside_lists(session):
+    """Reads a key that does not exist a thousand times a second, while another program lists all objects once a second."""
+    lists = session.start("bench_loader", ["--workload", "page", "--page-limit", 0, "--rate", 1] + session.duration(extra=1),
+                          reluctant=True)
+    result = session.load(["--workload", "range", "--prefix", "/small/", "--rate", 1000, "--clients", 1000] + session.duration(),
+                          urgent=True)
+    result["errors"] += lists.result()["errors"]
+    return result
+
+
 def groups(sizes):
     what = f"LIST {count_text(sizes.list_objects)} × 10 KiB"
     ways = [("7a", "whole", "page", 0, 1), ("7b", "pages of 10,000", "page", ONE_LIST, 1),
@@ -37,5 +47,7 @@ def groups(sizes):
                lower("peak memory in all", "MB", None, None, path("peak_mb"))]
     rows = [Row(name, f"{what}, {way}", metrics, listing(workload, limit, clients))
             for name, way, workload, limit, clients in ways]
-    return [Group(rows, 10 + sizes.list_objects / 500,
+    longest = Metric("longest", "µs", "lower", 10_000, None, path("latency_us", "max"), own=True)
+    rows.append(Row("7e", f"range of one key beside a {what}", [latency("p99"), longest], reads_beside_lists))
+    return [Group(rows, 12 + sizes.seconds + sizes.list_objects / 500,
                   prepare=lambda session: session.fill(sizes.list_objects, VALUE_BYTES))]

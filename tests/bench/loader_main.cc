@@ -19,6 +19,8 @@ int Main(int argc, char** argv) {
   work.name = flags.Text("--workload", "put");
   work.clients = flags.Number("--clients", 1);
   work.keys = flags.Number("--keys", work.keys);
+  work.first_key = flags.Number("--first-key", 0);
+  work.scattered = flags.Number("--scattered", 0) != 0;
   work.value_bytes = flags.Number("--value-bytes", work.value_bytes);
   work.page_limit = static_cast<int64_t>(flags.Number("--page-limit", 500));
   work.prefix = flags.Text("--prefix", work.prefix);

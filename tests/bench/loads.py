@@ -7,13 +7,13 @@ from regent_test import Failed
 from session import program_path
 
 
-def run_loader(endpoint, *arguments, environment=None):
-    """Returns the result of bench_loader. Fails if a request has failed."""
-    command = [str(word) for word in (program_path("bench_loader"), "--endpoint", endpoint, *arguments)]
+def run_loader(endpoint, *arguments, environment=None, program="bench_loader"):
+    """Returns the result of the program. Fails if a request has failed."""
+    command = [str(word) for word in (program_path(program), "--endpoint", endpoint, *arguments)]
     done = subprocess.run(command, env=os.environ | (environment or {}), capture_output=True, text=True, check=False)
     result = json.loads(done.stdout) if done.stdout else {"errors": 0}
     if result["errors"]:
         raise Failed(f"{result['errors']} requests failed: {result.get('first_error')}")
     if done.returncode != 0:
-        raise Failed(f"bench_loader exits with {done.returncode}: {done.stderr}")
+        raise Failed(f"{program} exits with {done.returncode}: {done.stderr}")
     return result

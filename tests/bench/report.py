@@ -14,16 +14,18 @@ def summarize(rows, runs, pairs_wanted):
         for run in runs:
             if run["row"] == row.name:
                 sides.setdefault(run["pair"], {})[run["side"]] = run["result"]
-        pairs = [pair for number, pair in sorted(sides.items()) if len(pair) == 2 and number < pairs_wanted]
+        pairs = [pair for number, pair in sorted(sides.items()) if {"etcd", "regent"} <= pair.keys() and number < pairs_wanted]
         if not pairs:
             continue
         for metric in row.metrics:
             etcd = [metric.read(pair["etcd"]) for pair in pairs]
             regent = [metric.read(pair["regent"]) for pair in pairs]
+            kine = [metric.read(pair["kine"]) for pair in pairs if "kine" in pair]
             ratios = [metric.ratio(one, other) for one, other in zip(etcd, regent)]
             lines.append({
                 "row": row.name, "work": row.title, "metric": metric.name, "unit": metric.unit, "pairs": len(pairs),
                 "etcd": statistics.median(etcd), "regent": statistics.median(regent),
+                "kine": statistics.median(kine) if kine else None,
                 "ratio": statistics.median(ratios), "ratio_min": min(ratios), "ratio_max": max(ratios),
                 "must": metric.must, "bold": metric.bold, "own": metric.own, "better": metric.better,
                 "errors": sum(pair[side]["errors"] for pair in pairs for side in pair),
@@ -33,6 +35,8 @@ def summarize(rows, runs, pairs_wanted):
 
 
 def number(value):
+    if value is None:
+        return ""
     if value >= 1000:
         return f"{value:,.0f}"
     return f"{value:.3g}" if value < 100 else f"{value:.0f}"
@@ -64,12 +68,12 @@ def limit_text(line, limit):
 
 
 def table(lines):
-    head = ("row", "work", "metric", "etcd", "regent", "ratio", "range", "must", "bold", "")
+    head = ("row", "work", "metric", "kine", "etcd", "regent", "ratio", "range", "must", "bold", "")
     cells = [head]
     for line in lines:
         at_least = "≥ " if line["loader_full"] and line["better"] == "higher" else ""
-        cells.append((line["row"], line["work"], f"{line['metric']}, {line['unit']}", number(line["etcd"]),
-                      number(line["regent"]), at_least + f"{line['ratio']:.2f}",
+        cells.append((line["row"], line["work"], f"{line['metric']}, {line['unit']}", number(line["kine"]),
+                      number(line["etcd"]), number(line["regent"]), at_least + f"{line['ratio']:.2f}",
                       f"{line['ratio_min']:.2f} – {line['ratio_max']:.2f}",
                       limit_text(line, line["must"]), limit_text(line, line["bold"]), verdict(line)))
     widths = [max(len(cell[i]) for cell in cells) for i in range(len(head))]
@@ -87,12 +91,16 @@ def goal(line):
 
 def markdown(lines):
     """The table as Markdown, for docs/performance.md."""
-    text = ["| # | Work | | etcd | regent | ratio (range) | goal |", "|---|---|---|---|---|---|---|"]
+    text = ["| Row | Metric | kine | etcd | Regent | Ratio (range); goal |", "|---|---|---|---|---|---|"]
+    previous = None
     for line in lines:
         at_least = "≥ " if line["loader_full"] and line["better"] == "higher" else ""
-        ratio = f"**{at_least}{number(line['ratio'])}** ({number(line['ratio_min'])} – {number(line['ratio_max'])})"
-        text.append(f"| {line['row']} | {line['work']} | {line['metric']}, {line['unit']} | {number(line['etcd'])} | "
-                    f"{number(line['regent'])} | {ratio} | {goal(line)} |")
+        ratio = f"**{at_least}{number(line['ratio'])}** ({number(line['ratio_min'])}–{number(line['ratio_max'])})"
+        work = "" if line["row"] == previous else f"{line['row']}: {line['work']}"
+        previous = line["row"]
+        cells = [work, f"{line['metric']}, {line['unit']}", *(number(line[side]) for side in ("kine", "etcd", "regent")),
+                 "; ".join(filter(None, [ratio, goal(line)]))]
+        text.append(f"| {' | '.join(cells)} |")
     return "\n".join(text)
 
 

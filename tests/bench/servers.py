@@ -29,6 +29,10 @@ class Binary:
         return text.strip().split("\n")[0].replace("Version: ", "")
 
 
+def regent_binary():
+    return Binary("regent", os.environ.get("SERVER", os.path.join(ROOT, "build/release/server/regent")))
+
+
 def flags(folder, client_port, peer_port):
     """The flags for both servers. Everything else keeps its default, because most users run the defaults."""
     client, peer = f"http://127.0.0.1:{client_port}", f"http://127.0.0.1:{peer_port}"
@@ -123,13 +127,23 @@ class Running:
                 raise Failed(f"{self.binary.path} ended at once; see {self.folder}/server.log")
             try:
                 with self.connect() as connection:
-                    connection.sendall(f"GET /health HTTP/1.1\r\nHost: 127.0.0.1:{self.client_port}\r\nConnection: close\r\n\r\n".encode())
-                    if b'"true"' in read_all(connection):
+                    if self.is_healthy(connection):
                         return
             except OSError:
                 pass
             time.sleep(0.05)
         raise Failed(f"{self.binary.path} did not become healthy; see {self.folder}/server.log")
+
+    def is_healthy(self, connection):
+        connection.sendall(f"GET /health HTTP/1.1\r\nHost: 127.0.0.1:{self.client_port}\r\nConnection: close\r\n\r\n".encode())
+        return b'"true"' in read_all(connection)
+
+    def metric(self, name):
+        """The sum over all labels."""
+        with self.connect() as connection:
+            connection.sendall(b"GET /metrics HTTP/1.0\r\n\r\n")
+            lines = read_all(connection).decode().splitlines()
+        return sum(float(line.split()[-1]) for line in lines if line.startswith((name + " ", name + "{")))
 
     def connect(self):
         connection = socket.create_connection(("127.0.0.1", self.client_port), 1)
@@ -148,25 +162,53 @@ class Running:
             return sum(1 for line in file if "sync(" in line)
 
 
+class RunningKine(Running):
+    """kine on SQLite, which syncs every write only with synchronous=FULL."""
+
+    def __init__(self, binary, folder):
+        super().__init__(binary, folder)
+        self.flags = [f"--listen-address={self.endpoint}", "--metrics-bind-address=0",
+                      f"--endpoint=sqlite://{folder}/data/state.db?_journal=WAL&_busy_timeout=30000&_txlock=immediate&_synchronous=FULL"]
+
+    def make_folder(self):
+        super().make_folder()
+        os.makedirs(os.path.join(self.folder, "data"))
+
+    def is_healthy(self, connection):
+        return True
+
+
 class RunningCluster:
     """The members of a cluster on one machine and one disk, for a `with` statement. Clients are spread over all of
-    them."""
+    them. With `tls`, the members also use TLS between each other."""
 
-    environment = {}
-
-    def __init__(self, binary, folder, size, more_flags=()):
-        self.binary, self.folder, self.more_flags = binary, folder, more_flags
+    def __init__(self, binary, folder, size, more_flags=(), tls=None):
+        self.binary, self.folder, self.more_flags, self.tls = binary, folder, more_flags, tls
+        self.environment = tls.environment if tls else {}
         self.members = [self.make(f"m{number}") for number in range(1, size + 1)]
         for member in self.members:
             member.set_flags("--initial-cluster=" + self.initial_cluster())
 
     def make(self, name):
-        member = Running(self.binary, os.path.join(self.folder, name), self.more_flags)
+        member = Running(self.binary, os.path.join(self.folder, name), self.more_flags, self.tls)
         member.set_flags(f"--name={name}")
+        if self.tls:
+            url = self.peer_url(member)
+            member.set_flags(f"--listen-peer-urls={url}", f"--initial-advertise-peer-urls={url}", "--peer-auto-tls=true")
         return member
 
+    def peer_url(self, member):
+        return f"{'https' if self.tls else 'http'}://127.0.0.1:{member.peer_port}"
+
+    def leader(self):
+        for member in self.members:
+            status = json.loads(etcdctl(member.endpoint, "endpoint", "status", "--write-out=json"))[0]["Status"]
+            if status.get("leader") == status["header"]["member_id"]:
+                return member
+        raise Failed("no member leads")
+
     def initial_cluster(self):
-        return ",".join(f"m{number}=http://127.0.0.1:{member.peer_port}" for number, member in enumerate(self.members, 1))
+        return ",".join(f"m{number}={self.peer_url(member)}" for number, member in enumerate(self.members, 1))
 
     def __enter__(self):
         for member in self.members:

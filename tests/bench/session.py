@@ -96,7 +96,7 @@ class Session:
 
 def program_path(name):
     override = os.environ.get("LOADERS", os.path.join(ROOT, "build/release/tests/bench"))
-    path = os.path.join(override, name)
+    path = os.path.join(override if name.startswith("bench_") else os.path.join(ROOT, "out/tools"), name)
     if not os.path.exists(path):
         raise Failed(f"{path} is not there")
     return path

@@ -36,6 +36,18 @@ class Put final : public KeyedWorkload {
   bool Accept(size_t, std::string_view reply) override { return HeaderRevision(reply) > 0; }
 };
 
+class Insert final : public KeyedWorkload {
+ public:
+  using KeyedWorkload::KeyedWorkload;
+  Request Next(size_t) override {
+    return {kPutPath, EncodePut(KeyOf(options_, next_key_++), RealisticValue(random_, options_.value_bytes))};
+  }
+  bool Accept(size_t, std::string_view reply) override { return HeaderRevision(reply) > 0; }
+
+ private:
+  uint64_t next_key_ = options_.first_key;
+};
+
 class RangeOne final : public KeyedWorkload {
  public:
   RangeOne(const WorkloadOptions& options, bool serializable) : KeyedWorkload(options), serializable_(serializable) {}
@@ -220,10 +232,10 @@ class Fill final : public KeyedWorkload {
   }
   bool Accept(size_t, std::string_view reply) override { return FieldOf(reply, VarintTag(2)).boolean(); }
   uint64_t units() const override { return kPutsPerTxn; }
-  uint64_t operations() const override { return (options_.keys + kPutsPerTxn - 1) / kPutsPerTxn; }
+  uint64_t operations() const override { return (options_.keys - options_.first_key + kPutsPerTxn - 1) / kPutsPerTxn; }
 
  private:
-  uint64_t next_key_ = 0;
+  uint64_t next_key_ = options_.first_key;
 };
 
 // Reads the current revision, compacts at it (physically), and ends.
@@ -249,6 +261,7 @@ class Compact final : public KeyedWorkload {
 
 std::unique_ptr<Workload> MakeWorkload(const WorkloadOptions& options) {
   if (options.name == "put") return std::make_unique<Put>(options);
+  if (options.name == "insert") return std::make_unique<Insert>(options);
   if (options.name == "range") return std::make_unique<RangeOne>(options, /*serializable=*/false);
   if (options.name == "range-serializable") return std::make_unique<RangeOne>(options, /*serializable=*/true);
   if (options.name == "txn-update") return std::make_unique<TxnUpdate>(options);
@@ -262,6 +275,10 @@ std::unique_ptr<Workload> MakeWorkload(const WorkloadOptions& options) {
 
 std::string KeyOf(const WorkloadOptions& options, uint64_t number) {
   char digits[24];
+  if (options.scattered) {
+    number *= 0x9E3779B97F4A7C15;
+    number = (number ^ (number >> 32)) * 0xD6E8FEB86659FD93 % 10'000'000'000;
+  }
   std::snprintf(digits, sizeof digits, "%010llu", static_cast<unsigned long long>(number));
   return options.prefix + digits;
 }

@@ -17,11 +17,14 @@ struct WorkloadOptions {
   // count                      counts all keys
   // page                       lists all keys in pages of page_limit; 0: in one response
   // stream                     the same with RangeStream
+  // insert                     puts one key after the other, and does not end
   // fill                       puts every key once, then ends
   // compact                    compacts everything except the newest revision (physically), then ends
   std::string name;
   std::string prefix = "/registry/bench/";
   uint64_t keys = 100'000;
+  uint64_t first_key = 0;  // insert and fill begin with this number
+  bool scattered = false;  // keys are hashes of their numbers; a few of them collide
   size_t value_bytes = 256;
   int64_t page_limit = 500;
   uint64_t seed = 1;
