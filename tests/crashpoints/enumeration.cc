@@ -277,6 +277,7 @@ void Episode::GoOn(Life& life, const std::shared_ptr<MemoryDisk>& disk, uint64_t
   absl::Status status = again.Open();
   if (status.ok()) status = again.Start();
   if (!status.ok()) return Found("start", "after the second crash: " + status.ToString());
+  if (!again.HasCountedKeys()) return Found("second", "the keys differ from their count");
   if (Everything(again.machine()) != everything) Found("second", "the state differs from that before the second crash");
 }
 

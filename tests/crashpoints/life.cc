@@ -370,6 +370,15 @@ absl::StatusOr<api::WriteResult> Life::Ask(api::WriteRequest request) {
   return *std::move(answer);
 }
 
+bool Life::HasCountedKeys() {
+  const std::string first(1, '\0');
+  const std::shared_ptr<const storage::View> view = machine().view();
+  const auto counted = view->Range({.key = first, .range_end = first, .count_only = true});
+  const auto found = storage::WalkCount(storage::RowSource(*engine_), {first, storage::VersionRowsEnd(first)},
+                                        storage::Through(view->revision().value));
+  return counted.ok() && found.ok() && counted->count == *found;
+}
+
 int64_t Life::VersionRowsWeight() const {
   int64_t weight = 0;
   const auto row = engine_->Iterate(std::string(1, storage::kVersionRows + 1), storage::Scope::kAll);

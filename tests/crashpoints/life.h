@@ -73,6 +73,8 @@ class Life {
   sim::Scheduler& scheduler() { return scheduler_; }
   // The total weight of all version rows in the engine, as the quota counts it.
   int64_t VersionRowsWeight() const;
+  // Whether the store has as many keys as it has counted. If it has fewer, a range ends the process.
+  bool HasCountedKeys();
   // The last term that the log has acknowledged.
   uint64_t saved_term() const { return saved_term_; }
   void Violation(const std::string& mark, const std::string& what) { events_.on_violation(mark, what); }

@@ -38,8 +38,9 @@ class SpoiledEngine final : public storage::Engine {
       case Mutant::kAppliedBeforeData:
         if (counted && last > 0) return WriteInTwo(batch, last, batch.count(), 0, last);
         break;
-      case Mutant::kAppliedBehindData:
-        if (counted && last > 0) return WriteInTwo(batch, 0, last, last, batch.count());
+      case Mutant::kAppliedBehindData:  // only with keys: Raft ends the process if a configuration is applied twice
+        if (counted && batch.at(0).row[0] == storage::kVersionRows)
+          return WriteInTwo(batch, 0, last, last, batch.count());
         break;
       case Mutant::kBatchTorn:
         if (counted && last > 1) return WriteInTwo(batch, last / 2, batch.count(), 0, last / 2);
