@@ -17,11 +17,11 @@ def p99(result):
 
 
 def largest_passing(passes):
-    """Doubles or halves the share until one passes and one fails, then bisects."""
+    """Doubles or halves the share until one passes and one fails, then bisects. None: no share passes."""
     good, bad, share = None, None, FIRST_SHARE
     while good is None or bad is None:
         if share < SHARE_MIN:
-            raise Failed(f"the p99 exceeds {P99_MAX_US} µs at every share")
+            return None
         if not passes(share):
             bad, share = share, share / 2
         elif share == SHARE_MAX:
@@ -44,10 +44,13 @@ def run(session):
         return result
 
     def passes(share):
-        results[share] = load(share, *session.duration())
+        results[share] = load(share, "--seconds", 2 * session.sizes.seconds)
         return not results[share]["overloaded"] and p99(results[share]) <= P99_MAX_US
 
     share = largest_passing(passes)
+    if share is None and session.side == "regent":
+        raise Failed(f"the p99 exceeds {P99_MAX_US} µs at every share")
+    share = share or min(results)  # in etcd's favour
     period = session.sizes.compact_every
     compacting = load(share, "--seconds", period, "--compact-every", period)
     return results[share] | {"whole_load_cores": results[share]["server_cores"] / share, "compacting_p99_us": p99(compacting),
@@ -64,5 +67,5 @@ def groups(sizes):
                lower("CPU of all, scaled to the whole load", "cores", None, None, path("whole_load_cores")),
                lower(f"p99 with a compaction every {sizes.compact_every} s", "ms", None, None, scaled(1e-3, "compacting_p99_us"))]
     return [Group([Row("23", f"3 members over TLS: 130,000 nodes, {count_text(sizes.large_keys)} objects", metrics, run)],
-                  sizes.large_keys / 15_000 + sizes.settle_seconds + 6 * (sizes.seconds + 2) + sizes.compact_every,
+                  sizes.large_keys / 15_000 + sizes.settle_seconds + 12 * (sizes.seconds + 1) + sizes.compact_every,
                   prepare=fill, members=3, with_tls=True, pairs_max=1)]
