@@ -48,10 +48,12 @@ def all_groups(sizes):
 
 
 def chosen_groups(sizes, names):
-    """Returns the groups with the named rows, reduced to these rows; without names, all. "7" selects 7a, 7b, …, too."""
+    """Returns the groups with the named rows, reduced to these rows; without names, all. "7" selects 7a, 7b, …, too,
+    and "-7b" then leaves one out."""
     groups = []
     for group in all_groups(sizes):
         rows = [row for row in group.rows if not names or row.name in names or row.number in names]
+        rows = [row for row in rows if f"-{row.name}" not in names]
         if rows:
             group.rows = rows
             groups.append(group)
