@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "api/contract/errors.h"
+#include "api/contract/range_shape.h"
 #include "api/contract/status_macros.h"
 #include "api/contract/validate.h"
 #include "api/service/encode.h"
@@ -20,10 +21,7 @@ absl::Status ValidateStreamed(const RangeRequest& request) {
   const bool key_order = request.sort_order == SortOrder::kNone ||
                          (request.sort_order == SortOrder::kAscend && request.sort_target == SortTarget::kKey);
   if (!key_order) return ErrUnimplemented("RangeStream does not support custom sort orders");
-  if (request.min_mod_revision.value != 0 || request.max_mod_revision.value != 0 ||
-      request.min_create_revision.value != 0 || request.max_create_revision.value != 0) {
-    return ErrUnimplemented("RangeStream does not support revision filters");
-  }
+  if (HasRevisionFilters(request)) return ErrUnimplemented("RangeStream does not support revision filters");
   return absl::OkStatus();
 }
 

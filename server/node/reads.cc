@@ -6,6 +6,7 @@
 
 #include "api/contract/errors.h"
 #include "api/contract/key_range.h"
+#include "api/contract/range_shape.h"
 #include "raft/planted_bug.h"
 #include "server/replica/view_slices.h"
 
@@ -21,10 +22,7 @@ constexpr size_t kQuickResultBytes = 256 << 10;
 // Whether a small result may take a long scan.
 bool ScansMoreThanItReturns(const api::RangeRequest& request) {
   if (api::IsSingleKey(request.range_end) || request.count_only) return false;
-  const bool sorts = request.sort_target != api::SortTarget::kKey || request.sort_order == api::SortOrder::kDescend;
-  const bool filters = request.min_mod_revision.value != 0 || request.max_mod_revision.value != 0 ||
-                       request.min_create_revision.value != 0 || request.max_create_revision.value != 0;
-  return sorts || filters || request.keys_only;
+  return api::NeedsSorting(request) || api::HasRevisionFilters(request) || request.keys_only;
 }
 
 bool ScansMoreThanItReturns(const api::TxnRequest& request) {

@@ -8,6 +8,7 @@
 
 #include "api/contract/errors.h"
 #include "api/contract/key_range.h"
+#include "api/contract/range_shape.h"
 #include "api/contract/status_macros.h"
 #include "api/contract/wire.h"
 #include "glog/logging.h"
@@ -28,13 +29,8 @@ api::KeyValueRest Decode(std::string_view rest) {
   return *decoded;
 }
 
-bool HasFilters(const api::RangeRequest& request) {
-  return request.min_mod_revision.value != 0 || request.max_mod_revision.value != 0 ||
-         request.min_create_revision.value != 0 || request.max_create_revision.value != 0;
-}
-
 bool PassesFilters(const api::RangeRequest& request, std::string_view rest) {
-  if (!HasFilters(request)) return true;
+  if (!api::HasRevisionFilters(request)) return true;
   const api::KeyValueRest kv = Decode(rest);
   const auto within = [](api::Revision revision, api::Revision min, api::Revision max) {
     return (min.value == 0 || revision >= min) && (max.value == 0 || revision <= max);
@@ -177,7 +173,7 @@ class RangeReader {
       REGENT_RETURN_IF_ERROR(ReadOne());
     } else if (request_.count_only) {
       REGENT_ASSIGN_OR_RETURN(result_.count, Count());
-    } else if (Sorted()) {
+    } else if (api::NeedsSorting(request_)) {
       REGENT_RETURN_IF_ERROR(ReadSorted());
     } else {
       REGENT_RETURN_IF_ERROR(ReadInKeyOrder());
@@ -192,10 +188,6 @@ class RangeReader {
   }
 
   KeySpan Span() const { return {request_.key, VersionRowsEnd(request_.range_end)}; }
-
-  bool Sorted() const {
-    return request_.sort_target != api::SortTarget::kKey || request_.sort_order == api::SortOrder::kDescend;
-  }
 
   absl::Status CheckHeld(size_t bytes) const {
     return bytes > state_.held_bytes_max ? api::ErrResponseTooLarge() : absl::OkStatus();
@@ -232,7 +224,7 @@ class RangeReader {
     }
     const int64_t before = result_.count - 1;  // live keys up to the last returned one, including filtered ones
     REGENT_ASSIGN_OR_RETURN(result_.count, Count());
-    if (state_.pages != nullptr && !HasFilters(request_)) {
+    if (state_.pages != nullptr && !api::HasRevisionFilters(request_)) {
       last_key.push_back('\0');
       state_.pages->Note(last_key, request_.range_end, at_.revision, result_.count - before);
     }
@@ -259,7 +251,7 @@ class RangeReader {
   // the result. With any other order, or with filters, it reads the whole range first.
   absl::Status ReadSorted() {
     const bool first_keys_alone =
-        request_.sort_order == api::SortOrder::kNone && !HasFilters(request_) && request_.limit > 0;
+        request_.sort_order == api::SortOrder::kNone && !api::HasRevisionFilters(request_) && request_.limit > 0;
     REGENT_ASSIGN_OR_RETURN(VersionCursor cursor, OpenCursor(state_.rows, Span(), at_));
     SortedItems items(request_);
     bool whole_range = true;

@@ -59,6 +59,7 @@
 #include <vector>
 
 #include "api/contract/limits.h"
+#include "api/contract/range_shape.h"
 #include "api/contract/wire.h"
 #include "storage/disk/row_writer.h"
 #include "storage/state/command_kind.h"
@@ -125,8 +126,7 @@ class Writer {
     Bytes(range.key), Bytes(range.range_end), Byte(Flags(range.prev_kv));
   }
   void Body(const api::RangeRequest& range) {
-    const bool bounds = range.min_mod_revision.value != 0 || range.max_mod_revision.value != 0 ||
-                        range.min_create_revision.value != 0 || range.max_create_revision.value != 0;
+    const bool bounds = api::HasRevisionFilters(range);
     EnumByte(Kind::kRange);
     Bytes(range.key), Bytes(range.range_end), Signed(range.limit), Signed(range.revision.value);
     EnumByte(range.sort_order), EnumByte(range.sort_target);
