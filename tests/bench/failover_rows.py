@@ -4,15 +4,14 @@ import signal
 import statistics
 import threading
 import time
-import urllib.request
 
 from metrics import lower, path
 from regent_test import Failed
+from regent_test.clients import NO_ANSWER, fetch
 from rows import Group, Row
 
 PUT_INTERVAL_SECONDS = 0.01
 PATIENCE_SECONDS = 15
-OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 def seconds_until_a_put(members):
@@ -20,9 +19,10 @@ def seconds_until_a_put(members):
     began, answered = time.monotonic(), []
 
     def put(member):
-        with contextlib.suppress(OSError):
-            OPENER.open(f"http://{member.endpoint}/v3/kv/put", b'{"key": "YQ==", "value": "Yg=="}', timeout=2).close()
-            answered.append(time.monotonic())
+        with contextlib.suppress(*NO_ANSWER):
+            status, _ = fetch("127.0.0.1", member.client_port, "/v3/kv/put", {"key": "YQ==", "value": "Yg=="}, timeout=2)
+            if status == 200:
+                answered.append(time.monotonic())
 
     count = 0
     while not answered:

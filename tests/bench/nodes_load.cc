@@ -22,22 +22,6 @@ constexpr size_t kPutsPerTxn = 64;
 constexpr nanoseconds kPatience = std::chrono::seconds(60);
 constexpr nanoseconds kBehindMax = std::chrono::seconds(1);
 
-// Puts `value`, or deletes the key if there is none.
-std::string EncodeGuardedWrite(const std::string& key, int64_t revision, const std::optional<std::string>& value) {
-  std::string compare, success, failure, out;
-  api::AppendInt64(compare, 2, 2);  // target MOD; result EQUAL is 0
-  api::AppendBytes(compare, 3, key);
-  api::AppendTag(compare, 6, api::WireType::kVarint);
-  api::AppendVarint(compare, static_cast<uint64_t>(revision));
-  const std::string only_key = EncodeRange({.key = key});  // also a DeleteRangeRequest
-  api::AppendMessage(success, value.has_value() ? 2 : 3, value.has_value() ? EncodePut(key, *value) : only_key);
-  api::AppendMessage(failure, 1, only_key);
-  api::AppendMessage(out, 1, compare);
-  api::AppendMessage(out, 2, success);
-  api::AppendMessage(out, 3, failure);
-  return out;
-}
-
 size_t ShareOf(double count, double share) { return std::max<size_t>(1, static_cast<size_t>(count * share)); }
 
 }  // namespace

@@ -28,6 +28,22 @@ std::string EncodePut(std::string_view key, std::string_view value, int64_t leas
   return out;
 }
 
+std::string EncodeGuardedWrite(const std::string& key, int64_t revision, std::optional<std::string_view> value) {
+  std::string compare, success, failure, out;
+  AppendInt64(compare, 2, 2);  // target MOD; result EQUAL is 0
+  AppendBytes(compare, 3, key);
+  // The operand is written even if it is 0, because it is a member of a oneof.
+  api::AppendTag(compare, 6, api::WireType::kVarint);
+  api::AppendVarint(compare, static_cast<uint64_t>(revision));
+  const std::string only_key = EncodeRange({.key = key});  // also a DeleteRangeRequest
+  AppendMessage(success, value.has_value() ? 2 : 3, value.has_value() ? EncodePut(key, *value) : only_key);
+  AppendMessage(failure, 1, only_key);
+  AppendMessage(out, 1, compare);
+  AppendMessage(out, 2, success);
+  AppendMessage(out, 3, failure);
+  return out;
+}
+
 std::string EncodeCompaction(int64_t revision, Physical physical) {
   std::string out;
   AppendInt64(out, 1, revision);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -29,6 +30,10 @@ struct RangeFields {
 std::string EncodeRange(const RangeFields& range);
 
 std::string EncodePut(std::string_view key, std::string_view value, int64_t lease = 0);
+
+// Kubernetes' transaction: if the key has this revision, it puts `value`, or deletes the key if there is no value. Otherwise it
+// reads the key.
+std::string EncodeGuardedWrite(const std::string& key, int64_t revision, std::optional<std::string_view> value);
 
 enum class Physical { kNo, kYes };
 std::string EncodeCompaction(int64_t revision, Physical physical);

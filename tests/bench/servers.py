@@ -10,6 +10,7 @@ import time
 
 import memory
 from regent_test import Failed, processes
+from regent_test.clients import fetch
 from regent_test.ports import free_ports
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -139,10 +140,8 @@ class Running:
         return b'"true"' in read_all(connection)
 
     def metric(self, name):
-        """The sum over all labels."""
-        with self.connect() as connection:
-            connection.sendall(b"GET /metrics HTTP/1.0\r\n\r\n")
-            lines = read_all(connection).decode().splitlines()
+        """The sum over all labels. Only for a server without TLS."""
+        lines = fetch("127.0.0.1", self.client_port, "/metrics", timeout=2)[1].splitlines()
         return sum(float(line.split()[-1]) for line in lines if line.startswith((name + " ", name + "{")))
 
     def connect(self):

@@ -8,8 +8,6 @@
 namespace regent::bench {
 namespace {
 
-using api::AppendBytes;
-using api::AppendInt64;
 using api::AppendMessage;
 using api::BytesTag;
 using api::VarintTag;
@@ -76,18 +74,7 @@ class TxnUpdate final : public KeyedWorkload {
     Client& own = clients_[client];
     own.key = random_() % own.revisions.size();
     const std::string key = KeyOf(options_, own.first_key + own.key);
-    std::string compare, success, failure, out;
-    AppendInt64(compare, 2, 2);  // target MOD; result EQUAL is 0
-    AppendBytes(compare, 3, key);
-    // The operand is written even if it is 0, because it is a member of a oneof.
-    api::AppendTag(compare, 6, api::WireType::kVarint);
-    api::AppendVarint(compare, static_cast<uint64_t>(own.revisions[own.key]));
-    AppendMessage(success, 2, EncodePut(key, RealisticValue(random_, options_.value_bytes)));
-    AppendMessage(failure, 1, EncodeRange({.key = key}));
-    AppendMessage(out, 1, compare);
-    AppendMessage(out, 2, success);
-    AppendMessage(out, 3, failure);
-    return {kTxnPath, std::move(out)};
+    return {kTxnPath, EncodeGuardedWrite(key, own.revisions[own.key], RealisticValue(random_, options_.value_bytes))};
   }
 
   bool Accept(size_t client, std::string_view reply) override {
