@@ -1,14 +1,18 @@
 // Reads while the memory for responses is scarce, under virtual time.
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <chrono>
+#include <latch>
 #include <memory>
 #include <optional>
+#include <thread>
 #include <utility>
 #include <vector>
 
 #include "api/contract/errors.h"
 #include "server/rpc/http/stall_watch.h"
+#include "server/runtime/pool.h"
 #include "tests/server/virtual_node.h"
 
 namespace regent::server {
@@ -99,6 +103,27 @@ TEST_F(AmpleMemory, LargeReadsRunInOrderUnlessMemoryHasBeenScarce) {
   unread_.Set(0);
   node_.RunFor(std::chrono::milliseconds(20));
   EXPECT_EQ(answered_, (std::vector{3, 2, 1}));
+}
+
+TEST(WaitingReads, FourRunAtOnceAndTheFifthWaits) {
+  const ResponseMemory memory;
+  Pool pool("reads", 8);
+  WaitingReads reads(pool, memory);
+  std::atomic<int> begun = 0;
+  std::latch four_begun(4), may_end(1), all_ended(5);
+  for (int i = 0; i < 5; ++i) {
+    reads.Add(1, [&](const absl::Status&) {
+      if (++begun <= 4) four_begun.count_down();
+      may_end.wait();
+      all_ended.count_down();
+    });
+  }
+  four_begun.wait();
+  std::this_thread::sleep_for(std::chrono::milliseconds(50));  // a fifth read would have begun by now
+  EXPECT_EQ(begun, 4);
+  may_end.count_down();
+  all_ended.wait();
+  pool.Stop();
 }
 
 TEST(StallWatch, AClientThatReadsAFewBytesHasAbandonedItsRangeAfterAMinute) {
