@@ -1,5 +1,5 @@
-// Large reads, which wait for a thread other than that of their connection, and while memory for responses is scarce
-// (server/runtime/response_memory.h). They run in order. Once memory has been scarce, and until none waits, the newest one runs
+// The queue of large reads. They run in order, away from the thread of their connection, and wait while memory for responses
+// is scarce (server/runtime/response_memory.h). After such a wait, and until the queue is empty, the newest read runs
 // first: under overload, the old ones mostly belong to the clients that cause it, or that have given up.
 //
 // Threads: any. The reads run on `loop`: up to kAtOnceMax while memory is ample, otherwise one at a time.
