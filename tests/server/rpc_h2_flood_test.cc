@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <fstream>
+#include <future>
 #include <thread>
 
 #include "tests/server/rpc_h2_fixture.h"
@@ -164,6 +165,39 @@ TEST_P(H2FloodTest, MemoryIsBoundedAndOthersAreServed) {
   std::printf("%-30s %-50s %s after %6d steps, +%3zu MB, slowest call of another client %4lld ms\n", flood.name,
               flood.limit, flood.is_closed ? "closed" : "served", step, (most - before) / 1'000'000,
               static_cast<long long>(std::chrono::duration_cast<std::chrono::milliseconds>(slowest).count()));
+}
+
+// The server's thread stands still for longer than a tick, and then finds the calls and the tick at once.
+TEST_F(H2EngineTest, CallsThatArriveWithATickStayWithinTheBudget) {
+  std::atomic<int> answered{0};
+  std::promise<void> stands, goes_on;
+  extra_methods_ = {
+      {"/test.Echo/Stand", api::Method::Kind::kUnary,
+       [&](const std::shared_ptr<api::Call>& call, std::string_view) {
+         stands.set_value();
+         goes_on.get_future().wait();
+         call->Finish(absl::AbortedError("enough"));
+       }},
+      {"/test.Echo/Counted", api::Method::Kind::kUnary, [&](const std::shared_ptr<api::Call>& call, std::string_view) {
+         ++answered;
+         call->Send({Shared(std::string(1 << 20, 'x'))});
+         call->Finish(absl::OkStatus());
+       }}};
+  Start();
+  RawPeer peer(Connect());
+  const std::string zero_window = Frame(NGHTTP2_SETTINGS, 0, 0, std::string("\0\4", 2) + U32(0));
+  EXPECT_TRUE(peer.Send(std::string(kPreface) + zero_window + Call(0, "/test.Echo/Stand", "x"), true));
+  stands.get_future().wait();
+  std::string calls;
+  for (int step = 1; step <= 200; ++step) calls += Call(step, "/test.Echo/Counted", "x");
+  EXPECT_TRUE(peer.Send(calls, true));
+  poll(nullptr, 0, 150);
+  goes_on.set_value();
+  for (int waits = 0; answered.load() < 32 && waits < 6'000; ++waits) poll(nullptr, 0, 10);
+  poll(nullptr, 0, 300);
+  Shutdown();
+  EXPECT_GE(answered.load(), 32);
+  EXPECT_LE(answered.load(), 40) << "responses of 1 MiB that nobody reads";
 }
 
 }  // namespace

@@ -287,6 +287,14 @@ TEST(AnswerBudgetTest, TrustIsLostAtOnceAndWonBackSlowly) {
   EXPECT_TRUE(budget.MayStart(10));
 }
 
+TEST(AnswerBudgetTest, AnIdleConnectionGainsNoTrust) {
+  AnswerBudget budget;
+  for (int tick = 0; tick < 100; ++tick) budget.OnTick();
+  int started = 0;
+  for (; budget.MayStart(10) && started < 1000; ++started) budget.OnStart();
+  EXPECT_EQ(started, 32);
+}
+
 // ---- stress --------------------------------------------------------------------------------------------------------
 
 // Calls wait here for threads that answer them in different ways, some twice and from two threads.

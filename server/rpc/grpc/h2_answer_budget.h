@@ -3,8 +3,8 @@
 //
 // The size of queued responses is known exactly. The size of the responses to running calls is estimated from earlier
 // ones: a large response raises the estimate at once, small ones lower it slowly, and a new connection starts with a
-// high estimate. Every tick resets the number of running calls, so that calls that wait for something, such as a lock,
-// do not block others.
+// high estimate. A tick that finds running calls forgets them and halves the estimate, so that calls that wait for
+// something, such as a lock, do not block others.
 //
 // Owned by the connection.
 #pragma once
@@ -35,8 +35,8 @@ class AnswerBudget {
   // The memory of one response has changed.
   void OnQueued(size_t before_bytes, size_t after_bytes) { queued_bytes_ += after_bytes - before_bytes; }
   void OnTick() {
+    if (unanswered_ > 0) guess_bytes_ /= 2;
     unanswered_ = 0;
-    guess_bytes_ /= 2;
   }
 
   size_t queued_bytes() const { return queued_bytes_; }

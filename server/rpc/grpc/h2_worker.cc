@@ -78,7 +78,8 @@ void H2Worker::RunDeferred() {
   if (turn_.TryLock()) {
     // If a call is destroyed in this turn, it posts its end. That must not start a nested turn.
     const H2Worker* const before = std::exchange(this_worker, this);
-    Send();
+    Deliver();
+    Flush();
     this_worker = before;
     wake = !events_.empty() || !dirty_.empty() || phase_ != Phase::kServing;
     turn_.Unlock();
@@ -120,15 +121,17 @@ void H2Worker::Run() {
       const MutexLock lock(turn_);
       Adopt();
       Read({ready.data(), static_cast<size_t>(std::max(count, 0))}, now);
-      if (now >= next_tick_) TickAll(now);
-      AdvanceShutdown(now);
     }
-    // Handlers run before Send, so that their responses are sent now. Sending can cause further events.
+    // Handlers run before Flush, so that their responses are sent now. Sending can cause further events.
     RunEvents();
     RunResumed();
     {
       const MutexLock lock(turn_);
-      Send();
+      Deliver();
+      // Not earlier: a tick takes unanswered calls for calls that wait (h2_answer_budget.h).
+      if (now >= next_tick_) TickAll(now);
+      AdvanceShutdown(now);
+      Flush();
     }
     RunEvents();
     const MutexLock lock(turn_);
@@ -227,8 +230,8 @@ void H2Worker::Adopt() {
   }
 }
 
-// Passes posted responses to their connections, sends data, and destroys closed connections.
-void H2Worker::Send() {
+// Passes posted responses to their connections.
+void H2Worker::Deliver() {
   {
     const MutexLock lock(outbox_mutex_);
     taken_.swap(outbox_);
@@ -242,6 +245,10 @@ void H2Worker::Send() {
     dirty_.insert(found->second.get());
   }
   taken_.clear();
+}
+
+// Sends data, and destroys closed connections.
+void H2Worker::Flush() {
   std::erase_if(dirty_, [this](H2Connection* connection) ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_) {
     const bool has_more = connection->Flush();
     if (connection->dead()) connections_.erase(connection->id());

@@ -53,7 +53,8 @@ class H2Worker final : public CallOutbox,
 
   void Run();
   void Read(std::span<const epoll_event> ready, MonotonicTime now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_);
-  void Send() ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_);
+  void Deliver() ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_);
+  void Flush() ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_);
   void Adopt() ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_);
   void TickAll(MonotonicTime now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_);
   void CloseStalledReaders() ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_);
