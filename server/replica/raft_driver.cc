@@ -328,9 +328,10 @@ void RaftDriver::Tick() {
     step_since_.reset();
     options_.on_fatal("the log's disk has not responded for too long");
   }
-  // Heartbeats would continue although nothing can be written. Another member must lead.
-  if (step_since_.has_value() && core_.role() == raft::Role::kLeader && !Alone() &&
-      !PLANTED(options_.mutants.lead_with_stalled_disk) && loop_.Now() - step_begun_ >= 2 * options_.election_timeout) {
+  // Heartbeats would continue although nothing can be written. Another voter must lead.
+  if (step_since_.has_value() && core_.role() == raft::Role::kLeader &&
+      !raft::IsSoleVoter(core_.configuration(), core_.id()) && !PLANTED(options_.mutants.lead_with_stalled_disk) &&
+      loop_.Now() - step_begun_ >= 2 * options_.election_timeout) {
     LOG(WARNING) << "the log's disk has not responded for two election timeouts: this leader steps down";
     core_.StepDown();
   }

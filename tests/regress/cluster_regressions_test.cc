@@ -145,5 +145,14 @@ TEST_F(ClusterRegression, RK48_ALeaderWhoseDiskStandsStillLeadsNoMore) {
       << "the leader kept sending heartbeats while its disk was stalled";
 }
 
+TEST(StalledDisk, TheOnlyVoterKeepsLeadingBesideALearner) {
+  VirtualCluster cluster(1, [](NodeOptions& options) { options.strict_reconfiguration = false; });
+  const uint64_t leader = cluster.AwaitLeader();
+  const api::MemberAddRequest add{.peer_urls = {"http://10.0.0.9:2380"}, .is_learner = true};
+  ASSERT_TRUE(cluster.Propose(leader, add).ok());
+  cluster.StallDisk(leader, seconds(4));
+  EXPECT_EQ(cluster.Put(leader, "held", "up"), absl::OkStatus());
+}
+
 }  // namespace
 }  // namespace regent::server
