@@ -1,5 +1,6 @@
 #include "server/replica/snapshot_receiver.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "api/contract/hexadecimal.h"
@@ -92,8 +93,9 @@ void SnapshotReceiver::OnWritten(uint64_t number, const absl::Status& status, si
   reception_->progress = seams_.raft_loop.Now();
   if (reception_->writer->complete()) return Complete();
   // The limited rate leaves disk and network bandwidth for everything else.
-  AskAfter(std::chrono::duration_cast<Duration>(
-      std::chrono::duration<double>(static_cast<double>(bytes) / static_cast<double>(options_.bytes_per_second))));
+  const auto due = std::chrono::duration_cast<Duration>(
+      std::chrono::duration<double>(static_cast<double>(bytes) / static_cast<double>(options_.bytes_per_second)));
+  AskAfter(std::max(due - (reception_->progress - reception_->asked), Duration::zero()));
 }
 
 void SnapshotReceiver::Complete() {

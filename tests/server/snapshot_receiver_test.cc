@@ -69,6 +69,24 @@ TEST_F(SnapshotReceiverTest, ASnapshotThatIsNotInstalledTakesNoSpace) {
   EXPECT_EQ(arrived_, 2) << "an offer was lost";
 }
 
+TEST_F(SnapshotReceiverTest, TheTimeThatAPieceTakesCountsTowardsTheRate) {
+  constexpr uint64_t kRate = 640;  // a piece in 100 ms
+  SnapshotReceiver paced(
+      {3},
+      {.raft_loop = *loop_, .background = *pool_, .transport = offers_, .metrics = metrics_, .snapshots = &snapshots_},
+      {.bytes_per_second = kRate}, {}, {.wanted = [](raft::Index) { return true; }, .arrived = [](auto) {}});
+  receiving_ = &paced;
+  paced.OnOffer({1}, offers_.Offer(1, offers_.Make(1, 200)));
+  for (int turn = 0; turn < 50; ++turn) {  // five seconds, in which a piece waits for up to 100 ms
+    scheduler_.RunFor(milliseconds(100));
+    offers_.Deliver();
+  }
+  EXPECT_GE(paced.bytes_received(), 4 * kRate);
+  const uint64_t before = paced.bytes_received();
+  Run(200);
+  EXPECT_LE(paced.bytes_received() - before, 2 * kRate + 64) << "too fast on a fast network";
+}
+
 TEST_F(SnapshotReceiverTest, AnIncompleteSnapshotTakesNoSpaceWhenItsSenderIsGone) {
   receiving_ = &receiver_;
   receiver_.OnOffer({1}, offers_.Offer(1, offers_.Make(1, 10)));
