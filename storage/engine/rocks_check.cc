@@ -1,5 +1,6 @@
 #include "storage/engine/rocks_check.h"
 
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -7,6 +8,7 @@
 #include "rocksdb/env.h"
 #include "rocksdb/table.h"
 #include "storage/engine/rocks_damage.h"
+#include "storage/engine/rocks_file_sums.h"
 #include "storage/engine/rocks_log.h"
 #include "storage/engine/rocks_manifest.h"
 #include "storage/engine/rocks_versions.h"
@@ -21,8 +23,13 @@ class StoreCheck final : public FileCheck {
   explicit StoreCheck(std::string directory) : directory_(std::move(directory)) {}
 
   absl::StatusOr<bool> Step() override {
-    const rocksdb::Status status = rows_ == nullptr ? Open() : Read();
-    if (status.ok()) return rows_->Valid();
+    if (sums_.has_value()) {
+      const FileSums::Verdict verdict = sums_->Step(kCheckStepBytes);
+      if (verdict != FileSums::Verdict::kUnproven) return verdict == FileSums::Verdict::kOpen;
+      sums_.reset();
+    }
+    const rocksdb::Status status = db_ == nullptr ? Open() : ReadRows();
+    if (status.ok()) return rows_ == nullptr || rows_->Valid();
     return absl::Status(DamageListener::IsDamage(status) ? absl::StatusCode::kDataLoss : absl::StatusCode::kUnavailable,
                         status.ToString());
   }
@@ -37,14 +44,9 @@ class StoreCheck final : public FileCheck {
     options.paranoid_checks = true;
     options.info_log = MakeRocksLog(rocksdb::FATAL_LEVEL);
     options.max_open_files = 100;
-    if (rocksdb::Status opened = OpenRocks(options, directory_, RocksAccess::kReadOnly, &db_); !opened.ok())
-      return opened;
-    rocksdb::ReadOptions read;
-    read.ignore_range_deletions = true;  // as in rocks_engine.cc
-    read.total_order_seek = true;
-    rows_.reset(db_->NewIterator(read));
-    rows_->SeekToFirst();
-    return rows_->status();
+    rocksdb::Status opened = OpenRocks(options, directory_, RocksAccess::kReadOnly, &db_);
+    if (opened.ok()) sums_.emplace(*db_);
+    return opened;
   }
 
   // RocksDB takes a MANIFEST with a damaged end for an earlier state.
@@ -60,7 +62,14 @@ class StoreCheck final : public FileCheck {
     return status;
   }
 
-  rocksdb::Status Read() {
+  rocksdb::Status ReadRows() {
+    if (rows_ == nullptr) {
+      rocksdb::ReadOptions read;
+      read.ignore_range_deletions = true;  // as in rocks_engine.cc
+      read.total_order_seek = true;
+      rows_.reset(db_->NewIterator(read));
+      rows_->SeekToFirst();
+    }
     for (size_t bytes = 0; bytes < kCheckStepBytes && rows_->Valid(); rows_->Next()) {
       bytes += rows_->key().size() + rows_->value().size();
     }
@@ -69,6 +78,7 @@ class StoreCheck final : public FileCheck {
 
   const std::string directory_;
   std::unique_ptr<rocksdb::DB> db_;
+  std::optional<FileSums> sums_;
   std::unique_ptr<rocksdb::Iterator> rows_;
 };
 

@@ -1,4 +1,5 @@
-// Checks a checkpoint of a store: its MANIFEST, every block of its tables, and every large value. Changes no file.
+// Checks a checkpoint of a store: its MANIFEST and the checksums of its files. If these do not prove it intact, it reads every
+// row, so a changed byte that no row needs is no damage. Changes no file.
 #pragma once
 
 #include <memory>

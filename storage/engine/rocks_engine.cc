@@ -311,6 +311,7 @@ rocksdb::Options MakeOptions(const RocksOptions& options) {
   if (options.environment != nullptr) result.env = options.environment;
   result.create_if_missing = true;
   result.paranoid_checks = true;
+  result.file_checksum_gen_factory = rocksdb::GetFileChecksumGenCrc32cFactory();  // for rocks_check.h
   RequireOptionsFile(!options.options_file_may_fail, result);  // an error here means that the disk fails
   result.write_buffer_manager = std::make_shared<rocksdb::WriteBufferManager>(options.memory_bytes / 2, cache);
   result.write_buffer_size = memtable_bytes;

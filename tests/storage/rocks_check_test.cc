@@ -10,6 +10,8 @@
 #include <string>
 
 #include "storage/engine/rocks_engine.h"
+#include "storage/engine/rocks_file_sums.h"
+#include "storage/engine/rocks_versions.h"
 #include "storage/state/command.h"
 #include "storage/state/state_machine.h"
 
@@ -57,6 +59,53 @@ TEST(RocksCheck, RK64_AFlippedBitInAnyFileOfACheckpointIsFound) {
   }
   EXPECT_EQ(kinds.size(), 3u);
   EXPECT_EQ(Finish(*CheckRocksStore(checkpoint)), absl::OkStatus());
+  std::filesystem::remove_all(folder);
+}
+
+FileSums::Verdict SumsOf(const std::string& checkpoint) {
+  std::unique_ptr<rocksdb::DB> db;
+  EXPECT_TRUE(OpenRocks({}, checkpoint, RocksAccess::kReadOnly, &db).ok());
+  FileSums sums(*db);
+  FileSums::Verdict verdict = FileSums::Verdict::kOpen;
+  while (verdict == FileSums::Verdict::kOpen) verdict = sums.Step(4096);
+  return verdict;
+}
+
+TEST(RocksCheck, TheChecksumsOfItsFilesProveACheckpointIntact) {
+  const std::string folder = ::testing::TempDir() + "regent_rocks_sums_test", checkpoint = folder + "/checkpoint";
+  std::filesystem::remove_all(folder);
+  std::filesystem::create_directories(folder);
+  MakeCheckpointWithBlobs(folder);
+  EXPECT_EQ(SumsOf(checkpoint), FileSums::Verdict::kIntact);
+  std::filesystem::path blob, table;
+  for (const auto& file : std::filesystem::directory_iterator(checkpoint)) {
+    if (file.path().extension() == ".blob") blob = file.path();
+    if (file.path().extension() == ".sst") table = file.path();
+  }
+  FlipBitOfFile(table, static_cast<std::streamoff>(std::filesystem::file_size(table)) - 14);  // its footer's padding
+  EXPECT_EQ(SumsOf(checkpoint), FileSums::Verdict::kUnproven);
+  EXPECT_EQ(Finish(*CheckRocksStore(checkpoint)), absl::OkStatus());
+  std::filesystem::remove(blob);
+  EXPECT_TRUE(absl::IsDataLoss(Finish(*CheckRocksStore(checkpoint))));
+  std::filesystem::remove_all(folder);
+}
+
+TEST(RocksCheck, AStoreWithoutChecksumsOfFilesIsCheckedRowByRow) {
+  const std::string folder = ::testing::TempDir() + "regent_rocks_no_sums_test";
+  std::filesystem::remove_all(folder);
+  rocksdb::Options options;
+  options.create_if_missing = true;
+  options.enable_blob_files = true;
+  std::unique_ptr<rocksdb::DB> db;
+  ASSERT_TRUE(OpenRocks(options, folder, RocksAccess::kReadWrite, &db).ok());
+  ASSERT_TRUE(db->Put({}, "row", std::string(10'000, 'v')).ok() && db->Flush({}).ok());
+  db = nullptr;
+  EXPECT_EQ(SumsOf(folder), FileSums::Verdict::kUnproven);
+  EXPECT_EQ(Finish(*CheckRocksStore(folder)), absl::OkStatus());
+  for (const auto& file : std::filesystem::directory_iterator(folder)) {
+    if (file.path().extension() == ".blob") FlipBitOfFile(file.path(), 5'000);
+  }
+  EXPECT_TRUE(absl::IsDataLoss(Finish(*CheckRocksStore(folder))));
   std::filesystem::remove_all(folder);
 }
 

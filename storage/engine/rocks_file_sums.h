@@ -1,0 +1,40 @@
+// Compares the tables and blob files of a store with the checksums of whole files in its MANIFEST. It reads one file after
+// the other from start to end, which is much faster than reading the values in the order of their keys.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "rocksdb/db.h"
+#include "rocksdb/file_checksum.h"
+
+namespace regent::storage {
+
+class FileSums {
+ public:
+  enum class Verdict : uint8_t {
+    kOpen,
+    kIntact,
+    kUnproven,  // a file differs, cannot be read, or has no checksum, like those that release c97e74c wrote
+  };
+
+  explicit FileSums(rocksdb::DB& db);
+
+  // Reads at most `bytes_max` bytes.
+  Verdict Step(size_t bytes_max);
+
+ private:
+  bool OpenLast();
+
+  const std::string directory_;
+  std::vector<uint64_t> numbers_;  // of the files that are left; the last one is being read
+  std::vector<std::string> checksums_;
+  bool is_listed_ = false;  // every file has a checksum
+  std::unique_ptr<rocksdb::SequentialFile> file_;
+  std::unique_ptr<rocksdb::FileChecksumGenerator> sum_;
+  std::string buffer_;
+};
+
+}  // namespace regent::storage
