@@ -24,6 +24,8 @@ constexpr uint64_t kShortagesConfirmed = 8;
 constexpr uint64_t kGarbageShareKept = 32;    // Defragment leaves blob files alone if less than 1/32 is garbage
 constexpr uint64_t kGarbageShareToStart = 5;  // compactions collect garbage once it is 1/5 of the blob files
 constexpr uint64_t kGarbageShareToStop = 10;  // and until it is 1/10
+constexpr uint64_t kLargeFlushes = 16;        // a store is large from this many full blob files
+constexpr uint64_t kBlobsPerTableByte = 8;    // and consists of large values from this ratio
 
 absl::Status NoSpaceToDefragment() {
   return absl::ResourceExhaustedError(
@@ -98,6 +100,7 @@ void RocksSpace::Maintain() {
   const std::lock_guard lock(mutex_);
   SwitchCompactions();
   SwitchGarbageCollection();
+  ShapeLevels();
 }
 
 void RocksSpace::SwitchCompactions() {
@@ -107,7 +110,7 @@ void RocksSpace::SwitchCompactions() {
   compacts_ = compacts;
   LOG(WARNING) << (compacts ? "the disk has free space again: compactions of the store resume"
                             : "the disk is nearly full: compactions of the store are disabled");
-  SetOption("disable_auto_compactions", !compacts);
+  SetOptions({{"disable_auto_compactions", compacts ? "false" : "true"}});
 }
 
 // While RocksDB collects garbage, every compaction copies the values of the oldest files, whether they hold garbage or not.
@@ -117,11 +120,25 @@ void RocksSpace::SwitchGarbageCollection() {
       Property(Properties::kLiveBlobFileGarbageSize) > Property(Properties::kLiveBlobFileSize) / share;
   if (collects == collects_ || !compacts_ || guard_.stopped() || !FlushFits()) return;
   collects_ = collects;
-  SetOption("enable_blob_garbage_collection", collects);
+  SetOptions({{"enable_blob_garbage_collection", collects ? "true" : "false"}});
 }
 
-void RocksSpace::SetOption(const std::string& name, bool value) {
-  const rocksdb::Status set = db_.SetOptions({{name, value ? "true" : "false"}});
+// A flush of large values yields a tiny table, and merging a few of those rewrites the whole next level. So a store of such
+// values gets a smaller next level, and merges more tables at once. It changes back at half of the thresholds.
+void RocksSpace::ShapeLevels() {
+  const uint64_t blobs = Property(Properties::kLiveBlobFileSize) * (has_tiny_tables_ ? 2 : 1);
+  const bool is_tiny = blobs > std::max(kLargeFlushes * options_.write_buffer_size,
+                                        kBlobsPerTableByte * Property(Properties::kLiveSstFilesSize));
+  if (is_tiny == has_tiny_tables_ || !compacts_ || guard_.stopped() || !FlushFits()) return;
+  has_tiny_tables_ = is_tiny;
+  const uint64_t level_bytes = is_tiny ? options_.write_buffer_size : options_.max_bytes_for_level_base;
+  const int tables = options_.level0_file_num_compaction_trigger * (is_tiny ? 2 : 1);
+  SetOptions({{"max_bytes_for_level_base", std::to_string(level_bytes)},
+              {"level0_file_num_compaction_trigger", std::to_string(tables)}});
+}
+
+void RocksSpace::SetOptions(const std::unordered_map<std::string, std::string>& values) {
+  const rocksdb::Status set = db_.SetOptions(values);
   // Nothing reads the OPTIONS file. Any other error concerns the MANIFEST.
   CHECK(set.ok() || guard_.stopped() || set.ToString().find("persist options") != std::string::npos)
       << "the store cannot be written: " << set.ToString();

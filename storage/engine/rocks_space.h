@@ -4,6 +4,8 @@
 #include <atomic>
 #include <cstdint>
 #include <mutex>
+#include <string>
+#include <unordered_map>
 
 #include "rocksdb/db.h"
 #include "storage/engine/engine.h"
@@ -28,7 +30,8 @@ class RocksSpace final : public EngineSpace {
   Use MeasureOnce() const;
   void SwitchCompactions();
   void SwitchGarbageCollection();
-  void SetOption(const std::string& name, bool value);
+  void ShapeLevels();
+  void SetOptions(const std::unordered_map<std::string, std::string>& values);
   uint64_t Property(const std::string& name) const;
   uint64_t FolderBytes() const;
   absl::Status RewriteBlobFiles();
@@ -40,10 +43,11 @@ class RocksSpace final : public EngineSpace {
   const rocksdb::Options options_;
   std::atomic<bool> cancelled_{false};
   mutable std::atomic<uint64_t> shortages_{0};  // results of Measure in a row
-  std::mutex mutex_;                            // held during Maintain; guards the next three
+  std::mutex mutex_;                            // held during Maintain; guards the next four
   bool compacts_;
-  bool collects_ = false;  // compactions collect the garbage of blob files
-  int pause_calls_ = 0;    // of Maintain, before compactions may resume
+  bool collects_ = false;         // compactions collect the garbage of blob files
+  bool has_tiny_tables_ = false;  // the levels are shaped for a large store of large values
+  int pause_calls_ = 0;           // of Maintain, before compactions may resume
 };
 
 }  // namespace regent::storage

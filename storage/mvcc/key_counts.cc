@@ -187,15 +187,17 @@ std::vector<KeyCounts::Piece> KeyCounts::ScanBucket(CountTree::Place place, cons
   if (++next.bucket == tree_.leaves()[place.leaf]->buckets.size()) next = {place.leaf + 1, 0};
   const bool last = next.leaf == tree_.leaves().size();
   std::string end = last ? VersionRowsEnd(api::kFromKey) : KeyPrefix(tree_.SeparatorAt(next));
-  absl::StatusOr<VersionCursor> cursor = OpenCursor(rows, {tree_.SeparatorAt(place), std::move(end)}, through);
-  CHECK(cursor.ok()) << cursor.status();
+  // RocksDB reads the values, too. They must not displace what clients read.
+  absl::StatusOr<std::unique_ptr<RowIterator>> row = rows.Iterate(std::move(end), Scope::kAll);
+  CHECK(row.ok()) << row.status();
+  VersionCursor cursor(*std::move(row), KeyPrefix(tree_.SeparatorAt(place)), through);
   std::vector<Piece> pieces;
   pieces.push_back(Piece{.separator = tree_.SeparatorAt(place), .bucket = {}});
-  while (cursor->Next()) {
+  while (cursor.Next()) {
     if (Keys(pieces.back().bucket) == kBucketKeysAfterCut) {
-      pieces.push_back(Piece{.separator = std::string(cursor->key()), .bucket = {}});
+      pieces.push_back(Piece{.separator = std::string(cursor.key()), .bucket = {}});
     }
-    ++(cursor->live() ? pieces.back().bucket.live : pieces.back().bucket.dead);
+    ++(cursor.live() ? pieces.back().bucket.live : pieces.back().bucket.dead);
   }
   return pieces;
 }

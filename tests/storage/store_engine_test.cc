@@ -1,9 +1,11 @@
 // Tests the guarantees of the Engine interface on both engines.
+#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <filesystem>
 #include <fstream>
 #include <functional>
+#include <iterator>
 #include <memory>
 #include <random>
 #include <set>
@@ -207,10 +209,10 @@ class BlobGarbage : public ::testing::Test {
   }
 
   // Writes one blob file, with rows from the whole range of keys. A pause lets the compaction run.
-  void WriteFile(int file, int rows) {
+  void WriteFile(int file, int rows, size_t value_bytes = 2 * kBlobBytesMin) {
     Batch batch;
     for (int row = 0; row < rows; ++row) {
-      std::string value(2 * kBlobBytesMin, '\0');
+      std::string value(value_bytes, '\0');
       for (char& c : value) c = static_cast<char>(random_());
       batch.Put(std::to_string(row) + "/" + std::to_string(file), value);
     }
@@ -226,6 +228,15 @@ class BlobGarbage : public ::testing::Test {
       if (file.path().extension() == ".blob") names.insert(file.path().filename());
     }
     return names.empty() ? "" : *names.begin();
+  }
+
+  bool HasOption(const std::string& setting) const {
+    std::set<std::filesystem::path> files;
+    for (const auto& file : std::filesystem::directory_iterator(folder_)) {
+      if (file.path().filename().string().starts_with("OPTIONS-")) files.insert(file.path());
+    }
+    std::ifstream newest(*files.rbegin());
+    return std::find(std::istream_iterator<std::string>(newest), {}, setting) != std::istream_iterator<std::string>();
   }
 
   const std::string folder_ = ::testing::TempDir() + "regent_blob_garbage_test";
@@ -246,6 +257,26 @@ TEST_F(BlobGarbage, FilesWithMuchGarbageAreCollected) {
   const std::string first = OldestBlobFile();
   for (int turn = 0; turn < 2000 && OldestBlobFile() == first; ++turn) WriteFile(turn % 30, 15);
   EXPECT_NE(OldestBlobFile(), first);
+}
+
+TEST_F(BlobGarbage, LevelsFollowTheShareOfLargeValues) {
+  for (int file = 0; file < 10; ++file) WriteFile(file, 400);
+  EXPECT_TRUE(HasOption("level0_file_num_compaction_trigger=4")) << "a small store";
+  for (int file = 10; file < 25; ++file) WriteFile(file, 400);
+  EXPECT_TRUE(HasOption("level0_file_num_compaction_trigger=8"));
+  EXPECT_TRUE(HasOption("max_bytes_for_level_base=1048576"));
+  for (int file = 25; file < 41; ++file) WriteFile(file, 400, 1000);
+  EXPECT_TRUE(HasOption("level0_file_num_compaction_trigger=4")) << "a quarter is in tables";
+  EXPECT_TRUE(HasOption("max_bytes_for_level_base=4194304"));
+}
+
+TEST_F(BlobGarbage, CollectingEndsWithTheGarbage) {
+  const std::string collects = "enable_blob_garbage_collection=true";
+  for (int turn = 0; turn < 2000 && !HasOption(collects); ++turn) WriteFile(turn % 30, turn < 30 ? 20 : 15);
+  ASSERT_TRUE(HasOption(collects));
+  ASSERT_TRUE(engine_->space()->Defragment().ok());
+  engine_->space()->Maintain();
+  EXPECT_FALSE(HasOption(collects));
 }
 
 // If RocksDB tunes the rate of flushes by demand, it allows only a twentieth after ten idle seconds. Then the next burst of
