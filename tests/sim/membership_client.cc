@@ -10,6 +10,7 @@ namespace regent::sim {
 namespace {
 
 constexpr Duration kPatience = std::chrono::seconds(15);
+constexpr Duration kUntilNameIsFree = std::chrono::seconds(12);  // of a lost member
 
 }  // namespace
 
@@ -29,7 +30,7 @@ MembershipClient::MembershipClient(Loop& loop, uint64_t seed, const std::vector<
 void MembershipClient::Act() {
   if (busy_ && loop_.Now() - busy_since_ > kPatience) GiveUp();
   server::Node* node = events_.any_node();
-  if (busy_ || node == nullptr) return;
+  if (busy_ || node == nullptr || loop_.Now() < idle_until_) return;
   busy_ = true;
   busy_since_ = loop_.Now();
   node->MemberList(/*linearizable=*/true, server::MonotonicTime::max(),
@@ -46,6 +47,7 @@ void MembershipClient::Act() {
 bool MembershipClient::Lose(uint64_t id) {
   if (lost_.has_value() || busy_ || unknown_ || voters_ < 3 || !known_.contains(id)) return false;
   lost_ = id;
+  if (heals_ && random_() % 4 != 0) idle_until_ = loop_.Now() + kUntilNameIsFree;
   ++counters_.disks_lost;
   return true;
 }

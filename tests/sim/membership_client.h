@@ -71,6 +71,7 @@ class MembershipClient {
   bool unknown_ = false;  // the outcome of the last change is unknown
   uint64_t epoch_ = 0;
   MonotonicTime busy_since_;
+  server::MonotonicTime idle_until_;  // otherwise a lost member is removed before a machine can take over its name
   uint64_t addresses_ = 0;
   JoinClient joins_;
 };
