@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "glog/logging.h"
 #include "rocksdb/env.h"
 
 namespace regent::storage {
@@ -27,7 +28,10 @@ FileSums::Verdict FileSums::Step(size_t bytes_max) {
   sum_->Update(read.data(), read.size());
   if (read.size() == bytes_max) return Verdict::kOpen;
   sum_->Finalize();
-  if (sum_->GetChecksum() != checksums_.back()) return Verdict::kUnproven;
+  if (sum_->GetChecksum() != checksums_.back()) {
+    LOG(WARNING) << path_ << " has changed since it was written; every row is now read to see if data is damaged";
+    return Verdict::kUnproven;
+  }
   file_ = nullptr;
   numbers_.pop_back();
   checksums_.pop_back();
@@ -37,10 +41,11 @@ FileSums::Verdict FileSums::Step(size_t bytes_max) {
 // Tables and blob files share one sequence of numbers.
 bool FileSums::OpenLast() {
   sum_ = rocksdb::GetFileChecksumGenCrc32cFactory()->CreateFileChecksumGenerator({});
-  const std::string stem = absl::StrCat(directory_, "/", absl::Dec(numbers_.back(), absl::kZeroPad6));
-  rocksdb::Env& files = *rocksdb::Env::Default();
-  return files.NewSequentialFile(stem + ".blob", &file_, {}).ok() ||
-         files.NewSequentialFile(stem + ".sst", &file_, {}).ok();
+  for (const char* extension : {".blob", ".sst"}) {
+    path_ = absl::StrCat(directory_, "/", absl::Dec(numbers_.back(), absl::kZeroPad6), extension);
+    if (rocksdb::Env::Default()->NewSequentialFile(path_, &file_, {}).ok()) return true;
+  }
+  return false;
 }
 
 }  // namespace regent::storage

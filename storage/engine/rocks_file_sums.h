@@ -32,6 +32,7 @@ class FileSums {
   std::vector<uint64_t> numbers_;  // of the files that are left; the last one is being read
   std::vector<std::string> checksums_;
   bool is_listed_ = false;  // every file has a checksum
+  std::string path_;
   std::unique_ptr<rocksdb::SequentialFile> file_;
   std::unique_ptr<rocksdb::FileChecksumGenerator> sum_;
   std::string buffer_;
