@@ -35,6 +35,9 @@ namespace regent::server {
 namespace {
 
 constexpr std::chrono::seconds kPatience{30};
+constexpr std::chrono::hours kCopyPatience{1};
+// After a long copy, the node must catch up, and then be in sync for 30 election timeouts.
+constexpr std::chrono::minutes kPatienceAfterCopy{3};
 constexpr int kPollMilliseconds = 200;
 constexpr const char* kClusterState = "ETCD_INITIAL_CLUSTER_STATE";
 
@@ -105,6 +108,7 @@ class Setup {
   absl::Status ForgetKey(const Surveyed& found) const;
   void ForgetReturn() const;
   absl::Status MoveDataAside(std::string_view why) const;
+  bool ReceivesSnapshot() const;
   absl::Status AwaitStart();
 
   SetupPlan plan_;
@@ -282,13 +286,25 @@ absl::Status Setup::KeepCluster() {
   return WritePrivateFile(kServiceSettings, ChangeSettings(settings_, {{kClusterState, "existing"}}));
 }
 
+// A server that was killed leaves the folder behind.
+bool Setup::ReceivesSnapshot() const {
+  std::error_code ignored;
+  return std::filesystem::exists(layout::In(layout::SnapshotFolder(data_dir()), layout::kReceiving), ignored) &&
+         Ask("GET", "/status", std::chrono::seconds(1)).ok();
+}
+
 absl::Status Setup::AwaitStart() {
   const TerminalLine progress;
-  const MonotonicTime deadline = SteadyNow() + kPatience;
+  const MonotonicTime begun = SteadyNow();
+  MonotonicTime deadline = begun + kPatience;
   std::string missing = "the server is starting";
   ServiceStart start(has_new_settings_);
   std::optional<absl::Status> started;
   while (SteadyNow() < deadline) {
+    if (ReceivesSnapshot()) {
+      missing = "the node is copying the cluster's data";
+      deadline = std::min(SteadyNow() + kPatienceAfterCopy, begun + kCopyPatience);
+    }
     progress.Show(missing);
     if (!started) {
       started = start.Result();
