@@ -16,6 +16,7 @@ constexpr uint32_t kBucketKeysMax = 256;
 constexpr uint32_t kBucketKeysAfterCut = 128;
 constexpr uint32_t kBucketKeysMin = 32;  // a smaller bucket is merged with a neighbour
 constexpr size_t kLeafBucketsMax = 128;
+constexpr size_t kLeafBucketsAfterSplit = kLeafBucketsMax / 2;
 constexpr size_t kLeafBucketsMin = 16;  // a smaller leaf is joined with the next one
 
 uint32_t Keys(const CountTree::Bucket& bucket) { return bucket.live + bucket.dead; }
@@ -103,18 +104,25 @@ std::optional<CountTree::Bucket> ParseBucket(std::string_view value) {
 
 KeyCounts KeyCounts::Load(const Engine& engine) {
   KeyCounts counts;
-  std::vector<Piece> pieces;
+  std::vector<std::shared_ptr<CountTree::Leaf>> leaves;
+  std::shared_ptr<std::vector<std::string>> separators;  // of the last leaf
   const std::string first = CountRow("");
-  const std::unique_ptr<RowIterator> row = engine.Iterate(api::PrefixEnd(first), Scope::kRange);
+  const std::unique_ptr<RowIterator> row = engine.Iterate(api::PrefixEnd(first), Scope::kAll);
   for (row->Seek(first); row->Valid(); row->Next()) {
     const std::optional<CountTree::Bucket> bucket = ParseBucket(row->value());
     CHECK(bucket.has_value()) << "a row of the key counts is malformed";
-    pieces.push_back(Piece{.separator = std::string(row->row().substr(1)), .bucket = *bucket});
+    if (leaves.empty() || separators->size() == kLeafBucketsAfterSplit) {
+      separators = std::make_shared<std::vector<std::string>>();
+      separators->reserve(kLeafBucketsAfterSplit);
+      leaves.push_back(std::make_shared<CountTree::Leaf>());
+      leaves.back()->separators = separators;
+    }
+    separators->emplace_back(row->row().substr(1));
+    leaves.back()->buckets.push_back(*bucket);
+    leaves.back()->live += bucket->live;
   }
-  if (pieces.empty()) pieces.push_back(Piece{.separator = "", .bucket = {}});
-  CHECK(pieces.front().separator.empty()) << "the first row of the key counts is missing";
-  counts.Replace(0, 0, 1, std::move(pieces));
-  counts.unwritten_.clear();
+  if (!leaves.empty()) counts.tree_.leaves() = std::move(leaves);
+  CHECK(counts.tree_.SeparatorAt({}).empty()) << "the first row of the key counts is missing";
   return counts;
 }
 
@@ -188,16 +196,16 @@ std::vector<KeyCounts::Piece> KeyCounts::ScanBucket(CountTree::Place place, cons
   const bool last = next.leaf == tree_.leaves().size();
   std::string end = last ? VersionRowsEnd(api::kFromKey) : KeyPrefix(tree_.SeparatorAt(next));
   // RocksDB reads the values, too. They must not displace what clients read.
-  absl::StatusOr<std::unique_ptr<RowIterator>> row = rows.Iterate(std::move(end), Scope::kAll);
-  CHECK(row.ok()) << row.status();
-  VersionCursor cursor(*std::move(row), KeyPrefix(tree_.SeparatorAt(place)), through);
+  absl::StatusOr<VersionCursor> cursor =
+      OpenCursor(rows, {tree_.SeparatorAt(place), std::move(end)}, through, Scope::kAll);
+  CHECK(cursor.ok()) << cursor.status();
   std::vector<Piece> pieces;
   pieces.push_back(Piece{.separator = tree_.SeparatorAt(place), .bucket = {}});
-  while (cursor.Next()) {
+  while (cursor->Next()) {
     if (Keys(pieces.back().bucket) == kBucketKeysAfterCut) {
-      pieces.push_back(Piece{.separator = std::string(cursor.key()), .bucket = {}});
+      pieces.push_back(Piece{.separator = std::string(cursor->key()), .bucket = {}});
     }
-    ++(cursor.live() ? pieces.back().bucket.live : pieces.back().bucket.dead);
+    ++(cursor->live() ? pieces.back().bucket.live : pieces.back().bucket.dead);
   }
   return pieces;
 }
@@ -267,9 +275,9 @@ void KeyCounts::Replace(size_t leaf_position, size_t first_bucket, size_t bucket
 void KeyCounts::SplitLeaf(size_t leaf_position) {
   const std::shared_ptr<CountTree::Leaf> whole = tree_.leaves()[leaf_position];
   std::vector<std::shared_ptr<CountTree::Leaf>> parts;
-  for (size_t start = 0; start < whole->buckets.size(); start += kLeafBucketsMax / 2) {
+  for (size_t start = 0; start < whole->buckets.size(); start += kLeafBucketsAfterSplit) {
     const auto first = static_cast<ptrdiff_t>(start);
-    const auto last = static_cast<ptrdiff_t>(std::min(start + kLeafBucketsMax / 2, whole->buckets.size()));
+    const auto last = static_cast<ptrdiff_t>(std::min(start + kLeafBucketsAfterSplit, whole->buckets.size()));
     auto part = std::make_shared<CountTree::Leaf>();
     part->separators = std::make_shared<const std::vector<std::string>>(whole->separators->begin() + first,
                                                                         whole->separators->begin() + last);

@@ -78,8 +78,8 @@ std::string_view VersionCursor::key() {
   return key_;
 }
 
-absl::StatusOr<VersionCursor> OpenCursor(const RowSource& rows, KeySpan span, Position through) {
-  REGENT_ASSIGN_OR_RETURN(std::unique_ptr<RowIterator> iterator, rows.Iterate(std::move(span.end), Scope::kRange));
+absl::StatusOr<VersionCursor> OpenCursor(const RowSource& rows, KeySpan span, Position through, Scope scope) {
+  REGENT_ASSIGN_OR_RETURN(std::unique_ptr<RowIterator> iterator, rows.Iterate(std::move(span.end), scope));
   return VersionCursor(std::move(iterator), KeyPrefix(span.key), through);
 }
 

@@ -64,7 +64,8 @@ struct KeySpan {
   std::string end;
 };
 
-absl::StatusOr<VersionCursor> OpenCursor(const RowSource& rows, KeySpan span, Position through);
+absl::StatusOr<VersionCursor> OpenCursor(const RowSource& rows, KeySpan span, Position through,
+                                         Scope scope = Scope::kRange);
 
 // Counts the live keys of the span by iterating over them.
 absl::StatusOr<int64_t> WalkCount(const RowSource& rows, KeySpan span, Position through);
