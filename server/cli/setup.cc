@@ -16,6 +16,7 @@
 #include "server/cli/control_client.h"
 #include "server/cli/service.h"
 #include "server/cli/service_settings.h"
+#include "server/cli/start_deadline.h"
 #include "server/config/healing_defaults.h"
 #include "server/config/help.h"
 #include "server/config/join_address.h"
@@ -35,9 +36,6 @@ namespace regent::server {
 namespace {
 
 constexpr std::chrono::seconds kPatience{30};
-constexpr std::chrono::hours kCopyPatience{1};
-// After a long copy, the node must catch up, and then be in sync for 30 election timeouts.
-constexpr std::chrono::minutes kPatienceAfterCopy{3};
 constexpr int kPollMilliseconds = 200;
 constexpr const char* kClusterState = "ETCD_INITIAL_CLUSTER_STATE";
 
@@ -295,15 +293,14 @@ bool Setup::ReceivesSnapshot() const {
 
 absl::Status Setup::AwaitStart() {
   const TerminalLine progress;
-  const MonotonicTime begun = SteadyNow();
-  MonotonicTime deadline = begun + kPatience;
+  StartDeadline deadline(SteadyNow());
   std::string missing = "the server is starting";
   ServiceStart start(has_new_settings_);
   std::optional<absl::Status> started;
-  while (SteadyNow() < deadline) {
+  while (!deadline.HasPassed(SteadyNow())) {
     if (ReceivesSnapshot()) {
       missing = "the node is copying the cluster's data";
-      deadline = std::min(SteadyNow() + kPatienceAfterCopy, begun + kCopyPatience);
+      deadline.OnCopying(SteadyNow());
     }
     progress.Show(missing);
     if (!started) {

@@ -5,9 +5,11 @@
 #include <gtest/gtest.h>
 #include <sys/stat.h>
 
+#include <chrono>
 #include <filesystem>
 
 #include "server/cli/service_settings.h"
+#include "server/cli/start_deadline.h"
 #include "server/cli/unit_text.h"
 #include "server/peer/join_token.h"
 #include "storage/disk/data_folder.h"
@@ -113,6 +115,19 @@ TEST(ServiceTest, TheProgramContainsItsUnit) {
   EXPECT_THAT(kUnitText, HasSubstr("\nExecStart=/usr/local/bin/regent\n"));
   EXPECT_THAT(kUnitText, HasSubstr("\nRestartPreventExitStatus=0\n")) << "a removed node would restart forever";
   EXPECT_THAT(kUnitText, HasSubstr("\n[Install]\nWantedBy=multi-user.target\n"));
+}
+
+TEST(StartDeadline, IsThirtySecondsOrThreeMinutesAfterACopyButAtMostAnHour) {
+  const auto at = [](int seconds) { return MonotonicTime() + std::chrono::seconds(seconds); };
+  StartDeadline deadline(at(0));
+  const auto passes_at = [&](int seconds) {
+    return !deadline.HasPassed(at(seconds - 1)) && deadline.HasPassed(at(seconds));
+  };
+  EXPECT_TRUE(passes_at(30));
+  deadline.OnCopying(at(20));
+  EXPECT_TRUE(passes_at(200));
+  deadline.OnCopying(at(3500));
+  EXPECT_TRUE(passes_at(3600));
 }
 
 }  // namespace
