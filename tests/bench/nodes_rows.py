@@ -68,4 +68,4 @@ def groups(sizes):
                lower(f"p99 with a compaction every {sizes.compact_every} s", "ms", None, None, scaled(1e-3, "compacting_p99_us"))]
     return [Group([Row("23", f"3 members over TLS: 130,000 nodes, {count_text(sizes.large_keys)} objects", metrics, run)],
                   sizes.large_keys / 15_000 + sizes.settle_seconds + 12 * (sizes.seconds + 1) + sizes.compact_every,
-                  prepare=fill, members=3, with_tls=True, pairs_max=1)]
+                  prepare=fill, members=3, with_tls=True, pairs_max=3)]
