@@ -79,7 +79,8 @@ constexpr auto kTable = std::to_array<Option>({
      "Maximum number of operations in a bbolt batch.", kOtherStore},
     {"quota-backend-bytes", kMember, kActive, &Settings::quota_backend_bytes,
      "Storage quota in bytes, by default 2 GiB; when keys, values and their history exceed it, the NOSPACE alarm is "
-     "raised. 0 means the default, a negative value disables the quota."},
+     "raised. 0 means the default, which grows with the disks while healing is on. A negative value disables the "
+     "quota."},
     {"backup-dir", kMember, kActive, &Settings::backup_dir,
      "Directory for automatic backups; it must exist. The member creates a directory with its name there. Only Regent "
      "has the --backup flags."},
