@@ -1,5 +1,7 @@
 #include "server/part_options.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -8,6 +10,7 @@
 #include "glog/logging.h"
 #include "server/config/auto_compaction.h"
 #include "server/config/version.h"
+#include "server/front/front.h"
 #include "server/runtime/clock.h"
 #include "server/runtime/json_log.h"
 #include "server/runtime/machine_load.h"
@@ -54,7 +57,8 @@ StorageParts MakeStorageParts(const Settings& settings, int64_t quota_bytes) {
   const storage::Syncs syncs = settings.unsafe_no_fsync ? storage::Syncs::kSkippedUnsafely : storage::Syncs::kDone;
   const MemoryPlan memory = PlanMemory(settings);
   LOG_IF(INFO, memory.bytes() != kMemoryForFullSizes)
-      << "sized the caches and queues" << Field("memory-bytes", memory.bytes());
+      << "sized the caches and queues" << Field("memory-bytes", memory.bytes())
+      << Field("response-memory-bytes", ResponseMemoryBytes(settings, memory));
   storage::StateMachineOptions state_machine{.quota_bytes = quota_bytes,
                                              .quota_is_default = settings.quota_backend_bytes == 0};
   for (size_t* bytes : {&state_machine.head_cache_bytes_max, &state_machine.posted_bytes_max})
@@ -76,7 +80,17 @@ StorageParts MakeStorageParts(const Settings& settings, int64_t quota_bytes) {
 
 namespace {
 
-void FitIntoMemory(const MemoryPlan& memory, NodeOptions& options) {
+// Unlike MemoryPlan::bytes, it can exceed the memory for full sizes by default.
+uint64_t UsableMemoryBytes(const Settings& settings) {
+  if (settings.memory_bytes != 0) return settings.memory_bytes;
+  const auto machine =
+      static_cast<uint64_t>(::sysconf(_SC_PHYS_PAGES)) * static_cast<uint64_t>(::sysconf(_SC_PAGESIZE));
+  const uint64_t limit = ReadMemoryLimit();
+  return limit == 0 ? machine : std::min(limit, machine);
+}
+
+void FitIntoMemory(const Settings& settings, NodeOptions& options) {
+  const MemoryPlan memory = PlanMemory(settings);
   options.raft.memory_tail_bytes_max = memory.Share(options.raft.memory_tail_bytes_max);
   for (size_t* bytes :
        {&options.watch.recent_bytes_max, &options.watch.waiting_bytes_max, &options.watch.kept_bytes_max})
@@ -87,6 +101,8 @@ void FitIntoMemory(const MemoryPlan& memory, NodeOptions& options) {
   };
   options.proposals_waiting_bytes_max = for_proposals(options.proposals_waiting_bytes_max);
   options.raft.uncommitted_bytes_max = for_proposals(options.raft.uncommitted_bytes_max);
+  options.watch.revision_bytes_max =
+      std::max(RevisionBytesMax(UsableMemoryBytes(settings)), 4 * options.request_bytes_max);
 }
 
 void AddRepairs(const Settings& settings, const NodeStorage& storage, NodeOptions& options) {
@@ -162,7 +178,7 @@ NodeOptions MakeNodeOptions(const Settings& settings, int64_t quota_bytes, const
     return capacity = MeasureCapacity();
   };
   options.unix_seconds = UnixSeconds;
-  FitIntoMemory(PlanMemory(settings), options);
+  FitIntoMemory(settings, options);
   AddRepairs(settings, storage, options);
   return options;
 }

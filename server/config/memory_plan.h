@@ -31,4 +31,12 @@ class MemoryPlan {
   uint64_t bytes_;
 };
 
+// The events of one revision that a watcher can receive from a process with `memory_bytes`. They are sent in one message, for
+// which the process needs two and a half times their size, beside about 384 MiB for caches and queues of the full size.
+constexpr uint64_t RevisionBytesMax(uint64_t memory_bytes) {
+  constexpr uint64_t kOtherBytes = uint64_t{384} << 20;
+  return std::max(std::max(memory_bytes, kMemorySettingMin) / 8,
+                  (std::max(memory_bytes, kOtherBytes) - kOtherBytes) / 5 * 2);
+}
+
 }  // namespace regent::server

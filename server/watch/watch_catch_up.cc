@@ -142,11 +142,13 @@ void WatchHub::StartSearch() {
   });
 }
 
-WatchHub::Slice WatchHub::ReadSlice(const storage::View& view, const SliceRequest& request) {
+WatchHub::Slice WatchHub::ReadSlice(const storage::View& view, const SliceRequest& request) const {
   const WatchInterest& interest = request.interest;
   Slice slice;
+  const storage::EventLimits limits{
+      .no_put = interest.no_put, .no_delete = interest.no_delete, .revision_bytes_max = options_.revision_bytes_max};
   absl::StatusOr<storage::EventSlice> read =
-      view.Events(interest.key, interest.range_end, request.from, interest.prev_kv, request.rows);
+      view.EventsWithin(interest.key, interest.range_end, request.from, interest.prev_kv, request.rows, limits);
   if (!read.ok()) {
     slice.status = read.status();
     return slice;
@@ -216,6 +218,7 @@ std::shared_ptr<const WatchHub::Slice> WatchHub::Kept(const SliceRequest& reques
 void WatchHub::TakeSlice(Watcher& watcher, const Slice& slice) {
   watcher.reading = false;
   if (slice.status == api::ErrCompacted()) return CancelCompacted(watcher);
+  if (slice.status == api::ErrResponseTooLarge()) return CancelTooLarge(watcher);
   CHECK(slice.status.ok()) << slice.status;
   CHECK_GT(slice.next.value, watcher.next.value) << "a catch-up read made no progress";
   if (slice.bytes > options_.slice_bytes_max) {

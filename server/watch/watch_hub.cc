@@ -1,6 +1,7 @@
 #include "server/watch/watch_hub.h"
 
 #include <limits>
+#include <string>
 #include <utility>
 
 #include "api/contract/errors.h"
@@ -188,6 +189,20 @@ void WatchHub::CancelCompacted(Watcher& watcher) {
   const int64_t id = watcher.id;
   RemoveWatcher(watcher);
   SendControl(*stream.sink, {.watch_id = id, .canceled = true, .compact_revision = view_->compacted()});
+}
+
+void WatchHub::CancelTooLarge(Watcher& watcher) {
+  WatchStreamState& stream = *watcher.stream;
+  api::WatchMessage message{.watch_id = watcher.id,
+                            .canceled = true,
+                            .compact_revision = {watcher.next.value + 1},
+                            .cancel_reason = "the events of revision " + std::to_string(watcher.next.value) +
+                                             " exceed " + std::to_string(options_.revision_bytes_max) +
+                                             " bytes, which is too much for the server's memory: read the keys again "
+                                             "and watch from a later revision, or raise --memory-bytes"};
+  LOG_EVERY_N(WARNING, 100) << "cancelled a watch, because " << message.cancel_reason;
+  RemoveWatcher(watcher);
+  SendControl(*stream.sink, std::move(message));
 }
 
 // A catch-up job in progress will not find this watcher's serial when it returns, and drops its result.

@@ -13,7 +13,8 @@
 // reads the engine. Watchers that need the same slice share one read and its bytes, so ten thousand of them take the
 // memory of one. If several watchers with different ranges are behind, one job finds the next event of all of them
 // (event_search.h), and only those that missed something read their own slices. A stream whose sink is full gets nothing
-// until Drained. A cursor below the compacted revision cancels the watcher with compact_revision.
+// until Drained. A cursor below the compacted revision cancels the watcher with compact_revision. So does a revision whose
+// events do not fit into memory: a client then reads the keys again, instead of asking for the same revision for ever.
 //
 // Each watcher receives events in revision order, without gaps or repetitions, and none from before its start. The
 // events of one revision are never split over two messages (the sink may do that, if the client wants fragments).
@@ -60,6 +61,7 @@ struct WatchOptions {
   size_t slice_bytes_max = 256 << 10;  // after a larger slice, the next job reads fewer rows
   size_t kept_slices_max = 16;         // slices kept for other watchers that need the same
   size_t kept_bytes_max = 16 << 20;
+  size_t revision_bytes_max = SIZE_MAX;                  // of the events that one watcher wants of one revision
   int catch_up_jobs_max = 1;                             // at the same time; each pauses for as long as it took
   Duration wanted_delay = std::chrono::milliseconds(5);  // before a large set of wanted keys is published
 };
@@ -121,6 +123,7 @@ class WatchHub {
   void RejectCreate(WatchStreamState& stream, const std::string& reason);
   void RemoveWatcher(Watcher& watcher);
   void CancelCompacted(Watcher& watcher);
+  void CancelTooLarge(Watcher& watcher);
   bool MayAnnounceProgress(const Watcher& watcher) const;
   void SendControl(api::WatchSink& sink, api::WatchMessage message);  // created, canceled
   void SendProgress(api::WatchSink& sink, api::WatchMessage message);
@@ -155,7 +158,7 @@ class WatchHub {
   void StartRead(SliceRequest request);
   void StartSearch();
   std::vector<uint64_t> TakeWaiting(const SliceRequest& request);
-  static Slice ReadSlice(const storage::View& view, const SliceRequest& request);
+  Slice ReadSlice(const storage::View& view, const SliceRequest& request) const;  // on the pool
   void OnSlice(const SliceRequest& request, const std::vector<uint64_t>& serials, std::shared_ptr<const Slice> slice);
   void OnSearched(const std::vector<SoughtEvent>& sought, const std::vector<std::vector<uint64_t>>& serials);
   void EndJob(Duration took);

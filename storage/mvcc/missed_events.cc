@@ -48,12 +48,18 @@ class Reader {
 
   absl::StatusOr<EventSlice> Read() {
     const auto add = [this](Position position, const EventRecord& record) -> absl::StatusOr<bool> {
-      if (api::RangeContains(request_.key, request_.range_end, record.key)) {
-        REGENT_RETURN_IF_ERROR(Add(position, record));
-      }
+      if (position.revision != last_.revision) last_ = {position.revision, batch_->events.size(), batch_->bytes};
+      if (IsWanted(record)) REGENT_RETURN_IF_ERROR(Add(position, record));
+      if (batch_->bytes - last_.bytes_before > request_.limits.revision_bytes_max) return api::ErrResponseTooLarge();
       return batch_->bytes < kSliceBytesMax;
     };
-    REGENT_ASSIGN_OR_RETURN(const int64_t next, VisitRows(engine_, compacted_, request_, add));
+    absl::StatusOr<int64_t> end = VisitRows(engine_, compacted_, request_, add);
+    if (end.status() == api::ErrResponseTooLarge() && last_.revision > request_.from) {
+      batch_->events.resize(last_.events_before);
+      batch_->bytes = last_.bytes_before;
+      end = last_.revision;
+    }
+    REGENT_ASSIGN_OR_RETURN(const int64_t next, end);
     batch_->first.value = request_.from;
     batch_->last.value = next - 1;
     if (batch_->events.empty()) batch_ = nullptr;
@@ -61,6 +67,18 @@ class Reader {
   }
 
  private:
+  // Where a revision begins in the batch.
+  struct RevisionStart {
+    int64_t revision = 0;
+    size_t events_before = 0;
+    size_t bytes_before = 0;
+  };
+
+  bool IsWanted(const EventRecord& record) const {
+    const bool is_filtered = record.kind == EventKind::kDelete ? request_.limits.no_delete : request_.limits.no_put;
+    return !is_filtered && api::RangeContains(request_.key, request_.range_end, record.key);
+  }
+
   absl::Status Add(Position position, const EventRecord& record) {
     Event event;
     event.revision.value = position.revision;
@@ -113,6 +131,7 @@ class Reader {
   const std::atomic<int64_t>& compacted_;
   const MissedEventsRequest& request_;
   std::shared_ptr<EventBatch> batch_;
+  RevisionStart last_;
 };
 
 }  // namespace

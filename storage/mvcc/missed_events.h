@@ -19,6 +19,7 @@ struct MissedEventsRequest {
   int64_t through = 0;    // the revision of the view
   bool previous = false;  // whether to include previous values
   size_t events_max = 0;
+  EventLimits limits = {};
 };
 
 // ErrCompacted if `from` is below the compacted revision, even if the compaction happens during the read.

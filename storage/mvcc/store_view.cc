@@ -85,13 +85,19 @@ absl::StatusOr<api::TxnResult> StoreView::ReadTxnWithin(const api::TxnRequest& r
 
 absl::StatusOr<EventSlice> StoreView::Events(std::string_view key, std::string_view range_end, api::Revision from,
                                              bool previous, size_t events_max) const {
+  return EventsWithin(key, range_end, from, previous, events_max, {});
+}
+
+absl::StatusOr<EventSlice> StoreView::EventsWithin(std::string_view key, std::string_view range_end, api::Revision from,
+                                                   bool previous, size_t events_max, const EventLimits& limits) const {
   return ReadMissedEvents(*engine_, shared_->compacted,
                           MissedEventsRequest{.key = key,
                                               .range_end = range_end,
                                               .from = from.value,
                                               .through = revision_,
                                               .previous = previous,
-                                              .events_max = events_max});
+                                              .events_max = events_max,
+                                              .limits = limits});
 }
 
 absl::StatusOr<api::Revision> StoreView::VisitEventKeys(api::Revision from, size_t events_max,

@@ -46,6 +46,8 @@ class StoreView final : public View {
   absl::StatusOr<api::TxnResult> ReadTxnWithin(const api::TxnRequest& request, size_t held_bytes_max) const override;
   absl::StatusOr<EventSlice> Events(std::string_view key, std::string_view range_end, api::Revision from, bool previous,
                                     size_t events_max) const override;
+  absl::StatusOr<EventSlice> EventsWithin(std::string_view key, std::string_view range_end, api::Revision from,
+                                          bool previous, size_t events_max, const EventLimits& limits) const override;
   absl::StatusOr<api::Revision> VisitEventKeys(api::Revision from, size_t events_max,
                                                VisitEventKey visit) const override;
 

@@ -25,6 +25,14 @@ struct EventSlice {
   api::Revision next;                        // where the next slice starts; above the view's revision: caught up
 };
 
+// Bounds the memory of a read of events.
+struct EventLimits {
+  bool no_put = false;     // these events are not read, and do not count
+  bool no_delete = false;  // likewise
+  // A slice ends before a revision whose events take more memory. If it is the first one: ErrResponseTooLarge.
+  size_t revision_bytes_max = SIZE_MAX;
+};
+
 // Bounds the memory of a read.
 struct ReadLimits {
   size_t at_once_bytes = SIZE_MAX;   // a range in key order leaves further key-values to the result's `rest`
@@ -73,6 +81,12 @@ class View {
   // large, and always complete revisions, at least one. ErrCompacted if `from` is below the compacted revision.
   virtual absl::StatusOr<EventSlice> Events(std::string_view key, std::string_view range_end, api::Revision from,
                                             bool previous, size_t events_max) const = 0;
+  // The same, within `limits`.
+  virtual absl::StatusOr<EventSlice> EventsWithin(std::string_view key, std::string_view range_end, api::Revision from,
+                                                  bool previous, size_t events_max,
+                                                  const EventLimits& /*limits*/) const {
+    return Events(key, range_end, from, previous, events_max);
+  }
 
   // Calls `visit` with the revision and the key of every event from revision `from` on, in order. Ends with the revision in
   // which `visit` returned false, or in which about `events_max` rows of the event index were read. Returns the next

@@ -28,5 +28,12 @@ TEST(MemoryPlanTest, TheSettingWinsAndRaisesOnlyTheCache) {
   EXPECT_EQ(MemoryPlan(UINT64_MAX, 0).Share(256 * kMebibyte), 256 * kMebibyte);
 }
 
+TEST(MemoryPlanTest, TheEventsOfARevisionGetWhatTheRestLeaves) {
+  EXPECT_EQ(RevisionBytesMax(50 * kMebibyte), 16 * kMebibyte);
+  EXPECT_EQ(RevisionBytesMax(128 * kMebibyte), 16 * kMebibyte);
+  EXPECT_EQ(RevisionBytesMax(1024 * kMebibyte), 256 * kMebibyte);
+  EXPECT_GT(RevisionBytesMax(UINT64_MAX), RevisionBytesMax(8192 * kMebibyte));
+}
+
 }  // namespace
 }  // namespace regent::server

@@ -221,6 +221,26 @@ TEST(StoreEvents, ASliceOfLargeValuesEndsEarly) {
   EXPECT_EQ(slice->next.value, slice->events->events.back().revision.value + 1);
 }
 
+TEST(StoreEvents, ASliceEndsBeforeARevisionThatExceedsTheLimit) {
+  Store store;
+  for (int i = 0; i < 10; ++i) store.Put("k" + std::to_string(i), std::string(5000, 'x'));
+  store.Delete("k", "l");  // revision 12
+  store.Put("k0", "");
+  const auto read = [&](int64_t from, bool previous, EventLimits limits = {}) {
+    limits.revision_bytes_max = 20'000;
+    return store.view()->EventsWithin("k", "l", {from}, previous, 100, limits);
+  };
+  const auto before = read(2, true);
+  ASSERT_TRUE(before.ok());
+  EXPECT_EQ(before->events->events.size(), 10u) << "the limit is for each revision";
+  EXPECT_EQ(before->next.value, 12);
+  EXPECT_EQ(read(12, true).status(), api::ErrResponseTooLarge());
+  EXPECT_EQ(read(12, true, {.no_put = true}).status(), api::ErrResponseTooLarge());
+  EXPECT_EQ(read(12, true, {.no_delete = true})->events->events.size(), 1u);
+  EXPECT_EQ(read(12, false)->events->events.size(), 11u);
+  EXPECT_EQ(read(13, true)->next.value, 14);
+}
+
 TEST(StoreEvents, SlicesAreWholeRevisionsAndGoOnWhereTheyEnded) {
   Store store;
   for (int i = 0; i < 20; ++i) store.Put(i % 2 == 0 ? "a" : "b", std::to_string(i));
