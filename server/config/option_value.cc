@@ -110,6 +110,8 @@ struct Setter {
   absl::Status operator()(uint64_t Settings::*member) const {
     const UnsignedNumber number = ReadUnsigned(text);
     if (!number.error) settings.*member = number.value;
+    if (number.error && option.name.ends_with("memory-bytes"))  // etcd's flags have etcd's texts
+      return BadValue("give a number of bytes without a unit, such as 134217728 for 128 MiB");
     return NumberStatus(number.error);
   }
   absl::Status operator()(uint32_t Settings::*member) const {

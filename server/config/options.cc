@@ -94,7 +94,8 @@ constexpr auto kTable = std::to_array<Option>({
      "Memory to stay within; at least 134217728 (128 MiB). 0 follows the limit of the cgroup, up to "
      "1 GiB."},
     {"response-memory-bytes", kMember, kActive, &Settings::response_memory_bytes,
-     "Memory for unread responses; watch events count, too. At least 16777216 (16 MiB)."},
+     "Memory for unread responses; watch events count, too. At least 16777216 (16 MiB). 0 means an eighth of "
+     "--memory-bytes, up to 128 MiB."},
     {"max-concurrent-streams", kMember, kActive, &Settings::max_concurrent_streams,
      "Maximum streams per connection; each request or watch stream in progress is one. 0 means no limit."},
     {"grpc-keepalive-min-time", kMember, kActive, &Settings::grpc_keepalive_min_time,

@@ -92,8 +92,8 @@ struct Settings {
   // Limits and timing
   uint64_t max_txn_ops = 128;
   uint64_t max_request_bytes = 1536 * 1024;
-  uint64_t memory_bytes = 0;  // memory_plan.h
-  uint64_t response_memory_bytes = api::kResponseMemoryBytesDefault;
+  uint64_t memory_bytes = 0;           // memory_plan.h
+  uint64_t response_memory_bytes = 0;  // 0: a share of memory_bytes
   uint32_t max_concurrent_streams = UINT32_MAX;
   std::chrono::nanoseconds grpc_keepalive_min_time = std::chrono::seconds(5);
   std::chrono::nanoseconds grpc_keepalive_interval = std::chrono::hours(2);

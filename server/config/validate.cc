@@ -102,9 +102,10 @@ absl::Status CheckLimits(const Settings& settings) {
     return Invalid("--memory-bytes=" + std::to_string(settings.memory_bytes) + " is too small: give at least " +
                    std::to_string(kMemorySettingMin) + " (128 MiB), or 0 to follow the limit of the cgroup");
   }
-  if (settings.response_memory_bytes < api::kResponseMemoryBytesMin) {
+  if (settings.response_memory_bytes != 0 && settings.response_memory_bytes < api::kResponseMemoryBytesMin) {
     return Invalid("--response-memory-bytes=" + std::to_string(settings.response_memory_bytes) +
-                   " is too small: give at least " + std::to_string(api::kResponseMemoryBytesMin) + " (16 MiB)");
+                   " is too small: give at least " + std::to_string(api::kResponseMemoryBytesMin) +
+                   " (16 MiB), or 0 for a share of --memory-bytes");
   }
   if (settings.max_request_bytes <= api::kMaxRequestBytesMax) return absl::OkStatus();
   return Invalid("--max-request-bytes=" + std::to_string(settings.max_request_bytes) + " is too large: at most " +

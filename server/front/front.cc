@@ -75,7 +75,7 @@ RpcEngine::Options MakeEngineOptions(const Settings& settings, std::vector<api::
 
 size_t ResponseMemoryBytes(const Settings& settings, const MemoryPlan& memory) {
   const uint64_t bytes = settings.response_memory_bytes;
-  return std::max<size_t>(bytes == api::kResponseMemoryBytesDefault ? memory.Share(bytes) : bytes,
+  return std::max<size_t>(bytes == 0 ? memory.Share(api::kResponseMemoryBytesDefault) : bytes,
                           4 * MessageBytesMax(settings));
 }
 

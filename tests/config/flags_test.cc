@@ -79,6 +79,10 @@ INSTANTIATE_TEST_SUITE_P(
                  "invalid value \"99999999999999999999999\" for flag -max-txn-ops: value out of range"},
         BadWords{{"--pre-vote=maybe"}, 2, "invalid boolean value \"maybe\" for -pre-vote: parse error"},
         BadWords{{"--client-cert-auth=maybe"}, 2, "invalid boolean value \"maybe\" for -client-cert-auth: parse error"},
+        BadWords{{"--memory-bytes=128Mi"},
+                 2,
+                 "invalid value \"128Mi\" for flag -memory-bytes: give a number of bytes without a unit, such as "
+                 "134217728 for 128 MiB"},
         BadWords{{"--max-wals=x"}, 2, "invalid value \"x\" for flag -max-wals: parse error"},
         BadWords{
             {"--grpc-keepalive-min-time=5"}, 2, "invalid value \"5\" for flag -grpc-keepalive-min-time: parse error"},
