@@ -26,6 +26,7 @@
 #include "server/control/status_metrics.h"
 #include "server/control/waiting_page.h"
 #include "server/failed_assertions.h"
+#include "server/fixed_metrics.h"
 #include "server/forwarding_at_first.h"
 #include "server/front/front.h"
 #include "server/net/socket.h"
@@ -98,8 +99,6 @@ class ComposedServer final : public Server {
   void OnDamage(const Settings& settings, Damage damage, const std::string& what);
   void Recover(absl::AnyInvocable<void(absl::Status)> done);
   void AwaitPermission();
-  void PublishVersions(const Settings& settings);
-  void PublishFacts();
 
   // In the order of their creation; destroyed in reverse.
   Metrics metrics_;
@@ -145,7 +144,7 @@ absl::Status ComposedServer::Open(const Settings& settings, Events events) {
   REGENT_ASSIGN_OR_RETURN(BoundAddresses addresses, BindAddresses(settings));
   const int64_t quota_bytes = QuotaBytes(settings);
   REGENT_RETURN_IF_ERROR(OpenStorage(settings, quota_bytes, addresses));
-  PublishVersions(settings);
+  PublishVersions(settings, metrics_);
   if (storage_->is_spare) return OpenSpare(settings, std::move(addresses));
   REGENT_RETURN_IF_ERROR(OpenNode(settings, quota_bytes, std::move(addresses.peers)));
   OpenLogins(std::move(login_options));
@@ -410,7 +409,7 @@ absl::Status ComposedServer::OpenFront(const Settings& settings, BoundAddresses 
     status_metrics_->Refresh([this, done = std::move(done)]() mutable { calls_->Post(std::move(done)); });
   };
   REGENT_ASSIGN_OR_RETURN(front_, Front::Open(settings, std::move(parts), metrics_));
-  PublishFacts();
+  PublishMember(*storage_, metrics_);
   return absl::OkStatus();
 }
 
@@ -427,26 +426,6 @@ void ComposedServer::OpenControlSocket(const Settings& settings) {
   if (opened.ok()) control_socket_ = *std::move(opened);
   LOG_IF(WARNING, !opened.ok()) << "regent status and other commands cannot reach this server"
                                 << Field("error", std::string(opened.status().message()));
-}
-
-void ComposedServer::PublishVersions(const Settings& settings) {
-  metrics_.regent_build_info.With({kRegentVersion, api::kServerVersion}).Set(1);
-  metrics_.server_version.With({api::kServerVersion}).Set(1);
-  metrics_.cluster_version.With({api::ShortClusterVersion()}).Set(1);
-  for (const FeatureGate& gate : KnownFeatureGates()) {
-    const bool enabled = settings.feature_gates.enabled(gate.name);
-    metrics_.server_feature_enabled.With({gate.name, gate.stage}).Set(enabled ? 1 : 0);
-  }
-}
-
-void ComposedServer::PublishFacts() {
-  const std::string member = Hexadecimal(storage_->facts.identity.node_id);
-  metrics_.server_id.With({member}).Set(1);
-  metrics_.network_known_peers.With({member, member}).Set(1);  // etcd counts itself
-  if (const std::optional<MemberFile>& file = storage_->member_file) {
-    metrics_.regent_repairs.Set(static_cast<double>(file->repairs));
-    metrics_.regent_last_repair_timestamp_seconds.Set(static_cast<double>(file->repaired_at));
-  }
 }
 
 // Clients are served in the meantime.

@@ -4,7 +4,7 @@
 regent_library(regent_log FOLDERS disk log DEPS regent_contract regent_raft absl::status absl::statusor glog::glog
                regent_external_isal)
 # The tests recover logs hundreds of thousands of times: optimise this library in debug builds, too.
-target_compile_options(regent_log PRIVATE $<$<CONFIG:Debug>:-O1>)
+regent_always_optimize(regent_log)
 
 set(rocks_sources rocks_check.cc rocks_engine.cc rocks_file_sums.cc rocks_full_disk.cc rocks_log.cc rocks_reader.cc
     rocks_space.cc rocks_versions.cc)

@@ -10,6 +10,7 @@
 #include "server/members/join_secret.h"
 #include "server/runtime/json_log.h"
 #include "storage/cluster/cluster_rows.h"
+#include "storage/disk/formats.h"
 
 namespace regent::server {
 namespace {

@@ -6,6 +6,7 @@
 #include "raft/configuration.h"
 #include "raft/planted_bug.h"
 #include "server/members/stop_permission.h"
+#include "storage/disk/formats.h"
 
 namespace regent::server {
 namespace {

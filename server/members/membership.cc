@@ -13,6 +13,7 @@
 #include "server/voters/availability.h"
 #include "server/voters/choose.h"
 #include "storage/cluster/cluster_rows.h"
+#include "storage/disk/formats.h"
 
 namespace regent::server {
 namespace {

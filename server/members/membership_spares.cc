@@ -10,6 +10,7 @@
 #include "server/members/membership.h"
 #include "server/replica/join_limits.h"
 #include "storage/cluster/cluster_rows.h"
+#include "storage/disk/formats.h"
 
 namespace regent::server {
 namespace {

@@ -6,6 +6,7 @@
 #include "glog/logging.h"
 #include "server/members/find_member.h"
 #include "storage/cluster/cluster_rows.h"
+#include "storage/disk/formats.h"
 
 namespace regent::server {
 namespace {

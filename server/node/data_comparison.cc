@@ -14,6 +14,7 @@
 #include "server/members/member_reports.h"
 #include "server/runtime/json_log.h"
 #include "storage/cluster/cluster_rows.h"
+#include "storage/disk/formats.h"
 
 namespace regent::server {
 namespace {

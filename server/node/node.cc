@@ -8,6 +8,7 @@
 #include "glog/logging.h"
 #include "raft/planted_bug.h"
 #include "storage/cluster/cluster_rows.h"
+#include "storage/disk/formats.h"
 
 namespace regent::server {
 
@@ -224,6 +225,15 @@ void Node::StopApply(Loop::Task stopped) {
     hub_.Finish(api::ErrStopped());
     replica_.log.Close(replica_.driver.final_index(), std::move(stopped));
   });
+}
+
+PeerStanding Node::StandingOf(raft::NodeId peer, uint8_t readable) const {
+  return {directory().WasRemoved(peer.value),
+          directory().ContinuedWithout(peer.value),
+          CheckPeerFormat(peer, readable),
+          directory().IsRetired(peer.value),
+          membership_.history.active() && !HasLeader() && readable >= storage::kRepairsFormat,
+          storage::IsSpare(*directory().settings(), peer.value)};
 }
 
 }  // namespace regent::server

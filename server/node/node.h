@@ -103,14 +103,7 @@ class Node final : public api::Backend {
   // This member becomes ready without any other. Call it before Start.
   bool StartsAlone() const { return VotesAlone() && !membership_.history.awaits_reports(); }
   absl::Status CheckPeerFormat(raft::NodeId peer, uint8_t readable) const { return format_.CheckPeer(peer, readable); }
-  PeerStanding StandingOf(raft::NodeId peer, uint8_t readable) const {
-    return {directory().WasRemoved(peer.value),
-            directory().ContinuedWithout(peer.value),
-            CheckPeerFormat(peer, readable),
-            directory().IsRetired(peer.value),
-            membership_.history.active() && !HasLeader() && readable >= storage::kRepairsFormat,
-            storage::IsSpare(*directory().settings(), peer.value)};
-  }
+  PeerStanding StandingOf(raft::NodeId peer, uint8_t readable) const;
 
   const Directory& directory() const { return membership_.directory; }
   ClusterControl& control() { return membership_; }

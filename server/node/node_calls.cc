@@ -7,6 +7,7 @@
 #include "raft/configuration.h"
 #include "raft/planted_bug.h"
 #include "server/node/node.h"
+#include "storage/disk/formats.h"
 #include "storage/state/command_kind.h"
 #include "storage/state/quota.h"
 

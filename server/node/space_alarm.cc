@@ -10,6 +10,7 @@
 #include "api/contract/request_text.h"
 #include "glog/logging.h"
 #include "storage/cluster/cluster_rows.h"
+#include "storage/disk/formats.h"
 
 namespace regent::server {
 namespace {

@@ -5,6 +5,7 @@
 
 #include "server/runtime/json_log.h"
 #include "storage/cluster/cluster_rows.h"
+#include "storage/disk/formats.h"
 #include "storage/state/quota.h"
 
 namespace regent::server {

@@ -7,6 +7,7 @@
 #include "api/contract/status_macros.h"
 #include "api/contract/wire.h"
 #include "server/peer/frame.h"
+#include "storage/disk/formats.h"
 #include "storage/disk/log_bytes.h"
 #include "storage/disk/row_reader.h"
 #include "storage/state/command.h"

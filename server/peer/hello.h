@@ -36,6 +36,8 @@
 #include "api/contract/requests.h"
 #include "raft/types.h"
 #include "server/peer/peer_url.h"
+#include "storage/disk/formats.h"
+#include "storage/disk/newest_format.h"
 #include "storage/state/command.h"
 
 namespace regent::server {
@@ -67,7 +69,7 @@ struct Hello {
   std::vector<PeerUrl> urls;
   // The incarnation of the sender's data directory (incarnations.h); 0 if unknown.
   uint64_t incarnation = 0;
-  uint8_t command_format = storage::kCommandFormatNewest;
+  uint8_t command_format = storage::NewestCommandFormat();
   // Both reveal a copied data directory (copies.h).
   raft::Index last_index;  // of the sender's log when its process started
   uint64_t process = 0;    // random number of the sender's process; 0: a version that sends none
@@ -77,7 +79,7 @@ struct Hello {
 
 struct Welcome {
   uint16_t version = kPeerVersionMax;
-  uint8_t command_format = storage::kCommandFormatNewest;
+  uint8_t command_format = storage::NewestCommandFormat();
 };
 
 // The cluster as one of its members knows it.

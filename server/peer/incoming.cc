@@ -9,6 +9,7 @@
 #include "server/peer/note_codec.h"
 #include "server/runtime/clock.h"
 #include "server/runtime/json_log.h"
+#include "storage/disk/formats.h"
 
 namespace regent::server {
 namespace {

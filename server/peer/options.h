@@ -21,6 +21,7 @@
 #include "server/replica/join_request.h"
 #include "server/replica/peer_note.h"
 #include "server/runtime/loop.h"
+#include "storage/disk/newest_format.h"
 
 namespace regent::server {
 
@@ -43,8 +44,8 @@ struct TransportOptions {
   raft::Index last_index;  // of the log at the start of the process
   uint64_t process = 0;    // random
   uint8_t command_format =
-      storage::kCommandFormatNewest;  // that this member can read (server/replica/command_format.h)
-  uint64_t seed = 0;                  // for the random delays between attempts to connect
+      storage::NewestCommandFormat();  // that this member can read (server/replica/command_format.h)
+  uint64_t seed = 0;                   // for the random delays between attempts to connect
 
   // Maximum size of a frame: the largest possible entry, and smaller ones in the same message. It does not depend on
   // --max-request-bytes, because a member does not know the settings of the others.

@@ -3,6 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "api/contract/hexadecimal.h"
 #include "raft/planted_bug.h"
+#include "storage/disk/formats.h"
 
 namespace regent::server {
 

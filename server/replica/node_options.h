@@ -22,6 +22,7 @@
 #include "server/runtime/response_memory.h"
 #include "server/watch/watch_hub.h"
 #include "storage/disk/applied_file.h"
+#include "storage/disk/newest_format.h"
 #include "storage/disk/reserve_file.h"
 #include "storage/log/log_store.h"
 #include "storage/state/state_machine.h"
@@ -49,8 +50,8 @@ struct NodeOptions {
   std::string name;
   std::vector<std::string> peer_urls;
   std::vector<std::string> client_urls;
-  std::string version;                                         // of this program, for texts that tell others to upgrade
-  uint8_t command_format_max = storage::kCommandFormatNewest;  // that this member can read; tests play other versions
+  std::string version;  // of this program, for texts that tell others to upgrade
+  uint8_t command_format_max = storage::NewestCommandFormat();  // that this member can read; tests play other versions
   uint64_t incarnation = 0;  // of the data directory, published to the other members; 0: none
   // SHA-256 of this member's public key (32 bytes), published to the other members. Empty: the members do not know each
   // other by their keys, so no node can join with a token.

@@ -10,6 +10,7 @@
 #include "api/contract/status_macros.h"
 #include "raft/configuration.h"
 #include "server/members/bootstrap.h"
+#include "storage/disk/formats.h"
 #include "storage/state/command.h"
 
 namespace regent::server {

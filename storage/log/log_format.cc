@@ -7,6 +7,7 @@
 #include "glog/logging.h"
 #include "raft/planted_bug.h"
 #include "storage/disk/crc32c.h"
+#include "storage/disk/formats.h"
 #include "storage/disk/log_bytes.h"
 
 namespace regent::storage {

@@ -71,7 +71,6 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "storage/disk/formats.h"
 #include "storage/log/log_store.h"
 
 namespace regent::storage {

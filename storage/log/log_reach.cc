@@ -4,6 +4,7 @@
 
 #include "api/contract/status_macros.h"
 #include "storage/disk/crc32c.h"
+#include "storage/disk/formats.h"
 #include "storage/disk/log_bytes.h"
 #include "storage/log/log_format.h"
 

@@ -6,7 +6,7 @@
 #include <functional>
 #include <string_view>
 
-#include "storage/disk/formats.h"
+#include "storage/disk/newest_format.h"
 
 namespace regent::storage {
 
@@ -17,7 +17,7 @@ struct StateMachineOptions {
   size_t posted_bytes_max = 32 << 20;      // likewise larger turns. Previous values count, and can be many
   int64_t quota_bytes = 0;                 // of this member; 0 or less: unlimited. See ApplyOutcome::over_quota
   bool quota_is_default = false;           // the cluster's quota replaces it (storage/state/quota.h)
-  uint8_t command_format_max = kCommandFormatNewest;  // a newer command ends the process; tests play other versions
+  uint8_t command_format_max = NewestCommandFormat();  // a newer command ends the process; tests play other versions
   // Of the key-values in the answers of one turn. Beyond it, a command with a large result is applied as on every member,
   // but its answer here is ErrResponseDropped.
   size_t result_bytes_max = SIZE_MAX;

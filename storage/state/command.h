@@ -14,7 +14,6 @@
 
 #include "absl/status/statusor.h"
 #include "api/contract/requests.h"
-#include "storage/disk/formats.h"
 
 namespace regent::storage {
 

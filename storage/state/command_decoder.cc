@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "api/contract/limits.h"
+#include "storage/disk/formats.h"
 #include "storage/state/command.h"
 #include "storage/state/command_kind.h"
 

@@ -14,6 +14,7 @@
 #include "glog/logging.h"
 #include "raft/configuration.h"
 #include "storage/cluster/cluster_state.h"
+#include "storage/disk/formats.h"
 #include "storage/mvcc/compaction.h"
 #include "storage/mvcc/kv_writer.h"
 #include "storage/mvcc/mvcc.h"

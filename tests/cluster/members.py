@@ -16,7 +16,7 @@ PATIENCE = 60
 def binary_of(server):
     if server == "etcd":
         return os.path.join(ROOT, "out/tools/etcd")
-    return os.environ.get("SERVER") or os.path.join(ROOT, "build/release/server/regent")
+    return os.environ.get("SERVER") or os.path.join(ROOT, "build/release/tests/regent")
 
 
 class Member:

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "server/peer/hello.h"
+#include "storage/disk/formats.h"
 
 namespace regent::server {
 namespace {

@@ -7,6 +7,7 @@
 
 #include "api/contract/errors.h"
 #include "glog/logging.h"
+#include "storage/disk/formats.h"
 #include "tests/server/virtual_cluster.h"
 
 namespace regent::server {

@@ -7,6 +7,7 @@
 #include <array>
 
 #include "raft/configuration.h"
+#include "storage/disk/formats.h"
 #include "storage/state/command.h"
 #include "tests/server/virtual_cluster.h"
 

@@ -12,6 +12,7 @@
 #include "gtest/gtest.h"
 #include "raft/configuration.h"
 #include "server/replica/snapshot_receiver.h"
+#include "storage/disk/newest_format.h"
 #include "storage/engine/memory_engine.h"
 #include "storage/state/command.h"
 #include "storage/state/state_machine.h"
@@ -64,7 +65,7 @@ class SnapshotOffers final : public Transport {
     return true;
   }
   std::optional<MonotonicTime> ConnectedSince(raft::NodeId) const override { return MonotonicTime(); }
-  std::optional<uint8_t> CommandFormatOf(raft::NodeId) const override { return storage::kCommandFormatNewest; }
+  std::optional<uint8_t> CommandFormatOf(raft::NodeId) const override { return storage::NewestCommandFormat(); }
   void Deliver() {
     for (const auto& one : std::exchange(asked_, {})) one();
   }

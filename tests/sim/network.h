@@ -16,6 +16,7 @@
 #include "server/node/node.h"
 #include "server/peer/gatekeeper.h"
 #include "server/replica/store_copy.h"
+#include "storage/disk/newest_format.h"
 #include "tests/sim/scheduler.h"
 
 namespace regent::sim {
@@ -49,7 +50,7 @@ class Network {
   struct Process {
     server::OwnFacts facts;
     uint64_t incarnation = 0;
-    uint8_t command_format = storage::kCommandFormatNewest;  // the newest that it can read
+    uint8_t command_format = storage::NewestCommandFormat();  // the newest that it can read
   };
   // The member's process has started. `members`: the members it knows.
   void Connect(const Process& process, server::Node& node, const std::vector<api::Member>& members);

@@ -9,6 +9,7 @@
 #include "gtest/gtest.h"
 #include "raft/configuration.h"
 #include "storage/cluster/members.h"
+#include "storage/disk/formats.h"
 #include "storage/log/log_outline.h"
 #include "tests/storage/store_fixture.h"
 

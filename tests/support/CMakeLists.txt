@@ -1,7 +1,7 @@
 # Code that several test suites share.
 add_library(regent_test_support STATIC memory_disk.cc)
 target_link_libraries(regent_test_support PUBLIC regent_flags regent_log)
-target_compile_options(regent_test_support PRIVATE $<$<CONFIG:Debug>:-O1>)
+regent_always_optimize(regent_test_support)
 if(TARGET regent_rocks_engine)
   add_library(regent_rocks_disk STATIC rocks_disk.cc)
   target_link_libraries(regent_rocks_disk PUBLIC regent_test_support regent_rocks_engine)

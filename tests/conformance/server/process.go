@@ -186,7 +186,7 @@ func Tool(t testing.TB, name string) string {
 func Binary() string {
 	path := os.Getenv("SERVER")
 	if path == "" {
-		path = filepath.Join("build", "release", "server", "regent")
+		path = filepath.Join("build", "release", "tests", "regent")
 	}
 	if !filepath.IsAbs(path) {
 		path = filepath.Join(Repository(), path)
