@@ -1,0 +1,3 @@
+"""Waiting, stalled and numerous clients harm no other client."""
+
+SCENARIOS = []

@@ -1,0 +1,3 @@
+"""Large commands neither exhaust the memory nor stop a member."""
+
+SCENARIOS = []

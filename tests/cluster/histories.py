@@ -1,0 +1,3 @@
+"""Two histories of one cluster never both acknowledge writes."""
+
+SCENARIOS = []

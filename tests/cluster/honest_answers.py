@@ -1,0 +1,3 @@
+"""A node answers only what it may, and reports what it no longer does."""
+
+SCENARIOS = []
