@@ -87,8 +87,20 @@ def etcdctl(host, command):
         f"etcdctl --endpoints=https://store.default:2379 --cacert=ca.crt --cert=tls.crt --key=tls.key {command}"), f"the answer to {command}")
 
 
+def stop_and_resume(host):
+    def claims():
+        return host.run("kubectl get pvc --output='jsonpath={range .items[*]}{.metadata.uid}{.metadata.deletionTimestamp} {end}'").split()
+
+    before = await_members(host, 3), claims()
+    host.run("kubectl scale statefulset store --replicas=0")
+    eventually(lambda: not host.run("kubectl get pods --output=name").strip(), "the end of all pods")
+    require(claims() == before[1], "stopping all pods has deleted volume claims")
+    host.run("kubectl scale statefulset store --replicas=3")
+    require((await_members(host, 3), claims()) == before, "the cluster has resumed with other members or volumes")
+
+
 def chart():
-    """It grows, loses the volume of its first pod, loses all addresses at once, shrinks, and grows again."""
+    """It grows, loses the volume of its first pod, loses all addresses at once, shrinks, grows again, stops and resumes."""
     with booted("chart", 1) as [host]:
         prepare(host)
         with cluster_dns(host):
@@ -105,4 +117,8 @@ def chart():
             for count in (3, 1, 3):
                 host.run(f"kubectl scale statefulset store --replicas={count}")
                 require(await_members(host, count)[0] == cluster, "another cluster has begun")
+            stop_and_resume(host)
+            _, before = await_members(host, 3)
+            host.run("kubectl exec store-0 -- regent remove store-2 --yes")
+            require(await_members(host, 3)[1]["store-2"] != before["store-2"], "the removed pod has its former ID")
             require(etcdctl(host, "get greeting --print-value-only") == "hello\n", "the data is lost")

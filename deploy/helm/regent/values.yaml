@@ -3,7 +3,7 @@ replicas: 3
 
 # The image of deploy/image/build.
 image: docker.io/library/regent:0.1.0
-# Any image with sh, sed, base64 and curl.
+# Any image with curl and the commands of BusyBox, including flock.
 keeperImage: docker.io/curlimages/curl:8.16.0
 
 storage:

@@ -6,7 +6,9 @@
 #                        above the number of replicas. When the StatefulSet shrinks, it removes its own member
 #
 # The token is in the Secret RELEASE-join. Once it is there, a pod without data joins, and never begins another cluster.
+# Volumes outlive their pods, so both steps put the data of a removed member aside, and the pod joins again.
 set -u
+volume=/var/lib/regent
 account=/var/run/secrets/kubernetes.io/serviceaccount
 secret=api/v1/namespaces/$NAMESPACE/secrets/$RELEASE-join
 case $KUBERNETES_SERVICE_HOST in *:*) server=[$KUBERNETES_SERVICE_HOST] ;; *) server=$KUBERNETES_SERVICE_HOST ;; esac
@@ -41,6 +43,14 @@ write_settings() {
   } | replace /run/regent/settings.yaml
 }
 
+# After write_settings. A server that still runs holds the lock; it ends by itself when it learns of the removal.
+put_removed_data_aside() {
+  [ -e $volume/data/member/removed ] && [ -n "$target" ] && ! is_surplus "$POD" || return 0
+  rm -rf $volume/removed
+  flock -n $volume/data/member/lock mv $volume/data $volume/removed &&
+    echo "this pod was removed from the cluster, and joins again. Its former data is in $volume/removed"
+}
+
 # A token leads to the member that has issued it, and lasts for an hour.
 renew_token() {
   now=$(date +%s)
@@ -56,19 +66,26 @@ members() { member GET status | sed -n "s/^  \($RELEASE-[0-9]*\) .*/\1/p" | sed 
 leads() { curl -fs --max-time 10 http://127.0.0.1:2381/metrics | grep -q '^etcd_server_is_leader 1'; }
 
 leave() {
-  while is_surplus "$POD" && members | grep -qx "$POD" && ! member POST "remove?node=$POD&timeout=20s&yes"; do sleep 1; done
+  while is_surplus "$POD" && members | grep -qx "$POD"; do
+    if member POST "remove?node=$POD&timeout=20s&yes"; then
+      touch $volume/data/member/removed # a spare does not record it, and a member may be stopped before it does
+      break
+    fi
+    sleep 1
+  done
   exit 0
 }
 
 if [ "$1" = prepare ]; then
   until write_settings; do sleep 1; done
+  put_removed_data_aside
   exit 0
 fi
 
 trap leave TERM
 renewed=0
 while true; do
-  if write_settings && leads; then
+  if write_settings && put_removed_data_aside && leads; then
     renew_token
     last=$(members | head -n 1)
     if [ -n "$last" ] && is_surplus "$last"; then member POST "remove?node=$last&timeout=20s&yes"; fi

@@ -16,5 +16,6 @@ env:
   - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
 volumeMounts:
   - {name: chart, mountPath: /etc/regent/chart}
+  - {name: data, mountPath: /var/lib/regent}
   - {name: run, mountPath: /run/regent}
 {{- end }}

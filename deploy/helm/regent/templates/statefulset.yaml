@@ -23,7 +23,7 @@ spec:
   replicas: {{ .Values.replicas }}
   serviceName: {{ .Release.Name }}-peers
   podManagementPolicy: Parallel  # no pod is ready without a quorum
-  persistentVolumeClaimRetentionPolicy: {whenScaled: Delete, whenDeleted: Retain}  # a removed member cannot use its data again
+  persistentVolumeClaimRetentionPolicy: {whenScaled: Retain, whenDeleted: Retain}
   selector:
     matchLabels: {{ include "regent.labels" . }}
   template:
