@@ -37,7 +37,7 @@ class ApiServer:
         subprocess.run(["openssl", "rsa", "-in", key, "-pubout", "-out", public], check=True, capture_output=True)
         with open(os.path.join(self.folder, "tokens.csv"), "w", encoding="ascii") as tokens:
             tokens.write(f'{TOKEN},admin,admin-uid,"system:masters"\n')
-        self.command = [os.path.join(ROOT, "out/tools/kube-apiserver"),
+        self.command = [os.path.join(os.environ.get("ETCD_TOOLS") or os.path.join(ROOT, "out/tools"), "kube-apiserver"),
                         "--etcd-servers=" + endpoints, f"--bind-address={host}", f"--secure-port={port}", "--advertise-address=10.10.10.10",
                         f"--cert-dir={self.folder}/certs", f"--token-auth-file={self.folder}/tokens.csv", "--authorization-mode=RBAC",
                         "--service-account-issuer=https://kubernetes.default.svc", f"--service-account-key-file={public}",

@@ -1,25 +1,43 @@
-"""A self-healing cluster that the first release has made gains all repairs by a rolling upgrade."""
+"""Rolling upgrades of self-healing clusters that releases have made."""
 import argparse
 import os
 import shutil
 
 from copies import STORE, lose_stores
 from damage import LOG, damage, zero
+from joining import etcdctl
 from load import Load
+from machines import SOCKET
+from members import ROOT
 from repairs import await_repair
 from space import KUBERNETES_KEY, QUOTA, write_until_refused
-from unvisited import log_of, require, unvisited
+from spares import copies_of, join_all, rows_of
+from unvisited import log_of, require, status_of, unvisited
 from upgrade import RAISING, build_older
 
 RELEASE = "c97e74cd0cade15ef2b6108f7fa83e1adba68bec"
+LAST_RELEASE = "42324dd551980fcae9df9416a7bfe9d526b8715a"
+LOGIN = "--user=root:secret"
+
+
+def try_etcdctl(machine, *words):
+    return machine.run(os.path.join(ROOT, "out/tools/etcdctl"), "--endpoints=" + SOCKET, *words)
 
 
 def count_raises(site):
     return sum(log_of(machine).count(RAISING) for machine in site.members)
 
 
+def replace_program(site, machine, binary):
+    """The unit and the settings stay those of the release."""
+    site.stop(machine)
+    os.remove(machine.folder + "/bin/regent")
+    os.link(os.path.realpath(binary), machine.folder + "/bin/regent")
+    site.switch_on(machine)
+
+
 def upgrade_from_release(options):
-    """Only the program is replaced. The unit and the settings stay those of the release."""
+    """A cluster of the first release gains all repairs."""
     release = argparse.Namespace(**vars(options) | {"binary": build_older(RELEASE)})
     with unvisited(release, "upgrade_from_release", 4, QUOTA) as site:
         first, *_ = site.build()
@@ -28,10 +46,7 @@ def upgrade_from_release(options):
             raises = count_raises(site)
             for machine in site.members:
                 require(count_raises(site) == raises, "the command format has risen before the last member was upgraded")
-                site.stop(machine)
-                os.remove(machine.folder + "/bin/regent")
-                os.link(os.path.realpath(options.binary), machine.folder + "/bin/regent")
-                site.switch_on(machine)
+                replace_program(site, machine, options.binary)
                 site.await_whole()
             site.wait(lambda: count_raises(site) > raises, "the new command format")
             site.await_whole()
@@ -45,3 +60,35 @@ def upgrade_from_release(options):
             write_until_refused(site, first)
             site.await_whole()
         return f"{site.result()}; {load}"
+
+
+def upgrade_with_spares_and_users(options):
+    """After each node's upgrade, every node takes a user's write and refuses a stranger. At the end, a spare replaces a voter."""
+    release = argparse.Namespace(**vars(options) | {"binary": build_older(LAST_RELEASE)})
+    with unvisited(release, "upgrade_with_spares_and_users", 5) as site:
+        first, second, third, *spares = site.build(3)
+        first.regent("set", "standbys=0")
+        join_all(site, spares, first.token())
+        written = []
+
+        def check(machines):
+            site.wait(lambda: len(rows_of(first)) == len(machines) and status_of(first).get("highly_available"), "all nodes")
+            for machine in machines:
+                written.append(f"upgraded{len(written):03}")
+                site.wait(lambda machine=machine: try_etcdctl(machine, LOGIN, "put", written[-1], "value")[0] == 0, f"a write on {machine.name}")
+                found = etcdctl(machine, LOGIN, "get", "--prefix", "--keys-only", "upgraded").split()
+                require(found == written, f"{machine.name} has {len(found)} of {len(written)} keys")
+                require("user name is empty" in try_etcdctl(machine, "get", written[0])[1], f"{machine.name} answers without a login")
+
+        etcdctl(first, "user", "add", "root:secret")
+        etcdctl(first, "user", "grant-role", "root", "root")
+        etcdctl(first, "auth", "enable")
+        check(site.machines)
+        for machine in second, spares[0], first, third, spares[1]:  # each version forwards to the other
+            replace_program(site, machine, options.binary)
+            check(site.machines)
+        lost = next(machine for machine in site.machines if machine.name in copies_of(first) and machine is not first)
+        site.switch_off(lost)
+        site.wait(lambda: len(copies_of(first) - {lost.name}) == 3, "the promotion of a spare")
+        check([machine for machine in site.machines if machine is not lost])
+        return f"{len(written)} writes through 5 nodes"

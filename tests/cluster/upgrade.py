@@ -40,6 +40,8 @@ def build_older(commit=OLDER):
         os.makedirs(partial)
         archive = subprocess.run(["git", "-C", ROOT, "archive", commit], stdout=subprocess.PIPE, check=True).stdout
         subprocess.run(["tar", "-x", "-C", partial], input=archive, check=True)
+        # Without optimisation, it compiles twice as fast.
+        subprocess.run(["sed", "-i", "s/-O2 -g1/-O0/", partial + "/CMakePresets.json"], check=True)
         os.rename(partial, folder)
     print(f"building the older program in {folder}; the first time, this takes about 4 minutes on two cores", flush=True)
     if subprocess.run(["nice", "deploy/build", "release", "--lenient", "regent"], cwd=folder, check=False).returncode != 0:

@@ -78,6 +78,11 @@ BANNED = {
 ARCHITECTURE = "docs/architecture.md"
 PUT_FILES_MAX = 15  # that a reader has to open to follow a put
 
+SPLIT_SUITES = ("cluster", "distro")
+# Every `tests/run` has the first six, model and sim with fewer seeds. kubernetes is a part of conformance, and a
+# benchmark needs an idle machine.
+SUITES_WITHOUT_SLOT = ("tidy", "unit", "config", "formats", "model", "sim", "kubernetes", "bench")
+
 CODE = (".h", ".cc")
 GROUPS = ("raft", "api", "storage", "server", "tests")
 SELF = "tests/tidy/tidy.py"
@@ -281,6 +286,18 @@ def check_folder_table(tree):
             yield ARCHITECTURE, line, "folders", f"the row of {folder} should allow {', '.join(targets) or 'nothing'}, as ARROWS does"
 
 
+def check_slots(tree):
+    """CI runs every suite at its tier ci, and every part of one that is split."""
+    if "tests/run" not in tree.files:
+        return
+    lines = re.findall(r'^(?:always=|  )"(.*)"$', tree.read(".ci/run"), re.M)
+    for suite in re.findall(r"^suite_(\w+)\(\)", tree.read("tests/run"), re.M):
+        parts = {(re.findall(r"--part (\d+/\d+)", line) or ["1/1"])[0] if suite in SPLIT_SUITES else "1/1"
+                 for line in lines if suite in line.split()}
+        if suite not in SUITES_WITHOUT_SLOT and (not parts or parts != {f"{k + 1}/{len(parts)}" for k in range(len(parts))}):
+            yield ".ci/run", 1, "slots", f"the suite {suite}, or a part of it, is in no slot"
+
+
 def check_format(tree):
     paths = [path for path in tree.code()]
     if not shutil.which("clang-format"):
@@ -318,6 +335,7 @@ RULES = {
     check_links: ("docs/planted.md", "[x](architecture.md#no-such-heading)\n"),
     check_way_of_a_put: (ARCHITECTURE, "\n## How a put is processed\n" + "| [x](x) | y |\n" * (PUT_FILES_MAX + 1)),
     check_folder_table: (ARCHITECTURE, "\n## Folders\n" + "".join(f"| `{f}` | x | `raft` |\n" for f in ARROWS)),
+    check_slots: ("tests/run", "suite_cluster() {\n", ".ci/run", 'slots=(\n  "cluster --part 1/2"\n)\n'),
     check_format: ("raft/planted.cc", "int  x ;\n"),
 }
 
