@@ -47,6 +47,7 @@ namespace regent::server {
 namespace {
 
 constexpr uint64_t kRequestBytesRecommended = 10 << 20;
+constexpr char kRestartedVariable[] = "REGENT_RESTARTED";  // set by Restart for the next process
 
 using Environment = std::map<std::string, std::string>;
 
@@ -107,9 +108,15 @@ int Restart(const std::vector<std::string>& command_line, const sigset_t& blocke
   std::vector<char*> arguments;
   for (std::string& word : words) arguments.push_back(word.data());
   arguments.push_back(nullptr);
+  std::string mark = std::string(kRestartedVariable) + "=1";
+  std::vector<char*> variables = {mark.data()};
+  for (char** variable = environ; *variable != nullptr; ++variable) {
+    if (*variable != mark) variables.push_back(*variable);
+  }
+  variables.push_back(nullptr);
   close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC);
   pthread_sigmask(SIG_UNBLOCK, &blocked, nullptr);
-  execv("/proc/self/exe", arguments.data());
+  execve("/proc/self/exe", arguments.data(), variables.data());
   LOG(ERROR) << "failed to restart the process: start it again" << Field("error", strerror(errno));
   return EXIT_FAILURE;
 }
@@ -279,6 +286,8 @@ int Main(int argc, char** argv) {
     std::cout << VersionText(argv[0]);
     return EXIT_SUCCESS;
   }
+  // The order was for the operator's start. Repeating it would remove the members that have joined since.
+  if (environment.contains(kRestartedVariable)) flags.settings.force_new_cluster = false;
   flags.settings.command_line.assign(argv, argv + argc);
   storage::ReadOnlyPosixFiles files;
   const Surveyed found = Survey(files, flags.settings);
