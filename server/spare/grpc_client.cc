@@ -7,6 +7,7 @@
 #include <grpcpp/security/tls_credentials_options.h>
 #include <pthread.h>
 
+#include <cstdlib>
 #include <utility>
 #include <vector>
 
@@ -25,6 +26,10 @@ namespace tls = grpc::experimental;
 
 constexpr int kUnreadBytesMax = 128 << 10;  // of a stream whose client does not read
 constexpr int kTrailerBytesMax = 64 << 10;
+
+// gRPC's default, c-ares, reads only /etc/hosts and DNS. "native" is getaddrinfo, as members use it, and so follows nsswitch.conf.
+// Only the environment selects it, which must not change once there are threads.
+[[gnu::constructor]] void UseSystemResolver() { ::setenv("GRPC_DNS_RESOLVER", "native", /*overwrite=*/1); }
 
 class KeyVerifier final : public tls::ExternalCertificateVerifier {
  public:
