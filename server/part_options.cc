@@ -122,12 +122,14 @@ void AddRepairs(const Settings& settings, const NodeStorage& storage, NodeOption
 
 }  // namespace
 
-Capacity MeasureCapacity() {
-  const MachineLoad load = ReadMachineLoad();
-  return {.memory_bytes = load.memory_bytes,
-          .cpu_pressure = load.cpu_pressure,
-          .io_pressure = load.io_pressure,
-          .memory_pressure = load.memory_pressure};
+std::function<Capacity()> MakeCapacityMeter() {
+  return [meter = std::make_shared<MachineLoadMeter>()] {
+    const MachineLoad load = meter->Read();
+    return Capacity{.memory_bytes = load.memory_bytes,
+                    .cpu_pressure = load.cpu_pressure,
+                    .io_pressure = load.io_pressure,
+                    .memory_pressure = load.memory_pressure};
+  };
 }
 
 NodeOptions MakeNodeOptions(const Settings& settings, int64_t quota_bytes, const NodeStorage& storage) {
@@ -172,10 +174,10 @@ NodeOptions MakeNodeOptions(const Settings& settings, int64_t quota_bytes, const
   options.zone = settings.zone;
   options.self_healing = settings.self_healing;
   options.standbys_at_start = "3";
-  options.capacity = [capacity = Capacity(), until = MonotonicTime()]() mutable {
+  options.capacity = [measure = MakeCapacityMeter(), capacity = Capacity(), until = MonotonicTime()]() mutable {
     if (SteadyNow() < until) return capacity;
     until = SteadyNow() + std::chrono::seconds(2);  // as often as the kernel computes the pressure
-    return capacity = MeasureCapacity();
+    return capacity = measure();
   };
   options.unix_seconds = UnixSeconds;
   FitIntoMemory(settings, options);

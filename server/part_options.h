@@ -22,7 +22,7 @@ StorageParts MakeStorageParts(const Settings& settings, int64_t quota_bytes);
 
 NodeOptions MakeNodeOptions(const Settings& settings, int64_t quota_bytes, const NodeStorage& storage);
 
-// The memory and the load of this machine, without the disk space.
-Capacity MeasureCapacity();
+// The function returns the memory and the load of this machine, without the disk space. From any thread.
+std::function<Capacity()> MakeCapacityMeter();
 
 }  // namespace regent::server

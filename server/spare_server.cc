@@ -53,7 +53,7 @@ absl::StatusOr<Forwarder::Options> MakeForwarderOptions(const Settings& settings
   std::ostringstream certificate;
   if (!(certificate << std::ifstream(path).rdbuf()))
     return absl::FailedPreconditionError("cannot read the certificate " + path);
-  const auto describe = [settings, process] {
+  const auto describe = [settings, process, measure = MakeCapacityMeter()] {
     const JoinRequest own = MakeJoinRequest(settings);
     const absl::StatusOr<std::string> address =
         settings.advertises_own_address ? OwnAddress() : absl::NotFoundError("");
@@ -61,7 +61,7 @@ absl::StatusOr<Forwarder::Options> MakeForwarderOptions(const Settings& settings
                        .version = std::string(kRegentVersion),
                        .zone = settings.zone,
                        .peer_urls = address.ok() ? PeerUrlsAt(settings, *address) : own.peer_urls,
-                       .capacity = MeasureCapacity()};
+                       .capacity = measure()};
     report.capacity.disk_bytes = own.free_bytes;
     return report;
   };

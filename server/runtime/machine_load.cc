@@ -11,6 +11,8 @@ namespace regent::server {
 namespace {
 
 constexpr double kUnlimitedBytes = 0x1p60;  // version 1 writes a huge number for "no limit"
+constexpr uint8_t kAll = 100;               // percent
+constexpr uint64_t kCpuWindowTicks = 1000;  // five seconds of two CPUs; fewer would be too noisy
 
 std::string ReadKernelFile(const std::string& path) {
   std::ostringstream text;
@@ -60,25 +62,46 @@ uint64_t ReadMemoryLimit(const std::string& root) {
   return LowerLimit(LimitAlong(top, path, "memory.max"), LimitAlong(top, path, "memory.high"));
 }
 
-MachineLoad ReadMachineLoad(const std::string& root) {
+MachineLoad MachineLoadMeter::Read() {
   const std::string group =
-      root + "/sys/fs/cgroup" + CgroupAfter("\n" + ReadKernelFile(root + "/proc/self/cgroup"), "\n0::");
+      root_ + "/sys/fs/cgroup" + CgroupAfter("\n" + ReadKernelFile(root_ + "/proc/self/cgroup"), "\n0::");
+  const bool is_top = ReadKernelFile(group + "/cgroup.type").empty();  // its figures are those of the machine
   bool has_pressure = false;
-  const auto pressure = [&](const std::string& resource) {
-    const std::string of_machine = ReadKernelFile(root + "/proc/pressure/" + resource);
+  const auto pressure = [&](const std::string& resource, uint8_t of_machine_max) {
+    const std::string of_machine = ReadKernelFile(root_ + "/proc/pressure/" + resource);
     const std::string of_group = ReadKernelFile(group + "/" + resource + ".pressure");
     has_pressure = has_pressure || !of_machine.empty() || !of_group.empty();
-    return ToPercent(std::max(FigureAfter(of_machine, "some avg10="), FigureAfter(of_group, "some avg10=")));
+    return std::max(std::min(ToPercent(FigureAfter(of_machine, "some avg10=")), of_machine_max),
+                    std::min(ToPercent(FigureAfter(of_group, "some avg10=")), is_top ? of_machine_max : kAll));
   };
-  MachineLoad load{
-      .cpu_pressure = pressure("cpu"), .io_pressure = pressure("io"), .memory_pressure = pressure("memory")};
-  if (const double tasks = has_pressure ? 0 : FigureAfter(ReadKernelFile(root + "/proc/loadavg"), ""); tasks > 0) {
-    load.cpu_pressure = ToPercent(100 * (1 - std::thread::hardware_concurrency() / tasks));
+  const uint8_t scarcity = ReadCpuScarcity();
+  MachineLoad load{.cpu_pressure = pressure("cpu", scarcity),
+                   .io_pressure = pressure("io", kAll),
+                   .memory_pressure = pressure("memory", kAll)};
+  if (const double tasks = has_pressure ? 0 : FigureAfter(ReadKernelFile(root_ + "/proc/loadavg"), ""); tasks > 0) {
+    load.cpu_pressure = std::min(ToPercent(100 * (1 - std::thread::hardware_concurrency() / tasks)), scarcity);
   }
-  const double available_kib = FigureAfter(ReadKernelFile(root + "/proc/meminfo"), "MemAvailable:");
-  const double own_kib = available_kib == 0 ? 0 : FigureAfter(ReadKernelFile(root + "/proc/self/status"), "RssAnon:");
-  load.memory_bytes = LowerLimit(static_cast<uint64_t>(available_kib + own_kib) << 10, ReadMemoryLimit(root));
+  const double available_kib = FigureAfter(ReadKernelFile(root_ + "/proc/meminfo"), "MemAvailable:");
+  const double own_kib = available_kib == 0 ? 0 : FigureAfter(ReadKernelFile(root_ + "/proc/self/status"), "RssAnon:");
+  load.memory_bytes = LowerLimit(static_cast<uint64_t>(available_kib + own_kib) << 10, ReadMemoryLimit(root_));
   return load;
+}
+
+uint8_t MachineLoadMeter::ReadCpuScarcity() {
+  constexpr int kIdle = 3, kIoWait = 4, kColumns = 8;  // later columns are parts of these
+  const MutexLock lock(mutex_);
+  std::ifstream times(root_ + "/proc/stat");
+  std::string label;
+  times >> label;
+  uint64_t ticks = 0, idle_ticks = 0, column = 0;
+  for (int i = 0; i < kColumns && times >> column; ++i) {
+    ticks += column;
+    if (i == kIdle || i == kIoWait) idle_ticks += column;
+  }
+  if (ticks < ticks_ + kCpuWindowTicks) return scarcity_;
+  const auto idle = static_cast<double>(idle_ticks) - static_cast<double>(std::exchange(idle_ticks_, idle_ticks));
+  scarcity_ = ToPercent(100 - 200 * idle / static_cast<double>(ticks - std::exchange(ticks_, ticks)));
+  return scarcity_;
 }
 
 }  // namespace regent::server
