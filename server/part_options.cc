@@ -95,6 +95,9 @@ void FitIntoMemory(const Settings& settings, NodeOptions& options) {
   for (size_t* bytes :
        {&options.watch.recent_bytes_max, &options.watch.waiting_bytes_max, &options.watch.kept_bytes_max})
     *bytes = memory.Share(*bytes);
+  // The transport holds a copy for each follower that is slow.
+  options.raft.in_flight_bytes_max =
+      std::max(memory.Share(options.raft.in_flight_bytes_max), 2 * options.raft.append_message_bytes_max);
   // The largest request must still find room beside others.
   const auto for_proposals = [&](uint64_t full_bytes) {
     return std::min(full_bytes, std::max(memory.Share(full_bytes), 4 * options.request_bytes_max));

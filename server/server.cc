@@ -87,6 +87,7 @@ class ComposedServer final : public Server {
   absl::Status OpenNode(const Settings& settings, int64_t quota_bytes, std::vector<PeerUrl> peer_addresses);
   absl::Status OpenFront(const Settings& settings, BoundAddresses addresses);
   absl::Status OpenSpare(const Settings& settings, BoundAddresses addresses);
+  void OpenBudgets(const Settings& settings);
   void OpenEntrance(const Settings& settings);
   void OpenLogins(LoginOptions options);
   void OpenBackups(const Settings& settings);
@@ -103,6 +104,7 @@ class ComposedServer final : public Server {
   // In the order of their creation; destroyed in reverse.
   Metrics metrics_;
   std::shared_ptr<ResponseMemory> response_memory_;
+  std::shared_ptr<RequestMemory> request_memory_;
   std::unique_ptr<NodeStorage> storage_;
   std::unique_ptr<ControlSocket> control_socket_;  // null: it could not be opened
   std::unique_ptr<ThreadLoop> raft_loop_;
@@ -135,7 +137,7 @@ class ComposedServer final : public Server {
 
 absl::Status ComposedServer::Open(const Settings& settings, Events events) {
   events_ = std::move(events);
-  response_memory_ = std::make_shared<ResponseMemory>(ResponseMemoryBytes(settings, PlanMemory(settings)));
+  OpenBudgets(settings);
   LOG(INFO) << "starting regent" << Field("version", kRegentVersion) << Field("etcd-version", api::kServerVersion)
             << Field("name", settings.name) << Field("data-dir", DataDirectory(settings));
   storage::PosixFiles files;
@@ -328,7 +330,7 @@ absl::Status ComposedServer::OpenSpare(const Settings& settings, BoundAddresses 
       settings, *storage_,
       SpareServer::Events{events_.on_serving, events_.on_waiting_for_quorum, events_.on_removed, events_.on_restart},
       metrics_);
-  const absl::Status opened = spare_->Open(std::move(addresses), response_memory_, DrawSeed());
+  const absl::Status opened = spare_->Open(std::move(addresses), response_memory_, request_memory_, DrawSeed());
   if (!opened.ok()) Stop();
   if (opened.ok() && control_socket_ != nullptr) {
     control_socket_->Serve([this](const HttpRequest& request, HttpDone done) {
@@ -336,6 +338,12 @@ absl::Status ComposedServer::OpenSpare(const Settings& settings, BoundAddresses 
     });
   }
   return opened;
+}
+
+void ComposedServer::OpenBudgets(const Settings& settings) {
+  response_memory_ = std::make_shared<ResponseMemory>(ResponseMemoryBytes(settings, PlanMemory(settings)));
+  request_memory_ = std::make_shared<RequestMemory>(RequestMemoryBytes(settings, PlanMemory(settings)));
+  ShowBudgets(request_memory_, response_memory_, metrics_);
 }
 
 void ComposedServer::OpenEntrance(const Settings& settings) {
@@ -350,6 +358,7 @@ void ComposedServer::OpenEntrance(const Settings& settings) {
                         .on_report = std::bind_front(&Node::OnSpareReport, node_.get()),
                         .on_control = control};
   parts.engine.response_memory = response_memory_;
+  parts.engine.request_memory = request_memory_;
   entrance_ = std::make_unique<Entrance>(std::move(parts), metrics_);
 }
 
@@ -395,6 +404,7 @@ absl::Status ComposedServer::OpenFront(const Settings& settings, BoundAddresses 
   if (storage_->was_spare) {
     REGENT_ASSIGN_OR_RETURN(Forwarder::Options options,
                             MakeForwarderOptions(settings, *storage_->member_file, DrawSeed()));
+    options.response_memory = response_memory_;
     forwarding_ = std::make_unique<ForwardingAtFirst>(std::move(options));
   }
   Front::Parts parts{.methods = forwarding_ != nullptr ? forwarding_->Wrap(services_->Methods()) : services_->Methods(),
@@ -402,7 +412,8 @@ absl::Status ComposedServer::OpenFront(const Settings& settings, BoundAddresses 
                      .calls = *calls_,
                      .client_addresses = std::move(addresses.clients),
                      .metrics_addresses = std::move(addresses.metrics),
-                     .response_memory = response_memory_};
+                     .response_memory = response_memory_,
+                     .request_memory = request_memory_};
   parts.status = [this](const HttpRequest& request, HttpDone done) { control_->HandleRead(request, std::move(done)); };
   // Writing the page takes milliseconds, which the raft loop must not wait for.
   parts.refresh_metrics = [this](absl::AnyInvocable<void()> done) {

@@ -83,13 +83,14 @@ SpareServer::SpareServer(const Settings& settings, const NodeStorage& storage, E
       file_(*storage.member_file) {}
 
 absl::Status SpareServer::Open(BoundAddresses addresses, std::shared_ptr<ResponseMemory> response_memory,
-                               uint64_t seed) {
+                               std::shared_ptr<RequestMemory> request_memory, uint64_t seed) {
   REGENT_ASSIGN_OR_RETURN(Forwarder::Options options, MakeForwarderOptions(settings_, file_, seed));
   options.describe = describe_ = [this, describe = options.describe] {
     SpareReport report = describe();
     report.has_former_data = has_former_data_.load();
     return report;
   };
+  options.response_memory = response_memory;
   options.on_answer = [this](const SpareAnswer& answer) { keeper_.Post([this, answer] { OnAnswer(answer); }); };
   // The keeper's tasks wait until this function has returned.
   std::promise<void> opened;
@@ -104,6 +105,7 @@ absl::Status SpareServer::Open(BoundAddresses addresses, std::shared_ptr<Respons
                      .client_addresses = std::move(addresses.clients),
                      .metrics_addresses = std::move(addresses.metrics),
                      .response_memory = std::move(response_memory),
+                     .request_memory = std::move(request_memory),
                      .status = [this](const HttpRequest& request, HttpDone done) {
                        HandleControl(request, /*only_reads=*/true, std::move(done));
                      }};

@@ -39,7 +39,8 @@ class SpareServer final : public api::Health {
   // Everything that is passed by reference must outlive the server.
   SpareServer(const Settings& settings, const NodeStorage& storage, Events events, Metrics& metrics);
 
-  absl::Status Open(BoundAddresses addresses, std::shared_ptr<ResponseMemory> response_memory, uint64_t seed);
+  absl::Status Open(BoundAddresses addresses, std::shared_ptr<ResponseMemory> response_memory,
+                    std::shared_ptr<RequestMemory> request_memory, uint64_t seed);
   void HandleControl(const HttpRequest& request, bool only_reads, HttpDone done);
   // Required before the destruction, also after an error of Open.
   void Stop();

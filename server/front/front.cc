@@ -14,6 +14,7 @@ namespace regent::server {
 namespace {
 
 constexpr std::chrono::milliseconds kRpcDrain{500};
+constexpr size_t kRequestMemoryFullBytes = 32 << 20;
 
 std::string AddressText(const ListenAddress& address) {
   return address.is_unix ? "unix://" + address.host : address.host + ":" + std::to_string(address.port);
@@ -79,6 +80,21 @@ size_t ResponseMemoryBytes(const Settings& settings, const MemoryPlan& memory) {
                           4 * MessageBytesMax(settings));
 }
 
+size_t RequestMemoryBytes(const Settings& settings, const MemoryPlan& memory) {
+  return std::max<size_t>(memory.Share(kRequestMemoryFullBytes), 2 * MessageBytesMax(settings));
+}
+
+void ShowBudgets(std::shared_ptr<const RequestMemory> requests, std::shared_ptr<const ResponseMemory> responses,
+                 Metrics& metrics) {
+  metrics.regent_request_memory_budget_bytes.Set(static_cast<double>(requests->budget_bytes()));
+  metrics.registry.BeforeScrape([requests = std::move(requests), responses = std::move(responses), &metrics] {
+    const RequestMemory::Use use = requests->use();
+    metrics.regent_request_memory_bytes.Set(static_cast<double>(use.bytes));
+    metrics.regent_requests_waiting_for_memory.Set(static_cast<double>(use.waiting_requests));
+    metrics.regent_response_memory_bytes.Set(static_cast<double>(responses->used_bytes()));
+  });
+}
+
 size_t MessageBytesMax(const Settings& settings) { return settings.max_request_bytes + RpcEngine::kOverheadBytes; }
 
 absl::StatusOr<std::unique_ptr<Front>> Front::Open(const Settings& settings, Parts parts, Metrics& metrics) {
@@ -86,6 +102,7 @@ absl::StatusOr<std::unique_ptr<Front>> Front::Open(const Settings& settings, Par
   const std::vector<api::Method> methods = WithRequestStats(parts.methods, settings.warning_unary_request_duration);
   RpcEngine::Options engine = MakeEngineOptions(settings, methods);
   engine.response_memory = parts.response_memory;
+  engine.request_memory = parts.request_memory;
   front->engine_ = StartH2Engine(std::move(engine), metrics);
   front->gateway_ = std::make_unique<JsonGateway>(
       JsonGateway::Options{
@@ -107,6 +124,7 @@ absl::StatusOr<std::unique_ptr<Front>> Front::Open(const Settings& settings, Par
 absl::Status Front::OpenListeners(const Settings& settings, Parts parts, Metrics& metrics) {
   Listener::Options options;
   options.response_memory = parts.response_memory;
+  options.request_memory = parts.request_memory;
   options.http_body_bytes_max = JsonGateway::BodyBytesMax(MessageBytesMax(settings));
   options.addresses = std::move(parts.client_addresses);
   options.tls = ClientTls(settings, ClientAddresses::kClients);

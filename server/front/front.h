@@ -20,6 +20,13 @@ namespace regent::server {
 // Large enough to read every value that can be written, also as JSON.
 size_t ResponseMemoryBytes(const Settings& settings, const MemoryPlan& memory);
 
+// For the large requests in progress. The leader's limit on uncommitted entries has room for those of eight members.
+size_t RequestMemoryBytes(const Settings& settings, const MemoryPlan& memory);
+
+// Each scrape shows their use.
+void ShowBudgets(std::shared_ptr<const RequestMemory> requests, std::shared_ptr<const ResponseMemory> responses,
+                 Metrics& metrics);
+
 // Larger messages are refused unread.
 size_t MessageBytesMax(const Settings& settings);
 
@@ -33,6 +40,7 @@ class Front {
     Loop& calls;  // runs the calls that arrive as JSON
     std::vector<ListenAddress> client_addresses, metrics_addresses;
     std::shared_ptr<ResponseMemory> response_memory;
+    std::shared_ptr<RequestMemory> request_memory;
     // As in HttpEndpoints::Options.
     HttpHandler status;
     std::function<void(absl::AnyInvocable<void()>)> refresh_metrics;

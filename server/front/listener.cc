@@ -33,7 +33,8 @@ namespace {
 
 constexpr std::string_view kHttp2Preface = "PRI";  // the first bytes; no HTTP/1.1 method begins like this
 constexpr int kEventsPerTurn = 256;
-constexpr size_t kClosedForDescriptors = 32;  // idle connections to close when file descriptors run out
+constexpr int kHttpReceiveBufferBytes = 64 * 1024;  // the kernel doubles it, to its usual initial size
+constexpr size_t kClosedForDescriptors = 32;        // idle connections to close when file descriptors run out
 
 // Time in ticks of one second, which is precise enough here.
 using Ticks = int64_t;
@@ -303,7 +304,12 @@ void EpollListener::AddHttp(uint64_t id, ByteStream stream, ListenAddress::Serve
                             std::string certificate_name) {
   const int fd = stream.fd();
   const HttpLimits limits{.body_bytes_max = options_.http_body_bytes_max};
-  http_.emplace(id, Http{HttpConnection(std::move(stream), std::move(certificate_name), limits, refusals_), serves});
+  // The kernel would let the buffer grow to megabytes, which a waiting body fills and the cgroup counts.
+  setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &kHttpReceiveBufferBytes, sizeof kHttpReceiveBufferBytes);
+  http_.emplace(id,
+                Http{HttpConnection(std::move(stream), std::move(certificate_name), limits, refusals_,
+                                    options_.request_memory, [mailbox = mailbox_, id] { mailbox->PostStreaming(id); }),
+                     serves});
   Watch(fd, id, EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET);
   AdvanceHttp(id);
 }
@@ -329,6 +335,7 @@ void EpollListener::AdvanceHttp(uint64_t id) {
     handle_(http.connection.request(), http.serves, [mailbox = mailbox_, id](HttpResponse response) {
       mailbox->Post(ListenerMailbox::Answer{id, std::move(response)});
     });
+    http.connection.ForgetBody();
   }
   KeepLimits();
 }
@@ -436,6 +443,11 @@ void EpollListener::Tick() {
   }
   for (; !stalled.empty(); stalled.erase(stalled.begin()))
     CloseOldest(stalled, ClientRefusal::kTooMuchMemory, kStalledReaderClosed);
+  for (const auto& [order, id] : receiving_) {
+    if (http_.at(id).connection.ReviewUpload()) stalled.emplace(order, id);
+  }
+  for (; !stalled.empty(); stalled.erase(stalled.begin()))
+    CloseOldest(stalled, ClientRefusal::kTooMuchMemory, kStalledUploadCancelled);
   accepting_.Set(epoll_.get(), true);
 }
 

@@ -26,6 +26,7 @@
 #include "server/rpc/http/client_connection.h"
 #include "server/rpc/http/http_message.h"
 #include "server/runtime/metrics.h"
+#include "server/runtime/request_memory.h"
 #include "server/runtime/response_memory.h"
 
 namespace regent::server {
@@ -57,6 +58,7 @@ class Listener {
     std::optional<TlsOptions> tls;               // set if an address has TLS
     bool certificates_name_users = false;        // see Call::certificate_name
     std::shared_ptr<ResponseMemory> response_memory = std::make_shared<ResponseMemory>();
+    std::shared_ptr<RequestMemory> request_memory = std::make_shared<RequestMemory>();
   };
 
   // Receive connections that speak HTTP/2, on any thread.

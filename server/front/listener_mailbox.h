@@ -32,7 +32,7 @@ class ListenerMailbox {
   struct Mail {
     std::vector<Answer> answers;
     std::vector<Secured> secured;
-    std::vector<uint64_t> streaming;  // connections whose channel has output
+    std::vector<uint64_t> streaming;  // connections whose channel has output, or whose request is admitted
   };
 
   ListenerMailbox() : wake_(eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)) { PCHECK(wake_.get() >= 0) << "eventfd"; }

@@ -313,7 +313,6 @@ void Node::HashKv(int64_t revision, api::Done<api::HashKvResult> done) {
 void Node::RefreshMetrics() {
   const std::shared_ptr<const storage::View> view = seams_.state_machine.view();
   Metrics& metrics = seams_.metrics;
-  metrics.regent_response_memory_bytes.Set(static_cast<double>(options_.response_memory->used_bytes()));
   metrics.mvcc_db_total_size_in_bytes.Set(static_cast<double>(kEmptyStoreBytes + view->logical_size()));
   metrics.mvcc_db_total_size_in_use_in_bytes.Set(static_cast<double>(kEmptyStoreBytes + view->logical_size_in_use()));
   metrics.debugging_auth_revision.Set(static_cast<double>(auth()->revision));

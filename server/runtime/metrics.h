@@ -56,6 +56,14 @@ struct Metrics {
                                         "1 if any single voter may fail without stopping the cluster, 0 if not."};
   Single<Gauge> regent_failure_tolerance{registry, "regent_failure_tolerance",
                                          "How many voters may fail without stopping the cluster."};
+  Single<Gauge> regent_request_memory_bytes{
+      registry, "regent_request_memory_bytes",
+      "The size of the requests above 4 KiB that are arriving or in progress, including reservations."};
+  Single<Gauge> regent_request_memory_budget_bytes{
+      registry, "regent_request_memory_budget_bytes",
+      "The budget for the requests above 64 KiB that are admitted at the same time."};
+  Single<Gauge> regent_requests_waiting_for_memory{registry, "regent_requests_waiting_for_memory",
+                                                   "The large requests that are queued for that budget."};
   Single<Gauge> regent_response_memory_bytes{
       registry, "regent_response_memory_bytes",
       "The part of --response-memory-bytes that unread responses and watch events use."};

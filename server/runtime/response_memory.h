@@ -7,6 +7,7 @@
 //   kScarce    from 3/4   Large reads and range streams wait. Connections that do not read are closed.
 //              from 7/8   Watches wait, too. They come last, so that lists cannot starve them.
 //   kExceeded  from 1     Large responses that cannot wait, such as those of writes, are dropped.
+//              from 3     A spare ends streams whose large message was already on its way.
 //
 // A response is counted when it is complete, so each producing thread can exceed the budget by one response. Events that
 // several watchers share count once for each.
@@ -55,6 +56,7 @@ class ResponseMemory {
   Pressure pressure() const { return static_cast<Pressure>(std::min<size_t>(used_bytes() / (budget_bytes_ / 4), 4)); }
   bool is_scarce() const { return pressure() >= Pressure::kScarce; }
   bool stops_watches() const { return used_bytes() >= budget_bytes_ / 8 * 7; }
+  bool is_overrun() const { return used_bytes() / 3 >= budget_bytes_; }
   size_t used_bytes() const { return used_bytes_.load(std::memory_order_relaxed); }
   size_t response_bytes_max() const { return budget_bytes_ / 2; }  // that one response may hold in memory
 

@@ -80,6 +80,7 @@ void Entrance::Add(ByteStream stream, const std::string& key) {
     std::ranges::move(OwnMethods(), std::back_inserter(options.methods));
     for (api::Method& method : options.methods) method = Relay(std::move(method));
     options.max_concurrent_streams = UINT32_MAX;  // the spare limits each of its clients
+    options.has_relays = true;
     engine_ = StartH2Engine(std::move(options), metrics_);
   }
   engine_->AddSecureConnection({.stream = std::move(stream), .certificate_name = key});

@@ -63,7 +63,7 @@ std::vector<api::Method> Forwarder::Methods() {
     if (IsStream(method.path)) {
       method.kind = api::Method::Kind::kStream;
       method.stream = [this, path = method.path](const std::shared_ptr<api::Call>& call) {
-        ForwardedStream stream = ForwardStream(client_, path, call);
+        ForwardedStream stream = ForwardStream(client_, path, call, *options_.response_memory);
         Send(std::move(stream.call), NeedsLeader(*call));
         return std::move(stream.handler);
       };

@@ -26,6 +26,7 @@
 #include "api/service/call.h"
 #include "server/replica/spare_report.h"
 #include "server/runtime/mutex.h"
+#include "server/runtime/response_memory.h"
 #include "server/runtime/thread_loop.h"
 #include "server/spare/grpc_client.h"
 
@@ -43,6 +44,7 @@ class Forwarder {
     std::function<SpareReport()> describe;
     // An answer of the chosen member.
     std::function<void(const SpareAnswer&)> on_answer = [](const SpareAnswer&) {};
+    std::shared_ptr<const ResponseMemory> response_memory = std::make_shared<ResponseMemory>();
   };
 
   explicit Forwarder(Options options);

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "api/contract/errors.h"
+#include "api/contract/limits.h"
 #include "api/service/service_context.h"
 #include "server/runtime/clock.h"
 #include "server/spare/spare_wire.h"
@@ -135,7 +136,8 @@ class UnaryToMember final : public CallToMember {
 
 class StreamToMember final : public CallToMember {
  public:
-  using CallToMember::CallToMember;
+  StreamToMember(GrpcClient& client, std::string path, std::shared_ptr<api::Call> call, const ResponseMemory& memory)
+      : CallToMember(client, std::move(path), std::move(call)), memory_(memory) {}
 
   bool is_stream() const override { return true; }
 
@@ -208,9 +210,13 @@ class StreamToMember final : public CallToMember {
     waits_for_client_ = !is_aborted_ && (call_->unsent_bytes() > kUnsentBytesMax || call_->MustWait(bulk));
     if (!waits_for_client_) stream_->Read(&response_, TagFor(&StreamToMember::OnRead));
   }
+  // Every idle stream has a read in progress, which cannot be taken back. So one large event arrives once for each watcher.
   void OnRead(bool ok) {
-    if (ok) {
-      channel_->OnMessage();
+    if (ok) channel_->OnMessage();
+    if (ok && memory_.is_overrun() && response_.Length() > api::kSmallResponseBytes) {
+      response_.Clear();
+      Abort(api::ErrTimeoutDueToConnectionLost());
+    } else if (ok) {
       call_->Send(TakeMessage(response_));
     }
     const MutexLock lock(mutex_);
@@ -223,6 +229,7 @@ class StreamToMember final : public CallToMember {
   }
   void OnStatus(bool) { End(nullptr); }
 
+  const ResponseMemory& memory_;
   std::unique_ptr<grpc::GenericClientAsyncReaderWriter> stream_;
   grpc::ByteBuffer response_;
   std::deque<grpc::ByteBuffer> requests_ ABSL_GUARDED_BY(mutex_);  // the first one may be on its way
@@ -245,8 +252,9 @@ std::shared_ptr<Forwarded> ForwardUnary(GrpcClient& client, std::string path, co
   return forwarded;
 }
 
-ForwardedStream ForwardStream(GrpcClient& client, std::string path, std::shared_ptr<api::Call> call) {
-  const auto forwarded = std::make_shared<StreamToMember>(client, std::move(path), std::move(call));
+ForwardedStream ForwardStream(GrpcClient& client, std::string path, std::shared_ptr<api::Call> call,
+                              const ResponseMemory& memory) {
+  const auto forwarded = std::make_shared<StreamToMember>(client, std::move(path), std::move(call), memory);
   return {forwarded, std::make_unique<api::SharedHandler<StreamToMember>>(forwarded)};
 }
 

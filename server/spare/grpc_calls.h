@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "api/service/call.h"
+#include "server/runtime/response_memory.h"
 #include "server/spare/grpc_client.h"
 
 namespace regent::server {
@@ -21,6 +22,8 @@ struct ForwardedStream {
   std::shared_ptr<Forwarded> call;
   std::unique_ptr<api::StreamHandler> handler;  // keeps the client's messages until the call has started
 };
-ForwardedStream ForwardStream(GrpcClient& client, std::string path, std::shared_ptr<api::Call> call);
+// `memory` must outlive the running call.
+ForwardedStream ForwardStream(GrpcClient& client, std::string path, std::shared_ptr<api::Call> call,
+                              const ResponseMemory& memory);
 
 }  // namespace regent::server

@@ -1,6 +1,6 @@
 # One line per suite. Everything that links gRPC depends on REGENT_RPC.
 regent_test(metrics_tests SOURCES metrics_test.cc DEPS regent_runtime)
-regent_test(runtime_tests SOURCES runtime_loop_test.cc DEPS regent_runtime)
+regent_test(runtime_tests SOURCES request_memory_test.cc runtime_loop_test.cc DEPS regent_runtime)
 regent_test(watch_tests SOURCES watch_hub_test.cc watch_matcher_test.cc watch_model_test.cc DEPS regent_node regent_scheduler)
 regent_test(node_tests SOURCES node_test.cc directory_backups_test.cc lease_keeper_test.cc purger_test.cc node_memory_test.cc defragmenter_test.cc node_quota_test.cc node_disk_full_test.cc flusher_test.cc slow_requests_test.cc snapshot_receiver_test.cc snapshot_sender_test.cc compaction_planner_test.cc
   DEPS regent_node regent_memory_engine regent_test_support regent_scheduler)

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/contract/free_memory.h"
 #include "server/runtime/gzip.h"
+#include "server/runtime/request_memory.h"
 
 namespace regent::server {
 namespace {
@@ -56,6 +58,18 @@ absl::Status MessageReader::Feed(std::string_view bytes, const std::function<voi
   return absl::OkStatus();
 }
 
+size_t MessageReader::expected_bytes() const {
+  if (prefix_.size() < kMessagePrefixBytes) return 0;
+  return prefix_[0] == 1 && size_bytes_ > RequestMemory::kSmallBytes ? message_bytes_max_ : size_bytes_;
+}
+
+void MessageReader::Reserve(size_t bytes) { message_.reserve(std::min(bytes, size_bytes_)); }
+
+void MessageReader::Drop() {
+  prefix_.clear();
+  FreeMemory(message_);
+}
+
 // The error texts are grpc-go's.
 absl::Status MessageReader::CheckPrefix() const {
   if (absl::Status fits = CheckReceivedMessage(SizeOf(prefix_), message_bytes_max_); !fits.ok()) return fits;
@@ -85,6 +99,14 @@ absl::StatusOr<std::string> DecompressMessage(std::string_view bytes, size_t siz
                                         std::to_string(size_max));
   }
   return absl::InternalError("grpc: failed to decompress the message: " + std::string(message.status().message()));
+}
+
+size_t DecompressedBytes(const ReceivedMessage& message, size_t size_max) {
+  const std::string& bytes = message.bytes;
+  if (!message.is_compressed || bytes.size() < 4) return bytes.size();
+  size_t stated = 0;
+  for (size_t i = 1; i <= 4; ++i) stated = stated << 8 | static_cast<unsigned char>(bytes[bytes.size() - i]);
+  return std::max(bytes.size(), std::min(stated, size_max));
 }
 
 std::optional<std::chrono::nanoseconds> ParseGrpcTimeout(std::string_view text) {

@@ -50,6 +50,12 @@ class MessageReader {
   absl::Status End() const;
 
   size_t buffered_bytes() const { return prefix_.size() + message_.size(); }
+  // The size of the incomplete message. If a large one is compressed, the limit for its size after decompression.
+  size_t expected_bytes() const;
+  // Allocates for up to so many bytes of the incomplete message.
+  void Reserve(size_t bytes);
+  // Forgets the incomplete message. Further input is meaningless.
+  void Drop();
 
   // The value of grpc-encoding. Only "identity" and "gzip" are accepted.
   void set_encoding(std::string_view encoding) { encoding_ = encoding; }
@@ -69,6 +75,9 @@ std::optional<std::chrono::nanoseconds> ParseGrpcTimeout(std::string_view text);
 
 // Decompresses a message of at most `size_max` bytes. An error is the status for the client.
 absl::StatusOr<std::string> DecompressMessage(std::string_view bytes, size_t size_max);
+
+// The size of a message, or of its content if it is compressed and that is larger. gzip states it at the end.
+size_t DecompressedBytes(const ReceivedMessage& message, size_t size_max);
 
 // Encodes a text as the value of grpc-message.
 std::string PercentEncode(std::string_view text);

@@ -57,7 +57,8 @@ void H2Connection::Answer(int32_t id, CallOutput outgoing) {
   const auto found = streams_.find(id);
   if (found == streams_.end() || found->second->finish.has_value()) return;
   H2Stream& stream = *found->second;
-  if (outgoing.resumes_input) return OpenWindows(stream);
+  if (outgoing.input == CallOutput::Input::kResumed) return OpenWindow(stream);
+  if (outgoing.input == CallOutput::Input::kAdmitted) return OnAdmitted(stream);
   if (outgoing.http != nullptr) return AnswerHttp(stream, std::move(*outgoing.http));
   if (stream.http != nullptr) {
     if (stream.responded) Respond(stream);
@@ -155,7 +156,7 @@ void H2Connection::TakeQueued(H2Stream& stream, size_t size) {
   if (stream.open == nullptr) return;
   std::atomic<size_t>& unsent = stream.backlog->unsent_bytes;
   unsent.fetch_sub(std::min(size, unsent.load()), std::memory_order_relaxed);
-  if (!stalled_.contains(stream.id)) OpenWindow(stream);
+  OpenWindow(stream);
   std::vector<CallEvent>& events = environment_.events;
   if (events.empty() || events.back().kind != CallEvent::Kind::kSent || events.back().stream != stream.open) {
     events.push_back({.kind = CallEvent::Kind::kSent, .stream = stream.open});
@@ -183,9 +184,7 @@ void H2Connection::Release(H2Stream& stream, absl::StatusCode result) {
   stream.promised_bytes = 0;
   DropQueue(stream);
   if (held_.erase(stream.id) > 0) held_bytes_ -= stream.held_request.bytes.size();
-  partial_bytes_ -= stream.partial_bytes();
-  stalled_.erase(stream.id);
-  OpenStalledWindows();
+  DropUpload(stream);
   if (stream.open != nullptr) {
     stream.backlog->unsent_bytes.store(0, std::memory_order_relaxed);
     environment_.events.push_back({.kind = CallEvent::Kind::kDone, .stream = std::move(stream.open)});

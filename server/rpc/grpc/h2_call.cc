@@ -36,7 +36,7 @@ bool H2Call::MustWait(Bulk bulk) {
 
 void H2Call::PauseInput(bool paused) {
   if (facts_.backlog->pauses_input.exchange(paused) && !paused)
-    outbox_->Post({.to = facts_.key, .resumes_input = true});
+    outbox_->Post({.to = facts_.key, .input = CallOutput::Input::kResumed});
 }
 
 void H2Call::SendFrom(std::unique_ptr<api::MessageSource> source) {

@@ -16,6 +16,7 @@
 #include "server/rpc/grpc/grpc_wire.h"
 #include "server/rpc/grpc/method_table.h"
 #include "server/rpc/http/client_connection.h"
+#include "server/runtime/request_memory.h"
 #include "server/runtime/response_memory.h"
 
 namespace regent::server {
@@ -28,13 +29,14 @@ struct StreamKey {
 // Sent from a call to its stream: a message (complete, or from a source), the final status, or both. For an HttpCall,
 // an empty one says that the channel has output.
 struct CallOutput {
+  enum class Input : uint8_t { kUnchanged, kResumed, kAdmitted };
   StreamKey to;
   std::optional<api::WireMessage> message;
   std::unique_ptr<api::MessageSource> source = nullptr;
   std::optional<absl::Status> finish;
   std::unique_ptr<HttpResponse> http = nullptr;  // used instead of the others: the response to an HttpCall
   ResponseMemory::Share memory{};                // until the stream counts the message
-  bool resumes_input = false;                    // used instead of the others
+  Input input = Input::kUnchanged;               // used instead of the others
 };
 
 class CallOutbox {
@@ -91,10 +93,13 @@ class H2Call final : public api::Call {
   void OnCancelled() const {
     if (cancelled_) cancelled_();
   }  // on the engine thread
+  // Unary calls, before the handler runs. The request counts for as long as the handlers keep the call.
+  void Hold(RequestMemory::Claim claim) { claim_ = std::move(claim); }
 
  private:
   const std::shared_ptr<CallOutbox> outbox_;
   const Facts facts_;
+  RequestMemory::Claim claim_;                  // its budget lives as long as the outbox
   std::optional<api::WireMessage> answer_;      // unary calls: kept until Finish, to be sent with the status
   std::unique_ptr<api::MessageSource> source_;  // unary calls: used instead of answer_
   std::atomic<bool> finished_{false};
@@ -121,6 +126,7 @@ struct CallEvent {
   ServedMethod* method = nullptr;      // kUnary, kOpen
   std::shared_ptr<api::Call> call;     // kUnary, kOpen, kCancelled
   std::shared_ptr<OpenStream> stream;  // all kinds except kUnary, kHttp and kCancelled
+  RequestMemory::Claim claim{};        // kMessage
   ReceivedMessage message;             // kUnary, kMessage
   size_t message_bytes_max = 0;        // limit for a message after decompression
   std::unique_ptr<HttpCall> http;      // kHttp

@@ -60,6 +60,7 @@ H2Connection::H2Connection(uint64_t id, ClientConnection client, Environment env
 }
 
 H2Connection::~H2Connection() {
+  unasked_.clear();
   while (!streams_.empty()) {
     H2Stream& stream = *streams_.begin()->second;
     Release(stream, stream.sent_end ? stream.finish->code() : absl::StatusCode::kCancelled);
@@ -194,7 +195,7 @@ void H2Connection::Fail(uint32_t error, std::string_view why) {
 // ---- requests ------------------------------------------------------------------------------------------------------
 
 void H2Connection::OnBeginHeaders(int32_t id) {
-  auto stream = std::make_unique<H2Stream>(id, MessageBytesMax(), memory());
+  auto stream = std::make_unique<H2Stream>(id, MessageBytesMax(), request_memory(), memory());
   nghttp2_session_set_stream_user_data(session_, id, stream.get());
   streams_.emplace(id, std::move(stream));
 }
@@ -308,7 +309,7 @@ void H2Connection::CountRequest(const api::Call& call, bool is_unary) {
 }
 
 void H2Connection::OnData(H2Stream& stream, std::string_view bytes) {
-  if (stream.finish.has_value()) return;
+  if (stream.finish.has_value() || stream.waits_to_decompress) return;
   partial_bytes_ -= stream.partial_bytes();
   absl::Status status;
   if (stream.http != nullptr) {
@@ -319,56 +320,50 @@ void H2Connection::OnData(H2Stream& stream, std::string_view bytes) {
   partial_bytes_ += stream.partial_bytes();
   stream.window_bytes += bytes.size();
   if (!status.ok() && !stream.finish.has_value()) Finish(stream, status);
-  OpenWindows(stream);
+  if (stream.partial_bytes() > 0 && !stream.finish.has_value() && !stream.waits_to_decompress) CountUpload(stream);
+  OpenWindow(stream);
   const size_t partial_bytes_max = kPartialBytesMax + environment_.options.max_request_bytes;
   if (partial_bytes_ > partial_bytes_max) Fail(NGHTTP2_ENHANCE_YOUR_CALM, "too much in incomplete messages");
 }
 
-// Opens the flow-control window of `stream` and, if possible, those of stalled streams.
-void H2Connection::OpenWindows(H2Stream& stream) {
-  if (partial_bytes_ > kPartialBytesEasy && stream.partial_bytes() > 0) {
-    stalled_.insert(stream.id);
-  } else {
-    stalled_.erase(stream.id);
-    OpenWindow(stream);
-  }
-  OpenStalledWindows();
-}
-
-void H2Connection::OpenStalledWindows() {
-  while (!stalled_.empty()) {
-    OpenWindow(*streams_.at(*stalled_.begin()));
-    if (partial_bytes_ > kPartialBytesEasy) return;
-    stalled_.erase(stalled_.begin());
-  }
-}
-
-// A client that reads no answers must stop sending, because each of its messages can cause an answer.
-void H2Connection::OpenWindow(H2Stream& stream) {
-  if (stream.window_bytes == 0) return;
-  if (stream.backlog != nullptr && stream.backlog->unsent_bytes.load(std::memory_order_relaxed) > kUnsentMax) return;
-  if (stream.backlog != nullptr && stream.backlog->pauses_input.load()) return;
-  nghttp2_session_consume_stream(session_, stream.id, std::exchange(stream.window_bytes, 0));
-}
-
 void H2Connection::TakeMessage(H2Stream& stream, ReceivedMessage message) {
-  if (stream.open == nullptr && std::exchange(stream.got_request, true)) return;  // ignore further messages
+  if (stream.finish.has_value() || stream.waits_to_decompress) return;
+  if (stream.open == nullptr && std::exchange(stream.got_request, true)) {  // ignore further messages
+    EndUpload(stream);
+    return;
+  }
   const size_t size_bytes = message.bytes.size();
   if (stream.method != nullptr) stream.method->counters.Received(size_bytes);
-  if (stream.open != nullptr) {
-    environment_.events.push_back({.kind = CallEvent::Kind::kMessage,
-                                   .stream = stream.open,
-                                   .message = std::move(message),
-                                   .message_bytes_max = MessageBytesMax()});
-  } else if (MayStart(size_bytes)) {
-    StartUnary(stream, std::move(message));
-  } else if (held_bytes_ + size_bytes > kHeldBytesMax) {
-    Finish(stream, api::ErrTooManyRequests());
-  } else {
-    held_bytes_ += size_bytes;
-    held_.insert(stream.id);
-    stream.held_request = std::move(message);
+  if (stream.open == nullptr) {
+    if (!message.is_compressed || !WaitsToDecompress(stream, message)) TakeRequest(stream, std::move(message));
+    return;
   }
+  RequestMemory::Claim claim = EndUpload(stream);
+  if (!claim.OnComplete(size_bytes)) return RefuseUpload(stream);
+  environment_.events.push_back({.kind = CallEvent::Kind::kMessage,
+                                 .stream = stream.open,
+                                 .claim = std::move(claim),
+                                 .message = std::move(message),
+                                 .message_bytes_max = MessageBytesMax()});
+}
+
+// The complete request of a unary call.
+void H2Connection::TakeRequest(H2Stream& stream, ReceivedMessage message) {
+  const size_t size_bytes = message.bytes.size();
+  const bool may_start = MayStart(size_bytes);
+  RequestMemory::Claim claim = EndUpload(stream);
+  if (!may_start && held_bytes_ + size_bytes > kHeldBytesMax) return Finish(stream, api::ErrTooManyRequests());
+  if (!may_start) claim = RequestMemory::Claim(request_memory());  // a client that does not read keeps no admission
+  if (!claim.OnComplete(DecompressedBytes(message, MessageBytesMax()))) return RefuseUpload(stream);
+  if (stream.http != nullptr) {
+    stream.http->request.memory = RequestMemory::Share(environment_.options.request_memory, std::move(claim));
+  } else {
+    static_cast<H2Call&>(*stream.call).Hold(std::move(claim));
+  }
+  if (may_start) return StartUnary(stream, std::move(message));
+  held_bytes_ += size_bytes;
+  held_.insert(stream.id);
+  stream.held_request = std::move(message);
 }
 
 void H2Connection::StartUnary(H2Stream& stream, ReceivedMessage message) {

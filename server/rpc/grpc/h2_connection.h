@@ -8,8 +8,8 @@
 //   * Sizes: the headers of a call (kMetadataBytesMax), a message, the number of streams (kStreamsMax).
 //   * Decompressed headers: a block above kHeaderBytesEnd closes the connection. Above kHeaderBytesPerTurn, the rest of
 //     the input waits for the next turn.
-//   * Incomplete messages: above kPartialBytesEasy, only the oldest stream may continue; the flow-control windows of
-//     the others stay closed until its message is complete. Above kPartialBytesMax, the connection is closed.
+//   * Incomplete messages: large ones wait for the budget for requests (h2_uploads.cc). Above kPartialBytesMax, the
+//     connection is closed.
 //   * Responses that the client does not read: further requests wait (h2_answer_budget.h). If the waiting requests
 //     exceed kHeldBytesMax, new ones are refused. More than kOutFramesMax queued frames close the connection.
 //   * Pings: etcd's enforcement. libnghttp2 itself limits resets, acknowledgements and continuation frames.
@@ -65,6 +65,8 @@ class H2Connection {
   void WakeWaitingStreams();
   // Returns the memory of responses that the client has stopped reading. Call it about once a second.
   size_t ReviewReader();
+  // Cancels requests that the client has stopped sending, if they hold up others. Call it about once a second.
+  void ReviewUploads();
   // Tells the client to start no further calls on this connection.
   void GoAway();
   // Ends all calls that have no status yet.
@@ -81,7 +83,6 @@ class H2Connection {
  private:
   static constexpr size_t kOutBytesMax = 512 * 1024;
   static constexpr size_t kOutFramesMax = 64 * 1024;  // frames queued in the session
-  static constexpr size_t kPartialBytesEasy = 16 * 1024 * 1024;
   static constexpr size_t kPartialBytesMax = 64 * 1024 * 1024;
   static constexpr size_t kHeldBytesMax = 16 * 1024 * 1024;
   static constexpr size_t kUnsentMax = 4 * 1024 * 1024;  // of a stream; above it, the stream's window stays closed
@@ -107,6 +108,7 @@ class H2Connection {
   void CountRequest(const api::Call& call, bool is_unary);
   size_t MessageBytesMax() const { return environment_.options.max_request_bytes + RpcEngine::kOverheadBytes; }
   void TakeMessage(H2Stream& stream, ReceivedMessage message);
+  void TakeRequest(H2Stream& stream, ReceivedMessage message);
   void StartUnary(H2Stream& stream, ReceivedMessage message);
   void StartHeld();
 
@@ -114,6 +116,19 @@ class H2Connection {
   ResponseMemory& memory() const { return *environment_.options.response_memory; }
   void CountMemory(H2Stream& stream);
   bool MayStart(size_t request_bytes) const;
+  void CancelStalledStreams();
+
+  // Memory for requests (h2_uploads.cc).
+  RequestMemory& request_memory() const { return *environment_.options.request_memory; }
+  RequestMemory::Siblings Siblings() const;
+  void CountUpload(H2Stream& stream);
+  void AskForAdmission();
+  void OnAdmitted(H2Stream& stream);
+  void OpenWindow(H2Stream& stream);
+  bool WaitsToDecompress(H2Stream& stream, ReceivedMessage& message);
+  RequestMemory::Claim EndUpload(H2Stream& stream);
+  void RefuseUpload(H2Stream& stream);
+  void DropUpload(H2Stream& stream);
 
   // Requests that are not gRPC calls (h2_http.cc).
   bool IsForHttp(const H2Stream& stream) const;
@@ -124,9 +139,6 @@ class H2Connection {
   void FinishHttp(H2Stream& stream, const absl::Status& status);
   void AnswerHttp(H2Stream& stream, HttpResponse response);
 
-  void OpenWindows(H2Stream& stream);
-  void OpenStalledWindows();
-  void OpenWindow(H2Stream& stream);
   void RefuseRequest(H2Stream& stream, int http_status, absl::Status status);
   void Reset(H2Stream& stream, std::string_view why);
   void Refuse(H2Stream& stream, int http_status, absl::Status status);
@@ -157,7 +169,8 @@ class H2Connection {
   bool paused_ = false;  // the session stopped in the middle of its input; paused_input_ is the rest
   std::string paused_input_;
   size_t partial_bytes_ = 0;
-  std::set<int32_t> stalled_;  // streams whose window stays closed; the first one may continue
+  std::set<int32_t> unasked_;  // streams whose large message has not asked for admission yet
+  size_t asked_bytes_ = 0;     // of the incomplete messages that have
   AnswerBudget budget_;
   std::set<int32_t> held_;  // streams whose unary request waits for the budget, oldest first
   size_t held_bytes_ = 0;

@@ -5,6 +5,7 @@
 // shares the limits of unary calls (h2_answer_budget.h).
 #include <algorithm>
 #include <cctype>
+#include <charconv>
 #include <string>
 #include <utility>
 #include <vector>
@@ -51,6 +52,11 @@ void H2Connection::OpenHttp(H2Stream& stream) {
   if (!ParseHttpTarget(stream.path, request)) return AnswerHttp(stream, HttpResponse::Refusal({400, "malformed path"}));
   request.headers = std::move(stream.metadata);
   if (!stream.content_type.empty()) request.headers.emplace_back("content-type", stream.content_type);
+  size_t& announced = stream.http->announced_bytes;
+  const std::string_view length = request.Header("content-length").value_or("");
+  announced = http_->body_bytes_max;
+  std::from_chars(length.data(), length.data() + length.size(), announced);  // leaves it as it is without a number
+  announced = std::min(announced, http_->body_bytes_max);
   request.is_secure = true;
   request.certificate_name = client_->certificate_name;
 }
@@ -68,8 +74,6 @@ void H2Connection::OnHttpBody(H2Stream& stream, std::string_view bytes) {
 void H2Connection::OnHttpComplete(H2Stream& stream) {
   partial_bytes_ -= stream.partial_bytes();
   TakeMessage(stream, {.bytes = std::exchange(stream.http->request.body, {})});
-  stalled_.erase(stream.id);
-  OpenStalledWindows();
 }
 
 void H2Connection::StartHttp(H2Stream& stream, std::string body) {

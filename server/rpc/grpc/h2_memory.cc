@@ -1,4 +1,10 @@
 // The part of H2Connection that keeps the budget for responses (server/runtime/response_memory.h).
+#include <algorithm>
+#include <functional>
+#include <utility>
+#include <vector>
+
+#include "api/contract/errors.h"
 #include "server/rpc/grpc/h2_connection.h"
 
 namespace regent::server {
@@ -35,7 +41,26 @@ size_t H2Connection::ReviewReader() {
     }
     if (stream->stall.stalled()) stalled_bytes += stream->memory.bytes();
   }
-  return stalled_bytes;
+  if (!environment_.options.has_relays || out_stall_.stalled()) return stalled_bytes;
+  if (memory().is_scarce()) CancelStalledStreams();
+  return 0;
+}
+
+// The relay reports the reset as Unavailable, so a client that reads again resumes its watches.
+void H2Connection::CancelStalledStreams() {
+  std::vector<std::pair<size_t, int32_t>> stalled;  // bytes, stream
+  for (const auto& [id, stream] : streams_) {
+    if (stream->stall.stalled_behind_relay()) stalled.emplace_back(stream->memory.bytes(), id);
+  }
+  std::ranges::sort(stalled, std::greater());
+  for (const auto& [bytes, id] : stalled) {
+    if (memory().pressure() == ResponseMemory::Pressure::kNone) return;
+    environment_.methods.refusals().Add(ClientRefusal::kTooMuchMemory, kStalledStreamCancelled, client_->address);
+    H2Stream& stream = *streams_.at(id);
+    DropQueue(stream);
+    stream.finish = api::ErrCallCanceled();
+    nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, id, NGHTTP2_CANCEL);
+  }
 }
 
 }  // namespace regent::server

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/contract/free_memory.h"
+
 namespace regent::server {
 
 namespace {
@@ -37,6 +39,13 @@ void H2Stream::Refill() {
     source_bytes -= queue.size_bytes() - queued;
     if (source_bytes == 0) source = nullptr;
   }
+}
+
+void H2Stream::Reserve(size_t bytes) { http == nullptr ? reader.Reserve(bytes) : http->request.body.reserve(bytes); }
+
+void H2Stream::DropPartial() {
+  reader.Drop();
+  if (http != nullptr) FreeMemory(http->request.body);
 }
 
 // The pieces of a large message keep the whole message alive, so its memory returns only when the queue is empty.

@@ -18,8 +18,8 @@
 namespace regent::server {
 
 struct H2Stream {
-  H2Stream(int32_t stream_id, size_t message_bytes_max, ResponseMemory& budget)
-      : id(stream_id), reader(message_bytes_max), memory(budget, 0) {}
+  H2Stream(int32_t stream_id, size_t message_bytes_max, RequestMemory& requests, ResponseMemory& budget)
+      : id(stream_id), reader(message_bytes_max), claim(requests), memory(budget, 0) {}
 
   const int32_t id;
 
@@ -37,14 +37,18 @@ struct H2Stream {
   std::shared_ptr<OpenStream> open;        // streams only
   std::shared_ptr<StreamBacklog> backlog;  // streams only
   MessageReader reader;
-  size_t window_bytes = 0;       // received but not yet returned to the client's flow-control window
-  bool got_request = false;      // unary calls: the request is complete
-  ReceivedMessage held_request;  // unary calls: the request while it waits for the answer budget
-  bool remote_closed = false;    // the client will send no more data
+  RequestMemory::Claim claim;        // of the incomplete message or body
+  size_t asked_bytes = 0;            // its part of the connection's asked_bytes_
+  bool waits_to_decompress = false;  // held_request waits for its admission
+  size_t window_bytes = 0;           // received but not yet returned to the client's flow-control window
+  bool got_request = false;          // unary calls: the request is complete
+  ReceivedMessage held_request;      // unary calls: the request while it waits for the answer budget
+  bool remote_closed = false;        // the client will send no more data
 
   // For requests that are not gRPC calls (h2_http.cc).
   struct Http {
-    HttpRequest request;  // until it is complete
+    HttpRequest request;         // until it is complete
+    size_t announced_bytes = 0;  // of the body; without a length, the limit
     bool is_head = false;
     OwnedHttpChannel channel;
     bool is_streamed = false;  // the response's body comes from `channel`
@@ -72,6 +76,11 @@ struct H2Stream {
   void CountMemory();
   // The size of an incomplete message or body.
   size_t partial_bytes() const { return reader.buffered_bytes() + (http == nullptr ? 0 : http->request.body.size()); }
+  // The most memory that it will take.
+  size_t expected_bytes() const { return http == nullptr ? reader.expected_bytes() : http->announced_bytes; }
+  // Allocates for up to so many bytes of it at once. A string that grows by itself takes up to twice its size.
+  void Reserve(size_t bytes);
+  void DropPartial();
   size_t unsent_answer_bytes() const { return queue.size_bytes() + source_bytes; }
 };
 

@@ -28,6 +28,7 @@ H2Worker::H2Worker(const RpcEngine::Options& options, MethodTable& methods)
     : options_(options),
       methods_(methods),
       memory_(options.response_memory),
+      request_memory_(options.request_memory),
       epoll_(epoll_create1(EPOLL_CLOEXEC)),
       wake_(eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)) {
   PCHECK(epoll_.get() >= 0 && wake_.get() >= 0);
@@ -54,12 +55,14 @@ void H2Worker::AddConnection(ClientConnection connection) {
 }
 
 void H2Worker::Post(CallOutput outgoing) {
+  const bool is_admission = outgoing.input == CallOutput::Input::kAdmitted;
   {
     const MutexLock lock(outbox_mutex_);
     outbox_.push_back(std::move(outgoing));
     has_posts_.store(true);
   }
   if (this_worker == this) return;  // the running round will send it
+  if (is_admission) return Wake();  // any request can make room, even during the turn of another worker
   TaskScope::Defer(shared_from_this());
 }
 
@@ -258,8 +261,10 @@ void H2Worker::Flush() {
 
 void H2Worker::TickAll(MonotonicTime now) {
   next_tick_ = now + kTick;
-  if (++ticks_ % kTicksPerSecond == 0) CloseStalledReaders();
+  const bool is_review = ++ticks_ % kTicksPerSecond == 0;
+  if (is_review) CloseStalledReaders();
   for (auto& [id, connection] : connections_) {
+    if (is_review) connection->ReviewUploads();
     connection->Tick(now);
     if (!memory_->stops_watches()) connection->WakeWaitingStreams();
     dirty_.insert(connection.get());

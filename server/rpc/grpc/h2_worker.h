@@ -68,7 +68,8 @@ class H2Worker final : public CallOutbox,
 
   const RpcEngine::Options& options_;
   MethodTable& methods_;
-  const std::shared_ptr<ResponseMemory> memory_;  // calls may post after the options are gone
+  const std::shared_ptr<ResponseMemory> memory_;         // calls may post after the options are gone
+  const std::shared_ptr<RequestMemory> request_memory_;  // likewise for their claims
   const OwnedFd epoll_;
   const OwnedFd wake_;
   std::atomic<bool> sleeping_{false};

@@ -22,6 +22,7 @@
 #include "api/service/call.h"
 #include "server/rpc/grpc/method_table.h"
 #include "server/rpc/http/client_connection.h"
+#include "server/runtime/request_memory.h"
 #include "server/runtime/response_memory.h"
 
 namespace regent::server {
@@ -42,6 +43,9 @@ class RpcEngine {
     std::chrono::nanoseconds handshake_timeout = std::chrono::seconds(20);  // also for closing; not used by gRPC C++
     int threads = 1;
     std::shared_ptr<ResponseMemory> response_memory = std::make_shared<ResponseMemory>();
+    std::shared_ptr<RequestMemory> request_memory = std::make_shared<RequestMemory>();
+    // Each connection carries the calls of many clients. Streams that are not read are cancelled, and the connection stays.
+    bool has_relays = false;
   };
 
   virtual ~RpcEngine() = default;  // REQUIRES: Shutdown has returned

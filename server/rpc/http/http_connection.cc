@@ -47,6 +47,8 @@ HttpConnection::Phase HttpConnection::Advance() {
 
 bool HttpConnection::Receive() {
   if (ParseReceived()) return true;  // it arrived together with the previous request
+  if (!claim_.may_receive()) return false;
+  if (claim_.is_admitted()) receiver_.Reserve(kReadBytes);
   std::array<char, kReadBytes> buffer;
   const ByteStream::Moved got = stream_.Read(buffer);
   if (got.progress == Progress::kWait) return false;
@@ -60,7 +62,7 @@ bool HttpConnection::Receive() {
 
 // Returns true if the phase has changed to answering or sending.
 bool HttpConnection::ParseReceived() {
-  switch (receiver_.Advance()) {
+  switch (CountReceived(receiver_.Advance())) {
     case HttpReceiver::State::kIdle:
       phase_ = Phase::kIdle;
       return false;
@@ -72,7 +74,6 @@ bool HttpConnection::ParseReceived() {
       }
       return false;
     case HttpReceiver::State::kComplete:
-      request_ = receiver_.Take();
       request_.is_secure = stream_.ssl() != nullptr;
       request_.certificate_name = certificate_name_;
       phase_ = Phase::kAnswering;
@@ -85,6 +86,28 @@ bool HttpConnection::ParseReceived() {
       return true;
   }
   return false;
+}
+
+// Also takes a complete request into request_.
+HttpReceiver::State HttpConnection::CountReceived(HttpReceiver::State state) {
+  bool fits = true;
+  if (state == HttpReceiver::State::kIncomplete) {
+    fits = claim_.OnReceived(receiver_.held_bytes(), receiver_.expected_bytes(), RequestMemory::Siblings::kNone);
+    if (fits && claim_.must_ask()) claim_.Ask(on_admitted_);
+    if (fits) return state;
+  }
+  RequestMemory::Claim claim = std::exchange(claim_, RequestMemory::Claim(*memory_));
+  if (state == HttpReceiver::State::kComplete) {
+    request_ = receiver_.Take();
+    fits = claim.OnComplete(request_.body.size());
+    request_.memory = RequestMemory::Share(memory_, std::move(claim));
+  }
+  return fits ? state : receiver_.Refuse(429, kRequestMemoryUsedUp);
+}
+
+void HttpConnection::ForgetBody() {
+  FreeMemory(request_.body);
+  request_.memory = nullptr;
 }
 
 void HttpConnection::Attach(std::shared_ptr<HttpChannel> channel) {
@@ -107,7 +130,7 @@ void HttpConnection::StartSending(const HttpResponse& response) {
   is_streaming_ = response.is_streamed;
   if (is_streaming_ && request_.is_1_0) request_.keep_alive = false;
   unsent_ = EncodeHttpResponse(response, request_);
-  FreeMemory(request_.body);
+  ForgetBody();
   unsent_offset_ = 0;
   phase_ = Phase::kSending;
 }

@@ -8,10 +8,13 @@
 //       │ refused                                              └──close──▶ closing (until the peer has closed)
 //       └──────────────────────────────────────────────────────▶ sending, then closing
 //
+// A large body stays in the socket until it is admitted (request_memory.h).
+//
 // A streamed response alternates between sending and streaming, in which it waits for the next pieces of its body.
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -20,6 +23,7 @@
 #include "server/rpc/http/http_channel.h"
 #include "server/rpc/http/http_receiver.h"
 #include "server/rpc/http/stall_watch.h"
+#include "server/runtime/request_memory.h"
 
 namespace regent::server {
 
@@ -27,11 +31,16 @@ class HttpConnection {
  public:
   enum class Phase { kIdle, kReceiving, kAnswering, kSending, kStreaming, kClosing, kClosed };
 
-  // `refusals` must outlive the connection. `certificate_name`: see Call::certificate_name.
-  HttpConnection(ByteStream stream, std::string certificate_name, const HttpLimits& limits, ClientRefusals& refusals)
+  // `refusals` must outlive the connection. `certificate_name`: see Call::certificate_name. `on_admitted` runs on any
+  // thread, and must lead to a call of Advance.
+  HttpConnection(ByteStream stream, std::string certificate_name, const HttpLimits& limits, ClientRefusals& refusals,
+                 std::shared_ptr<RequestMemory> memory, std::function<void()> on_admitted)
       : stream_(std::move(stream)),
         certificate_name_(std::move(certificate_name)),
         refusals_(refusals),
+        memory_(std::move(memory)),
+        on_admitted_(std::move(on_admitted)),
+        claim_(*memory_),
         receiver_(limits) {}
 
   // Call it after an event of the socket and after Answer. If the phase becomes kAnswering, answer `request()`.
@@ -41,6 +50,8 @@ class HttpConnection {
 
   // Gives request() its channel. Call Advance when the channel has output.
   void Attach(std::shared_ptr<HttpChannel> channel);
+  // The handler has copied what it needs of request().
+  void ForgetBody();
   // The client has closed its side. As in Go's server, this cancels a call that is still running.
   void OnHangUp();
 
@@ -58,6 +69,9 @@ class HttpConnection {
     return stall_.stalled();
   }
 
+  // True if the client has stopped sending a request that holds up others. Call it about once a second in phase kReceiving.
+  bool ReviewUpload() { return claim_.Review(RequestMemory::Siblings::kNone); }
+
   Phase phase() const { return phase_; }
   int fd() const { return stream_.fd(); }
 
@@ -68,11 +82,15 @@ class HttpConnection {
   bool TakeStreamed();
   bool Drain();
   bool ParseReceived();
+  HttpReceiver::State CountReceived(HttpReceiver::State state);
   void StartSending(const HttpResponse& response);
 
   ByteStream stream_;
   const std::string certificate_name_;
   ClientRefusals& refusals_;
+  const std::shared_ptr<RequestMemory> memory_;
+  const std::function<void()> on_admitted_;
+  RequestMemory::Claim claim_;  // of the incomplete request
   HttpReceiver receiver_;
   Phase phase_ = Phase::kIdle;
   HttpRequest request_;

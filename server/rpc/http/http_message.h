@@ -35,6 +35,7 @@ struct HttpRequest {
   bool is_secure = false;                // received over TLS
   std::string certificate_name;          // see Call::certificate_name
   std::shared_ptr<HttpChannel> channel;  // set by the connection
+  std::shared_ptr<const void> memory;    // the request counts against its budget for as long as a copy of this exists
 
   std::optional<std::string_view> Header(std::string_view lower_case_name) const;  // the first one with this name
   bool HasQuery(std::string_view name) const;

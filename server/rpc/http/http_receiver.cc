@@ -33,6 +33,15 @@ bool HttpReceiver::TakeExpectsContinue() {
   return head_.has_value() && std::exchange(head_->expects_continue, false) && buffer_.empty();
 }
 
+size_t HttpReceiver::expected_bytes() const {
+  if (!head_.has_value()) return 0;
+  return head_->is_chunked ? limits_.body_bytes_max : head_->body_bytes;
+}
+
+void HttpReceiver::Reserve(size_t spare_bytes) {
+  if (head_.has_value() && !head_->is_chunked) buffer_.reserve(head_->body_bytes + spare_bytes);
+}
+
 HttpReceiver::State HttpReceiver::Refuse(int status, std::string_view why) {
   FreeMemory(buffer_);
   head_.reset();

@@ -33,10 +33,16 @@ class HttpReceiver {
   // Returns true once if the client waits for "100 Continue" and has not sent any of the body yet.
   bool TakeExpectsContinue();
 
+  // Ends the incomplete request. Returns kRefused.
+  State Refuse(int status, std::string_view why);
+
   size_t held_bytes() const { return buffer_.size() + (head_.has_value() ? head_->request.body.size() : 0); }
+  // The most that the incomplete body may have; 0 while the headers are incomplete.
+  size_t expected_bytes() const;
+  // Allocates for the whole body, and for `spare_bytes` of the next request.
+  void Reserve(size_t spare_bytes);
 
  private:
-  State Refuse(int status, std::string_view why);
   State ReceiveHead();
   State ReceiveBody();
   void Consume(size_t size_bytes);

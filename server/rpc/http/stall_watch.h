@@ -10,6 +10,8 @@ namespace regent::server {
 
 inline constexpr char kStalledReaderClosed[] =
     "--response-memory-bytes is used up: closed a connection that does not read its responses";
+inline constexpr char kStalledStreamCancelled[] =
+    "--response-memory-bytes is used up: cancelled a stream that a client of a spare does not read";
 
 class StallWatch {
  public:
@@ -26,6 +28,8 @@ class StallWatch {
 
   // The connection may be closed if memory is scarce.
   bool stalled() const { return seconds_ >= 2; }
+  // A relay that is short of memory pauses all streams until it has closed its stalled clients, so it gets time for that.
+  bool stalled_behind_relay() const { return seconds_ >= 5; }
   // A range that is read while it is sent must end, because it keeps old memtables and files of the store alive.
   bool abandoned() const { return seconds_ >= 60; }
 

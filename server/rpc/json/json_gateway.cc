@@ -71,8 +71,12 @@ class JsonGateway::Served : public std::enable_shared_from_this<Served> {
 // A call from the gateway: collects the response and converts it when the method has finished.
 class JsonGateway::Served::HttpCall final : public JsonCall {
  public:
-  HttpCall(std::shared_ptr<Served> served, const JsonEndpoint& endpoint, const HttpHeaders& headers, Done done)
-      : JsonCall(headers), served_(std::move(served)), endpoint_(endpoint), done_(std::move(done)) {}
+  HttpCall(std::shared_ptr<Served> served, const JsonEndpoint& endpoint, const HttpRequest& request, Done done)
+      : JsonCall(request.headers),
+        served_(std::move(served)),
+        request_memory_(request.memory),
+        endpoint_(endpoint),
+        done_(std::move(done)) {}
   ~HttpCall() override { Finish(absl::UnavailableError("etcdserver: server stopped")); }
 
   void Send(api::WireMessage message) override {
@@ -106,6 +110,7 @@ class JsonGateway::Served::HttpCall final : public JsonCall {
   }
 
   const std::shared_ptr<Served> served_;
+  const std::shared_ptr<const void> request_memory_;
   ResponseMemory::Share memory_;
   const JsonEndpoint& endpoint_;
   Done done_;
@@ -158,7 +163,7 @@ void JsonGateway::Served::Serve(const JsonEndpoint& endpoint, HttpRequest reques
   const std::string message = std::move(*taken).value_or("");
   RpcCounters& counters = endpoint.method->counters;
   counters.Started();
-  const auto call = std::make_shared<HttpCall>(shared_from_this(), endpoint, request.headers, std::move(done));
+  const auto call = std::make_shared<HttpCall>(shared_from_this(), endpoint, request, std::move(done));
   if (absl::Status fits = CheckReceivedMessage(message.size(), message_bytes_max_); !fits.ok())
     return call->Finish(std::move(fits));
   counters.Received(message.size());
