@@ -25,6 +25,11 @@ std::vector<api::Member> AsLearners(std::vector<api::Member> members) {
   return members;
 }
 
+// Earlier versions published client URLs, but no incarnation.
+bool HasPublished(const api::Member& own, uint64_t incarnation) {
+  return own.incarnation == incarnation || (own.incarnation == 0 && !own.client_urls.empty());
+}
+
 }  // namespace
 
 Directory::Directory(Replica& replica, Proposer& proposer, std::vector<NamedMember> named,
@@ -33,6 +38,7 @@ Directory::Directory(Replica& replica, Proposer& proposer, std::vector<NamedMemb
       proposer_(proposer),
       on_changed_(std::move(on_changed)),
       named_(std::move(named)),
+      expects_members_(!named_.empty()),
       quota_bytes_(replica.options.quota_bytes),
       current_(std::make_shared<const std::vector<api::Member>>()),
       settings_(std::make_shared<const std::map<std::string, std::string>>()),
@@ -46,6 +52,7 @@ Directory::Directory(Replica& replica, Proposer& proposer, std::vector<NamedMemb
 void Directory::OnApplied() {
   const NodeOptions& options = replica_.options;
   std::vector<api::Member> members = replica_.seams.state_machine.Members();
+  const bool awaits_members = members.empty() && expects_members_;
   if (members.empty()) {
     members.push_back({.id = options.member_id,
                        .name = options.name,
@@ -56,6 +63,9 @@ void Directory::OnApplied() {
   is_learner_.store(own != nullptr && own->is_learner);
   std::set<uint64_t> removed = replica_.seams.state_machine.RemovedMembers();
   const bool removed_here = removed.contains(options.member_id);
+  Standing standing = removed_here ? Standing::kAdmitted : Standing::kBeforeAdmission;
+  if (own != nullptr && !awaits_members)
+    standing = HasPublished(*own, options.incarnation) ? Standing::kPublished : Standing::kAdmitted;
   const bool forgot =
       own != nullptr && own->incarnation != 0 && options.incarnation != 0 && own->incarnation != options.incarnation;
   const storage::StateMachine& store = replica_.seams.state_machine;
@@ -71,6 +81,7 @@ void Directory::OnApplied() {
   for (const storage::Spare& spare : *spares) owners.emplace(spare.key, spare.id);
   for (const api::Member& member : members) owners.emplace(member.key, member.id);
   owners.erase("");
+  if (standing == Standing::kBeforeAdmission) owners.clear();
   {
     const MutexLock lock(mutex_);
     spares_ = std::move(spares);
@@ -82,6 +93,7 @@ void Directory::OnApplied() {
     removed_ = std::move(removed);
     left_behind_ = std::move(left_behind);
   }
+  standing_.store(standing);
   if (is_spare && options.on_spare) options.on_spare();
   if (removed_here && !is_spare && !IsRetired(options.member_id) && options.on_removed) options.on_removed();
   if (forgot && options.on_forgot) options.on_forgot();

@@ -34,6 +34,13 @@ namespace regent::server {
 
 class Directory {
  public:
+  // How far the applied state has come in this member's own history.
+  enum class Standing : uint8_t {
+    kBeforeAdmission,
+    kAdmitted,
+    kPublished,  // this data directory has introduced itself, so the state is newer than its first start
+  };
+
   // `named`: as NodeStart::named. `on_changed` runs after every change, when the transport knows it.
   Directory(Replica& replica, Proposer& proposer, std::vector<NamedMember> named, std::function<void()> on_changed);
 
@@ -50,7 +57,9 @@ class Directory {
   std::vector<api::Member> ForJoiners() const;
   bool WasRemoved(uint64_t member) const;
   bool IsRetired(uint64_t member) const;  // it was removed, and may join again with its key
-  // The member or the spare that has this key (api::Member::key); 0: none.
+  Standing standing() const { return standing_.load(); }
+  // The member or the spare that has this key (api::Member::key). 0: none, or this member is before its admission, where
+  // removed nodes are still listed.
   uint64_t OwnerOf(std::string_view key) const;
   // If `regent recover` removed the member: the last entry of the member that continued the cluster.
   std::optional<raft::LogEnd> ContinuedWithout(uint64_t member) const;
@@ -70,9 +79,11 @@ class Directory {
   Proposer& proposer_;
   const std::function<void()> on_changed_;
   std::vector<NamedMember> named_;  // in the log, perhaps not applied yet
+  const bool expects_members_;      // the log or the cluster named members at the start
   bool may_publish_ = false;
   bool publishing_ = false;
   Loop::Task tried_;
+  std::atomic<Standing> standing_{Standing::kBeforeAdmission};
   std::atomic<bool> is_learner_{false};
   std::atomic<int64_t> quota_bytes_;
   mutable Mutex mutex_;

@@ -139,6 +139,9 @@ absl::StatusOr<MadeBackup> DirectoryBackups::MakeOne() {
   if (!*exists) {
     return absl::NotFoundError("the directory " + options_.directory + " does not exist: create it, or mount its disk");
   }
+  if (!options_.is_admitted()) {
+    return absl::FailedPreconditionError("this member is still copying the data: back up another one, or wait");
+  }
   REGENT_RETURN_IF_ERROR(RefuseDifferentData());
   const storage::BackupFacts facts{.cluster_id = options_.cluster_id,
                                    .incarnation = options_.incarnation,

@@ -42,6 +42,7 @@ class DirectoryBackups final : public BackupControl {
     Duration patience = std::chrono::minutes(10);  // for one disk call
     std::function<double()> unix_seconds;          // the wall clock
     std::function<std::shared_ptr<const std::vector<api::AlarmMember>>()> alarms;  // those that are active
+    std::function<bool()> is_admitted = [] { return true; };  // false while a new member replays earlier states
   };
 
   // `files`, `state_machine` and `metrics` must outlive this object.

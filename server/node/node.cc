@@ -6,7 +6,6 @@
 #include "api/contract/errors.h"
 #include "api/contract/status_macros.h"
 #include "glog/logging.h"
-#include "raft/planted_bug.h"
 #include "storage/cluster/cluster_rows.h"
 #include "storage/disk/formats.h"
 
@@ -40,6 +39,7 @@ Node::Node(NodeSeams seams, NodeOptions options, NodeStart start)
                   {.on_changed = [this] { DecideLocal(); },
                    .leads = [this] { return leases_.keeper().leading(); },
                    .problem = [this] { return scrub_.problem(); }}),
+      arrival_(replica_, membership_.directory, [this] { OnReady(); }),
       space_alarm_(replica_, proposer_, membership_.directory, membership_.reports),
       space_keeper_(replica_, proposer_, membership_.directory, membership_.reports,
                     [this] { return leases_.keeper().leading(); }),
@@ -65,7 +65,11 @@ Replica::Events Node::MakeEvents() {
                 space_alarm_.OnAlarms();
                 membership_.directory.OnAlarms();
               },
-          .on_members = [this] { membership_.directory.OnApplied(); },
+          .on_members =
+              [this] {
+                membership_.directory.OnApplied();
+                arrival_.Review();
+              },
           .on_room_changed = [this] { space_alarm_.OnRoomChanged(); },
           .on_leases = [this](const auto& changes) { leases_.keeper().OnChanges(changes); },
           .on_over_quota = [this](auto refused) { space_alarm_.Raise(std::move(refused)); },
@@ -92,12 +96,7 @@ void Node::Start(Loop::Task ready) {
   space_alarm_.OnAlarms();
   membership_.directory.OnAlarms();
   membership_.directory.OnApplied();
-  // A member that has never followed a leader has no state to show: its empty store would look like lost data.
-  const ShownBefore& shown = replica_.shown_before;
-  if (shown.is_all && shown.committed > kBootstrapIndex) {
-    replica_.applier.WhenApplied(shown.committed, [this] { replica_.shows_state.store(true); });
-  }
-  if (PLANTED(options_.mutants.show_flushed_state)) replica_.shows_state.store(true);
+  arrival_.Start();
   replica_.log.WatchSpace();
   seams_.apply_loop.Post([this] {
     replica_.flusher.Start();
@@ -156,8 +155,11 @@ void Node::OnTermApplied(raft::RoleChange change) {
     DecideLocal();
     replica_.gate.Tick();
   });
-  replica_.shows_state.store(true);
-  if (replica_.ready.exchange(true)) return;
+  arrival_.OnTermApplied(change.role);
+}
+
+// On the apply loop.
+void Node::OnReady() {
   seams_.watch_loop.Post([this] { hub_.Serve(); });
   comparison_.BeforeServing([this] {
     const auto serve = [this] {

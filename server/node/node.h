@@ -3,14 +3,14 @@
 //
 // Life cycle:
 //   1. Open checks the log against the store.
-//   2. Start. `ready` runs when an entry of the current term is applied, and with it everything acknowledged before. If
+//   2. Start. `ready` runs when an entry of the current term and this member's admission are applied (arrival.h). If
 //      the options say so, the node then compares its data with that of the others first (data_comparison.h).
 //   3. AwaitPermission. `may_stop` runs when the others keep their quorum without this member, or after a while.
 //   4. Stop. `stopped` runs when everything is drained and flushed and the log has its final mark.
 //   5. The owner ends the loops, the background pool last, and then destroys the node.
 //
-// Before it is ready, a node answers Status. It also answers serializable reads and the member list, once it has
-// applied everything that clients had seen from it before the restart (settling.h). All other calls wait for a leader
+// Before it is ready, a node answers Status. It also answers serializable reads and the member list if it has caught up
+// before, once it has applied everything that clients had seen from it (arrival.h). All other calls wait for a leader
 // until their deadline.
 //
 // A call that is still in progress when the node stops ends with ErrStopped. If it is a write, it may have happened.
@@ -26,6 +26,7 @@
 #include "api/service/backend.h"
 #include "server/members/bootstrap.h"
 #include "server/members/membership.h"
+#include "server/node/arrival.h"
 #include "server/node/backups.h"
 #include "server/node/data_comparison.h"
 #include "server/node/kubernetes_zone.h"
@@ -121,6 +122,7 @@ class Node final : public api::Backend {
   void OnTick();
   void OnRole(const raft::RoleChange& change);
   void OnTermApplied(raft::RoleChange change);
+  void OnReady();
   void DecideLocal();
   bool VotesAlone() const;  // the newest configuration has no other voter
   void OnCopyRequest(raft::NodeId from, const CopyRequest& request);
@@ -148,6 +150,7 @@ class Node final : public api::Backend {
   LeaseCalls leases_;
   AutoCompactor compactor_;
   Membership membership_;
+  Arrival arrival_;
   SpaceAlarm space_alarm_;
   SpaceKeeper space_keeper_;
   Scrub scrub_;

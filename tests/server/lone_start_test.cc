@@ -118,6 +118,23 @@ TEST(LoneStart, AMemberThatNeverFollowedALeaderShowsNoEmptyStore) {
   EXPECT_FALSE(cluster.node(1).ShowsState());
 }
 
+// The flushed store has an entry of the leader's term already, and the log needs many turns to be applied.
+TEST_F(LoneStartTest, AFollowerThatReturnsInTheSameTermShowsNoOlderState) {
+  const uint64_t follower = cluster_.AnyFollower();
+  cluster_.RunFor(seconds(1));
+  cluster_.FilesWith(follower, "flushes the store");
+  for (int i = 0; i < 40; ++i) ASSERT_TRUE(cluster_.Put(follower, "key", std::string(1 << 20, 'v')).ok());
+  const int64_t seen = cluster_.node(follower).CurrentHeader().revision.value;
+  cluster_.Crash(follower);
+  cluster_.Restart(follower);
+  std::optional<int64_t> first;
+  for (int i = 0; i < 1'000'000 && !first.has_value(); ++i) {
+    cluster_.RunFor(microseconds(10));
+    if (cluster_.node(follower).ShowsState()) first = cluster_.node(follower).CurrentHeader().revision.value;
+  }
+  EXPECT_EQ(first, seen);
+}
+
 // Members crash, restart and serve writes and reads all the time. Returns how often a member showed an older revision
 // than before, in this process or an earlier one.
 int StatesGoneBack(uint64_t seed, const NodeMutants& mutants, int* lone_looks) {
