@@ -122,6 +122,12 @@ void KeySession::OnDone() {
   });
 }
 
+void KeySession::Abort() {
+  serial_.Run([this] {
+    if (!has_ended_) Refuse(ErrStopped());
+  });
+}
+
 void KeySession::GiveUp() {
   if (has_ended_) return;
   has_ended_ = true;

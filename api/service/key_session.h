@@ -45,6 +45,9 @@ class KeySession : public std::enable_shared_from_this<KeySession> {
   void OnSent();
   void OnDone();
 
+  // Fails the call with ErrStopped. From any thread.
+  void Abort();
+
  protected:
   struct Change {
     EventType type = EventType::kPut;

@@ -1,6 +1,7 @@
 #include "api/service/lock_service.h"
 
 #include <algorithm>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -23,6 +24,20 @@ std::string AsField(int number, std::string_view bytes) {
   std::string field;
   AppendMessage(field, number, bytes);
   return field;
+}
+
+// Removes the key of a call that has given up. The comparisons make a repetition harmless. The token may have expired since
+// the key was put, so only the user's name counts. If this fails, the lease remains.
+void Withdraw(ServiceContext& context, Contenders::Ticket ticket, Identity owner, const TxnRequest& removal) {
+  if (owner.revision != 0) owner.revision = context.backend().auth()->revision;
+  auto done = [&context, ticket, owner, removal](const absl::StatusOr<WriteResult>& result) {
+    const bool is_unknown = result.status() == ErrTimeout() || result.status() == ErrLeaderChanged();
+    if (!is_unknown) return context.contenders().Remove(ticket);
+    context.backend().AwaitState(
+        Freshness::kLinearizable, MonotonicTime::max(),
+        [&context, ticket, owner, removal](const absl::Status&) { Withdraw(context, ticket, owner, removal); });
+  };
+  context.backend().ProposeAs(std::move(owner), removal, MonotonicTime::max(), std::move(done));
 }
 
 // A call that begins with a `Request`.
@@ -63,13 +78,17 @@ class Contender : public SessionOf<NamedRequest> {
     WithLease(request_.lease, [this](LeaseId lease) { Enter(lease); });
   }
 
-  PutRequest OwnPut() const { return {.key = key_, .value = request_.value, .lease = request_.lease}; }
-
   void Enter(LeaseId lease) {
     request_.lease = lease;
     key_ = request_.name + '/' + LeaseText(lease);
-    TxnRequest txn = IfCreatedAt(key_, {}, OwnPut());
-    txn.failure.emplace_back(RangeRequest{.key = key_});
+    ticket_ = context().contenders().Add(key_, [weak = weak_from_this()] {
+      if (const std::shared_ptr<KeySession> session = weak.lock()) session->Abort();
+    });
+    if (!ticket_.has_value()) return Refuse(ErrStopped());
+    const PutRequest put{.key = key_, .value = request_.value, .lease = lease};
+    TxnRequest txn = IfCreatedAt(key_, {}, put);
+    txn.failure.emplace_back(HasValue() ? put : PutRequest{.key = key_, .ignore_value = true, .ignore_lease = true});
+    txn.failure.emplace_back(RangeRequest{.key = key_, .keys_only = true});
     if (!HasValue()) {  // a free lock takes a single round trip
       txn.success.emplace_back(HolderOf(request_.name));
       txn.failure.emplace_back(HolderOf(request_.name));
@@ -78,15 +97,14 @@ class Contender : public SessionOf<NamedRequest> {
   }
 
   void OnEntered(const TxnResult& result) {
-    const auto key_in = [&](size_t index) {
-      return FirstKeyOf(std::get<RangeResult>(result.responses[index])).value_or(SessionKey());
+    const auto created_in = [](const auto& response) {
+      return FirstKeyOf(std::get<RangeResult>(response)).value_or(SessionKey()).create_revision;
     };
     entered_ = result.revision;
-    created_ = result.succeeded ? result.revision : key_in(0).create_revision;
-    must_withdraw_ = result.succeeded;
-    if (!HasValue() && key_in(1).create_revision == created_) return OnWon(entered_, entered_);
-    if (!HasValue() || result.succeeded || key_in(0).value == request_.value) return AwaitTurn();
-    Write(IfCreatedAt(key_, created_, OwnPut()), [this](const WriteResult&) { AwaitTurn(); });
+    created_ = result.succeeded ? result.revision : created_in(result.responses[1]);
+    context().contenders().OnPut(key_, created_);
+    if (!HasValue() && created_in(result.responses.back()) == created_) return Win(entered_);
+    AwaitTurn();
   }
 
   void AwaitTurn() {
@@ -97,7 +115,6 @@ class Contender : public SessionOf<NamedRequest> {
     Read(std::move(before), [this](const RangeResult& result) {
       const std::optional<SessionKey> other = FirstKeyOf(result);
       if (!other.has_value()) return ConfirmKey();
-      must_withdraw_ = true;
       Watch(other->key, "", {result.revision.value + 1});
     });
   }
@@ -112,27 +129,35 @@ class Contender : public SessionOf<NamedRequest> {
   // The lease may have expired during the wait, and a later contender may have won.
   void ConfirmKey() {
     Read({.key = key_, .keys_only = true}, [this](const RangeResult& result) {
-      if (FirstKeyOf(result).value_or(SessionKey()).create_revision == created_)
-        return OnWon(entered_, result.revision);
-      must_withdraw_ = false;
+      if (FirstKeyOf(result).value_or(SessionKey()).create_revision == created_) return Win(result.revision);
       Refuse(LostKeyError());
     });
   }
 
-  // The token may have expired since the key was put, so only the user's name counts. If this fails, the lease remains.
-  void OnGivenUp() override {
-    if (!std::exchange(must_withdraw_, false)) return;
-    Identity owner = caller();
-    if (owner.revision != 0) owner.revision = context().backend().auth()->revision;
-    context().backend().ProposeAs(std::move(owner), IfCreatedAt(key_, created_, DeleteRangeRequest{.key = key_}),
-                                  MonotonicTime::max(), [](const absl::StatusOr<WriteResult>&) {});
+  void Win(Revision revision) {
+    if (has_ended()) return;  // the client has gone, so OnGivenUp follows
+    context().contenders().OnWon(key_, created_);
+    Leave();
+    OnWon(entered_, revision);
+  }
+
+  void OnGivenUp() override { Leave(); }
+
+  void Leave() {
+    const std::optional<Contenders::Ticket> ticket = std::exchange(ticket_, std::nullopt);
+    if (!ticket.has_value()) return;
+    const std::optional<Contenders::Claim> claim = context().contenders().Leave(key_);
+    if (!claim.has_value()) return context().contenders().Remove(*ticket);
+    TxnRequest removal = IfCreatedAt(key_, claim->created, DeleteRangeRequest{.key = key_});
+    removal.compare.push_back({.target = Compare::Target::kVersion, .key = key_, .number = claim->version});
+    Withdraw(context(), *ticket, caller(), removal);
   }
 
   NamedRequest request_;
   std::string key_;
   Revision entered_;
   Revision created_;
-  bool must_withdraw_ = false;  // false for a key with which the lease already held the lock
+  std::optional<Contenders::Ticket> ticket_;  // from just before the put until the call wins or gives up
 };
 
 class LockCall final : public Contender {

@@ -3,6 +3,7 @@
 //
 // A contender puts the key NAME/LEASE, with the lease's ID in hexadecimal. The key with the lowest create revision holds
 // the lock, or leads. Every other contender watches only the key before its own. The services never renew a lease.
+// contenders.h says when a call that gives up removes its key.
 #pragma once
 
 #include <vector>

@@ -23,6 +23,7 @@
 #include "api/contract/limits.h"
 #include "api/service/backend.h"
 #include "api/service/call.h"
+#include "api/service/contenders.h"
 #include "api/service/credentials.h"
 #include "api/service/decode.h"
 #include "api/service/leader_bound_streams.h"
@@ -46,6 +47,7 @@ class ServiceContext {
   Backend& backend() const { return backend_; }
   const ServiceOptions& options() const { return options_; }
   LeaderBoundStreams& leader_bound_streams() { return leader_bound_streams_; }
+  Contenders& contenders() { return contenders_; }
 
   // Waits in the background until the member has applied all that the cluster has acknowledged by now.
   void CatchUp();
@@ -79,6 +81,7 @@ class ServiceContext {
   Backend& backend_;
   const ServiceOptions options_;
   LeaderBoundStreams leader_bound_streams_;
+  Contenders contenders_;
   std::atomic<bool> has_caught_up_{false};
 };
 

@@ -5,6 +5,8 @@
 //   services.LeaderLost();                    // called by the node when the cluster has no leader for some time
 #pragma once
 
+#include <functional>
+#include <utility>
 #include <vector>
 
 #include "api/service/backend.h"
@@ -30,6 +32,10 @@ class Services {
   // Ends the streams with the metadata `hasleader: true` with ErrNoLeader. The node calls it, once per loss, when it
   // has known no leader for three election timeouts. From any thread.
   void LeaderLost() { context_.leader_bound_streams().LeaderLost(); }
+
+  // Ends the Lock and Campaign calls that wait, and refuses new ones. `done` runs when their keys are removed, which needs a
+  // quorum. Call it once, before the backend stops.
+  void WithdrawContenders(std::function<void()> done) { context_.contenders().Stop(std::move(done)); }
 
  private:
   ServiceContext context_;
