@@ -203,9 +203,12 @@ absl::Status MembershipChanges::Check(const Known& known, const api::MemberJoinR
 
 absl::Status MembershipChanges::Check(const Known& known, const api::MemberAddRequest& add) const {
   const api::Member* const own = FindMember(*known.members, options_.member_id);
-  if (own != nullptr && !own->key.empty()) {
+  // Until an added member has published its key, any key is accepted for it (server/peer/member_keys.h). etcd does the same
+  // with --peer-auto-tls, but a cluster that heals itself trusts the keys of its members.
+  if (own != nullptr && !own->key.empty() && (known.healing || options_.self_healing)) {
     return absl::FailedPreconditionError(
-        "regent: the members of this cluster know each other by their keys: use regent join (run regent token on a "
+        "regent: this cluster heals itself, and its members know each other by their keys: use regent join (run regent "
+        "token on a "
         "member to get the command)");
   }
   if (options_.strict_reconfiguration) {
