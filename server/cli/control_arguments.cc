@@ -56,14 +56,15 @@ const std::vector<Command>& Commands() {
        .flags = {},
        .words = {}},
       {.name = "set",
-       .arguments = "voters=N | standbys=N | healing=on|off | NODE zone=NAME",
+       .arguments = "voters=N | standbys=N | healing=on|off | expect-backups=off | NODE zone=NAME",
        .summary = "Change a setting of the cluster.",
        .details = "  voters=5     how many nodes vote, if there are enough; 5 survive two failures, 3 survive one\n"
                   "  standbys=3   how many more nodes hold the data, from 0 to 12; all others are spares\n"
                   "  healing=on   the cluster replaces lost voters by itself\n"
+                  "  expect-backups=off  ends the warning that no node makes backups any more\n"
                   "  NODE zone=b  the node's failure domain; zone= removes the setting\n",
        .flags = {},
-       .words = {"voters=3", "voters=5", "standbys=3", "healing=on", "healing=off"}},
+       .words = {"voters=3", "voters=5", "standbys=3", "healing=on", "healing=off", "expect-backups=off"}},
       {.name = "backup",
        .arguments = "",
        .summary = "Back up the store of this node now.",
@@ -126,10 +127,13 @@ std::string PercentEncode(std::string_view text) {
 
 std::string CheckWords(const Command& command, const std::vector<std::string>& words) {
   if (command.name == "set") {
-    const bool valid = (words.size() == 1 && (words[0].starts_with("voters=") || words[0].starts_with("standbys=") ||
-                                              words[0].starts_with("healing="))) ||
-                       (words.size() == 2 && words[1].starts_with("zone="));
-    return valid ? "" : "expected voters=NUMBER, standbys=NUMBER, healing=on, healing=off, or NODE zone=NAME";
+    const bool valid =
+        (words.size() == 1 && (words[0].starts_with("voters=") || words[0].starts_with("standbys=") ||
+                               words[0].starts_with("healing=") || words[0].starts_with("expect-backups="))) ||
+        (words.size() == 2 && words[1].starts_with("zone="));
+    return valid ? ""
+                 : "expected voters=NUMBER, standbys=NUMBER, healing=on, healing=off, expect-backups=off, or NODE "
+                   "zone=NAME";
   }
   if (command.name == "remove" && words.empty()) return "name the node to remove";
   if (command.arguments.empty() && !words.empty()) return "unexpected argument \"" + words[0] + "\"";

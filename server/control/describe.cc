@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <map>
 
+#include "absl/strings/str_join.h"
 #include "api/contract/hexadecimal.h"
 #include "api/contract/request_text.h"
 #include "server/runtime/printable.h"
@@ -296,6 +297,22 @@ std::vector<std::string> CertificateWarnings(const std::vector<CertificateStatus
   return texts;
 }
 
+std::string WhyBackupsEnded(const ClusterStatus& status) {
+  if (!status.expects_backups || !status.quorum) return "";
+  std::vector<std::string> reasons;
+  for (const auto* nodes : {&status.members, &status.spares}) {
+    for (const MemberStatus& node : *nodes) {
+      if (!node.has_backup_dir) continue;
+      const bool is_spare = node.role == MemberRole::kSpare;
+      if (!is_spare && (Responds(node) || !node.lost)) return "";
+      reasons.push_back(Printable(node.name) + " has --backup-dir, but " + (is_spare ? "is a spare" : "does not run"));
+    }
+  }
+  return reasons.empty() ? "no voter or standby has --backup-dir any more" : absl::StrJoin(reasons, "; ");
+}
+
+bool HasDamage(const MemberStatus& member) { return Responds(member) && !member.problem.empty(); }
+
 std::vector<std::string> WarningTexts(const ClusterStatus& status) {
   std::vector<std::string> texts = CertificateWarnings(status.certificates);
   for (const api::IncidentRequest& incident : status.incidents) {
@@ -310,6 +327,14 @@ std::vector<std::string> WarningTexts(const ClusterStatus& status) {
   for (const MemberStatus& member : status.members) {
     if (member.repairs >= kRepairsOfFailingDisk)
       texts.push_back(NameOf(status, member.id) + " needs repairs again and again: replace its disk");
+    if (!status.healing && HasDamage(member)) {
+      texts.push_back(NameOf(status, member.id) +
+                      " has damaged data, which is not repaired while healing is off: run regent set healing=on");
+    }
+  }
+  if (const std::string why = WhyBackupsEnded(status); !why.empty()) {
+    texts.push_back("Backups have ended: " + why +
+                    ". Give --backup-dir to all nodes, or run regent set expect-backups=off");
   }
   std::vector<std::string> names;
   for (const uint64_t id : status.format_held_by) names.push_back(NameOf(status, id));

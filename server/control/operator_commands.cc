@@ -10,6 +10,7 @@
 #include "server/control/await_status.h"
 #include "server/control/describe.h"
 #include "server/control/removal.h"
+#include "server/members/operator_settings.h"
 #include "server/runtime/printable.h"
 
 namespace regent::server {
@@ -276,6 +277,8 @@ void OperatorCommands::RemoveMember(const Target& target, MonotonicTime deadline
 }
 
 void OperatorCommands::Set(std::string name, std::string value, Done done) {
+  if (const absl::Status valid = CheckOperatorSetting({.name = name, .value = value}); !valid.ok())
+    return done({kExitNoAnswer, std::string(valid.message())});
   // A cluster without this setting keeps all copies, which is not the default.
   if (name == "standbys" && value.empty()) value = "3";
   AwaitQuorum(control_, loop_, std::move(done),

@@ -166,6 +166,7 @@ std::string StatusJson(const ClusterStatus& status) {
             JsonObject().Text("why", status.next_copy_why).Text("blocked_by", status.next_copy_blocked_by).Take());
   if (status.standbys_max.has_value()) object.Number("standbys", *status.standbys_max);
   if (!status.certificates.empty()) object.Json("certificates", Array(status.certificates, CertificateJson));
+  if (const std::string why = WhyBackupsEnded(status); !why.empty()) object.Text("backups_ended", why);
   if (status.backup.has_value()) object.Json("backup", LastBackupJson(*status.backup));
   return object.Take() + "\n";
 }

@@ -58,6 +58,7 @@ struct MemberStatus {
   bool busy = false;      // under pressure at the moment
   bool strained = false;  // under pressure for minutes, within the last day
   bool has_room = true;   // for a copy
+  bool has_backup_dir = false;
 };
 
 inline constexpr uint64_t kRepairsOfFailingDisk = 3;
@@ -108,6 +109,7 @@ struct ClusterStatus {
   uint64_t disk_bytes_needed = 0;               // for a new copy
   std::string next_copy_why;                    // empty: no change of the copies is wanted
   std::string next_copy_blocked_by;
+  bool expects_backups = false;  // a member has had --backup-dir, and no operator has waived the backups since
 };
 
 struct TokenTerms {

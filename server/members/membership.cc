@@ -33,6 +33,14 @@ std::string Find(const Settings& settings, const std::string& name) {
   return found == settings.end() ? "" : found->second;
 }
 
+void AddBackups(const Settings& settings, ClusterStatus& status) {
+  status.expects_backups = Find(settings, std::string(storage::kExpectBackupsSetting)) == "on";
+  for (auto* nodes : {&status.members, &status.spares}) {
+    for (MemberStatus& node : *nodes)
+      node.has_backup_dir = settings.contains(storage::MemberSetting(storage::kBackupDirSettings, node.id));
+  }
+}
+
 }  // namespace
 
 Membership::Membership(Replica& replica, Proposer& proposer, std::vector<NamedMember> named, Events events)
@@ -131,13 +139,15 @@ std::optional<api::MemberRemoveRequest> Membership::MakeRoom() const {
 
 // A sole voter can never stop without a pause, and a copy needs no quorum.
 bool Membership::CanLeaveForRepair() const {
+  if (!IsHealingOn(*directory.settings())) return false;
   const raft::NodeId self{replica_.options.member_id};
   const VotersView view = View();
   const bool has_source = std::any_of(view.members.begin(), view.members.end(), [&](const MemberView& member) {
     return member.id != self && member.able &&
            reports.Judge(member.id).details.value_or(ReportDetails()).problem.empty();
   });
-  return has_source && (HoldsWithout(self) || replica_.driver.configuration().voters.size() == 1);
+  return has_source && (HoldsWithout(self) || replica_.driver.configuration().voters.size() == 1) &&
+         (!replica_.options.can_be_repaired || replica_.options.can_be_repaired());
 }
 
 // ---- what this member knows ----------------------------------------------------------------------------------------
@@ -327,6 +337,7 @@ ClusterStatus Membership::MakeStatus() {
   });
   AddRepairs(view, status);
   AddSpares(view, status);
+  AddBackups(*directory.settings(), status);
   return status;
 }
 

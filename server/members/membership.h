@@ -46,7 +46,7 @@ class Membership final : public ClusterControl {
   void OnReport(raft::NodeId from, MemberReport report);
   // From any thread. `key`: of the sender. PermissionDenied: no member or spare has it.
   void OnSpareReport(std::string key, SpareReport report, SpareDone done);
-  // Whether this member can restart now, and then finds a member to copy from.
+  // Whether a restart now ends in a repair: healing is on, the quorum remains, and there is a member to copy from.
   bool CanLeaveForRepair() const;
 
   void ReadStatus(absl::AnyInvocable<void(ClusterStatus)> done) override;
@@ -88,6 +88,7 @@ class Membership final : public ClusterControl {
   CopyController::Environment ForCopies();
   void ObserveLoads();
   void AdoptZone(uint64_t spare, const std::string& zone);
+  void AdoptBackupFlag(uint64_t spare, bool is_given);
   std::optional<size_t> StandbysMax() const;
   size_t CopiesWanted() const;
   PlacementView Placement(VotersView voters) const;

@@ -39,6 +39,7 @@ void Membership::OnSpareReport(std::string key, SpareReport report, SpareDone do
         SpareAnswer answer = AnswerSpare(id, report);
         if (!answer.is_member) {
           AdoptZone(id, report.zone);
+          AdoptBackupFlag(id, report.has_backup_dir);
           spare_reports.OnReport(id, std::move(report));
         }
         done(std::move(answer));
@@ -75,6 +76,15 @@ void Membership::AdoptZone(uint64_t spare, const std::string& zone) {
   api::SettingRequest setting{storage::MemberSetting(storage::kOwnZoneSettings, spare), zone};
   const auto found = settings->find(setting.name);
   if (found == settings->end() || found->second != zone) ChangeSetting(std::move(setting), [](const absl::Status&) {});
+}
+
+void Membership::AdoptBackupFlag(uint64_t spare, bool is_given) {
+  if (!events_.leads() || spare_reports.Judge(spare).has_twin ||
+      replica_.applier.command_format() < storage::kBackupsFormat)
+    return;
+  const BackupFlag flag{.node = spare, .is_given = is_given, .is_of_spare = true};
+  if (std::optional<api::SettingRequest> missing = FindBackupSetting(*directory.settings(), flag))
+    ChangeSetting(*std::move(missing), [](const absl::Status&) {});
 }
 
 void Membership::ObserveLoads() {

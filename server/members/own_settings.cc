@@ -16,6 +16,16 @@ constexpr uint8_t kSettingsFormat = 2;  // the command format of settings
 
 }  // namespace
 
+std::optional<api::SettingRequest> FindBackupSetting(const storage::SettingMap& settings, BackupFlag flag) {
+  const std::string own = storage::MemberSetting(storage::kBackupDirSettings, flag.node);
+  if (settings.contains(own) != flag.is_given)
+    return api::SettingRequest{.name = own, .value = flag.is_given ? "on" : ""};
+  const std::string expect(storage::kExpectBackupsSetting);
+  const auto found = settings.find(expect);
+  if (!flag.is_given || (found != settings.end() && (found->second == "on" || flag.is_of_spare))) return std::nullopt;
+  return api::SettingRequest{.name = expect, .value = "on"};
+}
+
 void OwnSettings::Tick() {
   const MonotonicTime now = replica_.seams.raft_loop.Now();
   if (proposing_ || now < next_ || replica_.stopping.load() || !replica_.ready.load()) return;
@@ -44,7 +54,12 @@ std::optional<api::SettingRequest> OwnSettings::FindMissing() const {
     }
     return api::SettingRequest{.name = healing, .value = "on"};
   }
-  if (options.zone.empty() || FindMember(*members, options.member_id) == nullptr) return std::nullopt;
+  if (FindMember(*members, options.member_id) == nullptr) return std::nullopt;
+  if (replica_.applier.command_format() >= storage::kBackupsFormat) {
+    const BackupFlag flag{.node = options.member_id, .is_given = options.makes_backups};
+    if (std::optional<api::SettingRequest> missing = FindBackupSetting(*settings, flag)) return missing;
+  }
+  if (options.zone.empty()) return std::nullopt;
   const std::string zone = storage::MemberSetting(storage::kOwnZoneSettings, options.member_id);
   const auto found = settings->find(zone);
   if (found != settings->end() && found->second == options.zone) return std::nullopt;

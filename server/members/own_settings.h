@@ -3,6 +3,8 @@
 //   healing=on       --self-healing of the leader. It proposes it once: a setting that exists is never changed.
 //   standbys=3       just before that, unless the cluster has standbys already.
 //   own-zone/ID      --zone of this member. It follows the flag.
+//   backup-dir/ID    --backup-dir of this member. It follows the flag.
+//   expect-backups=on  as long as this member has that flag. The setting outlasts the member.
 //
 // Owner: the raft loop.
 #pragma once
@@ -14,6 +16,15 @@
 #include "server/replica/proposer.h"
 
 namespace regent::server {
+
+// The next setting that must change because a node has --backup-dir or not. A spare makes no backups, so it does not overrule
+// an operator's expect-backups=off.
+struct BackupFlag {
+  uint64_t node = 0;
+  bool is_given = false;
+  bool is_of_spare = false;
+};
+std::optional<api::SettingRequest> FindBackupSetting(const storage::SettingMap& settings, BackupFlag flag);
 
 class OwnSettings {
  public:

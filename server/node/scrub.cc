@@ -98,8 +98,8 @@ void Scrub::Finish(Damage place, absl::Status status) {
     problem_ =
         (place == Damage::kLog ? "the log is damaged: " : "the store is damaged: ") + std::string(status.message());
     unreported_ = place;
-    LOG(ERROR) << "a scrub has found damage. The node is repaired as soon as the cluster can do without it; a single "
-                  "node needs a backup"
+    LOG(ERROR) << "a scrub has found damage. While healing is on, the node is repaired as soon as the cluster can do "
+                  "without it; a single node needs a backup"
                << Field("error", problem_);
   });
 }

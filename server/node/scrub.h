@@ -5,8 +5,8 @@
 // The first one runs 5 to 10 minutes after the start, because power failures cause damage. One also follows a snapshot that
 // its receiver has refused.
 //
-// A node with damage still works, so it waits until the cluster can do without it, and then calls NodeOptions::on_damage.
-// Meanwhile, it reports the damage and gives no copies.
+// A node with damage still works, so it waits until healing is on and the cluster can do without it, and then calls
+// NodeOptions::on_damage. Meanwhile, it reports the damage and gives no copies.
 //
 // Owner: the raft loop. The steps run on the background pool.
 #pragma once

@@ -58,6 +58,7 @@ struct NodeOptions {
   std::string key;
   std::string zone;               // --zone; empty: not given. A Kubernetes label value
   bool self_healing = false;      // the cluster heals itself from its creation on (server/members/own_settings.h)
+  bool makes_backups = false;     // --backup-dir is given
   std::string standbys_at_start;  // the setting `standbys` of a cluster that begins to heal itself; empty: none
   // The members of the cluster that this member joins, as the others reported them. Empty if log and store know the
   // members, or if this member is alone.
@@ -127,6 +128,8 @@ struct NodeOptions {
   // On the apply loop: writes the small files of the data directory again if they are damaged. DataLoss: the store is
   // damaged. May be null.
   std::function<absl::Status()> mend_files;
+  // On the raft loop: whether the next start would find what a repair needs. Null: it would.
+  std::function<bool()> can_be_repaired;
   // On the raft loop, once: this process should end, so that the next start repairs the node. May be null.
   std::function<void(Damage, const std::string& what)> on_damage;
   // The disk failed or broke a guarantee. This must end the process with a non-zero status. If it returns, the node

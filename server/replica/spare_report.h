@@ -21,6 +21,7 @@ struct SpareReport {
   std::vector<std::string> peer_urls;  // that it would have as a member
   Capacity capacity;
   bool has_former_data = false;  // from its time as a member
+  bool has_backup_dir = false;
   bool operator==(const SpareReport&) const = default;
 };
 

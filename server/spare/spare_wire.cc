@@ -62,6 +62,7 @@ std::string EncodeSpareReport(const SpareReport& report) {
   message.set_io_pressure(report.capacity.io_pressure);
   message.set_memory_pressure(report.capacity.memory_pressure);
   message.set_has_former_data(report.has_former_data);
+  message.set_has_backup_dir(report.has_backup_dir);
   return message.SerializeAsString();
 }
 
@@ -75,7 +76,8 @@ std::optional<SpareReport> DecodeSpareReport(std::string_view bytes) {
                      .peer_urls = {message->peer_urls().begin(), message->peer_urls().end()},
                      .capacity = {message->disk_bytes(), message->memory_bytes(), PercentIn(message->cpu_pressure()),
                                   PercentIn(message->io_pressure()), PercentIn(message->memory_pressure())},
-                     .has_former_data = message->has_former_data()};
+                     .has_former_data = message->has_former_data(),
+                     .has_backup_dir = message->has_backup_dir()};
 }
 
 std::string EncodeSpareAnswer(const SpareAnswer& answer) {

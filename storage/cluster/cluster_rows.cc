@@ -39,7 +39,7 @@ bool IsLabelValue(std::string_view value) {
 constexpr std::string_view kLabelValues =
     "a Kubernetes label value: at most 63 letters, digits, '-', '_' and '.', with a letter or digit at both ends";
 
-constexpr std::array<SettingRule, 9> kSettingRules = {{
+constexpr std::array<SettingRule, 11> kSettingRules = {{
     {kVotersSetting,
      [](std::string_view value) { return value == "1" || value == "3" || value == "5" || value == "7"; },
      "1, 3, 5 or 7"},
@@ -52,6 +52,8 @@ constexpr std::array<SettingRule, 9> kSettingRules = {{
     {kHealingSetting, [](std::string_view value) { return value == "on" || value == "off"; }, "on or off"},
     {kDrainedSettings, [](std::string_view value) { return value == "on"; }, "on, or empty to end the drain"},
     {kZoneSettings, IsLabelValue, kLabelValues},
+    {kExpectBackupsSetting, [](std::string_view value) { return value == "on" || value == "off"; }, "on or off"},
+    {kBackupDirSettings, [](std::string_view value) { return value == "on"; }, "on", true},
     {kOwnZoneSettings, IsLabelValue, kLabelValues, true},
     {kNodeZoneSettings, IsLabelValue, kLabelValues, true},
     {kStrainedSettings, [](std::string_view value) { return value == "on"; }, "on", true},
@@ -64,6 +66,22 @@ bool IsOfMembers(const SettingRule& rule) { return rule.name.ends_with('/'); }
 std::string ShownText(std::string_view text) {
   const std::string_view shown = text.substr(0, kShownBytesMax);
   return "\"" + absl::CHexEscape({shown.data(), shown.size()}) + (shown.size() < text.size() ? "…\"" : "\"");
+}
+
+const SettingRule* FindSettingRule(std::string_view name) {
+  for (const SettingRule& rule : kSettingRules) {
+    if (IsOfMembers(rule) ? name.starts_with(rule.name) : name == rule.name) return &rule;
+  }
+  return nullptr;
+}
+
+absl::Status NoSuchSetting(std::string_view name) {
+  std::string names;
+  for (const SettingRule& rule : kSettingRules) {
+    if (rule.is_internal) continue;
+    names.append(names.empty() ? "" : ", ").append(rule.name).append(IsOfMembers(rule) ? "ID" : "");
+  }
+  return absl::InvalidArgumentError("there is no setting " + ShownText(name) + "; the settings are " + names);
 }
 
 std::optional<uint64_t> ParseMemberId(std::string_view text) {
@@ -107,22 +125,20 @@ std::optional<uint64_t> MemberOfSetting(std::string_view name) {
 
 absl::Status CheckSetting(const api::SettingRequest& setting) {
   if (MayChangeRecord(setting)) return absl::OkStatus();
-  for (const SettingRule& rule : kSettingRules) {
-    if (IsOfMembers(rule) ? !setting.name.starts_with(rule.name) : setting.name != rule.name) continue;
-    if (IsOfMembers(rule) && !MemberOfSetting(setting.name).has_value()) {
-      return absl::InvalidArgumentError("the setting " + ShownText(setting.name) + " must name a member: " +
-                                        std::string(rule.name) + "ID, with the ID that etcdctl member list prints");
-    }
-    if (setting.value.empty() || rule.allows(setting.value)) return absl::OkStatus();
-    return absl::InvalidArgumentError("the setting " + setting.name + " cannot be " + ShownText(setting.value) +
-                                      ": it must be " + std::string(rule.allowed));
+  const SettingRule* const rule = FindSettingRule(setting.name);
+  if (rule == nullptr) return NoSuchSetting(setting.name);
+  if (IsOfMembers(*rule) && !MemberOfSetting(setting.name).has_value()) {
+    return absl::InvalidArgumentError("the setting " + ShownText(setting.name) + " must name a member: " +
+                                      std::string(rule->name) + "ID, with the ID that etcdctl member list prints");
   }
-  std::string names;
-  for (const SettingRule& rule : kSettingRules) {
-    if (rule.is_internal) continue;
-    names.append(names.empty() ? "" : ", ").append(rule.name).append(IsOfMembers(rule) ? "ID" : "");
-  }
-  return absl::InvalidArgumentError("there is no setting " + ShownText(setting.name) + "; the settings are " + names);
+  if (setting.value.empty() || rule->allows(setting.value)) return absl::OkStatus();
+  return absl::InvalidArgumentError("the setting " + setting.name + " cannot be " + ShownText(setting.value) +
+                                    ": it must be " + std::string(rule->allowed));
+}
+
+absl::Status CheckOperatorSetting(const api::SettingRequest& setting) {
+  const SettingRule* const rule = FindSettingRule(setting.name);
+  return rule == nullptr || rule->is_internal ? NoSuchSetting(setting.name) : CheckSetting(setting);
 }
 
 ClusterRows::ClusterRows(const Engine& engine) {

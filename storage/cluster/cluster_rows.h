@@ -14,6 +14,8 @@
 //   own-zone/ID   the same                not set  the same, as the member itself was told (--zone)
 //   node-zone/ID  the same                not set  the same, as the label of its Kubernetes node says
 //   strained/ID  on, relieved             not set  see server/members/node_loads.h. Apply writes "relieved"
+//   backup-dir/ID  on                     not set  the node has --backup-dir
+//   expect-backups  on, off               off      the status warns if no member makes backups. --backup-dir sets it
 //   downgrade   3.6.0                     not set  see api::kDowngradeVersion
 //
 // The first of the three zones that is set counts. healing_records.h lists further names in the same rows.
@@ -49,6 +51,8 @@ inline constexpr std::string_view kZoneSettings = "zone/";
 inline constexpr std::string_view kOwnZoneSettings = "own-zone/";
 inline constexpr std::string_view kNodeZoneSettings = "node-zone/";
 inline constexpr std::string_view kStrainedSettings = "strained/";
+inline constexpr std::string_view kBackupDirSettings = "backup-dir/";
+inline constexpr std::string_view kExpectBackupsSetting = "expect-backups";
 inline constexpr char kRelieved[] = "relieved";  // the strained member has become a spare
 inline constexpr size_t kVotersDefault = 3;
 
@@ -59,7 +63,7 @@ bool IsHealingOn(const SettingMap& settings);
 // The zone of a member or a spare; empty: it has one of its own.
 std::string ZoneOf(const SettingMap& settings, uint64_t node);
 
-// The name of a member's setting. `kind`: kDrainedSettings, kStrainedSettings or one of the zones.
+// The name of a member's setting. `kind`: kDrainedSettings, kStrainedSettings, kBackupDirSettings or one of the zones.
 std::string MemberSetting(std::string_view kind, uint64_t member);
 // The member that the setting belongs to; nullopt if it is a setting of the cluster or not a setting.
 std::optional<uint64_t> MemberOfSetting(std::string_view name);
@@ -68,8 +72,10 @@ std::optional<uint64_t> MemberOfSetting(std::string_view name);
 // value, which removes a setting, is always valid.
 //
 // Apply refuses a setting by these rules, so they are a part of the command format (command.h): if members had
-// different rules, their stores would differ. The rules also limit the rows: to four, and five for each node.
+// different rules, their stores would differ. The rules also limit the rows: to five, and six for each node.
 absl::Status CheckSetting(const api::SettingRequest& setting);
+// The same for a setting that an operator names. It also refuses the settings and records that members maintain themselves.
+absl::Status CheckOperatorSetting(const api::SettingRequest& setting);
 
 class ClusterRows {
  public:

@@ -26,11 +26,12 @@ inline constexpr uint8_t kRowFormat = 1;                 // storage/engine/keys.
 // 3: the rows of storage/cluster/healing_records.h, and the notes that repairs need.
 // 4: the callers of commands, the rows of storage/state/auth_rows.h, and downgrades.
 // 5: spares, the number of standbys, and reports with a node's capacity.
-// 6: the state machine limits the work of a transaction (storage/mvcc/txn_work.h).
+// 6: the state machine limits the work of a transaction (storage/mvcc/txn_work.h); the settings about backups.
 inline constexpr uint8_t kRepairsFormat = 3;
 inline constexpr uint8_t kAuthFormat = 4;
 inline constexpr uint8_t kSparesFormat = 5;
 inline constexpr uint8_t kWorkLimitFormat = 6;
+inline constexpr uint8_t kBackupsFormat = 6;
 inline constexpr uint8_t kCommandFormatNewest = 6;
 
 inline constexpr std::string_view kBackupFormat = "format 1\n";  // storage/backup/backup_folder.h

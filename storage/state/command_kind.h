@@ -72,11 +72,18 @@ inline bool NeedsSparesFormat(const api::WriteRequest& body) {
   return setting != nullptr && (setting->name == kStandbysSetting || setting->name.starts_with(kStrainedSettings));
 }
 
+inline bool NeedsBackupsFormat(const api::WriteRequest& body) {
+  const auto* setting = std::get_if<api::SettingRequest>(&body);
+  return setting != nullptr &&
+         (setting->name == kExpectBackupsSetting || setting->name.starts_with(kBackupDirSettings));
+}
+
 inline uint8_t NeededFormat(const Command& command) {
   const api::WriteRequest& body = command.body;
   if (const auto* raise = std::get_if<api::FormatRaiseRequest>(&body)) {
     return std::max<uint8_t>(raise->format, 2);  // no cluster has to be raised to 1
   }
+  if (NeedsBackupsFormat(body)) return kBackupsFormat;
   if (NeedsSparesFormat(body)) return kSparesFormat;
   if (command.caller.revision != 0 || NeedsAuthFormat(body)) return kAuthFormat;
   if (NeedsRepairsFormat(body)) return kRepairsFormat;

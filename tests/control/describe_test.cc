@@ -109,6 +109,22 @@ TEST(RemovalTest, RefusesWhatWouldCostTheQuorum) {
   EXPECT_THAT(WhyNotRemovable(OneLost(), 0x1003), HasSubstr("because n2 does not work. Repair or remove it first."));
 }
 
+TEST(DescribeTest, SaysWhyBackupsHaveEnded) {
+  ClusterStatus status = OneLost();
+  EXPECT_EQ(WhyBackupsEnded(status), "") << "no node has ever made backups";
+  status.expects_backups = true;
+  EXPECT_EQ(WhyBackupsEnded(status), "no voter or standby has --backup-dir any more");
+  status.members[1].has_backup_dir = true;
+  status.spares.push_back(
+      {.name = "n9", .role = MemberRole::kSpare, .state = MemberState::kReady, .has_backup_dir = true});
+  EXPECT_EQ(WhyBackupsEnded(status), "n2 has --backup-dir, but does not run; n9 has --backup-dir, but is a spare");
+  status.quorum = false;
+  EXPECT_EQ(WhyBackupsEnded(status), "") << "this member may be the one that is cut off";
+  status.quorum = true;
+  status.members[2].has_backup_dir = true;
+  EXPECT_EQ(WhyBackupsEnded(status), "");
+}
+
 TEST(AvailabilityTest, AnAlarmEndsIt) {
   ClusterStatus status{.quorum = true, .failure_tolerance = 1};
   EXPECT_TRUE(IsHighlyAvailable(status));

@@ -401,8 +401,12 @@ TEST_F(ControlEndpointsTest, SetChangesOneSetting) {
   EXPECT_EQ(Post("/set?node=n2&zone=b"), "0 n2 is now in zone b.\n");
   EXPECT_EQ(Post("/set?node=n2&zone="), "0 n2 has no zone of its own any more.\n");
   EXPECT_THAT(control_.changes, ElementsAre("voters=5", "voters=", "zone/1002=b", "zone/1002="));
-  control_.outcome = absl::InvalidArgumentError("the setting voters cannot be 4");
-  EXPECT_EQ(Post("/set?voters=4"), "3 the setting voters cannot be 4\n");
+  EXPECT_EQ(Post("/set?voters=4"), "3 the setting voters cannot be \"4\": it must be 1, 3, 5 or 7\n");
+  for (const char* internal : {"quota=1", "downgrade=3.6.0", "own-zone/1002=b", "node-zone/1002=b", "strained/1002=on",
+                               "backup-dir/1002=on", "incident/1002=", "retired/1002="}) {
+    EXPECT_THAT(Post("/set?" + std::string(internal)), StartsWith("3 there is no setting")) << internal;
+  }
+  EXPECT_EQ(control_.changes.size(), 4u);
   for (const char* bad : {"", "voters=5&healing=on", "node=n9&zone=a"}) {
     EXPECT_THAT(Post("/set?" + std::string(bad)), StartsWith("3 ")) << bad;
   }
