@@ -10,6 +10,12 @@
 namespace regent::server {
 namespace {
 
+constexpr char kDrainDetails[] =
+    "Moves the node's vote and its leadership to other nodes, and returns when the node can be switched\n"
+    "off. If no other node can take over, the node keeps its vote. The command then succeeds only if the\n"
+    "cluster works without it; otherwise it changes nothing and says what to do. Without NODE, it drains\n"
+    "the node of this machine.\n";
+
 const std::vector<Command>& Commands() {
   static const std::vector<Command> kCommands = {
       {.name = "status",
@@ -22,11 +28,7 @@ const std::vector<Command>& Commands() {
       {.name = "drain",
        .arguments = "[NODE]",
        .summary = "Prepare a node for being switched off.",
-       .details =
-           "Moves the node's vote and its leadership to other nodes, and returns when the node can be switched\n"
-           "off. If no other node can take over, the node keeps its vote. The command then succeeds only if the\n"
-           "cluster works without it; otherwise it changes nothing and says what to do. Without NODE, it drains\n"
-           "the node of this machine.\n",
+       .details = kDrainDetails,
        .flags = {"--timeout="},
        .words = {}},
       {.name = "undrain",
