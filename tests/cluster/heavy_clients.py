@@ -200,6 +200,27 @@ def watch_beside_stalled(stack, machines, short_of_memory):
     require(all(value[-8:] + b"<%d>" % number in received for number in range(events)), "the client that reads has missed events")
 
 
+def large_event_on_spare(options):
+    """A member with much memory sends one event to many stalled watchers of a spare with little."""
+    with contextlib.ExitStack() as stack:
+        machines = SmallMachines(stack, options, "large_event_on_spare", 1, spares=1)
+        member, spare = machines.nodes
+        machines.restart([member], f"--response-memory-bytes={1 << 30}")
+        until(lambda: spare.client().put("ready", "again"), "the spare to serve")
+        for _ in range(CLIENTS):
+            stack.enter_context(GrpcConnection(spare.client_port)).watch(b"large")
+        writer = stack.enter_context(GrpcConnection(member.client_port))
+
+        def write():
+            require(writer.put(LARGE_PUT), "the put has failed")
+            until(lambda: not spare.running() or metric(member, "regent_response_memory_bytes") == 0
+                  and "does not read" in Path(spare.log).read_text(encoding="utf-8"), "the spare to receive the events")
+
+        machines.survive("one event", [write])
+        require(spare.client().put("key", "value"), "the spare does not serve")
+        return machines.result()
+
+
 def spare_resolves_with_nss(options):
     """Only a module of the name service switch knows the member's name."""
     folder = fresh_folder(options, "spare_resolves_with_nss")
@@ -237,5 +258,5 @@ def throttled_neighbour(options):
         return "the pressure counts only without idle time"
 
 
-SCENARIOS = [large_puts_on_member, large_puts_on_spare, silent_uploads, stalled_watchers_on_spare, spare_resolves_with_nss,
-             throttled_neighbour]
+SCENARIOS = [large_puts_on_member, large_puts_on_spare, silent_uploads, stalled_watchers_on_spare, large_event_on_spare,
+             spare_resolves_with_nss, throttled_neighbour]

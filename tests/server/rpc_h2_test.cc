@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "server/rpc/grpc/h2_answer_budget.h"
+#include "server/rpc/grpc/h2_relay_turns.h"
 #include "server/runtime/pool.h"
 #include "tests/server/rpc_h2_fixture.h"
 
@@ -239,6 +240,28 @@ TEST_F(H2EngineTest, ManyLargeInterleavedRequestsAllArrive) {
   }
 }
 
+TEST_F(H2EngineTest, LargeMessagesOfCallsAndStreamsPassASmallBudgetAndFreeIt) {
+  options_.request_memory = std::make_shared<RequestMemory>(1 << 20);
+  Start();
+  H2TestClient client(Connect());
+  const std::string message(700'000, 'm');
+  const int32_t stream = client.Open(GrpcHeaders("/test.Echo/Bidi"));
+  std::vector<int32_t> calls = {stream};
+  std::string echoes;
+  for (int i = 0; i < 10; ++i) {
+    client.Write(stream, message);
+    echoes += GrpcMessage("echo " + message);
+    calls.push_back(client.Call("/test.Echo/Unary", message));
+  }
+  client.HalfClose(stream);
+  for (const int32_t id : calls) {
+    ASSERT_TRUE(client.AwaitClosed(id));
+    EXPECT_EQ(client.stream(id).status(), "0");
+    EXPECT_TRUE(client.stream(id).in == (id == stream ? echoes + GrpcMessage("goodbye") : GrpcMessage(message)));
+  }
+  EXPECT_TRUE(client.PumpUntil([this] { return options_.request_memory->use().bytes == 0; }));
+}
+
 TEST_F(H2EngineTest, RequestsThatWaitedForUnreadAnswersAreAnsweredInTheEnd) {
   Start();
   H2TestClient client(Connect());
@@ -263,6 +286,22 @@ TEST_F(H2EngineTest, CallsThatWaitLongDoNotStopTheConnection) {
   const int32_t id = client.Call("/test.Echo/Unary", "x");
   ASSERT_TRUE(client.AwaitClosed(id));
   for (int i = 0; i < 100; ++i) service_.AwaitHeld(std::to_string(i))->Finish(absl::AbortedError("enough"));
+}
+
+TEST(RelayTurnsTest, LargeMessagesWaitForTheEndOfOthersOrForAStreamThatIsNotRead) {
+  constexpr size_t kAll = RelayTurns::kTurnsBytesMax;
+  RelayTurns turns;
+  for (const int32_t id : {1, 1, 3, 5, 7}) turns.OnQueued(id, kAll);
+  turns.OnQueued(9, RelayTurns::kLargeBytes);
+  for (const int32_t id : {1, 3, 5, 7, 9}) EXPECT_EQ(turns.MaySend(id), id == 1 || id == 9) << id;
+  turns.Remove(3);
+  turns.OnSent(1, kAll);
+  EXPECT_FALSE(turns.MaySend(1));
+  for (int tick = 0; tick < 3; ++tick) turns.OnTick([](int32_t) { return false; });
+  EXPECT_EQ(turns.TakeGranted(), (std::vector<int32_t>{1, 5}));
+  turns.OnTick([](int32_t) { return true; });
+  EXPECT_EQ(turns.TakeGranted(), std::vector<int32_t>{7});
+  EXPECT_FALSE(turns.MaySend(5));
 }
 
 TEST(AnswerBudgetTest, TrustIsLostAtOnceAndWonBackSlowly) {

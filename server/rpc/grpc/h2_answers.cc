@@ -69,6 +69,8 @@ void H2Connection::Answer(int32_t id, CallOutput outgoing) {
     absl::Status fits = CheckSentMessage(*size_bytes, stream.method->method.kind);
     if (!fits.ok()) return Finish(stream, std::move(fits));
     stream.method->counters.Sent(*size_bytes);
+    if (environment_.options.has_relays && stream.open != nullptr)
+      turns_.OnQueued(id, kMessagePrefixBytes + *size_bytes);
   }
   if (outgoing.message.has_value()) stream.Add(*outgoing.message, *size_bytes);
   if (outgoing.source != nullptr) stream.ReadFrom(std::move(outgoing.source));
@@ -98,6 +100,7 @@ void H2Connection::DropQueue(H2Stream& stream) {
   stream.queue.Truncate(stream.promised_bytes);
   stream.source = nullptr;
   stream.source_bytes = 0;
+  turns_.Remove(stream.id);
   CountMemory(stream);
 }
 
@@ -131,7 +134,7 @@ ssize_t H2Connection::ProvideData(H2Stream& stream, size_t size_max, uint32_t* f
   CountMemory(stream);
   const size_t available = stream.queue.size_bytes();
   const size_t size = std::min(available, size_max);
-  if (size == 0 && !stream.finish.has_value()) {
+  if ((size == 0 && !stream.finish.has_value()) || !turns_.MaySend(stream.id)) {
     stream.deferred = true;
     return NGHTTP2_ERR_DEFERRED;
   }
@@ -154,6 +157,7 @@ void H2Connection::TakeQueued(H2Stream& stream, size_t size) {
   stream.stall.OnSent(size);
   CountMemory(stream);
   if (stream.open == nullptr) return;
+  turns_.OnSent(stream.id, size);
   std::atomic<size_t>& unsent = stream.backlog->unsent_bytes;
   unsent.fetch_sub(std::min(size, unsent.load()), std::memory_order_relaxed);
   OpenWindow(stream);

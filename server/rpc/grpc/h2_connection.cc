@@ -109,6 +109,9 @@ bool H2Connection::Feed(std::string_view bytes, MonotonicTime now) {
 bool H2Connection::Flush() {
   for (int writes = 0; !dead_; ++writes) {
     if (writes == kWritesPerTurn) return true;
+    for (const int32_t id : turns_.TakeGranted()) {
+      if (const auto found = streams_.find(id); found != streams_.end()) Respond(*found->second);
+    }
     if (const int error = nghttp2_session_send(session_); error != 0) {
       VLOG(1) << "http2: " << nghttp2_strerror(error);
       dead_ = true;
@@ -153,6 +156,7 @@ void H2Connection::Tick(MonotonicTime now) {
     }
   }
   budget_.OnTick();
+  turns_.OnTick([this](int32_t id) { return nghttp2_session_get_stream_remote_window_size(session_, id) <= 0; });
   StartHeld();
   if (streams_with_deadline_ > 0) EndDeadlines(now);
 }

@@ -28,6 +28,7 @@
 
 #include "server/net/byte_stream.h"
 #include "server/rpc/grpc/h2_answer_budget.h"
+#include "server/rpc/grpc/h2_relay_turns.h"
 #include "server/rpc/grpc/h2_stream.h"
 #include "server/rpc/grpc/rpc_engine.h"
 #include "server/rpc/http/client_connection.h"
@@ -172,6 +173,7 @@ class H2Connection {
   std::set<int32_t> unasked_;  // streams whose large message has not asked for admission yet
   size_t asked_bytes_ = 0;     // of the incomplete messages that have
   AnswerBudget budget_;
+  RelayTurns turns_;        // empty unless the client is a relay
   std::set<int32_t> held_;  // streams whose unary request waits for the budget, oldest first
   size_t held_bytes_ = 0;
   bool dead_ = false;

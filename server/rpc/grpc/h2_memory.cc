@@ -32,7 +32,7 @@ size_t H2Connection::ReviewReader() {
   out_stall_.OnSecond(out_.size_bytes());
   size_t stalled_bytes = out_stall_.stalled() ? out_.size_bytes() : 0;
   for (const auto& [id, stream] : streams_) {
-    stream->stall.OnSecond(stream->unsent_answer_bytes());
+    stream->stall.OnSecond(turns_.waits(id) ? 0 : stream->unsent_answer_bytes());
     if (stream->source != nullptr && stream->stall.abandoned()) {
       environment_.methods.refusals().Add(ClientRefusal::kTooMuchMemory,
                                           "cancelled a range that was not read for a minute", client_->address);
