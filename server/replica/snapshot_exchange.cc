@@ -54,7 +54,7 @@ void SnapshotExchange::OnCopyRequest(raft::NodeId from, const CopyRequest& reque
   replica_.driver.Turn();
   const bool reaches =
       replica_.applier.applied() >= request.base.index || PLANTED(replica_.options.mutants.copy_behind_log);
-  if (reaches && !copies_.SendsTo(from)) copies_.Request({.to = from, .term = {replica_.driver.term()}});
+  if (reaches && !copies_.OfferAgain(from)) copies_.Request({.to = from, .term = {replica_.driver.term()}});
 }
 
 void SnapshotExchange::Hold(size_t sender, std::optional<raft::Index> above) {

@@ -13,7 +13,10 @@ namespace {
 
 constexpr Duration kRequestAgain = std::chrono::seconds(1);
 constexpr Duration kStillChecking = std::chrono::seconds(3);
-constexpr Duration kProgressTimeout = std::chrono::seconds(30);  // without any progress
+constexpr Duration kStalledAfter = std::chrono::seconds(10);
+constexpr Duration kFirstPieceTimeout = std::chrono::seconds(30);
+
+bool HasPart(const storage::SnapshotWriter& writer) { return writer.file() > 0 || writer.offset() > 0; }
 
 }  // namespace
 
@@ -37,7 +40,9 @@ void SnapshotReceiver::OnOffer(raft::NodeId from, SnapshotOffer offer) {
     return;
   }
   const MonotonicTime now = seams_.raft_loop.Now();
-  if (reception_.has_value()) End(false, Sender::kNotTold);
+  if (reception_.has_value()) End(false);
+  search_ = Search::kDone;
+  remains_.reset();
   reception_.emplace(Reception{.from = from, .offer = std::move(offer), .begun = now, .asked = now, .progress = now});
   seams_.metrics.network_snapshot_receive_inflights_total.With({Hexadecimal(from.value)}).Add(1);
   LOG(INFO) << "receiving a snapshot" << Field("index", reception_->offer.facts.index.value)
@@ -47,18 +52,20 @@ void SnapshotReceiver::OnOffer(raft::NodeId from, SnapshotOffer offer) {
 
 void SnapshotReceiver::Begin() {
   reception_->writing = true;
-  seams_.background.Post([this, number = reception_->offer.number, files = reception_->offer.files]() mutable {
-    auto writer = storage::SnapshotWriter::Begin(seams_.snapshots->files(), seams_.snapshots->ReceivingFolder(),
-                                                 std::move(files));
-    seams_.raft_loop.Post([this, number, writer = std::move(writer)]() mutable {
-      if (!Runs(number)) return;
-      reception_->writing = false;
-      if (!writer.ok()) return GiveUp(writer.status());
-      reception_->writer = *std::move(writer);
-      if (reception_->writer->complete()) return Complete();
-      Ask();
-    });
-  });
+  seams_.background.Post(
+      [this, from = reception_->from, number = reception_->offer.number, files = reception_->offer.files]() mutable {
+        auto writer = storage::SnapshotWriter::Begin(seams_.snapshots->files(), seams_.snapshots->ReceivingFolder(),
+                                                     std::move(files), storage::SnapshotSource{from.value, number});
+        seams_.raft_loop.Post([this, number, writer = std::move(writer)]() mutable {
+          if (!Runs(number)) return;
+          reception_->writing = false;
+          if (!writer.ok()) return GiveUp(writer.status());
+          reception_->writer = *std::move(writer);
+          if (reception_->writer->complete()) return Complete();
+          LOG_IF(INFO, HasPart(*reception_->writer)) << "resuming the transfer of the snapshot";
+          Ask();
+        });
+      });
 }
 
 void SnapshotReceiver::Ask() {
@@ -123,15 +130,14 @@ void SnapshotReceiver::OnInstalled(bool installed) {
   if (!reception_.has_value() || !reception_->arrived) return;
   LOG(INFO) << (installed ? "snapshot installed" : "snapshot not installed: it is no longer needed")
             << Field("index", reception_->offer.facts.index.value);
-  End(installed, Sender::kTold);
+  End(installed);
   DeleteRemains();
 }
 
-void SnapshotReceiver::Release() { End(true, Sender::kTold); }
+void SnapshotReceiver::Release() { End(true); }
 
-void SnapshotReceiver::End(bool installed, Sender sender) {
-  if (sender == Sender::kTold)
-    seams_.transport.Tell(reception_->from, SnapshotEnd{.number = reception_->offer.number, .installed = installed});
+void SnapshotReceiver::End(bool installed) {
+  seams_.transport.Tell(reception_->from, SnapshotEnd{.number = reception_->offer.number, .installed = installed});
   Metrics& metrics = seams_.metrics;
   const std::string from = Hexadecimal(reception_->from.value);
   metrics.network_snapshot_receive_inflights_total.With({from}).Add(-1);
@@ -147,7 +153,7 @@ void SnapshotReceiver::End(bool installed, Sender sender) {
 
 void SnapshotReceiver::GiveUp(const absl::Status& why) {
   LOG(WARNING) << "giving up on receiving a snapshot" << Field("error", std::string(why.message()));
-  End(false, Sender::kTold);
+  End(false);
   DeleteRemains();
 }
 
@@ -168,16 +174,46 @@ void SnapshotReceiver::DeleteRemains() {
   });
 }
 
+bool SnapshotReceiver::busy() const {
+  if (!reception_.has_value()) return deleting_ || search_ == Search::kRunning;
+  return reception_->writing || reception_->arrived || seams_.raft_loop.Now() - reception_->progress < kStalledAfter;
+}
+
+std::optional<raft::NodeId> SnapshotReceiver::source() const {
+  if (reception_.has_value()) return reception_->from;
+  return remains_.has_value() ? std::optional(remains_->from) : std::nullopt;
+}
+
+void SnapshotReceiver::FindRemains() {
+  search_ = Search::kRunning;
+  seams_.background.Post([this] {
+    const auto found = storage::FindIncompleteSnapshot(seams_.snapshots->files(), seams_.snapshots->ReceivingFolder());
+    seams_.raft_loop.Post([this, found] {
+      search_ = Search::kDone;
+      if (!found.has_value() || reception_.has_value() || deleting_) return;
+      remains_ = Remains{{found->member}, seams_.raft_loop.Now() + storage::kSnapshotResumesWithin};
+    });
+  });
+}
+
 void SnapshotReceiver::Tick() {
-  if (!reception_.has_value()) return;
+  if (search_ == Search::kNotBegun && seams_.snapshots != nullptr) FindRemains();
   const MonotonicTime now = seams_.raft_loop.Now();
+  if (remains_.has_value() && now >= remains_->until) {
+    remains_.reset();
+    DeleteRemains();
+  }
+  if (!reception_.has_value()) return;
   // Checking a large snapshot takes longer than the sender waits, and it must keep the later entries meanwhile.
   if (reception_->checking && now - reception_->asked >= kStillChecking) {
     reception_->asked = now;
     seams_.transport.Tell(reception_->from, SnapshotFetch{.number = reception_->offer.number});
   }
   if (reception_->writing || reception_->arrived) return;
-  if (now - reception_->progress >= kProgressTimeout)
+  if (!busy() && !events_.wanted(reception_->offer.facts.index))
+    return GiveUp(absl::AbortedError("this member has caught up without it"));
+  const Duration patience = HasPart(*reception_->writer) ? storage::kSnapshotResumesWithin : kFirstPieceTimeout;
+  if (now - reception_->progress >= patience)
     return GiveUp(absl::DeadlineExceededError("the sender has stopped sending data"));
   if (now - reception_->asked >= kRequestAgain) Ask();
 }

@@ -1,6 +1,9 @@
 // The receiving side of snapshots: fetches the snapshot that the leader offers, piece by piece and at a limited rate,
 // and requests lost pieces again. When it is complete and checked, the core decides whether it is still needed.
 //
+// A transfer outlasts an outage of the link and a restart of this process, for storage::kSnapshotResumesWithin. Another offer
+// replaces it.
+//
 // Owner: the raft loop. The disk is written on the background pool, one piece at a time.
 #pragma once
 
@@ -37,7 +40,10 @@ class SnapshotReceiver {
   void Tick();
 
   uint64_t bytes_received() const { return bytes_received_; }
-  bool busy() const { return reception_.has_value() || deleting_; }
+  // False while it needs an offer: there is no transfer, or no piece has arrived for 10 s.
+  bool busy() const;
+  // The sender of the transfer that is incomplete, or that a restart has interrupted.
+  std::optional<raft::NodeId> source() const;
 
  private:
   struct Reception {
@@ -51,15 +57,21 @@ class SnapshotReceiver {
     MonotonicTime asked;
     MonotonicTime progress;
   };
+  // What an earlier process has received.
+  struct Remains {
+    raft::NodeId from;
+    MonotonicTime until;
+  };
+  enum class Search : uint8_t { kNotBegun, kRunning, kDone };
 
+  void FindRemains();
   void Begin();
   void Ask();
   void AskAfter(Duration rest);
   void OnWritten(uint64_t number, const absl::Status& status, size_t bytes);
   void Complete();
   void GiveUp(const absl::Status& why);
-  enum class Sender : uint8_t { kTold, kNotTold };
-  void End(bool installed, Sender sender);
+  void End(bool installed);
   void DeleteRemains();
   bool Runs(uint64_t number) const { return reception_.has_value() && reception_->offer.number == number; }
 
@@ -69,6 +81,8 @@ class SnapshotReceiver {
   const NodeMutants mutants_;
   const Events events_;
   std::optional<Reception> reception_;
+  Search search_ = Search::kNotBegun;  // for the remains
+  std::optional<Remains> remains_;
   bool deleting_ = false;  // a job on the background pool deletes what is left of the last one
   std::optional<std::pair<raft::NodeId, SnapshotOffer>> offered_;  // the newest one that came meanwhile
   uint64_t bytes_received_ = 0;

@@ -31,7 +31,7 @@ SnapshotSender::SnapshotSender(const SnapshotSeams& seams, storage::StateMachine
       last_number_(first_number) {}
 
 void SnapshotSender::Request(const raft::SnapshotToSend& wanted) {
-  if (transfers_.contains(wanted.to)) Drop(wanted.to, false);
+  if (transfers_.contains(wanted.to)) Drop(wanted.to, Outcome::kInterrupted);
   std::erase_if(waiting_, [&](const raft::SnapshotToSend& waiting) { return waiting.to == wanted.to; });
   waiting_.push_back(wanted);
   BeginNext();
@@ -55,10 +55,19 @@ void SnapshotSender::BeginNext() {
 }
 
 void SnapshotSender::Begin(const raft::SnapshotToSend& wanted) {
-  const uint64_t number = ++last_number_;
-  transfers_[wanted.to] = {
-      .number = number, .term = wanted.term, .applied = events_.applied(), .begun = seams_.raft_loop.Now()};
   seams_.metrics.network_snapshot_send_inflights_total.With({Hexadecimal(wanted.to.value)}).Add(1);
+  if (auto interrupted = interrupted_.extract(wanted.to); !interrupted.empty()) {
+    Transfer& transfer = transfers_.insert(std::move(interrupted)).position->second;
+    transfer.term = wanted.term;
+    transfer.begun = seams_.raft_loop.Now();
+    return Offer(wanted.to, transfer);
+  }
+  const uint64_t number = ++last_number_;
+  transfers_[wanted.to] = {.number = number,
+                           .term = wanted.term,
+                           .applied = events_.applied(),
+                           .pace = PiecePace(options_.piece_bytes),
+                           .begun = seams_.raft_loop.Now()};
   UpdateHold();
   seams_.background.Post([this, peer = wanted.to, number] {
     seams_.raft_loop.Post(
@@ -95,30 +104,50 @@ void SnapshotSender::OnMade(raft::NodeId peer, uint64_t number, absl::StatusOr<M
   }
   transfer->facts = made->facts;
   transfer->files = std::move(made->files);
-  transfer->deadline = seams_.raft_loop.Now() + kAnswerTimeout;
   LOG(INFO) << "offering a snapshot to a member that is behind" << Field("member", Hexadecimal(peer.value))
             << Field("index", transfer->facts.index.value) << Field("files", transfer->files.size());
+  Offer(peer, *transfer);
+}
+
+void SnapshotSender::Offer(raft::NodeId peer, Transfer& transfer) {
+  transfer.reading = false;  // the job may have ended while the transfer was interrupted
+  transfer.deadline = seams_.raft_loop.Now() + kAnswerTimeout;
   seams_.transport.Tell(
-      peer,
-      SnapshotOffer{.number = number, .term = transfer->term, .facts = transfer->facts, .files = transfer->files});
+      peer, SnapshotOffer{
+                .number = transfer.number, .term = transfer.term, .facts = transfer.facts, .files = transfer.files});
+}
+
+bool SnapshotSender::OfferAgain(raft::NodeId peer) {
+  const auto found = transfers_.find(peer);
+  if (found == transfers_.end()) return false;
+  if (!found->second.files.empty()) Offer(peer, found->second);
+  return true;
 }
 
 // One piece at a time: requests that arrive meanwhile are dropped, and the member repeats them.
 void SnapshotSender::OnFetch(raft::NodeId from, const SnapshotFetch& fetch) {
+  const auto interrupted = interrupted_.find(from);
+  if (interrupted != interrupted_.end() && interrupted->second.number == fetch.number &&
+      std::ranges::count(waiting_, from, &raft::SnapshotToSend::to) == 0) {
+    Request({.to = from, .term = interrupted->second.term});
+  }
   Transfer* transfer = Find(from, fetch.number);
   if (transfer == nullptr || transfer->reading || fetch.file >= transfer->files.size()) return;
   const storage::SnapshotFile& file = transfer->files[fetch.file];
   if (fetch.offset >= file.bytes) return;
-  transfer->reading = true;
   // A peer that keeps requesting the same piece is stuck; let its deadline expire.
-  const std::pair asked_for(fetch.file, fetch.offset);
-  if (asked_for > transfer->reached || asked_for == std::pair<uint64_t, uint64_t>()) {
-    transfer->reached = asked_for;
-    transfer->deadline = seams_.raft_loop.Now() + kAnswerTimeout;
-  }
-  seams_.background.Post([this, from, fetch, path = seams_.snapshots->OutgoingFolder(fetch.number) + "/" + file.name] {
+  const MonotonicTime now = seams_.raft_loop.Now();
+  const PiecePace::Position asked_for(fetch.file, fetch.offset);
+  const bool is_first = asked_for == PiecePace::Position();
+  if (is_first || !transfer->pace.IsRepeated(asked_for)) transfer->deadline = now + kAnswerTimeout;
+  transfer->has_delivered = transfer->has_delivered || !is_first;
+  const size_t piece_bytes = transfer->pace.OnRequest(asked_for, now);
+  if (piece_bytes == 0) return;
+  transfer->reading = true;
+  seams_.background.Post([this, from, fetch, piece_bytes,
+                          path = seams_.snapshots->OutgoingFolder(fetch.number) + "/" + file.name] {
     absl::StatusOr<std::string> bytes =
-        storage::ReadSnapshotPiece(seams_.snapshots->files(), path, fetch.offset, options_.piece_bytes);
+        storage::ReadSnapshotPiece(seams_.snapshots->files(), path, fetch.offset, piece_bytes);
     // Clear `reading` before the piece is sent: the next request may follow at once.
     seams_.raft_loop.Post([this, from, number = fetch.number] {
       if (Transfer* asked = Find(from, number)) asked->reading = false;
@@ -131,7 +160,9 @@ void SnapshotSender::OnFetch(raft::NodeId from, const SnapshotFetch& fetch) {
 }
 
 void SnapshotSender::OnEnd(raft::NodeId from, const SnapshotEnd& end) {
-  if (Find(from, end.number) != nullptr) Drop(from, end.installed);
+  if (Find(from, end.number) != nullptr) return Drop(from, end.installed ? Outcome::kSent : Outcome::kFailed);
+  const auto interrupted = interrupted_.find(from);
+  if (interrupted != interrupted_.end() && interrupted->second.number == end.number) ForgetInterrupted(from);
 }
 
 void SnapshotSender::Tick() {
@@ -139,28 +170,40 @@ void SnapshotSender::Tick() {
   for (const auto& [peer, transfer] : transfers_) {
     if (transfer.deadline <= seams_.raft_loop.Now()) late.push_back(peer);
   }
-  for (const raft::NodeId peer : late) Drop(peer, false);
+  for (const raft::NodeId peer : late) Drop(peer, Outcome::kInterrupted);
   const auto over = [this](const auto& entry) { return entry.second.deadline <= seams_.raft_loop.Now(); };
   if (std::erase_if(lately_, over) > 0) UpdateHold();
+  if (const auto expired = std::ranges::find_if(interrupted_, over); expired != interrupted_.end())
+    ForgetInterrupted(expired->first);
   BeginNext();  // members that waited may be connected again
 }
 
 void SnapshotSender::UpdateHold() {
   std::optional<raft::Index> above;
-  for (const auto* transfers : {&transfers_, &lately_}) {
+  for (const auto* transfers : {&transfers_, &interrupted_, &lately_}) {
     for (const auto& [peer, transfer] : *transfers)
       above = std::min(above.value_or(transfer.applied), transfer.applied);
   }
   events_.hold_log(above);
 }
 
-void SnapshotSender::Drop(raft::NodeId peer, bool sent) {
+void SnapshotSender::ForgetInterrupted(raft::NodeId peer) {
+  const uint64_t number = interrupted_.extract(peer).mapped().number;
+  seams_.background.Post([this, number] { (void)Remove(*seams_.snapshots, number); });
+  UpdateHold();
+}
+
+void SnapshotSender::Drop(raft::NodeId peer, Outcome outcome) {
+  const bool sent = outcome == Outcome::kSent;
   const auto found = transfers_.find(peer);
   const Transfer transfer = std::move(found->second);
   transfers_.erase(found);
   Count(peer, seams_.raft_loop.Now() - transfer.begun, sent);
   if (!sent) pauses_[peer] = transfer.begun + kBetweenAttempts;
-  if (!transfer.files.empty()) {
+  if (outcome == Outcome::kInterrupted && transfer.has_delivered) {
+    interrupted_[peer] = transfer;
+    interrupted_[peer].deadline = seams_.raft_loop.Now() + storage::kSnapshotResumesWithin;
+  } else if (!transfer.files.empty()) {
     seams_.background.Post([this, number = transfer.number] { (void)Remove(*seams_.snapshots, number); });
   }
   if (sent) {
@@ -183,7 +226,8 @@ void SnapshotSender::Count(raft::NodeId peer, Duration took, bool sent) {
 
 void SnapshotSender::Stop() {
   waiting_.clear();
-  while (!transfers_.empty()) Drop(transfers_.begin()->first, false);
+  while (!transfers_.empty()) Drop(transfers_.begin()->first, Outcome::kFailed);
+  while (!interrupted_.empty()) ForgetInterrupted(interrupted_.begin()->first);
   pauses_.clear();
   lately_.clear();
   UpdateHold();

@@ -4,7 +4,8 @@
 //   Request → waiting_ → Begin → transfers_: created on the pool → offered → fetched → reported to the core
 //
 // Creating a snapshot flushes the store, so it runs on the background pool while writes continue. A snapshot is deleted
-// when it was fetched, or when its member has not requested the next piece in time. A member whose disk is full gives up at
+// when it was fetched. A member that has not requested the next piece in time loses its slot. If it has a part of the
+// snapshot, it is offered the same one again, for storage::kSnapshotResumesWithin. A member whose disk is full gives up at
 // once; its next snapshot is created after a pause.
 //
 // Owner: the raft loop.
@@ -19,6 +20,7 @@
 #include <vector>
 
 #include "raft/output.h"
+#include "server/replica/piece_pace.h"
 #include "server/replica/snapshot_storage.h"
 #include "storage/state/state_machine.h"
 
@@ -42,7 +44,8 @@ class SnapshotSender {
 
   // The core wants this member to get a snapshot. This starts when the member is connected and a transfer slot is free.
   void Request(const raft::SnapshotToSend& wanted);
-  bool SendsTo(raft::NodeId peer) const { return transfers_.contains(peer); }
+  // Repeats the offer of a running transfer, for a member that may have restarted. False: there is no such transfer.
+  bool OfferAgain(raft::NodeId peer);
   void OnFetch(raft::NodeId from, const SnapshotFetch& fetch);
   void OnEnd(raft::NodeId from, const SnapshotEnd& end);
   void Tick();
@@ -57,7 +60,8 @@ class SnapshotSender {
     std::vector<storage::SnapshotFile> files;       // empty while it is being created
     MonotonicTime deadline = MonotonicTime::max();  // for the member's next request; none while it is being created
     bool reading = false;
-    std::pair<uint64_t, uint64_t> reached;  // the furthest piece requested: its file and offset
+    bool has_delivered = false;  // at least one piece
+    PiecePace pace{0};
     MonotonicTime begun;
   };
   struct Made {
@@ -70,7 +74,10 @@ class SnapshotSender {
   absl::StatusOr<Made> Make(uint64_t number) const;
   void OnMade(raft::NodeId peer, uint64_t number, absl::StatusOr<Made> made);
   Transfer* Find(raft::NodeId peer, uint64_t number);
-  void Drop(raft::NodeId peer, bool sent);
+  void Offer(raft::NodeId peer, Transfer& transfer);
+  enum class Outcome : uint8_t { kSent, kFailed, kInterrupted };
+  void Drop(raft::NodeId peer, Outcome outcome);
+  void ForgetInterrupted(raft::NodeId peer);
   void UpdateHold();
   void Count(raft::NodeId peer, Duration took, bool sent);
 
@@ -82,7 +89,8 @@ class SnapshotSender {
   std::vector<raft::SnapshotToSend> waiting_;     // in the order of their requests
   std::map<raft::NodeId, MonotonicTime> pauses_;  // after a failed transfer: when the next one may begin
   std::map<raft::NodeId, Transfer> transfers_;
-  std::map<raft::NodeId, Transfer> lately_;  // fetched; the log above them is kept until their deadline
+  std::map<raft::NodeId, Transfer> interrupted_;  // their files and the log above them are kept until their deadline
+  std::map<raft::NodeId, Transfer> lately_;       // fetched; the log above them is kept until their deadline
 };
 
 }  // namespace regent::server

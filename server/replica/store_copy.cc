@@ -1,5 +1,7 @@
 #include "server/replica/store_copy.h"
 
+#include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "api/contract/status_macros.h"
@@ -11,6 +13,7 @@ namespace {
 
 constexpr int kCopyTicksPerTimeout = 2;
 constexpr int kIdleTicksMax = 10 * kCopyTicksPerTimeout;
+constexpr Duration kSenderComesFirst = std::chrono::seconds(20);
 
 bool HasEntry(const storage::RecoveredLog& log, raft::Index index, raft::Term term) {
   if (index > log.last_index) return false;
@@ -42,17 +45,32 @@ void StoreCopy::OnNote(raft::NodeId from, PeerNote note) {
 
 void StoreCopy::Tick() {
   if (!done_) return;
-  seams_.raft_loop.PostAfter(options_.election_timeout / kCopyTicksPerTimeout, [this] { Tick(); });
+  const Duration interval = options_.election_timeout / kCopyTicksPerTimeout;
+  seams_.raft_loop.PostAfter(interval, [this] { Tick(); });
   receiver_.Tick();
-  if (receiver_.busy()) return;
+  if (receiver_.busy()) {
+    waited_for_sender_ = {};
+    return;
+  }
+  const std::optional<raft::NodeId> sender = receiver_.source();
+  if (sender.has_value() && waited_for_sender_ < kSenderComesFirst) {
+    if (std::ranges::any_of(options_.sources, [this](raft::NodeId source) { return IsConnected(source); }))
+      waited_for_sender_ += interval;
+    if (IsConnected(*sender)) seams_.transport.Tell(*sender, options_.request);
+    return;
+  }
   if (++idle_ticks_ > kIdleTicksMax)
     return std::exchange(done_, nullptr)(absl::UnavailableError("no member has delivered a sound copy of the store"));
   for (size_t tried = 0; tried < options_.sources.size(); ++tried) {
     const raft::NodeId source = options_.sources[asked_++ % options_.sources.size()];
-    if (seams_.transport.CommandFormatOf(source).value_or(0) < storage::kRepairsFormat) continue;
+    if (!IsConnected(source)) continue;
     seams_.transport.Tell(source, options_.request);
     return;
   }
+}
+
+bool StoreCopy::IsConnected(raft::NodeId source) const {
+  return seams_.transport.CommandFormatOf(source).value_or(0) >= storage::kRepairsFormat;
 }
 
 void StoreCopy::OnArrived(const raft::Message& message) {

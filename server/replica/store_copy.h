@@ -3,7 +3,8 @@
 // member are in its log.
 //
 //   1. StoreCopy asks the other members in turn for a checkpoint that reaches the entry after which the log begins.
-//   2. The checkpoint arrives like a snapshot, and is checked.
+//   2. The checkpoint arrives like a snapshot, and is checked. If the transfer stalls or a restart has interrupted it, its
+//      sender comes first for 20 s in which any member is connected, because only that one can resume it.
 //   3. FitLogToCopy lets the log continue from it.
 //   4. The caller switches stores. After a crash before that, the store is still damaged, and the repair begins again.
 //
@@ -40,6 +41,7 @@ class StoreCopy {
 
  private:
   void Tick();
+  bool IsConnected(raft::NodeId source) const;
   void OnArrived(const raft::Message& message);
 
   const SnapshotSeams seams_;
@@ -47,6 +49,7 @@ class StoreCopy {
   Done done_;  // null after its call
   SnapshotReceiver receiver_;
   int idle_ticks_ = 0;
+  Duration waited_for_sender_{0};  // of a stalled transfer
   size_t asked_ = 0;
 };
 

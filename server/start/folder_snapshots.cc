@@ -19,6 +19,7 @@ absl::Status FolderSnapshots::Clean() {
   for (const std::string& name : names) {
     const std::string path = folder_.snap_path() + "/" + name;
     if (!name.starts_with(layout::kOutgoingPrefix) && path != ReceivingFolder()) continue;
+    if (storage::FindIncompleteSnapshot(files_, path).has_value()) continue;
     REGENT_RETURN_IF_ERROR(storage::RemoveFolder(files_, path));
   }
   return folder_.RemoveOldStores();

@@ -27,7 +27,8 @@ class FolderSnapshots final : public SnapshotStorage {
                   CheckStore check = nullptr)
       : files_(files), folder_(folder), open_engine_(std::move(open_engine)), check_(std::move(check)) {}
 
-  // Deletes what an earlier run left incomplete. A received snapshot stays, for FinishInstall.
+  // Deletes what an earlier run left incomplete. A received snapshot stays, for FinishInstall. So does one whose
+  // transfer can resume, which SnapshotReceiver deletes otherwise.
   absl::Status Clean();
   // Call it at start. `base`: the entry before the first one in the log. If the store has not applied that much, the
   // received snapshot must replace it, and the new engine is returned. Null: nothing to do.

@@ -7,6 +7,7 @@
 #include "api/contract/status_macros.h"
 #include "raft/configuration.h"
 #include "storage/cluster/configuration_row.h"
+#include "storage/disk/hex.h"
 #include "storage/engine/keys.h"
 #include "storage/mvcc/counters.h"
 
@@ -14,6 +15,13 @@ namespace regent::storage {
 namespace {
 
 constexpr size_t kNameBytesMax = 255;
+constexpr uint64_t kDurableEvery = 2 << 20;  // bytes of a file
+constexpr std::string_view kMarkerPrefix = "from-";
+constexpr size_t kHexDigits = 16;
+
+std::string MarkerOf(SnapshotSource source) {
+  return std::string(kMarkerPrefix) + ToHex(source.member) + "-" + ToHex(source.number);
+}
 
 bool IsFileName(const std::string& name) {
   return !name.empty() && name.size() <= kNameBytesMax && name != "." && name != ".." &&
@@ -93,29 +101,74 @@ absl::StatusOr<std::string> ReadSnapshotPiece(Files& files, const std::string& p
   return bytes;
 }
 
-absl::StatusOr<std::unique_ptr<SnapshotWriter>> SnapshotWriter::Begin(Files& files, std::string folder,
-                                                                      std::vector<SnapshotFile> list) {
-  REGENT_RETURN_IF_ERROR(CheckList(list));
-  REGENT_RETURN_IF_ERROR(RemoveFolder(files, folder));
-  REGENT_RETURN_IF_ERROR(files.CreateFolder(folder));
-  REGENT_ASSIGN_OR_RETURN(const uint64_t room, files.FreeBytes(folder));
-  uint64_t left = room;
-  for (const SnapshotFile& file : list) {
-    if (file.bytes > left) return absl::ResourceExhaustedError("the disk has too little free space for the snapshot");
-    left -= file.bytes;
+std::optional<SnapshotSource> FindIncompleteSnapshot(Files& files, const std::string& folder) {
+  for (const std::string& name : files.List(folder).value_or(std::vector<std::string>())) {
+    if (name.size() != MarkerOf({}).size()) continue;
+    const SnapshotSource source{.member = FromHex(name.substr(kMarkerPrefix.size(), kHexDigits)).value_or(0),
+                                .number = FromHex(name.substr(name.size() - kHexDigits)).value_or(0)};
+    if (name == MarkerOf(source)) return source;
   }
-  std::unique_ptr<SnapshotWriter> writer(new SnapshotWriter(files, std::move(folder), std::move(list)));
-  REGENT_RETURN_IF_ERROR(writer->OpenNext());
+  return std::nullopt;
+}
+
+absl::StatusOr<std::unique_ptr<SnapshotWriter>> SnapshotWriter::Begin(Files& files, std::string folder,
+                                                                      std::vector<SnapshotFile> list,
+                                                                      std::optional<SnapshotSource> source) {
+  REGENT_RETURN_IF_ERROR(CheckList(list));
+  std::unique_ptr<SnapshotWriter> writer(new SnapshotWriter(files, folder, std::move(list)));
+  if (source.has_value()) writer->marker_ = folder + "/" + MarkerOf(*source);
+  const bool resumes = source.has_value() && FindIncompleteSnapshot(files, folder) == source;
+  if (resumes) {
+    REGENT_RETURN_IF_ERROR(writer->Resume());
+  } else {
+    REGENT_RETURN_IF_ERROR(RemoveFolder(files, folder));
+    REGENT_RETURN_IF_ERROR(files.CreateFolder(folder));
+  }
+  REGENT_ASSIGN_OR_RETURN(uint64_t left, files.FreeBytes(folder));
+  for (size_t file = writer->file_; file < writer->list_.size(); ++file) {
+    const uint64_t missing = writer->list_[file].bytes - (file == writer->file_ ? writer->offset_ : 0);
+    if (missing > left) return absl::ResourceExhaustedError("the disk has too little free space for the snapshot");
+    left -= missing;
+  }
+  // No file that was removed above may return after a crash.
+  if (source.has_value()) REGENT_RETURN_IF_ERROR(files.SyncFolder(folder));
+  if (source.has_value() && !resumes)
+    REGENT_RETURN_IF_ERROR(files.Open(writer->marker_, OpenMode::kCreateNew).status());
+  if (writer->open_ == nullptr) REGENT_RETURN_IF_ERROR(writer->OpenNext());
   return writer;
+}
+
+// Write syncs a file before it creates the next one, and before it passes a multiple of kDurableEvery.
+absl::Status SnapshotWriter::Resume() {
+  REGENT_ASSIGN_OR_RETURN(const std::vector<SnapshotFile> found, ListSnapshotFiles(files_, folder_));
+  const auto size_of = [&](size_t file) -> std::optional<uint64_t> {
+    const auto same = std::ranges::lower_bound(found, list_[file].name, {}, &SnapshotFile::name);
+    return same != found.end() && same->name == list_[file].name ? std::optional(same->bytes) : std::nullopt;
+  };
+  while (file_ + 1 < list_.size() && size_of(file_) == list_[file_].bytes && size_of(file_ + 1).has_value()) ++file_;
+  const uint64_t written = std::min(size_of(file_).value_or(0), list_[file_].bytes);
+  offset_ = written == 0 ? 0 : (written - 1) / kDurableEvery * kDurableEvery;
+  for (size_t file = offset_ == 0 ? file_ : file_ + 1; file < list_.size(); ++file) {
+    if (size_of(file).has_value()) REGENT_RETURN_IF_ERROR(files_.Remove(PathOf(file)));
+  }
+  if (offset_ == 0) return absl::OkStatus();
+  REGENT_ASSIGN_OR_RETURN(open_, files_.Open(PathOf(file_), OpenMode::kExisting));
+  return open_->Truncate(offset_);
 }
 
 absl::Status SnapshotWriter::Write(std::string_view bytes) {
   if (complete() || bytes.size() > list_[file_].bytes - offset_) {
     return absl::InvalidArgumentError("a piece of a snapshot exceeds its file");
   }
-  REGENT_RETURN_IF_ERROR(open_->WriteAt(offset_, bytes));
-  REGENT_RETURN_IF_ERROR(open_->AwaitWriteback(offset_, bytes.size()));
-  offset_ += bytes.size();
+  while (!bytes.empty()) {
+    const bool is_due = !marker_.empty() && offset_ > 0 && offset_ % kDurableEvery == 0;
+    if (is_due) REGENT_RETURN_IF_ERROR(open_->SyncData());
+    const std::string_view part = bytes.substr(0, kDurableEvery - offset_ % kDurableEvery);
+    REGENT_RETURN_IF_ERROR(open_->WriteAt(offset_, part));
+    REGENT_RETURN_IF_ERROR(open_->AwaitWriteback(offset_, part.size()));
+    offset_ += part.size();
+    bytes.remove_prefix(part.size());
+  }
   if (offset_ < list_[file_].bytes) return absl::OkStatus();
   REGENT_RETURN_IF_ERROR(open_->SyncData());
   open_ = nullptr;
@@ -128,11 +181,12 @@ absl::Status SnapshotWriter::Write(std::string_view bytes) {
 absl::Status SnapshotWriter::OpenNext() {
   offset_ = 0;
   for (; file_ < list_.size(); ++file_) {
-    REGENT_ASSIGN_OR_RETURN(open_, files_.Open(folder_ + "/" + list_[file_].name, OpenMode::kCreateNew));
+    REGENT_ASSIGN_OR_RETURN(open_, files_.Open(PathOf(file_), OpenMode::kCreateNew));
     if (list_[file_].bytes > 0) return absl::OkStatus();
     REGENT_RETURN_IF_ERROR(open_->SyncData());
     open_ = nullptr;
   }
+  if (!marker_.empty()) REGENT_RETURN_IF_ERROR(files_.Remove(marker_));
   return files_.SyncFolder(folder_);
 }
 

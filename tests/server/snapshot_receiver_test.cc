@@ -31,6 +31,13 @@ class SnapshotReceiverTest : public ::testing::Test {
       if (connected_) offers_.Deliver();
     }
   }
+  // Delivers nothing.
+  void Wait(Duration time) {
+    for (Duration passed{0}; passed < time; passed += seconds(1)) {
+      receiver_.Tick();
+      scheduler_.RunFor(seconds(1));
+    }
+  }
   bool Exists(const std::string& folder) {
     return *disk_.Exists(std::string(regent::testing::MemorySnapshots::kFolder) + "/" + folder);
   }
@@ -93,12 +100,53 @@ TEST_F(SnapshotReceiverTest, AnIncompleteSnapshotTakesNoSpaceWhenItsSenderIsGone
   Run(2);
   ASSERT_TRUE(Exists("receiving"));
   connected_ = false;
-  for (int second = 0; second < 32; ++second) {
-    scheduler_.RunFor(seconds(1));
-    receiver_.Tick();
-  }
-  Run(1);
+  Wait(storage::kSnapshotResumesWithin + seconds(2));
   EXPECT_FALSE(Exists("receiving"));
+}
+
+TEST_F(SnapshotReceiverTest, ATransferResumesAfterAnOutage) {
+  receiving_ = &receiver_;
+  const SnapshotOffer offer = offers_.Offer(1, offers_.Make(1, 10));
+  receiver_.OnOffer({1}, offer);
+  Run(4);
+  Wait(seconds(100));
+  ASSERT_GT(receiver_.bytes_received(), 0u);
+  EXPECT_FALSE(receiver_.busy());
+  Run(400);
+  EXPECT_EQ(arrived_, 1);
+  EXPECT_EQ(receiver_.bytes_received(), offer.files.at(0).bytes);
+}
+
+TEST_F(SnapshotReceiverTest, WhatAnEarlierProcessHasReceivedIsKeptForAWhile) {
+  ASSERT_TRUE(
+      storage::SnapshotWriter::Begin(disk_, snapshots_.ReceivingFolder(), {{"a", 9}}, storage::SnapshotSource{2, 7})
+          .ok());
+  Wait(seconds(100));
+  EXPECT_EQ(receiver_.source(), raft::NodeId{2});
+  Wait(storage::kSnapshotResumesWithin);
+  EXPECT_FALSE(receiver_.source().has_value());
+  EXPECT_FALSE(Exists("receiving"));
+}
+
+TEST_F(SnapshotReceiverTest, AWriterContinuesOnlyTheSameSnapshotAndOnlyAfterSyncedBytes) {
+  constexpr uint64_t kMiB = 1 << 20;
+  const std::string folder = snapshots_.ReceivingFolder();
+  const std::vector<storage::SnapshotFile> list = {{"a", 1}, {"b", 0}, {"c", 5 * kMiB}};
+  const auto begin = [&](uint64_t number) {
+    return *storage::SnapshotWriter::Begin(disk_, folder, list, storage::SnapshotSource{2, number});
+  };
+  auto writer = begin(7);
+  ASSERT_TRUE(writer->Write("a").ok());
+  ASSERT_TRUE(writer->Write(std::string(4 * kMiB, 'x')).ok());
+  writer = begin(7);
+  EXPECT_EQ(writer->file(), 2u);
+  ASSERT_EQ(writer->offset(), 2 * kMiB);
+  ASSERT_TRUE(writer->Write(std::string(3 * kMiB, 'y')).ok());
+  EXPECT_TRUE(writer->complete());
+  EXPECT_EQ(*storage::ListSnapshotFiles(disk_, folder), list);
+  EXPECT_EQ(*storage::ReadSnapshotPiece(disk_, folder + "/c", 2 * kMiB - 1, 2), "xy");
+  ASSERT_TRUE(begin(7)->Write("a").ok());
+  EXPECT_EQ(begin(8)->file(), 0u);
 }
 
 }  // namespace

@@ -4,8 +4,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <memory>
 #include <optional>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -84,6 +86,40 @@ TEST(SnapshotSenderTest, AMemberThatGivesUpAtOnceDoesNotKeepTheLeaderBusy) {
   EXPECT_THAT(offers.numbers.size(), AllOf(Ge(2u), Le(3u))) << "in twelve seconds";
   loop->Kill();
   background->Kill();
+}
+
+// The bytes that are sent for `total` ones, and the time that takes. The receiver repeats its request every second.
+std::pair<uint64_t, Duration> SendOverLink(uint64_t total, uint64_t bytes_per_second, Duration round_trip) {
+  PiecePace pace(1 << 20);
+  MonotonicTime now, link_free;
+  uint64_t sent = 0;
+  const auto request = [&](uint64_t offset, MonotonicTime at) {
+    const uint64_t bytes = std::min<uint64_t>(pace.OnRequest({0, offset}, at), total - offset);
+    sent += bytes;
+    link_free = std::max(link_free, at) + std::chrono::microseconds(bytes * 1'000'000 / bytes_per_second);
+    return bytes;
+  };
+  for (uint64_t offset = 0; offset < total;) {
+    const uint64_t bytes = request(offset, now);
+    const MonotonicTime arrival = link_free + round_trip;
+    while ((now += std::chrono::seconds(1)) < arrival) request(offset, now);
+    now = arrival;
+    offset += bytes;
+  }
+  return {sent, now - MonotonicTime()};
+}
+
+TEST(PiecePaceTest, ALinkOfAnyRateCarriesFewDuplicates) {
+  for (const uint64_t rate : {4'000, 16'000, 625'000, 100'000'000}) {
+    const uint64_t total = 200 * rate;
+    const auto [sent, took] = SendOverLink(total, rate, milliseconds(1));
+    EXPECT_LE(sent, total + total / 10) << rate;
+    EXPECT_LE(took, std::chrono::seconds(240)) << rate;
+  }
+}
+
+TEST(PiecePaceTest, ALongRoundTripDoesNotKeepThePiecesSmall) {
+  EXPECT_LE(SendOverLink(100 << 20, 100'000'000, milliseconds(600)).second, std::chrono::seconds(70));
 }
 
 }  // namespace
