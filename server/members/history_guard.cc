@@ -62,20 +62,24 @@ void HistoryGuard::Tick() {
 }
 
 bool HistoryGuard::OnReport(raft::NodeId from, const MemberReport& report) {
-  if (!raft::IsMember(replica_.driver.configuration(), from)) return true;
+  const bool is_member = raft::IsMember(replica_.driver.configuration(), from);
+  const uint64_t leader = replica_.driver.leader();
+  // The leader may have joined while this member was away.
+  const bool is_believed = leader == from.value || (leader == 0 && is_member);
+  const bool conflicts = report.details.has_value() && report.details->receiver_conflicts && active();
+  if (conflicts && is_believed && !std::exchange(has_given_up_, true)) {
+    replica_.driver.SetSilent(true);
+    if (replica_.options.on_damage)
+      replica_.options.on_damage(Damage::kUniqueData,
+                                 "this node has writes that the cluster lost while the node was away");
+  }
+  if (!is_member) return true;
   Peer& peer = peers_[from];
   peer.heard = replica_.seams.raft_loop.Now();
   peer.log = {report.last_term, report.last_index};
   peer.leader = report.leader;
   if (!report.details.has_value() || !active()) return true;
   const ReportDetails& details = *report.details;
-  const uint64_t leader = replica_.driver.leader();
-  if (details.receiver_conflicts && (leader == 0 || leader == from.value) && !std::exchange(has_given_up_, true)) {
-    replica_.driver.SetSilent(true);
-    if (replica_.options.on_damage)
-      replica_.options.on_damage(Damage::kUniqueData,
-                                 "this node has writes that the cluster lost while the node was away");
-  }
   peer.conflict = ConflictsHere(details.applied) ? std::optional(details.applied) : std::nullopt;
   if (peer.conflict.has_value()) {
     peer.seen_here = {};

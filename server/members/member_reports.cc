@@ -39,17 +39,19 @@ void MemberReports::Tick(const raft::Configuration& configuration) {
   NoteCommitted(own, now);
   NoteLeader(own.report.leader, now);
   OnReport(self_, own.report);
+  const bool has_new_connection = NoteConnections(now);
   for (auto& [id, peer] : peers_) Update(peer, own, now);
-  if (!NoteConnections() && loop_.Now() < send_at_) return;
+  if (!has_new_connection && loop_.Now() < send_at_) return;
   send_at_ = loop_.Now() + std::min<Duration>(options_.election_timeout, kReportInterval);
   Send();
 }
 
 // Returns whether a member has connected. It may wait for a report before it votes.
-bool MemberReports::NoteConnections() {
+bool MemberReports::NoteConnections(MonotonicTime now) {
   bool has_new = false;
   for (auto& [id, peer] : peers_) {
     const bool connected = id != self_ && transport_.CommandFormatOf(id).value_or(0) >= storage::kRepairsFormat;
+    if (id == self_ || transport_.ConnectedSince(id).has_value()) peer.reached = now;
     if (!std::exchange(peer.connected, connected) && connected) has_new = true;
   }
   return has_new;
@@ -66,16 +68,20 @@ MemberReports::Own MemberReports::DescribeSelf() const {
 
 void MemberReports::Send() {
   const Own own = DescribeSelf();
-  for (const auto& [id, peer] : peers_) {
-    const uint8_t format = id == self_ ? 0 : transport_.CommandFormatOf(id).value_or(0);
-    if (format < kReportsFormat) continue;
-    MemberReport report = own.report;
-    if (std::min(format, options_.command_format_max) < storage::kRepairsFormat) report.details.reset();
-    if (report.details.has_value() && std::min(format, options_.command_format_max) < storage::kSparesFormat)
-      report.details->offer.reset();
-    if (report.details.has_value() && own.address) own.address(id, *report.details);
-    transport_.Tell(id, std::move(report));
-  }
+  for (const auto& [id, peer] : peers_) SendTo(id, own);
+  // A leader that joined in this member's absence sends no entries until it has a report (HistoryGuard::Admits).
+  if (own.report.leader != raft::kNobody && !peers_.contains(own.report.leader)) SendTo(own.report.leader, own);
+}
+
+void MemberReports::SendTo(raft::NodeId id, const Own& own) {
+  const uint8_t format = id == self_ ? 0 : transport_.CommandFormatOf(id).value_or(0);
+  if (format < kReportsFormat) return;
+  MemberReport report = own.report;
+  if (std::min(format, options_.command_format_max) < storage::kRepairsFormat) report.details.reset();
+  if (report.details.has_value() && std::min(format, options_.command_format_max) < storage::kSparesFormat)
+    report.details->offer.reset();
+  if (report.details.has_value() && own.address) own.address(id, *report.details);
+  transport_.Tell(id, std::move(report));
 }
 
 void MemberReports::OnWaiting(raft::NodeId id, const std::string& problem) {
@@ -140,9 +146,11 @@ void MemberReports::AdoptMembers(const raft::Configuration& configuration, Monot
   for (const auto* part : {&configuration.voters, &configuration.outgoing_voters, &configuration.learners}) {
     for (const raft::NodeId id : *part) {
       if (peers_.contains(id)) continue;
-      peers_.emplace(
-          id,
-          Peer{.report = {}, .heard = now, .health = MemberHealth(options_.election_timeout, now), .judgement = {}});
+      peers_.emplace(id, Peer{.report = {},
+                              .heard = now,
+                              .health = MemberHealth(options_.election_timeout, now),
+                              .judgement = {},
+                              .reached = now});
     }
   }
 }
@@ -183,12 +191,14 @@ void MemberReports::Update(Peer& peer, const Own& own, MonotonicTime now) const 
 
   const uint64_t behind = newest_committed_.value - std::min(newest_committed_.value, report.last_index.value);
   const bool too_old = !peer.reports && own.cluster_format < kReportsFormat;
-  const MemberState state = silent || (peer.in_sync && !follows) ? MemberState::kUnreachable
-                            : stopping                           ? MemberState::kStopping
-                            : !report.has_space                  ? MemberState::kDiskFull
-                            : !peer.in_sync                      ? MemberState::kCatchingUp
-                            : peer.health.ready()                ? MemberState::kReady
-                                                                 : MemberState::kSettling;
+  // Its reports come over its own connection, but it cannot catch up without one in the other direction.
+  const bool is_cut_off = peer.in_sync ? !follows : now - peer.reached > kSilentAfter * options_.election_timeout;
+  const MemberState state = silent || is_cut_off  ? MemberState::kUnreachable
+                            : stopping            ? MemberState::kStopping
+                            : !report.has_space   ? MemberState::kDiskFull
+                            : !peer.in_sync       ? MemberState::kCatchingUp
+                            : peer.health.ready() ? MemberState::kReady
+                                                  : MemberState::kSettling;
   peer.judgement = {.state = state,
                     .able = able,
                     .ready = peer.health.ready(),

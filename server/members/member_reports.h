@@ -10,6 +10,7 @@
 //   * it follows the same leader as this member. That is ignored during an election and for 3 E after it.
 //   * its disk has space, and it is not about to stop: it has neither announced that nor got permission
 //     (stop_permission.h) in the last 15 E
+// A member that is not in sync is catching up, unless this member has had no connection to it for 3 E: then it is unreachable.
 // This member judges itself by the same rules. member_health.h defines ready, lost and slow.
 //
 // A member that can read only command format 1 (command_format.h) neither sends reports nor gets any. It is silent, but
@@ -95,8 +96,9 @@ class MemberReports {
     std::optional<MonotonicTime> may_stop_until;
     MemberHealth health;
     Judgement judgement;
-    bool connected = false;    // at the last tick
-    std::string problem = {};  // from OnWaiting
+    bool connected = false;      // at the last tick
+    MonotonicTime reached = {};  // when this member last had a connection to it, or since when it is known
+    std::string problem = {};    // from OnWaiting
     MonotonicTime problem_until = {};
   };
   struct Committed {
@@ -109,7 +111,8 @@ class MemberReports {
   void NoteCommitted(const Own& own, MonotonicTime now);
   void NoteLeader(raft::NodeId leader, MonotonicTime now);
   void Update(Peer& peer, const Own& own, MonotonicTime now) const;
-  bool NoteConnections();
+  bool NoteConnections(MonotonicTime now);
+  void SendTo(raft::NodeId id, const Own& own);
   Own DescribeSelf() const;
   bool InSync(const MemberReport& report) const;
 

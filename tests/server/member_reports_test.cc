@@ -24,10 +24,13 @@ class RecordingTransport final : public Transport {
     told.emplace_back(to, std::get<MemberReport>(std::move(note)));
     return true;
   }
-  std::optional<MonotonicTime> ConnectedSince(raft::NodeId) const override { return MonotonicTime(); }
+  std::optional<MonotonicTime> ConnectedSince(raft::NodeId) const override {
+    return connects ? std::optional(MonotonicTime()) : std::nullopt;
+  }
   std::optional<uint8_t> CommandFormatOf(raft::NodeId peer) const override { return peer == kOld ? 1 : 2; }
 
   std::vector<std::pair<raft::NodeId, MemberReport>> told;
+  bool connects = true;
 };
 
 class MemberReportsTest : public ::testing::Test {
@@ -115,6 +118,22 @@ TEST_F(MemberReportsTest, AMemberThatIsFarBehindIsNotAble) {
   EXPECT_FALSE(Other().able);
   EXPECT_EQ(Other().state, MemberState::kCatchingUp);
   EXPECT_GT(Other().behind, 19'000u);
+}
+
+TEST_F(MemberReportsTest, AMemberThatReportsButAcceptsNoConnectionIsNotCatchingUp) {
+  other_.last_index = {};
+  Pass(seconds(8));
+  transport_.connects = false;
+  Pass(seconds(2));
+  EXPECT_EQ(Other().state, MemberState::kCatchingUp);
+  Pass(seconds(2));
+  EXPECT_EQ(Other().state, MemberState::kUnreachable);
+}
+
+TEST_F(MemberReportsTest, ALeaderThatIsNotInTheConfigurationGetsReports) {
+  own_.report.leader = {9};
+  Pass(seconds(2));
+  EXPECT_EQ(transport_.told.back().first, own_.report.leader);
 }
 
 // Its log is long enough, but its last entries were never committed.
