@@ -1,6 +1,7 @@
 #include "server/cli/setup.h"
 
 #include <poll.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -9,6 +10,7 @@
 #include <filesystem>
 #include <iostream>
 #include <memory>
+#include <optional>
 #include <system_error>
 #include <utility>
 
@@ -101,6 +103,7 @@ class Setup {
   std::string wal_dir() const { return DirectoryIn(settings_, "ETCD_WAL_DIR"); }
   Settings Directories() const;
   absl::Status ForgetMember() const;
+  absl::Status KeepFormerMember(absl::Status failure) const;
   Surveyed Look() const;
   absl::Status CheckJoin(const Surveyed& found);
   absl::Status ForgetKey(const Surveyed& found) const;
@@ -112,6 +115,7 @@ class Setup {
   SetupPlan plan_;
   EnvironmentFile settings_;
   bool has_new_settings_ = false;
+  std::optional<MemberFile> former_member_;  // of a node without data that joins
 };
 
 std::string Setup::name() const { return SettingIn(settings_, "ETCD_NAME", DefaultName(ThisMachine().host_name)); }
@@ -139,6 +143,29 @@ absl::Status Setup::ForgetMember() const {
   if (const auto file = ReadMemberFile(files, Directories()); file.ok() && !file->has_value()) return absl::OkStatus();
   StopService();
   return RemoveMemberFile(files, Directories());
+}
+
+// Writes the member file again if no cluster has accepted the node.
+absl::Status Setup::KeepFormerMember(absl::Status failure) const {
+  if (!former_member_.has_value() || absl::IsDeadlineExceeded(failure)) return failure;  // the server still tries
+  const Surveyed found = Look();
+  if (found.contents != Contents::kNothing || found.member_file.value_or(std::nullopt).has_value()) return failure;
+  storage::PosixFiles files;
+  const Settings directories = Directories();
+  const absl::Status written = CommitMemberFile(files, directories, *former_member_);
+  if (!written.ok())
+    return {failure.code(),
+            std::string(failure.message()) + "\nThe member file is lost: " + std::string(written.message())};
+  struct stat service {};  // its user owns the data directory
+  if (stat(data_dir().c_str(), &service) == 0) {
+    const std::string second = directories.member_file_dir.empty() ? data_dir() : directories.member_file_dir;
+    for (const std::string& path :
+         {layout::In(data_dir(), layout::kMemberFiles[0]), layout::In(second, layout::kMemberFiles[1])})
+      (void)!lchown(path.c_str(), service.st_uid, service.st_gid);
+  }
+  return {failure.code(),
+          std::string(failure.message()) +
+              "\nThis machine still belongs to its former cluster: systemctl start regent returns it there."};
 }
 
 Surveyed Setup::Look() const {
@@ -174,6 +201,7 @@ absl::Status Setup::CheckData() {
         MemberFilePaths(Directories()));
   }
   if (!found.has_member_folder || found.contents == Contents::kNothing || found.contents == Contents::kUnfinished) {
+    if (joins()) former_member_ = found.member_file.value_or(std::nullopt);
     REGENT_RETURN_IF_ERROR(ForgetMember());
     if (!joins()) return ForgetKey(found);
     if (plan_.target != SettingIn(settings_, "ETCD_JOIN")) ForgetReturn();
@@ -272,7 +300,7 @@ absl::Status Setup::Start() {
   const absl::Status started = AwaitStart();
   if (started.ok() || !joins()) return started;
   const Surveyed found = Look();
-  if (!found.removed_by.has_value()) return started;
+  if (!found.removed_by.has_value()) return KeepFormerMember(started);
   REGENT_RETURN_IF_ERROR(CheckJoin(found));
   return AwaitStart();
 }

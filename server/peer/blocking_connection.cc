@@ -80,6 +80,10 @@ absl::Status BlockingConnection::Send(std::string_view frames) {
 
 absl::StatusOr<Frame> BlockingConnection::Receive(MonotonicTime deadline) {
   while (true) {
+    if (reader_.unread().starts_with("HTTP/")) {
+      return absl::UnavailableError(
+          "the answer is HTTP, so it is etcd or a port for clients. Regent and etcd cannot be members of one cluster");
+    }
     REGENT_ASSIGN_OR_RETURN(const std::optional<Frame> frame, reader_.Next());
     if (frame.has_value()) return *frame;
     const ByteStream::Moved moved = stream_.Read(reader_.Room());

@@ -69,20 +69,22 @@ absl::Status CheckJoinTarget(const Settings& settings, storage::Files& files) {
   return ReadJoinTarget(settings).status();
 }
 
-absl::StatusOr<JoinAnswer> JoinWithToken(const Settings& settings, const Pause& pause) {
+absl::StatusOr<JoinAnswer> JoinWithToken(const Settings& settings, const Pause& pause, JoinPatience patience) {
   REGENT_ASSIGN_OR_RETURN(const JoinTarget target, ReadJoinTarget(settings));
-  return JoinThrough(settings, target, pause);
+  return JoinThrough(settings, target, pause, patience);
 }
 
-absl::StatusOr<JoinAnswer> JoinThrough(const Settings& settings, const JoinTarget& target, const Pause& pause) {
+absl::StatusOr<JoinAnswer> JoinThrough(const Settings& settings, const JoinTarget& target, const Pause& pause,
+                                       JoinPatience patience) {
   REGENT_RETURN_IF_ERROR(CheckKey(settings));
   const MonotonicTime end = SteadyNow() + kReachTimeout;
   bool has_new_key = target.token.secret.empty();  // without a secret, this node needs the key that it has
   MonotonicTime refusable_until;                   // its former member may keep the name until then
+  const bool is_brief = patience == JoinPatience::kBrief;
+  const std::chrono::milliseconds timeout = is_brief ? 6 * PatienceForMemberList(settings) : kAnswerTimeout;
   std::string said;
   while (true) {
-    absl::StatusOr<JoinAnswer> answer =
-        JoinCluster(target, *PeerTls(settings), MakeJoinRequest(settings), kAnswerTimeout);
+    absl::StatusOr<JoinAnswer> answer = JoinCluster(target, *PeerTls(settings), MakeJoinRequest(settings), timeout);
     if (answer.ok()) {
       LOG(INFO) << "joined the cluster" << Field("cluster-id", Hexadecimal(answer->cluster_id))
                 << Field("member-id", Hexadecimal(answer->member_id)) << Field("members", answer->members.size())
@@ -96,7 +98,7 @@ absl::StatusOr<JoinAnswer> JoinThrough(const Settings& settings, const JoinTarge
       REGENT_RETURN_IF_ERROR(ReplaceKey(settings));
       continue;
     }
-    const bool passes = absl::IsUnavailable(answer.status()) || SteadyNow() < refusable_until;
+    const bool passes = (absl::IsUnavailable(answer.status()) && !is_brief) || SteadyNow() < refusable_until;
     if (!passes || pause == nullptr || SteadyNow() >= end) {
       return absl::Status(answer.status().code(), "cannot join the cluster: " + why);
     }

@@ -10,6 +10,7 @@
 #include "server/config/join_address.h"
 #include "server/members/find_member.h"
 #include "server/members/join_secret.h"
+#include "server/runtime/json_log.h"
 #include "storage/disk/checked_file.h"
 #include "storage/disk/formats.h"
 #include "storage/disk/hex.h"
@@ -142,6 +143,14 @@ absl::Status WriteMemberFile(storage::Files& files, const Settings& settings, co
   absl::Status written;
   for (const CopyPlace& place : CopyPlaces(settings)) written.Update(WriteCopy(files, place, EncodeMemberFile(file)));
   return written;
+}
+
+absl::Status CommitMemberFile(storage::Files& files, const Settings& settings, const MemberFile& file) {
+  absl::Status written = WriteMemberFile(files, settings, file);
+  if (written.ok() || ReadMemberFile(files, settings).value_or(std::nullopt) != file) return written;
+  LOG(WARNING) << "only one copy of the member file is up to date: check --member-file-dir and the disk"
+               << Field("error", std::string(written.message()));
+  return absl::OkStatus();
 }
 
 absl::Status RemoveMemberFile(storage::Files& files, const Settings& settings) {

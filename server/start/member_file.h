@@ -55,6 +55,8 @@ absl::StatusOr<std::optional<MemberFile>> ReadMemberFile(storage::Files& files, 
 // Both work on each copy that needs it, even if the other one fails. Durable on return.
 absl::Status WriteMemberFile(storage::Files& files, const Settings& settings, const MemberFile& file);
 absl::Status RemoveMemberFile(storage::Files& files, const Settings& settings);
+// Like WriteMemberFile, but one copy is enough if the next start reads that one. Logs the error of the other.
+absl::Status CommitMemberFile(storage::Files& files, const Settings& settings, const MemberFile& file);
 
 // "PATH and PATH", for advice.
 std::string MemberFilePaths(const Settings& settings);

@@ -52,7 +52,7 @@ absl::Status MemberFileKeeper::BecomeSpare(const std::vector<api::Member>& membe
   discarded_ = true;
   file_.role = MemberFile::Role::kSpare;
   SetPeers(members, file_);
-  return WriteMemberFile(files_, settings_, file_);
+  return CommitMemberFile(files_, settings_, file_);
 }
 
 void MemberFileKeeper::Discard() {

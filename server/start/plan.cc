@@ -8,6 +8,7 @@ StartStep Enrol(const StartFacts& facts) {
   if (facts.remembered == Remembered::kSpare) return StartStep::kServeAsSpare;
   if (facts.returning != Returning::kNo) return StartStep::kReturn;
   if (facts.remembered == Remembered::kPeers) return StartStep::kJoinAsSuccessor;
+  if (facts.remembered == Remembered::kPeersAndNewToken) return StartStep::kJoinEither;
   if (facts.has_token) return StartStep::kJoinWithToken;
   // A member without entries has joined, and stopped before it received the first one.
   if (facts.expects_cluster || facts.contents == Contents::kMember) return StartStep::kJoinNamed;

@@ -27,10 +27,11 @@ enum class RecoveryWish : uint8_t { kNone, kRecent, kOld };
 // member_file.h.
 enum class Remembered : uint8_t {
   kNothing,
-  kAnotherMember,  // the data or a new token has replaced that member
+  kAnotherMember,  // the data has replaced that member
   kNobodyToAsk,    // this node was alone, or the file is unreadable
   kPeers,
-  kSpare,  // any data is that of its time as a member
+  kPeersAndNewToken,  // the node has no data, and --join has changed since it ran as a member or a spare
+  kSpare,             // any data is that of its time as a member
 };
 
 // What this process has learned about a repair (repair.h).
@@ -89,6 +90,7 @@ enum class StartStep : uint8_t {
   kJoinNamed,  // the members in --initial-cluster
   kJoinWithToken,
   kJoinAsSuccessor,
+  kJoinEither,  // the cluster of the new token, or else that of the member file
   kReturn,
   kEndReturn,
   kAskVoters,

@@ -1,5 +1,6 @@
 #include "server/start/starter.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 #include <vector>
@@ -92,14 +93,37 @@ absl::Status Force(const Settings& settings, const std::optional<Recovery>& reco
 uint64_t Starter::incarnation() const { return IncarnationOf(*opened_.folder, seed_); }
 
 absl::Status Starter::Run() {
+  const std::vector<std::string> earlier_names = files_.List(data_dir_).value_or(std::vector<std::string>());
   for (StartStep step = StartStep::kLock; step != StartStep::kRun && step != StartStep::kServeAsSpare;) {
     found_ = Survey(files_, settings_);
     UpdateFacts(found_, settings_, unix_seconds(), facts_);
     step = NextStep(facts_);
     const absl::Status done = CarryOut(step);
-    if (!done.ok()) return facts_.stage < Stage::kPrepared ? WithAdvice(done) : done;
+    if (done.ok()) continue;
+    if (facts_.stage < Stage::kPrepared) return WithAdvice(done);
+    const absl::Status removed = RemoveFailedStart(earlier_names);
+    LOG_IF(WARNING, !removed.ok()) << "the failed start leaves files in the data directory: " << removed;
+    return done;
   }
   return absl::OkStatus();
+}
+
+// Some supervisors pass the flags for joining only while the data directory is empty. Without them, the next start would begin a
+// new cluster. The key of a join with a token stays, because the cluster may have registered it. REQUIRES: the locks are held.
+absl::Status Starter::RemoveFailedStart(const std::vector<std::string>& earlier_names) {
+  const Surveyed found = Survey(files_, settings_);
+  if (found.contents != Contents::kNothing || found.damage.has_value()) return absl::OkStatus();
+  const bool keeps_key = facts_.has_token || facts_.remembered != Remembered::kNothing || found.returning.has_value();
+  for (const std::string_view name : {layout::kControlSocket, layout::kMode, layout::kFixtures}) {
+    if (std::ranges::count(earlier_names, name) > 0 || (keeps_key && name == layout::kFixtures)) continue;
+    REGENT_RETURN_IF_ERROR(RemoveTree(files_, layout::In(data_dir_, name)));
+  }
+  REGENT_RETURN_IF_ERROR(RemoveTree(files_, layout::In(opened_.folder->wal_path(), layout::kLock)));
+  for (const std::string& folder : {layout::DefaultLogFolder(data_dir_), opened_.folder->snap_path()})
+    files_.RemoveEmptyFolder(folder).IgnoreError();  // if one remains, so does member/
+  REGENT_RETURN_IF_ERROR(RemoveTree(files_, layout::In(layout::MemberFolder(data_dir_), layout::kLock)));
+  REGENT_RETURN_IF_ERROR(files_.RemoveEmptyFolder(layout::MemberFolder(data_dir_)));
+  return files_.SyncFolder(data_dir_);
 }
 
 absl::Status Starter::CarryOut(StartStep step) {
@@ -137,7 +161,9 @@ absl::Status Starter::CarryOut(StartStep step) {
     case StartStep::kJoinNamed:
       return Join(JoinNamedCluster(settings_, incarnation(), parts_.ask_member));
     case StartStep::kJoinWithToken:
-      return Join(JoinWithToken(settings_, parts_.pause));
+      return JoinAnew(JoinWithToken(settings_, parts_.pause));
+    case StartStep::kJoinEither:
+      return JoinEither();
     case StartStep::kJoinAsSuccessor:
       return JoinAsSuccessor();
     case StartStep::kReturn:
@@ -248,6 +274,28 @@ absl::StatusOr<JoinAnswer> Starter::AskToJoinAgain() const {
   absl::StatusOr<JoinAnswer> answer = JoinThrough(settings_, found_.returning->target, parts_.pause);
   if (answer.ok() || absl::IsCancelled(answer.status()) || !facts_.has_token) return answer;
   return JoinWithToken(settings_, parts_.pause);
+}
+
+// If neither cluster answers, the next step is the same.
+absl::Status Starter::JoinEither() {
+  if (was_answered_) return JoinAsSuccessor();
+  absl::StatusOr<JoinAnswer> answer = JoinWithToken(settings_, parts_.pause, JoinPatience::kBrief);
+  if (answer.ok() || absl::IsCancelled(answer.status())) return JoinAnew(std::move(answer));
+  LOG(WARNING) << "the new token of --join is not accepted, so this node asks the members in its member file"
+               << Field("error", std::string(answer.status().message()));
+  return JoinAsSuccessor();
+}
+
+// A member file is outdated only now that a cluster has accepted the token.
+absl::Status Starter::JoinAnew(absl::StatusOr<JoinAnswer> answer) {
+  REGENT_RETURN_IF_ERROR(answer.status());
+  if (const std::optional<MemberFile> former = found_.member_file.value_or(std::nullopt)) {
+    opened_.was_spare = found_.is_spare && former->cluster_id == answer->cluster_id && former->origin == answer->origin;
+    REGENT_RETURN_IF_ERROR(RemoveMemberFile(files_, settings_));
+    found_.member_file = std::optional<MemberFile>();
+    facts_.remembered = Remembered::kNothing;
+  }
+  return Join(std::move(answer));
 }
 
 absl::Status Starter::Join(absl::StatusOr<JoinAnswer> answer) {

@@ -20,6 +20,7 @@ class Starter {
 
  private:
   absl::Status CarryOut(StartStep step);
+  absl::Status RemoveFailedStart(const std::vector<std::string>& earlier_names);
   absl::Status Lock();
   absl::Status MoveAside();
   absl::Status Prepare();
@@ -28,6 +29,8 @@ class Starter {
   absl::Status AskPeers();
   absl::Status Create();
   absl::StatusOr<JoinAnswer> AskToJoinAgain() const;
+  absl::Status JoinEither();
+  absl::Status JoinAnew(absl::StatusOr<JoinAnswer> answer);
   absl::Status Join(absl::StatusOr<JoinAnswer> answer);
   absl::Status Join(absl::StatusOr<Enrolment> joined);
   absl::Status RefuseAnotherId(const Enrolment& joined);
@@ -60,8 +63,9 @@ class Starter {
   const std::string data_dir_ = DataDirectory(settings_);
   Surveyed found_;
   StartFacts facts_;
-  uint64_t copies_ = 0;  // attempts; each one is another process to the other members
-  absl::Status damage_;  // that opening the log or the store has found
+  uint64_t copies_ = 0;        // attempts; each one is another process to the other members
+  bool was_answered_ = false;  // by the cluster of the member file
+  absl::Status damage_;        // that opening the log or the store has found
 };
 
 }  // namespace regent::server

@@ -60,6 +60,7 @@ absl::Status Starter::Postpone(const std::string& why) {
 absl::StatusOr<std::optional<JoinAnswer>> Starter::AskCluster(const std::string& why) {
   REGENT_RETURN_IF_ERROR(RestoreKey());
   absl::StatusOr<JoinAnswer> answer = AskForNewId(settings_, **found_.member_file, why, parts_.pause);
+  was_answered_ = answer.ok();
   if (answer.ok()) return *std::move(answer);
   if (absl::IsUnavailable(answer.status()) && parts_.pause != nullptr) return std::nullopt;
   if (!absl::IsAborted(answer.status())) return answer.status();
@@ -197,9 +198,7 @@ absl::Status Starter::Remember(MemberFile file, const JoinAnswer& answer) {
   file.role = answer.is_spare ? MemberFile::Role::kSpare : MemberFile::Role::kMember;
   file.incarnation = answer.is_spare && found_.owner.has_value() ? found_.owner->incarnation : incarnation();
   SetPeers(answer.members, file);
-  const absl::Status written = WriteMemberFile(files_, settings_, file);
-  return ReadMemberFile(files_, settings_).value_or(std::nullopt) == file ? absl::OkStatus()
-                                                                          : written;  // one copy is enough
+  return CommitMemberFile(files_, settings_, file);
 }
 
 }  // namespace regent::server

@@ -65,11 +65,15 @@ absl::StatusOr<Contents> FindContents(storage::Files& files, storage::DataFolder
   return Contents::kMember;
 }
 
+// A new token may be expired or of the same cluster, so it does not outdate the file.
+bool HasNewToken(const Surveyed& found, const MemberFile& file) {
+  return found.contents == Contents::kNothing && !found.token.empty() && found.token != file.token;
+}
+
 Remembered WhatSpareRemembers(const Surveyed& found, const MemberFile& file, const Settings& settings) {
-  const bool has_other_data = found.owner.has_value() && found.owner->incarnation != file.incarnation;
-  const bool has_new_token = found.contents == Contents::kNothing && !found.token.empty() && found.token != file.token;
-  if (has_other_data || has_new_token) return Remembered::kAnotherMember;
+  if (found.owner.has_value() && found.owner->incarnation != file.incarnation) return Remembered::kAnotherMember;
   if (!IsKeyed(settings)) return Remembered::kNobodyToAsk;
+  if (HasNewToken(found, file)) return Remembered::kPeersAndNewToken;
   return file.role == MemberFile::Role::kSpare ? Remembered::kSpare : Remembered::kPeers;
 }
 
@@ -86,9 +90,8 @@ Remembered WhatIsRemembered(const Surveyed& found, const Settings& settings) {
     if (!is_same_cluster || found.owner->identity.node_id == file->node_id || file->repairs == 0)
       return Remembered::kAnotherMember;
   }
-  if (found.contents == Contents::kNothing && !found.token.empty() && found.token != file->token)
-    return Remembered::kAnotherMember;
-  return file->peers.empty() ? Remembered::kNobodyToAsk : Remembered::kPeers;
+  if (file->peers.empty()) return Remembered::kNobodyToAsk;
+  return HasNewToken(found, *file) ? Remembered::kPeersAndNewToken : Remembered::kPeers;
 }
 
 }  // namespace

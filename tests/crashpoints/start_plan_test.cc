@@ -87,6 +87,7 @@ bool IsSafe(const StartFacts& facts, StartStep step) {
     case kJoinNamed:
     case kJoinWithToken:
     case kJoinAsSuccessor:
+    case kJoinEither:
     case kReturn:
       return is_empty || (is_open && !has_entries && !facts.has_enrolled);
     case kAskVoters:

@@ -82,6 +82,30 @@ TEST_F(SurveyTest, RestoredDataDoesNotGetTheOldMemberFile) {
   EXPECT_EQ(Facts().remembered, Remembered::kAnotherMember);
 }
 
+TEST_F(SurveyTest, ANewTokenDoesNotOutdateTheMemberFile) {
+  settings_.join = "10.0.0.1:2380/" + std::string(64, 'a');
+  EXPECT_EQ(Facts().remembered, Remembered::kPeers) << "a node with data ignores it";
+  settings_.data_dir = "/emptied";
+  ASSERT_TRUE(disk_.CreateFolder(settings_.data_dir).ok());
+  EXPECT_EQ(Facts().remembered, Remembered::kPeersAndNewToken);
+  file_.role = MemberFile::Role::kSpare;
+  ASSERT_TRUE(WriteMemberFile(disk_, settings_, file_).ok());
+  EXPECT_EQ(Facts().remembered, Remembered::kPeersAndNewToken);
+  file_.token = TokenDigest(settings_);
+  ASSERT_TRUE(WriteMemberFile(disk_, settings_, file_).ok());
+  EXPECT_EQ(Facts().remembered, Remembered::kSpare);
+}
+
+TEST_F(SurveyTest, AMemberFileIsCommittedIfTheNextStartReadsIt) {
+  file_.node_id = 7;
+  settings_.member_file_dir = "/missing/other";
+  EXPECT_FALSE(WriteMemberFile(disk_, settings_, file_).ok());
+  EXPECT_TRUE(CommitMemberFile(disk_, settings_, file_).ok());
+  file_.node_id = 8;
+  settings_.data_dir = "/missing/data";
+  EXPECT_FALSE(CommitMemberFile(disk_, settings_, file_).ok());
+}
+
 TEST_F(SurveyTest, ADamagedModeKeepsTheDataPrivate) {
   EXPECT_FALSE(Survey(disk_, settings_).is_self_healing);
   ASSERT_TRUE(storage::StoreSelfHealing(disk_, "/data", true).ok());
