@@ -302,6 +302,10 @@ absl::Status ComposedServer::OpenNode(const Settings& settings, int64_t quota_by
   options.response_memory = response_memory_;
   options.on_fatal = EndProcess;
   if (RepairsItself(settings)) options.on_damage = std::bind_front(&ComposedServer::OnDamage, this, settings);
+  options.can_be_repaired = [this, settings] {
+    return !ReadMemberFile(*storage_->files, settings).value_or(std::nullopt).value_or(MemberFile()).peers.empty();
+  };
+  options.makes_backups = !settings.backup_dir.empty();
   options.on_leader_lost = [this] { services_->LeaderLost(); };
   options.on_waiting_for_quorum = [this] { ServeAlone(); };
   options.joining = storage_->joining;
@@ -379,6 +383,7 @@ void ComposedServer::OpenBackups(const Settings& settings) {
                                     .incarnation = storage_->facts.incarnation,
                                     .unix_seconds = UnixSeconds,
                                     .alarms = [this] { return node_->directory().alarms(); }};
+  options.is_admitted = [this] { return node_->directory().standing() != Directory::Standing::kBeforeAdmission; };
   backups_ =
       std::make_unique<DirectoryBackups>(std::move(options), *storage_->files, *storage_->state_machine, metrics_);
 }
@@ -458,6 +463,8 @@ bool ComposedServer::Stop() {
   if (front_ != nullptr) front_->StopAccepting();
   if (control_socket_ != nullptr) control_socket_->Stop();
   if (spare_ != nullptr) spare_->Stop();
+  if (node_started_ && services_->WithdrawContenders().wait_for(api::kRequestTimeoutBase) != std::future_status::ready)
+    LOG(WARNING) << "cannot remove the keys of waiting Lock and Campaign calls: they stay until their leases expire";
   if (entrance_ != nullptr) entrance_->Shutdown();
   if (forwarding_ != nullptr) forwarding_->Stop();
   if (logins_ != nullptr) logins_->Stop();

@@ -1,5 +1,6 @@
 #include "api/service/services.h"
 
+#include <memory>
 #include <utility>
 
 #include "api/service/auth_service.h"
@@ -27,6 +28,13 @@ std::vector<Method> Services::Methods() {
     for (Method& method : of_service(context_)) methods.push_back(Guard(context_, std::move(method)));
   }
   return methods;
+}
+
+std::future<void> Services::WithdrawContenders() {
+  const auto withdrawn = std::make_shared<std::promise<void>>();
+  std::future<void> done = withdrawn->get_future();
+  context_.contenders().Stop([withdrawn] { withdrawn->set_value(); });
+  return done;
 }
 
 }  // namespace regent::api

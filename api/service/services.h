@@ -5,8 +5,7 @@
 //   services.LeaderLost();                    // called by the node when the cluster has no leader for some time
 #pragma once
 
-#include <functional>
-#include <utility>
+#include <future>
 #include <vector>
 
 #include "api/service/backend.h"
@@ -33,9 +32,9 @@ class Services {
   // has known no leader for three election timeouts. From any thread.
   void LeaderLost() { context_.leader_bound_streams().LeaderLost(); }
 
-  // Ends the Lock and Campaign calls that wait, and refuses new ones. `done` runs when their keys are removed, which needs a
-  // quorum. Call it once, before the backend stops.
-  void WithdrawContenders(std::function<void()> done) { context_.contenders().Stop(std::move(done)); }
+  // Ends the Lock and Campaign calls that wait, and refuses new ones. The future is ready when their keys are removed, which
+  // needs a quorum. Call it once, before the backend stops: a key that stays blocks all later calls until its lease expires.
+  std::future<void> WithdrawContenders();
 
  private:
   ServiceContext context_;
