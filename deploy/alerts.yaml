@@ -45,6 +45,14 @@ groups:
         annotations:
           summary: The data of the Regent member {{ $labels.instance }} was damaged or lost, and has been replaced.
           description: Its log names the cause.
+      - alert: RegentDamagedData
+        expr: regent_damaged == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: The Regent member {{ $labels.instance }} has damaged data, which has not been repaired.
+          description: A repair needs healing, another sound member, and a quorum without this one. Run "regent status".
       - alert: RegentFailingDisk
         expr: max without (instance, pod, node) (regent_member_repairs) >= 3
         labels:
@@ -83,3 +91,11 @@ groups:
         annotations:
           summary: The last backup of the Regent member {{ $labels.instance }} is too old.
           description: Two backups in a row are missing. "regent status" on its machine shows the last one.
+      - alert: RegentBackupsEnded
+        expr: max without (instance, pod, node) (regent_backups_ended) == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: No node of the Regent cluster {{ $labels.job }} makes backups any more.
+          description: No running voter or standby has --backup-dir. "regent status" on any of its machines says what to do.

@@ -63,6 +63,7 @@ absl::StatusOr<Forwarder::Options> MakeForwarderOptions(const Settings& settings
                        .peer_urls = address.ok() ? PeerUrlsAt(settings, *address) : own.peer_urls,
                        .capacity = measure()};
     report.capacity.disk_bytes = own.free_bytes;
+    report.has_backup_dir = !settings.backup_dir.empty();
     return report;
   };
   return Forwarder::Options{.self = file.node_id,

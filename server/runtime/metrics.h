@@ -86,6 +86,7 @@ struct Metrics {
                                                             "regent_certificate_expiry_timestamp_seconds",
                                                             "When the certificate in each configured file expires.",
                                                             {"file"}};
+  Single<Gauge> regent_damaged{registry, "regent_damaged", "1 if a scrub has found damage that is not repaired yet."};
   Single<Counter> regent_scrubs_total{registry, "regent_scrubs_total", "Scrubs of this node that found no damage."};
   Family<Gauge> regent_members{registry, "regent_members", "Members and spares, by role and state.", {"role", "state"}};
   Family<Gauge> regent_member_silence_seconds{
@@ -98,6 +99,8 @@ struct Metrics {
       registry, "regent_voter_changes_total", "Changes of the voters: more-voters, fewer-voters or replaced.", {"why"}};
 
   // ---- backups in --backup-dir (server/node/directory_backups.h) ------------------------------------------------------
+  Single<Gauge> regent_backups_ended{registry, "regent_backups_ended",
+                                     "1 if the cluster expects backups, but no running member makes them."};
   Single<Gauge> regent_backup_interval_seconds{registry, "regent_backup_interval_seconds",
                                                "The time between two backups of this member; 0 if none are scheduled."};
   Single<Gauge> regent_backup_last_success_timestamp_seconds{
