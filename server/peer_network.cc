@@ -32,6 +32,7 @@ PeerNetwork::PeerNetwork(const Settings& settings, const NodeStorage& storage, L
       facts_(storage.facts),
       tls_(PeerTls(settings)),
       has_joined_now_(!settings.join.empty() && !storage.joining.empty()),
+      storage_(storage),
       files_(*storage.files),
       raft_loop_(loops.raft),
       background_(loops.background),
@@ -102,6 +103,11 @@ std::vector<api::Member> PeerNetwork::WithOwnKey(std::vector<api::Member> member
 
 void PeerNetwork::Attach(Node& node, const std::vector<api::Member>& members) {
   node_ = &node;
+  if (member_file_.has_value()) {
+    witnesses_.emplace(settings_, storage_, node, raft_loop_,
+                       Witnesses::Events{.on_members = [this](const Testimony& witness) { OnLaterMembers(witness); },
+                                         .on_spares_changed = [this] { UpdateMemberFile(); }});
+  }
   SetMembers(members);
 }
 
@@ -112,7 +118,13 @@ void PeerNetwork::Start(Events events) {
   raft_loop_.Post([this] {
     addresses_->Start();
     if (member_file_.has_value()) CheckMemberFile();
+    if (witnesses_.has_value()) witnesses_->Start();
   });
+}
+
+void PeerNetwork::Stop() {
+  transport_->Stop();
+  if (witnesses_.has_value()) witnesses_->Stop();
 }
 
 TransportEvents PeerNetwork::MakeEvents() {
@@ -150,6 +162,10 @@ TransportEvents PeerNetwork::MakeEvents() {
             });
           },
       .on_http2 = events_.on_http2,
+      .on_testimony =
+          [this](std::string_view payload, const std::string& key) {
+            return witnesses_.has_value() ? witnesses_->Answer(payload, key) : "";
+          },
       .on_unknown_peer = [this] { introductions_.OnUnknownPeer(); },
       .on_reached =
           [this](raft::NodeId peer, const std::string& host) {
@@ -174,6 +190,8 @@ bool PeerNetwork::ListensTo(raft::NodeId peer) const {
 }
 
 void PeerNetwork::OnRefused(raft::NodeId peer, const Refusal& refusal) {
+  if (refusal.reason == RefusalReason::kOrigin)
+    raft_loop_.Post([this, peer] { node_->other_histories().OnOtherRestore(peer); });
   switch (gatekeeper_.OnRefused(peer, refusal.reason, node_->HasLeader(), SteadyNow())) {
     case Reaction::kIgnore:
       return;
@@ -201,16 +219,27 @@ void PeerNetwork::OnRefused(raft::NodeId peer, const Refusal& refusal) {
 
 // ---- on the raft loop ----------------------------------------------------------------------------------------------
 
+void PeerNetwork::OnLaterMembers(const Testimony& witness) {
+  if (witness.continued_without.has_value()) {
+    later_members_ = witness.members;
+  } else {
+    introductions_.Learn(witness.members);
+  }
+}
+
 void PeerNetwork::Return(raft::NodeId through) {
   // After a crash, the store may lack the member, but the log names it.
   const std::vector<api::Member> members = node_->directory().ForJoiners();
-  const api::Member* const found = FindMember(members, through.value);
-  if (found == nullptr) return;
+  std::vector<api::Member> asked = later_members_;
+  if (const api::Member* const found = FindMember(members, through.value)) asked.insert(asked.begin(), *found);
+  if (asked.empty() && !witnesses_.has_value()) return;
   // From now on, the data may be given up at any moment. Otherwise, this member could elect a leader together with other
   // lost members, and acknowledge writes. If it may not return, it stays silent, and the next refusal calls this again.
   node_->SetSilent(true);
-  background_.Post([this, member = *found] {
-    const absl::StatusOr<ReturnRequest> request = AskToReturn(settings_, facts_.identity.node_id, member);
+  background_.Post([this, asked = std::move(asked)] {
+    absl::StatusOr<ReturnRequest> request = absl::UnavailableError("its key is not admitted any more: run regent join");
+    for (size_t i = 0; i < asked.size() && !request.ok(); ++i)
+      request = AskToReturn(settings_, facts_.identity.node_id, asked[i]);
     const absl::Status written =
         request.ok() ? WriteReturnRequest(files_, DataDirectory(settings_), *request) : request.status();
     if (written.ok()) return events_.on_restart();
@@ -237,10 +266,14 @@ void PeerNetwork::CheckMemberFile() {
 
 void PeerNetwork::UpdateMemberFile() {
   if (!member_file_.has_value() || !node_->ready()) return;
-  background_.Post([this, interfaces = addresses_->interfaces()] {
+  background_.Post([this, interfaces = addresses_->interfaces(), spares = witnesses_->spares()] {
     member_file_->Update([&] {
-      return MemberFileKeeper::Seen{*node_->directory().current(), storage::IsHealingOn(*node_->directory().settings()),
-                                    interfaces, storage::TermsIn(*node_->directory().settings())};
+      return MemberFileKeeper::Seen{*node_->directory().current(),
+                                    storage::IsHealingOn(*node_->directory().settings()),
+                                    interfaces,
+                                    storage::TermsIn(*node_->directory().settings()),
+                                    spares,
+                                    witnesses_->history()};
     });
   });
 }
@@ -253,7 +286,7 @@ void PeerNetwork::BecomeSpare() {
   if (becomes_spare_.exchange(true)) return;
   LOG(INFO) << "the cluster has enough copies, so this standby becomes a spare";
   background_.Post([this] {
-    const absl::Status written = member_file_->BecomeSpare(node_->directory().ForJoiners());
+    const absl::Status written = member_file_->BecomeSpare(node_->directory().ForJoiners(), witnesses_->history());
     LOG_IF(WARNING, !written.ok()) << "cannot write the member file: " << written;
     // If no copy was written, the next start asks the cluster.
     if (!written.ok()) RecordForRepair(settings_, DamageRecord::Kind::kReplaced, "this node has become a spare");

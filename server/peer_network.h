@@ -24,6 +24,7 @@
 #include "server/runtime/metrics.h"
 #include "server/start/member_file_keeper.h"
 #include "server/start/node_storage.h"
+#include "server/witnesses.h"
 
 namespace regent::server {
 
@@ -67,7 +68,7 @@ class PeerNetwork {
 
   // Messages from other members must find a running node, so start the network last.
   void Start(Events events);
-  void Stop() { transport_->Stop(); }
+  void Stop();
 
  private:
   PeerNetwork(const Settings& settings, const NodeStorage& storage, Loops loops);
@@ -81,6 +82,7 @@ class PeerNetwork {
 
   std::vector<api::Member> WithOwnKey(std::vector<api::Member> members) const;
   AddressKeeper::Environment ForAddresses();
+  void OnLaterMembers(const Testimony& witness);
   void CheckMemberFile();
   void CheckReachable() const;
 
@@ -89,6 +91,7 @@ class PeerNetwork {
   const std::optional<TlsOptions> tls_;
   const bool has_joined_now_;  // with a token, at this start
   std::string key_;
+  const NodeStorage& storage_;
   storage::Files& files_;
   Loop& raft_loop_;
   Loop& background_;
@@ -101,7 +104,10 @@ class PeerNetwork {
   Introductions introductions_;
   std::optional<AddressKeeper> addresses_;       // set by Open
   std::optional<MemberFileKeeper> member_file_;  // only for a node that repairs itself
-  std::atomic<bool> was_reached_{false};         // a member has connected to this one
+  std::optional<Witnesses> witnesses_;           // likewise; set by Attach
+  std::vector<api::Member>
+      later_members_;  // of the cluster that has continued without this member, as a witness named them
+  std::atomic<bool> was_reached_{false};  // a member has connected to this one
   std::atomic<bool> becomes_spare_{false};
 };
 

@@ -21,6 +21,7 @@
 #include "server/front/front.h"
 #include "server/runtime/pool.h"
 #include "server/spare/forwarder.h"
+#include "server/spare_witness.h"
 #include "server/start/node_storage.h"
 
 namespace regent::server {
@@ -73,6 +74,7 @@ class SpareServer final : public api::Health {
   Pool calls_{"calls", 1};
   CertificateWatch certificates_;
   std::unique_ptr<Forwarder> forwarder_;
+  std::unique_ptr<SpareWitness> witness_;  // null: the peer port could not be opened
   std::unique_ptr<Front> front_;
 
   // Owned by `keeper_`:

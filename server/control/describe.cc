@@ -24,10 +24,32 @@ std::string LeftBehindAdvice(const ClusterStatus& status) {
          "To continue with its data instead, switch " + by + " off first";
 }
 
+std::string OtherHistoryText(const OtherHistory& other) {
+  const std::string node = Printable(other.node);
+  switch (other.kind) {
+    case OtherHistory::Kind::kLater:
+      return node + " knows a later history of this cluster, with other voters";
+    case OtherHistory::Kind::kRecovered:
+      return node + " knows that regent recover has continued this cluster without this node. Only one side may run";
+    case OtherHistory::Kind::kOlder:
+      return node + " has an older history of this cluster, perhaps with writes of its own. To give those up, run " +
+             "regent join --move-data-aside there";
+    case OtherHistory::Kind::kOtherRestore:
+      return node + " runs with the data of another restore, so there are two clusters. Stop all nodes of the " +
+             "unwanted one, spares included, and join them again with empty data directories";
+  }
+  return "";
+}
+
 bool WaitsForRepair(const MemberStatus& member) { return !Responds(member) && !member.problem.empty(); }
 
 std::string QuorumAdvice(const ClusterStatus& status) {
   if (status.continued_by != 0) return LeftBehindAdvice(status);
+  if (status.is_held_back) {
+    return "the cluster has a later history with other voters: start or reconnect them. If this node does not catch up "
+           "then, run regent join --move-data-aside with a token of theirs. Only if they are lost for good, run "
+           "regent recover";
+  }
   std::vector<std::string> missing, waiting;
   const std::vector<const MemberStatus*> voters = Voters(status);
   for (const MemberStatus* voter : voters) {
@@ -315,6 +337,7 @@ bool HasDamage(const MemberStatus& member) { return Responds(member) && !member.
 
 std::vector<std::string> WarningTexts(const ClusterStatus& status) {
   std::vector<std::string> texts = CertificateWarnings(status.certificates);
+  for (const OtherHistory& other : status.other_histories) texts.push_back(OtherHistoryText(other));
   for (const api::IncidentRequest& incident : status.incidents) {
     const std::string name = Printable(incident.name);
     const bool is_loss = incident.kind == api::IncidentRequest::Kind::kLoss;

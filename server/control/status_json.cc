@@ -57,6 +57,24 @@ std::string IncidentJson(const api::IncidentRequest& incident) {
       .Take();
 }
 
+std::string_view OtherHistoryName(OtherHistory::Kind kind) {
+  switch (kind) {
+    case OtherHistory::Kind::kLater:
+      return "later";
+    case OtherHistory::Kind::kRecovered:
+      return "recovered";
+    case OtherHistory::Kind::kOlder:
+      return "older";
+    case OtherHistory::Kind::kOtherRestore:
+      return "other_restore";
+  }
+  return "";
+}
+
+std::string OtherHistoryJson(const OtherHistory& other) {
+  return JsonObject().Text("kind", OtherHistoryName(other.kind)).Text("node", other.node).Take();
+}
+
 std::string FormerJson(const FormerMember& member) {
   return JsonObject().Text("id", Id(member.id)).Text("name", member.name).Take();
 }
@@ -165,6 +183,7 @@ std::string StatusJson(const ClusterStatus& status) {
       .Json("next_copy",
             JsonObject().Text("why", status.next_copy_why).Text("blocked_by", status.next_copy_blocked_by).Take());
   if (status.standbys_max.has_value()) object.Number("standbys", *status.standbys_max);
+  if (!status.other_histories.empty()) object.Json("other_histories", Array(status.other_histories, OtherHistoryJson));
   if (!status.certificates.empty()) object.Json("certificates", Array(status.certificates, CertificateJson));
   if (const std::string why = WhyBackupsEnded(status); !why.empty()) object.Text("backups_ended", why);
   if (status.backup.has_value()) object.Json("backup", LastBackupJson(*status.backup));

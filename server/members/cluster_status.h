@@ -79,6 +79,18 @@ struct ZoneStatus {
   bool survives = false;  // the quorum remains if all members of this zone fail
 };
 
+// A node that shows another history of this cluster (other_histories.h).
+struct OtherHistory {
+  enum class Kind : uint8_t {
+    kLater,         // with other voters
+    kRecovered,     // `regent recover` continued it without this member
+    kOlder,         // it has stopped, or runs although `regent recover` left it behind
+    kOtherRestore,  // one of the two was restored, or both were
+  };
+  Kind kind = Kind::kLater;
+  std::string node;
+};
+
 struct ClusterStatus {
   uint64_t cluster_id = 0;
   uint64_t member_id = 0;  // that answers
@@ -109,6 +121,8 @@ struct ClusterStatus {
   uint64_t disk_bytes_needed = 0;               // for a new copy
   std::string next_copy_why;                    // empty: no change of the copies is wanted
   std::string next_copy_blocked_by;
+  std::vector<OtherHistory> other_histories;
+  bool is_held_back = false;     // by a later history
   bool expects_backups = false;  // a member has had --backup-dir, and no operator has waived the backups since
 };
 

@@ -69,12 +69,13 @@ void Directory::OnApplied() {
   const bool forgot =
       own != nullptr && own->incarnation != 0 && options.incarnation != 0 && own->incarnation != options.incarnation;
   const storage::StateMachine& store = replica_.seams.state_machine;
-  std::map<uint64_t, raft::LogEnd> left_behind = store.LeftBehind();
   auto settings = std::make_shared<const std::map<std::string, std::string>>(store.Settings());
   quota_bytes_.store(storage::QuotaOf(options.quota_bytes, options.quota_is_default, *settings));
   replica_.seams.metrics.server_quota_backend_bytes.Set(static_cast<double>(quota_bytes()));
   auto voter_changes = std::make_shared<const std::vector<api::VotersRequest>>(store.VoterChanges());
   auto admissions = std::make_shared<const std::vector<api::Admission>>(store.Admissions());
+  auto history =
+      std::make_shared<const KnownHistory>(MakeKnownHistory(store.configuration(), store.LeftBehind(), *admissions));
   auto spares = std::make_shared<const std::vector<storage::Spare>>(storage::SparesIn(*settings));
   const bool is_spare = storage::IsSpare(*settings, options.member_id);
   std::map<std::string, uint64_t, std::less<>> owners;
@@ -91,7 +92,7 @@ void Directory::OnApplied() {
     voter_changes_ = std::move(voter_changes);
     current_ = std::make_shared<const std::vector<api::Member>>(std::move(members));
     removed_ = std::move(removed);
-    left_behind_ = std::move(left_behind);
+    history_ = std::move(history);
   }
   standing_.store(standing);
   if (is_spare && options.on_spare) options.on_spare();
@@ -160,6 +161,11 @@ std::shared_ptr<const std::vector<storage::Spare>> Directory::spares() const {
   return spares_;
 }
 
+std::shared_ptr<const KnownHistory> Directory::history() const {
+  const MutexLock lock(mutex_);
+  return history_;
+}
+
 uint64_t Directory::OwnerOf(std::string_view key) const {
   const MutexLock lock(mutex_);
   const auto found = owners_.find(key);
@@ -192,8 +198,8 @@ bool Directory::IsRetired(uint64_t member) const {
 
 std::optional<raft::LogEnd> Directory::ContinuedWithout(uint64_t member) const {
   const MutexLock lock(mutex_);
-  const auto found = left_behind_.find(member);
-  return found == left_behind_.end() ? std::nullopt : std::optional(found->second);
+  const auto found = history_->left_behind.find(member);
+  return found == history_->left_behind.end() ? std::nullopt : std::optional(found->second);
 }
 
 void Directory::Publish(Loop::Task tried) {

@@ -26,6 +26,7 @@
 #include <vector>
 
 #include "server/members/bootstrap.h"
+#include "server/replica/known_history.h"
 #include "server/replica/proposer.h"
 #include "server/runtime/mutex.h"
 #include "storage/cluster/healing_records.h"
@@ -66,6 +67,7 @@ class Directory {
   std::shared_ptr<const std::map<std::string, std::string>> settings() const;    // storage/cluster/cluster_rows.h
   std::shared_ptr<const std::vector<api::VotersRequest>> voter_changes() const;  // newest first
   std::shared_ptr<const std::vector<storage::Spare>> spares() const;
+  std::shared_ptr<const KnownHistory> history() const;
   std::shared_ptr<const std::vector<api::Admission>> admissions() const;                // who may join
   std::shared_ptr<const std::vector<api::AlarmMember>> alarms() const;                  // ascending
   bool is_learner() const { return is_learner_.load(); }                                // this member, as applied here
@@ -93,9 +95,9 @@ class Directory {
   std::shared_ptr<const std::vector<api::Admission>> admissions_ ABSL_GUARDED_BY(mutex_);
   std::shared_ptr<const std::vector<api::AlarmMember>> alarms_ ABSL_GUARDED_BY(mutex_);
   std::shared_ptr<const std::vector<storage::Spare>> spares_ ABSL_GUARDED_BY(mutex_);
+  std::shared_ptr<const KnownHistory> history_ ABSL_GUARDED_BY(mutex_) = std::make_shared<const KnownHistory>();
   std::map<std::string, uint64_t, std::less<>> owners_ ABSL_GUARDED_BY(mutex_);  // by key
   std::set<uint64_t> removed_ ABSL_GUARDED_BY(mutex_);
-  std::map<uint64_t, raft::LogEnd> left_behind_ ABSL_GUARDED_BY(mutex_);  // of these
   std::vector<api::Member> for_joiners_ ABSL_GUARDED_BY(mutex_);
 };
 

@@ -17,6 +17,8 @@ namespace {
 
 constexpr int kReportsAwaited = 2;  // E
 constexpr Duration kSaveApplied = std::chrono::seconds(2);
+// In place of a member's ID among the applied entries. Earlier versions skip both, like any ID that is no member's.
+constexpr uint64_t kShownEntry = 0, kOvertakingEntry = UINT64_MAX;
 
 // A new cluster may lose its power before the setting is in the flushed store.
 bool Guards(const NodeOptions& options, const storage::SettingMap& settings) {
@@ -42,6 +44,8 @@ void HistoryGuard::Start() {
   started_ = replica_.seams.raft_loop.Now();
   for (const storage::AppliedEntry& entry : replica_.options.applied) {
     const raft::LogEnd applied{{entry.term}, {entry.index}};
+    if (entry.member == kShownEntry || entry.member == kOvertakingEntry) shown_ = applied;
+    if (entry.member == kOvertakingEntry) GiveWay();
     if (!raft::IsMember(replica_.driver.configuration(), {entry.member})) continue;
     peers_[{entry.member}].applied = applied;
     replica_.driver.LearnCommitted(applied);
@@ -55,6 +59,7 @@ void HistoryGuard::Tick() {
   const RaftDriver::Position applied = replica_.driver.applied();
   peers_[self_].applied = std::max(peers_[self_].applied, {applied.term, applied.index});
   Forget();
+  CheckShown();
   UpdateFloor();
   if (!active() || replica_.stopping.load()) return;
   if (leads_()) ReportLoss();
@@ -99,6 +104,7 @@ bool HistoryGuard::OnReport(raft::NodeId from, const MemberReport& report) {
 
 // A rejection makes the leader send older entries or a snapshot, so it needs a report that shows no conflict.
 bool HistoryGuard::Admits(const raft::Message& message) const {
+  if (is_overtaken()) return false;
   if (PLANTED(replica_.options.mutants.overwrite_conflict)) return true;
   const auto peer = peers_.find(message.from);
   if (peer != peers_.end() && peer->second.conflict.has_value()) return false;
@@ -119,8 +125,45 @@ void HistoryGuard::Describe(raft::NodeId to, ReportDetails& details) const {
   details.receiver_conflicts = peer->second.conflict.has_value() && leads_() && HasIncident(to);
 }
 
+void HistoryGuard::OnShown(raft::LogEnd entry) {
+  shown_ = std::max(shown_, entry);
+  CheckShown();
+  UpdateFloor();
+}
+
+// The entry was committed before it was shown. So in the same history, a read that begins afterwards waits for it.
+void HistoryGuard::CheckShown() {
+  if (shown_ == raft::LogEnd{} || is_overtaken()) return;
+  const RaftDriver::Position applied = replica_.driver.applied();
+  // Before the mark, which is published before the applied index.
+  const bool has_passed =
+      raft::LogEnd{applied.term, applied.index} >= shown_ && replica_.applier.applied() >= applied.index;
+  if (directory_.history()->mark.entry >= shown_) {
+    shown_ = {};
+    return;
+  }
+  if (has_passed) return GiveWay();
+  if (replica_.driver.leader() == 0 || replica_.stopping.load() || std::exchange(is_reading_, true)) return;
+  replica_.gate.Wait(replica_.Bounded(MonotonicTime::max()), [this, entry = shown_](const absl::Status& read) {
+    replica_.seams.raft_loop.Post([this, entry, is_current = read.ok()] {
+      is_reading_ = false;
+      if (is_current && directory_.history()->mark.entry < entry) GiveWay();
+    });
+  });
+}
+
+void HistoryGuard::GiveWay() {
+  if (is_overtaken_.exchange(true)) return;
+  LOG(ERROR) << "the cluster has a later history with other voters, so this member stops acknowledging writes and "
+                "keeps its data: see regent status"
+             << Field("later-term", shown_.term.value) << Field("later-index", shown_.index.value);
+  if (save_at_ != MonotonicTime::max()) save_at_ = {};
+  UpdateFloor();
+  replica_.driver.StepDown();
+}
+
 raft::LogEnd HistoryGuard::newest_applied() const {
-  raft::LogEnd newest;
+  raft::LogEnd newest = shown_;
   for (const auto& [id, peer] : peers_) newest = std::max(newest, peer.applied);
   return newest;
 }
@@ -168,7 +211,7 @@ void HistoryGuard::UpdateFloor() {
   const RaftDriver::Position own = driver.persisted();
   FloorFacts facts{
       .applied = newest_applied(), .outdated = IsOutdated(), .best_log = raft::LogEnd{own.term, own.index}};
-  bool all_report = true;
+  bool all_report = !awaits_witnesses_;
   const raft::Configuration& all = driver.configuration();
   for (const auto* part : {&all.voters, &all.outgoing_voters, &all.learners}) {
     for (const raft::NodeId id : *part) {
@@ -182,7 +225,7 @@ void HistoryGuard::UpdateFloor() {
   const Duration waited = replica_.seams.raft_loop.Now() - started_;
   if (all_report || driver.leader() != 0 || waited >= kReportsAwaited * replica_.options.election_timeout)
     awaits_reports_ = false;
-  facts.awaits_reports = awaits_reports_;
+  facts.awaits_reports = awaits_reports_ || is_overtaken();
   driver.SetFloor(active() ? ChooseFloor(facts, replica_.options.mutants) : raft::LogEnd());
 }
 
@@ -212,6 +255,8 @@ void HistoryGuard::Save() {
   entries.reserve(peers_.size());
   for (const auto& [id, peer] : peers_)
     entries.push_back({id.value, peer.applied.term.value, peer.applied.index.value});
+  if (shown_ != raft::LogEnd{})
+    entries.push_back({is_overtaken() ? kOvertakingEntry : kShownEntry, shown_.term.value, shown_.index.value});
   replica_.seams.background.Post([this, &loop, entries = std::move(entries)] {
     replica_.options.save_applied(entries);
     loop.Post([this, &loop] { save_at_ = loop.Now() + kSaveApplied; });

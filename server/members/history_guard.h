@@ -10,10 +10,16 @@
 //   3. If all members that know better are off, the others continue, and the writes are lost. A member that returns with
 //      them *conflicts* with the terms in the store. No member listens to it, so that nothing overwrites its data. The leader
 //      records an incident, which raises the revision, and then tells it to keep its data aside and be replaced.
+//   4. A node that is no member here, such as a spare, can show a later entry with other voters (other_histories.h). Rule 1
+//      holds for that entry, too, and the wait after a start includes those nodes. A member that only lags receives the entry.
+//      If this member's history has passed the entry without it, or lacks it after a linearizable read, the member is
+//      *overtaken*. It then neither leads, votes nor acknowledges, also after a restart, until an operator recovers the
+//      cluster here or gives the data up.
 //
 // Owner: the raft loop.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
@@ -41,6 +47,14 @@ class HistoryGuard {
   // Fills the fields about entries, for a report to this member.
   void Describe(raft::NodeId to, ReportDetails& details) const;
 
+  // Rule 4. `entry`: of a HistoryMark that this member is behind.
+  void OnShown(raft::LogEnd entry);
+  // Whether the nodes that may show one are still being asked, after the start.
+  void SetAwaitsWitnesses(bool awaits) { awaits_witnesses_ = awaits; }
+  bool is_overtaken() const { return is_overtaken_.load(); }  // from any thread
+  // It is overtaken, or finds no leader that has the entry.
+  bool is_held_back() const { return is_overtaken() || (shown_ != raft::LogEnd{} && replica_.driver.leader() == 0); }
+
   bool active() const;  // from any thread
   bool awaits_reports() const { return awaits_reports_; }
   raft::LogEnd newest_applied() const;  // by any member
@@ -60,6 +74,8 @@ class HistoryGuard {
   bool IsOutdated() const;
   bool HasIncident(raft::NodeId member) const;
   void Forget();
+  void CheckShown();
+  void GiveWay();
   void UpdateFloor();
   void ReportLoss();
   void Save();
@@ -73,6 +89,10 @@ class HistoryGuard {
   bool awaits_reports_;
   MonotonicTime started_;
   MonotonicTime save_at_;
+  bool awaits_witnesses_ = false;
+  raft::LogEnd shown_;  // zero: this member has all entries that were shown to it
+  bool is_reading_ = false;
+  std::atomic<bool> is_overtaken_{false};
   bool reporting_ = false;
   bool has_given_up_ = false;
   std::shared_ptr<const storage::SettingMap> parsed_;  // the source of `terms_`

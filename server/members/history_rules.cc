@@ -25,4 +25,21 @@ raft::LogEnd ChooseFloor(const FloorFacts& facts, const NodeMutants& mutants) {
   return std::max(applied, facts.best_log.value_or(kNoLog));
 }
 
+Verdict JudgeTestimony(const Testimony& own, const Testimony& other, const WitnessFacts& facts) {
+  // A restore changes the keys, and on another machine also the cluster ID.
+  if (other.origin != own.origin) return other.has_leader ? Verdict::kOtherRestore : Verdict::kNothing;
+  if (other.cluster_id != own.cluster_id) return Verdict::kNothing;
+  if (facts.was_left_behind) return other.has_leader ? Verdict::kOlder : Verdict::kNothing;
+  if (other.has_stopped && other.mark.entry < own.mark.entry) return Verdict::kOlder;
+  if (!facts.has_known_key) return Verdict::kNothing;
+  if (other.continued_without.has_value()) return Verdict::kLeftBehind;
+  // A recovery on the small side of a partition must not stop the majority (left_behind.h).
+  if (other.mark.recovered_at != own.mark.recovered_at) return Verdict::kNothing;
+  // A member that returns alone is no second cluster. Its reports show what it has applied.
+  if (facts.is_member && !other.has_leader) return Verdict::kNothing;
+  // After a power failure, the store can be empty until the log is replayed.
+  const bool is_empty = own.mark.entry == raft::LogEnd{} && other.mark.entry != raft::LogEnd{};
+  return is_empty || IsBehind(own.mark, other.mark) ? Verdict::kLater : Verdict::kNothing;
+}
+
 }  // namespace regent::server

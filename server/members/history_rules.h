@@ -1,10 +1,11 @@
-// The rules of history_guard.h. Pure functions.
+// The rules of history_guard.h and other_histories.h. Pure functions.
 #pragma once
 
 #include <optional>
 #include <vector>
 
 #include "raft/types.h"
+#include "server/replica/known_history.h"
 #include "server/replica/mutants.h"
 
 namespace regent::server {
@@ -22,5 +23,16 @@ struct FloorFacts {
 
 // For raft::Core::SetFloor.
 raft::LogEnd ChooseFloor(const FloorFacts& facts, const NodeMutants& mutants = {});
+
+// What this member knows about the node that has given a testimony.
+struct WitnessFacts {
+  bool has_known_key = false;
+  bool is_member = false;        // in this member's configuration
+  bool was_left_behind = false;  // by `regent recover` in this member's history
+};
+
+enum class Verdict : uint8_t { kNothing, kOtherRestore, kLeftBehind, kLater, kOlder };
+
+Verdict JudgeTestimony(const Testimony& own, const Testimony& other, const WitnessFacts& facts);
 
 }  // namespace regent::server

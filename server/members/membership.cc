@@ -88,6 +88,7 @@ Membership::Membership(Replica& replica, Proposer& proposer, std::vector<NamedMe
       spare_reports(replica.seams.raft_loop, replica.options),
       loads(replica.options.mutants),
       copy_controller(replica.seams.raft_loop, replica.options, ForCopies()),
+      other_histories({replica, directory, reports, spare_reports, history, left_behind}),
       replica_(replica),
       proposer_(proposer),
       events_(std::move(events)) {}
@@ -337,6 +338,9 @@ ClusterStatus Membership::MakeStatus() {
   });
   AddRepairs(view, status);
   AddSpares(view, status);
+  status.other_histories = other_histories.Seen();
+  status.is_held_back = history.is_held_back();
+  status.lacks_writes = status.lacks_writes || history.is_overtaken();
   AddBackups(*directory.settings(), status);
   return status;
 }

@@ -24,6 +24,7 @@
 #include "server/members/member_reports.h"
 #include "server/members/membership_changes.h"
 #include "server/members/node_loads.h"
+#include "server/members/other_histories.h"
 #include "server/members/own_settings.h"
 #include "server/members/spare_reports.h"
 #include "server/members/stop_permission.h"
@@ -67,6 +68,7 @@ class Membership final : public ClusterControl {
   SpareReports spare_reports;
   NodeLoads loads;
   CopyController copy_controller;
+  OtherHistories other_histories;
 
  private:
   MemberReports::Own DescribeSelf();

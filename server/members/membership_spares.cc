@@ -37,7 +37,9 @@ void Membership::OnSpareReport(std::string key, SpareReport report, SpareDone do
         if (id == 0) return done(absl::PermissionDeniedError("no node of the cluster has this key"));
         if (const absl::Status valid = CheckJoinUrls(report.peer_urls); !valid.ok()) return done(valid);
         SpareAnswer answer = AnswerSpare(id, report);
-        if (!answer.is_member) {
+        other_histories.OnSpareReport(id, report.history);
+        // A spare with a later history counts as silent, so it gets no copy.
+        if (!answer.is_member && !IsBehind(answer.history.mark, report.history)) {
           AdoptZone(id, report.zone);
           AdoptBackupFlag(id, report.has_backup_dir);
           spare_reports.OnReport(id, std::move(report));
@@ -58,7 +60,8 @@ SpareAnswer Membership::AnswerSpare(uint64_t id, const SpareReport& report) cons
                      .healing = storage::IsHealingOn(*settings),
                      .has_auth = replica_.seams.state_machine.auth()->enabled,
                      .is_downgraded = settings->contains(api::kDowngradeSetting),
-                     .alarms = *directory.alarms()};
+                     .alarms = *directory.alarms(),
+                     .history = *directory.history()};
   for (const MemberView& seen : view.members) {
     const api::Member* const member = FindMember(*members, seen.id.value);
     if (member == nullptr || member->key.empty() || member->id == id) continue;

@@ -107,6 +107,7 @@ class Node final : public api::Backend {
   PeerStanding StandingOf(raft::NodeId peer, uint8_t readable) const;
 
   const Directory& directory() const { return membership_.directory; }
+  OtherHistories& other_histories() { return membership_.other_histories; }
   ClusterControl& control() { return membership_; }
   void Join(JoinRequest request, JoinDone done) { membership_.joining.Join(std::move(request), std::move(done)); }
   void OnSpareReport(std::string key, SpareReport report, SpareDone done) {

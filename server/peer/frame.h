@@ -36,6 +36,7 @@ enum class FrameKind : uint8_t {
   kKeyedMembers = 8,     // hello.h
   kRestoredMembers = 9,  // hello.h
   kSpare = 10,           // join_requests.h
+  kTestimony = 11,       // testimony.h
 };
 
 inline constexpr size_t kFrameHeaderBytes = 8;

@@ -98,6 +98,11 @@ bool Incoming::ServePage() {
 void Incoming::OnFrame(const Frame& frame) {
   if (joining_ != Joining::kNo) return OnJoin(frame);
   if (state_ == State::kUndecided) {
+    if (frame.kind == FrameKind::kTestimony && !key_.empty()) {
+      if (environment_.events.on_testimony) stream_.Write(environment_.events.on_testimony(frame.payload, key_));
+      state_ = State::kDropped;
+      return;
+    }
     if (frame.kind != FrameKind::kHello) return Drop("the first frame is not a hello");
     return OnHello(frame.payload);
   }

@@ -7,6 +7,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -93,6 +94,8 @@ struct TransportEvents {
   // A process has completed a TLS handshake for HTTP/2, as spares do (server/spare/entrance.h). `key`: its own. If null, such
   // connections are closed.
   std::function<void(ByteStream stream, const std::string& key)> on_http2;
+  // Returns the answer to a question about the history (testimony.h); empty: none. `key`: of the node that asks. May be null.
+  std::function<std::string(std::string_view payload, const std::string& key)> on_testimony;
   // A process with an unknown ID tried to connect as a member of this cluster, and was refused (introductions.h). May be
   // null.
   std::function<void()> on_unknown_peer;

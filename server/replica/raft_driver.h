@@ -87,8 +87,9 @@ class RaftDriver {
   void Step(raft::Message message);
   // While silent, this member neither votes nor acknowledges entries, and ignores messages.
   void SetSilent(bool silent) { silent_ = silent; }
-  // As in raft::Core. Both take effect with the next turn.
+  // As in raft::Core. They take effect with the next turn.
   void SetFloor(raft::LogEnd floor) { core_.SetFloor(floor); }
+  void StepDown() { core_.StepDown(); }
   void LearnCommitted(raft::LogEnd entry) { core_.LearnCommitted(entry); }
   bool Contradicts(const raft::Message& message) const { return core_.Contradicts(message); }
   void PeerGone(raft::NodeId peer);

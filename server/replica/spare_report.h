@@ -10,6 +10,7 @@
 #include "api/contract/requests.h"
 #include "api/contract/results.h"
 #include "raft/types.h"
+#include "server/replica/known_history.h"
 #include "server/voters/capacity.h"
 
 namespace regent::server {
@@ -22,6 +23,7 @@ struct SpareReport {
   Capacity capacity;
   bool has_former_data = false;  // from its time as a member
   bool has_backup_dir = false;
+  HistoryMark history;  // the latest that it has seen
   bool operator==(const SpareReport&) const = default;
 };
 
@@ -47,6 +49,7 @@ struct SpareAnswer {
   bool has_auth = false;
   bool is_downgraded = false;
   std::vector<api::AlarmMember> alarms;
+  KnownHistory history;  // unknown if the member runs an earlier version
 };
 
 using SpareDone = absl::AnyInvocable<void(absl::StatusOr<SpareAnswer>)>;

@@ -106,7 +106,8 @@ void Forwarder::Send(std::shared_ptr<Forwarded> call, bool needs_leader) {
 }
 
 bool Forwarder::Serves(const Link& link) const {
-  return link.served_at.has_value() && SteadyNow() - *link.served_at < kFailedAfter * options_.election_timeout;
+  return !link.has_other_history && link.served_at.has_value() &&
+         SteadyNow() - *link.served_at < kFailedAfter * options_.election_timeout;
 }
 
 // The first answers arrive in any order, so the choice is not kept at first.
@@ -114,7 +115,8 @@ const Forwarder::Link* Forwarder::Choose() {
   std::vector<Route> routes;
   routes.reserve(links_.size());
   for (const auto& [id, link] : links_) {
-    routes.push_back({id, link.member.zone, link.answer != nullptr && link.channel->is_connected(), Serves(link)});
+    routes.push_back({id, link.member.zone,
+                      link.answer != nullptr && link.channel->is_connected() && !link.has_other_history, Serves(link)});
   }
   const bool is_settled = SteadyNow() - begun_ > options_.election_timeout;
   const uint64_t chosen = ChooseRoute(routes, options_.self, zone_, is_settled ? chosen_ : 0);
@@ -140,6 +142,11 @@ std::vector<ListedMember> Forwarder::members() {
     }
   }
   return members;
+}
+
+KnownHistory Forwarder::history() {
+  const MutexLock lock(mutex_);
+  return history_;
 }
 
 void Forwarder::SetMembers(std::vector<ListedMember> members) {
@@ -180,10 +187,14 @@ void Forwarder::Report(bool only_to_new) {
     const MutexLock lock(mutex_);
     for (auto& [id, link] : links_) {
       if ((only_to_new && link.attempts > 0) || std::exchange(link.is_reporting, true)) continue;
+      link.expected = history_.mark;
       due.push_back(link);
     }
   }
-  const std::string report = due.empty() ? "" : EncodeSpareReport(options_.describe());
+  if (due.empty()) return;
+  SpareReport own = options_.describe();
+  own.history = due.front().expected;
+  const std::string report = EncodeSpareReport(own);
   for (Link& link : due) {
     const ListedMember& member = link.member;
     if (link.channel == nullptr) {
@@ -217,16 +228,26 @@ void Forwarder::OnAnswer(uint64_t member, const std::shared_ptr<GrpcChannel>& ch
     const bool is_alive =
         absl::IsDeadlineExceeded(bytes.status()) && SteadyNow() - channel->heard() < options_.election_timeout;
     if (answer != nullptr) link.answer = answer;
+    if (answer != nullptr) CompareHistory(link, *answer);
     if (answer != nullptr ? answer->serves : is_alive && link.answer != nullptr && link.answer->serves)
       link.served_at = SteadyNow();
     if (answer == nullptr && !is_alive) link = {.member = std::move(link.member), .attempts = link.attempts};
-    is_chosen = Choose() == &link && answer != nullptr;
+    is_chosen = Choose() == &link && answer != nullptr && !IsBehind(answer->history.mark, history_.mark);
     if (is_chosen) zone_ = answer->zone;
   }
   if (is_chosen && answer->serves) Adopt(answer->members);
   if (is_chosen) options_.on_answer(*answer);
   if (answer == nullptr) EndStrandedCalls();
   StartWaiting();
+}
+
+void Forwarder::CompareHistory(Link& link, const SpareAnswer& answer) {
+  link.has_other_history = IsBehind(answer.history.mark, link.expected);
+  for (const auto& [id, other] : links_) {
+    if (answer.history.left_behind.contains(id) && Serves(other)) link.has_other_history = true;
+  }
+  if (!link.has_other_history && answer.serves && history_.mark.entry < answer.history.mark.entry)
+    history_ = answer.history;
 }
 
 void Forwarder::Adopt(const std::vector<ListedMember>& members) {

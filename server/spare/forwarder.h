@@ -6,6 +6,8 @@
 //   * A member whose connection has closed gets no new call.
 //   * A member that has sent nothing for 3 E has failed: its calls end with Unavailable. The outcome of a write is unknown then.
 //   * The streams of a member that has not served for 3 E end in the same way, if another member serves.
+//   * A member whose history is behind the latest one that has served gets no new call, and its list of members is ignored.
+//     Nor does a member that `regent recover` has separated from members that still serve.
 //
 // Nothing is sent again. etcd's clients repeat reads, and resume watches from their last revision. While no member responds, a
 // call waits for up to the request timeout.
@@ -38,6 +40,7 @@ class Forwarder {
     uint64_t self = 0;                     // this node's ID
     std::string certificate, private_key;  // as for GrpcClient
     std::vector<ListedMember> members;     // until one of them names others
+    KnownHistory history;                  // until a member serves with a later one
     Duration election_timeout{0};
     Duration request_timeout{0};
     // The next two run on the forwarder's thread, and must not block.
@@ -60,6 +63,7 @@ class Forwarder {
   std::shared_ptr<const SpareAnswer> answer();
   // The members, those that respond first.
   std::vector<ListedMember> members();
+  KnownHistory history();  // the latest one with which a member has served
   void SetMembers(std::vector<ListedMember> members);
 
   // Ends the open streams with ErrStopped.
@@ -73,6 +77,8 @@ class Forwarder {
     std::shared_ptr<GrpcChannel> channel;  // null: the next report opens one
     size_t attempts = 0;                   // selects the peer URL
     bool is_reporting = false;
+    HistoryMark expected;  // the latest when the report was sent: any member that is up to date answers with it
+    bool has_other_history = false;
     std::shared_ptr<const SpareAnswer> answer;  // the last one on this channel
     std::optional<MonotonicTime> served_at;
   };
@@ -84,6 +90,7 @@ class Forwarder {
   void Send(std::shared_ptr<Forwarded> call, bool needs_leader);
   const Link* Choose() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool Serves(const Link& link) const;
+  void CompareHistory(Link& link, const SpareAnswer& answer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // On the forwarder's thread:
   void Tick();
   void Report(bool only_to_new);
@@ -98,6 +105,7 @@ class Forwarder {
   Mutex mutex_;
   std::map<uint64_t, Link> links_ ABSL_GUARDED_BY(mutex_);  // by member
   std::string zone_ ABSL_GUARDED_BY(mutex_);
+  KnownHistory history_ ABSL_GUARDED_BY(mutex_) = options_.history;
   uint64_t chosen_ ABSL_GUARDED_BY(mutex_) = 0;
   std::deque<Waiting> waiting_ ABSL_GUARDED_BY(mutex_);
   bool stopped_ ABSL_GUARDED_BY(mutex_) = false;

@@ -62,6 +62,7 @@ std::string EncodeSpareReport(const SpareReport& report) {
   message.set_io_pressure(report.capacity.io_pressure);
   message.set_memory_pressure(report.capacity.memory_pressure);
   message.set_has_former_data(report.has_former_data);
+  message.set_history(EncodeKnownHistory({.mark = report.history}));
   message.set_has_backup_dir(report.has_backup_dir);
   return message.SerializeAsString();
 }
@@ -77,7 +78,8 @@ std::optional<SpareReport> DecodeSpareReport(std::string_view bytes) {
                      .capacity = {message->disk_bytes(), message->memory_bytes(), PercentIn(message->cpu_pressure()),
                                   PercentIn(message->io_pressure()), PercentIn(message->memory_pressure())},
                      .has_former_data = message->has_former_data(),
-                     .has_backup_dir = message->has_backup_dir()};
+                     .has_backup_dir = message->has_backup_dir(),
+                     .history = DecodeKnownHistory(message->history()).mark};
 }
 
 std::string EncodeSpareAnswer(const SpareAnswer& answer) {
@@ -102,6 +104,7 @@ std::string EncodeSpareAnswer(const SpareAnswer& answer) {
   message.set_healing(answer.healing);
   message.set_has_auth(answer.has_auth);
   message.set_is_downgraded(answer.is_downgraded);
+  message.set_history(EncodeKnownHistory(answer.history));
   for (const api::AlarmMember& alarm : answer.alarms) {
     regentpb::ReportAnswer::Alarm& added = *message.add_alarms();
     added.set_member_id(alarm.member_id);
@@ -120,6 +123,7 @@ std::optional<SpareAnswer> DecodeSpareAnswer(std::string_view bytes) {
                      .healing = message->healing(),
                      .has_auth = message->has_auth(),
                      .is_downgraded = message->is_downgraded()};
+  answer.history = DecodeKnownHistory(message->history());
   for (const auto& member : message->members()) {
     answer.members.push_back({member.id(),
                               member.name(),

@@ -10,6 +10,7 @@
 #include "api/contract/status_macros.h"
 #include "raft/configuration.h"
 #include "server/members/bootstrap.h"
+#include "storage/cluster/cluster_rows.h"
 #include "storage/disk/formats.h"
 #include "storage/state/command.h"
 
@@ -167,7 +168,8 @@ absl::StatusOr<std::vector<uint64_t>> ForceNewCluster(storage::LogStore& log, co
   const bool no_configuration = known.configuration.voters.empty();
   if (changes.empty() && (no_configuration || known.configuration == alone)) return std::vector<uint64_t>();
 
-  const uint64_t terms = recovery.has_value() ? kTermsSkipped : 1;
+  // With healing on, the operator's choice must also be later than any history that a spare has seen.
+  const uint64_t terms = recovery.has_value() || storage::IsHealingOn(store.Settings()) ? kTermsSkipped : 1;
   const raft::HardState hard_state{.term = {recovered->hard_state.term.value + terms}, .vote = {self.id}};
   EntryBatch batch(recovered->last_index, hard_state.term, alone);
   if (recovery.has_value() && store.command_format().number < storage::kCommandFormatNewest) {

@@ -59,9 +59,11 @@ bool ParseMemberLine(const std::vector<std::string>& words, MemberFile& file) {
   if (words[0] == "private-key") file.private_key = bytes(1);
   if (words[0] == "token") file.token = bytes(1);
   if (words[0] == "interface") file.interfaces.insert(bytes(1));
-  if (words[0] == "peer") {
-    file.peers.push_back({.id = number(), .key = bytes(2)});
-    for (size_t at = 3; at < words.size(); ++at) file.peers.back().peer_urls.push_back(bytes(at));
+  if (words[0] == "history") file.history = DecodeKnownHistory(bytes(1));
+  if (words[0] == "peer" || words[0] == "spare") {
+    std::vector<api::Member>& nodes = words[0] == "peer" ? file.peers : file.spares;
+    nodes.push_back({.id = number(), .key = bytes(2)});
+    for (size_t at = 3; at < words.size(); ++at) nodes.back().peer_urls.push_back(bytes(at));
   }
   return is_sound;
 }
@@ -92,11 +94,15 @@ std::string EncodeMemberFile(const MemberFile& file) {
   absl::StrAppend(&lines, "private-key ", BytesToHexString(file.private_key), "\ntoken ", BytesToHexString(file.token),
                   "\n");
   for (const std::string& name : file.interfaces) absl::StrAppend(&lines, "interface ", BytesToHexString(name), "\n");
-  for (const api::Member& peer : file.peers) {
-    absl::StrAppend(&lines, "peer ", storage::ToHex(peer.id), " ", BytesToHexString(peer.key));
-    for (const std::string& url : peer.peer_urls) absl::StrAppend(&lines, " ", BytesToHexString(url));
-    lines += "\n";
+  for (const auto& [name, nodes] : {std::pair("peer ", &file.peers), std::pair("spare ", &file.spares)}) {
+    for (const api::Member& node : *nodes) {
+      absl::StrAppend(&lines, name, storage::ToHex(node.id), " ", BytesToHexString(node.key));
+      for (const std::string& url : node.peer_urls) absl::StrAppend(&lines, " ", BytesToHexString(url));
+      lines += "\n";
+    }
   }
+  if (const std::string history = EncodeKnownHistory(file.history); !history.empty())
+    absl::StrAppend(&lines, "history ", BytesToHexString(history), "\n");
   return lines;
 }
 

@@ -4,8 +4,9 @@
 //   file := "regent member 1\n" line* checksum            see storage/disk/checked_file.h
 //         | "regent member 2\n" line* checksum            of a spare; it also has the number `called`
 //   line := name " " 16 hex digits "\n"                   cluster, origin, node, incarnation, separate-log, repairs, repaired-at
-//         | name " " bytes in hex "\n"                    private-key, token; interface (any number)
+//         | name " " bytes in hex "\n"                    private-key, token, history; interface (any number)
 //         | "peer " 16 hex digits (" " bytes in hex)+ "\n"      ID, key and peer URLs
+//         | "spare " 16 hex digits (" " bytes in hex)+ "\n"     the same
 //
 // Unknown lines are skipped.
 #pragma once
@@ -19,6 +20,7 @@
 
 #include "api/contract/requests.h"
 #include "server/config/settings.h"
+#include "server/replica/known_history.h"
 #include "storage/disk/files.h"
 
 namespace regent::server {
@@ -38,6 +40,8 @@ struct MemberFile {
   std::string token;                 // TokenDigest when the member last ran
   std::set<std::string> interfaces;  // through which other members have reached this one
   std::vector<api::Member> peers;    // the others, with only id, key and peer_urls
+  std::vector<api::Member> spares;   // likewise; only a member knows them
+  KnownHistory history;              // the latest that this node has seen
   bool operator==(const MemberFile&) const = default;
 };
 

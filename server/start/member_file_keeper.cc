@@ -41,17 +41,21 @@ absl::Status MemberFileKeeper::Write(const Seen& seen) {
   }
   if (!seen.healing) return RemoveMemberFile(files_, settings_);
   SetPeers(seen.members, file_);
+  file_.spares = seen.spares;
+  file_.history = seen.history;
   file_.interfaces.insert(seen.interfaces.begin(), seen.interfaces.end());
   REGENT_RETURN_IF_ERROR(RestoreSelfKey(PeerFixtures(settings_), file_.private_key));
   REGENT_RETURN_IF_ERROR(EnsurePeerCertificate(settings_));
   return WriteMemberFile(files_, settings_, file_);
 }
 
-absl::Status MemberFileKeeper::BecomeSpare(const std::vector<api::Member>& members) {
+absl::Status MemberFileKeeper::BecomeSpare(const std::vector<api::Member>& members, KnownHistory history) {
   const MutexLock lock(mutex_);
   discarded_ = true;
   file_.role = MemberFile::Role::kSpare;
   SetPeers(members, file_);
+  file_.spares.clear();
+  file_.history = std::move(history);
   return CommitMemberFile(files_, settings_, file_);
 }
 

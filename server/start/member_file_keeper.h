@@ -20,6 +20,8 @@ class MemberFileKeeper {
     bool healing = false;
     std::set<std::string> interfaces;
     std::vector<raft::TermRun> terms = {};
+    std::vector<api::Member> spares = {};
+    KnownHistory history = {};
   };
 
   // `storage` must outlive the keeper.
@@ -31,7 +33,7 @@ class MemberFileKeeper {
   // The member was removed. Later updates do nothing.
   void Discard();
   // The member has become a spare. Later updates do nothing. `members`: those that it knows.
-  absl::Status BecomeSpare(const std::vector<api::Member>& members);
+  absl::Status BecomeSpare(const std::vector<api::Member>& members, KnownHistory history = {});
 
  private:
   absl::Status Write(const Seen& seen) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);

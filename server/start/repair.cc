@@ -7,6 +7,7 @@
 #include "server/members/history_rules.h"
 #include "server/peer/join_cluster.h"
 #include "server/peer/peer_urls.h"
+#include "server/peer/testimony.h"
 #include "server/restore/new_node.h"
 #include "server/runtime/clock.h"
 #include "server/runtime/json_log.h"
@@ -32,6 +33,20 @@ uint64_t SecondsSinceRepair(const MemberFile& file, int64_t unix_seconds) {
 }
 
 bool IsRefusal(const absl::Status& status) { return absl::IsFailedPrecondition(status) || absl::IsNotFound(status); }
+
+// Such a member would take a spare back into its own history, or tell it that it was removed.
+bool HasOlderHistory(const Settings& settings, const MemberFile& file, const api::Member& peer) {
+  if (file.role == MemberFile::Role::kMember || file.history == KnownHistory()) return false;
+  const Testimony question{.cluster_id = file.cluster_id,
+                           .origin = file.origin,
+                           .node_id = file.node_id,
+                           .name = settings.name,
+                           .is_spare = true,
+                           .mark = file.history.mark};
+  const std::optional<HeardTestimony> heard =
+      AskForTestimony(peer, question, *PeerTls(settings), 2 * PatienceForMemberList(settings));
+  return heard.has_value() && IsBehind(heard->testimony.mark, file.history.mark);
+}
 
 std::string WaitingText(const absl::Status& refusal) {
   if (absl::IsAborted(refusal))
@@ -118,6 +133,7 @@ absl::StatusOr<JoinAnswer> AskEachPeer(const Settings& settings, const MemberFil
   request.problem = why;
   absl::Status best = absl::UnavailableError("it knows no address of another member");
   for (const api::Member& peer : file.peers) {
+    if (HasOlderHistory(settings, file, peer)) continue;
     for (const PeerUrl& url : ParsePeerUrls(peer.peer_urls)) {
       if (!may_go_on()) return absl::CancelledError("the process was asked to end before the repair");
       const JoinTarget target{.host = url.address.host, .port = url.address.port, .token = {.issuer_key = peer.key}};

@@ -177,7 +177,8 @@ absl::Status Starter::JoinAsSuccessor() {
 absl::Status Starter::RememberSpare(const JoinAnswer& answer) {
   MemberFile file = found_.member_file.value_or(std::nullopt).value_or(MemberFile());
   file.private_key = ReadSelfKey(PeerFixtures(settings_));
-  file.token = TokenDigest(settings_);
+  // A new token may lead to a new cluster with the same ID.
+  if (std::exchange(file.token, TokenDigest(settings_)) != TokenDigest(settings_)) file.history = {};
   return Remember(std::move(file), answer);
 }
 
@@ -192,6 +193,7 @@ absl::Status Starter::GiveUpData() {
 }
 
 absl::Status Starter::Remember(MemberFile file, const JoinAnswer& answer) {
+  if (file.cluster_id != answer.cluster_id || file.origin != answer.origin) file.history = {};
   file.cluster_id = answer.cluster_id;
   file.origin = answer.origin;
   file.node_id = answer.member_id;

@@ -1,0 +1,94 @@
+#include "server/members/other_histories.h"
+
+#include <algorithm>
+
+#include "raft/configuration.h"
+#include "server/members/find_member.h"
+#include "server/members/history_rules.h"
+
+namespace regent::server {
+namespace {
+
+constexpr int kSightingShown = 30;  // E
+constexpr size_t kSightingsMax = 16;
+
+}  // namespace
+
+std::vector<OtherHistories::KnownNode> OtherHistories::Nodes() const {
+  std::vector<KnownNode> nodes;
+  for (const api::Member& member : parts_.directory.ForJoiners()) {
+    if (member.id == parts_.replica.options.member_id || member.key.empty()) continue;
+    const MemberState state = parts_.reports.Judge({member.id}).state;
+    nodes.push_back({.node = member, .takes_part = state != MemberState::kUnreachable});
+  }
+  const std::shared_ptr<const std::vector<storage::Spare>> spares = parts_.directory.spares();
+  for (const storage::Spare& spare : *spares) {
+    if (spare.id == parts_.replica.options.member_id) continue;
+    const SpareReports::Judgement& judgement = parts_.spare_reports.Judge(spare.id);
+    nodes.push_back({.node = {.id = spare.id, .peer_urls = judgement.report.peer_urls, .key = spare.key},
+                     .is_spare = true,
+                     .takes_part = judgement.responds});
+  }
+  return nodes;
+}
+
+bool OtherHistories::Hear(const Testimony& own, const Testimony& other, uint64_t id, bool has_known_key) {
+  const WitnessFacts facts{
+      .has_known_key = has_known_key,
+      .is_member = !other.is_spare && raft::IsMember(parts_.replica.driver.configuration(), {other.node_id}),
+      .was_left_behind = parts_.directory.ContinuedWithout(other.node_id).has_value()};
+  switch (JudgeTestimony(own, other, facts)) {
+    case Verdict::kNothing:
+      return false;
+    case Verdict::kOtherRestore:
+      Note(other.name, OtherHistory::Kind::kOtherRestore);
+      return false;
+    case Verdict::kOlder:
+      Note(other.name, OtherHistory::Kind::kOlder);
+      return false;
+    case Verdict::kLeftBehind:
+      Note(other.name, OtherHistory::Kind::kRecovered);
+      parts_.left_behind.OnRefused({.by = {id}, .continued_from = *other.continued_without});
+      return true;
+    case Verdict::kLater:
+      if (!parts_.guard.active()) return false;
+      parts_.guard.OnShown(other.mark.entry);
+      Note(other.name, OtherHistory::Kind::kLater);
+      return !own.has_leader && !has_stopped();
+  }
+  return false;
+}
+
+void OtherHistories::OnSpareReport(uint64_t id, const HistoryMark& mark) {
+  const HistoryMark own = parts_.directory.history()->mark;
+  if (!IsBehind(own, mark)) return;
+  const std::shared_ptr<const std::vector<storage::Spare>> spares = parts_.directory.spares();
+  const auto spare = std::ranges::find(*spares, id, &storage::Spare::id);
+  if (spare != spares->end())
+    Hear({.mark = own}, {.node_id = id, .name = spare->name, .is_spare = true, .mark = mark}, id,
+         /*has_known_key=*/true);
+}
+
+void OtherHistories::OnOtherRestore(raft::NodeId member) {
+  Note(NameOf(*parts_.directory.current(), member.value), OtherHistory::Kind::kOtherRestore);
+}
+
+void OtherHistories::Note(const std::string& name, OtherHistory::Kind kind) {
+  const MonotonicTime now = parts_.replica.seams.raft_loop.Now();
+  std::erase_if(sightings_, [now](const auto& sighting) { return sighting.second.until <= now; });
+  if (sightings_.size() >= kSightingsMax && !sightings_.contains(name)) return;
+  sightings_[name] = {kind, now + kSightingShown * parts_.replica.options.election_timeout};
+}
+
+// A member that only lags is shown later histories, too.
+std::vector<OtherHistory> OtherHistories::Seen() const {
+  const MonotonicTime now = parts_.replica.seams.raft_loop.Now();
+  std::vector<OtherHistory> seen;
+  for (const auto& [name, sighting] : sightings_) {
+    const bool counts = sighting.kind != OtherHistory::Kind::kLater || parts_.guard.is_held_back();
+    if (now < sighting.until && counts) seen.push_back({sighting.kind, name});
+  }
+  return seen;
+}
+
+}  // namespace regent::server

@@ -1,0 +1,76 @@
+// Notices that the cluster has a second history: old disks have returned after their votes moved to other nodes, or an
+// operator has recovered or restored the cluster elsewhere. The members of one history may know no member of the other. So
+// they exchange a *testimony* with every node that they know and that does not work with them, spares included
+// (server/witnesses.h). E is the election timeout.
+//
+//   The other node                                     This member
+//   has a later history with other voters              passes it to history_guard.h, which may stop this member
+//   knows that `regent recover` left this one behind   passes that to left_behind.h
+//   comes from another restore                         only reports it: an operator has to choose
+//   has stopped, or was left behind and has a leader   only reports it
+//
+// Only a node with a known key can change what this member does. The status reports a node for 30 E after its last testimony.
+//
+// Owner: the raft loop, unless a function says otherwise.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "server/members/cluster_status.h"
+#include "server/members/directory.h"
+#include "server/members/history_guard.h"
+#include "server/members/left_behind.h"
+#include "server/members/member_reports.h"
+#include "server/members/spare_reports.h"
+
+namespace regent::server {
+
+class OtherHistories {
+ public:
+  struct Parts {
+    Replica& replica;
+    const Directory& directory;
+    const MemberReports& reports;
+    const SpareReports& spare_reports;
+    HistoryGuard& guard;
+    LeftBehind& left_behind;
+  };
+  struct KnownNode {
+    api::Member node;  // a spare has no peer URLs until it has reported
+    bool is_spare = false;
+    bool takes_part = false;  // it works with this member, so it has no other history
+  };
+
+  explicit OtherHistories(const Parts& parts) : parts_(parts) {}
+
+  std::vector<KnownNode> Nodes() const;  // without this member
+  // From any thread.
+  bool has_stopped() const { return parts_.guard.is_overtaken(); }
+  // As in HistoryGuard.
+  void SetAwaitsWitnesses(bool awaits) { parts_.guard.SetAwaitsWitnesses(awaits); }
+
+  // `own`: what this member says. `id`: under which it knows the other node. Returns whether this member should connect to
+  // `other.members`, in order to catch up or to join again.
+  bool Hear(const Testimony& own, const Testimony& other, uint64_t id, bool has_known_key);
+  // A spare's report is a short testimony.
+  void OnSpareReport(uint64_t id, const HistoryMark& mark);
+  // A member has refused this one, because it comes from another restore.
+  void OnOtherRestore(raft::NodeId member);
+
+  std::vector<OtherHistory> Seen() const;  // by name
+
+ private:
+  struct Sighting {
+    OtherHistory::Kind kind = OtherHistory::Kind::kLater;
+    MonotonicTime until;
+  };
+
+  void Note(const std::string& name, OtherHistory::Kind kind);
+
+  const Parts parts_;
+  std::map<std::string, Sighting> sightings_;  // by the name of the node
+};
+
+}  // namespace regent::server
