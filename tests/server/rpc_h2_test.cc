@@ -7,7 +7,6 @@
 #include <thread>
 
 #include "server/rpc/grpc/h2_answer_budget.h"
-#include "server/rpc/grpc/h2_relay_turns.h"
 #include "server/runtime/pool.h"
 #include "tests/server/rpc_h2_fixture.h"
 
@@ -286,22 +285,6 @@ TEST_F(H2EngineTest, CallsThatWaitLongDoNotStopTheConnection) {
   const int32_t id = client.Call("/test.Echo/Unary", "x");
   ASSERT_TRUE(client.AwaitClosed(id));
   for (int i = 0; i < 100; ++i) service_.AwaitHeld(std::to_string(i))->Finish(absl::AbortedError("enough"));
-}
-
-TEST(RelayTurnsTest, LargeMessagesWaitForTheEndOfOthersOrForAStreamThatIsNotRead) {
-  constexpr size_t kAll = RelayTurns::kTurnsBytesMax;
-  RelayTurns turns;
-  for (const int32_t id : {1, 1, 3, 5, 7}) turns.OnQueued(id, kAll);
-  turns.OnQueued(9, RelayTurns::kLargeBytes);
-  for (const int32_t id : {1, 3, 5, 7, 9}) EXPECT_EQ(turns.MaySend(id), id == 1 || id == 9) << id;
-  turns.Remove(3);
-  turns.OnSent(1, kAll);
-  EXPECT_FALSE(turns.MaySend(1));
-  for (int tick = 0; tick < 3; ++tick) turns.OnTick([](int32_t) { return false; });
-  EXPECT_EQ(turns.TakeGranted(), (std::vector<int32_t>{1, 5}));
-  turns.OnTick([](int32_t) { return true; });
-  EXPECT_EQ(turns.TakeGranted(), std::vector<int32_t>{7});
-  EXPECT_FALSE(turns.MaySend(5));
 }
 
 TEST(AnswerBudgetTest, TrustIsLostAtOnceAndWonBackSlowly) {

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "server/rpc/grpc/h2_connection.h"
+#include "server/rpc/grpc/h2_relay_turns.h"
 #include "server/runtime/clock.h"
 #include "tests/server/rpc_h2_client.h"
 
@@ -86,6 +87,22 @@ TEST_F(H2TurnTest, ABombEndsTheConnectionWithAReason) {
   EXPECT_FALSE(Turn());
   EXPECT_TRUE(connection_.dead());
   EXPECT_NE(peer_.received().find("too many headers"), std::string::npos);
+}
+
+TEST(RelayTurnsTest, LargeMessagesWaitForTheEndOfOthersOrForAStreamThatIsNotRead) {
+  constexpr size_t kAll = RelayTurns::kTurnsBytesMax;
+  RelayTurns turns;
+  for (const int32_t id : {1, 1, 3, 5, 7}) turns.OnQueued(id, kAll);
+  turns.OnQueued(9, RelayTurns::kLargeBytes);
+  for (const int32_t id : {1, 3, 5, 7, 9}) EXPECT_EQ(turns.MaySend(id), id == 1 || id == 9) << id;
+  turns.Remove(3);
+  turns.OnSent(1, kAll);
+  EXPECT_FALSE(turns.MaySend(1));
+  for (int tick = 0; tick < 3; ++tick) turns.OnTick([](int32_t) { return false; });
+  EXPECT_EQ(turns.TakeGranted(), (std::vector<int32_t>{1, 5}));
+  turns.OnTick([](int32_t) { return true; });
+  EXPECT_EQ(turns.TakeGranted(), std::vector<int32_t>{7});
+  EXPECT_FALSE(turns.MaySend(5));
 }
 
 }  // namespace
