@@ -258,7 +258,7 @@ void SpareServer::Remember(const std::vector<ListedMember>& members) {
 void SpareServer::BecomeMember() {
   MemberFile called = file_;
   called.role = MemberFile::Role::kCalled;
-  if (const absl::Status written = WriteMemberFile(files_, settings_, called); !written.ok()) {
+  if (const absl::Status written = CommitMemberFile(files_, settings_, called); !written.ok()) {
     LOG(ERROR) << "this spare cannot become a standby: " << written;
     return;
   }
