@@ -1,5 +1,6 @@
 #include "server/auth/signing_key.h"
 
+#include <openssl/ec.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/rsa.h>
@@ -10,7 +11,6 @@
 #include <jwt/jwt.hpp>
 #include <utility>
 
-#include "absl/strings/escaping.h"
 #include "api/contract/errors.h"
 #include "api/contract/status_macros.h"
 #include "server/net/openssl_handles.h"
@@ -23,36 +23,26 @@ constexpr size_t kKeyFileBytesMax = 1 << 20;
 
 struct SignMethod {
   std::string_view name;
-  int key_type = EVP_PKEY_NONE;  // none: a shared secret
-  int curve_bits = 0;
-  jwt::sign_func_t sign = nullptr;  // null: by OpenSSL
-  jwt::verify_func_t verify = nullptr;
-  const char* digest = nullptr;  // by OpenSSL: RSA with PSS; null: EdDSA
+  jwt::sign_func_t sign_with_secret = nullptr;  // null: a key pair
+  int key_type = EVP_PKEY_NONE;
+  const char* digest = nullptr;  // null: EdDSA
+  bool is_pss = false;
+  int curve_bits = 0;  // of ECDSA
 };
 
-template <typename Algorithm>
-constexpr SignMethod WithSecret(std::string_view name) {
-  return {.name = name, .sign = &jwt::HMACSign<Algorithm>::sign};
-}
-
-template <typename Algorithm>
-constexpr SignMethod WithKeyPair(std::string_view name, int curve_bits = 0) {
-  return {name, Algorithm::type, curve_bits, &jwt::PEMSign<Algorithm>::sign, &jwt::PEMSign<Algorithm>::verify};
-}
-
 constexpr std::array kMethods = {
-    WithSecret<jwt::algo::HS256>("HS256"),
-    WithSecret<jwt::algo::HS384>("HS384"),
-    WithSecret<jwt::algo::HS512>("HS512"),
-    WithKeyPair<jwt::algo::RS256>("RS256"),
-    WithKeyPair<jwt::algo::RS384>("RS384"),
-    WithKeyPair<jwt::algo::RS512>("RS512"),
-    WithKeyPair<jwt::algo::ES256>("ES256", 256),
-    WithKeyPair<jwt::algo::ES384>("ES384", 384),
-    WithKeyPair<jwt::algo::ES512>("ES512", 521),
-    SignMethod{.name = "PS256", .key_type = EVP_PKEY_RSA, .digest = "SHA256"},
-    SignMethod{.name = "PS384", .key_type = EVP_PKEY_RSA, .digest = "SHA384"},
-    SignMethod{.name = "PS512", .key_type = EVP_PKEY_RSA, .digest = "SHA512"},
+    SignMethod{.name = "HS256", .sign_with_secret = &jwt::HMACSign<jwt::algo::HS256>::sign},
+    SignMethod{.name = "HS384", .sign_with_secret = &jwt::HMACSign<jwt::algo::HS384>::sign},
+    SignMethod{.name = "HS512", .sign_with_secret = &jwt::HMACSign<jwt::algo::HS512>::sign},
+    SignMethod{.name = "RS256", .key_type = EVP_PKEY_RSA, .digest = "SHA256"},
+    SignMethod{.name = "RS384", .key_type = EVP_PKEY_RSA, .digest = "SHA384"},
+    SignMethod{.name = "RS512", .key_type = EVP_PKEY_RSA, .digest = "SHA512"},
+    SignMethod{.name = "ES256", .key_type = EVP_PKEY_EC, .digest = "SHA256", .curve_bits = 256},
+    SignMethod{.name = "ES384", .key_type = EVP_PKEY_EC, .digest = "SHA384", .curve_bits = 384},
+    SignMethod{.name = "ES512", .key_type = EVP_PKEY_EC, .digest = "SHA512", .curve_bits = 521},
+    SignMethod{.name = "PS256", .key_type = EVP_PKEY_RSA, .digest = "SHA256", .is_pss = true},
+    SignMethod{.name = "PS384", .key_type = EVP_PKEY_RSA, .digest = "SHA384", .is_pss = true},
+    SignMethod{.name = "PS512", .key_type = EVP_PKEY_RSA, .digest = "SHA512", .is_pss = true},
     SignMethod{.name = "EdDSA", .key_type = EVP_PKEY_ED25519},
 };
 
@@ -102,50 +92,60 @@ absl::StatusOr<KeyHandle> LoadKey(const std::string& path, KeyPart part, const S
   return key;
 }
 
-// cpp-jwt takes keys only as text, and only in these forms.
-std::string PemOf(EVP_PKEY* key, KeyPart part) {
-  const BioHandle out(BIO_new(BIO_s_mem()));
-  if (part == KeyPart::kPublic) {
-    PEM_write_bio_PUBKEY(out.get(), key);
-  } else {
-    PEM_write_bio_PrivateKey(out.get(), key, nullptr, nullptr, 0, nullptr, nullptr);
-  }
-  char* bytes = nullptr;
-  const auto size = static_cast<size_t>(BIO_get_mem_data(out.get(), &bytes));
-  return {bytes, size};
-}
-
 absl::Status SigningFailed() {
   ERR_clear_error();
   return absl::InternalError("regent: the key of --auth-token cannot sign a token");
 }
 
-class JwtLibraryKey final : public SigningKey {
+const unsigned char* Unsigned(std::string_view bytes) { return reinterpret_cast<const unsigned char*>(bytes.data()); }
+unsigned char* Writable(std::string& bytes) { return reinterpret_cast<unsigned char*>(bytes.data()); }
+
+// A token has the two numbers of an ECDSA signature side by side, each as wide as the curve (RFC 7518, 3.4). OpenSSL has
+// them in DER. Both conversions return an empty string if their input is malformed.
+using EcdsaHandle = std::unique_ptr<ECDSA_SIG, OpensslDeleter<ECDSA_SIG_free>>;
+
+std::string NumbersOfDer(std::string_view der, int number_bytes) {
+  const unsigned char* next = Unsigned(der);
+  const EcdsaHandle parsed(d2i_ECDSA_SIG(nullptr, &next, std::ssize(der)));
+  std::string numbers(2 * static_cast<size_t>(number_bytes), '\0');
+  const bool fits = parsed != nullptr &&
+                    BN_bn2binpad(ECDSA_SIG_get0_r(parsed.get()), Writable(numbers), number_bytes) > 0 &&
+                    BN_bn2binpad(ECDSA_SIG_get0_s(parsed.get()), Writable(numbers) + number_bytes, number_bytes) > 0;
+  return fits ? numbers : "";
+}
+
+std::string DerOfNumbers(std::string_view numbers, int number_bytes) {
+  if (numbers.size() != 2 * static_cast<size_t>(number_bytes)) return "";
+  using NumberHandle = std::unique_ptr<BIGNUM, OpensslDeleter<BN_free>>;
+  NumberHandle r(BN_bin2bn(Unsigned(numbers), number_bytes, nullptr));
+  NumberHandle s(BN_bin2bn(Unsigned(numbers) + number_bytes, number_bytes, nullptr));
+  const EcdsaHandle parsed(ECDSA_SIG_new());
+  if (r == nullptr || s == nullptr || parsed == nullptr) return "";
+  ECDSA_SIG_set0(parsed.get(), r.release(), s.release());
+  std::string der(static_cast<size_t>(std::max(i2d_ECDSA_SIG(parsed.get(), nullptr), 0)), '\0');
+  unsigned char* next = Writable(der);
+  return !der.empty() && i2d_ECDSA_SIG(parsed.get(), &next) > 0 ? der : "";
+}
+
+class SecretKey final : public SigningKey {
  public:
-  JwtLibraryKey(const SignMethod& method, std::string private_part, std::string public_part)
-      : method_(method), private_(std::move(private_part)), public_(std::move(public_part)) {}
+  SecretKey(const SignMethod& method, std::string secret) : method_(method), secret_(std::move(secret)) {}
 
   absl::StatusOr<std::string> Sign(std::string_view text) const override {
-    if (private_.empty()) return api::ErrVerifyOnlyKey();
-    auto [signature, error] = method_.sign(private_, {text.data(), text.size()});
+    auto [signature, error] = method_.sign_with_secret(secret_, {text.data(), text.size()});
     if (error) return SigningFailed();
     return std::move(signature);
   }
 
+  // cpp-jwt's own comparison takes a time that depends on the secret.
   bool Verifies(std::string_view text, const std::string& signature) const override {
-    if (method_.verify == nullptr) {  // cpp-jwt's own comparison takes a time that depends on the secret
-      const absl::StatusOr<std::string> expected = Sign(text);
-      return expected.ok() && IsSameSecret(*expected, signature);
-    }
-    const auto [is_valid, error] =
-        method_.verify(public_, {text.data(), text.size()}, absl::WebSafeBase64Escape(signature));
-    ERR_clear_error();
-    return is_valid && !error;
+    const absl::StatusOr<std::string> expected = Sign(text);
+    return expected.ok() && IsSameSecret(*expected, signature);
   }
 
  private:
   const SignMethod& method_;
-  const std::string private_, public_;
+  const std::string secret_;
 };
 
 class OpensslKey final : public SigningKey {
@@ -158,16 +158,20 @@ class OpensslKey final : public SigningKey {
     const DigestHandle context = Begin(&EVP_DigestSignInit_ex, RSA_PSS_SALTLEN_DIGEST);
     auto size = static_cast<size_t>(EVP_PKEY_get_size(key_.get()));
     std::string signature(size, '\0');
-    if (context == nullptr || EVP_DigestSign(context.get(), reinterpret_cast<unsigned char*>(signature.data()), &size,
-                                             Unsigned(text), text.size()) != 1) {
+    if (context == nullptr ||
+        EVP_DigestSign(context.get(), Writable(signature), &size, Unsigned(text), text.size()) != 1) {
       return SigningFailed();
     }
-    return signature.substr(0, size);
+    signature.resize(size);
+    if (method_.curve_bits != 0) signature = NumbersOfDer(signature, number_bytes());
+    if (signature.empty()) return SigningFailed();
+    return signature;
   }
 
   bool Verifies(std::string_view text, const std::string& signature) const override {
+    const std::string native = method_.curve_bits != 0 ? DerOfNumbers(signature, number_bytes()) : signature;
     const DigestHandle context = Begin(&EVP_DigestVerifyInit_ex, RSA_PSS_SALTLEN_AUTO);
-    const bool is_valid = context != nullptr && EVP_DigestVerify(context.get(), Unsigned(signature), signature.size(),
+    const bool is_valid = context != nullptr && EVP_DigestVerify(context.get(), Unsigned(native), native.size(),
                                                                  Unsigned(text), text.size()) == 1;
     ERR_clear_error();
     return is_valid;
@@ -176,9 +180,7 @@ class OpensslKey final : public SigningKey {
  private:
   using DigestHandle = std::unique_ptr<EVP_MD_CTX, OpensslDeleter<EVP_MD_CTX_free>>;
 
-  static const unsigned char* Unsigned(std::string_view bytes) {
-    return reinterpret_cast<const unsigned char*>(bytes.data());
-  }
+  int number_bytes() const { return (method_.curve_bits + 7) / 8; }
 
   // Null on an error.
   DigestHandle Begin(decltype(&EVP_DigestSignInit_ex) init, int salt_bytes) const {
@@ -186,8 +188,8 @@ class OpensslKey final : public SigningKey {
     EVP_PKEY_CTX* options = nullptr;
     if (context == nullptr || init(context.get(), &options, method_.digest, nullptr, nullptr, key_.get(), nullptr) != 1)
       return nullptr;
-    if (method_.digest != nullptr && (EVP_PKEY_CTX_set_rsa_padding(options, RSA_PKCS1_PSS_PADDING) <= 0 ||
-                                      EVP_PKEY_CTX_set_rsa_pss_saltlen(options, salt_bytes) <= 0)) {
+    if (method_.is_pss && (EVP_PKEY_CTX_set_rsa_padding(options, RSA_PKCS1_PSS_PADDING) <= 0 ||
+                           EVP_PKEY_CTX_set_rsa_pss_saltlen(options, salt_bytes) <= 0)) {
       return nullptr;
     }
     return context;
@@ -206,7 +208,7 @@ absl::StatusOr<std::unique_ptr<const SigningKey>> SigningKey::Load(const JwtOpti
   if (method == kMethods.end()) return absl::InvalidArgumentError("auth: invalid auth options: unknown sign-method");
   if (method->key_type == EVP_PKEY_NONE) {
     REGENT_ASSIGN_OR_RETURN(std::string secret, ReadKeyFile(options.private_key_file));
-    return std::make_unique<const JwtLibraryKey>(*method, std::move(secret), "");
+    return std::make_unique<const SecretKey>(*method, std::move(secret));
   }
   REGENT_ASSIGN_OR_RETURN(KeyHandle private_key, LoadKey(options.private_key_file, KeyPart::kPrivate, *method));
   REGENT_ASSIGN_OR_RETURN(KeyHandle public_key, LoadKey(options.public_key_file, KeyPart::kPublic, *method));
@@ -216,9 +218,7 @@ absl::StatusOr<std::unique_ptr<const SigningKey>> SigningKey::Load(const JwtOpti
                                       options.public_key_file + " and " + options.private_key_file);
   }
   KeyHandle key = is_private ? std::move(private_key) : std::move(public_key);
-  if (method->sign == nullptr) return std::make_unique<const OpensslKey>(*method, std::move(key), is_private);
-  return std::make_unique<const JwtLibraryKey>(*method, is_private ? PemOf(key.get(), KeyPart::kPrivate) : "",
-                                               PemOf(key.get(), KeyPart::kPublic));
+  return std::make_unique<const OpensslKey>(*method, std::move(key), is_private);
 }
 
 }  // namespace regent::server

@@ -1,5 +1,5 @@
-// The key and the algorithm for JSON Web Tokens. cpp-jwt computes the signatures of HS, RS and ES, and OpenSSL those of
-// PS and EdDSA, which cpp-jwt lacks.
+// The key and the algorithm for JSON Web Tokens. cpp-jwt computes the signatures with a shared secret. OpenSSL computes
+// those with a key pair, because cpp-jwt would parse the key for each token, which takes far longer than the check.
 //
 // Threads: any.
 #pragma once
