@@ -17,6 +17,8 @@ constexpr int kHelpRounds = 4;
 constexpr int kSpinCreditMax = 8;
 // After an involuntary context switch, the loop does not spin for this long.
 constexpr Duration kContention = std::chrono::milliseconds(50);
+// While loans occur, the deputy looks at them at this interval. So a loan costs no system call.
+constexpr Duration kBriefLoan = std::chrono::milliseconds(10);
 
 inline void Relax() {
 #if defined(__x86_64__)
@@ -30,8 +32,10 @@ inline void Relax() {
 struct ThreadState {
   const ThreadLoop* home = nullptr;  // the loop that this thread belongs to
   bool helping = false;
+  bool lent = false;
   bool never_helps = false;
-  std::vector<ThreadLoop*> claimed;  // loops whose tasks this thread has taken over
+  std::vector<ThreadLoop*> claimed;    // loops whose tasks this thread has taken over
+  std::vector<ThreadLoop*> borrowers;  // likewise, but they wait until the task of `home` has ended
 };
 thread_local ThreadState this_thread;
 
@@ -45,6 +49,7 @@ void Execute(Loop::Task& task) {
 
 ThreadLoop::ThreadLoop(Options options) : options_(std::move(options)), thread_([this] { Run(); }) {
   pthread_setname_np(thread_.native_handle(), options_.name.substr(0, 15).c_str());
+  if (options_.helper != nullptr) options_.helper->StartDeputy();
 }
 
 ThreadLoop::~ThreadLoop() { Stop(); }
@@ -58,6 +63,8 @@ void ThreadLoop::Stop() {
     wake_.NotifyOne();
   }
   if (thread_.joinable()) thread_.join();
+  wake_deputy_.NotifyOne();
+  if (deputy_.joinable()) deputy_.join();
   Timers dropped;  // they may hold calls, which must end while the server's other parts exist
   const MutexLock lock(mutex_);
   std::swap(dropped, timers_);
@@ -71,15 +78,17 @@ void ThreadLoop::Post(Task task) {
     if (ended_) return;
     queue_.push_back(std::move(task));
     has_work_.store(true, std::memory_order_relaxed);
-    if (sleeping_ && !helped_) {
+    if (loan_ == Loan::kLong) wake_deputy_.NotifyOne();
+    if (sleeping_ && help_ == Help::kNone) {
       help = MayHelp();
-      helped_ = help;
+      if (help) help_ = Help::kClaimed, ++helpers_;
       wake = !help;
       if (wake) sleeping_ = false;
     }
   }
   if (wake) wake_.NotifyOne();
   if (!help) return;
+  if (!options_.any_thread_helps && !this_thread.lent) return this_thread.borrowers.push_back(this);
   this_thread.claimed.push_back(this);
   HelpClaimed();
 }
@@ -93,6 +102,7 @@ Loop::TimerId ThreadLoop::PostAfter(Duration delay, Task task) {
     if (ended_) return TimerId::kNone;
     wake = due < timers_.next_due() && std::exchange(sleeping_, false);
     id = timers_.Add(due, std::move(task));
+    if (loan_ == Loan::kLong) wake_deputy_.NotifyOne();
   }
   if (wake) wake_.NotifyOne();
   return id;
@@ -110,7 +120,9 @@ void ThreadLoop::Run() {
   std::vector<Task> batch;
   while (TakeBatch(batch)) {
     RunTasks(batch);
+    Lend();
     RunDueTimers();
+    Lend();
   }
 }
 
@@ -145,19 +157,20 @@ bool ThreadLoop::TakeBatch(std::vector<Task>& batch) {
   const bool spins = options_.spin_max > Duration::zero();
   if (spins && spin_credit_ > 0 && !has_work_.load(std::memory_order_relaxed)) Spin();
   MutexLock lock(mutex_);
-  while (helped_ || queue_.empty()) {
+  while (help_ != Help::kNone || queue_.empty()) {
+    if (stopping_ && helpers_ == 0) {
+      ended_ = true;
+      return false;
+    }
     const MonotonicTime due = timers_.next_due();
-    if (!helped_) {
-      if (stopping_) {
-        ended_ = true;
-        return false;
-      }
-      if (due != MonotonicTime::max() && Now() >= due) break;  // return an empty batch, after which the timers run
+    if (help_ != Help::kRunning && !stopping_ && due != MonotonicTime::max() && Now() >= due) {
+      help_ = Help::kNone;
+      break;  // the timers run after the batch, which may be empty
     }
     sleeping_ = true;
-    waits_for_helper_ = helped_;
+    waits_for_helper_ = help_ == Help::kRunning || stopping_;
     const MonotonicTime asleep = spins ? Now() : MonotonicTime();
-    if (helped_ || due == MonotonicTime::max()) {
+    if (waits_for_helper_ || due == MonotonicTime::max()) {
       wake_.Wait(mutex_);
     } else {
       wake_.WaitUntil(mutex_, due);
@@ -206,6 +219,26 @@ bool ThreadLoop::MayHelp() const {
   return options_.helper != nullptr && options_.helper == this_thread.home && options_.helper->Idle();
 }
 
+void ThreadLoop::Lend() {
+  ThreadState& state = this_thread;
+  if (state.borrowers.empty()) return;
+  bool wake = false;
+  {
+    const MutexLock lock(mutex_);
+    loan_ = Loan::kBrief;
+    ++loans_;
+    wake = std::exchange(deputy_parked_, false);
+  }
+  if (wake) wake_deputy_.NotifyOne();
+  state.claimed.swap(state.borrowers);
+  state.lent = true;
+  HelpClaimed();
+  state.lent = false;
+  const MutexLock lock(mutex_);
+  loan_ = Loan::kNone;
+  while (deputy_runs_) wake_.Wait(mutex_);
+}
+
 // Runs the tasks of the claimed loops. If these tasks post to other sleeping loops, those are claimed, too.
 void ThreadLoop::HelpClaimed() {
   ThreadState& state = this_thread;
@@ -220,13 +253,16 @@ void ThreadLoop::RunAsHelper() {
   for (int round = 0;; ++round) {
     {
       MutexLock lock(mutex_);
-      if (!willing || round == kHelpRounds || queue_.empty()) {
-        helped_ = false;
+      const bool is_revoked = round == 0 && help_ != Help::kClaimed;
+      if (is_revoked || !willing || round == kHelpRounds || queue_.empty()) {
+        if (!is_revoked) help_ = Help::kNone;
+        --helpers_;
         if (queue_.empty() && !waits_for_helper_) return;
         sleeping_ = false;
         wake_.NotifyOne();
         return;
       }
+      help_ = Help::kRunning;
       helper_batch_.swap(queue_);
       has_work_.store(false, std::memory_order_relaxed);
     }
@@ -235,6 +271,51 @@ void ThreadLoop::RunAsHelper() {
     }
     helper_batch_.clear();
   }
+}
+
+// ---- the deputy ----------------------------------------------------------------------------------------------------
+
+void ThreadLoop::StartDeputy() {
+  if (deputy_.joinable()) return;
+  deputy_ = std::thread([this] { RunDeputy(); });
+  pthread_setname_np(deputy_.native_handle(), (options_.name + "-deputy").substr(0, 15).c_str());
+}
+
+void ThreadLoop::RunDeputy() {
+  PreferShortTimeSlice();
+  std::vector<Task> batch;
+  while (TakeBatchAsDeputy(batch)) {
+    for (Task& task : batch) Execute(task);
+    batch.clear();
+    RunDueTimers();
+  }
+}
+
+bool ThreadLoop::TakeBatchAsDeputy(std::vector<Task>& batch) {
+  const MutexLock lock(mutex_);
+  if (std::exchange(deputy_runs_, false)) wake_.NotifyOne();
+  uint64_t seen = loans_;
+  while (!ended_) {
+    const MonotonicTime due = loan_ == Loan::kLong ? timers_.next_due() : MonotonicTime::max();
+    if (loan_ == Loan::kLong && (!queue_.empty() || Now() >= due)) {
+      deputy_runs_ = true;
+      batch.swap(queue_);
+      has_work_.store(false, std::memory_order_relaxed);
+      return true;
+    }
+    const bool watches = loan_ == Loan::kBrief || seen != loans_;
+    seen = loans_;
+    deputy_parked_ = !watches;
+    if (watches) {
+      wake_deputy_.WaitUntil(mutex_, Now() + kBriefLoan);
+      if (loan_ == Loan::kBrief && seen == loans_) loan_ = Loan::kLong;
+    } else if (due == MonotonicTime::max()) {
+      wake_deputy_.Wait(mutex_);
+    } else {
+      wake_deputy_.WaitUntil(mutex_, due);
+    }
+  }
+  return false;
 }
 
 }  // namespace regent::server

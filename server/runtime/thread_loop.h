@@ -12,9 +12,14 @@
 //   * With `any_thread_helps`, any thread. For loops with short tasks. A thread of low priority must not help (see
 //     NeverHelpOnThisThread), because the loop would then wait until that thread gets the CPU.
 //   * With `helper`, only the thread of that loop, and only while that loop has no tasks. For loops with long tasks.
+//     The helper lends its thread between two of its own tasks, never inside one.
 // If the tasks that a helper runs post to other sleeping loops, those tasks run on the same thread, after the current
 // ones. After a few rounds, a helper leaves the remaining tasks to the loop's own thread. Never call Post while holding
 // a lock that tasks of the loop take.
+//
+// A long task never holds up another loop for long:
+//   * If a loop's thread has been lent for 10 to 20 ms, a second thread, the deputy, runs that loop until the first returns.
+//   * If a helper has claimed a loop but not begun when a timer of that loop is due, the loop's own thread takes over.
 //
 // Guarantees beyond those of loop.h:
 //   * Timers run between two batches of tasks, never early.
@@ -39,7 +44,7 @@ class ThreadLoop final : public Loop {
     std::string name;      // thread name, at most 15 characters
     Duration spin_max{0};  // 0: never spin
     bool any_thread_helps = false;
-    const ThreadLoop* helper = nullptr;  // must outlive this loop
+    ThreadLoop* helper = nullptr;  // must outlive this loop
   };
 
   // The calling thread will not run tasks of other loops. For threads of low priority.
@@ -66,11 +71,24 @@ class ThreadLoop final : public Loop {
   void Spin();
   bool InterruptedLately();
 
-  // The next four run on the helping thread.
+  // The next five run on the helping thread.
+  void Lend();
   bool MayHelp() const;
   static void HelpClaimed();
   void RunAsHelper();
   bool Idle() const { return tasks_left_ == 0 && !has_work_.load(std::memory_order_relaxed); }
+
+  void StartDeputy();
+  void RunDeputy();
+  // Like TakeBatch, but only while the loop's thread has been lent for long.
+  bool TakeBatchAsDeputy(std::vector<Task>& batch);
+
+  enum class Help : uint8_t {
+    kNone,
+    kClaimed,  // a helper will run the tasks
+    kRunning,  // a helper runs the tasks, so the thread must not
+  };
+  enum class Loan : uint8_t { kNone, kBrief, kLong };
 
   const Options options_;
 
@@ -78,11 +96,18 @@ class ThreadLoop final : public Loop {
   Condition wake_;
   std::vector<Task> queue_ ABSL_GUARDED_BY(mutex_);
   Timers timers_ ABSL_GUARDED_BY(mutex_);
-  bool sleeping_ ABSL_GUARDED_BY(mutex_) = false;          // the thread waits: for tasks, or for the helper to finish
-  bool helped_ ABSL_GUARDED_BY(mutex_) = false;            // a helper runs the tasks, so the thread must not
+  bool sleeping_ ABSL_GUARDED_BY(mutex_) = false;  // the thread waits: for tasks, or for the helper to finish
+  Help help_ ABSL_GUARDED_BY(mutex_) = Help::kNone;
+  int helpers_ ABSL_GUARDED_BY(mutex_) = 0;  // threads that refer to this loop because of a claim, even a revoked one
   bool waits_for_helper_ ABSL_GUARDED_BY(mutex_) = false;  // the thread must be woken when the helper has finished
   bool stopping_ ABSL_GUARDED_BY(mutex_) = false;
   bool ended_ ABSL_GUARDED_BY(mutex_) = false;
+
+  Condition wake_deputy_;
+  Loan loan_ ABSL_GUARDED_BY(mutex_) = Loan::kNone;  // of this loop's thread to other loops
+  uint64_t loans_ ABSL_GUARDED_BY(mutex_) = 0;
+  bool deputy_parked_ ABSL_GUARDED_BY(mutex_) = false;  // the next loan must wake it
+  bool deputy_runs_ ABSL_GUARDED_BY(mutex_) = false;    // tasks or timers, so the thread must not
 
   std::atomic<bool> has_work_{false};  // a hint for Idle and Spin: the queue is not empty
   int spin_credit_ = 0;                // thread only: how well spinning has worked recently; 0: do not spin
@@ -92,6 +117,7 @@ class ThreadLoop final : public Loop {
 
   size_t tasks_left_ = 0;  // thread only: tasks of the current batch that have not started
 
+  std::thread deputy_;  // only if this loop is the helper of another
   std::thread thread_;  // last, because the thread uses all other members
 };
 

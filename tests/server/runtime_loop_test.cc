@@ -141,6 +141,31 @@ TEST(ThreadLoop, AnIdleHelperRunsWhatItPostsAndABusyOneDoesNot) {
   helper.Stop();  // it may still be inside its last Post to the loop
 }
 
+// As when the log loop reports a write, the raft loop commits it, and applying takes long.
+TEST(ThreadLoop, ALongTaskOnALentThreadHoldsUpNoOtherLoop) {
+  ThreadLoop raft({.name = "raft", .any_thread_helps = true});
+  ThreadLoop log({.name = "log"});
+  ThreadLoop apply({.name = "apply", .helper = &log});
+  ExpectRunsOn(ThreadOf(log), [&] {
+    std::thread::id ran;
+    Latch others, ended;
+    const auto long_task = [&] {
+      ran = std::this_thread::get_id();
+      raft.Post([&] { others.Arrive(); });
+      raft.PostAfter(1ms, [&] { others.Arrive(); });
+      log.Post([&] { others.Arrive(); });
+      others.WaitFor(3);
+      log.PostAfter(1ms, [&] { others.Arrive(); });
+      others.WaitFor(4);
+      ended.Arrive();
+    };
+    log.Post([&] { raft.Post([&] { apply.Post(long_task); }); });
+    ended.WaitFor(1);
+    return ran;
+  });
+  log.Stop();
+}
+
 // Three loops post to each other as the log, raft and apply loops do, and also run timers. Every task must run once and
 // in order, and never two of the same loop at a time.
 TEST(ThreadLoop, HelpAndTimersLoseNothing) {
