@@ -61,7 +61,8 @@ StorageParts MakeStorageParts(const Settings& settings, int64_t quota_bytes) {
       << Field("response-memory-bytes", ResponseMemoryBytes(settings, memory));
   storage::StateMachineOptions state_machine{.quota_bytes = quota_bytes,
                                              .quota_is_default = settings.quota_backend_bytes == 0};
-  for (size_t* bytes : {&state_machine.head_cache_bytes_max, &state_machine.posted_bytes_max})
+  for (size_t* bytes :
+       {&state_machine.chunk_bytes_max, &state_machine.head_cache_bytes_max, &state_machine.posted_bytes_max})
     *bytes = memory.Share(*bytes);
   return {.files = std::make_shared<storage::PosixFiles>(syncs),
           .open_engine =

@@ -177,6 +177,13 @@ absl::Status ErrResponseDropped() {
                       "--response-memory-bytes: ask for fewer values, or raise the flag");
 }
 
+absl::Status ErrTooMuchWork(int64_t keys_max) {
+  return absl::Status(Code::kInvalidArgument,
+                      "etcdserver: the txn request was not executed, because its compares and operations on ranges "
+                      "would scan more than " +
+                          std::to_string(keys_max) + " keys together: use fewer or smaller ranges in one request");
+}
+
 absl::Status ErrCallCanceled() { return absl::Status(Code::kCancelled, "context canceled"); }
 absl::Status ErrCallDeadlineExceeded() { return absl::Status(Code::kDeadlineExceeded, "context deadline exceeded"); }
 absl::Status ErrMalformedRequest() {

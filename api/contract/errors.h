@@ -10,6 +10,7 @@
 // errors, nothing was written.
 #pragma once
 
+#include <cstdint>
 #include <string>
 
 #include "absl/status/status.h"
@@ -106,6 +107,9 @@ absl::Status ErrNoInflightDowngrade();
 absl::Status ErrResponseTooLarge();  // a read needs more than one response may take
 absl::Status ErrNoResponseMemory();  // a read has waited in vain
 absl::Status ErrResponseDropped();   // the request took effect, so this is Unknown on the wire
+
+// A transaction would scan more than `keys_max` keys. etcd has no such limit.
+absl::Status ErrTooMuchWork(int64_t keys_max);
 
 // Errors of etcd's RPC library (grpc-go), which clients and tests also see.
 absl::Status ErrCallCanceled();            // the client cancelled or disconnected: "context canceled"

@@ -31,6 +31,11 @@ inline constexpr size_t kMaxTxnOpsDefault = 128;
 // at least one of the --max-txn-ops operations, so with their default a transaction never gets near this depth.
 inline constexpr int kTxnDepthMax = 1000;
 
+// The ranges of a transaction may cover this many keys, plus twice the keys of the store (ErrTooMuchWork). Each range counts
+// kTxnRangeWork keys more than it has. All members must agree on both numbers: see storage/mvcc/txn_work.h.
+inline constexpr int64_t kTxnWorkBase = 1'000'000;
+inline constexpr int64_t kTxnRangeWork = 50;
+
 // In seconds. Requests for a longer TTL are refused (ErrLeaseTtlTooLarge).
 inline constexpr int64_t kLeaseTtlSecondsMax = 9'000'000'000;
 

@@ -2,6 +2,7 @@
 
 #include <array>
 #include <memory>
+#include <set>
 #include <variant>
 
 #include "api/contract/errors.h"
@@ -70,10 +71,13 @@ constexpr auto kMethodRules = std::to_array<MethodRule>({
 
 bool IsRoot(const AuthState& state, const Identity& caller) { return Authorize(state, caller, Need::kRoot).ok(); }
 
-absl::Status AuthorizeEach(const AuthState& state, const Identity& caller, Need need,
-                           std::span<const std::string> keys) {
-  for (const std::string& key : keys) REGENT_RETURN_IF_ERROR(Authorize(state, caller, need, key));
-  return absl::OkStatus();
+absl::Status AuthorizeEach(const AuthState& state, const Identity& caller, Need need, KeyWalk keys) {
+  absl::Status status;
+  keys([&](std::string_view key) {
+    status = Authorize(state, caller, need, key);
+    return status.ok();
+  });
+  return status;
 }
 
 class RequestRules {
@@ -119,7 +123,8 @@ class RequestRules {
   // The use of a lease affects all its keys.
   absl::Status Lease(LeaseId lease) const {
     if (lease.value == 0 || IsRoot(state_, caller_)) return absl::OkStatus();
-    return AuthorizeEach(state_, caller_, Need::kWrite, keys_of_(lease));
+    if (!checked_leases_.insert(lease.value).second) return absl::OkStatus();  // a refusal would have ended the check
+    return AuthorizeEach(state_, caller_, Need::kWrite, [&](VisitKey visit) { keys_of_(lease, visit); });
   }
 
  private:
@@ -130,12 +135,13 @@ class RequestRules {
   const AuthState& state_;
   const Identity& caller_;
   const KeysOfLease keys_of_;
+  mutable std::set<int64_t> checked_leases_;  // a transaction reads the keys of each lease once
 };
 
 // A member that is behind the credentials may not know what has been revoked.
 template <typename Request>
 absl::Status AuthorizeLocalRead(const AuthState& state, const Identity& caller, const Request& request) {
-  const auto no_keys = [](LeaseId) { return std::vector<std::string>(); };
+  const auto no_keys = [](LeaseId, VisitKey) {};
   REGENT_RETURN_IF_ERROR(RequestRules(state, caller, no_keys)(request));
   const bool is_current = !state.enabled || caller.revision == 0 || caller.revision == state.revision;
   return is_current ? absl::OkStatus() : ErrAuthOldRevision();
@@ -197,7 +203,7 @@ absl::Status AuthorizeRenewal(const AuthState& state, const Identity& caller, Le
   return RequestRules(state, caller, keys_of).Lease(lease);
 }
 
-absl::Status AuthorizeLeaseKeys(const AuthState& state, const Identity& caller, std::span<const std::string> keys) {
+absl::Status AuthorizeLeaseKeys(const AuthState& state, const Identity& caller, KeyWalk keys) {
   return IsRoot(state, caller) ? absl::OkStatus() : AuthorizeEach(state, caller, Need::kRead, keys);
 }
 

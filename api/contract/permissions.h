@@ -53,7 +53,10 @@ std::span<const MethodRule> AllMethodRules();
 // A method without a rule is refused, even to root.
 absl::Status AuthorizeMethod(const AuthState& state, const Identity& caller, const std::optional<MethodRule>& rule);
 
-using KeysOfLease = absl::FunctionRef<std::vector<std::string>(LeaseId)>;  // none for an unknown lease
+// The keys of a lease may not fit into memory, so they are visited one by one, until the visitor returns false.
+using VisitKey = absl::FunctionRef<bool(std::string_view key)>;
+using KeyWalk = absl::FunctionRef<void(VisitKey)>;
+using KeysOfLease = absl::FunctionRef<void(LeaseId, VisitKey)>;  // none for an unknown lease
 
 // For a command in the log. Requests that the members also make themselves, such as compactions, pass: their methods
 // have a rule.
@@ -68,7 +71,7 @@ absl::Status AuthorizeWatch(const AuthState& state, const Identity& caller, std:
 
 absl::Status AuthorizeRenewal(const AuthState& state, const Identity& caller, LeaseId lease, KeysOfLease keys_of);
 // For a list of a lease's keys, and for the list of leases.
-absl::Status AuthorizeLeaseKeys(const AuthState& state, const Identity& caller, std::span<const std::string> keys);
+absl::Status AuthorizeLeaseKeys(const AuthState& state, const Identity& caller, KeyWalk keys);
 
 absl::Status AuthorizeAlarm(const AuthState& state, const Identity& caller, AlarmAction action);
 absl::Status AuthorizeNames(const AuthState& state, const Identity& caller);  // the lists of users and roles

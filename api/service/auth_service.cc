@@ -63,8 +63,7 @@ void ChangeUsers(ServiceContext& context, const std::shared_ptr<Call>& call, Aut
   bool changes = false;
   const absl::Status tried =
       context.Permits(*call, [&](const AuthState& state, const Identity& caller) -> absl::Status {
-        REGENT_RETURN_IF_ERROR(
-            AuthorizeWrite(state, caller, message.request, [](LeaseId) { return std::vector<std::string>(); }));
+        REGENT_RETURN_IF_ERROR(AuthorizeWrite(state, caller, message.request, [](LeaseId, VisitKey) {}));
         REGENT_ASSIGN_OR_RETURN(const AuthState after, AfterRequest(state, message.request));
         changes = after.DiffersFrom(state);
         return TakeClientsHash(state, message);

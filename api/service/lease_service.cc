@@ -43,7 +43,11 @@ void LeaseTimeToLive(ServiceContext& context, std::shared_ptr<Call> call, LeaseT
       [&context, call = std::move(call), id = request.id](absl::StatusOr<LeaseTimeToLiveResult> result) {
         if (!result.ok()) return Fail(*call, result.status());
         const absl::Status permitted = context.Permits(*call, [&](const AuthState& state, const Identity& caller) {
-          return AuthorizeLeaseKeys(state, caller, result->keys);
+          return AuthorizeLeaseKeys(state, caller, [&](VisitKey visit) {
+            for (const std::string& key : result->keys) {
+              if (!visit(key)) return;
+            }
+          });
         });
         if (!permitted.ok()) return Fail(*call, permitted);
         Answer(*call, Encode(context.HeaderAt(result->revision), id, *result));
@@ -58,7 +62,7 @@ void LeaseLeases(ServiceContext& context, std::shared_ptr<Call> call, EmptyReque
                                                        KeysOfLease keys_of) {
       absl::Status permitted;
       for (size_t i = 0; i < leases.size() && permitted.ok(); ++i) {
-        permitted = AuthorizeLeaseKeys(state, caller, keys_of(leases[i]));
+        permitted = AuthorizeLeaseKeys(state, caller, [&](VisitKey visit) { keys_of(leases[i], visit); });
       }
       return permitted;
     };

@@ -84,7 +84,13 @@ void LeaseCalls::List(api::Done<api::LeaseLeasesResult> done) {
 void LeaseCalls::AddKeys(api::LeaseId id, api::LeaseTimeToLiveResult result,
                          api::Done<api::LeaseTimeToLiveResult> done) {
   replica_.seams.apply_loop.Post([this, id, result = std::move(result), done = std::move(done)]() mutable {
-    result.keys = replica_.seams.state_machine.LeaseKeys(id);
+    const size_t bytes_max = replica_.options.response_memory->response_bytes_max();
+    size_t bytes = 0;
+    replica_.seams.state_machine.VisitLeaseKeys(id, [&](std::string_view key) {
+      bytes += sizeof(std::string) + result.keys.emplace_back(key).size();
+      return bytes <= bytes_max;
+    });
+    if (bytes > bytes_max) return done(api::ErrResponseTooLarge());
     done(std::move(result));
   });
 }

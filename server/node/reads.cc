@@ -25,12 +25,20 @@ bool ScansMoreThanItReturns(const api::RangeRequest& request) {
   return api::NeedsSorting(request) || api::HasRevisionFilters(request) || request.keys_only;
 }
 
+// Even a count or a short page reads hundreds of rows, which adds up over many ranges.
 bool ScansMoreThanItReturns(const api::TxnRequest& request) {
-  const auto scans = [](const api::RequestOp& operation) {
-    const auto* range = std::get_if<api::RangeRequest>(&operation);
-    return range != nullptr && ScansMoreThanItReturns(*range);
-  };
-  return std::ranges::any_of(request.success, scans) || std::ranges::any_of(request.failure, scans);
+  for (const api::Compare& compare : request.compare) {
+    if (!api::IsSingleKey(compare.range_end)) return true;
+  }
+  for (const auto* branch : {&request.success, &request.failure}) {
+    int ranges = 0;
+    for (const api::RequestOp& operation : *branch) {
+      const auto* range = std::get_if<api::RangeRequest>(&operation);
+      if (range == nullptr || api::IsSingleKey(range->range_end)) continue;
+      if (++ranges > 1 || ScansMoreThanItReturns(*range)) return true;
+    }
+  }
+  return false;
 }
 
 size_t MemoryOf(const api::RangeRequest& request) {
@@ -111,21 +119,35 @@ void Reads::Txn(api::TxnRequest request, MonotonicTime deadline, api::Done<api::
 
 // ---- the read itself -----------------------------------------------------------------------------------------------
 
-// Only the attempt shows whether a result is small. A read that has waited sees a later state, which keeps it linearizable.
+// The calling thread may be that of the connections or of the raft loop, so it never runs a long scan.
 template <typename Request, typename Result>
 void Reads::Answer(Request request, MonotonicTime begun, api::Done<Result> done) {
+  if (!ScansMoreThanItReturns(request)) return AnswerIfSmall(std::move(request), begun, std::move(done));
+  if (!replica_.options.response_memory->is_scarce()) return AnswerLater(std::move(request), begun, std::move(done));
+  // A small result must not wait for memory.
+  pool_.Post([this, begun, request = std::move(request), done = std::move(done)]() mutable {
+    if (replica_.stopping.load()) return done(api::ErrStopped());
+    AnswerIfSmall(std::move(request), begun, std::move(done));
+  });
+}
+
+// Only the attempt shows whether a result is small.
+template <typename Request, typename Result>
+void Reads::AnswerIfSmall(Request request, MonotonicTime begun, api::Done<Result> done) {
   const ResponseMemory& memory = *replica_.options.response_memory;
-  const bool is_scarce = memory.is_scarce();
-  if (is_scarce || !ScansMoreThanItReturns(request)) {  // a small result must not wait for memory
-    const MonotonicTime read = replica_.seams.raft_loop.Now();
-    const size_t bytes_max = is_scarce ? api::kSmallResponseBytes : kQuickResultBytes;
-    absl::StatusOr<Result> result =
-        ReadNow(request, {.held_bytes_max = std::min(bytes_max, memory.response_bytes_max())});
-    if (result.ok() || result.status() != api::ErrResponseTooLarge()) {
-      Count(request, result, begun, read);
-      return done(std::move(result));
-    }
-  }
+  const MonotonicTime read = replica_.seams.raft_loop.Now();
+  const size_t bytes_max = memory.is_scarce() ? api::kSmallResponseBytes : kQuickResultBytes;
+  absl::StatusOr<Result> result =
+      ReadNow(request, {.held_bytes_max = std::min(bytes_max, memory.response_bytes_max())});
+  if (!result.ok() && result.status() == api::ErrResponseTooLarge())
+    return AnswerLater(std::move(request), begun, std::move(done));
+  Count(request, result, begun, read);
+  done(std::move(result));
+}
+
+// A read that has waited sees a later state, which keeps it linearizable.
+template <typename Request, typename Result>
+void Reads::AnswerLater(Request request, MonotonicTime begun, api::Done<Result> done) {
   const size_t bytes = kCallBytes + MemoryOf(request);
   waiting_.Add(bytes, [this, begun, request = std::move(request), done = std::move(done)](absl::Status status) mutable {
     const MonotonicTime resumed = replica_.seams.raft_loop.Now();

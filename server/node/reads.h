@@ -19,8 +19,8 @@ class Reads {
  public:
   explicit Reads(Replica& replica)
       : replica_(replica),
-        waiting_(replica.seams.calls != nullptr ? *replica.seams.calls : replica.seams.background,
-                 *replica.options.response_memory) {}
+        pool_(replica.seams.calls != nullptr ? *replica.seams.calls : replica.seams.background),
+        waiting_(pool_, *replica.options.response_memory) {}
 
   void Range(api::RangeRequest request, MonotonicTime deadline, api::Done<api::RangeResult> done);
   void OpenRange(api::RangeRequest request, MonotonicTime deadline, api::Done<std::unique_ptr<api::SlicedRange>> done);
@@ -39,6 +39,10 @@ class Reads {
   // Reads now if the read is small, otherwise through waiting_. `begun`: when the call arrived.
   template <typename Request, typename Result>
   void Answer(Request request, MonotonicTime begun, api::Done<Result> done);
+  template <typename Request, typename Result>
+  void AnswerIfSmall(Request request, MonotonicTime begun, api::Done<Result> done);
+  template <typename Request, typename Result>
+  void AnswerLater(Request request, MonotonicTime begun, api::Done<Result> done);
   storage::ReadLimits Limits() const;
   absl::StatusOr<api::RangeResult> ReadNow(const api::RangeRequest& request, storage::ReadLimits limits);
   absl::StatusOr<api::TxnResult> ReadNow(const api::TxnRequest& request, storage::ReadLimits limits);
@@ -49,6 +53,7 @@ class Reads {
              MonotonicTime read);
 
   Replica& replica_;
+  Loop& pool_;
   WaitingReads waiting_;
   // For a planted bug:
   std::atomic<uint64_t> reads_{0};

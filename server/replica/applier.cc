@@ -7,6 +7,7 @@
 
 #include "api/contract/errors.h"
 #include "api/contract/key_range.h"
+#include "api/contract/limits.h"
 #include "glog/logging.h"
 
 namespace regent::server {
@@ -72,20 +73,31 @@ void Applier::Run() {
     if (work.refuse.has_value()) proposals_.Answer(work.refuse->first, work.refuse->second);
     if (work.removed.has_value()) proposals_.AnswerRemovals(*work.removed);
     if (!work.fail_all.has_value()) continue;
-    ApplyTurn();
+    ApplyGathered();
     proposals_.FailAll(*work.fail_all);
   }
   taken_.clear();
-  ApplyTurn();
+  ApplyGathered();
 }
 
-void Applier::ApplyTurn() {
-  if (turn_.empty()) return;
+// A small result is never dropped, and a turn holds all its results. So the number of its entries must be limited.
+void Applier::ApplyGathered() {
+  const size_t entries_max =
+      std::max<size_t>(options_.response_memory->response_bytes_max() / api::kSmallResponseBytes, 1);
+  for (std::span<const raft::Entry> rest = turn_; !rest.empty();) {
+    const size_t entries = std::min(rest.size(), entries_max);
+    ApplyTurn(rest.first(entries));
+    rest = rest.subspan(entries);
+  }
+  turn_.clear();
+}
+
+void Applier::ApplyTurn(std::span<const raft::Entry> turn) {
   const std::shared_ptr<const WantedKeys> wanted = hub_.wanted();
   turns_begun_.fetch_add(1);
   const MonotonicTime start = loop_.Now();
   storage::ApplyOutcome outcome =
-      state_machine_.Apply(turn_, [&wanted](std::string_view key) { return wanted->Contains(key); });
+      state_machine_.Apply(turn, [&wanted](std::string_view key) { return wanted->Contains(key); });
   const Duration took = loop_.Now() - start;
   const auto header = [this] {
     return api::Header{.cluster_id = options_.cluster_id,
@@ -93,8 +105,7 @@ void Applier::ApplyTurn() {
                        .revision = state_machine_.view()->revision(),
                        .raft_term = state_machine_.applied_term().value};
   };
-  slow_requests_.OnTurn(turn_, outcome.answers, header, took);
-  turn_.clear();
+  slow_requests_.OnTurn(turn, outcome.answers, header, took);
 
   // Before the events: a client that sees the lease's keys deleted and then asks for the lease must not find it.
   if (!outcome.leases.empty()) {

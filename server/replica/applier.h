@@ -1,7 +1,7 @@
 // Runs the state machine: applies committed entries in turns and delivers the results.
 //
 // One turn does the following, in this order:
-//   1. One StateMachine::Apply for all entries that have gathered: one batch in the store, one new view.
+//   1. One StateMachine::Apply for the entries that have gathered, up to a limit: one batch in the store, one new view.
 //   2. Events go to the watch hub and lease changes to the raft loop. Both are posted before any caller is answered, so
 //      a client that creates a watch or renews a lease after its answer sees their effect.
 //   3. The applied index is published.
@@ -14,6 +14,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "server/replica/node_options.h"
@@ -88,7 +89,8 @@ class Applier {
 
   void Add(Work work);
   void Run();
-  void ApplyTurn();
+  void ApplyGathered();
+  void ApplyTurn(std::span<const raft::Entry> turn);
   void Answer(std::vector<storage::Answer> answers, bool over_quota);
   void RunWaiters();
   void UpdateMetrics(const storage::ApplyOutcome& outcome, Duration took);

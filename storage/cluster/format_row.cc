@@ -1,12 +1,30 @@
 #include "storage/cluster/format_row.h"
 
 namespace regent::storage {
+namespace {
+
+constexpr std::string_view kUnfinished = "\006that can finish an interrupted entry, after format ";
+constexpr std::string_view kBeforeVersion = " of ";
+
+}  // namespace
 
 std::string EncodeFormatRow(const ClusterFormat& format) {
   return std::string(1, static_cast<char>(format.number)) + format.version;
 }
 
+std::string EncodeUnfinishedFormatRow(const ClusterFormat& format) {
+  return std::string(kUnfinished) + std::to_string(format.number) + std::string(kBeforeVersion) + format.version;
+}
+
+bool IsUnfinishedFormatRow(std::string_view value) { return value.starts_with(kUnfinished); }
+
 std::optional<ClusterFormat> ParseFormatRow(std::string_view value) {
+  if (IsUnfinishedFormatRow(value)) {
+    value.remove_prefix(kUnfinished.size());
+    if (value.empty() || !value.substr(1).starts_with(kBeforeVersion)) return std::nullopt;
+    return ClusterFormat{.number = static_cast<uint8_t>(value[0] - '0'),
+                         .version = std::string(value.substr(1 + kBeforeVersion.size()))};
+  }
   if (value.empty()) return std::nullopt;
   return ClusterFormat{.number = static_cast<uint8_t>(value[0]), .version = std::string(value.substr(1))};
 }

@@ -214,13 +214,11 @@ api::ResponseOp KvWriter::Run(const api::RequestOp& operation, const Path& path,
 
 absl::StatusOr<api::LeaseRevokeResult> KvWriter::Revoke(api::LeaseId id) {
   if (!mvcc_.leases().Contains(id.value)) return api::ErrLeaseNotFound();
-  for (const std::string& key : mvcc_.leases().Keys(id.value)) {
-    const Head head = mvcc_.FindHead(key);
-    CHECK(head.live && head.lease == id.value)
-        << "lease " << id.value << " has a key that is not attached to it: '" << key << "'";
+  mvcc_.VisitLease(id.value, [this](std::string_view key, const Head& head) {
     phase_.deletes += 1;
     mvcc_.Delete(key, head);
-  }
+    return true;
+  });
   EndPhase();
   mvcc_.leases().Remove(id.value);
   return api::LeaseRevokeResult{.revision = {mvcc_.visible_revision()}};

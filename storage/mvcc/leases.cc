@@ -1,6 +1,6 @@
 #include "storage/mvcc/leases.h"
 
-#include <set>
+#include <array>
 #include <utility>
 
 #include "api/contract/key_range.h"
@@ -10,6 +10,17 @@
 #include "storage/engine/keys.h"
 
 namespace regent::storage {
+namespace {
+
+void AddRow(std::string_view row, const std::optional<std::string>& value, Batch& batch) {
+  if (value.has_value()) {
+    batch.Put(row, *value);
+  } else {
+    batch.Delete(row);
+  }
+}
+
+}  // namespace
 
 std::optional<int64_t> ParseLeaseTtl(std::string_view value) {
   RowReader reader(value);
@@ -46,32 +57,42 @@ void Leases::Attach(int64_t id, std::string_view key) {
 
 void Leases::Detach(int64_t id, std::string_view key) { noted_.insert_or_assign(LeaseKeyRow({id}, key), std::nullopt); }
 
-std::vector<std::string> Leases::Keys(int64_t id) const {
-  const std::string first = LeaseKeyRow({id}, "");
-  const std::string end = api::PrefixEnd(first);
-  std::set<std::string> keys;
-  const std::unique_ptr<RowIterator> row = engine_.Iterate(end, Scope::kRange);
-  for (row->Seek(first); row->Valid(); row->Next()) keys.emplace(row->row().substr(first.size()));
-  for (const Rows* rows : {&in_batch_, &noted_}) {
-    for (auto change = rows->lower_bound(first); change != rows->end() && change->first < end; ++change) {
-      std::string key = change->first.substr(first.size());
-      if (change->second.has_value()) {
-        keys.insert(std::move(key));
-      } else {
-        keys.erase(key);
-      }
+// Merges three sorted sources. For the same row, noted_ overrides in_batch_, and that overrides the engine.
+void Leases::VisitKeys(int64_t id, std::string_view from, absl::FunctionRef<bool(std::string_view key)> visit) const {
+  const std::string prefix = LeaseKeyRow({id}, "");
+  const std::string first = LeaseKeyRow({id}, from);
+  const std::string end = api::PrefixEnd(prefix);
+  const std::unique_ptr<RowIterator> stored = engine_.Iterate(end, Scope::kRange);
+  stored->Seek(first);
+  std::array changes = {std::pair(in_batch_.lower_bound(first), in_batch_.lower_bound(end)),
+                        std::pair(noted_.lower_bound(first), noted_.lower_bound(end))};
+  while (true) {
+    std::string_view row = stored->Valid() ? stored->row() : std::string_view(end);
+    for (const auto& [change, last] : changes) {
+      if (change != last && change->first < row) row = change->first;
     }
+    if (row == end) return;
+    bool exists = true;
+    for (auto& [change, last] : changes) {
+      if (change != last && change->first == row) exists = (change++)->second.has_value();
+    }
+    if (exists && !visit(row.substr(prefix.size()))) return;
+    if (stored->Valid() && stored->row() == row) stored->Next();
   }
-  return {keys.begin(), keys.end()};
+}
+
+bool Leases::WriteLinks(Batch& batch) {
+  const auto first = noted_.lower_bound(kLeaseKeyRows);
+  const auto last = noted_.lower_bound(api::PrefixEnd(kLeaseKeyRows));
+  if (first == last) return false;
+  for (auto link = first; link != last; ++link) AddRow(link->first, link->second, batch);
+  noted_.erase(first, last);
+  return true;
 }
 
 void Leases::WriteRows(Batch& batch) {
   for (auto& [row, value] : noted_) {
-    if (value.has_value()) {
-      batch.Put(row, *value);
-    } else {
-      batch.Delete(row);
-    }
+    AddRow(row, value, batch);
     in_batch_.insert_or_assign(row, std::move(value));
   }
   noted_.clear();

@@ -4,8 +4,9 @@
 //   row 'm' 'l' id:8        -> ttl:v        also held in memory
 //   row 'm' 'k' id:8 key    -> empty        only in the engine; changes are in memory until they are written
 //
-// Changes become rows only when an entry ends (WriteRows), because the intermediate batches of a large entry contain no
-// lease rows. Invariant: the pair (id, key) exists exactly if the newest version of the key is live and has this lease.
+// The second kind of row is a link. Changes become rows when an entry ends (WriteRows). The intermediate batches of a large
+// entry contain links, too (WriteLinks), but no ttl. Invariant: the link (id, key) exists exactly if the newest version of the
+// key is live and has this lease.
 //
 // Owner: the apply loop.
 #pragma once
@@ -15,8 +16,8 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "api/contract/types.h"
 #include "storage/engine/engine.h"
 
@@ -38,10 +39,13 @@ class Leases {
 
   void Attach(int64_t id, std::string_view key);
   void Detach(int64_t id, std::string_view key);
-  std::vector<std::string> Keys(int64_t id) const;  // ascending
+  // Visits the lease's keys from `from` on, in ascending order, until `visit` returns false. `visit` must not change links.
+  void VisitKeys(int64_t id, std::string_view from, absl::FunctionRef<bool(std::string_view key)> visit) const;
 
   // Adds the rows of all changes since the last call to `batch`.
   void WriteRows(Batch& batch);
+  // The same for the links only; false if there are none. REQUIRES: the batch is written before the next VisitKeys.
+  bool WriteLinks(Batch& batch);
   // Call after the batches of all previous WriteRows calls have been written to the engine.
   void Written() { in_batch_.clear(); }
 

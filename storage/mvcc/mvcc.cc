@@ -10,7 +10,7 @@
 namespace regent::storage {
 namespace {
 
-// VisitRange reads a page of keys before the caller changes them, so that the changes do not affect the iterator.
+// VisitRange and VisitLease read a page of keys before the caller changes them, so that the changes do not affect the iterator.
 constexpr size_t kPageKeys = 1000;
 constexpr size_t kPageBytes = 4 << 20;
 constexpr size_t kDeletedBytesMax = 4 << 20;  // in one batch
@@ -18,21 +18,6 @@ constexpr size_t kDeletedBytesMax = 4 << 20;  // in one batch
 Counters LoadCounters(const Engine& engine) {
   std::string row;
   return engine.Get(kCountersRow, &row) ? DecodeCounters(row) : Counters{};
-}
-
-void DeleteRowsAbove(int64_t revision, Engine& engine) {
-  Batch batch;
-  const std::unique_ptr<RowIterator> row =
-      engine.Iterate(EventRow(Through(std::numeric_limits<int64_t>::max())), Scope::kRange);
-  for (row->Seek(EventRow({revision + 1, 0})); row->Valid(); row->Next()) {
-    const Position position = PositionOfEventRow(row->row());
-    batch.Delete(VersionRow(DecodeEventRecord(position, row->value()).key, position));
-    batch.Delete(row->row());
-    if (batch.size_bytes() < kDeletedBytesMax) continue;
-    engine.Write(batch);
-    batch.Clear();
-  }
-  if (!batch.empty()) engine.Write(batch);
 }
 
 Head HeadOf(std::string_view key, Position position, std::string rest) {
@@ -51,6 +36,30 @@ Head HeadOf(std::string_view key, Position position, std::string rest) {
   return head;
 }
 
+// Each event is undone by itself and in one batch, so a crash in between does no harm.
+void UndoEventsAbove(int64_t revision, Engine& engine) {
+  Batch batch;
+  const std::unique_ptr<RowIterator> row =
+      engine.Iterate(EventRow(Through(std::numeric_limits<int64_t>::max())), Scope::kRange);
+  const std::unique_ptr<RowIterator> versions = engine.Iterate(VersionRowsEnd(api::kFromKey), Scope::kOneKey);
+  const auto lease_at = [&versions](std::string_view key, Position through) {
+    std::optional<Version> found = FindVersion(*versions, key, through);
+    return found.has_value() ? HeadOf(key, found->position, std::move(found->rest)).lease : 0;
+  };
+  for (row->Seek(EventRow({revision + 1, 0})); row->Valid(); row->Next()) {
+    const Position position = PositionOfEventRow(row->row());
+    const std::string_view key = DecodeEventRecord(position, row->value()).key;
+    if (const int64_t lease = lease_at(key, position); lease != 0) batch.Delete(LeaseKeyRow({lease}, key));
+    if (const int64_t lease = lease_at(key, Through(revision)); lease != 0) batch.Put(LeaseKeyRow({lease}, key), "");
+    batch.Delete(VersionRow(key, position));
+    batch.Delete(row->row());
+    if (batch.size_bytes() < kDeletedBytesMax) continue;
+    engine.Write(batch);
+    batch.Clear();
+  }
+  if (!batch.empty()) engine.Write(batch);
+}
+
 }  // namespace
 
 Mvcc::Mvcc(Engine& engine, const StateMachineOptions& options)
@@ -62,7 +71,7 @@ Mvcc::Mvcc(Engine& engine, const StateMachineOptions& options)
       heads_(options.head_cache_bytes_max),
       overlay_(batch_),
       next_{counters_.revision + 1, 0} {
-  DeleteRowsAbove(counters_.revision, engine);
+  UndoEventsAbove(counters_.revision, engine);
 }
 
 void Mvcc::BeginTurn(const WantsPrevious& wants_previous) {
@@ -204,6 +213,7 @@ void Mvcc::EndEntry(uint64_t index, uint64_t term) {
   counters_.applied_index = index;
   counters_.applied_term = term;
   may_write_in_entry_ = false;
+  if (std::exchange(marked_, false)) batch_.Append(mark_.clear);
   incomplete_ = true;
   if (batch_.size_bytes() >= options_.chunk_bytes_max) {
     CompleteEntries();
@@ -238,7 +248,9 @@ void Mvcc::WriteBatch() {
 }
 
 void Mvcc::WriteBatchIfFull() {
-  if (may_write_in_entry_ && batch_.size_bytes() >= options_.chunk_bytes_max) WriteBatch();
+  if (!may_write_in_entry_ || batch_.size_bytes() < options_.chunk_bytes_max) return;
+  if (leases_.WriteLinks(batch_) && !std::exchange(marked_, true)) batch_.Append(mark_.set);
+  WriteBatch();
 }
 
 Head& Mvcc::HeadFor(std::string_view key) {
@@ -286,6 +298,27 @@ void Mvcc::VisitRange(std::string_view key, std::string_view range_end, Visit vi
     if (more) from = page.back().first + '\0';
   }
   CheckScan(visited, at_least);
+}
+
+void Mvcc::VisitLease(int64_t id, Visit visit) {
+  std::string from;
+  for (bool more = true; more;) {
+    std::vector<std::string> page;
+    size_t page_bytes = 0;
+    more = false;
+    leases_.VisitKeys(id, from, [&](std::string_view key) {
+      page_bytes += page.emplace_back(key).size();
+      more = page.size() == kPageKeys || page_bytes >= kPageBytes;
+      return !more;
+    });
+    for (const std::string& key : page) {
+      const Head head = HeadFor(key);
+      CHECK(head.live && head.lease == id)
+          << "lease " << id << " has a key that is not attached to it: '" << key << "'";
+      if (!visit(key, head)) return;
+    }
+    if (more) from = page.back() + '\0';
+  }
 }
 
 absl::StatusOr<api::RangeResult> Mvcc::Range(const api::RangeRequest& request, size_t held_bytes_max) {

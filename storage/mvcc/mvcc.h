@@ -9,13 +9,13 @@
 // written in several batches:
 //
 //   1. Before the entry starts, the earlier entries of the turn are completed: their counters are added to the batch.
-//   2. When the batch is full, it is written. It contains the completed entries, and version and event rows of this
-//      one.
-//   3. The last batch of the entry adds its key counts, lease rows, counters and applied index.
+//   2. When the batch is full, it is written. It contains the completed entries, and version rows, event rows and
+//      lease links of this one. So the memory does not depend on the size of the entry.
+//   3. The last batch of the entry adds its key counts, remaining lease rows, counters and applied index.
 //
 // A crash in between leaves rows above the revision that the counters name, and a copy of the store can contain them,
-// too. The constructor deletes them: the entry is applied again, or, if the store begins a new cluster, another one takes
-// its place.
+// too. The constructor deletes them and restores the links of their keys: the entry is applied again, or, if the store
+// begins a new cluster, another one takes its place.
 //
 // Owner: the apply loop.
 #pragma once
@@ -26,6 +26,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -72,6 +73,14 @@ class Mvcc {
  public:
   Mvcc(Engine& engine, const StateMachineOptions& options);
 
+  // Rows that mark a store whose links belong to an unfinished entry. `set` is written with the first such links, and `clear`
+  // when the entry ends.
+  struct UnfinishedMark {
+    Batch set;
+    Batch clear;
+  };
+  void MarkUnfinishedWith(UnfinishedMark mark) { mark_ = std::move(mark); }
+
   void BeginTurn(const WantsPrevious& wants_previous);
   // `bytes_about`: the approximate size of the rows that a bounded entry writes.
   void BeginEntry(EntrySize size, size_t bytes_about);
@@ -104,6 +113,8 @@ class Mvcc {
   // `visit` may put or delete the key that it gets; this does not affect the remaining keys.
   using Visit = absl::FunctionRef<bool(std::string_view key, const Head& head)>;
   void VisitRange(std::string_view key, std::string_view range_end, Visit visit);
+  // The same for the keys of a lease.
+  void VisitLease(int64_t id, Visit visit);
   absl::StatusOr<api::RangeResult> Range(const api::RangeRequest& request, size_t held_bytes_max);
 
   // Whether the current revision has changed anything.
@@ -146,6 +157,8 @@ class Mvcc {
   Position next_{2, 0};              // the position of the next operation
   bool may_write_in_entry_ = false;  // all earlier entries in the batch are complete, so it may be written now
   bool incomplete_ = false;          // entries have ended since the last CompleteEntries
+  bool marked_ = false;              // the current entry has written mark_.set
+  UnfinishedMark mark_;
   const WantsPrevious* wants_previous_ = nullptr;
   std::shared_ptr<EventBatch> events_;
 };

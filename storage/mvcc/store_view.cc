@@ -11,6 +11,7 @@
 #include "storage/mvcc/hash_kv.h"
 #include "storage/mvcc/kv_writer.h"
 #include "storage/mvcc/missed_events.h"
+#include "storage/mvcc/txn_work.h"
 
 namespace regent::storage {
 
@@ -71,6 +72,10 @@ absl::StatusOr<api::TxnResult> StoreView::ReadTxnWithin(const api::TxnRequest& r
   api::TxnResult result;
   result.revision.value = revision_;
   if (revision_ < shared_->compacted.load()) return api::ErrCompacted();
+  if (HasRanges(request)) {
+    const RowSource rows(*engine_, shared_->compacted, revision_);
+    REGENT_RETURN_IF_ERROR(CheckWork(request, rows, *counts_, Through(revision_)));
+  }
   REGENT_ASSIGN_OR_RETURN(result.succeeded, Succeeds(request));
   for (const api::RequestOp& operation : result.succeeded ? request.success : request.failure) {
     const auto* range = std::get_if<api::RangeRequest>(&operation);

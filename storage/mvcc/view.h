@@ -69,6 +69,7 @@ class View {
   virtual absl::StatusOr<api::HashKvResult> HashKv(int64_t at, const std::atomic<bool>& stop) const = 0;
 
   // Evaluates all compares and ranges at this view's revision. REQUIRES: the chosen branch contains only ranges.
+  // ErrTooMuchWork: see txn_work.h.
   virtual absl::StatusOr<api::TxnResult> ReadTxn(const api::TxnRequest& request) const = 0;
   // The same, with ReadLimits::held_bytes_max for all ranges together.
   virtual absl::StatusOr<api::TxnResult> ReadTxnWithin(const api::TxnRequest& request,

@@ -7,7 +7,6 @@
 #include <variant>
 
 #include "api/contract/errors.h"
-#include "api/contract/key_range.h"
 #include "api/contract/limits.h"
 #include "api/contract/permissions.h"
 #include "api/contract/status_macros.h"
@@ -20,6 +19,8 @@
 #include "storage/mvcc/mvcc.h"
 #include "storage/mvcc/published.h"
 #include "storage/mvcc/store_view.h"
+#include "storage/mvcc/txn_work.h"
+#include "storage/state/meta_rows.h"
 #include "storage/state/quota.h"
 #include "storage/state/users.h"
 
@@ -29,25 +30,6 @@ namespace {
 template <typename... Requests>
 bool IsOneOf(const api::WriteRequest& request) {
   return (std::holds_alternative<Requests>(request) || ...);
-}
-
-std::set<api::AlarmMember> LoadAlarms(const Engine& engine) {
-  std::set<api::AlarmMember> alarms;
-  const std::unique_ptr<RowIterator> row = engine.Iterate(api::PrefixEnd(kAlarmRows), Scope::kRange);
-  for (row->Seek(kAlarmRows); row->Valid(); row->Next()) {
-    const std::string_view rest = row->row().substr(kAlarmRows.size());
-    CHECK_EQ(rest.size(), 9u) << "an alarm row has an unknown format";
-    alarms.insert({.member_id = ReadBigEndian64(rest), .alarm = static_cast<api::AlarmType>(rest[8])});
-  }
-  return alarms;
-}
-
-ClusterFormat LoadFormat(const Engine& engine) {
-  std::string row;
-  if (!engine.Get(kFormatRow, &row)) return {};
-  std::optional<ClusterFormat> format = ParseFormatRow(row);
-  CHECK(format.has_value()) << "the row of the command format is malformed";
-  return *std::move(format);
 }
 
 // The requests that an alarm CORRUPT blocks. As in etcd, changes of members are allowed, so that an operator can repair
@@ -72,7 +54,9 @@ class Machine final : public StateMachine {
 
   std::vector<LeaseInfo> Leases() const override;
   std::optional<LeaseInfo> FindLease(api::LeaseId id) const override;
-  std::vector<std::string> LeaseKeys(api::LeaseId id) const override { return mvcc_->leases().Keys(id.value); }
+  void VisitLeaseKeys(api::LeaseId id, api::VisitKey visit) const override {
+    mvcc_->leases().VisitKeys(id.value, "", visit);
+  }
   std::vector<api::AlarmMember> Alarms() const override { return {alarms_.begin(), alarms_.end()}; }
   std::vector<api::Member> Members() const override { return cluster_->Members(); }
   std::set<uint64_t> RemovedMembers() const override { return cluster_->removed_members(); }
@@ -113,6 +97,8 @@ class Machine final : public StateMachine {
     return WriteKeys(outcome, [&](KvWriter& writer) { return writer.DeleteRange(request); });
   }
   Result Execute(const api::TxnRequest& request, ApplyOutcome& outcome) {
+    if (format_.number >= kWorkLimitFormat && HasRanges(request))
+      REGENT_RETURN_IF_ERROR(CheckWork(request, mvcc_->rows(), mvcc_->counts().tree(), mvcc_->newest()));
     return WriteKeys(outcome, [&](KvWriter& writer) { return writer.Txn(request); });
   }
   Result Execute(const api::CompactionRequest& request, ApplyOutcome& outcome);
@@ -232,7 +218,7 @@ void Machine::ApplyConfiguration(const raft::Entry& entry, ApplyOutcome& outcome
 Machine::Result Machine::ApplyCommand(const Command& command, raft::Term term, ApplyOutcome& outcome) {
   if (absl::Status refused = RefusedByAlarm(command.body); !refused.ok()) return refused;
   if (command.leader_term != 0 && command.leader_term != term.value) return api::ErrLeaderChanged();
-  const auto keys_of = [this](api::LeaseId id) { return LeaseKeys(id); };
+  const auto keys_of = [this](api::LeaseId id, api::VisitKey visit) { VisitLeaseKeys(id, visit); };
   REGENT_RETURN_IF_ERROR(api::AuthorizeWrite(users_.state(), command.caller, command.body, keys_of));
   const auto* publish = std::get_if<api::MemberPublishRequest>(&command.body);
   if (publish != nullptr && !publish->key.empty() && publish->id != command.request.node) {
@@ -354,6 +340,7 @@ Machine::Result Machine::Execute(const api::FormatRaiseRequest& request, ApplyOu
   if (request.format > format_.number) {
     format_ = {.number = request.format, .version = request.version};
     mvcc_->batch().Put(kFormatRow, EncodeFormatRow(format_));
+    mvcc_->MarkUnfinishedWith(UnfinishedMarkOf(format_));
     outcome.members_changed = true;
   }
   return ShowMembers();
@@ -475,6 +462,10 @@ void Machine::Load(std::shared_ptr<Engine> engine) {
   alarms_ = LoadAlarms(*engine);
   cluster_.emplace(*engine, *mvcc_);
   format_ = LoadFormat(*engine);
+  Mvcc::UnfinishedMark mark = UnfinishedMarkOf(format_);
+  // The constructor of Mvcc has undone the unfinished entry.
+  if (std::string row; engine->Get(kFormatRow, &row) && IsUnfinishedFormatRow(row)) engine->Write(mark.clear);
+  mvcc_->MarkUnfinishedWith(std::move(mark));
   users_.Load(*engine, options_);
   AdoptQuota();
   const absl::Status readable = CheckReadable(format_, options_.command_format_max);
@@ -485,6 +476,15 @@ void Machine::Load(std::shared_ptr<Engine> engine) {
 }
 
 }  // namespace
+
+std::vector<std::string> StateMachine::LeaseKeys(api::LeaseId id) const {
+  std::vector<std::string> keys;
+  VisitLeaseKeys(id, [&keys](std::string_view key) {
+    keys.emplace_back(key);
+    return true;
+  });
+  return keys;
+}
 
 absl::StatusOr<std::unique_ptr<StateMachine>> StateMachine::Open(std::shared_ptr<Engine> engine,
                                                                  StateMachineOptions options) {

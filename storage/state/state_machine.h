@@ -16,6 +16,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "api/contract/auth_state.h"
 #include "api/contract/requests.h"
@@ -97,12 +98,15 @@ class StateMachine {
 
   virtual std::vector<LeaseInfo> Leases() const = 0;  // by id
   virtual std::optional<LeaseInfo> FindLease(api::LeaseId id) const = 0;
-  virtual std::vector<std::string> LeaseKeys(api::LeaseId id) const = 0;  // ascending
-  virtual std::vector<api::AlarmMember> Alarms() const = 0;               // ascending
-  virtual std::vector<api::Member> Members() const = 0;                   // by id, with is_learner set
-  virtual std::set<uint64_t> RemovedMembers() const = 0;                  // their ids are never used again
-  virtual std::map<uint64_t, raft::LogEnd> LeftBehind() const = 0;        // Members::left_behind
-  virtual std::map<std::string, std::string> Settings() const = 0;        // cluster_rows.h lists them
+  // In ascending order, until `visit` returns false.
+  virtual void VisitLeaseKeys(api::LeaseId id, absl::FunctionRef<bool(std::string_view key)> visit) const = 0;
+  // The same keys, all in memory at once. For checks of small stores.
+  std::vector<std::string> LeaseKeys(api::LeaseId id) const;
+  virtual std::vector<api::AlarmMember> Alarms() const = 0;         // ascending
+  virtual std::vector<api::Member> Members() const = 0;             // by id, with is_learner set
+  virtual std::set<uint64_t> RemovedMembers() const = 0;            // their ids are never used again
+  virtual std::map<uint64_t, raft::LogEnd> LeftBehind() const = 0;  // Members::left_behind
+  virtual std::map<std::string, std::string> Settings() const = 0;  // cluster_rows.h lists them
   // The last changes by VotersRequest, newest first.
   virtual std::vector<api::VotersRequest> VoterChanges() const = 0;
   virtual std::vector<api::Admission> Admissions() const = 0;  // who may join, see admissions.h

@@ -113,7 +113,7 @@ class FakeBackend : public Backend {
     holds_waits ? waits.push_back(std::move(done)) : done(absl::OkStatus());
   }
   void CheckLeases(LeasesCheck check, StatusDone done) override {
-    done(check([](LeaseId) { return std::vector<std::string>(); }));
+    done(check([](LeaseId, VisitKey) {}));
   }
   void ProposeAs(Identity who, WriteRequest request, MonotonicTime until, Done<WriteResult> done) override {
     caller = std::move(who);

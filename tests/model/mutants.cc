@@ -157,10 +157,12 @@ class SpoiledStateMachine : public storage::StateMachine {
   }
   std::vector<storage::LeaseInfo> Leases() const override { return machine_->Leases(); }
   std::optional<storage::LeaseInfo> FindLease(api::LeaseId id) const override { return machine_->FindLease(id); }
-  std::vector<std::string> LeaseKeys(api::LeaseId id) const override {
+  void VisitLeaseKeys(api::LeaseId id, absl::FunctionRef<bool(std::string_view)> visit) const override {
     std::vector<std::string> keys = machine_->LeaseKeys(id);
     if (mutant_ == Mutant::kLeaseForgetsKey && keys.size() > 2) keys.pop_back();
-    return keys;
+    for (const std::string& key : keys) {
+      if (!visit(key)) return;
+    }
   }
   std::vector<api::AlarmMember> Alarms() const override {
     return lose_alarms_ ? std::vector<api::AlarmMember>() : machine_->Alarms();

@@ -161,7 +161,9 @@ class PausedStateMachine final : public storage::StateMachine {
   std::shared_ptr<const storage::View> view() const override { return machine_->view(); }
   std::vector<storage::LeaseInfo> Leases() const override { return machine_->Leases(); }
   std::optional<storage::LeaseInfo> FindLease(api::LeaseId id) const override { return machine_->FindLease(id); }
-  std::vector<std::string> LeaseKeys(api::LeaseId id) const override { return machine_->LeaseKeys(id); }
+  void VisitLeaseKeys(api::LeaseId id, absl::FunctionRef<bool(std::string_view)> visit) const override {
+    machine_->VisitLeaseKeys(id, visit);
+  }
   std::vector<api::AlarmMember> Alarms() const override { return machine_->Alarms(); }
   std::vector<api::Member> Members() const override { return machine_->Members(); }
   std::set<uint64_t> RemovedMembers() const override { return machine_->RemovedMembers(); }

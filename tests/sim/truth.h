@@ -113,7 +113,9 @@ class WatchedStateMachine final : public storage::StateMachine {
   std::shared_ptr<const storage::View> view() const override { return real_->view(); }
   std::vector<storage::LeaseInfo> Leases() const override { return real_->Leases(); }
   std::optional<storage::LeaseInfo> FindLease(api::LeaseId id) const override { return real_->FindLease(id); }
-  std::vector<std::string> LeaseKeys(api::LeaseId id) const override { return real_->LeaseKeys(id); }
+  void VisitLeaseKeys(api::LeaseId id, absl::FunctionRef<bool(std::string_view)> visit) const override {
+    real_->VisitLeaseKeys(id, visit);
+  }
   std::vector<api::AlarmMember> Alarms() const override { return real_->Alarms(); }
   std::vector<api::Member> Members() const override { return real_->Members(); }
   std::set<uint64_t> RemovedMembers() const override { return real_->RemovedMembers(); }

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "storage/disk/formats.h"
 #include "storage/engine/keys.h"
 #include "tests/storage/store_fixture.h"
 
@@ -96,7 +97,7 @@ void CatchUp(Store& store, const std::vector<raft::Entry>& entries, size_t turn)
 }
 
 // The batches are so small that nearly every operation of a large entry gets its own.
-constexpr StateMachineOptions kSmallChunks{.chunk_bytes_max = 200, .head_cache_bytes_max = 2000};
+const StateMachineOptions kSmallChunks{.chunk_bytes_max = 200, .head_cache_bytes_max = 2000};
 
 TEST(StoreCrash, EveryPrefixOfTheBatchesIsReplayedToTheSameEnd) {
   for (const unsigned seed : {1u, 2u, 3u}) {
@@ -167,6 +168,41 @@ TEST(StoreCrash, AnotherEntryMayFollowAnIncompleteOne) {
     ++crashes;
   }
   EXPECT_GE(crashes, 5u);
+}
+
+// The entry moves keys to another lease, deletes them, and creates some again. Another entry takes its place.
+TEST(StoreCrash, TheLeaseLinksOfAnIncompleteEntryAreRestored) {
+  api::TxnRequest moves;
+  for (int i = 0; i < 20; ++i) moves.success.push_back(api::PutRequest{.key = "k" + std::to_string(i), .lease = {2}});
+  moves.success.push_back(api::DeleteRangeRequest{.key = "k1", .range_end = "k5"});
+  for (int i = 10; i < 15; ++i) moves.success.push_back(api::PutRequest{.key = "k" + std::to_string(i), .lease = {1}});
+  const std::vector<api::WriteRequest> requests = {moves, api::LeaseRevokeRequest{.id = {1}},
+                                                   api::LeaseExpiryRequest{.ids = {{2}, {1}}}};
+  for (const uint8_t format : {kSparesFormat, kWorkLimitFormat}) {
+    for (const api::WriteRequest& request : requests) {
+      size_t crashes = 0, refusals = 0;
+      for (size_t batches = 1;; ++batches, ++crashes) {
+        Store store(kSmallChunks);
+        ASSERT_TRUE(store.Apply(api::FormatRaiseRequest{.format = format, .version = "1.2"}).ok());
+        ASSERT_TRUE(store.Grant(1).ok() && store.Grant(2).ok());
+        for (int i = 0; i < 18; ++i) store.Put("k" + std::to_string(i), "", i % 3);
+        ASSERT_TRUE(store.machine().Flush().ok());
+        const std::map<std::string, std::string> before = store.Rows();
+        const raft::Index applied = store.machine().applied();
+        ASSERT_TRUE(store.Apply(request).ok());
+        store.engine().FlushBatches(batches);
+        // Earlier programs take the first byte for the format.
+        refusals += store.engine().GetPersisted(kFormatRow)->front() > format ? 1 : 0;
+        store.Crash();
+        EXPECT_EQ(store.Rows()[std::string(kFormatRow)], before.at(std::string(kFormatRow)));
+        ExpectLinksAreRight(store);
+        if (store.machine().applied() != applied) break;
+        ASSERT_TRUE(store.Rows() == before) << "crash after batch " << batches;
+      }
+      EXPECT_GE(crashes, 2u);
+      EXPECT_EQ(refusals, format < kWorkLimitFormat ? crashes : 0);
+    }
+  }
 }
 
 TEST(StoreCrash, TheAnswersDoNotDependOnTurnsAndChunks) {

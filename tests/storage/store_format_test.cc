@@ -1,6 +1,10 @@
 // The command format of the cluster is a part of the state, and a program that is too old for it stops with a reason.
+#include <filesystem>
+
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "storage/engine/keys.h"
+#include "storage/engine/rocks_engine.h"
 #include "tests/storage/store_fixture.h"
 
 namespace regent::storage {
@@ -46,6 +50,19 @@ TEST(StoreFormat, AnOlderProgramStopsAtANewerCommandInItsLog) {
   Store store(StateMachineOptions{.command_format_max = 1});
   EXPECT_DEATH((void)store.Apply(RaiseTo(2)), "entry 1 needs command format 2, but this program reads formats up to 1");
 }
+
+#ifdef REGENT_STORE_ROCKSDB
+TEST(StoreFormat, AStoreThatOlderMembersWouldRefuseIsNotCopied) {
+  const std::string folder = ::testing::TempDir() + "unfinished-entry";
+  std::filesystem::remove_all(folder);
+  std::filesystem::create_directories(folder);
+  const std::shared_ptr<Engine> engine = OpenRocksEngine(folder + "/store", 1, {}).value();
+  Batch batch;
+  batch.Put(kFormatRow, EncodeUnfinishedFormatRow({.number = 5, .version = "5.0.0"}));
+  engine->Write(batch);
+  EXPECT_EQ(MakeSnapshot(*engine, folder + "/copy").status().code(), absl::StatusCode::kUnavailable);
+}
+#endif
 
 }  // namespace
 }  // namespace regent::storage
