@@ -104,9 +104,10 @@ std::vector<api::Member> PeerNetwork::WithOwnKey(std::vector<api::Member> member
 void PeerNetwork::Attach(Node& node, const std::vector<api::Member>& members) {
   node_ = &node;
   if (member_file_.has_value()) {
-    witnesses_.emplace(settings_, storage_, node, raft_loop_,
-                       Witnesses::Events{.on_members = [this](const Testimony& witness) { OnLaterMembers(witness); },
-                                         .on_spares_changed = [this] { UpdateMemberFile(); }});
+    witnesses_.emplace(
+        settings_, storage_, node, raft_loop_,
+        Witnesses::Events{.on_members = [this](const Testimony& witness) { later_members_ = witness.members; },
+                          .on_spares_changed = [this] { UpdateMemberFile(); }});
   }
   SetMembers(members);
 }
@@ -218,14 +219,6 @@ void PeerNetwork::OnRefused(raft::NodeId peer, const Refusal& refusal) {
 }
 
 // ---- on the raft loop ----------------------------------------------------------------------------------------------
-
-void PeerNetwork::OnLaterMembers(const Testimony& witness) {
-  if (witness.continued_without.has_value()) {
-    later_members_ = witness.members;
-  } else {
-    introductions_.Learn(witness.members);
-  }
-}
 
 void PeerNetwork::Return(raft::NodeId through) {
   // After a crash, the store may lack the member, but the log names it.

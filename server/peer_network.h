@@ -82,7 +82,6 @@ class PeerNetwork {
 
   std::vector<api::Member> WithOwnKey(std::vector<api::Member> members) const;
   AddressKeeper::Environment ForAddresses();
-  void OnLaterMembers(const Testimony& witness);
   void CheckMemberFile();
   void CheckReachable() const;
 

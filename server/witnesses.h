@@ -25,7 +25,7 @@ namespace regent::server {
 class Witnesses {
  public:
   struct Events {
-    // Receives the members of a later history, which this member can follow or join.
+    // Receives the members of the cluster that `regent recover` has continued without this member.
     std::function<void(const Testimony&)> on_members;
     std::function<void()> on_spares_changed;
   };

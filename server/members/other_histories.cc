@@ -54,7 +54,8 @@ bool OtherHistories::Hear(const Testimony& own, const Testimony& other, uint64_t
       if (!parts_.guard.active()) return false;
       parts_.guard.OnShown(other.mark.entry);
       Note(other.name, OtherHistory::Kind::kLater);
-      return !own.has_leader && !has_stopped();
+      // This member must not follow them: it may have entries of its own with their terms and indexes.
+      return false;
   }
   return false;
 }

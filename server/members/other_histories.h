@@ -51,8 +51,8 @@ class OtherHistories {
   // As in HistoryGuard.
   void SetAwaitsWitnesses(bool awaits) { parts_.guard.SetAwaitsWitnesses(awaits); }
 
-  // `own`: what this member says. `id`: under which it knows the other node. Returns whether this member should connect to
-  // `other.members`, in order to catch up or to join again.
+  // `own`: what this member says. `id`: under which it knows the other node. Returns whether this member may have to
+  // join again through `other.members`.
   bool Hear(const Testimony& own, const Testimony& other, uint64_t id, bool has_known_key);
   // A spare's report is a short testimony.
   void OnSpareReport(uint64_t id, const HistoryMark& mark);

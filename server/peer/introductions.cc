@@ -60,12 +60,8 @@ void Introductions::OnAnswer(const absl::StatusOr<ClusterMembers>& answer) {
     return;
   }
   unanswered_ = 0;
-  Learn(answer->members);
-}
-
-void Introductions::Learn(const std::vector<api::Member>& members) {
   bool has_new = false;
-  for (const api::Member& member : members) {
+  for (const api::Member& member : answer->members) {
     if (Contains(members_, member.id) || Contains(introduced_, member.id) || environment_.was_removed(member.id))
       continue;
     LOG(INFO) << "learned of a member that joined while this one was away"

@@ -44,8 +44,6 @@ class Introductions {
   void SetMembers(std::vector<api::Member> members);
   // A process with an unknown ID tried to connect as a member of this cluster. From any thread.
   void OnUnknownPeer();
-  // Adds members that a node with a known key has named.
-  void Learn(const std::vector<api::Member>& members);
 
  private:
   void Ask();
