@@ -65,8 +65,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: The Regent cluster {{ $labels.job }} has lost writes, or a member had different data ({{ $labels.kind }}).
-          description: Run "regent status" on any of its machines. It says where the data is kept. Then run "regent confirm".
+          summary: The Regent cluster {{ $labels.job }} has lost writes or has two histories, or a member had different data ({{ $labels.kind }}).
+          description: Run "regent status" on any of its machines. It says where the data is kept, and what to do.
       - alert: RegentCertificateExpires
         expr: regent_certificate_expiry_timestamp_seconds - time() < 30 * 86400
         labels:

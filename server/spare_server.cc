@@ -70,6 +70,7 @@ absl::StatusOr<Forwarder::Options> MakeForwarderOptions(const Settings& settings
                             .certificate = certificate.str(),
                             .private_key = file.private_key,
                             .members = ToListed(file.peers),
+                            .history = file.history,
                             .election_timeout = settings.election_timeout,
                             .request_timeout = api::kRequestTimeoutBase + 2 * settings.election_timeout,
                             .describe = describe};
@@ -97,6 +98,10 @@ absl::Status SpareServer::Open(BoundAddresses addresses, std::shared_ptr<Respons
   std::promise<void> opened;
   keeper_.Post([done = opened.get_future()] { done.wait(); });
   forwarder_ = std::make_unique<Forwarder>(std::move(options));
+  absl::StatusOr<std::unique_ptr<SpareWitness>> witness =
+      SpareWitness::Open(settings_, file_, std::move(addresses.peers), *forwarder_, metrics_);
+  LOG_IF(WARNING, !witness.ok()) << "this spare cannot tell returning members of a later history: " << witness.status();
+  if (witness.ok()) witness_ = *std::move(witness);
   metrics_.regent_spare.Set(1);
   metrics_.registry.BeforeScrape([this] { RefreshMetrics(); });
   CollectProcessMetrics(metrics_);
@@ -128,6 +133,7 @@ void SpareServer::Stop() {
     forwarder_->EndStreams();
     front_->Shutdown();
   }
+  witness_ = nullptr;
   if (forwarder_ != nullptr) forwarder_->Stop();
   keeper_.Stop();
   calls_.Stop();
@@ -147,7 +153,8 @@ void SpareServer::HandleControl(const HttpRequest& request, bool only_reads, Htt
             Answer({is_status ? kExitNoQuorum : kExitNot,
                     forwarder_->answer() != nullptr
                         ? "this node is a spare, and the member that it has asked has failed: try again"
-                        : "this node is a spare, and no member responds to it: check the network, and run regent "
+                        : "this node is a spare, and no member responds to it with the latest history that it has "
+                          "seen: check the network, and run regent "
                           "status on a member. If all members have been replaced, run regent join"});
         failure.status = 503;
         done(std::move(failure));
@@ -230,6 +237,7 @@ void SpareServer::Watch() {
 void SpareServer::AskCluster() {
   MemberFile known = file_;
   known.peers = ToPeers(forwarder_->members());
+  known.history = forwarder_->history();
   const absl::StatusOr<JoinAnswer> answer = AskEachPeer(settings_, known, "", [this] { return !is_ending_.load(); });
   if (answer.ok() && answer->is_spare) {
     file_.node_id = answer->member_id;
@@ -237,6 +245,7 @@ void SpareServer::AskCluster() {
   }
   if (answer.ok()) {
     file_.peers = known.peers;
+    file_.history = known.history;
     return BecomeMember();
   }
   if (!absl::IsNotFound(answer.status()) || is_ending_.exchange(true)) return;
@@ -247,7 +256,9 @@ void SpareServer::AskCluster() {
 
 void SpareServer::Remember(const std::vector<ListedMember>& members) {
   std::vector<api::Member> peers = ToPeers(members);
-  if (peers == file_.peers && keeper_.Now() < write_file_at_) return;
+  KnownHistory history = forwarder_->history();
+  if (peers == file_.peers && history == file_.history && keeper_.Now() < write_file_at_) return;
+  file_.history = std::move(history);
   file_.peers = std::move(peers);
   write_file_at_ = keeper_.Now() + kWriteFileAgain;
   const absl::Status written = WriteMemberFile(files_, settings_, file_);

@@ -30,6 +30,8 @@ void StatusMetrics::Update(const ClusterStatus& status) {
   for (const auto kind : {api::IncidentRequest::Kind::kLoss, api::IncidentRequest::Kind::kDifference})
     incidents[{api::IncidentName(kind)}] = 0;
   for (const api::IncidentRequest& incident : status.incidents) incidents[{api::IncidentName(incident.kind)}] += 1;
+  if (!status.other_histories.empty())
+    incidents[{"other_history"}] = static_cast<double>(status.other_histories.size());
   for (const MemberStatus& member : status.members) {
     const std::string name = NameOf(status, member.id);
     members[{std::string(RoleName(member.role)), std::string(StateName(member.state))}] += 1;
