@@ -1,9 +1,60 @@
 """Two histories of one cluster never both acknowledge writes."""
+import contextlib
+import os
+import re
+import subprocess
+import time
+from pathlib import Path
+
+from back_in_time import copy_disk, turn_back
 from copies import LARGE
 from damage import BLOBS, damage, flip
+from machines import SOCKET, target_in
+from members import ROOT
+from regent_test.clients import text
 from scrub import SCRUB, count_starts
-from spares import join_all
-from unvisited import id_of, metric_of, require, status_of, unvisited
+from spares import copies_of, join_all, rows_of
+from unvisited import data_of, id_of, metric_of, require, status_of, unvisited
+
+ELECTION_SECONDS = 4  # enough for several elections
+REMEMBERED_SECONDS = 3  # a node writes its files within two seconds
+
+
+def acknowledges(machine, key="stray"):
+    with contextlib.closing(machine.client(timeout=1)) as client:
+        return client.post("/v3/kv/put", {"key": text(key), "value": text("value")}) is not None
+
+
+def has_key(site, machine, key):
+    return "kvs" in site.call(machine, "kv/range", key=text(key))
+
+
+def roles_of(machine):
+    return {name: row["role"] for name, row in rows_of(machine).items()}
+
+
+def voters_of(machine):
+    return {name for name, role in roles_of(machine).items() if role == "voter"}
+
+
+def others_of(machine):
+    """The kinds of other histories that the status reports."""
+    return {one["kind"] for one in status_of(machine).get("other_histories", [])}
+
+
+def build_with_spares(site):
+    """The first three machines vote, and all others are spares."""
+    first, *others = site.machines
+    target = target_in(first.regent("init"))
+    site.starts[first] = None
+    first.regent("set", "standbys=0")
+    join_all(site, others[:2], target)
+    site.wait(lambda: len(voters_of(first)) == 3, "three voters")
+    join_all(site, others[2:], target)
+    site.wait(lambda: len(roles_of(first)) == len(site.machines), "the spares")
+    site.write(first)
+    time.sleep(REMEMBERED_SECONDS)
+    return site.machines
 
 
 def forced_once(options):
@@ -28,4 +79,197 @@ def forced_once(options):
         return site.result()
 
 
-SCENARIOS = [forced_once]
+def recover_and_move_on(site):
+    """Two voters are lost, the third recovers the cluster, and then becomes a spare."""
+    first, second, third, *spares = build_with_spares(site)
+    site.switch_off(second, third)
+    site.wait(lambda: not status_of(first).get("quorum", True), "the loss of the quorum")
+    site.wait(lambda: first.run("regent", "recover", "--yes")[0] == 0, "the recovery")
+    first.regent("set", "standbys=1")
+    site.wait(lambda: len(copies_of(first)) == 4 and len(voters_of(first)) == 3, "three voters and a standby")
+    first.regent("drain")
+    first.regent("set", "standbys=0")
+    site.wait(lambda: roles_of(spares[0]).get(first.name) == "spare" and len(voters_of(spares[0])) == 3, "the recovered node to be a spare")
+    site.write(first)
+    return first, (second, third), spares
+
+
+def return_of(site, lost, member):
+    """The lost voters acknowledge nothing by themselves, and join the recovered cluster."""
+    site.switch_on(*lost)
+    acknowledged = []
+
+    def have_joined():
+        acknowledged.extend(key for one in lost if acknowledges(one, key := f"stray{time.monotonic()}"))
+        require(all(has_key(site, member, key) for key in acknowledged[-2:]), "the old cluster acknowledges writes")
+        return {one.name for one in lost} <= roles_of(member).keys()
+    site.wait(have_joined, "the return of the lost voters")
+    for machine in lost:
+        site.write(machine)
+    return site.result()
+
+
+def recovery_told_by_spare(options):
+    """The old voters reach only the recovered node, which is a spare now and has restarted without any member."""
+    with unvisited(options, "recovery_told_by_spare", 6) as site:
+        first, lost, members = recover_and_move_on(site)
+        site.switch_off(first)
+        for machine in members:
+            site.unplug(machine)
+        site.switch_on(first)
+        site.wait(lambda: "no member responds" in first.run("regent", "status")[1], "the start of the spare")
+        site.switch_on(*lost)
+        site.wait(lambda: all(map(status_of, lost)), "the start of the old voters")
+        site.hold(ELECTION_SECONDS, lambda: not any(map(acknowledges, lost)), "the old cluster acknowledges writes")
+        require(all(others_of(one) == {"recovered"} for one in lost), "the old voters do not report the recovery")
+        site.switch_off(*lost)
+        for machine in members:
+            site.plug_in(machine)
+        site.write(members[0])
+        return return_of(site, lost, members[0])
+
+
+def recovery_told_by_former_spares(options):
+    """The recovered node is gone. The old voters know the members only as spares."""
+    with unvisited(options, "recovery_told_by_former_spares", 6) as site:
+        first, lost, members = recover_and_move_on(site)
+        site.switch_off(first)
+        return return_of(site, lost, members[0])
+
+
+def replace_all_voters(site):
+    """Takes images of two voters, then replaces all three. Returns the two, the new voters, and a spare that stays one."""
+    *old, third = build_with_spares(site)[:3]
+    *new, spare = site.machines[3:]
+    spare.regent("drain")
+    for machine in old:
+        copy_disk(machine)
+    for machine in *old, third:
+        site.switch_off(machine)
+        site.wait(lambda gone=machine.name: len(voters := voters_of(spare)) == 3 and gone not in voters, f"the replacement of {machine.name}")
+        site.write(spare)
+    for machine in old:
+        turn_back(machine)
+    return old, new, spare
+
+
+def old_images_return(options):
+    """They elect no leader, and say why."""
+    with unvisited(options, "old_images_return", 7) as site:
+        old, _, spare = replace_all_voters(site)
+        site.switch_on(*old)
+        site.wait(lambda: all(map(status_of, old)), "the start of the old voters")
+        site.hold(ELECTION_SECONDS, lambda: not any(map(acknowledges, old)), "the old cluster acknowledges writes")
+        site.wait(lambda: all(others_of(one) == {"later"} for one in old), "the report of the later history")
+        site.write(spare)
+        return site.result()
+
+
+def old_images_run_apart(options):
+    """They have a leader before they meet any other node. A spare stops them, and never follows them."""
+    with unvisited(options, "old_images_run_apart", 7) as site:
+        old, new, spare = replace_all_voters(site)
+        time.sleep(REMEMBERED_SECONDS)
+        site.switch_off(spare)
+        for machine in new:
+            site.unplug(machine)
+        site.switch_on(*old)
+        site.put(old[0], "apart", "value")
+        site.switch_on(spare)
+
+        def have_stopped():
+            require(not acknowledges(spare), "the spare has moved to the old history")
+            return all(others_of(one) == {"later"} and not status_of(one)["quorum"] for one in old)
+        site.wait(have_stopped, "the stop of the old history")
+        site.hold(ELECTION_SECONDS, lambda: not any(map(acknowledges, [*old, spare])), "the old history acknowledges writes")
+        require("later history" in old[0].run("regent", "status")[1], "the status does not say why the node has stopped")
+        site.switch_off(spare, *old)
+        site.switch_on(*old)
+        site.wait(lambda: all(map(status_of, old)), "the restart")
+        site.hold(ELECTION_SECONDS, lambda: not any(map(acknowledges, old)), "a restart resumes the old history")
+        site.switch_on(spare)
+        for machine in new:
+            site.plug_in(machine)
+        site.write(spare)
+        site.wait(lambda: all(others_of(one) == {"older"} for one in new), "the report of the later history")
+        require(not any(map(acknowledges, old)) and not has_key(site, spare, "apart"), "the histories have mixed")
+        old[0].regent("join", "--move-data-aside", new[0].token())
+        site.write(old[0])
+        require(any(data_of(old[0]).glob("*/**/store-*")), "the data of the old history is gone")
+        return site.result()
+
+
+def stopped_history_is_recovered(options):
+    """If the later history is lost for good, an operator continues with the stopped one, and the spare follows."""
+    with unvisited(options, "stopped_history_is_recovered", 7) as site:
+        old, new, spare = replace_all_voters(site)
+        time.sleep(REMEMBERED_SECONDS)
+        site.switch_off(spare, *new)
+        site.switch_on(*old)
+        site.put(old[0], "apart", "value")
+        site.switch_on(spare)
+        site.wait(lambda: all(others_of(one) == {"later"} and not status_of(one)["quorum"] for one in old), "the stop of the old history")
+        chosen = site.wait(lambda: next((one for one in old if one.run("regent", "recover", "--yes")[0] == 0), None), "the recovery")
+        require(has_key(site, chosen, "apart") and has_key(site, spare, "apart"), "the data of the chosen history is gone")
+        site.wait(lambda: {one.name for one in old} <= roles_of(chosen).keys(), "the return of the other node")
+        return "the operator's choice holds"
+
+
+def restore_steps():
+    """The commands of the manual, as (machines, command)."""
+    page = Path(ROOT, "docs/backup.md").read_text(encoding="utf-8")
+    block = re.search(r"^## Restore a self-healing cluster$.*?^```console\n(.*?)^```$", page, re.MULTILINE | re.DOTALL)[1]
+    return re.findall(r"^(\w+)\$ (.*)$", block, re.MULTILINE)
+
+
+def save_snapshot(machine):
+    etcdctl = os.path.join(ROOT, "out/tools/etcdctl")
+    code, said = machine.run(etcdctl, f"--endpoints={SOCKET}", "snapshot", "save", machine.folder + "/backup.db")
+    require(code == 0, said)
+
+
+def run_step(machine, command):
+    code, said = machine.run("bash", "-c", f'cd "$MACHINE_FOLDER" && {command}')
+    require(code == 0, f"on {machine.name}, {command} exits with {code}: {said}")
+    return said
+
+
+def slow_restore(options):
+    """The manual's restore, with time for a replacement between two stops."""
+    with unvisited(options, "slow_restore", 5) as site:
+        first, *others = build_with_spares(site)
+        save_snapshot(first)
+        site.put(first, "later", "value")
+        site.starts.clear()
+        target = ""
+        for where, command in restore_steps():
+            for machine in {"one": [first], "all": site.machines, "others": others}[where]:
+                said = run_step(machine, command.replace("ADDRESS/TOKEN", target))
+                target = target_in(said) if command == "regent token" else target
+                if machine is first and "stop" in command:
+                    site.hold(10, lambda: all(roles_of(others[0]).get(one.name) == "spare" for one in others[2:]), "a spare is promoted")
+        site.starts = dict.fromkeys(site.machines)
+        site.wait(lambda: len(roles_of(first)) == len(site.machines) and status_of(first)["highly_available"], "the restored cluster")
+        for machine in site.machines:
+            site.write(machine)
+        require(not has_key(site, first, "later") and not any(map(others_of, site.machines)), "the old cluster has survived")
+        return site.result()
+
+
+def restored_beside_the_old(options):
+    """An operator restores one node while the old cluster runs. Both report the other."""
+    with unvisited(options, "restored_beside_the_old", 4) as site:
+        first, second, third, _ = build_with_spares(site)
+        save_snapshot(first)
+        site.stop(first)
+        subprocess.run(["find", f"{data_of(first)}/", "-mindepth", "1", "-delete"], check=True)
+        run_step(first, "regent restore backup.db --self-healing --data-dir /var/lib/regent --bump-revision 1000000000 --mark-compacted")
+        site.switch_on(first)
+        site.wait(lambda: all(others_of(one) == {"other_restore"} for one in (first, second, third)), "the reports of both sides")
+        require("another restore" in first.run("regent", "status")[1], "the text of the status has no warning")
+        require(metric_of(first, 'regent_incidents{kind="other_history"}'), "no alert would fire")
+        return "both sides report the other"
+
+
+SCENARIOS = [forced_once, recovery_told_by_spare, recovery_told_by_former_spares, old_images_return, old_images_run_apart,
+             stopped_history_is_recovered, slow_restore, restored_beside_the_old]
