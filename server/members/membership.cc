@@ -292,7 +292,10 @@ void Membership::ReadStatus(absl::AnyInvocable<void(ClusterStatus)> done) {
 
 void Membership::ChangeSetting(api::SettingRequest setting, absl::AnyInvocable<void(absl::Status)> done) {
   if (const absl::Status valid = storage::CheckSetting(setting); !valid.ok()) return done(valid);
-  Propose(std::move(setting), std::move(done));
+  replica_.seams.raft_loop.Post([this, setting = std::move(setting), done = std::move(done)]() mutable {
+    if (replica_.stopping.load()) return done(api::ErrStopped());
+    own_settings.Change(std::move(setting), std::move(done));
+  });
 }
 
 void Membership::RemoveMember(uint64_t id, absl::AnyInvocable<void(absl::Status)> done) {

@@ -28,16 +28,22 @@ std::optional<api::SettingRequest> FindBackupSetting(const storage::SettingMap& 
 
 void OwnSettings::Tick() {
   const MonotonicTime now = replica_.seams.raft_loop.Now();
-  if (proposing_ || now < next_ || replica_.stopping.load() || !replica_.ready.load()) return;
+  if (proposals_ > 0 || now < next_ || replica_.stopping.load() || !replica_.ready.load()) return;
   if (replica_.applier.command_format() < kSettingsFormat) return;
   std::optional<api::SettingRequest> missing = FindMissing();
   if (!missing.has_value()) return;
-  proposing_ = true;
   next_ = now + kSettingRetry;
   const std::string name = missing->name;
-  proposer_.ProposeOwn(*std::move(missing), 0, [this, name](const absl::Status& status) {
-    proposing_ = false;
+  Change(*std::move(missing), [name](const absl::Status& status) {
     LOG_IF(WARNING, !status.ok()) << "failed to change the setting " << name << ", retrying: " << status;
+  });
+}
+
+void OwnSettings::Change(api::SettingRequest setting, absl::AnyInvocable<void(absl::Status)> done) {
+  ++proposals_;
+  proposer_.ProposeOwn(std::move(setting), 0, [this, done = std::move(done)](absl::Status status) mutable {
+    --proposals_;
+    done(std::move(status));
   });
 }
 

@@ -34,6 +34,8 @@ class OwnSettings {
 
   // Call it at every heartbeat interval.
   void Tick();
+  // Proposes an operator's setting. No default is proposed until it is applied, because that would overwrite it.
+  void Change(api::SettingRequest setting, absl::AnyInvocable<void(absl::Status)> done);
 
  private:
   std::optional<api::SettingRequest> FindMissing() const;
@@ -42,7 +44,7 @@ class OwnSettings {
   Proposer& proposer_;
   const Directory& directory_;
   const std::function<bool()> leads_;
-  bool proposing_ = false;
+  int proposals_ = 0;  // that are not answered yet
   MonotonicTime next_;
 };
 

@@ -88,6 +88,25 @@ TEST_F(HealingTest, AStandbyReplacesALostVoterWithinTwelveSeconds) {
   EXPECT_EQ(Standby(), lost) << "a member that returns stays a standby";
 }
 
+TEST_F(HealingTest, ADefaultNeverOverwritesWhatAnOperatorSetsAtTheSameTime) {
+  int accepted = 0;
+  for (milliseconds delay{0}; delay < milliseconds(400); delay += milliseconds(20)) {
+    cluster_.emplace(1, [](NodeOptions& options) {
+      options.self_healing = true;
+      options.standbys_at_start = "3";
+    });
+    cluster_->AwaitLeader();
+    cluster_->RunFor(delay);
+    cluster_->StallDisk(1, milliseconds(300));
+    if (!Set("standbys", "0").ok()) continue;  // the command format has not risen yet
+    ++accepted;
+    cluster_->RunFor(seconds(5));
+    EXPECT_EQ(Status(1).standbys_max, 0u) << "after " << delay.count() << " ms";
+    EXPECT_TRUE(Status(1).healing);
+  }
+  EXPECT_GT(accepted, 0);
+}
+
 TEST_F(HealingTest, TheLeaderIsReplacedToo) {
   Begin(4);
   cluster_->RunFor(seconds(20));
