@@ -5,13 +5,15 @@
 #include <google/protobuf/util/type_resolver.h>
 #include <google/protobuf/util/type_resolver_util.h>
 
+#include "absl/strings/str_cat.h"
+
 namespace regent::api {
 namespace {
 
 constexpr char kTypeUrlPrefix[] = "type.googleapis.com";
 
 std::string TypeUrl(const google::protobuf::Descriptor& type) {
-  return std::string(kTypeUrlPrefix) + "/" + type.full_name();
+  return absl::StrCat(kTypeUrlPrefix, "/", type.full_name());
 }
 
 absl::Status FromProtobuf(const google::protobuf::util::Status& status) {
