@@ -26,7 +26,7 @@ inline constexpr uint8_t kRowFormat = 1;                 // storage/engine/keys.
 // 3: the rows of storage/cluster/healing_records.h, and the notes that repairs need.
 // 4: the callers of commands, the rows of storage/state/auth_rows.h, and downgrades.
 // 5: spares, the number of standbys, and reports with a node's capacity.
-// 6: the state machine limits the work of a transaction (storage/mvcc/txn_work.h); the settings about backups.
+// 6: the state machine limits the work of a transaction (storage/mvcc/txn_work.h); the settings about backups; testimonies and histories.
 inline constexpr uint8_t kRepairsFormat = 3;
 inline constexpr uint8_t kAuthFormat = 4;
 inline constexpr uint8_t kSparesFormat = 5;

@@ -13,6 +13,7 @@
 #include "server/peer/join_requests.h"
 #include "server/peer/message_codec.h"
 #include "server/peer/note_codec.h"
+#include "server/peer/testimony.h"
 
 namespace {
 
@@ -31,7 +32,20 @@ void HandleRequestToJoin(std::string_view payload) {
   }
 }
 
+// Spares' messages and the member file carry a history in the same terms.
+void HandleTestimony(std::string_view payload) {
+  const server::KnownHistory history = server::DecodeKnownHistory(payload);
+  if (history.mark.entry != raft::LogEnd{} &&
+      server::DecodeKnownHistory(server::EncodeKnownHistory(history)) != history)
+    std::abort();
+  const auto testimony = server::DecodeTestimony(payload);
+  if (!testimony.has_value()) return;
+  const std::string again = server::EncodeTestimony(*testimony);
+  if (server::DecodeTestimony(std::string_view(again).substr(server::kFrameHeaderBytes + 1)) != testimony) std::abort();
+}
+
 void Handle(const server::Frame& frame) {
+  if (frame.kind == server::FrameKind::kTestimony) return HandleTestimony(frame.payload);
   if (frame.kind == server::FrameKind::kHello) {
     const auto hello = server::DecodeHello(frame.payload);
     if (hello.ok()) (void)server::CommonVersion(*hello);
