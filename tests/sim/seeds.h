@@ -30,9 +30,16 @@ struct SeedRuns {
   uint64_t twice_one_in = 20;                           // one seed in this many runs twice; the traces must be equal
 
   // Returns the exit code. The last line is "sim: N passed, N failed". `jobs`: the number of processes that share the
-  // seeds.
+  // seeds. A rare event can be missing from any short range of seeds, so further seeds follow while a counter is zero.
   int Run(uint64_t first, uint64_t seeds, uint64_t jobs = 1) const {
-    Share all = jobs == 1 ? RunShare(first, seeds, 0, 1) : RunApart(first, seeds, jobs);
+    Share all{};
+    for (uint64_t done = 0, more = seeds; more > 0;) {
+      Share share = jobs == 1 ? RunShare(first + done, more, 0, 1) : RunApart(first + done, more, jobs);
+      Add(share, all);
+      done += more;
+      const bool has_gap = std::ranges::any_of(fields(all.counters), [](const auto& one) { return *one.second == 0; });
+      more = has_gap && all.failed == 0 && seeds >= 10 && done < kCoverageSeedsMax ? 10 : 0;
+    }
     std::printf("coverage:");
     for (const auto& [name, value] : fields(all.counters)) {
       std::printf(" %s=%llu", name, static_cast<unsigned long long>(*value));
@@ -54,6 +61,15 @@ struct SeedRuns {
     Counters counters;
     uint64_t passed = 0, failed = 0;
   };
+
+  static constexpr uint64_t kCoverageSeedsMax = 200;
+
+  void Add(Share& share, Share& all) const {
+    const CounterFields sums = fields(all.counters), parts = fields(share.counters);
+    for (size_t i = 0; i < sums.size(); ++i) *sums[i].second += *parts[i].second;
+    all.passed += share.passed;
+    all.failed += share.failed;
+  }
 
   // Runs every `jobs`-th seed, starting with number `job`.
   Share RunShare(uint64_t first, uint64_t seeds, uint64_t job, uint64_t jobs) const {
@@ -93,10 +109,8 @@ struct SeedRuns {
       Share share{};
       const bool whole = read(in, &share, sizeof share) == static_cast<ssize_t>(sizeof share);
       close(in);
-      const CounterFields sums = fields(all.counters), parts = fields(share.counters);
-      for (size_t i = 0; whole && i < sums.size(); ++i) *sums[i].second += *parts[i].second;
-      all.passed += whole ? share.passed : 0;
-      all.failed += whole ? share.failed : 1;
+      if (!whole) share = {.counters = {}, .failed = 1};
+      Add(share, all);
     }
     while (wait(nullptr) > 0) {
     }
