@@ -133,7 +133,8 @@ TEST_F(HealingTest, ADrainedLeaderLosesItsVoteAndItsLeadership) {
   cluster_->RunFor(seconds(20));
   const uint64_t drained = cluster_->leader();
   ASSERT_TRUE(Set("drained/" + std::to_string(drained), "on", cluster_->AnyFollower()).ok());
-  EXPECT_TRUE(cluster_->RunUntil([&] { return cluster_->leader() != drained && Standby() == drained; }, seconds(5)));
+  const auto has_moved = [&] { return cluster_->leader() != 0 && cluster_->leader() != drained; };
+  EXPECT_TRUE(cluster_->RunUntil([&] { return has_moved() && Standby() == drained; }, seconds(5)));
   EXPECT_TRUE(cluster_->Put(cluster_->leader(), "key", "value").ok());
 }
 
