@@ -406,7 +406,7 @@ absl::Status ComposedServer::OpenFront(const Settings& settings, BoundAddresses 
   metrics_.registry.BeforeScrape([this] { node_->RefreshMetrics(); });
   CollectProcessMetrics(metrics_);
   OpenEntrance(settings);
-  if (storage_->was_spare) {
+  if (storage_->was_spare && storage_->member_file.has_value()) {
     REGENT_ASSIGN_OR_RETURN(Forwarder::Options options,
                             MakeForwarderOptions(settings, *storage_->member_file, DrawSeed()));
     options.response_memory = response_memory_;
