@@ -58,7 +58,7 @@ void Witnesses::Tick() {
     return;
   asked_at_ = loop_.Now();
   if (absent.empty()) return node_.other_histories().SetAwaitsWitnesses(false);
-  std::ranges::rotate(absent, absent.begin() + static_cast<std::ptrdiff_t>(next_ % absent.size()));
+  std::rotate(absent.begin(), absent.begin() + static_cast<std::ptrdiff_t>(next_ % absent.size()), absent.end());
   absent.resize(std::min(absent.size(), kAskedAtOnce));
   next_ += absent.size();
   is_asking_ = true;

@@ -49,7 +49,7 @@ void Contenders::Stop(std::function<void()> done) {
     const std::lock_guard<std::mutex> lock(mutex_);
     is_stopping_ = true;
     aborts = aborts_;
-    if (!aborts.empty()) on_stopped_ = done;
+    if (!aborts.empty()) on_stopped_.swap(done);
   }
   if (aborts.empty()) return done();
   for (const auto& [ticket, abort] : aborts) abort();

@@ -98,7 +98,7 @@ absl::Status Starter::Run() {
     found_ = Survey(files_, settings_);
     UpdateFacts(found_, settings_, unix_seconds(), facts_);
     step = NextStep(facts_);
-    const absl::Status done = CarryOut(step);
+    absl::Status done = CarryOut(step);
     if (done.ok()) continue;
     if (facts_.stage < Stage::kPrepared) return WithAdvice(done);
     const absl::Status removed = RemoveFailedStart(earlier_names);

@@ -108,7 +108,7 @@ class SmallMachines:
     def put_at_once(self, what, nodes, put):
         """Each client has a connection of its own, and all puts must succeed."""
         ready = threading.Barrier(CLIENTS)
-        clients = [lambda node=nodes[number % len(nodes)]: put(node, ready) for number in range(CLIENTS)]
+        clients = [lambda number=number: put(nodes[number % len(nodes)], ready) for number in range(CLIENTS)]
         done = sum(self.survive(what, clients))
         require(done == CLIENTS, f"{what}: only {done} of {CLIENTS} puts have succeeded")
 
