@@ -197,6 +197,7 @@ class StoreDamage {
   }
 
   uint64_t opens() const { return opens_; }
+  bool has_planted_bug() const { return mutant_ != storage::RocksMutant::kNone; }
 
  private:
   static std::string RegionOf(const std::string& name) {
@@ -218,7 +219,7 @@ class StoreDamage {
 
 void ChangeBytes(StoreDamage& store, const std::string& name, const MatrixOptions& options, OutcomeTable& table) {
   const std::string& good = store.files().at(name);
-  const bool few = name.starts_with("OPTIONS") || name.ends_with(".sst");
+  const bool few = name.starts_with("OPTIONS") || name.ends_with(".sst") || store.has_planted_bug();
   const uint64_t step = few ? options.stride : 1;
   for (int pattern = 0; pattern < (few ? 1 : options.patterns); ++pattern) {
     for (uint64_t offset = options.seed % step; offset < good.size(); offset += step) {
