@@ -140,7 +140,12 @@ def load_until_full(server, disk, record):
     writers.process.send_signal(signal.SIGCONT)
     if free > 4096:
         raise Failed(f"{free} bytes are free: the disk is not full")
-    writers.wait_for(acknowledged + 200)  # these use the space that the log has prepared
+    try:
+        writers.wait_for(acknowledged + 200)  # these use the space that the log has prepared
+    except Failed:
+        # The server also measures the disk every second, and then rightly refuses the writers at once.
+        if writers.process.poll() is None or NO_SPACE not in (put(server, "refused")[1] or ""):
+            raise
     writers.process.send_signal(signal.SIGTERM)
     writers.process.communicate()
     return writers.acknowledged()
