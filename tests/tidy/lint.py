@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
 """Runs the linters on the files that were added after the release c97e74c. A moved file is not new.
 
-    tests/tidy/lint.py [NAME]      only the linter with this name
+    tests/tidy/lint.py [NAME] [--since COMMIT]      only the linter with this name; only files that changed after the commit
 
 clang-tidy, ruff, shellcheck and go vet check tests, too; mypy checks Python outside tests/. Each linter must first find a
 planted mistake. Needs the generated headers in build/release. The last line is "lint: N passed, N failed".
 """
+import argparse
 import concurrent.futures
 import hashlib
 import os
@@ -31,12 +32,14 @@ def findings(*command, folder=ROOT):
     return f"{done.stdout}{done.stderr}exit code {done.returncode}\n" if done.returncode else ""
 
 
-def new_files():
+def new_files(since):
     if findings("git", "cat-file", "-e", EXEMPT_RELEASE):
         sys.exit(f"this clone lacks the commit {EXEMPT_RELEASE}: run git fetch --unshallow")
     added = output("git", "diff", "--name-only", "--find-renames", "-l0", "--diff-filter=A", EXEMPT_RELEASE)
     untracked = output("git", "ls-files", "--others", "--exclude-standard")
-    return [Path(name) for name in (added + untracked).splitlines() if os.path.isfile(name)]
+    # A header is checked with its source file, so the two count as one.
+    changed = {Path(name).with_suffix("") for name in (output("git", "diff", "--name-only", since) + untracked).splitlines()}
+    return [path for path in map(Path, (added + untracked).splitlines()) if path.is_file() and path.with_suffix("") in changed]
 
 
 def language(path):
@@ -124,11 +127,15 @@ LINTERS = {
 
 
 def main():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("name", nargs="?", choices=[linter.__name__ for linter in LINTERS])
+    parser.add_argument("--since", default=EXEMPT_RELEASE)
+    options = parser.parse_args()
     os.chdir(ROOT)
     CACHE.mkdir(parents=True, exist_ok=True)
-    files, results = new_files(), []
+    files, results = new_files(options.since), []
     for linter, (suffix, mistake, word) in LINTERS.items():
-        if sys.argv[1:] not in ([], [linter.__name__]):
+        if options.name not in (None, linter.__name__):
             continue
         with tempfile.TemporaryDirectory() as folder:
             Path(folder, "go.mod").write_text("module planted\n")
