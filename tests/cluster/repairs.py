@@ -141,11 +141,12 @@ def no_repair(options):
         former = site.row(third)["id"]
         for name in ("default", "units", "tools", "lib/regent-member"):
             copy_tree(Path(third.folder, name), Path(clone.folder, name))
+        before = 0
         for _ in range(2):
-            before = len(log_of(clone))
             clone.start()  # succeeds: a node that waits does not hold up the boot
             site.wait(lambda: not clone.runs(), "the end of the clone")
             require("copy of a running member" in log_of(clone)[before:], "the clone does not say why it gives up")
+            before = len(log_of(clone))
         require(site.row(third)["id"] == former, "the clone has replaced the original")
         site.switch_off(third)
         site.wait(lambda: first.run("regent", "remove", "n3", "--yes")[0] == 0, "the removal")
