@@ -102,15 +102,21 @@ bool HistoryGuard::OnReport(raft::NodeId from, const MemberReport& report) {
   return !peer.conflict.has_value();
 }
 
-// A rejection makes the leader send older entries or a snapshot, so it needs a report that shows no conflict.
+// A rejection makes the leader send older entries.
 bool HistoryGuard::Admits(const raft::Message& message) const {
   if (is_overtaken()) return false;
   if (PLANTED(replica_.options.mutants.overwrite_conflict)) return true;
   const auto peer = peers_.find(message.from);
   if (peer != peers_.end() && peer->second.conflict.has_value()) return false;
   if (replica_.driver.Contradicts(message)) return !active();
-  if (!std::holds_alternative<raft::AppendRejected>(message.body) || !active()) return true;
-  return replica_.applier.command_format() < storage::kRepairsFormat || (peer != peers_.end() && IsHeard(peer->second));
+  return !std::holds_alternative<raft::AppendRejected>(message.body) || MayOverwrite(message.from);
+}
+
+bool HistoryGuard::MayOverwrite(raft::NodeId member) const {
+  if (PLANTED(replica_.options.mutants.overwrite_conflict)) return true;
+  if (!active() || replica_.applier.command_format() < storage::kRepairsFormat) return true;
+  const auto peer = peers_.find(member);
+  return peer != peers_.end() && IsHeard(peer->second) && !peer->second.conflict.has_value();
 }
 
 void HistoryGuard::Describe(raft::NodeId to, ReportDetails& details) const {

@@ -44,6 +44,8 @@ class HistoryGuard {
   // Returns false if the sender conflicts, so that the positions in its report mean nothing here.
   bool OnReport(raft::NodeId from, const MemberReport& report);
   bool Admits(const raft::Message& message) const;
+  // Whether the member may get older entries or a snapshot: a recent report of it shows no conflict.
+  bool MayOverwrite(raft::NodeId member) const;
   // Fills the fields about entries, for a report to this member.
   void Describe(raft::NodeId to, ReportDetails& details) const;
 

@@ -46,8 +46,10 @@ Node::Node(NodeSeams seams, NodeOptions options, NodeStart start)
       scrub_(replica_, seams.seed, [this] { return membership_.CanLeaveForRepair(); }),
       comparison_(replica_, proposer_, reads_, membership_.directory, [this] { return leases_.keeper().leading(); }),
       zones_(replica_, proposer_, membership_.directory, [this] { return leases_.keeper().leading(); }),
-      snapshots_(replica_, proposer_.random().Next(),
-                 [this](const std::vector<storage::LeaseInfo>& leases) { leases_.keeper().Replace(leases); }),
+      snapshots_(
+          replica_, proposer_.random().Next(),
+          [this](const std::vector<storage::LeaseInfo>& leases) { leases_.keeper().Replace(leases); },
+          [this](raft::NodeId peer) { return membership_.history.MayOverwrite(peer); }),
       quorum_watch_(
           {options_.member_id}, options_.election_timeout, seams_.raft_loop, seams_.transport, replica_.driver,
           [this] { return membership_.directory.ForJoiners(); }, [this] { OnWaitingForQuorum(); }),

@@ -21,14 +21,16 @@ SnapshotSeams SnapshotSeamsOf(const NodeSeams& seams) {
 }  // namespace
 
 SnapshotExchange::SnapshotExchange(Replica& replica, uint64_t seed,
-                                   std::function<void(const std::vector<storage::LeaseInfo>&)> on_replaced)
+                                   std::function<void(const std::vector<storage::LeaseInfo>&)> on_replaced,
+                                   std::function<bool(raft::NodeId)> may_replace)
     : replica_(replica),
       on_replaced_(std::move(on_replaced)),
       sender_(SnapshotSeamsOf(replica.seams), replica.seams.state_machine, replica.options.snapshots, seed,
               {.applied = [this] { return replica_.applier.applied(); },
                .report = [this](raft::NodeId peer, raft::Term term, bool sent,
                                 raft::Index index) { replica_.driver.SnapshotReported(peer, term, sent, index); },
-               .hold_log = [this](std::optional<raft::Index> above) { Hold(0, above); }}),
+               .hold_log = [this](std::optional<raft::Index> above) { Hold(0, above); },
+               .may_replace = std::move(may_replace)}),
       copies_(SnapshotSeamsOf(replica.seams), replica.seams.state_machine, replica.options.snapshots,
               seed ^ (uint64_t{1} << 63),
               {.applied = [this] { return replica_.applier.applied(); },

@@ -18,9 +18,10 @@ namespace regent::server {
 
 class SnapshotExchange {
  public:
-  // `on_replaced`: the store was replaced; these are its leases.
+  // `on_replaced`: the store was replaced; these are its leases. `may_replace`: as in SnapshotSender::Events.
   SnapshotExchange(Replica& replica, uint64_t seed,
-                   std::function<void(const std::vector<storage::LeaseInfo>&)> on_replaced);
+                   std::function<void(const std::vector<storage::LeaseInfo>&)> on_replaced,
+                   std::function<bool(raft::NodeId)> may_replace);
 
   // From the core: this member needs a snapshot, or the one that arrived is to be installed (RaftDriver::Events).
   void Request(const raft::SnapshotToSend& wanted) { sender_.Request(wanted); }

@@ -45,7 +45,7 @@ void SnapshotSender::BeginNext() {
     const raft::SnapshotToSend wanted = waiting_[next];
     const auto pause = pauses_.find(wanted.to);
     const bool paused = pause != pauses_.end() && seams_.raft_loop.Now() < pause->second;
-    if (!paused && seams_.transport.ConnectedSince(wanted.to).has_value()) {
+    if (!paused && seams_.transport.ConnectedSince(wanted.to).has_value() && events_.may_replace(wanted.to)) {
       waiting_.erase(waiting_.begin() + static_cast<std::ptrdiff_t>(next));
       Begin(wanted);
     } else {

@@ -36,6 +36,8 @@ class SnapshotSender {
     // Keeps the log above this index. A member that has installed a snapshot continues there, and would need another
     // snapshot if these entries were gone.
     std::function<void(std::optional<raft::Index> above)> hold_log;
+    // Whether the member's store may be replaced. Until then, it waits like a disconnected one.
+    std::function<bool(raft::NodeId peer)> may_replace = [](raft::NodeId) { return true; };
   };
 
   // `first_number` must be random, so that numbers from before a restart are not used again.

@@ -25,6 +25,7 @@ class Network::Link final : public server::Transport {
       return true;
     }
     if (!network_.IsUp(to.value)) return false;
+    if (from_ == network_.unreported_ && std::holds_alternative<server::MemberReport>(note)) return true;
     network_.Carry(from_, to.value, Kind::kNote,
                    [from = from_, note = std::move(note)](server::Node& node) { node.OnNote({from}, note); });
     return true;

@@ -68,6 +68,7 @@ class Network {
   bool Reaches(uint64_t from, uint64_t to) const { return !IsCut(from, to) && !IsCut(to, from); }
   void Cut(uint64_t from, uint64_t to) { cut_.emplace(from, to); }
   void Isolate(uint64_t id);
+  void LoseReportsOf(uint64_t id) { unreported_ = id; }  // 0: of nobody
   void Heal() { cut_.clear(); }
   void SetWeather(Weather weather) { weather_ = weather; }
 
@@ -104,6 +105,7 @@ class Network {
   Weather weather_;
   std::map<uint64_t, Place> places_;
   std::set<std::pair<uint64_t, uint64_t>> cut_;
+  uint64_t unreported_ = 0;
   NetworkCounters counters_;
   std::function<void(const raft::Message&)> observer_;
   std::function<void(uint64_t from, uint64_t to, uint64_t incarnation)> heard_;
