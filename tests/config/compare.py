@@ -42,6 +42,13 @@ def build_oracle():
     return program
 
 
+def why_ended(ended):
+    if b"unrecognized level" in ended.stderr:
+        return "invalid log level"
+    # docs/differences.md: Regent takes the rest of such a URL as a path.
+    return "invalid unix URL" if re.search(rb'parse "unixs?://', ended.stderr) else f"exit {ended.returncode}"
+
+
 def read_all(program, texts):
     """etcd ends its process at some errors. The program then starts again with the next file."""
     readings = []
@@ -53,7 +60,7 @@ def read_all(program, texts):
             ended = subprocess.run([program], input=paths.encode(), cwd=folder, capture_output=True, check=False)
             readings += map(json.loads, ended.stdout.splitlines())
             if len(readings) < len(texts):
-                readings.append({"error": "invalid log level" if b"unrecognized level" in ended.stderr else f"exit {ended.returncode}"})
+                readings.append({"error": why_ended(ended)})
     return readings
 
 
