@@ -192,7 +192,7 @@ int Main(int argc, char** argv) {
   FLAGS_minloglevel = google::FATAL;  // broken disks and removed members are expected
   uint64_t seeds = 100, operations = 1500, seed = 1, jobs = 1;
   size_t trace_lines = 0;
-  bool canaries = false, disasters = false, repairs = false, spares = false;
+  bool canaries = false, quick = false, disasters = false, repairs = false, spares = false;
   Mutants mutants;
   std::vector<std::string_view> planted_names;
   for (int i = 1; i < argc; ++i) {
@@ -210,6 +210,8 @@ int Main(int argc, char** argv) {
       trace_lines = number();
     } else if (argument == "--canaries") {
       canaries = true;
+    } else if (argument == "--quick") {
+      quick = true;
     } else if (argument == "--disasters") {
       disasters = true;
     } else if (argument == "--repairs") {
@@ -223,7 +225,7 @@ int Main(int argc, char** argv) {
     } else {
       std::fprintf(stderr,
                    "usage: sim_cluster [--seeds N] [--ops N] [--seed S] [--jobs N] [--trace N] [--mutant NAME] "
-                   "[--verbose] [--canaries] [--disasters] [--repairs] [--spares]\n");
+                   "[--verbose] [--canaries [--quick]] [--disasters] [--repairs] [--spares]\n");
       return EXIT_FAILURE;
     }
   }
@@ -234,10 +236,12 @@ int Main(int argc, char** argv) {
                                              seeds, jobs);
   }
   if (canaries) {
-    return RunCanaries(planted_names.empty() ? ClusterMutantNames() : planted_names, seed, kCanarySeeds,
-                       [&](const Mutants& planted, uint64_t one) {
-                         return RunCluster({.seed = one, .operations = operations, .mutants = planted}).broken;
-                       });
+    if (planted_names.empty()) planted_names = ClusterMutantNames();
+    // It needs more seeds than all others together, and the unit tests of Raft find it, too.
+    if (quick) std::erase(planted_names, "persisted_without_term_check");
+    return RunCanaries(planted_names, seed, kCanarySeeds, [&](const Mutants& planted, uint64_t one) {
+      return RunCluster({.seed = one, .operations = operations, .mutants = planted}).broken;
+    });
   }
   return ClusterMain({.seed = seed, .operations = operations, .trace_lines = trace_lines, .mutants = mutants}, seeds,
                      jobs);
