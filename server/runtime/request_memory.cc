@@ -123,10 +123,14 @@ bool RequestMemory::Review(Large& large, bool is_silent, Siblings siblings) {
       newest_is_next_ = newest_is_next_ || has_reservation;
       return true;
     }
-    if (!has_reservation || large.reviews < kSlowFromReviews || slow_bytes_ + large.bytes > budget_bytes_) return false;
-    MoveLocked(large, Stage::kSlow, large.bytes);
-    newest_is_next_ = true;
-    admitted = Admit();
+    if (!has_reservation || large.reviews < kSlowFromReviews) return false;
+    if (slow_bytes_ + large.bytes <= budget_bytes_) {
+      MoveLocked(large, Stage::kSlow, large.bytes);
+      newest_is_next_ = true;
+      admitted = Admit();
+    } else {
+      admitted = AdmitShort();
+    }
   }
   RunAdmitted(admitted);
   return false;
@@ -152,6 +156,17 @@ RequestMemory::Admitted RequestMemory::Admit() {
     MoveLocked(next, Stage::kReceiving, next.bytes);
   }
   newest_is_next_ = false;
+  return admitted;
+}
+
+RequestMemory::Admitted RequestMemory::AdmitShort() {
+  Admitted admitted;
+  for (auto place = waiting_.begin(); place != waiting_.end();) {
+    Large& next = **place++;
+    if (next.bytes > budget_bytes_ / 8 || admitted_bytes_ + next.bytes > budget_bytes_ + budget_bytes_ / 4) continue;
+    admitted.push_back(std::exchange(next.on_admitted, nullptr));
+    MoveLocked(next, Stage::kReceiving, next.bytes);
+  }
   return admitted;
 }
 

@@ -14,7 +14,8 @@
 // Uploads that hold up others lose their reservation:
 //   * After a second, a slow upload moves to a second budget of the same size, if it fits there.
 //   * An upload that delivers less than 64 KiB in three seconds is cancelled.
-// The place then goes to the newest waiting request, because those that arrived with the slow one may be as slow.
+// The place then goes to the newest waiting request, because those that arrived with the slow one may be as slow. If the
+// second budget is full, requests of up to an eighth of the budget overtake the others, and may exceed it by a quarter.
 //
 // Threads: any. A Claim has one owner at a time, and must not outlive the budget.
 #pragma once
@@ -125,6 +126,7 @@ class RequestMemory {
   bool Review(Large& large, bool is_silent, Siblings siblings);
   void MoveLocked(Large& large, Stage stage, size_t bytes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   Admitted Admit() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  Admitted AdmitShort() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const size_t budget_bytes_;
   std::atomic<size_t> unreserved_bytes_{0};

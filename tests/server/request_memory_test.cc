@@ -44,6 +44,23 @@ TEST_F(RequestMemoryTest, ARequestAboveTheBudgetRunsAlone) {
   EXPECT_FALSE(Upload().is_admitted());
 }
 
+TEST_F(RequestMemoryTest, AShortRequestOvertakesWhenSlowUploadsFillBothBudgets) {
+  for (int i = 0; i < 6; ++i) Upload();
+  auto pass_a_second = [this, received = kWindow]() mutable {
+    received += 2 * kWindow;
+    for (size_t i = 0; i < 6; ++i) {
+      EXPECT_TRUE(!claims_[i].is_admitted() || claims_[i].OnReceived(received, kLarge, kAlone));
+      EXPECT_FALSE(claims_[i].Review(kAlone));
+    }
+  };
+  for (int i = 0; i < 4; ++i) pass_a_second();
+  ASSERT_EQ(admissions_, 4);
+  const Claim& brief = Upload(100'000);
+  pass_a_second();
+  EXPECT_TRUE(brief.is_admitted());
+  EXPECT_EQ(admissions_, 5);
+}
+
 TEST_F(RequestMemoryTest, AnAnnouncementReservesNothing) {
   Claim claim(memory_);
   EXPECT_TRUE(claim.OnReceived(5, kLarge, kAlone));
