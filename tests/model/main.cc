@@ -4,8 +4,11 @@
 // mutant to the store, and the run passes if the bug is found. --mutant also adds one, but the run then fails. The last
 // line of output is "model: N passed, N failed".
 #include <glog/logging.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include <chrono>
+#include <csignal>
 #include <cstdio>
 #include <cstdlib>
 #include <string>
@@ -100,13 +103,30 @@ bool RunPlain(const Arguments& arguments) {
   return true;
 }
 
-bool RunCanary(const Arguments& arguments, const MutantName& mutant) {
+bool FindCanary(const Arguments& arguments, const MutantName& mutant) {
   Coverage coverage;
   const Found found = Run(arguments, mutant.mutant, coverage);
   std::printf("canary %s: %s after %llu operations%s%s\n", std::string(mutant.name).c_str(),
               found.difference.empty() ? "NOT FOUND" : "found", static_cast<unsigned long long>(found.operations),
               found.difference.empty() ? "" : ": ", found.difference.c_str());
   return !found.difference.empty();
+}
+
+// In a child process, because the store's own checks may find the bug first.
+bool RunCanary(const Arguments& arguments, const MutantName& mutant) {
+  std::fflush(nullptr);
+  const pid_t child = fork();
+  PCHECK(child >= 0);
+  if (child == 0) {
+    const bool is_found = FindCanary(arguments, mutant);
+    std::fflush(nullptr);
+    _exit(is_found ? EXIT_SUCCESS : EXIT_FAILURE);
+  }
+  int status = 0;
+  PCHECK(waitpid(child, &status, 0) == child);
+  const bool has_aborted = WIFSIGNALED(status) && WTERMSIG(status) == SIGABRT;
+  if (has_aborted) std::printf("canary %s: found by a check of the store\n", std::string(mutant.name).c_str());
+  return status == 0 || has_aborted;
 }
 
 int Main(int argc, char** argv) {

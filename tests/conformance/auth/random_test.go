@@ -123,6 +123,7 @@ type dialogue struct {
 	byName       bool // users are known by their certificates
 	stale        map[string]bool
 	outcomes     map[string]map[bool]bool // by method: whether it was refused
+	grants       map[string]int           // by role, since it was added
 }
 
 // both compares the answers, and follows their effects.
@@ -160,6 +161,10 @@ func (d *dialogue) follow(r request, a answer) {
 		d.g.enabled = true
 	case *pb.AuthDisableRequest:
 		d.g.enabled = false
+	case *pb.AuthRoleGrantPermissionRequest:
+		d.grants[message.Name]++
+	case *pb.AuthRoleDeleteRequest:
+		delete(d.grants, message.Role)
 	case *pb.AuthUserAddRequest:
 		d.g.passwords[message.Name] = message.Password
 	case *pb.AuthUserChangePasswordRequest:
@@ -188,6 +193,9 @@ func (d *dialogue) asRoot(method string, message proto.Message) {
 	}
 }
 
+// Above this length, etcd's sort leaves permissions with the same key in no defined order (docs/differences.md).
+const orderedPermissionsMax = 12
+
 // prepare makes sure that a call does not wait for a lock or a leader.
 func (d *dialogue) prepare(r request) {
 	switch name := filepath.Base(r.method); name {
@@ -204,13 +212,16 @@ func (d *dialogue) prepare(r request) {
 func converse(t *testing.T, tested, etcd *server.Server, count int, eager bool) {
 	seed := must(strconv.ParseUint(cmp.Or(os.Getenv("CONFORMANCE_SEED"), "1"), 10, 64))
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, uint64(count))), passwords: map[string]string{}, leader: untyped("a", "a/", int64(1), int64(1))}
-	d := &dialogue{t, g, newSide(t, tested), newSide(t, etcd), server.IsSecure(tested.Endpoint), map[string]bool{}, map[string]map[bool]bool{}}
+	d := &dialogue{t, g, newSide(t, tested), newSide(t, etcd), server.IsSecure(tested.Endpoint), map[string]bool{}, map[string]map[bool]bool{}, map[string]int{}}
 	for _, user := range users {
 		d.asRoot("Auth/UserAdd", &pb.AuthUserAddRequest{Name: user, Password: passwordOf(user)})
 	}
 	d.asRoot("Auth/UserGrantRole", &pb.AuthUserGrantRoleRequest{User: "root", Role: "root"})
 	for range count {
 		caller, r := g.next()
+		if grant, ok := r.message.(*pb.AuthRoleGrantPermissionRequest); ok && d.grants[grant.Name] == orderedPermissionsMax {
+			continue
+		}
 		d.prepare(r)
 		if (eager || d.stale[caller]) && !g.oneIn(5) {
 			d.logIn(caller)
