@@ -137,9 +137,10 @@ PlacementView Membership::Placement(VotersView voters) const {
   PlacementView view{.voters = std::move(voters), .copies_wanted = CopiesWanted()};
   for (const storage::Spare& spare : *spares) {
     const SpareReports::Judgement& judgement = spare_reports.Judge(spare.id);
+    const bool is_too_old = judgement.report.command_format < replica_.applier.command_format();
     view.spares.push_back({.id = {spare.id},
-                           .able = judgement.responds,
-                           .ready = judgement.ready,
+                           .able = judgement.responds && !is_too_old,
+                           .ready = judgement.ready && !is_too_old,
                            .lost = judgement.lost,
                            .drained = settings->contains(storage::MemberSetting(storage::kDrainedSettings, spare.id)),
                            .zone = storage::ZoneOf(*settings, spare.id)});
@@ -202,6 +203,10 @@ void Membership::AddSpares(const VotersView& view, ClusterStatus& status) const 
     if (spare == spares->end()) continue;
     const SpareReports::Judgement& judgement = spare_reports.Judge(spare->id);
     const Capacity capacity = loads.CapacityOf(spare->id);
+    const uint8_t readable = spare_reports.Readable(spare->id), format = replica_.applier.command_format();
+    const bool is_too_old = judgement.responds && readable < format;
+    if (judgement.responds && readable < replica_.options.command_format_max)
+      status.format_held_by.push_back(spare->id);
     status.spares.push_back(
         {.id = spare->id,
          .name = spare->name,
@@ -213,7 +218,7 @@ void Membership::AddSpares(const VotersView& view, ClusterStatus& status) const 
          .drained = seen.drained,
          .stoppable = true,
          .silence = std::chrono::duration_cast<std::chrono::milliseconds>(judgement.silence),
-         .why_not = std::string(reasons[i]),
+         .why_not = std::string(is_too_old ? "it needs an upgrade" : reasons[i]),
          .version = judgement.report.version,
          .free_bytes = capacity.disk_bytes,
          .problem = judgement.has_twin ? "a copy of this machine runs, too: run regent join there" : "",

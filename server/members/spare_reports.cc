@@ -41,6 +41,18 @@ void SpareReports::OnReport(uint64_t id, SpareReport report) {
   known.judgement.report = std::move(report);
 }
 
+uint8_t SpareReports::Readable(uint64_t id) const {
+  const Judgement& judgement = Judge(id);
+  if (judgement.responds) return judgement.report.command_format;
+  return judgement.lost ? UINT8_MAX : 0;
+}
+
+uint8_t SpareReports::ReadableByAll(const std::vector<storage::Spare>& spares) const {
+  uint8_t readable = UINT8_MAX;
+  for (const storage::Spare& spare : spares) readable = std::min(readable, Readable(spare.id));
+  return readable;
+}
+
 const SpareReports::Judgement& SpareReports::Judge(uint64_t id) const {
   const auto found = spares_.find(id);
   return found == spares_.end() ? unknown_ : found->second.judgement;

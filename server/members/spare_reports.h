@@ -40,6 +40,10 @@ class SpareReports {
 
   // As of the last tick. For an unknown ID, returns a spare that does not respond.
   const Judgement& Judge(uint64_t id) const;
+  // The newest command format that the spare, or all of them, let the cluster have (server/replica/command_format.h). One that
+  // is silent allows none until it is lost.
+  uint8_t Readable(uint64_t id) const;
+  uint8_t ReadableByAll(const std::vector<storage::Spare>& spares) const;
 
  private:
   struct Known {

@@ -122,7 +122,7 @@ void Node::OnTick() {
   zones_.Tick();
   snapshots_.Tick();
   quorum_watch_.Tick();
-  format_.Tick();
+  format_.Tick([this] { return membership_.spare_reports.ReadableByAll(*directory().spares()); });
   DecideLocal();  // the directory announces changes a moment before the applied index covers them
 }
 

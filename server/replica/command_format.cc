@@ -29,10 +29,10 @@ CommandFormat::CommandFormat(Self self, Transport& transport, const RaftDriver& 
       mutants_(mutants),
       propose_(std::move(propose)) {}
 
-void CommandFormat::Tick() {
+void CommandFormat::Tick(absl::FunctionRef<uint8_t()> readable_by_spares) {
   const uint8_t current = applier_.command_format();
   if (raising_ || current >= self_.readable || driver_.role() != raft::Role::kLeader) return;
-  const uint8_t next = ReadableByAll();
+  const uint8_t next = std::min(ReadableByAll(), readable_by_spares());
   if (next <= current) return;
   raising_ = true;
   LOG(INFO) << "all members can read a newer command format: raising the cluster to it" << Field("format", int{next});

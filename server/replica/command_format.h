@@ -9,7 +9,8 @@
 //     announces none reads format 1.
 //  4. The leader raises the cluster's format when all members of the configuration have announced the new one on a
 //     connection that is open now: voters, learners, and members that are being added. A member that is not connected
-//     holds the format back. The raise is itself a command of the new format.
+//     holds the format back. So does a spare with an older program, unless it is lost: it could not replace a member
+//     any more. The raise is itself a command of the new format.
 //  5. From then on, a member refuses connections with peers that cannot read the format, in both directions. Both sides
 //     log the reason.
 //  6. The format never falls. An older program that finds a newer format in its data directory does not start.
@@ -26,6 +27,7 @@
 #include <string_view>
 
 #include "absl/functional/any_invocable.h"
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "server/replica/applier.h"
 #include "server/replica/mutants.h"
@@ -52,7 +54,7 @@ class CommandFormat {
                 const NodeMutants& mutants, Propose propose);
 
   // Raises the cluster's format if this member leads and all members are ready.
-  void Tick();
+  void Tick(absl::FunctionRef<uint8_t()> readable_by_spares);
 
   // Whether a peer that reads formats up to `readable` may connect. FailedPrecondition, with a text for the operator.
   // From any thread.

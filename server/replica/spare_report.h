@@ -12,6 +12,7 @@
 #include "raft/types.h"
 #include "server/replica/known_history.h"
 #include "server/voters/capacity.h"
+#include "storage/disk/newest_format.h"
 
 namespace regent::server {
 
@@ -23,7 +24,8 @@ struct SpareReport {
   Capacity capacity;
   bool has_former_data = false;  // from its time as a member
   bool has_backup_dir = false;
-  HistoryMark history;  // the latest that it has seen
+  HistoryMark history;                                      // the latest that it has seen
+  uint8_t command_format = storage::NewestCommandFormat();  // that it could read as a member
   bool operator==(const SpareReport&) const = default;
 };
 

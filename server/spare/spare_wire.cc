@@ -11,6 +11,7 @@
 namespace regent::server {
 namespace {
 
+constexpr uint32_t kFirstFormatOfSpares = 5;
 constexpr absl::string_view kMembersMark = "member: ";
 constexpr size_t kReportBytesMax = 8 << 10;  // a member keeps the last report of each spare
 
@@ -64,6 +65,7 @@ std::string EncodeSpareReport(const SpareReport& report) {
   message.set_has_former_data(report.has_former_data);
   message.set_history(EncodeKnownHistory({.mark = report.history}));
   message.set_has_backup_dir(report.has_backup_dir);
+  message.set_command_format(report.command_format);
   return message.SerializeAsString();
 }
 
@@ -79,7 +81,9 @@ std::optional<SpareReport> DecodeSpareReport(std::string_view bytes) {
                                   PercentIn(message->io_pressure()), PercentIn(message->memory_pressure())},
                      .has_former_data = message->has_former_data(),
                      .has_backup_dir = message->has_backup_dir(),
-                     .history = DecodeKnownHistory(message->history()).mark};
+                     .history = DecodeKnownHistory(message->history()).mark,
+                     .command_format = static_cast<uint8_t>(
+                         std::clamp<uint32_t>(message->command_format(), kFirstFormatOfSpares, UINT8_MAX))};
 }
 
 std::string EncodeSpareAnswer(const SpareAnswer& answer) {

@@ -84,9 +84,14 @@ def upgrade_with_spares_and_users(options):
         etcdctl(first, "user", "grant-role", "root", "root")
         etcdctl(first, "auth", "enable")
         check(site.machines)
+        raises = count_raises(site)
         for machine in second, spares[0], first, third, spares[1]:  # each version forwards to the other
+            if machine is spares[1]:
+                site.wait(lambda: status_of(first).get("format_held_by") == [rows_of(first)[spares[1].name]["id"]], "the name of the last spare")
+                require(count_raises(site) == raises, "the command format has risen, so the last spare could replace no member")
             replace_program(site, machine, options.binary)
             check(site.machines)
+        site.wait(lambda: count_raises(site) > raises, "the new command format")
         lost = next(machine for machine in site.machines if machine.name in copies_of(first) and machine is not first)
         site.switch_off(lost)
         site.wait(lambda: len(copies_of(first) - {lost.name}) == 3, "the promotion of a spare")
