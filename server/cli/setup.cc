@@ -108,13 +108,15 @@ class Setup {
   absl::Status CheckJoin(const Surveyed& found);
   absl::Status ForgetKey(const Surveyed& found) const;
   void ForgetReturn() const;
-  absl::Status MoveDataAside(std::string_view why) const;
+  absl::Status RefuseOtherHistory() const;
+  absl::Status MoveDataAside(std::string_view why);
   bool ReceivesSnapshot() const;
   absl::Status AwaitStart();
 
   SetupPlan plan_;
   EnvironmentFile settings_;
   bool has_new_settings_ = false;
+  std::string moved_to_;                     // the old data; empty: there was none
   std::optional<MemberFile> former_member_;  // of a node without data that joins
 };
 
@@ -147,7 +149,12 @@ absl::Status Setup::ForgetMember() const {
 
 // Writes the member file again if no cluster has accepted the node.
 absl::Status Setup::KeepFormerMember(absl::Status failure) const {
-  if (!former_member_.has_value() || absl::IsDeadlineExceeded(failure)) return failure;  // the server still tries
+  if (absl::IsDeadlineExceeded(failure)) return failure;  // the server still tries
+  if (!moved_to_.empty()) {
+    return {failure.code(), std::string(failure.message()) + "\nThis node is stopped, and its old data is in " +
+                                moved_to_ + ". Run regent join with a new token."};
+  }
+  if (!former_member_.has_value()) return failure;
   const Surveyed found = Look();
   if (found.contents != Contents::kNothing || found.member_file.value_or(std::nullopt).has_value()) return failure;
   storage::PosixFiles files;
@@ -244,7 +251,7 @@ absl::Status Setup::CheckJoin(const Surveyed& found) {
     return absl::FailedPreconditionError(std::string(found.problem.message()) +
                                          ". To join without this data, add --move-data-aside, which keeps it.");
   }
-  if (!removed && knows_issuer) return absl::OkStatus();
+  if (!removed && knows_issuer) return RefuseOtherHistory();
   return absl::FailedPreconditionError(
       data_dir() +
       (!removed ? " has the data of a node already: regent status shows its cluster. If the command is from that "
@@ -254,7 +261,16 @@ absl::Status Setup::CheckJoin(const Surveyed& found) {
       "--move-data-aside, which keeps the old data.");
 }
 
-absl::Status Setup::MoveDataAside(std::string_view why) const {
+// A recovered node keeps its key, so its token looks like one of this node's own cluster.
+absl::Status Setup::RefuseOtherHistory() const {
+  const absl::StatusOr<ControlResponse> status = Ask("GET", "/status?format=json", std::chrono::seconds(5));
+  if (!status.ok() || status->body.find("\"other_histories\":") == std::string::npos) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "this node is a member already, and its cluster has two histories: see regent status. To leave this node's "
+      "history for that of the token, add --move-data-aside, which keeps the old data.");
+}
+
+absl::Status Setup::MoveDataAside(std::string_view why) {
   StopService();
   const auto failed = [](std::string_view reason) {
     return absl::FailedPreconditionError("cannot move the old data aside: " + std::string(reason));
@@ -274,6 +290,7 @@ absl::Status Setup::MoveDataAside(std::string_view why) const {
                   (lacks_log ? ". Set ETCD_WAL_DIR in " + std::string(kServiceSettings) + " instead of the flag" : ""));
   }
   ForgetReturn();
+  moved_to_ = *aside;
   std::cout << why << "The old data is in " << *aside;
   if (!wal_dir().empty()) std::cout << " and " << wal_dir() << aside->substr(aside->rfind('/'));
   std::cout << "\n";

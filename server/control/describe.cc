@@ -18,6 +18,10 @@ namespace {
 // Starting other lost members would make a second cluster.
 std::string LeftBehindAdvice(const ClusterStatus& status) {
   const std::string by = NameOf(status, status.continued_by);
+  if (status.is_told_by_spare) {
+    return "the spare " + by + " knows that regent recover has continued the cluster on other nodes: start or " +
+           "reconnect them. Only if they are lost for good, run regent recover";
+  }
   return "the cluster continued on " + by +
          " without this node, which has newer data or may not join again by itself. " +
          "To use it there, start it with an empty data directory and a new token. " +
@@ -30,13 +34,14 @@ std::string OtherHistoryText(const OtherHistory& other) {
     case OtherHistory::Kind::kLater:
       return node + " knows a later history of this cluster, with other voters";
     case OtherHistory::Kind::kRecovered:
-      return node + " knows that regent recover has continued this cluster without this node. Only one side may run";
+      return node + " knows that regent recover has continued this cluster without this node. Only one side " +
+             "may run: on each node of the other one, run regent join --move-data-aside";
     case OtherHistory::Kind::kOlder:
       return node + " has an older history of this cluster, perhaps with writes of its own. To give those up, run " +
              "regent join --move-data-aside there";
     case OtherHistory::Kind::kOtherRestore:
       return node + " runs with the data of another restore, so there are two clusters. Stop all nodes of the " +
-             "unwanted one, spares included, and join them again with empty data directories";
+             "unwanted one, spares included, and run regent join --move-data-aside on them";
   }
   return "";
 }
@@ -50,6 +55,8 @@ std::string QuorumAdvice(const ClusterStatus& status) {
            "then, run regent join --move-data-aside with a token of theirs. Only if they are lost for good, run "
            "regent recover";
   }
+  if (std::ranges::count(status.other_histories, OtherHistory::Kind::kOtherRestore, &OtherHistory::kind) > 0)
+    return "other nodes run the data of another restore: to join them, run regent join --move-data-aside";
   std::vector<std::string> missing, waiting;
   const std::vector<const MemberStatus*> voters = Voters(status);
   for (const MemberStatus* voter : voters) {
@@ -362,7 +369,7 @@ std::vector<std::string> WarningTexts(const ClusterStatus& status) {
   std::vector<std::string> names;
   for (const uint64_t id : status.format_held_by) names.push_back(NameOf(status, id));
   if (status.healing && !names.empty())
-    texts.push_back("Some repairs need all members to run this version: upgrade, start or remove " +
+    texts.push_back("Some repairs need all nodes to run this version: upgrade, start or remove " +
                     ListText(names, "and"));
   return texts;
 }

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "server/control/describe.h"
+#include "server/runtime/printable.h"
 
 namespace regent::server {
 namespace {
@@ -44,6 +45,16 @@ std::string ListMembers(const ClusterStatus& status, const MemberStatus& best) {
   return text;
 }
 
+std::string WarnOfLaterHistory(const ClusterStatus& status) {
+  std::vector<std::string> names;
+  for (const OtherHistory& other : status.other_histories) {
+    if (other.kind == OtherHistory::Kind::kLater) names.push_back(Printable(other.node));
+  }
+  if (names.empty()) return "";
+  return "A later history is known to " + ListText(names, "and") +
+         ". Switch its members off first, or both sides accept writes.\n";
+}
+
 }  // namespace
 
 bool MajorityResponds(const ClusterStatus& status) {
@@ -55,10 +66,11 @@ bool MajorityResponds(const ClusterStatus& status) {
 
 RecoveryPlan PlanRecovery(const ClusterStatus& status, OperatorCommands::Confirmed confirmed) {
   if (status.quorum) return {.answer = {kExitNot, "The cluster has its quorum: there is nothing to recover."}};
-  if (MajorityResponds(status) && !WaitsForBetterLog(status)) {
+  if (MajorityResponds(status) && !WaitsForBetterLog(status) && !status.is_told_by_spare) {
     return {.answer = {kExitNot, "Most voters respond, so no recovery is needed: " + AdviceText(status) + "."}};
   }
-  if (status.continued_by != 0) return {.answer = {kExitNot, "The quorum is lost: " + AdviceText(status) + "."}};
+  if (status.continued_by != 0 && !status.is_told_by_spare)
+    return {.answer = {kExitNot, "The quorum is lost: " + AdviceText(status) + "."}};
   const MemberStatus* const best = FindBest(status);
   if (best == nullptr) return {.answer = {kExitNot, "This node is not a member of the cluster."}};
   if (best->log == raft::LogEnd{}) {
@@ -70,7 +82,8 @@ RecoveryPlan PlanRecovery(const ClusterStatus& status, OperatorCommands::Confirm
     if (!Answers(status, member)) missing.push_back(NameOf(status, member.id));
   }
   const std::string gone = missing.empty() ? "none" : ListText(missing, "and");
-  const std::string list = "The quorum is lost. " + ListMembers(status, *best) + "No response: " + gone + ".\n";
+  const std::string list =
+      "The quorum is lost. " + ListMembers(status, *best) + "No response: " + gone + ".\n" + WarnOfLaterHistory(status);
   if (best->id != status.member_id) {
     return {.answer = {kExitNot, list + "Recover the cluster on " + best_name +
                                      ", which has the most up-to-date log: regent recover --yes"}};

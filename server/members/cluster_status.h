@@ -122,8 +122,9 @@ struct ClusterStatus {
   std::string next_copy_why;                    // empty: no change of the copies is wanted
   std::string next_copy_blocked_by;
   std::vector<OtherHistory> other_histories;
-  bool is_held_back = false;     // by a later history
-  bool expects_backups = false;  // a member has had --backup-dir, and no operator has waived the backups since
+  bool is_held_back = false;      // by a later history
+  bool is_told_by_spare = false;  // `continued_by` is a spare, so the recovered cluster may be lost
+  bool expects_backups = false;   // a member has had --backup-dir, and no operator has waived the backups since
 };
 
 struct TokenTerms {

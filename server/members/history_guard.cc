@@ -17,8 +17,6 @@ namespace {
 
 constexpr int kReportsAwaited = 2;  // E
 constexpr Duration kSaveApplied = std::chrono::seconds(2);
-// In place of a member's ID among the applied entries. Earlier versions skip both, like any ID that is no member's.
-constexpr uint64_t kShownEntry = 0, kOvertakingEntry = UINT64_MAX;
 
 // A new cluster may lose its power before the setting is in the flushed store.
 bool Guards(const NodeOptions& options, const storage::SettingMap& settings) {

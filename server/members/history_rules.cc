@@ -31,10 +31,13 @@ Verdict JudgeTestimony(const Testimony& own, const Testimony& other, const Witne
   if (other.cluster_id != own.cluster_id) return Verdict::kNothing;
   if (facts.was_left_behind) return other.has_leader ? Verdict::kOlder : Verdict::kNothing;
   if (other.has_stopped && other.mark.entry < own.mark.entry) return Verdict::kOlder;
+  if (facts.has_known_key && other.continued_without.has_value()) return Verdict::kLeftBehind;
+  // A recovery on the small side of a partition must not stop the majority (left_behind.h), so both sides only report it.
+  if (other.mark.left_behind != own.mark.left_behind) {
+    if (!own.has_leader || !other.has_leader || !facts.is_ready || facts.is_member) return Verdict::kNothing;
+    return other.mark.recovered_in < own.mark.recovered_in ? Verdict::kOlder : Verdict::kOtherRecovery;
+  }
   if (!facts.has_known_key) return Verdict::kNothing;
-  if (other.continued_without.has_value()) return Verdict::kLeftBehind;
-  // A recovery on the small side of a partition must not stop the majority (left_behind.h).
-  if (other.mark.recovered_at != own.mark.recovered_at) return Verdict::kNothing;
   // A member that returns alone is no second cluster. Its reports show what it has applied.
   if (facts.is_member && !other.has_leader) return Verdict::kNothing;
   // After a power failure, the store can be empty until the log is replayed.

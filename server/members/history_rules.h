@@ -10,6 +10,9 @@
 
 namespace regent::server {
 
+// In place of a member's ID among the applied entries. Earlier versions skip both, like any ID that is no member's.
+inline constexpr uint64_t kShownEntry = 0, kOvertakingEntry = UINT64_MAX;
+
 // Whether no log can contain both `entry` and the entries that a store has applied. `terms`: the store's newest ones
 // (storage/cluster/healing_records.h). They may reach beyond `applied`. False if they cannot tell.
 bool Conflicts(const std::vector<raft::TermRun>& terms, raft::Index applied, raft::LogEnd entry);
@@ -29,9 +32,10 @@ struct WitnessFacts {
   bool has_known_key = false;
   bool is_member = false;        // in this member's configuration
   bool was_left_behind = false;  // by `regent recover` in this member's history
+  bool is_ready = false;         // this member: it does not replay the past
 };
 
-enum class Verdict : uint8_t { kNothing, kOtherRestore, kLeftBehind, kLater, kOlder };
+enum class Verdict : uint8_t { kNothing, kOtherRestore, kLeftBehind, kLater, kOlder, kOtherRecovery };
 
 Verdict JudgeTestimony(const Testimony& own, const Testimony& other, const WitnessFacts& facts);
 

@@ -10,15 +10,19 @@
 namespace regent::server {
 namespace {
 
-constexpr int kLeaderlessMin = 10;  // E
-constexpr int kStartDivisor = 2;    // of E; the first election after a start begins after at least one E
+constexpr int kLeaderlessMin = 10;    // E
+constexpr int kStartDivisor = 2;      // of E; the first election after a start begins after at least one E
+constexpr int kMemberCountsFor = 10;  // E after its last refusal
 constexpr Duration kActAgain = std::chrono::minutes(1);
 
 }  // namespace
 
 void LeftBehind::OnRefused(const Refused& refused) {
   refused_ = refused;
+  if (!refused.by_spare) member_counts_until_ = loop_.Now() + kMemberCountsFor * options_.election_timeout;
+  if (refused.by_spare && loop_.Now() < member_counts_until_) return;
   continued_by_ = refused.by;
+  is_told_by_spare_ = refused.by_spare;
 }
 
 void LeftBehind::Tick(bool has_leader, raft::LogEnd log) {
@@ -28,6 +32,7 @@ void LeftBehind::Tick(bool has_leader, raft::LogEnd log) {
     had_leader_ = true;
     refused_.reset();
     continued_by_ = raft::kNobody;
+    is_told_by_spare_ = false;
   }
   if (!refused_.has_value()) return;
   const bool newer = log > refused_->continued_from && !PLANTED(options_.mutants.give_up_newer_log);

@@ -34,6 +34,7 @@ class LeftBehind {
   struct Refused {
     raft::NodeId by;
     raft::LogEnd continued_from;
+    bool by_spare = false;
   };
 
   LeftBehind(Loop& loop, const NodeOptions& options) : loop_(loop), options_(options), leaderless_since_(loop.Now()) {}
@@ -45,6 +46,8 @@ class LeftBehind {
   // The member that continued the cluster without this one, as far as it is known; kNobody: none, or this member has a
   // leader.
   raft::NodeId continued_by() const { return continued_by_; }
+  // That node is a spare, and no member has said the same lately. So the recovered cluster may be lost.
+  bool is_told_by_spare() const { return is_told_by_spare_; }
 
  private:
   void StayOut(const Refused& refused, raft::LogEnd log);
@@ -56,6 +59,8 @@ class LeftBehind {
   std::optional<Refused> refused_;      // while there is no leader
   std::optional<MonotonicTime> acted_;  // at most once a minute
   raft::NodeId continued_by_;
+  bool is_told_by_spare_ = false;
+  MonotonicTime member_counts_until_;
 };
 
 }  // namespace regent::server

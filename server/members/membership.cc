@@ -342,6 +342,7 @@ ClusterStatus Membership::MakeStatus() {
   AddRepairs(view, status);
   AddSpares(view, status);
   status.other_histories = other_histories.Seen();
+  status.is_told_by_spare = left_behind.is_told_by_spare();
   status.is_held_back = history.is_held_back();
   status.lacks_writes = status.lacks_writes || history.is_overtaken();
   AddBackups(*directory.settings(), status);

@@ -9,7 +9,7 @@
 namespace regent::server {
 namespace {
 
-constexpr int kSightingShown = 30;  // E
+constexpr int kSightingShown = 30, kLaterShownAfter = 10;  // E
 constexpr size_t kSightingsMax = 16;
 
 }  // namespace
@@ -36,7 +36,8 @@ bool OtherHistories::Hear(const Testimony& own, const Testimony& other, uint64_t
   const WitnessFacts facts{
       .has_known_key = has_known_key,
       .is_member = !other.is_spare && raft::IsMember(parts_.replica.driver.configuration(), {other.node_id}),
-      .was_left_behind = parts_.directory.ContinuedWithout(other.node_id).has_value()};
+      .was_left_behind = parts_.directory.ContinuedWithout(other.node_id).has_value(),
+      .is_ready = parts_.replica.ready.load()};
   switch (JudgeTestimony(own, other, facts)) {
     case Verdict::kNothing:
       return false;
@@ -46,9 +47,13 @@ bool OtherHistories::Hear(const Testimony& own, const Testimony& other, uint64_t
     case Verdict::kOlder:
       Note(other.name, OtherHistory::Kind::kOlder);
       return false;
+    case Verdict::kOtherRecovery:
+      Note(other.name, OtherHistory::Kind::kRecovered);
+      return false;
     case Verdict::kLeftBehind:
       Note(other.name, OtherHistory::Kind::kRecovered);
-      parts_.left_behind.OnRefused({.by = {id}, .continued_from = *other.continued_without});
+      parts_.left_behind.OnRefused(
+          {.by = {id}, .continued_from = *other.continued_without, .by_spare = other.is_spare});
       return true;
     case Verdict::kLater:
       if (!parts_.guard.active()) return false;
@@ -78,15 +83,33 @@ void OtherHistories::Note(const std::string& name, OtherHistory::Kind kind) {
   const MonotonicTime now = parts_.replica.seams.raft_loop.Now();
   std::erase_if(sightings_, [now](const auto& sighting) { return sighting.second.until <= now; });
   if (sightings_.size() >= kSightingsMax && !sightings_.contains(name)) return;
-  sightings_[name] = {kind, now + kSightingShown * parts_.replica.options.election_timeout};
+  Sighting& sighting = sightings_.try_emplace(name, Sighting{.since = now}).first->second;
+  sighting.kind = kind;
+  sighting.until = now + kSightingShown * parts_.replica.options.election_timeout;
 }
 
-// A member that only lags is shown later histories, too.
+bool OtherHistories::TakesPart(const std::string& name) const {
+  const std::shared_ptr<const std::vector<api::Member>> members = parts_.directory.current();
+  const std::shared_ptr<const std::vector<storage::Spare>> spares = parts_.directory.spares();
+  const auto is_in_sync = [&](const api::Member& one) {
+    return one.name == name && one.id != parts_.replica.options.member_id && parts_.reports.Judge({one.id}).able;
+  };
+  const auto responds = [&](const storage::Spare& one) {
+    return one.name == name && parts_.spare_reports.Judge(one.id).responds;
+  };
+  return parts_.replica.driver.leader() != 0 &&
+         (std::ranges::any_of(*members, is_in_sync) || std::ranges::any_of(*spares, responds));
+}
+
+// A member that only lags is shown later histories, too, for example while the machines return from a power failure.
 std::vector<OtherHistory> OtherHistories::Seen() const {
   const MonotonicTime now = parts_.replica.seams.raft_loop.Now();
   std::vector<OtherHistory> seen;
   for (const auto& [name, sighting] : sightings_) {
-    const bool counts = sighting.kind != OtherHistory::Kind::kLater || parts_.guard.is_held_back();
+    const bool is_lasting = now - sighting.since >= kLaterShownAfter * parts_.replica.options.election_timeout;
+    const bool counts = sighting.kind == OtherHistory::Kind::kLater
+                            ? parts_.guard.is_overtaken() || (parts_.guard.is_held_back() && is_lasting)
+                            : !TakesPart(name);
     if (now < sighting.until && counts) seen.push_back({sighting.kind, name});
   }
   return seen;

@@ -8,8 +8,10 @@
 //   knows that `regent recover` left this one behind   passes that to left_behind.h
 //   comes from another restore                         only reports it: an operator has to choose
 //   has stopped, or was left behind and has a leader   only reports it
+//   has a leader and other recoveries behind it        only reports it, if this member has a leader, too
 //
-// Only a node with a known key can change what this member does. The status reports a node for 30 E after its last testimony.
+// Only a node with a known key can change what this member does. The status reports a node for 30 E after its last testimony,
+// or until it works with this member again.
 //
 // Owner: the raft loop, unless a function says otherwise.
 #pragma once
@@ -64,10 +66,11 @@ class OtherHistories {
  private:
   struct Sighting {
     OtherHistory::Kind kind = OtherHistory::Kind::kLater;
-    MonotonicTime until;
+    MonotonicTime since, until;
   };
 
   void Note(const std::string& name, OtherHistory::Kind kind);
+  bool TakesPart(const std::string& name) const;
 
   const Parts parts_;
   std::map<std::string, Sighting> sightings_;  // by the name of the node

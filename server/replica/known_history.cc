@@ -22,8 +22,10 @@ KnownHistory MakeKnownHistory(const std::optional<raft::Entry>& configuration,
   KnownHistory history{.mark = {.entry = {configuration->term, configuration->index}},
                        .left_behind = std::move(left_behind)};
   for (const raft::NodeId voter : decoded->configuration.voters) history.mark.voters += Random(voter.value).Next();
-  for (const auto& [id, end] : history.left_behind)
-    history.mark.recovered_at = std::max(history.mark.recovered_at, end);
+  for (const auto& [id, end] : history.left_behind) {
+    history.mark.recovered_in = std::max(history.mark.recovered_in, end.term);
+    history.mark.left_behind += Random(id ^ Random(end.index.value).Next()).Next();
+  }
   for (const api::Admission& admission : admissions) {
     if (admission.kind == api::AdmissionKind::kKey && admission.uses > 0 && !admission.revoked)
       history.returning.push_back(admission.hash);
@@ -51,11 +53,15 @@ raft::LogEnd ReadLogEnd(storage::RowReader& reader) { return {.term = {reader.Va
 void AppendMark(std::string& out, const HistoryMark& mark) {
   AppendLogEnd(out, mark.entry);
   api::AppendVarint(out, mark.voters);
-  AppendLogEnd(out, mark.recovered_at);
+  api::AppendVarint(out, mark.recovered_in.value);
+  api::AppendVarint(out, mark.left_behind);
 }
 
 HistoryMark ReadMark(storage::RowReader& reader) {
-  return {.entry = ReadLogEnd(reader), .voters = reader.Varint(), .recovered_at = ReadLogEnd(reader)};
+  return {.entry = ReadLogEnd(reader),
+          .voters = reader.Varint(),
+          .recovered_in = {reader.Varint()},
+          .left_behind = reader.Varint()};
 }
 
 std::string EncodeKnownHistory(const KnownHistory& history) {

@@ -2,7 +2,7 @@
 // (server/members/other_histories.h). All functions are pure.
 //
 //   history := mark count:v (id:v term:v index:v)* count:v key:t*      v: varint; t: its length as a varint, then bytes
-//   mark    := term:v index:v voters:v recovered_term:v recovered_index:v
+//   mark    := term:v index:v voters:v recovered_in:v left_behind:v
 //
 // Later versions may append fields, which earlier versions skip.
 #pragma once
@@ -22,9 +22,10 @@ namespace regent::server {
 
 // A place in a history. It consists of committed facts, so it never falls within one history.
 struct HistoryMark {
-  raft::LogEnd entry;         // the last applied configuration entry; zero: unknown
-  uint64_t voters = 0;        // a digest of the voters in that entry
-  raft::LogEnd recovered_at;  // the entry from which the last `regent recover` continued; zero: there was none
+  raft::LogEnd entry;        // the last applied configuration entry; zero: unknown
+  uint64_t voters = 0;       // a digest of the voters in that entry
+  raft::Term recovered_in;   // of the entry from which the last `regent recover` continued; zero: there was none
+  uint64_t left_behind = 0;  // a digest of KnownHistory::left_behind, which differs for each recovery
   bool operator==(const HistoryMark&) const = default;
 };
 

@@ -88,9 +88,9 @@ Ids Others(const Known& known, uint64_t self) {
 
 // The commands that remove `others`. Each one needs an entry.
 std::vector<api::WriteRequest> Removals(const Ids& others, const storage::RecoveredLog& recovered,
-                                        const std::optional<Recovery>& recovery) {
+                                        const std::optional<Recovery>& recovery, LaterHistory later) {
   std::vector<api::WriteRequest> removals;
-  if (recovery.has_value() && !others.empty()) {
+  if (recovery.has_value() && (!others.empty() || later == LaterHistory::kShown)) {
     removals.emplace_back(api::RecoveryRequest{.lost = {others.begin(), others.end()},
                                                .last_term = recovered.last_term.value,
                                                .last_index = recovered.last_index.value,
@@ -147,7 +147,7 @@ absl::Status Append(storage::LogStore& log, const std::vector<raft::Entry>& entr
 
 absl::StatusOr<std::vector<uint64_t>> ForceNewCluster(storage::LogStore& log, const storage::StateMachine& store,
                                                       const api::Member& self, storage::RecoveredLog* recovered,
-                                                      const std::optional<Recovery>& recovery) {
+                                                      const std::optional<Recovery>& recovery, LaterHistory later) {
   const std::string caller = recovery.has_value() ? "regent recover: " : "--force-new-cluster: ";
   if (recovered->last_index == raft::Index{}) {
     return absl::FailedPreconditionError(caller +
@@ -161,12 +161,13 @@ absl::StatusOr<std::vector<uint64_t>> ForceNewCluster(storage::LogStore& log, co
   }
   const raft::Configuration alone{.voters = {{self.id}}, .outgoing_voters = {}, .learners = {}};
   const Ids others = Others(known, self.id);
-  std::vector<api::WriteRequest> changes = Removals(others, *recovered, recovery);
+  std::vector<api::WriteRequest> changes = Removals(others, *recovered, recovery, later);
   // A node from before members were stored has no row for itself. It takes its own facts from the options.
   const bool missing = !known.rows.contains(self.id) && !(known.rows.empty() && others.empty());
   if (missing) changes.emplace_back(api::MemberBootstrapRequest{.members = {self}});
   const bool no_configuration = known.configuration.voters.empty();
-  if (changes.empty() && (no_configuration || known.configuration == alone)) return std::vector<uint64_t>();
+  const bool is_alone = changes.empty() && (no_configuration || known.configuration == alone);
+  if (is_alone && later == LaterHistory::kNone) return std::vector<uint64_t>();
 
   // With healing on, the operator's choice must also be later than any history that a spare has seen.
   const uint64_t terms = recovery.has_value() || storage::IsHealingOn(store.Settings()) ? kTermsSkipped : 1;

@@ -39,10 +39,15 @@ struct Recovery {
   int64_t unix_seconds = 0;
 };
 
+// Whether another node has shown this member a later history (server/members/history_guard.h). Then even a member that is
+// alone already must begin a new term.
+enum class LaterHistory : uint8_t { kNone, kShown };
+
 // `self`: this member, in case the store does not list it yet. Returns the ids of the members removed, and updates
 // `recovered` to match. FailedPrecondition, with a message for the operator, if this member has no data or was removed.
 absl::StatusOr<std::vector<uint64_t>> ForceNewCluster(storage::LogStore& log, const storage::StateMachine& store,
                                                       const api::Member& self, storage::RecoveredLog* recovered,
-                                                      const std::optional<Recovery>& recovery = std::nullopt);
+                                                      const std::optional<Recovery>& recovery = std::nullopt,
+                                                      LaterHistory later = LaterHistory::kNone);
 
 }  // namespace regent::server

@@ -111,8 +111,9 @@ absl::StatusOr<Enrolment> JoinNamedCluster(const Settings& settings, uint64_t in
   }
   const absl::StatusOr<ClusterMembers> existing = ask(others, "");
   if (!existing.ok()) {
-    return absl::UnavailableError("cannot fetch cluster info from peer urls: " +
-                                  std::string(existing.status().message()));
+    return absl::UnavailableError(
+        "cannot fetch cluster info from peer urls: " + std::string(existing.status().message()) +
+        ". Start the other members, and add this one with \"etcdctl member add\" first");
   }
   REGENT_ASSIGN_OR_RETURN(Enrolment joined, JoinExisting(settings, named, *existing));
   joined.facts.incarnation = incarnation;

@@ -10,6 +10,7 @@
 #include "api/contract/status_macros.h"
 #include "server/config/version.h"
 #include "server/members/bootstrap.h"
+#include "server/members/history_rules.h"
 #include "server/peer/fetch_members.h"
 #include "server/peer/peer_urls.h"
 #include "server/restore/new_node.h"
@@ -68,8 +69,12 @@ absl::Status WithAdvice(const absl::Status& status) {
 absl::Status Force(const Settings& settings, const std::optional<Recovery>& recovery, NodeStorage& opened) {
   api::Member self{.id = opened.facts.identity.node_id, .name = settings.name};
   for (const Url& url : settings.initial_advertise_peer_urls) self.peer_urls.push_back(url.text);
+  const bool was_shown = std::ranges::any_of(
+      storage::ReadAppliedFile(*opened.files, opened.folder->applied_path()),
+      [](const auto& entry) { return entry.member == kShownEntry || entry.member == kOvertakingEntry; });
   REGENT_ASSIGN_OR_RETURN(const std::vector<uint64_t> dropped,
-                          ForceNewCluster(*opened.log, *opened.state_machine, self, &opened.recovered, recovery));
+                          ForceNewCluster(*opened.log, *opened.state_machine, self, &opened.recovered, recovery,
+                                          was_shown ? LaterHistory::kShown : LaterHistory::kNone));
   // The operator accepts that entries are lost.
   REGENT_RETURN_IF_ERROR(storage::WriteAppliedFile(*opened.files, opened.folder->applied_path(), {}));
   std::string ids;

@@ -340,6 +340,18 @@ TEST_F(ControlEndpointsTest, ANodeWithoutDataCannotContinueTheCluster) {
   EXPECT_EQ(recoveries_, 0);
 }
 
+TEST_F(ControlEndpointsTest, ARecoveryThatOnlyASpareKnowsCanBeRepeated) {
+  control_.status = NoQuorum();
+  control_.status.continued_by = control_.status.members[1].id;
+  control_.status.is_told_by_spare = true;
+  control_.status.other_histories = {{OtherHistory::Kind::kLater, "n9"}};
+  EXPECT_THAT(Post("/recover"), ::testing::AllOf(StartsWith("1 "), HasSubstr("Only if they are lost for good"),
+                                                 HasSubstr("A later history is known to n9")));
+  EXPECT_EQ(recoveries_, 0);
+  EXPECT_THAT(Post("/recover?yes"), StartsWith("0 "));
+  EXPECT_EQ(recoveries_, 1);
+}
+
 TEST_F(ControlEndpointsTest, ANodeWithoutWhichTheClusterContinuedSaysSo) {
   control_.status = NoQuorum();
   control_.status.continued_by = control_.status.members[1].id;

@@ -89,11 +89,23 @@ TEST(JudgeTestimony, LeavesAMemberWithoutALeaderToItsReports) {
 
 TEST(JudgeTestimony, NeverStopsAMemberBecauseOfARecoveryElsewhere) {
   Testimony recovered = At(kNew);
-  recovered.mark.recovered_at = kRecoveredAt;
+  recovered.mark.recovered_in = kRecoveredAt.term;
+  recovered.mark.left_behind = 1;
   EXPECT_EQ(JudgeTestimony(At(kOld), recovered, kKnown), Verdict::kNothing);
   recovered.continued_without = kRecoveredAt;
   EXPECT_EQ(JudgeTestimony(At(kOld), recovered, kKnown), Verdict::kLeftBehind);
   EXPECT_EQ(JudgeTestimony(At(kOld), recovered, {}), Verdict::kNothing);
+}
+
+TEST(JudgeTestimony, TwoLeadersWithDifferentRecoveriesReportEachOther) {
+  Testimony recovered = At(kOld), other = At(kNew);
+  recovered.mark.recovered_in = kRecoveredAt.term;
+  recovered.mark.left_behind = 1;
+  recovered.has_leader = other.has_leader = true;
+  EXPECT_EQ(JudgeTestimony(recovered, other, {.is_ready = true}), Verdict::kOlder);
+  EXPECT_EQ(JudgeTestimony(other, recovered, {.is_ready = true}), Verdict::kOtherRecovery);
+  EXPECT_EQ(JudgeTestimony(other, recovered, {}), Verdict::kNothing) << "it may still replay the time before";
+  EXPECT_EQ(JudgeTestimony(recovered, other, {.is_member = true, .is_ready = true}), Verdict::kNothing);
 }
 
 TEST(JudgeTestimony, ReportsWhatRunsOrHasStoppedOnTheOtherSide) {
