@@ -186,7 +186,9 @@ class Repairs {
     ++counters().ties;
     for (RepairSite* standby : cluster_.standbys()) standby->SwitchOff();
     Follower(0).SwitchOff();
-    MakeDifferent(Follower(1));
+    RepairSite& different = Follower(1);
+    cluster_.RunFor(seconds(15));  // a comparison that has begun still counts the answers of those that are off
+    MakeDifferent(different);
     cluster_.RunFor(seconds(40));
   }
 
