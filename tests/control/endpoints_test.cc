@@ -344,6 +344,7 @@ TEST_F(ControlEndpointsTest, ARecoveryThatOnlyASpareKnowsCanBeRepeated) {
   control_.status = NoQuorum();
   control_.status.continued_by = control_.status.members[1].id;
   control_.status.is_told_by_spare = true;
+  control_.status.members[0].log = {.term = {5}, .index = {100}};
   control_.status.other_histories = {{OtherHistory::Kind::kLater, "n9"}};
   EXPECT_THAT(Post("/recover"), ::testing::AllOf(StartsWith("1 "), HasSubstr("Only if they are lost for good"),
                                                  HasSubstr("A later history is known to n9")));
