@@ -15,6 +15,9 @@ import (
 // throughSpare means that the clients of each Server reach a spare, which forwards their calls to a single member.
 var throughSpare = os.Getenv("CONFORMANCE_SPARE") != ""
 
+// ThroughSpare reports whether NotThroughSpare skips tests in this run.
+func ThroughSpare() bool { return throughSpare }
+
 // NotThroughSpare skips a test that needs the member itself, or a cluster with etcd's flags.
 func NotThroughSpare(t testing.TB, why string) {
 	t.Helper()

@@ -10,10 +10,13 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	code := counters.Main(m, "grpc calls", "hashes compared", "hashes compared after a restart",
+	required := []string{"grpc calls", "hashes compared", "hashes compared after a restart",
 		"hashes compared at the compacted revision", "hashes compared during a purge", "planted differences found",
-		"streams compared", "stream messages", "streams compacted under way", "json answers compared", "json errors compared",
-		"slow lines compared")
+		"streams compared", "stream messages", "streams compacted under way", "json answers compared", "json errors compared"}
+	if !server.ThroughSpare() { // only a member logs slow requests
+		required = append(required, "slow lines compared")
+	}
+	code := counters.Main(m, required...)
 	server.EndShared()
 	os.Exit(code)
 }
