@@ -23,7 +23,7 @@ class Run:
         self.report = os.path.join(folder, "calls.txt")
         self.record = os.path.join(folder, "record.txt")
         self.log = os.path.join(folder, "server.log")
-        self.started = self.ended_by_itself = False
+        self.started = self.ended_by_itself = self.stopped_before_fault = False
         self.exit_code = self.server = None
 
     def __str__(self):
@@ -66,6 +66,7 @@ class Run:
                 if self.how in ("ENOSPC", "SHORT") and full_disk.disarm(server) > 0:
                     return self.write(server)
                 raise Loss(f"{self}: alive, and no write is acknowledged; {server.log_tail()}") from None
+        self.stopped_before_fault = self.injected() is None
         server.process.send_signal(signal.SIGTERM)
         writers.finish()
 
@@ -110,7 +111,9 @@ class Run:
             return "not reached"
         kind, path = fault
         if kind == "sync" and self.how != "LIE":
-            if not self.ended_by_itself or self.exit_code == 0:
+            # The last flush of a stop may find the disk full. The store is then closed, and the log keeps its entries.
+            is_last_flush = self.stopped_before_fault and self.how != "EIO" and "/member/store-" in path
+            if not is_last_flush and (not self.ended_by_itself or self.exit_code == 0):
                 raise Loss(f"{self}: the sync of {path} failed and the process went on (exit {self.exit_code})")
             self.check_never_again(path)
         if self.ended_by_itself and self.exit_code == 0:

@@ -122,8 +122,10 @@ def full_disk(folder, options, kind="tmpfs"):
             server.kill()
             server.start()
             verify(server.endpoint, record, 0)
-            if read(server, "after") != after or read(server, "large-0") is None:
+            if read(server, "after") != after:
                 raise Loss("what was written when there was space again is gone")
+            if large > 0 and read(server, "large-0") is None:
+                raise Loss("large-0 is gone")
         finally:
             server.stop()
     return f"{kind}: {acknowledged} writes acknowledged before, {large} large ones while it filled up, none lost; it went on"
