@@ -14,6 +14,7 @@ add_subdirectory(spare)
 add_subdirectory(control)
 add_subdirectory(restore)
 add_subdirectory(start)
+add_subdirectory(life)
 
 if(REGENT_RPC AND REGENT_ROCKSDB)
   add_subdirectory(cli)
@@ -27,7 +28,7 @@ if(REGENT_RPC AND REGENT_ROCKSDB)
   # tests link, so that a test run compiles them once. No flag or request switches their planted bugs on.
   foreach(program regent regent_tested)
     add_executable(${program} ${sources})
-    regent_link(${program} regent_cli regent_auth regent_node regent_start regent_control regent_front regent_forwarder regent_rocks_engine)
+    regent_link(${program} regent_cli regent_auth regent_life regent_front regent_forwarder regent_rocks_engine)
     if(NOT REGENT_SANITIZE)
       target_link_libraries(${program} PUBLIC regent_external_jemalloc regent_external_static)
       target_link_options(${program} PRIVATE -static-libstdc++ -static-libgcc -Wl,--gc-sections

@@ -8,7 +8,6 @@
 
 #include <algorithm>
 #include <array>
-#include <atomic>
 #include <cerrno>
 #include <chrono>
 #include <cstdio>
@@ -40,13 +39,14 @@
 #include "server/runtime/server_log.h"
 #include "server/server.h"
 #include "server/service_notices.h"
-#include "server/start/survey.h"
+#include "server/start/start_settings.h"
 #include "storage/disk/posix_files.h"
 
 namespace regent::server {
 namespace {
 
 constexpr uint64_t kRequestBytesRecommended = 10 << 20;
+constexpr int kSignalCheckMilliseconds = 100;              // of a process that has no descriptor left
 constexpr char kRestartedVariable[] = "REGENT_RESTARTED";  // set by Restart for the next process
 
 using Environment = std::map<std::string, std::string>;
@@ -72,9 +72,10 @@ sigset_t BlockEndingSignals() {
   return signals;
 }
 
-// Waits at most `time` (below a second) for one of the blocked signals. Returns true and sets `number` if one arrives.
-bool ReceiveWithin(std::chrono::milliseconds time, const sigset_t& signals, int* number) {
-  const timespec span{.tv_sec = 0, .tv_nsec = std::chrono::nanoseconds(time).count()};
+// Waits at most `time` for one of the blocked signals. Returns true and sets `number` if one arrives.
+bool ReceiveWithin(Duration time, const sigset_t& signals, int* number) {
+  const timespec span{.tv_sec = time / std::chrono::seconds(1),
+                      .tv_nsec = std::chrono::nanoseconds(time % std::chrono::seconds(1)).count()};
   const int received = sigtimedwait(&signals, nullptr, &span);
   if (received > 0) *number = received;
   return received > 0;
@@ -84,8 +85,10 @@ bool ReceiveWithin(std::chrono::milliseconds time, const sigset_t& signals, int*
 void AwaitReadable(int fd, const sigset_t& signals, int* number) {
   const OwnedFd arrival(signalfd(-1, &signals, SFD_CLOEXEC));
   std::array<pollfd, 2> awaited = {{{.fd = fd, .events = POLLIN}, {.fd = arrival.get(), .events = POLLIN}}};
-  Uninterrupted([&awaited] { return poll(awaited.data(), awaited.size(), -1); });
-  ReceiveWithin(std::chrono::milliseconds(0), signals, number);
+  const int patience = arrival.get() < 0 ? kSignalCheckMilliseconds : -1;
+  do {
+    Uninterrupted([&] { return poll(awaited.data(), awaited.size(), patience); });
+  } while (!ReceiveWithin(Duration::zero(), signals, number) && awaited[0].revents == 0);
 }
 
 // Ends the process by the signal's default action, as supervisors of etcd expect. The first process of a container is
@@ -187,58 +190,46 @@ void ShowClientUrls(const std::vector<std::string>& urls, const ServerLog& log) 
 }
 
 // `command_line`: the process's arguments, with join tokens.
-int RunServer(const ParsedFlags& flags, ServiceNotices& notices, const std::vector<std::string>& command_line,
-              const ServerLog& log) {
+int Run(const ParsedFlags& flags, ServiceNotices& notices, const std::vector<std::string>& command_line,
+        const ServerLog& log) {
   const sigset_t signals = BlockEndingSignals();
   RaiseDescriptorLimit();
-  std::atomic<bool> removed{false};
-  std::atomic<bool> restart{false};
   int number = 0;  // of the signal that arrived
-  Server::Events events;
-  events.on_serving = [&](const std::vector<std::string>& client_urls) {
+  ServerEvents events;
+  events.node.on_serving = [&](const std::vector<std::string>& client_urls) {
     notices.OnServing();
     ShowClientUrls(client_urls, log);
     ReleaseProgramPages();
   };
-  events.on_waiting_for_quorum = [&notices] { notices.OnWaitingForQuorum(); };
-  events.on_removed = [&removed] {
-    removed.store(true);
-    kill(getpid(), SIGTERM);
-  };
-  events.on_restart = [&restart] {
-    // A second signal would still be pending when Restart unblocks it, and end the process.
-    if (!restart.exchange(true)) kill(getpid(), SIGTERM);
-  };
-  events.pause = [&](std::chrono::milliseconds time, const std::string& why) {
+  events.node.on_waiting_for_quorum = [&notices] { notices.OnWaitingForQuorum(); };
+  events.node.await = [&](int fd) { AwaitReadable(fd, signals, &number); };
+  events.may_wait = [&](const std::string& why) {
     notices.OnObstacle(why);
-    return !ReceiveWithin(time, signals, &number);
+    return !ReceiveWithin(Duration::zero(), signals, &number);
   };
-  events.await = [&](int fd) { AwaitReadable(fd, signals, &number); };
-  auto server = Server::Start(flags.settings, std::move(events));
-  if (!server.ok() && number != 0) {
+  events.sleep = [&](Duration time) {
+    if (number == 0) ReceiveWithin(time, signals, &number);
+  };
+  events.on_stopping = [&](const Ending& ending) {
+    if (ending.kind != Ending::Kind::kRestart || number != 0) notices.OnStopping();
+    LOG_IF(INFO, number != 0) << "received signal; shutting down" << Field("signal", strsignal(number));
+  };
+  const absl::StatusOr<Ending> ending = RunServer(flags.settings, events);
+  if (!ending.ok() && number != 0) {
     LOG(INFO) << "received signal before the start was complete" << Field("signal", strsignal(number));
     return EndBySignal(number);
   }
-  if (!server.ok()) {
-    notices.OnFailure(std::string(server.status().message()));
-    LOG(ERROR) << "failed to start" << Field("error", std::string(server.status().message()));
-    LOG_IF(ERROR, absl::IsDataLoss(server.status()))
+  if (!ending.ok()) {
+    notices.OnFailure(std::string(ending.status().message()));
+    LOG(ERROR) << "failed to start" << Field("error", std::string(ending.status().message()));
+    LOG_IF(ERROR, absl::IsDataLoss(ending.status()))
         << "to recover from damaged or missing data, restore a snapshot with regent restore into an empty "
            "directory, not over newer files; in a cluster, replace this member instead: regent join --move-data-aside, "
            "or etcdctl member remove and add";
     return EXIT_FAILURE;
   }
-  sigwait(&signals, &number);
-  if (!restart.load()) notices.OnStopping();
-  if (restart.load()) LOG(INFO) << "restarting to recover the cluster, to repair this node or to change its role";
-  if (!removed.load() && !restart.load())
-    LOG(INFO) << "received signal; shutting down" << Field("signal", strsignal(number));
-  const bool is_complete = (*server)->Stop();
-  LOG(INFO) << "stopped";
-  if (!is_complete) static_cast<void>(server->release());  // a thread still uses it
-  server->reset();
-  if (restart.load()) return Restart(command_line, signals);
-  return removed.load() ? EXIT_SUCCESS : EndBySignal(number);
+  if (ending->kind == Ending::Kind::kLeave) return EXIT_SUCCESS;
+  return number != 0 ? EndBySignal(number) : Restart(command_line, signals);
 }
 
 int LogAndRun(const ParsedFlags& flags, ServiceNotices& notices, const std::vector<std::string>& command_line) {
@@ -247,7 +238,7 @@ int LogAndRun(const ParsedFlags& flags, ServiceNotices& notices, const std::vect
   const auto log = OpenLog(flags.settings);
   if (!log.ok()) return FailWithDefaultLog({UsageError::kBadValue, std::string(log.status().message())});
   LogStart(flags);
-  return RunServer(flags, notices, command_line, **log);
+  return Run(flags, notices, command_line, **log);
 }
 
 // Removes join tokens from the list of processes.
@@ -286,22 +277,14 @@ int Main(int argc, char** argv) {
     std::cout << VersionText(argv[0]);
     return EXIT_SUCCESS;
   }
-  // The order was for the operator's start. Repeating it would remove the members that have joined since.
-  if (environment.contains(kRestartedVariable)) flags.settings.force_new_cluster = false;
   flags.settings.command_line.assign(argv, argv + argc);
   storage::ReadOnlyPosixFiles files;
-  const Surveyed found = Survey(files, flags.settings);
-  KeepStoredMode(found, flags);
-  Machine machine = ThisMachine();
-  // A member need not choose between addresses: it learns at which one the others reach it.
-  const bool is_member = found.contents == Contents::kMember || found.member_file.value_or(std::nullopt).has_value();
-  if (is_member && !machine.address.ok()) machine.address = absl::NotFoundError("no address is chosen");
-  if (const absl::Status set = SetHealingDefaults(machine, flags); !set.ok()) {
-    return FailWithDefaultLog({UsageError::kBadValue, std::string(set.message())});
-  }
+  const absl::StatusOr<bool> is_member = CompleteSettings(
+      files, ThisMachine(), environment.contains(kRestartedVariable) ? StartedBy::kItself : StartedBy::kOthers, flags);
+  if (!is_member.ok()) return FailWithDefaultLog({UsageError::kBadValue, std::string(is_member.status().message())});
   std::vector<std::string> command_line = arguments;
   command_line.insert(command_line.begin(), argv[0]);
-  ServiceNotices notices(environment, is_member);
+  ServiceNotices notices(environment, *is_member);
   return LogAndRun(flags, notices, command_line);
 }
 

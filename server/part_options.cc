@@ -8,30 +8,14 @@
 
 #include "api/contract/limits.h"
 #include "glog/logging.h"
-#include "server/config/auto_compaction.h"
-#include "server/config/version.h"
 #include "server/front/front.h"
 #include "server/runtime/clock.h"
 #include "server/runtime/json_log.h"
 #include "server/runtime/machine_load.h"
-#include "server/start/mend_files.h"
-#include "server/start/repair.h"
-#include "storage/disk/applied_file.h"
-#include "storage/disk/posix_files.h"
 #include "storage/engine/rocks_check.h"
 #include "storage/engine/rocks_engine.h"
 
 namespace regent::server {
-namespace {
-
-std::vector<std::string> Texts(const std::vector<Url>& urls) {
-  std::vector<std::string> texts;
-  texts.reserve(urls.size());
-  for (const Url& url : urls) texts.push_back(url.text);
-  return texts;
-}
-
-}  // namespace
 
 int64_t QuotaBytes(const Settings& settings) {
   const int64_t quota = settings.quota_backend_bytes == 0 ? api::kQuotaBytesDefault : settings.quota_backend_bytes;
@@ -48,13 +32,13 @@ MemoryPlan PlanMemory(const Settings& settings) {
   return {settings.memory_bytes, limit};
 }
 
-StorageParts MakeStorageParts(const Settings& settings, int64_t quota_bytes) {
+StorageParts MakeStorageParts(const Settings& settings, int64_t quota_bytes, std::shared_ptr<storage::Files> files,
+                              std::function<void(const std::string& what)> on_damage) {
   if (settings.unsafe_no_fsync) {
     LOG(WARNING)
         << "--unsafe-no-fsync: NOTHING IS SYNCED TO THE DISK; a crash of the machine loses acknowledged writes "
            "or the whole store; use it only for tests";
   }
-  const storage::Syncs syncs = settings.unsafe_no_fsync ? storage::Syncs::kSkippedUnsafely : storage::Syncs::kDone;
   const MemoryPlan memory = PlanMemory(settings);
   LOG_IF(INFO, memory.bytes() != kMemoryForFullSizes)
       << "sized the caches and queues" << Field("memory-bytes", memory.bytes())
@@ -64,14 +48,13 @@ StorageParts MakeStorageParts(const Settings& settings, int64_t quota_bytes) {
   for (size_t* bytes :
        {&state_machine.chunk_bytes_max, &state_machine.head_cache_bytes_max, &state_machine.posted_bytes_max})
     *bytes = memory.Share(*bytes);
-  return {.files = std::make_shared<storage::PosixFiles>(syncs),
+  return {.files = std::move(files),
           .open_engine =
-              [settings, memory](const std::string& directory, uint64_t generation) {
+              [settings, memory, on_damage = std::move(on_damage)](const std::string& directory, uint64_t generation) {
                 storage::RocksOptions options{.memory_bytes = memory.cache_bytes(),
                                               .unsafe_no_sync = settings.unsafe_no_fsync};
                 const bool is_received = generation == 0;  // a snapshot that is not installed yet
-                if (!is_received)
-                  options.on_damage = std::bind_front(RecordForRepair, settings, DamageRecord::Kind::kSuspect);
+                if (!is_received) options.on_damage = on_damage;
                 return storage::OpenRocksEngine(directory, generation, options);
               },
           .state_machine = state_machine,
@@ -109,21 +92,6 @@ void FitIntoMemory(const Settings& settings, NodeOptions& options) {
       std::max(RevisionBytesMax(UsableMemoryBytes(settings)), 4 * options.request_bytes_max);
 }
 
-void AddRepairs(const Settings& settings, const NodeStorage& storage, NodeOptions& options) {
-  options.quota_is_default = settings.quota_backend_bytes == 0;
-  options.comparison.healing_interval = std::chrono::hours(24);
-  if (settings.self_healing) options.scrub_interval = settings.scrub_interval;
-  options.mend_files = [&storage] { return MendFiles(storage); };
-  options.applied = storage::ReadAppliedFile(*storage.files, storage.folder->applied_path());
-  options.save_applied = [&storage](const std::vector<storage::AppliedEntry>& entries) {
-    const absl::Status written = storage::WriteAppliedFile(*storage.files, storage.folder->applied_path(), entries);
-    LOG_IF_EVERY_N(WARNING, !written.ok(), 1000) << "cannot record what the members have applied: " << written;
-  };
-  if (!storage.member_file.has_value()) return;
-  options.repairs = storage.member_file->repairs;
-  options.repaired_at = static_cast<int64_t>(storage.member_file->repaired_at);
-}
-
 }  // namespace
 
 std::function<Capacity()> MakeCapacityMeter() {
@@ -136,57 +104,13 @@ std::function<Capacity()> MakeCapacityMeter() {
   };
 }
 
-NodeOptions MakeNodeOptions(const Settings& settings, int64_t quota_bytes, const NodeStorage& storage) {
-  const storage::NodeFacts& facts = storage.facts;
-  NodeOptions options;
-  options.cluster_id = facts.identity.cluster_id;
-  options.member_id = facts.identity.node_id;
-  options.name = settings.name;
-  options.version = kRegentVersion;
-  options.peer_urls = Texts(settings.initial_advertise_peer_urls);
-  options.client_urls = Texts(settings.advertise_client_urls);
-  options.incarnation = facts.incarnation;
-  options.heartbeat_interval = settings.heartbeat_interval;
-  options.election_timeout = settings.election_timeout;
-  options.raft.pre_vote = settings.pre_vote;
-  // The leader sends a joining member up to this much in one turn of the raft loop. More would delay other requests.
-  options.raft.in_flight_bytes_max = 8 << 20;
-  options.strict_reconfiguration = settings.strict_reconfig_check;
-  options.learners_max = settings.max_learners;
-  options.request_bytes_max = settings.max_request_bytes;
-  options.quota_bytes = quota_bytes;
-  // At etcd's default, the store decides itself when to flush. Otherwise a flush every few seconds would write all data
-  // several times.
-  const Settings defaults;
-  if (settings.snapshot_count != defaults.snapshot_count) options.flush.entries_max = settings.snapshot_count;
-  options.flush.log_entries_kept =
-      settings.snapshot_catchup_entries == 0 ? defaults.snapshot_catchup_entries : settings.snapshot_catchup_entries;
-  options.slow_request = settings.warning_apply_duration;
-  if (settings.watch_progress_notify_interval.count() > 0) {
-    options.watch.progress_interval = settings.watch_progress_notify_interval;
-  }
-  if (settings.compaction_batch_limit > 0) options.purge.events_max = settings.compaction_batch_limit;
-  if (settings.compaction_sleep_interval.count() > 0) options.purge.pause = settings.compaction_sleep_interval;
-  const absl::StatusOr<AutoCompaction> compaction = ParseAutoCompaction(settings);
-  CHECK(compaction.ok()) << compaction.status() << " in validated settings";
-  options.compaction = {.period = compaction->period, .revisions = compaction->revisions};
-  options.comparison.interval = settings.corrupt_check_time;
-  if (settings.feature_gates.enabled("CompactHashCheck")) {
-    options.comparison.compaction_interval = settings.compact_hash_check_time;
-  }
-  options.comparison.at_start = settings.feature_gates.enabled("InitialCorruptCheck");
-  options.zone = settings.zone;
-  options.self_healing = settings.self_healing;
-  options.standbys_at_start = "3";
+void FitToMachine(const Settings& settings, NodeOptions& options) {
   options.capacity = [measure = MakeCapacityMeter(), capacity = Capacity(), until = MonotonicTime()]() mutable {
     if (SteadyNow() < until) return capacity;
     until = SteadyNow() + std::chrono::seconds(2);  // as often as the kernel computes the pressure
     return capacity = measure();
   };
-  options.unix_seconds = UnixSeconds;
   FitIntoMemory(settings, options);
-  AddRepairs(settings, storage, options);
-  return options;
 }
 
 }  // namespace regent::server

@@ -17,10 +17,12 @@ int64_t QuotaBytes(const Settings& settings);
 // From --memory-bytes and the limit that the cgroup had when the process first asked.
 MemoryPlan PlanMemory(const Settings& settings);
 
-// The parts for production: the system's files and RocksDB.
-StorageParts MakeStorageParts(const Settings& settings, int64_t quota_bytes);
+// The parts for production, with RocksDB. `on_damage`: as in storage::RocksOptions.
+StorageParts MakeStorageParts(const Settings& settings, int64_t quota_bytes, std::shared_ptr<storage::Files> files,
+                              std::function<void(const std::string& what)> on_damage);
 
-NodeOptions MakeNodeOptions(const Settings& settings, int64_t quota_bytes, const NodeStorage& storage);
+// Adds what depends on the memory and the load of this machine.
+void FitToMachine(const Settings& settings, NodeOptions& options);
 
 // The function returns the memory and the load of this machine, without the disk space. From any thread.
 std::function<Capacity()> MakeCapacityMeter();

@@ -225,7 +225,7 @@ struct VotersRequest {
   bool operator==(const VotersRequest&) const = default;
 };
 
-// Changes a replicated setting of the membership controller. storage/cluster/cluster_rows.h lists the settings.
+// Changes a replicated setting of the membership controller. storage/cluster/cluster_settings.h lists them.
 struct SettingRequest {
   std::string name;
   std::string value;  // empty: removes the setting

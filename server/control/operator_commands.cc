@@ -10,8 +10,8 @@
 #include "server/control/await_status.h"
 #include "server/control/describe.h"
 #include "server/control/removal.h"
-#include "server/members/operator_settings.h"
 #include "server/runtime/printable.h"
+#include "storage/cluster/cluster_settings.h"
 
 namespace regent::server {
 namespace {
@@ -148,7 +148,7 @@ void OperatorCommands::AwaitDrained(uint64_t id, Duration timeout,
 OperatorCommands::Done OperatorCommands::CancelOnFailure(const Target& target, Done done) {
   return [this, target, done = std::move(done)](CommandAnswer answer) mutable {
     if (answer.exit_code == kExitDone || target.was_drained) return done(std::move(answer));
-    control_.ChangeSetting({.name = "drained/" + Hexadecimal(target.id), .value = ""},
+    control_.ChangeSetting({.name = storage::MemberSetting(storage::kDrainedSettings, target.id), .value = ""},
                            [name = target.argument, answer = std::move(answer),
                             done = std::move(done)](const absl::Status& cancelled) mutable {
                              if (!cancelled.ok()) {
@@ -166,7 +166,7 @@ void OperatorCommands::Drain(std::string node, Duration timeout, Done done) {
     if (IsStuck(status, target.id) && !FindId(status, target.id)->stoppable) {
       return answer(DescribeDrained(status, target.id, target.name));
     }
-    const std::string setting = "drained/" + Hexadecimal(target.id);
+    const std::string setting = storage::MemberSetting(storage::kDrainedSettings, target.id);
     Change(setting, "on", std::move(answer), [this, timeout, target = std::move(target)](Done finish) mutable {
       AwaitDrained(
           target.id, timeout,
@@ -182,7 +182,7 @@ void OperatorCommands::Undrain(std::string node, Done done) {
     const bool is_spare = FindId(status, target.id)->role == MemberRole::kSpare;
     const std::string text =
         target.name + " is no longer drained: it may " + (is_spare ? "get a copy." : "vote again.");
-    Change("drained/" + Hexadecimal(target.id), "", std::move(answer), [text](Done finish) {
+    Change(storage::MemberSetting(storage::kDrainedSettings, target.id), "", std::move(answer), [text](Done finish) {
       finish({kExitDone, text});
     });
   });
@@ -202,7 +202,7 @@ void OperatorCommands::Confirm(Done done) {
   AwaitQuorum(control_, loop_, std::move(done), [this](const ClusterStatus& status, Done answer) {
     std::vector<std::string> names;
     for (const api::IncidentRequest& incident : status.incidents)
-      names.push_back("incident/" + Hexadecimal(incident.member_id));
+      names.push_back(storage::MemberSetting(storage::kIncidentRecords, incident.member_id));
     RemoveRecords(std::move(names),
                   status.incidents.empty()
                       ? "There is no incident to confirm."
@@ -218,7 +218,7 @@ void OperatorCommands::Remove(std::string node, Duration timeout, Confirmed conf
         std::vector<std::string> names;
         for (const FormerMember& member : status.retired) {
           if (member.name == node || Hexadecimal(member.id) == node)
-            names.push_back("retired/" + Hexadecimal(member.id));
+            names.push_back(storage::MemberSetting(storage::kRetiredRecords, member.id));
         }
         if (names.empty() || !status.quorum || !absl::IsNotFound(FindMember(status, node).status()))
           return RemoveListed(std::move(node), timeout, confirmed, std::move(done));
@@ -240,7 +240,7 @@ void OperatorCommands::RemoveListed(std::string node, Duration timeout, Confirme
          // With healing off, a drain moves nothing. It would also fail if the node is dead since before the others were
          // upgraded, because the node then holds the command format back.
          if (!status.healing) return RemoveNow(status, target, std::move(answer));
-         const std::string setting = "drained/" + Hexadecimal(target.id);
+         const std::string setting = storage::MemberSetting(storage::kDrainedSettings, target.id);
          Change(setting, "on", std::move(answer),
                 [this, timeout, status, objection, target = std::move(target)](Done finish) mutable {
                   AwaitDrained(target.id, timeout,
@@ -277,10 +277,10 @@ void OperatorCommands::RemoveMember(const Target& target, MonotonicTime deadline
 }
 
 void OperatorCommands::Set(std::string name, std::string value, Done done) {
-  if (const absl::Status valid = CheckOperatorSetting({.name = name, .value = value}); !valid.ok())
+  if (const absl::Status valid = storage::CheckOperatorSetting({.name = name, .value = value}); !valid.ok())
     return done({kExitNoAnswer, std::string(valid.message())});
   // A cluster without this setting keeps all copies, which is not the default.
-  if (name == "standbys" && value.empty()) value = "3";
+  if (name == storage::kStandbysSetting && value.empty()) value = "3";
   AwaitQuorum(control_, loop_, std::move(done),
               [this, name = std::move(name), value = std::move(value)](const ClusterStatus&, Done answer) mutable {
                 const std::string text =
@@ -296,9 +296,10 @@ void OperatorCommands::SetZone(std::string node, std::string zone, Done done) {
        [this, zone = std::move(zone)](const ClusterStatus&, Target target, Done answer) {
          const std::string text =
              target.name + (zone.empty() ? " has no zone of its own any more." : " is now in zone " + zone + ".");
-         Change("zone/" + Hexadecimal(target.id), zone, std::move(answer), [text](Done finish) {
-           finish({kExitDone, Printable(text)});
-         });
+         Change(storage::MemberSetting(storage::kZoneSettings, target.id), zone, std::move(answer),
+                [text](Done finish) {
+                  finish({kExitDone, Printable(text)});
+                });
        });
 }
 

@@ -10,7 +10,6 @@
 #include "server/members/find_member.h"
 #include "server/members/join_rules.h"
 #include "server/replica/join_limits.h"
-#include "storage/cluster/cluster_rows.h"
 #include "storage/state/quota.h"
 
 namespace regent::server {
@@ -39,19 +38,15 @@ Directory::Directory(Replica& replica, Proposer& proposer, std::vector<NamedMemb
       on_changed_(std::move(on_changed)),
       named_(std::move(named)),
       expects_members_(!named_.empty()),
-      quota_bytes_(replica.options.quota_bytes),
-      current_(std::make_shared<const std::vector<api::Member>>()),
-      settings_(std::make_shared<const std::map<std::string, std::string>>()),
-      voter_changes_(std::make_shared<const std::vector<api::VotersRequest>>()),
-      admissions_(std::make_shared<const std::vector<api::Admission>>()),
-      alarms_(std::make_shared<const std::vector<api::AlarmMember>>()),
-      spares_(std::make_shared<const std::vector<storage::Spare>>()) {}
+      quota_bytes_(replica.options.quota_bytes) {}
 
 // If the store lists no members, its first entry is not applied yet, or the node is a single one that was created
 // before members were stored.
 void Directory::OnApplied() {
   const NodeOptions& options = replica_.options;
-  std::vector<api::Member> members = replica_.seams.state_machine.Members();
+  const storage::StateMachine& store = replica_.seams.state_machine;
+  ClusterView cluster = ReadClusterView(store);
+  std::vector<api::Member>& members = cluster.members;
   const bool awaits_members = members.empty() && expects_members_;
   if (members.empty()) {
     members.push_back({.id = options.member_id,
@@ -61,50 +56,35 @@ void Directory::OnApplied() {
   }
   const api::Member* const own = FindMember(members, options.member_id);
   is_learner_.store(own != nullptr && own->is_learner);
-  std::set<uint64_t> removed = replica_.seams.state_machine.RemovedMembers();
-  const bool removed_here = removed.contains(options.member_id);
+  const bool removed_here = cluster.WasRemoved(options.member_id);
   Standing standing = removed_here ? Standing::kAdmitted : Standing::kBeforeAdmission;
   if (own != nullptr && !awaits_members)
     standing = HasPublished(*own, options.incarnation) ? Standing::kPublished : Standing::kAdmitted;
   const bool forgot =
       own != nullptr && own->incarnation != 0 && options.incarnation != 0 && own->incarnation != options.incarnation;
-  const storage::StateMachine& store = replica_.seams.state_machine;
-  auto settings = std::make_shared<const std::map<std::string, std::string>>(store.Settings());
-  quota_bytes_.store(storage::QuotaOf(options.quota_bytes, options.quota_is_default, *settings));
+  quota_bytes_.store(storage::QuotaOf(options.quota_bytes, options.quota_is_default, store.Settings()));
   replica_.seams.metrics.server_quota_backend_bytes.Set(static_cast<double>(quota_bytes()));
-  auto voter_changes = std::make_shared<const std::vector<api::VotersRequest>>(store.VoterChanges());
-  auto admissions = std::make_shared<const std::vector<api::Admission>>(store.Admissions());
-  auto history =
-      std::make_shared<const KnownHistory>(MakeKnownHistory(store.configuration(), store.LeftBehind(), *admissions));
-  auto spares = std::make_shared<const std::vector<storage::Spare>>(storage::SparesIn(*settings));
-  const bool is_spare = storage::IsSpare(*settings, options.member_id);
-  std::map<std::string, uint64_t, std::less<>> owners;
-  for (const storage::Spare& spare : *spares) owners.emplace(spare.key, spare.id);
-  for (const api::Member& member : members) owners.emplace(member.key, member.id);
-  owners.erase("");
-  if (standing == Standing::kBeforeAdmission) owners.clear();
-  {
-    const MutexLock lock(mutex_);
-    spares_ = std::move(spares);
-    owners_ = std::move(owners);
-    settings_ = std::move(settings);
-    admissions_ = std::move(admissions);
-    voter_changes_ = std::move(voter_changes);
-    current_ = std::make_shared<const std::vector<api::Member>>(std::move(members));
-    removed_ = std::move(removed);
-    history_ = std::move(history);
-  }
+  const bool is_spare = cluster.IsSpare(options.member_id);
+  const bool is_retired = cluster.IsRetired(options.member_id);
+  if (standing == Standing::kBeforeAdmission) cluster.owners.clear();
+  SetView(std::move(cluster));
   standing_.store(standing);
-  if (is_spare && options.on_spare) options.on_spare();
-  if (removed_here && !is_spare && !IsRetired(options.member_id) && options.on_removed) options.on_removed();
-  if (forgot && options.on_forgot) options.on_forgot();
+  if (is_spare) options.on_event(BecameSpare());
+  if (removed_here && !is_spare && !is_retired) options.on_event(Removed());
+  if (forgot) options.on_event(Forgot());
   replica_.seams.raft_loop.Post([this] { Announce(); });
 }
 
 void Directory::OnAlarms() {
-  auto alarms = std::make_shared<const std::vector<api::AlarmMember>>(replica_.seams.state_machine.Alarms());
+  ClusterView cluster = *view();
+  cluster.alarms = replica_.seams.state_machine.Alarms();
+  SetView(std::move(cluster));
+}
+
+void Directory::SetView(ClusterView view) {
+  auto published = std::make_shared<const ClusterView>(std::move(view));
   const MutexLock lock(mutex_);
-  alarms_ = std::move(alarms);
+  view_.swap(published);
 }
 
 void Directory::OnConfigurationAppended(const raft::Entry& entry) {
@@ -115,12 +95,13 @@ void Directory::OnConfigurationAppended(const raft::Entry& entry) {
 }
 
 void Directory::Announce() {
-  std::vector<api::Member> all = *current();
+  const std::shared_ptr<const ClusterView> cluster = view();
+  std::vector<api::Member> all = cluster->members;
   const raft::Index applied = replica_.applier.applied();
   std::erase_if(named_, [&](const NamedMember& named) {
     const uint64_t id = named.member.id;
     const bool dropped = named.index <= applied && !raft::IsMember(replica_.driver.configuration(), {id});
-    return FindMember(all, id) != nullptr || WasRemoved(id) || dropped;
+    return FindMember(all, id) != nullptr || cluster->WasRemoved(id) || dropped;
   });
   std::vector<api::Member> for_joiners = AsLearners(all);
   for (const NamedMember& named : named_) {
@@ -141,65 +122,14 @@ void Directory::Announce() {
   if (may_publish_) Publish();
 }
 
-std::shared_ptr<const std::vector<api::Member>> Directory::current() const {
+std::shared_ptr<const ClusterView> Directory::view() const {
   const MutexLock lock(mutex_);
-  return current_;
-}
-
-std::shared_ptr<const std::map<std::string, std::string>> Directory::settings() const {
-  const MutexLock lock(mutex_);
-  return settings_;
-}
-
-std::shared_ptr<const std::vector<api::VotersRequest>> Directory::voter_changes() const {
-  const MutexLock lock(mutex_);
-  return voter_changes_;
-}
-
-std::shared_ptr<const std::vector<storage::Spare>> Directory::spares() const {
-  const MutexLock lock(mutex_);
-  return spares_;
-}
-
-std::shared_ptr<const KnownHistory> Directory::history() const {
-  const MutexLock lock(mutex_);
-  return history_;
-}
-
-uint64_t Directory::OwnerOf(std::string_view key) const {
-  const MutexLock lock(mutex_);
-  const auto found = owners_.find(key);
-  return found == owners_.end() ? 0 : found->second;
-}
-
-std::shared_ptr<const std::vector<api::Admission>> Directory::admissions() const {
-  const MutexLock lock(mutex_);
-  return admissions_;
-}
-
-std::shared_ptr<const std::vector<api::AlarmMember>> Directory::alarms() const {
-  const MutexLock lock(mutex_);
-  return alarms_;
+  return view_;
 }
 
 std::vector<api::Member> Directory::ForJoiners() const {
   const MutexLock lock(mutex_);
-  return for_joiners_.empty() ? AsLearners(*current_) : for_joiners_;
-}
-
-bool Directory::WasRemoved(uint64_t member) const {
-  const MutexLock lock(mutex_);
-  return removed_.contains(member);
-}
-
-bool Directory::IsRetired(uint64_t member) const {
-  return settings()->contains(storage::MemberSetting(storage::kRetiredRecords, member));
-}
-
-std::optional<raft::LogEnd> Directory::ContinuedWithout(uint64_t member) const {
-  const MutexLock lock(mutex_);
-  const auto found = history_->left_behind.find(member);
-  return found == history_->left_behind.end() ? std::nullopt : std::optional(found->second);
+  return for_joiners_.empty() ? AsLearners(view_->members) : for_joiners_;
 }
 
 void Directory::Publish(Loop::Task tried) {
@@ -211,12 +141,12 @@ void Directory::Publish(Loop::Task tried) {
 
 void Directory::Publish() {
   const NodeOptions& options = replica_.options;
-  const std::shared_ptr<const std::vector<api::Member>> members = current();
-  const api::Member* const own = FindMember(*members, options.member_id);
+  const std::shared_ptr<const ClusterView> cluster = view();
+  const api::Member* const own = FindMember(cluster->members, options.member_id);
   if (publishing_ || replica_.stopping.load() || own == nullptr) return;
   const bool same_folder = options.incarnation == 0 || own->incarnation == options.incarnation;
   const bool can_publish_key = replica_.applier.command_format() >= kKeysFormat;
-  const bool key_is_known = std::any_of(members->begin(), members->end(),
+  const bool key_is_known = std::any_of(cluster->members.begin(), cluster->members.end(),
                                         [&options](const api::Member& member) { return member.key == options.key; });
   const std::string key = own->key.empty() && can_publish_key && !key_is_known ? options.key : "";
   std::string name = options.name;  // with as many suffixes as the member has got

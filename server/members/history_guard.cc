@@ -9,7 +9,7 @@
 #include "server/members/find_member.h"
 #include "server/members/member_health.h"
 #include "server/runtime/json_log.h"
-#include "storage/cluster/cluster_rows.h"
+#include "storage/cluster/cluster_settings.h"
 #include "storage/disk/formats.h"
 
 namespace regent::server {
@@ -19,24 +19,23 @@ constexpr int kReportsAwaited = 2;  // E
 constexpr Duration kSaveApplied = std::chrono::seconds(2);
 
 // A new cluster may lose its power before the setting is in the flushed store.
-bool Guards(const NodeOptions& options, const storage::SettingMap& settings) {
-  return settings.contains(std::string(storage::kHealingSetting)) ? storage::IsHealingOn(settings)
-                                                                  : options.self_healing;
+bool Guards(const NodeOptions& options, const storage::ClusterSettings& settings) {
+  return settings.healing.value_or(options.self_healing);
 }
 
 }  // namespace
 
 HistoryGuard::HistoryGuard(Replica& replica, Proposer& proposer, const Directory& directory,
-                           std::function<bool()> leads)
+                           const Leadership& leadership)
     : replica_(replica),
       proposer_(proposer),
       directory_(directory),
-      leads_(std::move(leads)),
+      leadership_(leadership),
       self_{replica.options.member_id},
-      awaits_reports_(Guards(replica.options, replica.seams.state_machine.Settings()) && !replica.driver.Alone() &&
-                      replica.shown_before.last_index > kBootstrapIndex) {}
+      awaits_reports_(Guards(replica.options, storage::DecodeSettings(replica.seams.state_machine.Settings())) &&
+                      !replica.driver.Alone() && replica.shown_before.last_index > kBootstrapIndex) {}
 
-bool HistoryGuard::active() const { return Guards(replica_.options, *directory_.settings()); }
+bool HistoryGuard::active() const { return Guards(replica_.options, directory_.view()->settings); }
 
 void HistoryGuard::Start() {
   started_ = replica_.seams.raft_loop.Now();
@@ -60,7 +59,7 @@ void HistoryGuard::Tick() {
   CheckShown();
   UpdateFloor();
   if (!active() || replica_.stopping.load()) return;
-  if (leads_()) ReportLoss();
+  if (leadership_.leads()) ReportLoss();
   Save();
 }
 
@@ -72,9 +71,8 @@ bool HistoryGuard::OnReport(raft::NodeId from, const MemberReport& report) {
   const bool conflicts = report.details.has_value() && report.details->receiver_conflicts && active();
   if (conflicts && is_believed && !std::exchange(has_given_up_, true)) {
     replica_.driver.SetSilent(true);
-    if (replica_.options.on_damage)
-      replica_.options.on_damage(Damage::kUniqueData,
-                                 "this node has writes that the cluster lost while the node was away");
+    replica_.options.on_event(
+        Damaged{Damage::kUniqueData, "this node has writes that the cluster lost while the node was away"});
   }
   if (!is_member) return true;
   Peer& peer = peers_[from];
@@ -126,7 +124,8 @@ void HistoryGuard::Describe(raft::NodeId to, ReportDetails& details) const {
   const auto peer = peers_.find(to);
   if (peer == peers_.end()) return;
   details.receiver_applied = peer->second.applied.index;
-  details.receiver_conflicts = peer->second.conflict.has_value() && leads_() && HasIncident(to);
+  details.receiver_conflicts =
+      peer->second.conflict.has_value() && leadership_.leads() && directory_.view()->HasIncident(to.value);
 }
 
 void HistoryGuard::OnShown(raft::LogEnd entry) {
@@ -142,7 +141,7 @@ void HistoryGuard::CheckShown() {
   // Before the mark, which is published before the applied index.
   const bool has_passed =
       raft::LogEnd{applied.term, applied.index} >= shown_ && replica_.applier.applied() >= applied.index;
-  if (directory_.history()->mark.entry >= shown_) {
+  if (directory_.view()->history.mark.entry >= shown_) {
     shown_ = {};
     return;
   }
@@ -151,7 +150,7 @@ void HistoryGuard::CheckShown() {
   replica_.gate.Wait(replica_.Bounded(MonotonicTime::max()), [this, entry = shown_](const absl::Status& read) {
     replica_.seams.raft_loop.Post([this, entry, is_current = read.ok()] {
       is_reading_ = false;
-      if (is_current && directory_.history()->mark.entry < entry) GiveWay();
+      if (is_current && directory_.view()->history.mark.entry < entry) GiveWay();
     });
   });
 }
@@ -172,14 +171,10 @@ raft::LogEnd HistoryGuard::newest_applied() const {
   return newest;
 }
 
-bool HistoryGuard::ConflictsHere(raft::LogEnd entry) {
+bool HistoryGuard::ConflictsHere(raft::LogEnd entry) const {
   if (PLANTED(replica_.options.mutants.overwrite_conflict)) return false;
-  const raft::Index applied = replica_.applier.applied();  // first, because the settings are published before it
-  if (auto settings = directory_.settings(); settings != parsed_) {
-    terms_ = storage::TermsIn(*settings);
-    parsed_ = std::move(settings);
-  }
-  return Conflicts(terms_, applied, entry);
+  const raft::Index applied = replica_.applier.applied();  // first, because the view is published before it
+  return Conflicts(directory_.view()->terms, applied, entry);
 }
 
 bool HistoryGuard::IsHeard(const Peer& peer) const {
@@ -189,10 +184,6 @@ bool HistoryGuard::IsHeard(const Peer& peer) const {
 
 bool HistoryGuard::IsOutdated() const {
   return std::any_of(peers_.begin(), peers_.end(), [](const auto& peer) { return peer.second.seen_here.value != 0; });
-}
-
-bool HistoryGuard::HasIncident(raft::NodeId member) const {
-  return directory_.settings()->contains(storage::MemberSetting(storage::kIncidentRecords, member.value));
 }
 
 // Entries that the cluster has lost would keep this member from voting for ever.
@@ -235,12 +226,14 @@ void HistoryGuard::UpdateFloor() {
 
 // A member that follows another leader belongs to a second cluster. Only an operator can choose between the two.
 void HistoryGuard::ReportLoss() {
+  const std::shared_ptr<const ClusterView> cluster = directory_.view();
   for (const auto& [id, peer] : peers_) {
     const bool is_alone = peer.leader == raft::kNobody || peer.leader == self_;
-    if (reporting_ || !peer.conflict.has_value() || !IsHeard(peer) || !is_alone || HasIncident(id)) continue;
+    if (reporting_ || !peer.conflict.has_value() || !IsHeard(peer) || !is_alone || cluster->HasIncident(id.value))
+      continue;
     const api::IncidentRequest loss{.kind = api::IncidentRequest::Kind::kLoss,
                                     .member_id = id.value,
-                                    .name = NameOf(*directory_.current(), id.value),
+                                    .name = NameOf(cluster->members, id.value),
                                     .unix_seconds = replica_.options.UnixSeconds(),
                                     .term = peer.conflict->term.value,
                                     .revisions = kRevisionsSkipped};

@@ -20,22 +20,19 @@
 #pragma once
 
 #include <atomic>
-#include <functional>
 #include <map>
-#include <memory>
 #include <optional>
 #include <vector>
 
 #include "server/members/directory.h"
 #include "server/members/history_rules.h"
-#include "storage/cluster/healing_records.h"
+#include "server/members/leadership.h"
 
 namespace regent::server {
 
 class HistoryGuard {
  public:
-  // `leads`: this member leads and has applied an entry of its term.
-  HistoryGuard(Replica& replica, Proposer& proposer, const Directory& directory, std::function<bool()> leads);
+  HistoryGuard(Replica& replica, Proposer& proposer, const Directory& directory, const Leadership& leadership);
 
   // Call it before the first turn of the core.
   void Start();
@@ -71,10 +68,9 @@ class HistoryGuard {
     std::optional<raft::LogEnd> conflict;  // its applied entry, if that conflicts
   };
 
-  bool ConflictsHere(raft::LogEnd entry);
+  bool ConflictsHere(raft::LogEnd entry) const;
   bool IsHeard(const Peer& peer) const;
   bool IsOutdated() const;
-  bool HasIncident(raft::NodeId member) const;
   void Forget();
   void CheckShown();
   void GiveWay();
@@ -85,7 +81,7 @@ class HistoryGuard {
   Replica& replica_;
   Proposer& proposer_;
   const Directory& directory_;
-  const std::function<bool()> leads_;
+  const Leadership& leadership_;
   const raft::NodeId self_;
   std::map<raft::NodeId, Peer> peers_;  // also this member
   bool awaits_reports_;
@@ -97,8 +93,6 @@ class HistoryGuard {
   std::atomic<bool> is_overtaken_{false};
   bool reporting_ = false;
   bool has_given_up_ = false;
-  std::shared_ptr<const storage::SettingMap> parsed_;  // the source of `terms_`
-  std::vector<raft::TermRun> terms_;
 };
 
 }  // namespace regent::server

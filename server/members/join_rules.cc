@@ -10,7 +10,7 @@
 #include "server/replica/join_limits.h"
 #include "server/replica/join_request.h"
 #include "storage/cluster/admissions.h"
-#include "storage/cluster/cluster_rows.h"
+#include "storage/cluster/cluster_settings.h"
 
 namespace regent::server {
 namespace {
@@ -73,7 +73,8 @@ absl::Status CheckReturn(const JoinFacts& facts, const api::MemberJoinRequest& j
   return CheckRoom(join, facts.members.size(), facts.spares.size());
 }
 
-absl::Status CheckPromotion(const JoinFacts& facts, const api::MemberJoinRequest& join, const storage::Spare& spare) {
+absl::Status CheckPromotion(const JoinFacts& facts, const api::MemberJoinRequest& join,
+                            const storage::NodeRecord& spare) {
   // A member that is behind takes a new spare for the standby that it was, and proposes the same join for its successor.
   if (join.id != facts.promoted || join.as_spare || join.replaces != spare.id ||
       FindMember(facts.members, join.id) != nullptr)
@@ -91,16 +92,16 @@ absl::Status NameInUse(const std::string& name) {
 
 }  // namespace
 
-const storage::RetiredMember* FindRetired(const std::vector<storage::RetiredMember>& retired,
-                                          const api::MemberJoinRequest& join) {
-  const auto found = std::find_if(retired.begin(), retired.end(), [&join](const storage::RetiredMember& member) {
+const storage::NodeRecord* FindRetired(const std::vector<storage::NodeRecord>& retired,
+                                       const api::MemberJoinRequest& join) {
+  const auto found = std::find_if(retired.begin(), retired.end(), [&join](const storage::NodeRecord& member) {
     return join.secret_hash.empty() && !join.key.empty() && member.key == join.key;
   });
   return found == retired.end() ? nullptr : &*found;
 }
 
-const storage::Spare* FindSpare(const std::vector<storage::Spare>& spares, const std::string& key) {
-  const auto found = std::ranges::find(spares, key, &storage::Spare::key);
+const storage::NodeRecord* FindSpare(const std::vector<storage::NodeRecord>& spares, const std::string& key) {
+  const auto found = std::ranges::find(spares, key, &storage::NodeRecord::key);
   return found == spares.end() ? nullptr : &*found;
 }
 
@@ -128,7 +129,8 @@ const api::Member* FindUnfinishedJoin(const std::vector<api::Member>& members, c
 absl::Status CheckJoin(const JoinFacts& facts, const api::MemberJoinRequest& join, const NodeMutants& mutants) {
   if (FindUnfinishedJoin(facts.members, join.key) != nullptr)
     return absl::AbortedError("the node is registered already");
-  if (const storage::Spare* const spare = FindSpare(facts.spares, join.key)) return CheckPromotion(facts, join, *spare);
+  if (const storage::NodeRecord* const spare = FindSpare(facts.spares, join.key))
+    return CheckPromotion(facts, join, *spare);
   if (FindPredecessor(facts.members, join) != nullptr) return CheckSuccessor(facts, join, mutants);
   if (FindRetired(facts.retired, join) != nullptr) return CheckReturn(facts, join);
   REGENT_RETURN_IF_ERROR(CheckToken(facts, join, mutants));
@@ -154,7 +156,7 @@ absl::Status CheckJoin(const JoinFacts& facts, const api::MemberJoinRequest& joi
     return absl::AbortedError("the members have changed");
   }
   size_t spares = 0;
-  for (const storage::Spare& spare : facts.spares) {
+  for (const storage::NodeRecord& spare : facts.spares) {
     if (spare.id == join.id) return absl::AbortedError("a spare has this ID");
     if (spare.name == join.name && !facts.is_gone(spare.id)) return NameInUse(join.name);
     if (spare.name != join.name) ++spares;

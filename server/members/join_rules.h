@@ -41,8 +41,8 @@ struct JoinFacts {
   const std::vector<api::Admission>& admissions;
   std::function<bool(uint64_t id)> is_gone;  // lost, and silent for 10 election timeouts
   bool healing = false;
-  std::vector<storage::RetiredMember> retired = {};
-  std::vector<storage::Spare> spares = {};
+  std::vector<storage::NodeRecord> retired = {};
+  std::vector<storage::NodeRecord> spares = {};
   uint64_t promoted = 0;  // the new ID of the spare that this leader has chosen as a standby
 };
 
@@ -54,11 +54,11 @@ const api::Member* FindUnfinishedJoin(const std::vector<api::Member>& members, c
 const api::Member* FindPredecessor(const std::vector<api::Member>& members, const api::MemberJoinRequest& join);
 
 // Null: this is not the return of a retired member.
-const storage::RetiredMember* FindRetired(const std::vector<storage::RetiredMember>& retired,
-                                          const api::MemberJoinRequest& join);
+const storage::NodeRecord* FindRetired(const std::vector<storage::NodeRecord>& retired,
+                                       const api::MemberJoinRequest& join);
 
 // Null: no spare has this key.
-const storage::Spare* FindSpare(const std::vector<storage::Spare>& spares, const std::string& key);
+const storage::NodeRecord* FindSpare(const std::vector<storage::NodeRecord>& spares, const std::string& key);
 
 // "n3-5e01c7", for a machine whose name a namesake has taken.
 std::string WithSuffix(const std::string& name, const std::string& key);

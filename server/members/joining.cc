@@ -9,7 +9,7 @@
 #include "server/members/join_rules.h"
 #include "server/members/join_secret.h"
 #include "server/runtime/json_log.h"
-#include "storage/cluster/cluster_rows.h"
+#include "storage/cluster/cluster_settings.h"
 #include "storage/disk/formats.h"
 
 namespace regent::server {
@@ -43,6 +43,11 @@ std::string HostAndPort(const std::vector<std::string>& peer_urls) {
   return "";
 }
 
+bool IsNameTaken(const ClusterView& cluster, const std::string& name) {
+  return std::ranges::count(cluster.members, name, &api::Member::name) > 0 ||
+         std::ranges::count(cluster.spares, name, &storage::NodeRecord::name) > 0;
+}
+
 }  // namespace
 
 void Joining::Join(JoinRequest request, JoinDone done) {
@@ -64,35 +69,33 @@ void Joining::Join(JoinRequest request, JoinDone done) {
 
 void Joining::Try(std::shared_ptr<Attempt> attempt) {
   if (replica_.stopping.load()) return attempt->done(ErrorForNewcomer(api::ErrStopped()));
-  const std::shared_ptr<const std::vector<api::Member>> members = directory_.current();
+  const std::shared_ptr<const ClusterView> cluster = directory_.view();
   api::MemberJoinRequest& join = attempt->request;
-  if (FindUnfinishedJoin(*members, join.key) != nullptr || FindSpare(*directory_.spares(), join.key) != nullptr)
+  if (FindUnfinishedJoin(cluster->members, join.key) != nullptr || FindSpare(cluster->spares, join.key) != nullptr)
     return Repeat(std::move(attempt));
   do {
     join.id = proposer_.random().Next();
-  } while (join.id == 0 || directory_.WasRemoved(join.id));
-  const auto old = std::find_if(members->begin(), members->end(),
+  } while (join.id == 0 || cluster->WasRemoved(join.id));
+  const auto old = std::find_if(cluster->members.begin(), cluster->members.end(),
                                 [&join](const api::Member& member) { return member.name == join.name; });
-  join.replaces = old == members->end() ? 0 : old->id;
-  const api::Member* const predecessor = FindPredecessor(*members, join);
+  join.replaces = old == cluster->members.end() ? 0 : old->id;
+  const api::Member* const predecessor = FindPredecessor(cluster->members, join);
   if (predecessor != nullptr) {
     join.name = predecessor->name;
     join.replaces = predecessor->id;
     reports_.OnWaiting({predecessor->id}, attempt->problem);
   }
-  const std::vector<storage::RetiredMember> retired = storage::RetiredIn(*directory_.settings());
-  if (const storage::RetiredMember* const former = FindRetired(retired, join);
+  if (const storage::NodeRecord* const former = FindRetired(cluster->retired, join);
       former != nullptr && predecessor == nullptr) {
     join.name = former->name;
-    for (size_t i = 0; i < kNodesMax && IsNameTaken(join.name); ++i) {
+    for (size_t i = 0; i < kNodesMax && IsNameTaken(*cluster, join.name); ++i) {
       join.name = WithSuffix(join.name, join.key);
     }
     join.replaces = 0;
   }
   // The leader also makes it a spare if no copy is missing.
   join.as_spare = predecessor == nullptr && replica_.applier.command_format() >= storage::kSparesFormat &&
-                  storage::IsHealingOn(*directory_.settings()) &&
-                  !HasRoom({.disk_bytes = attempt->free_bytes}, replica_.log.store_bytes());
+                  cluster->healing && !HasRoom({.disk_bytes = attempt->free_bytes}, replica_.log.store_bytes());
   proposer_.ProposeOwn(join, 0, [this, attempt, inherits = predecessor != nullptr](const absl::Status& status) {
     if (status.ok()) {
       if (inherits) Inherit(attempt->request);
@@ -108,21 +111,16 @@ void Joining::Try(std::shared_ptr<Attempt> attempt) {
   });
 }
 
-bool Joining::IsNameTaken(const std::string& name) const {
-  return std::ranges::count(*directory_.current(), name, &api::Member::name) > 0 ||
-         std::ranges::count(*directory_.spares(), name, &storage::Spare::name) > 0;
-}
-
 // What operators have set for a member also holds for its successor.
 void Joining::Inherit(const api::MemberJoinRequest& join) {
-  const auto settings = directory_.settings();
-  for (const std::string_view kind : {storage::kZoneSettings, storage::kDrainedSettings}) {
-    const auto found = settings->find(storage::MemberSetting(kind, join.replaces));
-    if (found == settings->end()) continue;
-    proposer_.ProposeOwn(api::SettingRequest{storage::MemberSetting(kind, join.id), found->second}, 0,
-                         [](const absl::Status& status) {
-                           LOG_IF(WARNING, !status.ok()) << "a repaired node has lost its zone or drain: " << status;
-                         });
+  const storage::NodeSettings former = directory_.view()->settings.Of(join.replaces);
+  for (const api::SettingRequest& setting :
+       {api::SettingRequest{storage::MemberSetting(storage::kZoneSettings, join.id), former.operator_zone},
+        api::SettingRequest{storage::MemberSetting(storage::kDrainedSettings, join.id), former.drained ? "on" : ""}}) {
+    if (setting.value.empty()) continue;
+    proposer_.ProposeOwn(setting, 0, [](const absl::Status& status) {
+      LOG_IF(WARNING, !status.ok()) << "a repaired node has lost its zone or drain: " << status;
+    });
   }
 }
 
@@ -133,11 +131,10 @@ void Joining::Repeat(std::shared_ptr<Attempt> attempt) {
   replica_.gate.Wait(deadline, [this, attempt = std::move(attempt)](const absl::Status& status) mutable {
     replica_.seams.raft_loop.Post([this, attempt = std::move(attempt), status]() mutable {
       if (!status.ok()) return attempt->done(ErrorForNewcomer(status));
-      const std::shared_ptr<const std::vector<api::Member>> members = directory_.current();
-      const api::Member* const own = FindUnfinishedJoin(*members, attempt->request.key);
+      const std::shared_ptr<const ClusterView> cluster = directory_.view();
+      const api::Member* const own = FindUnfinishedJoin(cluster->members, attempt->request.key);
       if (own != nullptr) return Answer(*attempt, own->id);
-      const std::shared_ptr<const std::vector<storage::Spare>> spares = directory_.spares();
-      if (const storage::Spare* const spare = FindSpare(*spares, attempt->request.key)) {
+      if (const storage::NodeRecord* const spare = FindSpare(cluster->spares, attempt->request.key)) {
         const api::MemberJoinRequest& join = attempt->request;
         const bool is_copy =
             !join.secret_hash.empty() && spare->name != join.name && spare->name != WithSuffix(join.name, join.key);
@@ -152,7 +149,7 @@ void Joining::Answer(Attempt& attempt, uint64_t node) const {
   attempt.done(JoinAnswer{.cluster_id = replica_.options.cluster_id,
                           .member_id = node,
                           .members = directory_.ForJoiners(),
-                          .is_spare = storage::IsSpare(*directory_.settings(), node)});
+                          .is_spare = directory_.view()->IsSpare(node)});
 }
 
 void Joining::IssueToken(TokenTerms terms, absl::AnyInvocable<void(absl::StatusOr<IssuedToken>)> done) {

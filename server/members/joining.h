@@ -54,7 +54,6 @@ class Joining {
   void Inherit(const api::MemberJoinRequest& join);
   void Repeat(std::shared_ptr<Attempt> attempt);
   void Answer(Attempt& attempt, uint64_t node) const;
-  bool IsNameTaken(const std::string& name) const;
 
   Replica& replica_;
   Proposer& proposer_;

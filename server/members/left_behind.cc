@@ -43,7 +43,7 @@ void LeftBehind::Tick(bool has_leader, raft::LogEnd log) {
   if (acted_.has_value() && now - *acted_ < kActAgain) return;
   acted_ = now;
   if (newer) return StayOut(refused, log);
-  if (options_.on_left_behind) options_.on_left_behind(refused.by);
+  options_.on_event(WasLeftBehind{refused.by});
 }
 
 void LeftBehind::StayOut(const Refused& refused, raft::LogEnd log) {

@@ -41,7 +41,7 @@ class LeftBehind {
 
   // A member has refused this one, because its cluster continued without it.
   void OnRefused(const Refused& refused);
-  // `log`: the last entry that is durable here. Calls NodeOptions::on_left_behind if the data may be given up.
+  // `log`: the last entry that is durable here. Reports WasLeftBehind if the data may be given up.
   void Tick(bool has_leader, raft::LogEnd log);
   // The member that continued the cluster without this one, as far as it is known; kNobody: none, or this member has a
   // leader.

@@ -70,6 +70,7 @@ void MemberReports::Send() {
   const Own own = DescribeSelf();
   for (const auto& [id, peer] : peers_) SendTo(id, own);
   // A leader that joined in this member's absence sends no entries until it has a report (HistoryGuard::Admits).
+  if (PLANTED(options_.mutants.report_only_to_known)) return;
   if (own.report.leader != raft::kNobody && !peers_.contains(own.report.leader)) SendTo(own.report.leader, own);
 }
 
@@ -192,7 +193,9 @@ void MemberReports::Update(Peer& peer, const Own& own, MonotonicTime now) const 
   const uint64_t behind = newest_committed_.value - std::min(newest_committed_.value, report.last_index.value);
   const bool too_old = !peer.reports && own.cluster_format < kReportsFormat;
   // Its reports come over its own connection, but it cannot catch up without one in the other direction.
-  const bool is_cut_off = peer.in_sync ? !follows : now - peer.reached > kSilentAfter * options_.election_timeout;
+  const bool is_unreached =
+      now - peer.reached > kSilentAfter * options_.election_timeout && !PLANTED(options_.mutants.wait_for_unreachable);
+  const bool is_cut_off = peer.in_sync ? !follows : is_unreached;
   const MemberState state = silent || is_cut_off  ? MemberState::kUnreachable
                             : stopping            ? MemberState::kStopping
                             : !report.has_space   ? MemberState::kDiskFull

@@ -109,7 +109,7 @@ void MembershipChanges::Advance() {
 void MembershipChanges::PromoteAwaited() {
   if (driver_.role() != raft::Role::kLeader || !Settled()) return;
   const Known known = known_();  // keeps the list while the apply loop publishes a newer one
-  for (const api::Member& member : *known.members) {
+  for (const api::Member& member : known.cluster->members) {
     if (!member.awaits_vote || !Contains(driver_.configuration().learners, member.id) || !CaughtUp(member.id)) continue;
     MembershipRequest promote{.command = storage::EncodeCommand({.body = api::MemberPromoteRequest{.id = member.id}}),
                               .from = raft::kNobody};
@@ -180,7 +180,7 @@ bool MembershipChanges::MakeRoom(const Known& known) {
   MembershipRequest request{.command = storage::EncodeCommand({.body = *removal}), .from = raft::kNobody};
   if (driver_.ProposeConfiguration(Target{driver_.configuration()}(*removal), request)) {
     LOG(INFO) << "retiring a lost node, because another one needs its place"
-              << Field("member", NameOf(*known.members, removal->id));
+              << Field("member", NameOf(known.cluster->members, removal->id));
   }
   return true;
 }
@@ -195,17 +195,18 @@ void MembershipChanges::Refuse(MembershipRequest& request, absl::Status why) {
 // A learner does not affect the quorum, and a replacement is needed exactly when other members are down. So strict
 // reconfiguration does not concern a join.
 absl::Status MembershipChanges::Check(const Known& known, const api::MemberJoinRequest& join) const {
-  if (known.was_removed(join.id)) return absl::AbortedError("the ID belonged to a removed member");
-  return CheckJoin({*known.members, *known.admissions, known.is_gone, known.healing,
-                    storage::RetiredIn(*known.settings), storage::SparesIn(*known.settings), known.promoted},
+  if (known.cluster->WasRemoved(join.id)) return absl::AbortedError("the ID belonged to a removed member");
+  const ClusterView& cluster = *known.cluster;
+  return CheckJoin({cluster.members, cluster.admissions, known.is_gone, cluster.healing, cluster.retired,
+                    cluster.spares, known.promoted},
                    join, options_.mutants);
 }
 
 absl::Status MembershipChanges::Check(const Known& known, const api::MemberAddRequest& add) const {
-  const api::Member* const own = FindMember(*known.members, options_.member_id);
+  const api::Member* const own = FindMember(known.cluster->members, options_.member_id);
   // Until an added member has published its key, any key is accepted for it (server/peer/member_keys.h). etcd does the same
   // with --peer-auto-tls, but a cluster that heals itself trusts the keys of its members.
-  if (own != nullptr && !own->key.empty() && (known.healing || options_.self_healing)) {
+  if (own != nullptr && !own->key.empty() && (known.cluster->healing || options_.self_healing)) {
     return absl::FailedPreconditionError(
         "regent: this cluster heals itself, and its members know each other by their keys: use regent join (run regent "
         "token on a "
@@ -217,16 +218,17 @@ absl::Status MembershipChanges::Check(const Known& known, const api::MemberAddRe
     const size_t voters = driver_.configuration().voters.size();
     if (voters > 1 && ConnectedVoters() < QuorumOf(voters + 1)) return api::ErrUnhealthy();
   }
-  if (known.was_removed(add.id)) return api::ErrMemberNotFound();
-  if (FindMember(*known.members, add.id) != nullptr) return api::ErrMemberExists();
-  for (const api::Member& member : *known.members) {
+  if (known.cluster->WasRemoved(add.id)) return api::ErrMemberNotFound();
+  if (FindMember(known.cluster->members, add.id) != nullptr) return api::ErrMemberExists();
+  for (const api::Member& member : known.cluster->members) {
     for (const std::string& url : add.peer_urls) {
       const bool taken = std::find(member.peer_urls.begin(), member.peer_urls.end(), url) != member.peer_urls.end();
       if (taken) return api::ErrPeerUrlExists();
     }
   }
-  if (known.healing) return known.members->size() >= kMembersMax ? api::ErrTooManyLearners() : absl::OkStatus();
-  const int64_t learners = std::count_if(known.members->begin(), known.members->end(),
+  if (known.cluster->healing)
+    return known.cluster->members.size() >= kMembersMax ? api::ErrTooManyLearners() : absl::OkStatus();
+  const int64_t learners = std::count_if(known.cluster->members.begin(), known.cluster->members.end(),
                                          [](const api::Member& member) { return member.is_learner; });
   if (add.is_learner && learners >= options_.learners_max) return api::ErrTooManyLearners();
   return absl::OkStatus();
@@ -235,8 +237,7 @@ absl::Status MembershipChanges::Check(const Known& known, const api::MemberAddRe
 absl::Status MembershipChanges::Check(const Known& known, const api::MemberRemoveRequest& remove) const {
   const Nodes& voters = driver_.configuration().voters;
   const bool votes = Contains(voters, remove.id);
-  if (storage::IsSpare(*known.settings, remove.id))
-    return remove.becomes_spare ? api::ErrMemberNotFound() : absl::OkStatus();
+  if (known.cluster->IsSpare(remove.id)) return remove.becomes_spare ? api::ErrMemberNotFound() : absl::OkStatus();
   if (votes && remove.becomes_spare) return api::ErrMemberNotLearner();
   if (options_.strict_reconfiguration && votes) {
     if (!EnoughStarted(known, {.but_not = remove.id})) return api::ErrMemberNotEnoughStarted();
@@ -244,7 +245,7 @@ absl::Status MembershipChanges::Check(const Known& known, const api::MemberRemov
     const bool down = remove.id != options_.member_id && !transport_.ConnectedSince({remove.id}).has_value();
     if (!down && ConnectedVoters() - 1 < QuorumOf(voters.size() - 1)) return api::ErrUnhealthy();
   }
-  if (known.was_removed(remove.id) || !raft::IsMember(driver_.configuration(), {remove.id})) {
+  if (known.cluster->WasRemoved(remove.id) || !raft::IsMember(driver_.configuration(), {remove.id})) {
     return api::ErrMemberNotFound();
   }
   if (votes && voters.size() == 1) return api::ErrMemberNotEnoughStarted();
@@ -273,7 +274,7 @@ bool MembershipChanges::CaughtUp(uint64_t id) const {
 // True if the voters that have started form a quorum of the voters after the change.
 bool MembershipChanges::EnoughStarted(const Known& known, VoterChange change) const {
   size_t voters = change.more, started = change.more_started;
-  for (const api::Member& member : *known.members) {
+  for (const api::Member& member : known.cluster->members) {
     if (member.is_learner || member.id == change.but_not) continue;
     ++voters;
     if (!member.name.empty()) ++started;

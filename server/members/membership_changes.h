@@ -20,22 +20,18 @@
 
 #include "absl/status/status.h"
 #include "api/contract/requests.h"
+#include "server/members/cluster_view.h"
 #include "server/replica/applier.h"
 #include "server/replica/node_options.h"
 #include "server/replica/raft_driver.h"
-#include "storage/cluster/healing_records.h"
 
 namespace regent::server {
 
 class MembershipChanges {
  public:
-  struct Known {  // as applied on this member
-    std::shared_ptr<const std::vector<api::Member>> members;
-    std::function<bool(uint64_t id)> was_removed;
-    bool healing = false;  // the controller chooses the voters (controller.h)
-    std::shared_ptr<const std::vector<api::Admission>> admissions;
+  struct Known {
+    std::shared_ptr<const ClusterView> cluster;
     std::function<bool(uint64_t id)> is_gone;  // as JoinFacts::is_gone
-    std::shared_ptr<const storage::SettingMap> settings;
     // The removal that makes room for a join; nullopt: no node can be retired.
     std::function<std::optional<api::MemberRemoveRequest>()> make_room;
     std::function<bool()> has_enough_copies;  // so that a node joins as a spare

@@ -1,7 +1,6 @@
 #include "server/members/node_loads.h"
 
 #include "raft/planted_bug.h"
-#include "storage/cluster/cluster_rows.h"
 
 namespace regent::server {
 
@@ -20,22 +19,22 @@ void NodeLoads::KeepOnly(const std::function<bool(uint64_t id)>& exists) {
 }
 
 std::optional<api::SettingRequest> NodeLoads::FindOutdatedMark(MonotonicTime now,
-                                                               const storage::SettingMap& settings) const {
+                                                               const storage::ClusterSettings& settings) const {
   for (const auto& [id, load] : loads_) {
     const bool is_strained = load.busy_since.has_value() && now - *load.busy_since >= kStrainedAfter;
     const bool has_ended = now - load.strained_at >= kStrainedFor ||
                            (PLANTED(mutants_.strain_ends_at_once) && !load.busy_since.has_value());
     if (!is_strained && !has_ended) continue;
-    const std::string name = storage::MemberSetting(storage::kStrainedSettings, id);
-    if (settings.contains(name) != is_strained) return api::SettingRequest{name, is_strained ? "on" : ""};
+    if (settings.Of(id).strained == is_strained) continue;
+    return api::SettingRequest{storage::MemberSetting(storage::kStrainedSettings, id), is_strained ? "on" : ""};
   }
   return std::nullopt;
 }
 
-void NodeLoads::Describe(const storage::SettingMap& settings, MemberView& node) const {
-  const auto mark = settings.find(storage::MemberSetting(storage::kStrainedSettings, node.id.value));
-  node.strained = mark != settings.end();
-  node.relieved = node.strained && mark->second == storage::kRelieved;
+void NodeLoads::Describe(const storage::ClusterSettings& settings, MemberView& node) const {
+  const storage::NodeSettings stored = settings.Of(node.id.value);
+  node.strained = stored.strained;
+  node.relieved = stored.relieved;
   const auto found = loads_.find(node.id.value);
   if (found == loads_.end()) return;
   const Load& load = found->second;

@@ -18,7 +18,7 @@
 #include "server/runtime/loop.h"
 #include "server/voters/capacity.h"
 #include "server/voters/view.h"
-#include "storage/cluster/healing_records.h"
+#include "storage/cluster/cluster_settings.h"
 
 namespace regent::server {
 
@@ -33,10 +33,11 @@ class NodeLoads {
   void Observe(MonotonicTime now, uint64_t id, const Capacity& capacity, uint64_t data_bytes, bool is_copying);
   void KeepOnly(const std::function<bool(uint64_t id)>& exists);
   // A setting that contradicts the observations; nullopt: none does.
-  std::optional<api::SettingRequest> FindOutdatedMark(MonotonicTime now, const storage::SettingMap& settings) const;
+  std::optional<api::SettingRequest> FindOutdatedMark(MonotonicTime now,
+                                                      const storage::ClusterSettings& settings) const;
 
   // Sets busy, strained, relieved, shortage and has_room.
-  void Describe(const storage::SettingMap& settings, MemberView& node) const;
+  void Describe(const storage::ClusterSettings& settings, MemberView& node) const;
   Capacity CapacityOf(uint64_t id) const;
 
  private:

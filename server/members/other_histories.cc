@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "raft/configuration.h"
+#include "raft/planted_bug.h"
 #include "server/members/find_member.h"
 #include "server/members/history_rules.h"
 
@@ -21,8 +22,8 @@ std::vector<OtherHistories::KnownNode> OtherHistories::Nodes() const {
     const MemberState state = parts_.reports.Judge({member.id}).state;
     nodes.push_back({.node = member, .takes_part = state != MemberState::kUnreachable});
   }
-  const std::shared_ptr<const std::vector<storage::Spare>> spares = parts_.directory.spares();
-  for (const storage::Spare& spare : *spares) {
+  const std::shared_ptr<const ClusterView> cluster = parts_.directory.view();
+  for (const storage::NodeRecord& spare : cluster->spares) {
     if (spare.id == parts_.replica.options.member_id) continue;
     const SpareReports::Judgement& judgement = parts_.spare_reports.Judge(spare.id);
     nodes.push_back({.node = {.id = spare.id, .peer_urls = judgement.report.peer_urls, .key = spare.key},
@@ -36,12 +37,14 @@ bool OtherHistories::Hear(const Testimony& own, const Testimony& other, uint64_t
   const WitnessFacts facts{
       .has_known_key = has_known_key,
       .is_member = !other.is_spare && raft::IsMember(parts_.replica.driver.configuration(), {other.node_id}),
-      .was_left_behind = parts_.directory.ContinuedWithout(other.node_id).has_value(),
+      .was_left_behind = parts_.directory.view()->ContinuedWithout(other.node_id).has_value(),
       .is_ready = parts_.replica.ready.load()};
+  const NodeMutants& mutants = parts_.replica.options.mutants;
   switch (JudgeTestimony(own, other, facts)) {
     case Verdict::kNothing:
       return false;
     case Verdict::kOtherRestore:
+      if (PLANTED(mutants.hide_other_restore)) return false;
       Note(other.name, OtherHistory::Kind::kOtherRestore);
       return false;
     case Verdict::kOlder:
@@ -51,12 +54,13 @@ bool OtherHistories::Hear(const Testimony& own, const Testimony& other, uint64_t
       Note(other.name, OtherHistory::Kind::kRecovered);
       return false;
     case Verdict::kLeftBehind:
+      if (PLANTED(mutants.ignore_told_recovery)) return false;
       Note(other.name, OtherHistory::Kind::kRecovered);
       parts_.left_behind.OnRefused(
           {.by = {id}, .continued_from = *other.continued_without, .by_spare = other.is_spare});
       return true;
     case Verdict::kLater:
-      if (!parts_.guard.active()) return false;
+      if (!parts_.guard.active() || PLANTED(mutants.ignore_later_history)) return false;
       parts_.guard.OnShown(other.mark.entry);
       Note(other.name, OtherHistory::Kind::kLater);
       // This member must not follow them: it may have entries of its own with their terms and indexes.
@@ -66,17 +70,16 @@ bool OtherHistories::Hear(const Testimony& own, const Testimony& other, uint64_t
 }
 
 void OtherHistories::OnSpareReport(uint64_t id, const HistoryMark& mark) {
-  const HistoryMark own = parts_.directory.history()->mark;
+  const std::shared_ptr<const ClusterView> cluster = parts_.directory.view();
+  const HistoryMark own = cluster->history.mark;
   if (!IsBehind(own, mark)) return;
-  const std::shared_ptr<const std::vector<storage::Spare>> spares = parts_.directory.spares();
-  const auto spare = std::ranges::find(*spares, id, &storage::Spare::id);
-  if (spare != spares->end())
+  if (const storage::NodeRecord* const spare = cluster->FindSpare(id))
     Hear({.mark = own}, {.node_id = id, .name = spare->name, .is_spare = true, .mark = mark}, id,
          /*has_known_key=*/true);
 }
 
 void OtherHistories::OnOtherRestore(raft::NodeId member) {
-  Note(NameOf(*parts_.directory.current(), member.value), OtherHistory::Kind::kOtherRestore);
+  Note(NameOf(parts_.directory.view()->members, member.value), OtherHistory::Kind::kOtherRestore);
 }
 
 void OtherHistories::Note(const std::string& name, OtherHistory::Kind kind) {
@@ -89,16 +92,15 @@ void OtherHistories::Note(const std::string& name, OtherHistory::Kind kind) {
 }
 
 bool OtherHistories::TakesPart(const std::string& name) const {
-  const std::shared_ptr<const std::vector<api::Member>> members = parts_.directory.current();
-  const std::shared_ptr<const std::vector<storage::Spare>> spares = parts_.directory.spares();
+  const std::shared_ptr<const ClusterView> cluster = parts_.directory.view();
   const auto is_in_sync = [&](const api::Member& one) {
     return one.name == name && one.id != parts_.replica.options.member_id && parts_.reports.Judge({one.id}).able;
   };
-  const auto responds = [&](const storage::Spare& one) {
+  const auto responds = [&](const storage::NodeRecord& one) {
     return one.name == name && parts_.spare_reports.Judge(one.id).responds;
   };
   return parts_.replica.driver.leader() != 0 &&
-         (std::ranges::any_of(*members, is_in_sync) || std::ranges::any_of(*spares, responds));
+         (std::ranges::any_of(cluster->members, is_in_sync) || std::ranges::any_of(cluster->spares, responds));
 }
 
 // A member that only lags is shown later histories, too, for example while the machines return from a power failure.

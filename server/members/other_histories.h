@@ -1,7 +1,7 @@
 // Notices that the cluster has a second history: old disks have returned after their votes moved to other nodes, or an
 // operator has recovered or restored the cluster elsewhere. The members of one history may know no member of the other. So
 // they exchange a *testimony* with every node that they know and that does not work with them, spares included
-// (server/witnesses.h). E is the election timeout.
+// (server/life/witnesses.h). E is the election timeout.
 //
 //   The other node                                     This member
 //   has a later history with other voters              passes it to history_guard.h, which may stop this member

@@ -3,9 +3,10 @@
 #include <string>
 #include <utility>
 
+#include "api/contract/errors.h"
 #include "glog/logging.h"
 #include "server/members/find_member.h"
-#include "storage/cluster/cluster_rows.h"
+#include "storage/cluster/cluster_settings.h"
 #include "storage/disk/formats.h"
 
 namespace regent::server {
@@ -16,14 +17,14 @@ constexpr uint8_t kSettingsFormat = 2;  // the command format of settings
 
 }  // namespace
 
-std::optional<api::SettingRequest> FindBackupSetting(const storage::SettingMap& settings, BackupFlag flag) {
-  const std::string own = storage::MemberSetting(storage::kBackupDirSettings, flag.node);
-  if (settings.contains(own) != flag.is_given)
-    return api::SettingRequest{.name = own, .value = flag.is_given ? "on" : ""};
-  const std::string expect(storage::kExpectBackupsSetting);
-  const auto found = settings.find(expect);
-  if (!flag.is_given || (found != settings.end() && (found->second == "on" || flag.is_of_spare))) return std::nullopt;
-  return api::SettingRequest{.name = expect, .value = "on"};
+std::optional<api::SettingRequest> FindBackupSetting(const storage::ClusterSettings& settings, BackupFlag flag) {
+  if (settings.Of(flag.node).has_backup_dir != flag.is_given) {
+    return api::SettingRequest{.name = storage::MemberSetting(storage::kBackupDirSettings, flag.node),
+                               .value = flag.is_given ? "on" : ""};
+  }
+  const std::optional<bool> expects = settings.expects_backups;
+  if (!flag.is_given || (expects.has_value() && (*expects || flag.is_of_spare))) return std::nullopt;
+  return api::SettingRequest{.name = std::string(storage::kExpectBackupsSetting), .value = "on"};
 }
 
 void OwnSettings::Tick() {
@@ -34,12 +35,20 @@ void OwnSettings::Tick() {
   if (!missing.has_value()) return;
   next_ = now + kSettingRetry;
   const std::string name = missing->name;
-  Change(*std::move(missing), [name](const absl::Status& status) {
+  Propose(*std::move(missing), [name](const absl::Status& status) {
     LOG_IF(WARNING, !status.ok()) << "failed to change the setting " << name << ", retrying: " << status;
   });
 }
 
 void OwnSettings::Change(api::SettingRequest setting, absl::AnyInvocable<void(absl::Status)> done) {
+  if (const absl::Status valid = storage::CheckSetting(setting); !valid.ok()) return done(valid);
+  replica_.seams.raft_loop.Post([this, setting = std::move(setting), done = std::move(done)]() mutable {
+    if (replica_.stopping.load()) return done(api::ErrStopped());
+    Propose(std::move(setting), std::move(done));
+  });
+}
+
+void OwnSettings::Propose(api::SettingRequest setting, absl::AnyInvocable<void(absl::Status)> done) {
   ++proposals_;
   proposer_.ProposeOwn(std::move(setting), 0, [this, done = std::move(done)](absl::Status status) mutable {
     --proposals_;
@@ -49,27 +58,23 @@ void OwnSettings::Change(api::SettingRequest setting, absl::AnyInvocable<void(ab
 
 std::optional<api::SettingRequest> OwnSettings::FindMissing() const {
   const NodeOptions& options = replica_.options;
-  const auto settings = directory_.settings();
-  const auto members = directory_.current();
-  const std::string healing(storage::kHealingSetting);
-  if (options.self_healing && leads_() && !settings->contains(healing)) {
-    const std::string standbys(storage::kStandbysSetting);
-    const bool is_new = replica_.driver.configuration().learners.empty() && !settings->contains(standbys);
+  const std::shared_ptr<const ClusterView> cluster = directory_.view();
+  const storage::ClusterSettings& settings = cluster->settings;
+  if (options.self_healing && leadership_.leads() && !settings.healing.has_value()) {
+    const bool is_new = replica_.driver.configuration().learners.empty() && !settings.standbys.has_value();
     if (is_new && !options.standbys_at_start.empty() && replica_.applier.command_format() >= storage::kSparesFormat) {
-      return api::SettingRequest{.name = standbys, .value = options.standbys_at_start};
+      return api::SettingRequest{.name = std::string(storage::kStandbysSetting), .value = options.standbys_at_start};
     }
-    return api::SettingRequest{.name = healing, .value = "on"};
+    return api::SettingRequest{.name = std::string(storage::kHealingSetting), .value = "on"};
   }
-  if (FindMember(*members, options.member_id) == nullptr) return std::nullopt;
+  if (FindMember(cluster->members, options.member_id) == nullptr) return std::nullopt;
   if (replica_.applier.command_format() >= storage::kBackupsFormat) {
     const BackupFlag flag{.node = options.member_id, .is_given = options.makes_backups};
-    if (std::optional<api::SettingRequest> missing = FindBackupSetting(*settings, flag)) return missing;
+    if (std::optional<api::SettingRequest> missing = FindBackupSetting(settings, flag)) return missing;
   }
-  if (options.zone.empty()) return std::nullopt;
-  const std::string zone = storage::MemberSetting(storage::kOwnZoneSettings, options.member_id);
-  const auto found = settings->find(zone);
-  if (found != settings->end() && found->second == options.zone) return std::nullopt;
-  return api::SettingRequest{.name = zone, .value = options.zone};
+  if (options.zone.empty() || settings.Of(options.member_id).own_zone == options.zone) return std::nullopt;
+  return api::SettingRequest{.name = storage::MemberSetting(storage::kOwnZoneSettings, options.member_id),
+                             .value = options.zone};
 }
 
 }  // namespace regent::server

@@ -6,13 +6,13 @@
 //   backup-dir/ID    --backup-dir of this member. It follows the flag.
 //   expect-backups=on  as long as this member has that flag. The setting outlasts the member.
 //
-// Owner: the raft loop.
+// Owner: the raft loop, except where a function says otherwise.
 #pragma once
 
-#include <functional>
 #include <optional>
 
 #include "server/members/directory.h"
+#include "server/members/leadership.h"
 #include "server/replica/proposer.h"
 
 namespace regent::server {
@@ -24,26 +24,27 @@ struct BackupFlag {
   bool is_given = false;
   bool is_of_spare = false;
 };
-std::optional<api::SettingRequest> FindBackupSetting(const storage::SettingMap& settings, BackupFlag flag);
+std::optional<api::SettingRequest> FindBackupSetting(const storage::ClusterSettings& settings, BackupFlag flag);
 
 class OwnSettings {
  public:
-  // `leads`: this member leads and has applied an entry of its term.
-  OwnSettings(Replica& replica, Proposer& proposer, const Directory& directory, std::function<bool()> leads)
-      : replica_(replica), proposer_(proposer), directory_(directory), leads_(std::move(leads)) {}
+  OwnSettings(Replica& replica, Proposer& proposer, const Directory& directory, const Leadership& leadership)
+      : replica_(replica), proposer_(proposer), directory_(directory), leadership_(leadership) {}
 
   // Call it at every heartbeat interval.
   void Tick();
-  // Proposes an operator's setting. No default is proposed until it is applied, because that would overwrite it.
+  // Checks and proposes any setting, such as an operator's. No default is proposed until it is applied, because that would
+  // overwrite it. From any thread; errors as in ClusterControl::ChangeSetting.
   void Change(api::SettingRequest setting, absl::AnyInvocable<void(absl::Status)> done);
 
  private:
   std::optional<api::SettingRequest> FindMissing() const;
+  void Propose(api::SettingRequest setting, absl::AnyInvocable<void(absl::Status)> done);
 
   Replica& replica_;
   Proposer& proposer_;
   const Directory& directory_;
-  const std::function<bool()> leads_;
+  const Leadership& leadership_;
   int proposals_ = 0;  // that are not answered yet
   MonotonicTime next_;
 };

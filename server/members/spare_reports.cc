@@ -11,10 +11,10 @@ SpareReports::Known& SpareReports::Find(uint64_t id, MonotonicTime now) {
   return spares_.emplace(id, Known{.health = MemberHealth(options_.election_timeout, now), .heard = now}).first->second;
 }
 
-void SpareReports::Tick(const std::vector<storage::Spare>& spares) {
+void SpareReports::Tick(const std::vector<storage::NodeRecord>& spares) {
   const MonotonicTime now = clock_.Read(loop_.Now());
   const Duration recent = kSilentAfter * options_.election_timeout;
-  for (const storage::Spare& spare : spares) {
+  for (const storage::NodeRecord& spare : spares) {
     Known& known = Find(spare.id, now);
     Judgement& judgement = known.judgement;
     judgement.silence = now - known.heard;
@@ -26,7 +26,7 @@ void SpareReports::Tick(const std::vector<storage::Spare>& spares) {
   }
   if (spares_.size() == spares.size()) return;
   std::erase_if(spares_, [&spares](const auto& known) {
-    return std::ranges::count(spares, known.first, &storage::Spare::id) == 0;
+    return std::ranges::count(spares, known.first, &storage::NodeRecord::id) == 0;
   });
 }
 
@@ -47,9 +47,9 @@ uint8_t SpareReports::Readable(uint64_t id) const {
   return judgement.lost ? UINT8_MAX : 0;
 }
 
-uint8_t SpareReports::ReadableByAll(const std::vector<storage::Spare>& spares) const {
+uint8_t SpareReports::ReadableByAll(const std::vector<storage::NodeRecord>& spares) const {
   uint8_t readable = UINT8_MAX;
-  for (const storage::Spare& spare : spares) readable = std::min(readable, Readable(spare.id));
+  for (const storage::NodeRecord& spare : spares) readable = std::min(readable, Readable(spare.id));
   return readable;
 }
 

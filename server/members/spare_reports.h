@@ -35,7 +35,7 @@ class SpareReports {
       : loop_(loop), options_(options), clock_(options.heartbeat_interval, options.election_timeout) {}
 
   // Call it at every heartbeat interval.
-  void Tick(const std::vector<storage::Spare>& spares);
+  void Tick(const std::vector<storage::NodeRecord>& spares);
   void OnReport(uint64_t id, SpareReport report);
 
   // As of the last tick. For an unknown ID, returns a spare that does not respond.
@@ -43,7 +43,7 @@ class SpareReports {
   // The newest command format that the spare, or all of them, let the cluster have (server/replica/command_format.h). One that
   // is silent allows none until it is lost.
   uint8_t Readable(uint64_t id) const;
-  uint8_t ReadableByAll(const std::vector<storage::Spare>& spares) const;
+  uint8_t ReadableByAll(const std::vector<storage::NodeRecord>& spares) const;
 
  private:
   struct Known {

@@ -2,11 +2,11 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
-#include <utility>
 
-#include "server/net/socket.h"
+#include "absl/status/statusor.h"
 
 namespace regent::server {
 
@@ -19,17 +19,12 @@ class BroadcastSocket {
     std::string from;  // an IP address
   };
 
-  static absl::StatusOr<BroadcastSocket> Open(uint16_t port);
+  static absl::StatusOr<std::unique_ptr<BroadcastSocket>> Open(uint16_t port);
+  virtual ~BroadcastSocket() = default;
 
   // To the same port. Does nothing if the interface is missing or down.
-  void Send(const std::string& interface, const std::string& bytes) const;
-  std::optional<Datagram> Receive() const;  // nullopt: nothing has arrived
-
- private:
-  BroadcastSocket(OwnedFd fd, uint16_t port) : fd_(std::move(fd)), port_(port) {}
-
-  OwnedFd fd_;
-  uint16_t port_;
+  virtual void Send(const std::string& interface, const std::string& bytes) = 0;
+  virtual std::optional<Datagram> Receive() = 0;  // nullopt: nothing has arrived
 };
 
 }  // namespace regent::server

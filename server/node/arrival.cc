@@ -30,6 +30,7 @@ void Arrival::OnTermApplied(raft::Role role) {
 void Arrival::Review() {
   const Directory::Standing standing = directory_.standing();
   if (has_led_ || (has_replayed_ && standing == Directory::Standing::kPublished)) replica_.shows_state.store(true);
+  if (has_replayed_ && PLANTED(replica_.options.mutants.serve_before_admission)) replica_.shows_state.store(true);
   const bool is_ready = has_led_ || (has_applied_term_ && standing != Directory::Standing::kBeforeAdmission);
   if (is_ready && !replica_.ready.exchange(true)) on_ready_();
 }

@@ -13,7 +13,6 @@
 #include "server/members/find_member.h"
 #include "server/members/member_reports.h"
 #include "server/runtime/json_log.h"
-#include "storage/cluster/cluster_rows.h"
 #include "storage/disk/formats.h"
 
 namespace regent::server {
@@ -25,12 +24,12 @@ constexpr Duration kAskAgain = std::chrono::milliseconds(500);  // a member that
 }  // namespace
 
 DataComparison::DataComparison(Replica& replica, Proposer& proposer, Reads& reads, const Directory& directory,
-                               std::function<bool()> leads)
+                               const Leadership& leadership)
     : replica_(replica),
       proposer_(proposer),
       reads_(reads),
       directory_(directory),
-      leads_(std::move(leads)),
+      leadership_(leadership),
       self_(replica.options.member_id),
       questions_(replica,
                  [this](uint64_t member, const HashAnswer& answer) {
@@ -46,7 +45,7 @@ DataComparison::DataComparison(Replica& replica, Proposer& proposer, Reads& read
 
 void DataComparison::BeforeServing(Loop::Task serve) {
   const bool has_data = replica_.shown_before.last_index > kBootstrapIndex;
-  if (!replica_.options.comparison.at_start || !has_data || directory_.current()->size() < 2) return serve();
+  if (!replica_.options.comparison.at_start || !has_data || directory_.view()->members.size() < 2) return serve();
   LOG(INFO) << "comparing this member's data with that of the other members, before it serves clients";
   replica_.seams.raft_loop.Post([this, serve = std::move(serve)]() mutable {
     serve_ = std::move(serve);
@@ -60,13 +59,13 @@ void DataComparison::Tick() {
   if (round_.has_value()) return Continue();
   if (replica_.stopping.load()) return;
   if (serve_) return Begin();  // the last attempt has failed
-  is_due_ = (is_due_ || due) && leads_() && !IsAlarmActive() && !replica_.driver.Alone();
+  is_due_ = (is_due_ || due) && leadership_.leads() && !IsAlarmActive() && !replica_.driver.Alone();
   if (is_due_ && replica_.seams.raft_loop.Now() >= questions_.pause_until()) Begin();
 }
 
 bool DataComparison::IsAlarmActive() const {
-  const std::shared_ptr<const std::vector<api::AlarmMember>> alarms = directory_.alarms();
-  return std::any_of(alarms->begin(), alarms->end(),
+  const std::shared_ptr<const ClusterView> cluster = directory_.view();
+  return std::any_of(cluster->alarms.begin(), cluster->alarms.end(),
                      [](const api::AlarmMember& alarm) { return alarm.alarm == api::AlarmType::kCorrupt; });
 }
 
@@ -80,7 +79,7 @@ bool DataComparison::IsDue() {
   }
   if (options.interval == Duration::zero() && options.healing_interval > Duration::zero() && now >= next_for_healing_) {
     next_for_healing_ = now + options.healing_interval;
-    due = storage::IsHealingOn(*directory_.settings()) && replica_.driver.configuration().voters.size() >= 3;
+    due = directory_.view()->healing && replica_.driver.configuration().voters.size() >= 3;
   }
   if (options.compaction_interval > Duration::zero() && now >= next_look_) {
     next_look_ = now + options.compaction_interval;
@@ -100,8 +99,8 @@ void DataComparison::Begin() {
       .question = {.number = ++last_number_, .revision = view->revision().value, .compacted = view->compacted().value},
       .begun = now,
       .missing = {{self_, now}}});
-  const std::shared_ptr<const std::vector<api::Member>> members = directory_.current();
-  for (const api::Member& member : *members) round_->missing.emplace(member.id, now);
+  const std::shared_ptr<const ClusterView> cluster = directory_.view();
+  for (const api::Member& member : cluster->members) round_->missing.emplace(member.id, now);
   Continue();
 }
 
@@ -178,8 +177,8 @@ void DataComparison::Finish() {
 
 void DataComparison::JudgeOwn(const Round& round) {
   Loop::Task serve = std::exchange(serve_, nullptr);
-  const std::set<uint64_t> different =
-      FindDifferentMembers(round.answers, directory_.current()->size(), NewestRevisions(), replica_.options.mutants);
+  const std::set<uint64_t> different = FindDifferentMembers(round.answers, directory_.view()->members.size(),
+                                                            NewestRevisions(), replica_.options.mutants);
   const bool unclear = different.contains(kWholeCluster);
   if (!unclear && !different.contains(self_)) {
     LOG(INFO) << "found no difference from the data of the other members" << Field("hashes", HashText(round));
@@ -202,10 +201,10 @@ void DataComparison::JudgeOwn(const Round& round) {
 
 // An alarm for a member that was removed in the meantime would stop all writes without a reason.
 void DataComparison::JudgeAll(Round round, const NewestRevisions& newest) {
-  const std::shared_ptr<const std::vector<api::Member>> members = directory_.current();
-  std::erase_if(round.answers, [&](const auto& one) { return FindMember(*members, one.first) == nullptr; });
+  const std::shared_ptr<const ClusterView> cluster = directory_.view();
+  std::erase_if(round.answers, [&](const auto& one) { return FindMember(cluster->members, one.first) == nullptr; });
   const std::set<uint64_t> different =
-      FindDifferentMembers(round.answers, members->size(), newest, replica_.options.mutants);
+      FindDifferentMembers(round.answers, cluster->members.size(), newest, replica_.options.mutants);
   if (different.empty()) {
     LOG(INFO) << "compared the data of the members: no differences" << Field("revision", round.question.revision)
               << Field("hashes", HashText(round));
@@ -222,13 +221,13 @@ void DataComparison::JudgeAll(Round round, const NewestRevisions& newest) {
 }
 
 std::optional<uint64_t> DataComparison::FindReplaceable(const Round& round, const NewestRevisions& newest) const {
-  const std::shared_ptr<const storage::SettingMap> settings = directory_.settings();
-  if (!replica_.options.on_damage || !storage::IsHealingOn(*settings) ||
+  const std::shared_ptr<const ClusterView> cluster = directory_.view();
+  if (!replica_.options.repairs_itself || !cluster->healing ||
       replica_.applier.command_format() < storage::kRepairsFormat)
     return std::nullopt;
   const std::optional<uint64_t> member =
       FindOutvotedMember(round.answers, replica_.driver.configuration().voters, newest, replica_.options.mutants);
-  for (const api::IncidentRequest& incident : storage::IncidentsIn(*settings)) {
+  for (const api::IncidentRequest& incident : cluster->incidents) {
     if (incident.kind == api::IncidentRequest::Kind::kDifference && incident.member_id != member) return std::nullopt;
   }
   return member;
@@ -238,7 +237,7 @@ void DataComparison::RecordDifference(uint64_t member, const Round& round,
                                       absl::AnyInvocable<void(absl::Status)> done) {
   const api::IncidentRequest incident{.kind = api::IncidentRequest::Kind::kDifference,
                                       .member_id = member,
-                                      .name = NameOf(*directory_.current(), member),
+                                      .name = NameOf(directory_.view()->members, member),
                                       .unix_seconds = replica_.options.UnixSeconds()};
   LOG(ERROR) << "the data of one member differs from that of the majority: it is replaced"
              << Field("member", incident.name) << Field("revision", round.question.revision)
@@ -247,9 +246,9 @@ void DataComparison::RecordDifference(uint64_t member, const Round& round,
 }
 
 void DataComparison::LeaveIfRecorded() {
-  const bool is_recorded = directory_.settings()->contains(storage::MemberSetting(storage::kIncidentRecords, self_));
-  if (!is_recorded || !replica_.options.on_damage || std::exchange(has_left_, true)) return;
-  replica_.options.on_damage(Damage::kUniqueData, "the data of this node differs from that of the majority");
+  const bool is_recorded = directory_.view()->HasIncident(self_);
+  if (!is_recorded || !replica_.options.repairs_itself || std::exchange(has_left_, true)) return;
+  replica_.options.on_event(Damaged{Damage::kUniqueData, "the data of this node differs from that of the majority"});
 }
 
 void DataComparison::RaiseAlarm(uint64_t member) {
@@ -263,12 +262,12 @@ void DataComparison::RaiseAlarm(uint64_t member) {
 }
 
 void DataComparison::LogLeftOut(const Round& round) const {
-  const std::shared_ptr<const std::vector<api::Member>> members = directory_.current();
+  const std::shared_ptr<const ClusterView> cluster = directory_.view();
   std::string names;
-  for (const api::Member& member : *members) {
+  for (const api::Member& member : cluster->members) {
     const auto answer = round.answers.find(member.id);
     if (answer != round.answers.end() && answer->second.outcome == HashAnswer::Outcome::kDone) continue;
-    absl::StrAppend(&names, names.empty() ? "" : ", ", NameOf(*members, member.id));
+    absl::StrAppend(&names, names.empty() ? "" : ", ", NameOf(cluster->members, member.id));
   }
   if (names.empty()) return;
   LOG(WARNING) << "the comparison of the members' data leaves some out: they are not connected, are behind, or have "
@@ -278,11 +277,11 @@ void DataComparison::LogLeftOut(const Round& round) const {
 
 // "m1 8c3fa1b2, m2 8c3fa1b2": members and their hashes. Only those with the same compacted revision can be compared.
 std::string DataComparison::HashText(const Round& round) const {
-  const std::shared_ptr<const std::vector<api::Member>> members = directory_.current();
+  const std::shared_ptr<const ClusterView> cluster = directory_.view();
   std::string text;
   for (const auto& [member, answer] : round.answers) {
     if (answer.outcome != HashAnswer::Outcome::kDone) continue;
-    absl::StrAppend(&text, text.empty() ? "" : ", ", NameOf(*members, member), " ", Hexadecimal(answer.hash));
+    absl::StrAppend(&text, text.empty() ? "" : ", ", NameOf(cluster->members, member), " ", Hexadecimal(answer.hash));
     if (answer.compacted != round.question.compacted) absl::StrAppend(&text, " compacted at ", answer.compacted);
   }
   return text;

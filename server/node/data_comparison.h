@@ -23,12 +23,12 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <optional>
 #include <string>
 
 #include "server/members/directory.h"
+#include "server/members/leadership.h"
 #include "server/node/different_members.h"
 #include "server/node/hash_questions.h"
 #include "server/node/reads.h"
@@ -38,9 +38,8 @@ namespace regent::server {
 
 class DataComparison {
  public:
-  // `leads`: this member leads and has applied an entry of its term.
   DataComparison(Replica& replica, Proposer& proposer, Reads& reads, const Directory& directory,
-                 std::function<bool()> leads);
+                 const Leadership& leadership);
 
   // `serve` runs on the apply loop, at once or after the comparison with the others. If this member differs, on_fatal is
   // called instead. Call it once, on the apply loop, when everything committed before the start is applied here.
@@ -81,7 +80,7 @@ class DataComparison {
   Proposer& proposer_;
   Reads& reads_;
   const Directory& directory_;
-  const std::function<bool()> leads_;
+  const Leadership& leadership_;
   const uint64_t self_;
   HashQuestions questions_;
   uint64_t last_number_;

@@ -7,7 +7,7 @@
 #include "api/contract/wire.h"
 #include "glog/logging.h"
 #include "server/runtime/json_log.h"
-#include "storage/cluster/cluster_rows.h"
+#include "storage/cluster/cluster_settings.h"
 #include "storage/mvcc/view.h"
 
 namespace regent::server {
@@ -67,25 +67,26 @@ std::optional<std::string> FindZoneLabel(std::string_view object) {
 
 void KubernetesZones::Tick() {
   const MonotonicTime now = replica_.seams.raft_loop.Now();
-  if (busy_ || !leads_() || replica_.stopping.load() || replica_.applier.command_format() < kSettingFormat) return;
-  const std::shared_ptr<const std::vector<api::Member>> members = directory_.current();
-  const std::shared_ptr<const std::vector<storage::Spare>> spares = directory_.spares();
-  if (now < next_ && members->size() + spares->size() == members_) return;
+  if (busy_ || !leadership_.leads() || replica_.stopping.load() || replica_.applier.command_format() < kSettingFormat)
+    return;
+  const std::shared_ptr<const ClusterView> cluster = directory_.view();
+  const size_t nodes = cluster->members.size() + cluster->spares.size();
+  if (now < next_ && nodes == members_) return;
   busy_ = true;
   next_ = now + kReadInterval;
-  members_ = members->size() + spares->size();
-  replica_.seams.background.Post([this, members, spares, view = replica_.seams.state_machine.view()] {
+  members_ = nodes;
+  replica_.seams.background.Post([this, cluster, view = replica_.seams.state_machine.view()] {
     Zones zones;
-    for (const api::Member& member : *members) zones.emplace(member.id, ReadZone(*view, member.name));
-    for (const storage::Spare& spare : *spares) zones.emplace(spare.id, ReadZone(*view, spare.name));
+    for (const api::Member& member : cluster->members) zones.emplace(member.id, ReadZone(*view, member.name));
+    for (const storage::NodeRecord& spare : cluster->spares) zones.emplace(spare.id, ReadZone(*view, spare.name));
     replica_.seams.raft_loop.Post([this, zones = std::move(zones)] { OnRead(zones); });
   });
 }
 
 void KubernetesZones::OnRead(const Zones& zones) {
   busy_ = false;
-  if (!leads_() || replica_.stopping.load()) return;
-  const std::shared_ptr<const std::map<std::string, std::string>> settings = directory_.settings();
+  if (!leadership_.leads() || replica_.stopping.load()) return;
+  const std::shared_ptr<const ClusterView> cluster = directory_.view();
   for (const auto& [member, read] : zones) {
     if (!read.has_value()) {
       LOG_IF(WARNING, unreadable_.insert(member).second) << "the Kubernetes node of a member is stored encrypted, "
@@ -97,8 +98,7 @@ void KubernetesZones::OnRead(const Zones& zones) {
     unreadable_.erase(member);
     const std::string& zone = *read;
     api::SettingRequest setting{.name = storage::MemberSetting(storage::kNodeZoneSettings, member), .value = zone};
-    const auto known = settings->find(setting.name);
-    if ((known == settings->end() ? "" : known->second) == zone || !storage::CheckSetting(setting).ok()) continue;
+    if (cluster->settings.Of(member).kubernetes_zone == zone || !storage::CheckSetting(setting).ok()) continue;
     proposer_.ProposeOwn(std::move(setting), 0, [](const absl::Status& status) {
       LOG_IF(WARNING, !status.ok()) << "failed to store the zone of a Kubernetes node: " << status;
     });

@@ -11,7 +11,6 @@
 // An object in JSON, or an encrypted or compressed one, is unreadable. Its member keeps the zone that it has.
 #pragma once
 
-#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -19,6 +18,7 @@
 #include <string_view>
 
 #include "server/members/directory.h"
+#include "server/members/leadership.h"
 #include "server/replica/proposer.h"
 
 namespace regent::server {
@@ -33,9 +33,8 @@ bool IsReadableNode(std::string_view object);
 // Owner: the raft loop. The background loop reads the store.
 class KubernetesZones {
  public:
-  // `leads`: this member leads and has applied an entry of its term.
-  KubernetesZones(Replica& replica, Proposer& proposer, const Directory& directory, std::function<bool()> leads)
-      : replica_(replica), proposer_(proposer), directory_(directory), leads_(std::move(leads)) {}
+  KubernetesZones(Replica& replica, Proposer& proposer, const Directory& directory, const Leadership& leadership)
+      : replica_(replica), proposer_(proposer), directory_(directory), leadership_(leadership) {}
 
   // Call it at every heartbeat interval.
   void Tick();
@@ -48,7 +47,7 @@ class KubernetesZones {
   Replica& replica_;
   Proposer& proposer_;
   const Directory& directory_;
-  const std::function<bool()> leads_;
+  const Leadership& leadership_;
   bool busy_ = false;
   MonotonicTime next_;
   std::set<uint64_t> unreadable_;  // members about which the log has warned

@@ -6,7 +6,6 @@
 #include "api/contract/errors.h"
 #include "api/contract/status_macros.h"
 #include "glog/logging.h"
-#include "storage/cluster/cluster_rows.h"
 #include "storage/disk/formats.h"
 
 namespace regent::server {
@@ -30,22 +29,19 @@ Node::Node(NodeSeams seams, NodeOptions options, NodeStart start)
       backups_(replica_, reads_),
       leases_(replica_, proposer_),
       compactor_(seams_.raft_loop, seams_.state_machine, options_.compaction,
-                 {.leads = [this] { return leases_.keeper().leading(); },
+                 {.leads = [this] { return leadership_.leads(); },
                   .compact =
                       [this](api::Revision at, auto done) {
                         proposer_.ProposeOwn(api::CompactionRequest{.revision = at}, 0, std::move(done));
                       }}),
-      membership_(replica_, proposer_, std::move(start.named),
-                  {.on_changed = [this] { DecideLocal(); },
-                   .leads = [this] { return leases_.keeper().leading(); },
-                   .problem = [this] { return scrub_.problem(); }}),
+      membership_(replica_, proposer_, leadership_, std::move(start.named),
+                  {.on_changed = [this] { DecideLocal(); }, .problem = [this] { return scrub_.problem(); }}),
       arrival_(replica_, membership_.directory, [this] { OnReady(); }),
       space_alarm_(replica_, proposer_, membership_.directory, membership_.reports),
-      space_keeper_(replica_, proposer_, membership_.directory, membership_.reports,
-                    [this] { return leases_.keeper().leading(); }),
+      space_keeper_(replica_, proposer_, membership_.directory, membership_.reports, leadership_),
       scrub_(replica_, seams.seed, [this] { return membership_.CanLeaveForRepair(); }),
-      comparison_(replica_, proposer_, reads_, membership_.directory, [this] { return leases_.keeper().leading(); }),
-      zones_(replica_, proposer_, membership_.directory, [this] { return leases_.keeper().leading(); }),
+      comparison_(replica_, proposer_, reads_, membership_.directory, leadership_),
+      zones_(replica_, proposer_, membership_.directory, leadership_),
       snapshots_(
           replica_, proposer_.random().Next(),
           [this](const std::vector<storage::LeaseInfo>& leases) { leases_.keeper().Replace(leases); },
@@ -57,7 +53,12 @@ Node::Node(NodeSeams seams, NodeOptions options, NodeStart start)
               seams_.transport, replica_.driver, replica_.applier, options_.mutants,
               [this](api::FormatRaiseRequest raise, auto done) {
                 proposer_.ProposeOwn(std::move(raise), replica_.driver.term(), std::move(done));
-              }) {}
+              }) {
+  leadership_.Add({.start = [this](raft::Term term) { leases_.keeper().Lead(term); },
+                   .stop = [this] { leases_.keeper().Follow(); }});
+  leadership_.Add({.start = [this](raft::Term) { space_alarm_.Review(); }});
+  leadership_.Add({.stop = [this] { snapshots_.StopSending(); }});
+}
 
 Node::~Node() = default;
 
@@ -96,7 +97,6 @@ void Node::Start(Loop::Task ready) {
   hub_.Start(seams_.state_machine.view());
   leases_.keeper().Start(seams_.state_machine.Leases());
   space_alarm_.OnAlarms();
-  membership_.directory.OnAlarms();
   membership_.directory.OnApplied();
   arrival_.Start();
   replica_.log.WatchSpace();
@@ -122,11 +122,11 @@ void Node::OnTick() {
   zones_.Tick();
   snapshots_.Tick();
   quorum_watch_.Tick();
-  format_.Tick([this] { return membership_.spare_reports.ReadableByAll(*directory().spares()); });
+  format_.Tick([this] { return membership_.spare_reports.ReadableByAll(directory().view()->spares); });
   DecideLocal();  // the directory announces changes a moment before the applied index covers them
 }
 
-bool Node::KeepsStandbys() const { return storage::IsHealingOn(*membership_.directory.settings()); }
+bool Node::KeepsStandbys() const { return directory().view()->healing; }
 
 void Node::OnWaitingForQuorum() {
   replica_.driver.Settle();
@@ -139,8 +139,7 @@ void Node::OnRole(const raft::RoleChange& change) {
   replica_.gate.SetLocal(false);
   leases_.FailQuestions(api::ErrLeaderChanged());
   membership_.changes.FailAll(api::ErrLeaderChanged());
-  if (change.role != raft::Role::kLeader) snapshots_.StopSending();
-  if (change.role != raft::Role::kLeader) leases_.keeper().Follow();
+  if (change.role != raft::Role::kLeader) leadership_.End();
   if (change.leader == raft::kNobody) return;
   replica_.applier.WhenTermApplied(change.term, [this, change] { OnTermApplied(change); });
 }
@@ -151,8 +150,7 @@ void Node::OnTermApplied(raft::RoleChange change) {
     const RaftDriver& driver = replica_.driver;
     if (replica_.stopping.load() || change.role != raft::Role::kLeader) return;
     if (driver.term() != change.term.value || driver.role() != raft::Role::kLeader) return;
-    leases_.keeper().Lead(change.term);
-    space_alarm_.Review();
+    leadership_.Begin(change.term);
     // Lease renewals posted from now on find the keeper leading.
     DecideLocal();
     replica_.gate.Tick();
@@ -176,7 +174,7 @@ void Node::OnReady() {
 // Reads need no read index while this member is the whole cluster and has applied the configuration that says so.
 void Node::DecideLocal() {
   const bool settled = replica_.driver.configuration_index() <= replica_.applier.applied();
-  if (leases_.keeper().leading() && !replica_.stopping.load()) {
+  if (leadership_.leads() && !replica_.stopping.load()) {
     replica_.gate.SetLocal(replica_.driver.Alone() && settled);
   }
 }
@@ -232,12 +230,13 @@ void Node::StopApply(Loop::Task stopped) {
 }
 
 PeerStanding Node::StandingOf(raft::NodeId peer, uint8_t readable) const {
-  return {directory().WasRemoved(peer.value),
-          directory().ContinuedWithout(peer.value),
+  const std::shared_ptr<const ClusterView> cluster = directory().view();
+  return {cluster->WasRemoved(peer.value),
+          cluster->ContinuedWithout(peer.value),
           CheckPeerFormat(peer, readable),
-          directory().IsRetired(peer.value),
+          cluster->IsRetired(peer.value),
           membership_.history.active() && !HasLeader() && readable >= storage::kRepairsFormat,
-          storage::IsSpare(*directory().settings(), peer.value)};
+          cluster->IsSpare(peer.value)};
 }
 
 }  // namespace regent::server

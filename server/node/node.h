@@ -25,6 +25,7 @@
 #include "absl/status/statusor.h"
 #include "api/service/backend.h"
 #include "server/members/bootstrap.h"
+#include "server/members/leadership.h"
 #include "server/members/membership.h"
 #include "server/node/arrival.h"
 #include "server/node/backups.h"
@@ -64,7 +65,7 @@ class Node final : public api::Backend {
   api::Header CurrentHeader() const override;
   bool HasLeader() const override { return replica_.driver.leader() != 0; }
   std::shared_ptr<const api::AuthState> auth() const override { return seams_.state_machine.auth(); }
-  bool IsDowngraded() const override { return directory().settings()->contains(api::kDowngradeSetting); }
+  bool IsDowngraded() const override { return directory().view()->settings.is_downgraded; }
   uint64_t applied_index() const override { return replica_.applier.applied().value; }
   void AwaitState(api::Freshness freshness, api::MonotonicTime deadline, api::StatusDone done) override;
   void ProposeAs(api::Identity caller, api::WriteRequest request, api::MonotonicTime deadline,
@@ -111,7 +112,7 @@ class Node final : public api::Backend {
   ClusterControl& control() { return membership_; }
   void Join(JoinRequest request, JoinDone done) { membership_.joining.Join(std::move(request), std::move(done)); }
   void OnSpareReport(std::string key, SpareReport report, SpareDone done) {
-    membership_.OnSpareReport(std::move(key), std::move(report), std::move(done));
+    membership_.spare_answers.OnReport(std::move(key), std::move(report), std::move(done));
   }
 
  private:
@@ -143,6 +144,7 @@ class Node final : public api::Backend {
   const NodeOptions options_;
   Loop::Task on_ready_;  // owned by the apply loop after Start
 
+  Leadership leadership_;
   Proposer proposer_;
   WatchHub hub_;
   Replica replica_;

@@ -98,7 +98,7 @@ void Node::ProposeMemberWithoutId(api::MemberAddRequest add, MonotonicTime deadl
     do {
       add.id = proposer_.random().Next();
     } while (add.id == 0 ||
-             membership_.directory.WasRemoved(add.id));  // (MembershipChanges refuses an id that another member has)
+             directory().view()->WasRemoved(add.id));  // (MembershipChanges refuses an id that another member has)
     replica_.driver.ProposeHere(proposer_.Make(std::move(add), 0, deadline, std::move(done)));
     replica_.driver.Turn();
   });
@@ -155,7 +155,7 @@ void Node::MemberList(bool linearizable, api::MonotonicTime deadline, api::Done<
   if (replica_.stopping.load(std::memory_order_relaxed)) return done(api::ErrStopped());
   auto list = [this, done = std::move(done)](absl::Status status) mutable {
     if (!status.ok()) return done(std::move(status));
-    done(*membership_.directory.current());
+    done(directory().view()->members);
   };
   if (!linearizable || PLANTED(options_.mutants.member_list_local)) {
     return reads_.WaitSerializable(deadline, std::move(list));
@@ -211,11 +211,12 @@ void Node::OnNote(raft::NodeId from, PeerNote note) {
 
 void Node::OnCopyRequest(raft::NodeId from, const CopyRequest& request) {
   membership_.reports.OnWaiting(from, request.problem);
-  const std::shared_ptr<const std::vector<api::AlarmMember>> alarms = directory().alarms();
-  const bool may_differ = std::any_of(alarms->begin(), alarms->end(), [this](const api::AlarmMember& alarm) {
-    return alarm.alarm == api::AlarmType::kCorrupt &&
-           (alarm.member_id == options_.member_id || alarm.member_id == kWholeCluster);
-  });
+  const std::shared_ptr<const ClusterView> cluster = directory().view();
+  const bool may_differ =
+      std::any_of(cluster->alarms.begin(), cluster->alarms.end(), [this](const api::AlarmMember& alarm) {
+        return alarm.alarm == api::AlarmType::kCorrupt &&
+               (alarm.member_id == options_.member_id || alarm.member_id == kWholeCluster);
+      });
   if (!may_differ && scrub_.problem().empty() && !replica_.stopping.load()) snapshots_.OnCopyRequest(from, request);
 }
 
@@ -231,7 +232,7 @@ bool Node::VotesAlone() const {
 
 void Node::OnRemoved() {
   seams_.raft_loop.Post([this] {
-    std::vector<api::Member> rest = *membership_.directory.current();
+    std::vector<api::Member> rest = directory().view()->members;
     std::erase_if(rest, [this](const api::Member& member) { return member.id == options_.member_id; });
     replica_.driver.OnRemoved(std::move(rest));
     replica_.driver.SetSilent(true);

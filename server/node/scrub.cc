@@ -29,8 +29,8 @@ void Scrub::Hurry() {
 void Scrub::Tick() {
   const NodeOptions& options = replica_.options;
   if (options.scrub_interval <= Duration::zero() || replica_.stopping.load()) return;
-  if (unreported_.has_value() && options.on_damage && can_leave_())
-    options.on_damage(*std::exchange(unreported_, std::nullopt), problem_);
+  if (unreported_.has_value() && options.repairs_itself && can_leave_())
+    options.on_event(Damaged{*std::exchange(unreported_, std::nullopt), problem_});
   if (!problem_.empty() || seams_.raft_loop.Now() < next_) return;
   next_ = MonotonicTime::max();
   seams_.log_loop.Post([this] { CheckLog(); });

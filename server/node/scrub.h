@@ -6,7 +6,7 @@
 // its receiver has refused.
 //
 // A node with damage still works, so it waits until healing is on and the cluster can do without it, and then calls
-// NodeOptions::on_damage. Meanwhile, it reports the damage and gives no copies.
+// NodeOptions::on_event. Meanwhile, it reports the damage and gives no copies.
 //
 // Owner: the raft loop. The steps run on the background pool.
 #pragma once

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "server/runtime/json_log.h"
-#include "storage/cluster/cluster_rows.h"
+#include "storage/cluster/healing_records.h"
 #include "storage/disk/formats.h"
 #include "storage/state/quota.h"
 
@@ -39,25 +39,25 @@ std::optional<int64_t> ChooseQuota(const std::vector<MemberSpace>& members, int6
 }
 
 SpaceKeeper::SpaceKeeper(Replica& replica, Proposer& proposer, const Directory& directory, const MemberReports& reports,
-                         std::function<bool()> leads)
-    : replica_(replica), proposer_(proposer), directory_(directory), reports_(reports), leads_(std::move(leads)) {}
+                         const Leadership& leadership)
+    : replica_(replica), proposer_(proposer), directory_(directory), reports_(reports), leadership_(leadership) {}
 
 void SpaceKeeper::Tick() {
   const MonotonicTime now = replica_.seams.raft_loop.Now();
   if (now < next_ || replica_.stopping.load()) return;
   next_ = now + kSpaceReviewEvery * replica_.options.election_timeout;
-  const std::shared_ptr<const storage::SettingMap> settings = directory_.settings();
-  if (!settings->contains(storage::kAutomaticAlarmRecord)) alarm_since_.reset();
-  if (!leads_() || !reports_.settled() || !storage::IsHealingOn(*settings) ||
+  const std::shared_ptr<const ClusterView> cluster = directory_.view();
+  if (!cluster->has_automatic_alarm) alarm_since_.reset();
+  if (!leadership_.leads() || !reports_.settled() || !cluster->healing ||
       replica_.applier.command_format() < storage::kRepairsFormat) {
     return;
   }
   const std::vector<MemberSpace> members = Members();
-  if (const std::optional<int64_t> quota = ChooseQuota(members, storage::NumberIn(*settings, storage::kQuotaRecord))) {
+  if (const std::optional<int64_t> quota = ChooseQuota(members, cluster->quota_bytes)) {
     LOG(INFO) << "raising the quota of members without --quota-backend-bytes" << Field("quota-size-bytes", *quota);
     return Propose(api::SettingRequest{storage::kQuotaRecord, std::to_string(*quota)});
   }
-  if (!settings->contains(storage::kAutomaticAlarmRecord)) return;
+  if (!cluster->has_automatic_alarm) return;
   // An alarm lasts at least one review, so that a refused client finds it.
   if (!alarm_since_.has_value()) {
     alarm_since_ = now;

@@ -10,11 +10,11 @@
 // Owner: the raft loop.
 #pragma once
 
-#include <functional>
 #include <optional>
 #include <vector>
 
 #include "server/members/directory.h"
+#include "server/members/leadership.h"
 #include "server/members/member_reports.h"
 
 namespace regent::server {
@@ -34,9 +34,8 @@ std::optional<int64_t> ChooseQuota(const std::vector<MemberSpace>& members, int6
 
 class SpaceKeeper {
  public:
-  // `leads`: this member leads and has applied an entry of its term.
   SpaceKeeper(Replica& replica, Proposer& proposer, const Directory& directory, const MemberReports& reports,
-              std::function<bool()> leads);
+              const Leadership& leadership);
 
   // Call it at every heartbeat interval.
   void Tick();
@@ -50,7 +49,7 @@ class SpaceKeeper {
   Proposer& proposer_;
   const Directory& directory_;
   const MemberReports& reports_;
-  const std::function<bool()> leads_;
+  const Leadership& leadership_;
   MonotonicTime next_;
   std::optional<MonotonicTime> alarm_since_;  // or since the last compaction
 };

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "absl/strings/str_join.h"
-#include "server/net/own_address.h"
 #include "server/peer/address_rules.h"
 #include "server/peer/peer_urls.h"
 #include "server/runtime/json_log.h"
@@ -29,7 +28,8 @@ AddressKeeper::AddressKeeper(Environment environment, std::set<std::string> inte
 void AddressKeeper::Start() {
   if (!settings_.advertises_own_address) return;
   if (settings_.local_announcements && IsKeyed(settings_)) {
-    absl::StatusOr<BroadcastSocket> opened = BroadcastSocket::Open(settings_.listen_peer_urls.front().port);
+    absl::StatusOr<std::unique_ptr<BroadcastSocket>> opened =
+        environment_.host.OpenBroadcasts(settings_.listen_peer_urls.front().port);
     LOG_IF(WARNING, !opened.ok()) << "this member cannot find the others if all addresses change: " << opened.status();
     if (opened.ok()) socket_ = *std::move(opened);
   }
@@ -54,13 +54,13 @@ void AddressKeeper::Connect() const {
 
 void AddressKeeper::OnReached(raft::NodeId by, const std::string& local_host) {
   reached_[by] = local_host;
-  const std::map<std::string, std::string> local = LocalAddresses();
+  const std::map<std::string, std::string> local = environment_.host.LocalAddresses();
   if (const auto found = local.find(local_host); found != local.end()) interfaces_.insert(found->second);
 }
 
 void AddressKeeper::Tick() {
   environment_.loop.PostAfter(kAddressTick, [this] { Tick(); });
-  if (socket_.has_value()) Listen();
+  if (socket_ != nullptr) Listen();
   const auto own = std::find_if(members_.begin(), members_.end(),
                                 [this](const api::Member& member) { return member.id == environment_.self; });
   if (own == members_.end()) return;
@@ -69,7 +69,7 @@ void AddressKeeper::Tick() {
     announce_at_ = now + kAnnounceAfter * settings_.election_timeout;
     if (std::erase_if(hints_, [this](const auto& hint) { return IsConnected(hint.first); }) > 0) Connect();
     if (!publishing_) Publish(*own);
-  } else if (socket_.has_value() && now >= announce_at_) {
+  } else if (socket_ != nullptr && now >= announce_at_) {
     announce_at_ = now + 2 * kAddressTick;
     for (const std::string& interface : interfaces_) socket_->Send(interface, AnnouncementOf(*own));
   }
@@ -101,8 +101,8 @@ void AddressKeeper::Publish(const api::Member& own) {
   }
   // Listing the addresses takes long on a machine with many containers.
   if (std::count(facts.reached.begin(), facts.reached.end(), facts.published) < std::ssize(facts.reached))
-    facts.local = LocalAddresses();
-  if (facts.is_alone) facts.by_default_route = OwnAddress().value_or("");
+    facts.local = environment_.host.LocalAddresses();
+  if (facts.is_alone) facts.by_default_route = environment_.host.OwnAddress().value_or("");
   const std::string host = ChooseAddress(facts);
   std::vector<std::string> urls = PeerUrlsAt(settings_, host, others);
   if (host.empty() || own.peer_urls == urls || own.peer_urls == PeerUrlsAt(settings_, host)) return;

@@ -12,14 +12,14 @@
 
 #include <functional>
 #include <map>
-#include <optional>
+#include <memory>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "api/contract/requests.h"
 #include "server/config/settings.h"
-#include "server/net/broadcast.h"
+#include "server/peer/host.h"
 #include "server/peer/peer_url.h"
 #include "server/replica/transport.h"
 
@@ -29,6 +29,7 @@ class AddressKeeper {
  public:
   struct Environment {
     const Settings& settings;
+    Host& host;
     Loop& loop;
     const Transport& transport;
     uint64_t self = 0;
@@ -59,7 +60,7 @@ class AddressKeeper {
   std::vector<api::Member> members_;
   PeerUrls hints_;
   std::map<raft::NodeId, std::string> reached_;
-  std::optional<BroadcastSocket> socket_;
+  std::unique_ptr<BroadcastSocket> socket_;  // null: no announcements
   MonotonicTime announce_at_;
   bool publishing_ = false;
 };

@@ -7,17 +7,9 @@
 #include <algorithm>
 #include <optional>
 
-#include "server/net/ip_address.h"
 #include "server/runtime/json_log.h"
 
 namespace regent::server {
-namespace {
-
-bool Contains(const std::vector<PeerUrl>& urls, const PeerUrl& url) {
-  return std::find(urls.begin(), urls.end(), url) != urls.end();
-}
-
-}  // namespace
 
 void IncomingConnections::Add(OwnedFd fd, bool secure, MonotonicTime now) {
   const TransportOptions& options = environment_.options;
@@ -53,7 +45,7 @@ void IncomingConnections::MakeRoomFor(uint64_t id) {
   if (const std::optional<uint64_t> oldest = silent_.Add(id, connections_.at(id)->address())) CloseForRoom(*oldest);
   if (connections_.size() <= environment_.options.incoming_max) return;
   const auto oldest = std::find_if(connections_.begin(), connections_.end(),
-                                   [&](const auto& entry) { return !members_.contains(entry.second->from()); });
+                                   [&](const auto& entry) { return !callers_.IsMember(entry.second->from()); });
   CloseForRoom(oldest->first);
 }
 
@@ -76,21 +68,14 @@ void IncomingConnections::Tick(MonotonicTime now) {
 }
 
 void IncomingConnections::SetMembers(const PeerUrls& members) {
-  members_ = members;
-  silent_.SetMembers(members_);
-  for (auto& [peer, urls] : callers_) {
-    const auto member = members_.find(peer);
-    if (member == members_.end()) continue;
-    const bool is_keyed = environment_.options.keys != nullptr;
-    std::erase_if(urls, [&](const PeerUrl& url) { return !is_keyed || Contains(member->second, url); });
-  }
-  std::erase_if(callers_, [](const auto& caller) { return caller.second.empty(); });
+  callers_.SetMembers(members);
+  silent_.SetMembers(members);
   std::erase_if(connections_, [&](const auto& entry) {
     const auto& [id, incoming] = entry;
     if (incoming->state() != Incoming::State::kOpen || incoming->StillWelcome()) return false;
     const auto opened = opened_.find({incoming->from(), incoming->lane()});
     if (opened != opened_.end() && opened->second == id) opened_.erase(opened);
-    callers_.erase(incoming->from());
+    callers_.Remove(incoming->from());
     return true;
   });
 }
@@ -135,34 +120,19 @@ bool IncomingConnections::Forget(uint64_t id) {
   const auto opened = opened_.find(from);
   if (opened == opened_.end() || opened->second != id) return false;
   opened_.erase(opened);
-  if (from.second == Lane::kRaft && callers_.erase(from.first) > 0) environment_.on_callers();
+  if (from.second == Lane::kRaft && callers_.Remove(from.first)) environment_.on_callers();
   return true;
 }
 
 // Registers an accepted hello. The newest connection of a peer and lane replaces an older one, which must be dead.
 void IncomingConnections::OnOpened(uint64_t id, Place from) {
-  if (from.second == Lane::kRaft) AddCaller(*connections_.at(id));
+  const Incoming& incoming = *connections_.at(id);
+  if (from.second == Lane::kRaft && callers_.Add(from.first, incoming.urls(), incoming.HasListedKey()))
+    environment_.on_callers();
   const auto [opened, is_first] = opened_.emplace(from, id);
   if (is_first) return;
   connections_.erase(opened->second);
   opened->second = id;
-}
-
-void IncomingConnections::AddCaller(const Incoming& incoming) {
-  const auto member = members_.find(incoming.from());
-  const bool is_member = member != members_.end();
-  // Anyone can claim to be a member without a key, so only a key can redirect this member's connections.
-  if (is_member && !incoming.HasListedKey()) return;
-  std::vector<PeerUrl> urls = incoming.urls();
-  // Use only IP addresses: host names would need a lookup, and unix sockets are local to a machine.
-  std::erase_if(urls, [&](const PeerUrl& url) {
-    if (url.address.is_unix || !IsIpAddress(url.address.host)) return true;
-    return is_member && (!url.secure || Contains(member->second, url));
-  });
-  if (urls.empty()) return;
-  if (callers_.size() >= environment_.options.strangers_max && !callers_.contains(incoming.from())) return;
-  callers_[incoming.from()] = std::move(urls);
-  environment_.on_callers();
 }
 
 void IncomingConnections::OnClosed(raft::NodeId from) {

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "server/peer/callers.h"
 #include "server/peer/incoming.h"
 #include "server/peer/options.h"
 #include "server/peer/peer_metrics.h"
@@ -50,9 +51,7 @@ class IncomingConnections {
     silent_.OnAddresses(host, addresses);
   }
 
-  // The URLs in the hellos of connected peers, as far as SetMembers did not name them: those of peers that are no members
-  // as far as this one knows, and the new addresses of members that proved their identity by their key.
-  const PeerUrls& callers() const { return callers_; }
+  const Callers& callers() const { return callers_; }
   bool has_rest() const { return !unread_.empty(); }
   bool needs_tick() const { return !silent_.empty(); }
   void Clear() { connections_.clear(); }
@@ -65,12 +64,10 @@ class IncomingConnections {
   void CloseForRoom(uint64_t id);
   bool Forget(uint64_t id);
   void OnOpened(uint64_t id, Place from);
-  void AddCaller(const Incoming& incoming);
   void OnClosed(raft::NodeId from);
 
   const Environment environment_;
-  PeerUrls members_;
-  PeerUrls callers_;
+  Callers callers_{environment_.options};
   std::map<uint64_t, std::unique_ptr<Incoming>> connections_;  // by ID: oldest first
   std::map<Place, uint64_t> opened_;                           // the newest open connection of each peer and lane
   std::set<uint64_t> unread_;                                  // connections with more data than one turn reads

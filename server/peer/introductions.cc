@@ -43,9 +43,8 @@ void Introductions::Ask() {
                [&](const api::Member& member) { return member.id != environment_.self && !member.peer_urls.empty(); });
   if (others.empty()) return;
   asking_ = true;
-  environment_.asking.Post([this, member = others[asked_++ % others.size()]] {
-    environment_.loop.Post([this, answer = environment_.ask(member)] { OnAnswer(answer); });
-  });
+  environment_.ask(others[asked_++ % others.size()],
+                   [this](const absl::StatusOr<ClusterMembers>& answer) { OnAnswer(answer); });
 }
 
 void Introductions::OnAnswer(const absl::StatusOr<ClusterMembers>& answer) {

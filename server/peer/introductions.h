@@ -17,6 +17,7 @@
 #include "api/contract/requests.h"
 #include "server/peer/hello.h"
 #include "server/peer/options.h"
+#include "server/peer/questions.h"
 #include "server/runtime/loop.h"
 
 namespace regent::server {
@@ -29,8 +30,7 @@ class Introductions {
     uint64_t self = 0;        // this member's ID
     uint64_t cluster_id = 0;  // answers from another cluster are ignored
     Loop& loop;
-    Loop& asking;  // runs `ask`, which blocks
-    std::function<absl::StatusOr<ClusterMembers>(const api::Member&)> ask;
+    std::function<void(const api::Member&, Questions::MembersDone done)> ask;  // `done` runs on the loop
     std::function<bool(uint64_t member)> was_removed;
     // Receives all known members after each change: those of SetMembers, and the introduced ones.
     std::function<void(const std::vector<api::Member>&)> on_members;

@@ -46,34 +46,44 @@ absl::StatusOr<JoinAnswer> ReadAnswer(const Frame& frame, const std::string& own
                     .is_spare = spare != 0};
 }
 
+std::string AddressOf(const JoinTarget& target) {
+  return ToText(SocketAddress{.host = target.host, .port = target.port});
+}
+
 }  // namespace
 
 absl::StatusOr<JoinAnswer> JoinCluster(const JoinTarget& target, const TlsOptions& tls, JoinRequest request,
                                        std::chrono::milliseconds patience) {
   const PeerUrl url{.secure = true, .address = {.host = target.host, .port = target.port}};
-  const std::string where = ToText(url.address);
   const MonotonicTime deadline = SteadyNow() + patience;
   REGENT_ASSIGN_OR_RETURN(const std::string own_key, FileKeyDigest(tls.certificate_file));
   request.secret = target.token.secret;
   REGENT_ASSIGN_OR_RETURN(const std::string join, EncodeJoin(request));
   absl::StatusOr<BlockingConnection> connection = BlockingConnection::Open(url, tls, deadline);
   if (!connection.ok()) {
-    return absl::UnavailableError("cannot reach the cluster at " + where + ": " +
+    return absl::UnavailableError("cannot reach the cluster at " + AddressOf(target) + ": " +
                                   std::string(connection.status().message()));
   }
-  if (connection->key() != target.token.issuer_key) {
-    return absl::UnauthenticatedError("the member at " + where +
-                                      " did not issue this token: the address is wrong, or the member was set up anew. "
-                                      "Nothing was sent to it. Run `regent token` on a member for a new join command");
-  }
+  if (connection->key() != target.token.issuer_key) return OtherIssuerError(target);
   REGENT_RETURN_IF_ERROR(connection->Send(EncodeHello({.lane = Lane::kJoin}) + join));
-  absl::StatusOr<Frame> frame = connection->Receive(deadline);
+  return ReadJoinAnswer(target, own_key, [&] { return connection->Receive(deadline); });
+}
+
+absl::Status OtherIssuerError(const JoinTarget& target) {
+  return absl::UnauthenticatedError("the member at " + AddressOf(target) +
+                                    " did not issue this token: the address is wrong, or the member was set up anew. "
+                                    "Nothing was sent to it. Run `regent token` on a member for a new join command");
+}
+
+absl::StatusOr<JoinAnswer> ReadJoinAnswer(const JoinTarget& target, const std::string& own_key,
+                                          absl::FunctionRef<absl::StatusOr<Frame>()> next_frame) {
+  absl::StatusOr<Frame> frame = next_frame();
   uint64_t spare = 0;
   if (frame.ok() && frame->kind == FrameKind::kSpare) {
     spare = storage::RowReader(frame->payload).Varint();
-    frame = connection->Receive(deadline);
+    frame = next_frame();
   }
-  if (!frame.ok()) return absl::UnavailableError(where + ": " + std::string(frame.status().message()));
+  if (!frame.ok()) return absl::UnavailableError(AddressOf(target) + ": " + std::string(frame.status().message()));
   return ReadAnswer(*frame, own_key, spare);
 }
 

@@ -9,8 +9,10 @@
 
 #include <chrono>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "server/net/tls.h"
+#include "server/peer/frame.h"
 #include "server/peer/join_token.h"
 #include "server/replica/join_request.h"
 
@@ -26,5 +28,11 @@ namespace regent::server {
 //   FailedPrecondition  the cluster refuses; the text has its reason, such as an expired token
 absl::StatusOr<JoinAnswer> JoinCluster(const JoinTarget& target, const TlsOptions& tls, JoinRequest request,
                                        std::chrono::milliseconds patience);
+
+// The parts of JoinCluster that need no socket. The error if another key answers at the target's address:
+absl::Status OtherIssuerError(const JoinTarget& target);
+// Reads the answer. `next_frame` returns its frames one by one.
+absl::StatusOr<JoinAnswer> ReadJoinAnswer(const JoinTarget& target, const std::string& own_key,
+                                          absl::FunctionRef<absl::StatusOr<Frame>()> next_frame);
 
 }  // namespace regent::server

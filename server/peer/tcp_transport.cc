@@ -71,7 +71,6 @@ class EpollTransport final : public TcpTransport {
   void TakePosts(MonotonicTime now);
   void AdoptPeers();
   void ConnectTo(const PeerUrls& all);
-  PeerUrls EverybodyToReach() const;
   std::shared_ptr<Outgoing> NewOutgoing(Place place, std::vector<PeerUrl> urls, uint64_t id);
   void LookUpLater(uint64_t id, const std::string& host);
   void Tick(MonotonicTime now);
@@ -279,17 +278,7 @@ void EpollTransport::AdoptPeers() {
     members_ = *std::exchange(wanted_, std::nullopt);
   }
   incoming_.SetMembers(members_);
-  ConnectTo(EverybodyToReach());
-}
-
-// A member's new address comes last, so that it is tried only if the one in the member list fails.
-PeerUrls EpollTransport::EverybodyToReach() const {
-  PeerUrls all = members_;
-  for (const auto& [peer, urls] : incoming_.callers()) {
-    std::vector<PeerUrl>& known = all[peer];
-    known.insert(known.end(), urls.begin(), urls.end());
-  }
-  return all;
+  ConnectTo(incoming_.callers().All());
 }
 
 void EpollTransport::ConnectTo(const PeerUrls& all) {
@@ -379,7 +368,7 @@ IncomingConnections::Environment EpollTransport::ForIncoming() {
                 }
                 tasks->Wake();
               },
-          .on_callers = [this] { ConnectTo(EverybodyToReach()); }};
+          .on_callers = [this] { ConnectTo(incoming_.callers().All()); }};
 }
 
 // Unknown peers share one metric label, so that they cannot create any number of labels.

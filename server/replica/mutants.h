@@ -43,6 +43,17 @@ struct NodeMutants {
   bool compare_needs_all = false;         // a comparison finds nothing unless all members answer
   bool refuse_successor = false;          // a member with damaged data gets no new ID
   bool strain_ends_at_once = false;  // a node that was relieved of its copy is a candidate again as soon as it is calm
+  bool restart_repeats_orders = false;          // a process that restarts itself keeps --force-new-cluster
+  bool new_token_outdates_member_file = false;  // a node without data deletes the file when --join has changed
+  bool role_needs_both_member_files = false;    // a spare stays one if one copy of the file cannot be written
+  bool repair_without_healing = false;          // a scrub restarts the node although nobody will repair it
+  bool ignore_told_recovery = false;            // a member learns of a recovery only from the recovered member
+  bool spare_follows_any_history = false;       // a spare forwards calls to an older history than it has seen
+  bool ignore_later_history = false;            // a member goes on although it was shown a later history
+  bool hide_other_restore = false;              // the status does not name a node of another restore
+  bool serve_before_admission = false;          // a new member shows the past that it replays
+  bool report_only_to_known = false;            // a leader that joined in a member's absence gets no report from it
+  bool wait_for_unreachable = false;            // a standby that accepts no connection counts as catching up
   VotersMutants voters;
   raft::CoreMutants core;
   WatchMutants watch;

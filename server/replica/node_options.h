@@ -14,6 +14,7 @@
 #include "server/replica/flusher.h"
 #include "server/replica/log_driver.h"
 #include "server/replica/mutants.h"
+#include "server/replica/node_event.h"
 #include "server/replica/purger.h"
 #include "server/replica/snapshot_storage.h"
 #include "server/replica/transport.h"
@@ -37,13 +38,6 @@ struct ComparisonOptions {
   Duration healing_interval{0};     // instead of an `interval` of 0, while healing is on
 };
 
-// Why a running node must give up its data, or a part of it.
-enum class Damage : uint8_t {
-  kStore,
-  kLog,
-  kUniqueData,  // it contradicts that of the cluster. The node must not answer another request
-};
-
 struct NodeOptions {
   uint64_t cluster_id = 0;
   uint64_t member_id = 0;
@@ -58,6 +52,7 @@ struct NodeOptions {
   std::string key;
   std::string zone;               // --zone; empty: not given. A Kubernetes label value
   bool self_healing = false;      // the cluster heals itself from its creation on (server/members/own_settings.h)
+  bool repairs_itself = false;    // another process can replace this member's data, or go on as a spare
   bool makes_backups = false;     // --backup-dir is given
   std::string standbys_at_start;  // the setting `standbys` of a cluster that begins to heal itself; empty: none
   // The members of the cluster that this member joins, as the others reported them. Empty if log and store know the
@@ -111,18 +106,8 @@ struct NodeOptions {
   std::function<void(const std::vector<api::Member>&)> on_members;
   // On the apply loop, before the applied index covers the logins. May be null.
   std::function<void(const std::vector<api::Login>&)> on_logins;
-  // On the apply loop: this member was removed from the cluster for good.
-  std::function<void()> on_removed;
-  // On the apply loop: this member has become a spare, so its process must be replaced. Null: it cannot be a spare.
-  std::function<void()> on_spare;
   // On the raft loop: the memory and the load of this machine. The node knows its disk space itself. May be null.
   std::function<Capacity()> capacity;
-  // On the raft loop, repeatedly: the cluster continued without this member by `regent recover`, and this member has no
-  // newer entry (server/members/left_behind.h). It may join again with an empty data directory, for example through `by`.
-  std::function<void(raft::NodeId by)> on_left_behind;
-  // On the apply loop: the cluster knows this member with another data directory, which was lost. The new one lacks the
-  // votes and entries that the member had acknowledged, so the process must end at once.
-  std::function<void()> on_forgot;
   // On the background pool, one call at a time: makes the entries durable for the next start. May be null.
   std::function<void(const std::vector<storage::AppliedEntry>&)> save_applied;
   // On the apply loop: writes the small files of the data directory again if they are damaged. DataLoss: the store is
@@ -130,8 +115,8 @@ struct NodeOptions {
   std::function<absl::Status()> mend_files;
   // On the raft loop: whether the next start would find what a repair needs. Null: it would.
   std::function<bool()> can_be_repaired;
-  // On the raft loop, once: this process should end, so that the next start repairs the node. May be null.
-  std::function<void(Damage, const std::string& what)> on_damage;
+  // On the raft loop or the apply loop, and perhaps repeatedly.
+  std::function<void(NodeEvent)> on_event = [](const NodeEvent&) {};
   // The disk failed or broke a guarantee. This must end the process with a non-zero status. If it returns, the node
   // acknowledges nothing any more.
   std::function<void(const std::string& why)> on_fatal;

@@ -32,13 +32,13 @@
 #include <thread>
 #include <vector>
 
-#include "server/runtime/loop.h"
 #include "server/runtime/mutex.h"
+#include "server/runtime/stoppable_loop.h"
 #include "server/runtime/timers.h"
 
 namespace regent::server {
 
-class ThreadLoop final : public Loop {
+class ThreadLoop final : public StoppableLoop {
  public:
   struct Options {
     std::string name;      // thread name, at most 15 characters
@@ -55,7 +55,7 @@ class ThreadLoop final : public Loop {
   ~ThreadLoop() override;
 
   // Blocks until the thread has ended. Must not be called on the loop itself. Further calls do nothing.
-  void Stop();
+  void Stop() override;
 
   void Post(Task task) override;
   TimerId PostAfter(Duration delay, Task task) override;

@@ -15,6 +15,7 @@
 #include "server/net/socket.h"
 #include "server/runtime/loop.h"
 #include "server/runtime/mutex.h"
+#include "server/spare/member_channel.h"
 
 namespace grpc {
 class Channel;
@@ -24,13 +25,13 @@ class CompletionQueue;
 namespace regent::server {
 
 // The connection to one member. It is made by the first call, and only if the member proves to have the expected key.
-class GrpcChannel {
+class GrpcChannel final : public MemberChannel {
  public:
   explicit GrpcChannel(std::shared_ptr<grpc::Channel> channel) : channel_(std::move(channel)) {}
 
   const std::shared_ptr<grpc::Channel>& get() const { return channel_; }
-  bool is_connected() const;
-  MonotonicTime heard() const { return heard_.load(std::memory_order_relaxed); }  // its last message
+  bool is_connected() const override;
+  MonotonicTime heard() const override { return heard_.load(std::memory_order_relaxed); }
   void OnMessage();
 
  private:

@@ -127,6 +127,14 @@ void SetPeers(const std::vector<api::Member>& members, MemberFile& file) {
   }
 }
 
+std::vector<std::string> KeysOf(const std::vector<api::Member>& members) {
+  std::vector<std::string> keys;
+  for (const api::Member& member : members) {
+    if (!member.key.empty()) keys.push_back(member.key);
+  }
+  return keys;
+}
+
 std::string TokenDigest(const Settings& settings) {
   const std::string text = settings.join.empty() ? "" : ReadJoinAddress(settings.join).value_or("");
   return text.empty() ? "" : HashJoinSecret(text);

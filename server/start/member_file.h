@@ -51,6 +51,9 @@ std::optional<MemberFile> ParseMemberFile(std::string_view lines);  // nullopt: 
 // Sets `peers`. Leaves out this member, its predecessors, and members without a key.
 void SetPeers(const std::vector<api::Member>& members, MemberFile& file);
 
+// Those that are known.
+std::vector<std::string> KeysOf(const std::vector<api::Member>& members);
+
 // A hash of the value of --join. Empty if there is none, or if its file cannot be read.
 std::string TokenDigest(const Settings& settings);
 

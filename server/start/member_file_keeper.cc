@@ -4,27 +4,29 @@
 
 #include "api/contract/status_macros.h"
 #include "server/members/find_member.h"
-#include "server/peer/peer_urls.h"
 #include "server/runtime/json_log.h"
 #include "server/start/repair.h"
 
 namespace regent::server {
 
 MemberFileKeeper::MemberFileKeeper(const Settings& settings, const NodeStorage& storage)
-    : settings_(settings), files_(*storage.files), file_(storage.member_file.value_or(MemberFile())) {
+    : settings_(settings),
+      files_(*storage.files),
+      key_(storage.host->key()),
+      file_(storage.member_file.value_or(MemberFile())) {
   file_.role = MemberFile::Role::kMember;
   file_.cluster_id = storage.facts.identity.cluster_id;
   file_.origin = storage.facts.origin;
   file_.node_id = storage.facts.identity.node_id;
   file_.incarnation = storage.facts.incarnation;
   file_.separate_log = settings.wal_dir.empty() ? 0 : 1;
-  file_.private_key = ReadSelfKey(PeerFixtures(settings));
+  file_.private_key = key_.Read();
   file_.token = TokenDigest(settings);
 }
 
 void MemberFileKeeper::Update(const std::function<Seen()>& look) {
   const MutexLock lock(mutex_);
-  if (discarded_ || file_.private_key.empty()) return;
+  if (is_closed_ || file_.private_key.empty()) return;
   const absl::Status written = Write(look());
   LOG_IF(WARNING, !written.ok() && written != last_) << "cannot write the member file, without which damaged data is "
                                                         "not repaired: check --member-file-dir and the disk"
@@ -44,26 +46,15 @@ absl::Status MemberFileKeeper::Write(const Seen& seen) {
   file_.spares = seen.spares;
   file_.history = seen.history;
   file_.interfaces.insert(seen.interfaces.begin(), seen.interfaces.end());
-  REGENT_RETURN_IF_ERROR(RestoreSelfKey(PeerFixtures(settings_), file_.private_key));
-  REGENT_RETURN_IF_ERROR(EnsurePeerCertificate(settings_));
+  REGENT_RETURN_IF_ERROR(key_.Restore(file_.private_key));
+  REGENT_RETURN_IF_ERROR(key_.Ensure());
   return WriteMemberFile(files_, settings_, file_);
 }
 
-absl::Status MemberFileKeeper::BecomeSpare(const std::vector<api::Member>& members, KnownHistory history) {
+MemberFile MemberFileKeeper::Close() {
   const MutexLock lock(mutex_);
-  discarded_ = true;
-  file_.role = MemberFile::Role::kSpare;
-  SetPeers(members, file_);
-  file_.spares.clear();
-  file_.history = std::move(history);
-  return CommitMemberFile(files_, settings_, file_);
-}
-
-void MemberFileKeeper::Discard() {
-  const MutexLock lock(mutex_);
-  discarded_ = true;
-  const absl::Status removed = RemoveMemberFile(files_, settings_);
-  LOG_IF(WARNING, !removed.ok()) << "cannot delete the member file: " << removed;
+  is_closed_ = true;
+  return file_;
 }
 
 }  // namespace regent::server

@@ -30,19 +30,18 @@ class MemberFileKeeper {
   // REQUIRES: the node has applied everything that was committed before it started.
   // `look` is called under the lock, so that an older view never replaces a newer one.
   void Update(const std::function<Seen()>& look);
-  // The member was removed. Later updates do nothing.
-  void Discard();
-  // The member has become a spare. Later updates do nothing. `members`: those that it knows.
-  absl::Status BecomeSpare(const std::vector<api::Member>& members, KnownHistory history = {});
+  // Returns the file as it should be now. Later updates do nothing: ending.h writes the last one.
+  MemberFile Close();
 
  private:
   absl::Status Write(const Seen& seen) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const Settings settings_;
   storage::Files& files_;
+  OwnKey& key_;
   Mutex mutex_;
   MemberFile file_ ABSL_GUARDED_BY(mutex_);
-  bool discarded_ ABSL_GUARDED_BY(mutex_) = false;
+  bool is_closed_ ABSL_GUARDED_BY(mutex_) = false;
   bool has_deleted_ ABSL_GUARDED_BY(mutex_) = false;  // the data that a repair has replaced
   absl::Status last_ ABSL_GUARDED_BY(mutex_);
 };

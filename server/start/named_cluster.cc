@@ -84,24 +84,21 @@ absl::StatusOr<Enrolment> NewCluster(const Settings& settings, uint64_t incarnat
   return created;
 }
 
-// Asks all members, because one of them may not know yet what the others know.
-absl::StatusOr<NamedPeers> AskNamedPeers(const Settings& settings, uint64_t incarnation, const AskMember& ask) {
-  REGENT_ASSIGN_OR_RETURN(const Enrolment own, NewCluster(settings, incarnation));
+absl::StatusOr<NamedPeers> JudgeNamedPeers(const storage::NodeFacts& own, const MemberLists& lists) {
   NamedPeers peers = NamedPeers::kNoObjection;
-  for (const api::Member& other : own.members) {
-    if (other.name == settings.name) continue;
-    const absl::StatusOr<ClusterMembers> running = ask(other.peer_urls, "");
-    if (!running.ok() || running->cluster_id != own.facts.identity.cluster_id) continue;
-    REGENT_RETURN_IF_ERROR(RefuseSecondLife(own.facts, running->members));
+  for (const absl::StatusOr<ClusterMembers>& running : lists) {
+    if (!running.ok() || running->cluster_id != own.identity.cluster_id) continue;
+    REGENT_RETURN_IF_ERROR(RefuseSecondLife(own, running->members));
     if (running->origin != 0) peers = NamedPeers::kRestored;
   }
   return peers;
 }
 
-absl::StatusOr<Enrolment> JoinNamedCluster(const Settings& settings, uint64_t incarnation, const AskMember& ask) {
-  REGENT_ASSIGN_OR_RETURN(const std::vector<BootstrapMember> named, NamedMembers(settings));
-  std::vector<std::string> others;
-  for (const BootstrapMember& member : named) {
+absl::StatusOr<NamedCluster> FindNamedCluster(const Settings& settings) {
+  NamedCluster named;
+  REGENT_ASSIGN_OR_RETURN(named.members, NamedMembers(settings));
+  std::vector<std::string>& others = named.other_peer_urls;
+  for (const BootstrapMember& member : named.members) {
     if (member.name != settings.name) others.insert(others.end(), member.peer_urls.begin(), member.peer_urls.end());
   }
   if (settings.self_healing && others.empty()) {
@@ -109,13 +106,17 @@ absl::StatusOr<Enrolment> JoinNamedCluster(const Settings& settings, uint64_t in
         "the data of this node is gone. It does not begin a new cluster by itself: add it to its cluster again with "
         "regent join, or begin a new cluster with regent init");
   }
-  const absl::StatusOr<ClusterMembers> existing = ask(others, "");
+  return named;
+}
+
+absl::StatusOr<Enrolment> JoinNamedCluster(const Settings& settings, uint64_t incarnation, const NamedCluster& named,
+                                           const absl::StatusOr<ClusterMembers>& existing) {
   if (!existing.ok()) {
     return absl::UnavailableError(
         "cannot fetch cluster info from peer urls: " + std::string(existing.status().message()) +
         ". Start the other members, and add this one with \"etcdctl member add\" first");
   }
-  REGENT_ASSIGN_OR_RETURN(Enrolment joined, JoinExisting(settings, named, *existing));
+  REGENT_ASSIGN_OR_RETURN(Enrolment joined, JoinExisting(settings, named.members, *existing));
   joined.facts.incarnation = incarnation;
   REGENT_RETURN_IF_ERROR(RefuseSecondLife(joined.facts, existing->members));
   REGENT_RETURN_IF_ERROR(RefuseIncompleteRestore(*existing));

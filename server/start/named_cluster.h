@@ -1,21 +1,17 @@
 // The cluster that --initial-cluster names: the IDs that a new member gets in it, and what its running members say.
 #pragma once
 
-#include <functional>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "server/config/identity.h"
 #include "server/config/settings.h"
-#include "server/peer/hello.h"
+#include "server/peer/questions.h"
 #include "server/start/plan.h"
 #include "storage/disk/data_folder.h"
 
 namespace regent::server {
-
-// Asks one member for its list, as FetchMembers does. Blocks for a moment.
-using AskMember =
-    std::function<absl::StatusOr<ClusterMembers>(const std::vector<std::string>& peer_urls, const std::string& key)>;
 
 // The place of a new member in its cluster.
 struct Enrolment {
@@ -28,10 +24,18 @@ struct Enrolment {
 // Derives the ids of a new cluster.
 absl::StatusOr<Enrolment> NewCluster(const Settings& settings, uint64_t incarnation);
 
-// An error if a member knows that this one has run before.
-absl::StatusOr<NamedPeers> AskNamedPeers(const Settings& settings, uint64_t incarnation, const AskMember& ask);
+// `lists`: the answers of the other members of the new cluster. An error if one of them knows that this one has run before.
+absl::StatusOr<NamedPeers> JudgeNamedPeers(const storage::NodeFacts& own, const MemberLists& lists);
+
+// The running cluster that this member is to join.
+struct NamedCluster {
+  std::vector<BootstrapMember> members;
+  std::vector<std::string> other_peer_urls;
+};
+absl::StatusOr<NamedCluster> FindNamedCluster(const Settings& settings);
 
 // Finds this member in the list of a running one.
-absl::StatusOr<Enrolment> JoinNamedCluster(const Settings& settings, uint64_t incarnation, const AskMember& ask);
+absl::StatusOr<Enrolment> JoinNamedCluster(const Settings& settings, uint64_t incarnation, const NamedCluster& named,
+                                           const absl::StatusOr<ClusterMembers>& existing);
 
 }  // namespace regent::server

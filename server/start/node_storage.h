@@ -3,20 +3,18 @@
 // Owner: the composition root creates it before any loop runs and destroys it after the last one has ended.
 #pragma once
 
-#include <chrono>
 #include <functional>
 #include <memory>
 #include <string>
 
 #include "absl/status/statusor.h"
 #include "server/config/settings.h"
+#include "server/peer/host.h"
 #include "server/peer/peer_url.h"
-#include "server/runtime/clock.h"
+#include "server/replica/mutants.h"
 #include "server/runtime/metrics.h"
 #include "server/start/folder_snapshots.h"
 #include "server/start/member_file.h"
-#include "server/start/named_cluster.h"
-#include "server/start/pause.h"
 #include "storage/disk/data_folder.h"
 #include "storage/disk/files.h"
 #include "storage/disk/reserve_file.h"
@@ -28,6 +26,7 @@ namespace regent::server {
 
 struct NodeStorage {
   std::shared_ptr<storage::Files> files;
+  std::shared_ptr<Host> host;
   std::unique_ptr<storage::DataFolder> folder;
   std::unique_ptr<storage::ReserveFile> reserve;
   storage::RecoveredLog recovered;
@@ -50,17 +49,13 @@ struct StorageParts {
   // Wraps the log that the node uses; null: no wrapper.
   std::function<std::unique_ptr<storage::LogStore>(std::unique_ptr<storage::LogStore>)> wrap_log = nullptr;
   storage::ReserveFile::Sizes reserve{.bytes = 16 << 20, .for_start_bytes = 2 << 20};
-  Pause pause = nullptr;                    // called while the start has to wait; null: fail
+  std::shared_ptr<Host> host = nullptr;     // null: this machine
   std::function<void()> on_locked = [] {};  // the data directory belongs to this process from now on
-  AskMember ask_member = nullptr;           // null: over the network
-  std::function<double()> unix_seconds = UnixSeconds;
   CheckStore check_store = nullptr;
   std::vector<PeerUrl> peer_addresses = {};  // bound, for a copy of the store; the start leaves them open
+  SnapshotOptions snapshots = {};            // likewise for a copy
+  NodeMutants mutants = {};
 };
-
-// Carries out the steps of plan.h until the node can run. `seed` must be random: the log and the incarnation use it.
-absl::StatusOr<std::unique_ptr<NodeStorage>> OpenNodeStorage(const Settings& settings, StorageParts parts,
-                                                             uint64_t seed, Metrics& metrics);
 
 // The end of an error about a directory that cannot be created or read.
 inline constexpr char kDirectoryAdvice[] =

@@ -2,7 +2,7 @@
 // one (server/replica/store_copy.h). Otherwise:
 //
 //   1. The start finds the damage, or a record of it that the last process left.
-//   2. It asks the members in its member file for a new ID (server/members/join_rules.h). That needs a quorum without it.
+//   2. It asks the members in its member file for a new ID (applicant.h, server/members/join_rules.h). That needs a quorum without it.
 //   3. When the cluster has agreed, it moves the data aside, asks again, gets the same answer, and joins as a standby.
 //   4. When it is in sync, it deletes the old data; earlier only if both do not fit on the disk.
 //
@@ -11,15 +11,13 @@
 //   damage := ("suspect" | "useless" | "replaced" | "unique") "\n" text "\n" checksum
 #pragma once
 
-#include <functional>
+#include <chrono>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "raft/types.h"
-#include "server/replica/join_request.h"
 #include "server/start/member_file.h"
-#include "server/start/pause.h"
 
 namespace regent::server {
 
@@ -38,24 +36,9 @@ struct DamageRecord {
 absl::StatusOr<std::optional<DamageRecord>> ReadDamageRecord(storage::Files& files, const std::string& folder);
 absl::Status WriteDamageRecord(storage::Files& files, const std::string& folder, const DamageRecord& record);
 
-// For a process that is about to end. Does nothing unless the next start can ask other members. Thread-safe.
-void RecordForRepair(const Settings& settings, DamageRecord::Kind kind, const std::string& what);
-
 // How long a node waits before another repair, so that a failing disk does not keep the cluster copying.
 std::chrono::seconds RepairDelay(const MemberFile& file, int64_t unix_seconds);
 void CountRepair(int64_t unix_seconds, MemberFile& file);
-
-// Asks the members in the file once, without a token, until one agrees. Errors: those of JoinCluster. An answer of the cluster
-// counts for more than a member that cannot be reached.
-absl::StatusOr<JoinAnswer> AskEachPeer(const Settings& settings, const MemberFile& file, const std::string& why,
-                                       const std::function<bool()>& may_go_on);
-
-// Step 2. Blocks, and tells `pause` what it waits for; `why` names the damage. Errors:
-//   Unavailable  no member has agreed for 10 election timeouts
-//   Aborted      for 60 election timeouts, the cluster has heard another process with this key
-//   Cancelled    the process is to end
-absl::StatusOr<JoinAnswer> AskForNewId(const Settings& settings, const MemberFile& file, const std::string& why,
-                                       const Pause& pause);
 
 // Step 4. Deletes only data with a record of the kind kReplaced. `terms`: those of the new store, if it is in sync. Data whose
 // applied entry conflicts with them has writes that the cluster has lost, and stays.

@@ -6,9 +6,6 @@
 
 #include "absl/strings/escaping.h"
 #include "api/contract/status_macros.h"
-#include "server/config/url.h"
-#include "server/peer/peer_urls.h"
-#include "server/start/joining_node.h"
 #include "storage/disk/checked_file.h"
 #include "storage/disk/hex.h"
 #include "storage/disk/layout.h"
@@ -70,27 +67,6 @@ absl::Status WriteReturnRequest(storage::Files& files, const std::string& data_d
 absl::Status RemoveReturnRequest(storage::Files& files, const std::string& data_dir) {
   REGENT_RETURN_IF_ERROR(files.Remove(data_dir + "/" + layout::kReturn));
   return files.SyncFolder(data_dir);
-}
-
-absl::StatusOr<ReturnRequest> AskToReturn(const Settings& settings, uint64_t former_id, const api::Member& through) {
-  if (!IsKeyed(settings) || through.key.empty()) {
-    return absl::FailedPreconditionError("the members of this cluster do not know each other by their keys");
-  }
-  absl::Status last = absl::UnavailableError("the member has no address");
-  std::optional<ReturnRequest> newest;
-  for (const std::string& text : through.peer_urls) {
-    const absl::StatusOr<Url> url = ParseUrl(text);
-    if (!url.ok()) continue;
-    const SocketAddress address = ToPeerUrl(*url).address;
-    ReturnRequest request{.former_id = former_id,
-                          .target = {.host = address.host, .port = address.port, .token = {.issuer_key = through.key}}};
-    last = JoinThrough(settings, request.target, nullptr).status();
-    if (last.ok()) return request;
-    newest = std::move(request);
-  }
-  // If the right to return has expired or was revoked, a new token helps, which regent join has written to the settings.
-  if (newest.has_value() && !settings.join.empty() && JoinWithToken(settings, nullptr).ok()) return *std::move(newest);
-  return last;
 }
 
 }  // namespace regent::server

@@ -1,6 +1,6 @@
 // How a member joins its cluster again after the cluster has continued without it (server/members/left_behind.h):
 //
-//   1. The node still runs. It asks the member that refused it for permission to join with its key. If that fails, it tries
+//   1. The node still runs. It asks the member that refused it for permission to join with its key (applicant.h). If that fails, it tries
 //      the token in its settings. If that fails, too, nothing changes.
 //   2. It writes the file `return` into the data directory, and the process replaces itself.
 //   3. The new process finds the file. If member/ still belongs to the former member, it moves the data aside
@@ -18,8 +18,6 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "api/contract/requests.h"
-#include "server/config/settings.h"
 #include "server/peer/join_token.h"
 #include "storage/disk/files.h"
 
@@ -34,8 +32,5 @@ struct ReturnRequest {
 absl::StatusOr<std::optional<ReturnRequest>> ReadReturnRequest(storage::Files& files, const std::string& data_dir);
 absl::Status WriteReturnRequest(storage::Files& files, const std::string& data_dir, const ReturnRequest& request);
 absl::Status RemoveReturnRequest(storage::Files& files, const std::string& data_dir);
-
-// Step 1. `through`: the member that refused this one. Blocks for a few seconds. Errors have texts for the operator.
-absl::StatusOr<ReturnRequest> AskToReturn(const Settings& settings, uint64_t former_id, const api::Member& through);
 
 }  // namespace regent::server

@@ -1,71 +1,61 @@
-// The steps of plan.h, and what they have opened so far. Only for OpenNodeStorage.
+// Carries out the steps of plan.h until the node can run. It never waits for the network or for time to pass: the server drives
+// it with sockets (OpenNodeStorage), and the simulation with its own network.
+//
+// Owner: `loop`. Stop that, and drain the host's questions, before the starter is destroyed.
 #pragma once
 
-#include <optional>
+#include <memory>
 #include <string>
-#include <utility>
 #include <vector>
 
+#include "server/start/join_steps.h"
 #include "server/start/node_storage.h"
-#include "server/start/survey.h"
+#include "server/start/repair_steps.h"
+#include "server/start/start_state.h"
 
 namespace regent::server {
 
 class Starter {
  public:
-  Starter(const Settings& settings, StorageParts parts, uint64_t seed, Metrics& metrics, NodeStorage& opened)
-      : settings_(settings), parts_(std::move(parts)), seed_(seed), metrics_(metrics), opened_(opened) {}
+  // `seed` must be random: the log and the incarnation use it. REQUIRES: `parts` has a host.
+  Starter(const Settings& settings, StorageParts parts, Loop& loop, uint64_t seed, Metrics& metrics);
 
-  absl::Status Run();
+  // `done` is called once. An error says what is wrong and what to do.
+  using Done = absl::AnyInvocable<void(absl::StatusOr<std::unique_ptr<NodeStorage>>)>;
+  void Start(Done done);
+  // Calls `done` with an error. No further task of the loop may run. REQUIRES: there is an obstacle.
+  void Cancel();
+
+  StartStep step() const { return step_; }                         // the current or the last one
+  const std::string& obstacle() const { return state_.obstacle; }  // for which it waits; empty: none
 
  private:
-  absl::Status CarryOut(StartStep step);
-  absl::Status RemoveFailedStart(const std::vector<std::string>& earlier_names);
-  absl::Status Lock();
-  absl::Status MoveAside();
+  void TakeStep();
+  void Begin(StartStep step, StepDone done);
+  void Fail(const absl::Status& why);
+  absl::Status RemoveFailedStart();
+  void Lock(Duration waited, StepDone done);
   absl::Status Prepare();
-  absl::Status Open(const storage::NodeFacts& owner, const std::vector<api::Member>& first_members = {});
   absl::Status Reopen();
-  absl::Status AskPeers();
-  absl::Status Create();
-  absl::StatusOr<JoinAnswer> AskToJoinAgain() const;
-  absl::Status JoinEither();
-  absl::Status JoinAnew(absl::StatusOr<JoinAnswer> answer);
-  absl::Status Join(absl::StatusOr<JoinAnswer> answer);
-  absl::Status Join(absl::StatusOr<Enrolment> joined);
-  absl::Status RefuseAnotherId(const Enrolment& joined);
-  absl::Status AskVoters();
+  absl::Status ServeAsSpare();
+  void AskVoters(StepDone done);
   absl::Status Recover();
 
-  // starter_repair.cc
-  absl::Status Problem() const;
-  absl::Status RestoreKey();
-  absl::StatusOr<std::optional<JoinAnswer>> AskCluster(const std::string& why);
-  absl::Status CopyStore();
-  absl::Status AdoptCopy(const storage::SnapshotFacts& copy);
-  absl::Status AskForRepair();
-  absl::Status Remember(MemberFile file, const JoinAnswer& answer);
-  absl::Status JoinAsSuccessor();
-  absl::Status Postpone(const std::string& why);
-  absl::Status RememberSpare(const JoinAnswer& answer);
-  absl::Status GiveUpData();
-  void CloseData();
-
-  uint64_t incarnation() const;
-  int64_t unix_seconds() const { return static_cast<int64_t>(parts_.unix_seconds()); }
-
-  const Settings& settings_;
-  const StorageParts parts_;
-  const uint64_t seed_;
-  Metrics& metrics_;
-  NodeStorage& opened_;
-  storage::Files& files_ = *parts_.files;
-  const std::string data_dir_ = DataDirectory(settings_);
-  Surveyed found_;
-  StartFacts facts_;
-  uint64_t copies_ = 0;        // attempts; each one is another process to the other members
-  bool was_answered_ = false;  // by the cluster of the member file
-  absl::Status damage_;        // that opening the log or the store has found
+  std::unique_ptr<NodeStorage> storage_ = std::make_unique<NodeStorage>();
+  StartState state_;
+  JoinSteps joins_{state_};
+  RepairSteps repairs_{state_, joins_};
+  const Settings& settings_ = state_.settings;
+  storage::Files& files_ = state_.files;
+  const std::string& data_dir_ = state_.data_dir;
+  const Surveyed& found_ = state_.found;
+  StartFacts& facts_ = state_.facts;
+  NodeStorage& opened_ = state_.opened;
+  Done done_;
+  StartStep step_ = StartStep::kLock;
+  std::vector<std::string> earlier_names_;  // in the data directory
+  std::string held_lock_;                   // by another process, with its holder; empty: none
+  absl::Status lock_error_;
 };
 
 }  // namespace regent::server

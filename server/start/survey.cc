@@ -137,14 +137,4 @@ void UpdateFacts(const Surveyed& found, const Settings& settings, int64_t unix_s
   facts.forces = settings.force_new_cluster;
 }
 
-void KeepStoredMode(const Surveyed& found, ParsedFlags& flags) {
-  Settings& settings = flags.settings;
-  if (!found.is_self_healing || flags.given.contains("self-healing") || !settings.join.empty()) return;
-  settings.self_healing = true;
-  if (flags.given.contains("name") || !found.owner.has_value()) return;
-  settings.data_dir = DataDirectory(settings);
-  settings.name = found.owner->name;
-  flags.given["name"] = {.shown = "the name in " + settings.data_dir, .normal = settings.name};
-}
-
 }  // namespace regent::server

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "server/config/flags.h"
+#include "server/config/settings.h"
 #include "server/start/plan.h"
 #include "server/start/repair.h"
 #include "server/start/returning.h"
@@ -36,8 +36,5 @@ Surveyed Survey(storage::Files& files, const Settings& settings);
 
 // Replaces the facts that come from the disk and the settings.
 void UpdateFacts(const Surveyed& found, const Settings& settings, int64_t unix_seconds, StartFacts& facts);
-
-// Unless the flags say otherwise, a self-healing node stays one, and keeps its name. Call it before SetHealingDefaults.
-void KeepStoredMode(const Surveyed& found, ParsedFlags& flags);
 
 }  // namespace regent::server

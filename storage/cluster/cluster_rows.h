@@ -5,22 +5,7 @@
 //   row 'm' 'h' index:8 -> seconds:8 count:v id:8* why      a change of voters by the log entry `index`: its time (Unix
 //                                                           seconds), the voters since then, and the reason as text
 //
-//   setting     value                     default  meaning
-//   voters      1, 3, 5 or 7              3        the number of voters, if there are enough members
-//   standbys    0 to 12                   not set  the number of further copies; not set: as many as the limit of members allows
-//   healing     on, off                   off      whether the controller may change the voters
-//   drained/ID  on                        not set  the member should not vote, because of maintenance
-//   zone/ID     a Kubernetes label value  not set  the failure domain of the member, as an operator has set it
-//   own-zone/ID   the same                not set  the same, as the member itself was told (--zone)
-//   node-zone/ID  the same                not set  the same, as the label of its Kubernetes node says
-//   strained/ID  on, relieved             not set  see server/members/node_loads.h. Apply writes "relieved"
-//   backup-dir/ID  on                     not set  the node has --backup-dir
-//   expect-backups  on, off               off      the status warns if no member makes backups. --backup-dir sets it
-//   downgrade   3.6.0                     not set  see api::kDowngradeVersion
-//
-// The first of the three zones that is set counts. healing_records.h lists further names in the same rows.
-//
-// ID is the ID of a member or a spare as etcdctl prints it: hexadecimal, in lower case, without leading zeros.
+// cluster_settings.h and healing_records.h list the names and values of the settings.
 //
 // Example: Voters{ids 1 and 2, why "x", unix_seconds 3} in entry 9:
 //   6D 68 00 00 00 00 00 00 00 09 ->
@@ -36,46 +21,13 @@
 #include <string_view>
 #include <vector>
 
-#include "absl/status/status.h"
 #include "api/contract/requests.h"
-#include "storage/cluster/healing_records.h"
+#include "storage/cluster/cluster_settings.h"
 #include "storage/engine/engine.h"
 
 namespace regent::storage {
 
-inline constexpr std::string_view kVotersSetting = "voters";
-inline constexpr std::string_view kStandbysSetting = "standbys";
-inline constexpr std::string_view kHealingSetting = "healing";
-inline constexpr std::string_view kDrainedSettings = "drained/";
-inline constexpr std::string_view kZoneSettings = "zone/";
-inline constexpr std::string_view kOwnZoneSettings = "own-zone/";
-inline constexpr std::string_view kNodeZoneSettings = "node-zone/";
-inline constexpr std::string_view kStrainedSettings = "strained/";
-inline constexpr std::string_view kBackupDirSettings = "backup-dir/";
-inline constexpr std::string_view kExpectBackupsSetting = "expect-backups";
-inline constexpr char kRelieved[] = "relieved";  // the strained member has become a spare
-inline constexpr size_t kVotersDefault = 3;
-
 inline constexpr size_t kVoterChangesKept = 100;
-
-bool IsHealingOn(const SettingMap& settings);
-
-// The zone of a member or a spare; empty: it has one of its own.
-std::string ZoneOf(const SettingMap& settings, uint64_t node);
-
-// The name of a member's setting. `kind`: kDrainedSettings, kStrainedSettings, kBackupDirSettings or one of the zones.
-std::string MemberSetting(std::string_view kind, uint64_t member);
-// The member that the setting belongs to; nullopt if it is a setting of the cluster or not a setting.
-std::optional<uint64_t> MemberOfSetting(std::string_view name);
-
-// InvalidArgument, with a text for the operator, if there is no such setting or if it cannot have this value. The empty
-// value, which removes a setting, is always valid.
-//
-// Apply refuses a setting by these rules, so they are a part of the command format (command.h): if members had
-// different rules, their stores would differ. The rules also limit the rows: to five, and six for each node.
-absl::Status CheckSetting(const api::SettingRequest& setting);
-// The same for a setting that an operator names. It also refuses the settings and records that members maintain themselves.
-absl::Status CheckOperatorSetting(const api::SettingRequest& setting);
 
 class ClusterRows {
  public:

@@ -79,7 +79,7 @@ void ClusterState::Execute(const api::MemberJoinRequest& request) {
   if (!request.key.empty()) EndRetirement(request.key);
   EndSpares(request);
   if (request.as_spare) {
-    Set(RecordOf(Spare{{request.id, mvcc_.counters().applied_index + 1, request.key, request.name}}));
+    Set(SpareRecord({request.id, mvcc_.counters().applied_index + 1, request.key, request.name}));
   } else {
     PutMember({.id = request.id,
                .name = request.name,
@@ -93,7 +93,7 @@ void ClusterState::Execute(const api::MemberJoinRequest& request) {
 
 // A spare that becomes a standby keeps its settings. One whose name is taken over may return under another name.
 void ClusterState::EndSpares(const api::MemberJoinRequest& join) {
-  for (const Spare& spare : SparesIn(settings())) {
+  for (const NodeRecord& spare : SparesIn(settings())) {
     if (spare.key != join.key) {
       if (spare.name == join.name) RemoveSpare(spare, /*retires=*/true);
       continue;
@@ -107,9 +107,9 @@ void ClusterState::EndSpares(const api::MemberJoinRequest& join) {
   }
 }
 
-void ClusterState::RemoveSpare(const Spare& spare, bool retires) {
+void ClusterState::RemoveSpare(const NodeRecord& spare, bool retires) {
   if (retires) Retire(spare);
-  Set({.name = RecordOf(spare).name});
+  Set({.name = SpareRecord(spare).name});
   rows_.RemoveSettingsOf(spare.id, mvcc_.batch());
 }
 
@@ -122,14 +122,14 @@ void ClusterState::Execute(const api::MemberAddRequest& request) {
 
 void ClusterState::Execute(const api::MemberRemoveRequest& request) {
   mvcc_.Digest(static_cast<uint64_t>(DigestKind::kMemberRemoved), {}, request.id);
-  for (const Spare& spare : SparesIn(settings())) {
+  for (const NodeRecord& spare : SparesIn(settings())) {
     if (spare.id == request.id) return RemoveSpare(spare, request.retires);
   }
   const auto found = members_.all().find(request.id);
   if (found != members_.all().end() && !found->second.key.empty()) {
-    const RetiredMember node{request.id, mvcc_.counters().applied_index + 1, found->second.key, found->second.name};
+    const NodeRecord node{request.id, mvcc_.counters().applied_index + 1, found->second.key, found->second.name};
     if (request.retires) Retire(node);
-    if (request.becomes_spare) Set(RecordOf(Spare{node}));
+    if (request.becomes_spare) Set(SpareRecord(node));
   }
   members_.Remove(request.id, mvcc_.batch());
   if (!request.becomes_spare) return rows_.RemoveSettingsOf(request.id, mvcc_.batch());
@@ -137,16 +137,16 @@ void ClusterState::Execute(const api::MemberRemoveRequest& request) {
     Set({mark, kRelieved});
 }
 
-void ClusterState::Retire(RetiredMember node) {
-  const std::vector<RetiredMember> retired = RetiredIn(settings());
-  if (retired.size() >= kMemberRecordsKept) Set({.name = RecordOf(retired.front()).name});
+void ClusterState::Retire(NodeRecord node) {
+  const std::vector<NodeRecord> retired = RetiredIn(settings());
+  if (retired.size() >= kMemberRecordsKept) Set({.name = RetiredRecord(retired.front()).name});
   node.index = mvcc_.counters().applied_index + 1;
-  Set(RecordOf(node));
+  Set(RetiredRecord(node));
 }
 
 void ClusterState::EndRetirement(const std::string& key) {
-  for (const RetiredMember& member : RetiredIn(settings())) {
-    if (key.empty() || member.key == key) Set({.name = RecordOf(member).name});
+  for (const NodeRecord& member : RetiredIn(settings())) {
+    if (key.empty() || member.key == key) Set({.name = RetiredRecord(member).name});
   }
 }
 

@@ -62,9 +62,9 @@ class ClusterState {
   void Set(const api::SettingRequest& change);
 
  private:
-  void Retire(RetiredMember node);
+  void Retire(NodeRecord node);
   void EndSpares(const api::MemberJoinRequest& join);
-  void RemoveSpare(const Spare& spare, bool retires);
+  void RemoveSpare(const NodeRecord& spare, bool retires);
   void EndRetirement(const std::string& key);  // empty: of all keys
   void PutMember(api::Member member);
   void StopAwaitingVote(uint64_t id);

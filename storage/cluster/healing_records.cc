@@ -39,21 +39,20 @@ int64_t PositiveNumber(const std::string& text) {
   return absl::SimpleAtoi(text, &number) && number > 0 && std::to_string(number) == text ? number : 0;
 }
 
-template <typename Node>
-std::vector<Node> KeyRecords(const SettingMap& settings, std::string_view kind) {
-  std::vector<Node> nodes;
+std::vector<NodeRecord> KeyRecords(const SettingMap& settings, std::string_view kind) {
+  std::vector<NodeRecord> nodes;
   for (MemberRecord& record : MemberRecords(settings, kind)) {
-    nodes.push_back(Node{RetiredMember{.id = record.id,
-                                       .index = static_cast<uint64_t>(PositiveNumber(record.first)),
-                                       .key = BytesFromHex(record.second).value_or(""),
-                                       .name = std::move(record.name)}});
+    nodes.push_back({.id = record.id,
+                     .index = static_cast<uint64_t>(PositiveNumber(record.first)),
+                     .key = BytesFromHex(record.second).value_or(""),
+                     .name = std::move(record.name)});
   }
   std::stable_sort(nodes.begin(), nodes.end(),
                    [](const auto& one, const auto& other) { return one.index < other.index; });
   return nodes;
 }
 
-api::SettingRequest KeyRecord(std::string_view kind, const RetiredMember& node) {
+api::SettingRequest KeyRecord(std::string_view kind, const NodeRecord& node) {
   return {std::string(kind) + Hexadecimal(node.id),
           absl::StrCat(node.index, " ", absl::BytesToHexString(node.key), " ", node.name)};
 }
@@ -117,15 +116,13 @@ api::SettingRequest RecordOf(const api::IncidentRequest& incident) {
           absl::StrCat(IncidentName(incident.kind), " ", incident.unix_seconds, " ", incident.name)};
 }
 
-std::vector<RetiredMember> RetiredIn(const SettingMap& settings) {
-  return KeyRecords<RetiredMember>(settings, kRetiredRecords);
-}
+std::vector<NodeRecord> RetiredIn(const SettingMap& settings) { return KeyRecords(settings, kRetiredRecords); }
 
-api::SettingRequest RecordOf(const RetiredMember& member) { return KeyRecord(kRetiredRecords, member); }
+api::SettingRequest RetiredRecord(const NodeRecord& member) { return KeyRecord(kRetiredRecords, member); }
 
-std::vector<Spare> SparesIn(const SettingMap& settings) { return KeyRecords<Spare>(settings, kSpareRecords); }
+std::vector<NodeRecord> SparesIn(const SettingMap& settings) { return KeyRecords(settings, kSpareRecords); }
 
-api::SettingRequest RecordOf(const Spare& spare) { return KeyRecord(kSpareRecords, spare); }
+api::SettingRequest SpareRecord(const NodeRecord& spare) { return KeyRecord(kSpareRecords, spare); }
 
 bool IsSpare(const SettingMap& settings, uint64_t id) {
   return settings.contains(std::string(kSpareRecords) + Hexadecimal(id));

@@ -52,19 +52,19 @@ api::SettingRequest WithTerm(const SettingMap& settings, raft::TermRun newest);
 std::vector<api::IncidentRequest> IncidentsIn(const SettingMap& settings);  // oldest first; without term and revisions
 api::SettingRequest RecordOf(const api::IncidentRequest& incident);
 
-struct RetiredMember {
+// A node that Raft does not know, and that the cluster knows by its key: a retired member or a spare.
+struct NodeRecord {
   uint64_t id = 0;
-  uint64_t index = 0;
-  std::string key;  // as api::Member::key
+  uint64_t index = 0;  // of the entry that wrote the record
+  std::string key;     // as api::Member::key
   std::string name;
 };
-std::vector<RetiredMember> RetiredIn(const SettingMap& settings);  // oldest first
-api::SettingRequest RecordOf(const RetiredMember& member);
+std::vector<NodeRecord> RetiredIn(const SettingMap& settings);  // oldest first
+api::SettingRequest RetiredRecord(const NodeRecord& member);
 
-// Raft knows no spares. A standby that becomes one keeps its ID; a spare that becomes a standby gets a new one.
-struct Spare : RetiredMember {};
-std::vector<Spare> SparesIn(const SettingMap& settings);  // oldest first
-api::SettingRequest RecordOf(const Spare& spare);
+// A standby that becomes a spare keeps its ID; a spare that becomes a standby gets a new one.
+std::vector<NodeRecord> SparesIn(const SettingMap& settings);  // oldest first
+api::SettingRequest SpareRecord(const NodeRecord& spare);
 bool IsSpare(const SettingMap& settings, uint64_t id);
 
 }  // namespace regent::storage

@@ -18,9 +18,9 @@ using Kind = CommandKind;
 constexpr int64_t kRevisionsSkippedMax = int64_t{1} << 40;  // revisions must not overflow
 
 // After the first malformed byte, failed() stays true and every read returns zero.
-class Reader {
+class CommandReader {
  public:
-  explicit Reader(std::string_view bytes) : rest_(bytes) {}
+  explicit CommandReader(std::string_view bytes) : rest_(bytes) {}
 
   bool failed() const { return failed_; }
   bool done() const { return !failed_ && rest_.empty(); }
@@ -329,7 +329,7 @@ class Reader {
 }  // namespace
 
 absl::StatusOr<Command> DecodeCommand(std::string_view bytes) {
-  Reader reader(bytes);
+  CommandReader reader(bytes);
   const uint8_t format = reader.Byte();
   Command command;
   command.request.node = reader.Varint();

@@ -6,10 +6,8 @@
 #include <cstdint>
 #include <variant>
 
-#include "api/contract/limits.h"
 #include "api/contract/requests.h"
-#include "storage/cluster/cluster_rows.h"
-#include "storage/cluster/healing_records.h"
+#include "storage/cluster/cluster_settings.h"
 #include "storage/disk/formats.h"
 #include "storage/state/command.h"
 
@@ -55,27 +53,19 @@ inline bool IsOneOfCommands(const api::WriteRequest& body) {
 inline bool NeedsRepairsFormat(const api::WriteRequest& body) {
   if (const auto* alarm = std::get_if<api::AlarmRequest>(&body)) return alarm->automatic;
   if (const auto* remove = std::get_if<api::MemberRemoveRequest>(&body)) return remove->retires;
-  if (const auto* setting = std::get_if<api::SettingRequest>(&body)) return IsHealingRecord(setting->name);
   return std::holds_alternative<api::IncidentRequest>(body);
 }
 
 inline bool NeedsAuthFormat(const api::WriteRequest& body) {
   const auto* setting = std::get_if<api::SettingRequest>(&body);
   return std::holds_alternative<api::AuthRequest>(body) ||
-         (setting != nullptr && setting->name == api::kDowngradeSetting);
+         (setting != nullptr && FormatOfSetting(setting->name) == kAuthFormat);
 }
 
 inline bool NeedsSparesFormat(const api::WriteRequest& body) {
   if (const auto* join = std::get_if<api::MemberJoinRequest>(&body)) return join->as_spare;
   if (const auto* remove = std::get_if<api::MemberRemoveRequest>(&body)) return remove->becomes_spare;
-  const auto* setting = std::get_if<api::SettingRequest>(&body);
-  return setting != nullptr && (setting->name == kStandbysSetting || setting->name.starts_with(kStrainedSettings));
-}
-
-inline bool NeedsBackupsFormat(const api::WriteRequest& body) {
-  const auto* setting = std::get_if<api::SettingRequest>(&body);
-  return setting != nullptr &&
-         (setting->name == kExpectBackupsSetting || setting->name.starts_with(kBackupDirSettings));
+  return false;
 }
 
 inline uint8_t NeededFormat(const Command& command) {
@@ -83,13 +73,15 @@ inline uint8_t NeededFormat(const Command& command) {
   if (const auto* raise = std::get_if<api::FormatRaiseRequest>(&body)) {
     return std::max<uint8_t>(raise->format, 2);  // no cluster has to be raised to 1
   }
-  if (NeedsBackupsFormat(body)) return kBackupsFormat;
+  if (const auto* setting = std::get_if<api::SettingRequest>(&body)) {
+    return std::max<uint8_t>(FormatOfSetting(setting->name), command.caller.revision != 0 ? kAuthFormat : 0);
+  }
   if (NeedsSparesFormat(body)) return kSparesFormat;
   if (command.caller.revision != 0 || NeedsAuthFormat(body)) return kAuthFormat;
   if (NeedsRepairsFormat(body)) return kRepairsFormat;
   const auto* publish = std::get_if<api::MemberPublishRequest>(&body);
-  const bool is_new = IsOneOfCommands<api::VotersRequest, api::SettingRequest, api::MemberJoinRequest,
-                                      api::TokenCreateRequest, api::TokensRevokeRequest, api::RecoveryRequest>(body) ||
+  const bool is_new = IsOneOfCommands<api::VotersRequest, api::MemberJoinRequest, api::TokenCreateRequest,
+                                      api::TokensRevokeRequest, api::RecoveryRequest>(body) ||
                       (publish != nullptr && !publish->key.empty());
   return is_new ? 2 : 1;
 }

@@ -5,7 +5,7 @@
 #include <variant>
 #include <vector>
 
-#include "storage/cluster/cluster_rows.h"
+#include "storage/cluster/cluster_settings.h"
 
 namespace regent::storage {
 namespace {

@@ -106,7 +106,7 @@ class StateMachine {
   virtual std::vector<api::Member> Members() const = 0;             // by id, with is_learner set
   virtual std::set<uint64_t> RemovedMembers() const = 0;            // their ids are never used again
   virtual std::map<uint64_t, raft::LogEnd> LeftBehind() const = 0;  // Members::left_behind
-  virtual std::map<std::string, std::string> Settings() const = 0;  // cluster_rows.h lists them
+  virtual std::map<std::string, std::string> Settings() const = 0;  // see cluster_settings.h
   // The last changes by VotersRequest, newest first.
   virtual std::vector<api::VotersRequest> VoterChanges() const = 0;
   virtual std::vector<api::Admission> Admissions() const = 0;  // who may join, see admissions.h

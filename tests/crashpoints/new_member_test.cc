@@ -5,7 +5,7 @@
 #include <string>
 
 #include "server/start/joining_node.h"
-#include "server/start/node_storage.h"
+#include "server/start/open_node_storage.h"
 #include "storage/disk/posix_files.h"
 #include "tests/support/memory_disk.h"
 

@@ -11,7 +11,7 @@
 #include "glog/logging.h"
 #include "server/runtime/clock.h"
 #include "server/start/forced_cluster.h"
-#include "server/start/node_storage.h"
+#include "server/start/open_node_storage.h"
 #include "storage/engine/memory_engine.h"
 #include "tests/support/memory_disk.h"
 

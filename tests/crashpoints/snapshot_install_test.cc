@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "glog/logging.h"
-#include "server/start/node_storage.h"
+#include "server/start/open_node_storage.h"
 #include "storage/engine/memory_engine.h"
 #include "storage/state/command.h"
 #include "tests/regress/planted_bug.h"

@@ -29,10 +29,12 @@ class IntroductionsTest : public KeyedTest {
         {.self = 2,
          .cluster_id = 0xc1,
          .loop = loop,
-         .asking = asking,
          .ask =
-             [&](const api::Member& member) {
-               return server::FetchMembers({first.url()}, Tls("b"), std::chrono::seconds(5), member.key);
+             [&](const api::Member& member, server::Questions::MembersDone done) {
+               asking.Post([&, member, done = std::move(done)]() mutable {
+                 loop.Post([list = server::FetchMembers({first.url()}, Tls("b"), std::chrono::seconds(5), member.key),
+                            done = std::move(done)]() mutable { done(list); });
+               });
              },
          .was_removed = [&](uint64_t member) { return was_removed && member == 3; },
          .on_members = [&](const std::vector<api::Member>& members) { stale.SetMembers(members); },

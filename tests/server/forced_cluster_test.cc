@@ -57,7 +57,7 @@ TEST_F(ForcedClusterTest, TheSurvivorServesAloneKeepsItsDataAndGoesOnSoWithoutTh
   ASSERT_TRUE(cluster_.Put(survivor_, "more", "value").ok());
   EXPECT_THAT(Ids(cluster_.store(survivor_)), ElementsAre(survivor_));
   EXPECT_THAT(cluster_.store(survivor_).RemovedMembers(), ::testing::ElementsAreArray(others_));
-  EXPECT_TRUE(cluster_.node(survivor_).directory().WasRemoved(others_[0]));
+  EXPECT_TRUE(cluster_.node(survivor_).directory().view()->WasRemoved(others_[0]));
 
   for (int restart = 0; restart < 2; ++restart) {
     cluster_.Crash(survivor_);
@@ -127,10 +127,10 @@ TEST_F(ForcedClusterTest, ARecoveryCompactsEverythingAndKnowsFromWhereItContinue
   EXPECT_FALSE(view->Range({.key = "key", .revision = {before}}).ok());
   ASSERT_TRUE(cluster_.Put(survivor_, "key", "more").ok());
   EXPECT_EQ(cluster_.store(survivor_).view()->revision().value, before + kRevisionsSkipped + 1);
-  const Directory& directory = cluster_.node(survivor_).directory();
+  const std::shared_ptr<const ClusterView> known = cluster_.node(survivor_).directory().view();
   for (const uint64_t lost : others_) {
-    EXPECT_TRUE(directory.WasRemoved(lost));
-    const std::optional<raft::LogEnd> continued_from = directory.ContinuedWithout(lost);
+    EXPECT_TRUE(known->WasRemoved(lost));
+    const std::optional<raft::LogEnd> continued_from = known->ContinuedWithout(lost);
     ASSERT_TRUE(continued_from.has_value());
     EXPECT_GT(continued_from->index.value, 1u);
   }

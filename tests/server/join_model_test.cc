@@ -170,7 +170,7 @@ TEST(JoinRules, OnlyTheLeadersChoiceMakesASpareAStandby) {
   const std::vector<api::Member> members;
   const std::vector<api::Admission> tokens;
   JoinFacts facts{
-      .members = members, .admissions = tokens, .healing = true, .spares = {{{.id = 2, .key = key, .name = "n"}}}};
+      .members = members, .admissions = tokens, .healing = true, .spares = {{.id = 2, .key = key, .name = "n"}}};
   const api::MemberJoinRequest join{.id = 3, .name = "n", .peer_urls = {"https://n:1"}, .key = key, .replaces = 2};
   EXPECT_EQ(CheckJoin(facts, join, {}).code(), absl::StatusCode::kAborted);
   facts.promoted = 3;

@@ -9,7 +9,7 @@
 
 #include "server/members/join_secret.h"
 #include "server/voters/placement.h"
-#include "storage/cluster/cluster_rows.h"
+#include "storage/cluster/cluster_settings.h"
 #include "tests/server/virtual_cluster.h"
 
 namespace regent::server {
@@ -232,7 +232,7 @@ TEST_F(SparesTest, ASpareWithATwinWaitsAndThenKeepsItsSettingsAsAStandby) {
   for (int second = 0; second < 45 && !Report('a')->is_member; ++second) cluster_.RunFor(seconds(1));
   const absl::StatusOr<JoinAnswer> standby = Join("", "s", 'a');
   ASSERT_TRUE(standby.ok() && !standby->is_spare) << standby.status();
-  EXPECT_EQ(storage::ZoneOf(Settings(), standby->member_id), "b");
+  EXPECT_EQ(storage::DecodeSettings(Settings()).Of(standby->member_id).zone(), "b");
   EXPECT_THAT(storage::SparesIn(Settings()), SizeIs(0));
 }
 
@@ -242,8 +242,8 @@ TEST_F(SparesTest, ANamesakeRetiresASilentSpareWhichReturnsWithASuffix) {
   ASSERT_TRUE(Join(secret_, "s", 'b').ok());
   ASSERT_TRUE(Join("", "s", 'a')->is_spare);
   EXPECT_THAT(storage::SparesIn(Settings()),
-              ::testing::ElementsAre(::testing::Field(&storage::Spare::name, "s"),
-                                     ::testing::Field(&storage::Spare::name, "s-616161")));
+              ::testing::ElementsAre(::testing::Field(&storage::NodeRecord::name, "s"),
+                                     ::testing::Field(&storage::NodeRecord::name, "s-616161")));
 }
 
 TEST_F(SparesTest, BeyondTheLimitANodeIsRefusedUntilASpareIsLost) {

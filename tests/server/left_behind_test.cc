@@ -14,8 +14,8 @@ using std::chrono::seconds;
 class LeftBehindTest : public ::testing::Test {
  protected:
   LeftBehindTest() {
-    options_.on_left_behind = [this](raft::NodeId by) {
-      EXPECT_EQ(by, raft::NodeId{7});
+    options_.on_event = [this](const NodeEvent& event) {
+      EXPECT_EQ(std::get<WasLeftBehind>(event).by, raft::NodeId{7});
       ++given_up_;
     };
   }

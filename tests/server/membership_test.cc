@@ -192,7 +192,9 @@ TEST(IncarnationTest, IsPublishedAndOneThatLostItsFolderHearsThatItMustEnd) {
   std::vector<uint64_t> forgot;
   VirtualCluster cluster(3, [&](NodeOptions& options) {
     options.incarnation = life + options.member_id;
-    options.on_forgot = [&forgot, id = options.member_id] { forgot.push_back(id); };
+    options.on_event = [&forgot, id = options.member_id](const NodeEvent& event) {
+      if (std::holds_alternative<Forgot>(event)) forgot.push_back(id);
+    };
   });
   cluster.AwaitLeader();
   const auto all_published = [&] {

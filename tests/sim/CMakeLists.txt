@@ -5,14 +5,19 @@ target_link_libraries(regent_scheduler PUBLIC regent_flags regent_runtime)
 add_library(regent_network STATIC network.cc)
 target_link_libraries(regent_network PUBLIC regent_flags regent_scheduler regent_node regent_start)
 
-add_library(regent_sim STATIC run.cc canaries.cc cluster_run.cc counters.cc disaster_run.cc healing_checker.cc installation.cc join_client.cc machine.cc membership_client.cc message_text.cc mutants.cc
-                              raft_invariants.cc recoveries.cc repair_cluster.cc repair_run.cc repair_site.cc settled.cc spare_run.cc spare_site.cc workload.cc watch_client.cc truth.cc user_client.cc)
-target_link_libraries(regent_sim PUBLIC regent_flags regent_network regent_node regent_route regent_memory_engine
+add_library(regent_sim STATIC run.cc canaries.cc cluster_run.cc counters.cc healing_checker.cc join_client.cc machine.cc membership_client.cc message_text.cc mutants.cc
+                              raft_invariants.cc recoveries.cc settled.cc workload.cc watch_client.cc truth.cc user_client.cc)
+target_link_libraries(regent_sim PUBLIC regent_flags regent_network regent_node regent_memory_engine
                                         regent_test_support glog::glog)
+# Machines that run a node's whole life.
+add_library(regent_site STATIC disks.cc file_engine.cc narrator.cc wires.cc peer_port.cc simulated_host.cc process.cc installation.cc ledger.cc site_clients.cc life_checker.cc site.cc
+                               site_operator.cc site_faults.cc site_run.cc disaster_run.cc repair_run.cc spare_run.cc)
+target_link_libraries(regent_site PUBLIC regent_flags regent_sim regent_life)
+regent_test(life_tests SOURCES endings_test.cc DEPS regent_site)
 add_executable(sim main.cc)
 target_link_libraries(sim PRIVATE regent_sim)
 add_executable(sim_cluster cluster_main.cc)
-target_link_libraries(sim_cluster PRIVATE regent_sim)
+target_link_libraries(sim_cluster PRIVATE regent_site)
 if(TARGET regent_external_jemalloc)  # a fifth faster
   target_link_libraries(sim PRIVATE regent_external_jemalloc)
   target_link_libraries(sim_cluster PRIVATE regent_external_jemalloc)

@@ -6,6 +6,8 @@
 // sim_cluster --disasters ...                 restores and forced clusters instead of these faults (disaster_run.h)
 // sim_cluster --repairs ...                   faults that a cluster heals by itself (repair_run.h)
 // sim_cluster --spares ...                    more machines than copies (spare_run.h)
+// sim_cluster --verbose ...                   prints the log lines of --disasters, --repairs, --spares or --site
+// sim_cluster --site ...                      a random mix of all faults and of an operator's commands (site_run.h)
 //
 // The last line is "sim: N passed, N failed". A failure prints the command that replays it.
 #include <algorithm>
@@ -20,8 +22,10 @@
 #include "tests/sim/cluster_run.h"
 #include "tests/sim/counters.h"
 #include "tests/sim/disaster_run.h"
+#include "tests/sim/narrator.h"
 #include "tests/sim/repair_run.h"
 #include "tests/sim/seeds.h"
+#include "tests/sim/site_run.h"
 #include "tests/sim/spare_run.h"
 
 namespace regent::sim {
@@ -164,6 +168,36 @@ int SpareMain(const std::vector<std::string_view>& canaries, const Mutants& muta
   return runs.Run(seed, seeds, jobs);
 }
 
+CounterFields SiteFields(SiteCounters& c) {
+  CounterFields fields = {{"healed", &c.healed},
+                          {"mended", &c.mended},
+                          {"losses", &c.losses},
+                          {"splits", &c.splits},
+                          {"handicaps", &c.handicaps},
+                          {"writes", &c.clients.writes},
+                          {"through-spares", &c.clients.through_spares},
+                          {"reads", &c.clients.reads},
+                          {"permitted", &c.clients.permitted},
+                          {"denied", &c.clients.denied},
+                          {"virtual-seconds", &c.virtual_seconds}};
+  for (size_t kind = 0; kind < c.faults.size(); ++kind) fields.emplace_back(SiteFaults::NameOf(kind), &c.faults[kind]);
+  return fields;
+}
+
+int SiteMain(const std::vector<std::string_view>& canaries, const Mutants& mutants, uint64_t seed, uint64_t seeds,
+             uint64_t jobs) {
+  if (!canaries.empty()) {
+    return RunCanaries(canaries, 1, kCanarySeeds,
+                       [](const Mutants& planted, uint64_t one) { return RunSiteCanary(one, planted); });
+  }
+  const SeedRuns<SiteResult> runs{
+      .run = [&](uint64_t one) { return RunSite(one, mutants); },
+      .fields = SiteFields,
+      .vacuous = [](const SiteCounters& c) { return std::string(c.clients.writes == 0 ? "no writes" : ""); },
+      .replay = "sim_cluster --site"};
+  return runs.Run(seed, seeds, jobs);
+}
+
 int ClusterMain(const ClusterRunOptions& options, uint64_t seeds, uint64_t jobs) {
   const SeedRuns<ClusterResult> runs{
       .run =
@@ -192,7 +226,7 @@ int Main(int argc, char** argv) {
   FLAGS_minloglevel = google::FATAL;  // broken disks and removed members are expected
   uint64_t seeds = 100, operations = 1500, seed = 1, jobs = 1;
   size_t trace_lines = 0;
-  bool canaries = false, quick = false, disasters = false, repairs = false, spares = false;
+  bool canaries = false, quick = false, disasters = false, repairs = false, spares = false, site = false;
   Mutants mutants;
   std::vector<std::string_view> planted_names;
   for (int i = 1; i < argc; ++i) {
@@ -218,22 +252,25 @@ int Main(int argc, char** argv) {
       repairs = true;
     } else if (argument == "--spares") {
       spares = true;
+    } else if (argument == "--site") {
+      site = true;
     } else if (argument == "--verbose") {
-      FLAGS_minloglevel = google::INFO;
+      Narrator::Enable();
     } else if (argument == "--mutant" && i + 1 < argc && Plant(argv[i + 1], &mutants)) {
       planted_names.push_back(argv[++i]);
     } else {
       std::fprintf(stderr,
                    "usage: sim_cluster [--seeds N] [--ops N] [--seed S] [--jobs N] [--trace N] [--mutant NAME] "
-                   "[--verbose] [--canaries [--quick]] [--disasters] [--repairs] [--spares]\n");
+                   "[--verbose] [--canaries [--quick]] [--disasters] [--repairs] [--spares] [--site]\n");
       return EXIT_FAILURE;
     }
   }
   if (disasters) return DisasterMain(canaries, mutants, seed, seeds, jobs);
-  if (repairs || spares) {
-    if (planted_names.empty()) planted_names = spares ? SpareMutantNames() : RepairMutantNames();
-    return (spares ? SpareMain : RepairMain)(canaries ? planted_names : std::vector<std::string_view>(), mutants, seed,
-                                             seeds, jobs);
+  if (repairs || spares || site) {
+    if (planted_names.empty())
+      planted_names = site ? SiteMutantNames() : spares ? SpareMutantNames() : RepairMutantNames();
+    if (!canaries) planted_names.clear();
+    return (site ? SiteMain : spares ? SpareMain : RepairMain)(planted_names, mutants, seed, seeds, jobs);
   }
   if (canaries) {
     if (planted_names.empty()) planted_names = ClusterMutantNames();

@@ -118,12 +118,13 @@ class ClusterSimulation {
   MachineOptions Complete(MachineOptions options, uint64_t id) {
     options.node = SmallMemberOptions(options_.mutants, id, std::move(options.node.joining));
     if (heals_) UseKey(options.node);
-    options.node.on_removed = [this, id] { RetireLater(id); };
-    options.node.on_left_behind = [this, id](raft::NodeId) {
+    options.node.on_event = [this, id](const server::NodeEvent& event) {
+      if (std::holds_alternative<server::Removed>(event)) RetireLater(id);
+      if (std::holds_alternative<server::Forgot>(event)) OnEnd(id, server::Reaction::kFail);
+      if (!std::holds_alternative<server::WasLeftBehind>(event)) return;
       ++result_.counters.left_behind;
       recoveries_.OnLeftBehind({id, &Find(id)->machine});
     };
-    options.node.on_forgot = [this, id] { OnEnd(id, server::Reaction::kFail); };
     options.node.on_members = [this, id](const std::vector<api::Member>& list) { network_.SetMembers(id, list); };
     options.mutants = options_.mutants.store;
     options.clock_rate = 0.95 + 0.05 * static_cast<double>(random_() % 3);

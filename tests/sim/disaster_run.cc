@@ -6,24 +6,26 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "server/peer/gatekeeper.h"
 #include "tests/sim/installation.h"
+#include "tests/sim/narrator.h"
+#include "tests/sim/truth.h"
 
 namespace regent::sim {
 namespace {
 
 class Disasters {
  public:
-  Disasters(uint64_t seed, const Mutants& mutants)
-      : random_(seed), scheduler_(random_()), network_(scheduler_, random_()) {
+  Disasters(uint64_t seed, const Mutants& mutants) : random_(seed), world_{scheduler_, wires_, random_, mutants} {
     scheduler_.SetStalls(60, std::chrono::milliseconds(4));
-    network_.SetWeather({.delay_max = std::chrono::milliseconds(2)});
-    network_.OnEnd([this](uint64_t id, server::Reaction) { End(*WithId(id)); });
-    network_.OnHeard([this](uint64_t from, uint64_t to, uint64_t) { OnHeard(WithId(from), WithId(to)); });
-    const auto ask = [this](const std::vector<std::string>& urls, const std::string&) { return Ask(urls); };
+    wires_.on_heard = [this](const Plug& from, const Plug& to) { OnHeard(At(from), At(to)); };
     for (size_t number = 1; number <= (seed % 4 == 0 ? 5 : 3); ++number) {
-      owned_.push_back(std::make_unique<Installation>(
-          Installation::World{scheduler_, network_, random_, verdict_, mutants, ask}, number));
-      all_.push_back(owned_.back().get());
+      Installation& one = *owned_.emplace_back(std::make_unique<Installation>(world_, absl::StrCat("m", number)));
+      one.flags()["name"] = one.name();
+      one.flags()["initial-advertise-peer-urls"] = UrlOf(one);
+      one.flags()["strict-reconfig-check"] = "false";
+      one.on_exit = [this, &one](const server::Ending& ending) { OnExit(one, ending); };
+      all_.push_back(&one);
     }
   }
 
@@ -34,7 +36,7 @@ class Disasters {
       Grow();
       CheckService();
       const Backup older = TakeBackup();
-      all_[random_() % all_.size()]->LosePower();
+      all_[random_() % all_.size()]->SwitchOff();
       StartTheRest();
       CheckService();
       const Backup newer = TakeBackup();
@@ -69,9 +71,9 @@ class Disasters {
   void Force() {
     ++counters_.forced;
     Choose(1);
-    all_[0]->settings().force_new_cluster = true;
+    all_[0]->flags()["force-new-cluster"] = "true";
     Start(*all_[0]);
-    all_[0]->settings().force_new_cluster = false;
+    all_[0]->flags().erase("force-new-cluster");
     scheduler_.RunFor(kSettle);
     StartTheRest();
     if (CheckService() > 0) verdict_.Broken("both sides of --force-new-cluster acknowledge writes");
@@ -92,7 +94,7 @@ class Disasters {
     ++counters_.incomplete_restores;
     Choose(all_.size());
     chosen_ = {all_[0]};
-    for (Installation* one : all_) one->Wipe();
+    for (Installation* one : all_) one->Erase(Disks::Which::kData);
     Restore(*all_[0], backup);
     StartTheRest();
     scheduler_.RunFor(kSettle);
@@ -111,7 +113,7 @@ class Disasters {
         ++counters_.with_other_backup;
         Restore(*all_[i], other);
       } else {
-        all_[i]->Wipe();
+        all_[i]->Erase(Disks::Which::kData);
       }
     }
     for (Installation* one : Chosen()) Restore(*one, backup);
@@ -123,7 +125,7 @@ class Disasters {
   // The operator follows the advice in the logs.
   void RestoreTheRest(const Backup& backup) {
     for (Installation* one : all_) {
-      if (!chosen_.contains(one)) Require(*one, one->Restore(backup.rows));
+      if (!chosen_.contains(one)) Require(*one, RestoreWhileOff(*one, backup));
     }
     scheduler_.RunFor(std::chrono::seconds(1));
     Choose(all_.size());
@@ -134,17 +136,17 @@ class Disasters {
   // Adds the other machines as new members.
   void Grow() {
     for (Installation* one : all_) {
-      if (!chosen_.contains(one)) one->Wipe();
+      if (!chosen_.contains(one)) one->Erase(Disks::Which::kData);
     }
     for (size_t size = chosen_.size(); size < all_.size(); ++size) {
       scheduler_.RunFor(kSettle);
       if (verdict_.broken()) return;
       Installation& added = *all_[size];
-      all_[0]->node()->Propose(api::MemberAddRequest{.peer_urls = {added.peer_url()}}, scheduler_.now() + kSettle,
+      all_[0]->node()->Propose(api::MemberAddRequest{.peer_urls = {UrlOf(added)}}, scheduler_.now() + kSettle,
                                [](const absl::StatusOr<api::WriteResult>&) {});
       scheduler_.RunFor(std::chrono::seconds(1));
       Choose(size + 1);
-      added.settings().initial_cluster_state = "existing";
+      added.flags()["initial-cluster-state"] = "existing";
       Start(added);
     }
   }
@@ -186,11 +188,10 @@ class Disasters {
   void Choose(size_t size) {
     chosen_ = {all_.begin(), all_.begin() + static_cast<ptrdiff_t>(size)};
     std::string list;
-    for (Installation* one : Chosen())
-      absl::StrAppend(&list, list.empty() ? "" : ",", one->name(), "=", one->peer_url());
+    for (Installation* one : Chosen()) absl::StrAppend(&list, list.empty() ? "" : ",", one->name(), "=", UrlOf(*one));
     for (Installation* one : Chosen()) {
-      one->settings().initial_cluster = list;
-      one->settings().initial_cluster_state = "new";
+      one->flags()["initial-cluster"] = list;
+      one->flags()["initial-cluster-state"] = "new";
     }
   }
   std::vector<Installation*> Chosen() const {
@@ -201,15 +202,25 @@ class Disasters {
 
   Backup TakeBackup() { return verdict_.broken() ? Backup{} : Backup{all_[0]->Backup(), keys_}; }
   void Restore(Installation& one, const Backup& backup) {
-    Require(one, one.Restore(backup.rows));
+    Require(one, RestoreWhileOff(one, backup));
     if (chosen_.contains(&one)) keys_ = backup.keys;
   }
 
+  static absl::Status RestoreWhileOff(Installation& one, const Backup& backup) {
+    one.Erase(Disks::Which::kData);
+    return one.Restore(backup.rows, /*bump_revision=*/0);
+  }
+
+  // Returns when the start has ended.
   void Start(Installation& one) {
-    const absl::Status started = one.Start();
-    if (chosen_.contains(&one)) return Require(one, started);
-    counters_.starts_refused += started.ok() ? 0 : 1;
-    if (!started.ok() || one.data().joining.empty()) return;
+    one.SwitchOn();
+    one.Enable();
+    do {
+      scheduler_.RunFor(std::chrono::milliseconds(1));
+    } while (one.process() != nullptr && one.node() == nullptr);
+    if (chosen_.contains(&one)) return;
+    counters_.starts_refused += one.node() == nullptr ? 1 : 0;
+    if (one.node() == nullptr || one.process()->storage()->joining.empty()) return;
     ++counters_.empty_joined;
     chosen_.insert(&one);
   }
@@ -222,32 +233,26 @@ class Disasters {
     }
   }
   void StopAll() {
-    for (Installation* one : all_) one->LosePower();
+    for (Installation* one : all_) one->SwitchOff();
     scheduler_.RunFor(std::chrono::seconds(1));
   }
-  void End(Installation& one) {
-    if (chosen_.contains(&one)) return verdict_.Broken(one.name() + " ends, because a former member refuses it");
-    loop_->Post([&one] { one.LosePower(); });
+  // No supervisor starts it again.
+  void OnExit(Installation& one, const server::Ending& ending) {
+    if (chosen_.contains(&one)) verdict_.Broken(one.name() + " ends: " + ending.reason);
+    one.Disable();
   }
 
   void OnHeard(Installation* from, Installation* to) {
-    if (from == nullptr || chosen_.contains(from) == chosen_.contains(to)) return;
+    if (chosen_.contains(from) == chosen_.contains(to)) return;
+    // The gatekeeper stands behind the port.
+    const server::Gatekeeper gatekeeper({.restored = to->process()->storage()->facts.restored});
+    if (!gatekeeper.ListensTo([&] { return to->plug().port->ConnectedSince({from->id()}).has_value(); })) return;
     verdict_.Broken(to->name() + " accepts messages from " + from->name() + ", which has other data");
   }
-  absl::StatusOr<server::ClusterMembers> Ask(const std::vector<std::string>& urls) const {
-    for (Installation* one : all_) {
-      if (one->node() == nullptr || std::find(urls.begin(), urls.end(), one->peer_url()) == urls.end()) continue;
-      const storage::NodeFacts& facts = one->data().facts;
-      return server::ClusterMembers{facts.identity.cluster_id, one->node()->directory().ForJoiners(), facts.origin};
-    }
-    return absl::UnavailableError("no member answers");
+  Installation* At(const Plug& plug) const {
+    return *std::ranges::find_if(all_, [&plug](const Installation* one) { return &one->plug() == &plug; });
   }
-  Installation* WithId(uint64_t id) const {
-    for (Installation* one : all_) {
-      if (one->node() != nullptr && one->id() == id) return one;
-    }
-    return nullptr;
-  }
+  static std::string UrlOf(const Installation& one) { return "http://" + one.plug().address + ":2380"; }
 
   void Require(const Installation& one, const absl::Status& status) {
     if (!status.ok()) verdict_.Broken(one.name() + ": " + status.ToString());
@@ -258,11 +263,12 @@ class Disasters {
   }
 
   std::mt19937_64 random_;
-  Scheduler scheduler_;
-  Network network_;
+  Scheduler scheduler_{random_()};
+  Narrator narrator_{scheduler_};
+  Wires wires_{scheduler_, random_()};
+  World world_;
   Verdict verdict_;
   DisasterCounters counters_;
-  const std::unique_ptr<SimulatedLoop> loop_ = scheduler_.NewLoop("operator");
   std::vector<std::unique_ptr<Installation>> owned_;
   std::vector<Installation*> all_;
   std::set<Installation*> chosen_;  // never iterated: its order differs between runs

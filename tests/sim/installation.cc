@@ -3,110 +3,216 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "api/contract/status_macros.h"
 #include "glog/logging.h"
 #include "server/restore/new_node.h"
+#include "server/start/named_cluster.h"
 #include "storage/state/detached_store.h"
 
 namespace regent::sim {
+namespace {
 
-Installation::Installation(World world, size_t number) : world_(std::move(world)) {
-  settings_.name = absl::StrCat("m", number);
-  settings_.data_dir = "/disk/data";
-  settings_.initial_advertise_peer_urls = {server::Url::Tcp("http", absl::StrCat("10.0.0.", number), 2380)};
+constexpr Duration kRestartAfter = std::chrono::seconds(1);
+
+}  // namespace
+
+Installation::Installation(World& world, std::string name)
+    : world_(world), name_(std::move(name)), plug_(world.wires.AddPlug()), loop_(world.scheduler.NewLoop(name_)) {
+  flags_ = {{"data-dir", kDataDir}, {"member-file-dir", kMemberFileDir}};
+  UseDisks(std::make_shared<Disks>());
 }
 
-absl::StatusOr<std::shared_ptr<storage::Engine>> Installation::OpenEngine(const std::string& folder,
-                                                                          uint64_t generation) {
-  REGENT_RETURN_IF_ERROR(disk_->CreateFolder(folder));
-  std::shared_ptr<storage::MemoryDisk>& rows = stores_[folder];
-  const bool is_received = generation == 0;
-  if (rows == nullptr || is_received) {
-    rows = storage::MemoryEngine::LoadCheckpoint(*disk_, folder).value_or(std::make_shared<storage::MemoryDisk>());
+Installation::~Installation() {
+  SwitchOff();
+  loop_->Kill();
+}
+
+// ---- power and the service -----------------------------------------------------------------------------------------
+
+void Installation::SwitchOn() {
+  if (std::exchange(plug_.has_power, true)) return;
+  LOG(INFO) << "== " << name_ << " is switched on";
+  Supervise(Duration::zero());
+}
+
+void Installation::SwitchOff() {
+  calls_until_failure_ = 0;
+  if (!std::exchange(plug_.has_power, false)) return;
+  LOG(INFO) << "== " << name_ << " loses its power";
+  LoseProcess(Loss::kOfPower);
+}
+
+void Installation::FailPowerAfter(uint64_t calls, Duration pause) {
+  calls_until_failure_ = calls;
+  failure_pause_ = pause;
+}
+
+void Installation::UseDisks(std::shared_ptr<Disks> disks) {
+  disks_ = std::move(disks);
+  disks_->Observe([this, observed = disks_.get()] {
+    if (observed != disks_.get() || process_ == nullptr || calls_until_failure_ == 0 || --calls_until_failure_ > 0)
+      return;
+    SwitchOff();
+    loop_->PostAfter(failure_pause_, [this] { SwitchOn(); });
+  });
+}
+
+void Installation::Enable() {
+  is_enabled_ = true;
+  Supervise(Duration::zero());
+}
+
+void Installation::Disable() {
+  is_enabled_ = false;
+  if (process_ != nullptr) process_->Terminate();
+}
+
+void Installation::Restart() {
+  restarts_after_stop_ = process_ != nullptr;
+  if (process_ != nullptr) process_->Terminate();
+}
+
+void Installation::Kill() {
+  if (process_ != nullptr) OnExit({server::Ending::Kind::kFail, "killed"});
+}
+
+std::vector<std::string> Installation::Arguments() const {
+  std::vector<std::string> arguments;
+  arguments.reserve(flags_.size());
+  for (const auto& [flag, value] : flags_) arguments.push_back(absl::StrCat("--", flag, "=", value));
+  return arguments;
+}
+
+server::Settings Installation::ReadSettings(const std::vector<std::string>& arguments, server::StartedBy started_by) {
+  return Process::Parse(arguments, name_, plug_.address, *disks_, started_by, world_.mutants).settings;
+}
+
+void Installation::Supervise(Duration delay) {
+  loop_->PostAfter(delay, [this] { Start(Arguments(), server::StartedBy::kOthers); });
+}
+
+void Installation::Start(const std::vector<std::string>& arguments, server::StartedBy started_by) {
+  if (!is_on() || !is_enabled_ || process_ != nullptr) return;
+  arguments_ = arguments;
+  plug_.is_bound = true;
+  const uint64_t calls = std::exchange(calls_until_failure_, 0);  // the settings are read before there is a process
+  process_ = std::make_unique<Process>(
+      Process::Parts{world_, plug_, disks_, traits_, std::bind_front(&Installation::OnExit, this)},
+      ReadSettings(arguments, started_by));
+  calls_until_failure_ = calls;
+}
+
+void Installation::OnExit(const server::Ending& ending) {
+  using enum server::Ending::Kind;
+  LOG(INFO) << "== " << name_ << " ends: " << ending.reason;
+  LoseProcess(Loss::kOfProcess);
+  last_error_ = ending.reason;
+  if (std::exchange(restarts_after_stop_, false) || ending.kind == kFail) {
+    Supervise(kRestartAfter);
+  } else if (ending.kind == kRestart) {
+    loop_->Post([this] { Start(std::vector(arguments_), server::StartedBy::kItself); });
   }
-  return std::make_shared<storage::MemoryEngine>(rows, generation, disk_.get());
+  on_exit(ending);
 }
 
-server::NodeOptions Installation::MakeOptions() {
-  server::NodeOptions options = SmallMemberOptions(world_.mutants, id(), data_->joining);
-  options.cluster_id = data_->facts.identity.cluster_id;
-  options.incarnation = data_->facts.incarnation;
-  options.name = name();
-  options.peer_urls = {peer_url()};
-  options.strict_reconfiguration = false;
-  options.on_members = [this](const std::vector<api::Member>& members) { world_.network.SetMembers(id(), members); };
-  options.on_fatal = [this](const std::string& why) { world_.verdict.Broken(name() + " fails: " + why); };
-  options.on_forgot = [this] { world_.verdict.Broken(name() + " has received the rows of another cluster"); };
-  return options;
+// A task of the process may be running, so it is destroyed later, and keeps the disks that it has.
+void Installation::LoseProcess(Loss loss) {
+  plug_.is_bound = false;
+  if (process_ != nullptr) process_->Freeze();
+  loop_->Post([ended = std::move(process_), disks = disks_] {});
+  UseDisks(loss == Loss::kOfPower ? disks_->AfterPowerLoss(world_.random) : disks_->AfterKill());
 }
 
-absl::Status Installation::Start() {
-  server::StorageParts parts{.files = disk_,
-                             .open_engine = std::bind_front(&Installation::OpenEngine, this),
-                             .log = {.segment_bytes = 64 << 10, .prefill_bytes = 8 << 10},
-                             .reserve = {.bytes = 4096, .for_start_bytes = 512},
-                             .ask_member = world_.ask_member,
-                             .unix_seconds = [] { return 1.0; }};
-  REGENT_ASSIGN_OR_RETURN(data_, server::OpenNodeStorage(settings_, std::move(parts), world_.random(), metrics_));
-  for (auto& loop : loops_) loop = world_.scheduler.NewLoop(name());
-  const server::NodeSeams seams{.raft_loop = *loops_[0],
-                                .log_loop = *loops_[1],
-                                .apply_loop = *loops_[2],
-                                .watch_loop = *loops_[3],
-                                .background = *loops_[4],
-                                .log = *data_->log,
-                                .state_machine = *data_->state_machine,
-                                .transport = world_.network.TransportOf(id()),
-                                .seed = world_.random(),
-                                .metrics = metrics_,
-                                .snapshots = data_->snapshots.get()};
-  REGENT_ASSIGN_OR_RETURN(node_, server::Node::Open(seams, MakeOptions(), data_->recovered));
-  const storage::NodeFacts& facts = data_->facts;
-  const server::OwnFacts own{facts.identity.cluster_id, facts.origin, {id()}, facts.restored, world_.mutants.peer};
-  world_.network.Connect({own, facts.incarnation}, *node_, data_->state_machine->Members());
-  node_->Start([] {});
-  loops_[0]->Post([this] { Dial(); });
-  return absl::OkStatus();
+uint64_t Installation::id() const {
+  const server::NodeStorage* const storage = process_ == nullptr ? nullptr : process_->storage();
+  if (storage == nullptr) return 0;
+  return storage->is_spare ? storage->member_file->node_id : storage->facts.identity.node_id;
 }
 
-void Installation::Dial() {
-  for (const api::Member& member : node_->directory().ForJoiners()) world_.network.Greet(id(), member.id);
-  loops_[0]->PostAfter(std::chrono::milliseconds(250 + world_.random() % 250), [this] { Dial(); });
+// ---- the disks -----------------------------------------------------------------------------------------------------
+
+// On a copy, because reading a checked file syncs it.
+server::Surveyed Installation::Look() {
+  server::Settings settings;
+  settings.data_dir = kDataDir;
+  settings.member_file_dir = kMemberFileDir;
+  return server::Survey(*disks_->AfterKill(), settings);
 }
 
-void Installation::LosePower() {
-  if (data_ == nullptr) return;
-  world_.network.Disconnect(id());
-  for (auto& loop : loops_) loop->Kill();
-  node_ = nullptr;
-  data_ = nullptr;
-  loops_ = {};
-  disk_ = disk_->AfterCrash([this](const testing::UnsyncedPiece&) { return world_.random() % 2 == 0; });
+void Installation::DamageStore(StoreDamage damage) {
+  const std::shared_ptr<Disks> copy = disks_->AfterKill();
+  storage::DataFolder folder(*copy, {.data_dir = kDataDir});
+  const uint64_t calls = std::exchange(calls_until_failure_, 0);
+  if (folder.Read().ok() && folder.complete()) DamageFileEngine(*disks_, folder.store_path(), damage);
+  calls_until_failure_ = calls;
 }
 
-void Installation::Wipe() {
-  LosePower();
-  disk_ = std::make_shared<testing::MemoryDisk>();
-  stores_.clear();
+void Installation::ZeroLogAt(const std::string& text) {
+  testing::MemoryDisk& disk = disks_->of(Disks::Which::kData);
+  for (const std::string& path : disks_->FilesBelow(layout::DefaultLogFolder(kDataDir))) {
+    const size_t at = disk.Content(path).find(text);
+    if (at != std::string::npos)
+      disk.Damage(path, at - at % testing::kDiskSectorBytes, std::string(testing::kDiskSectorBytes, '\0'));
+  }
+}
+
+void Installation::Erase(Disks::Which which) {
+  SwitchOff();
+  disks_->Erase(which);
+  UseDisks(disks_);
+}
+
+void Installation::RollBack(const Disks& image, std::optional<Disks::Which> only) {
+  SwitchOff();
+  for (const Disks::Which which : {Disks::Which::kData, Disks::Which::kSystem}) {
+    if (only.value_or(which) == which) disks_->Replace(which, image);
+  }
+  UseDisks(disks_);
+}
+
+// ---- an operator's work --------------------------------------------------------------------------------------------
+
+void Installation::MoveDataAside() {
+  is_enabled_ = false;
+  LoseProcess(Loss::kOfProcess);
+  const server::Surveyed found = Look();
+  if (found.has_member_folder && found.contents != server::Contents::kNothing) {
+    storage::DataFolder folder(*disks_, {.data_dir = kDataDir});
+    CHECK(folder.TakeLocks().ok());
+    const absl::Status moved = folder.MoveAside(storage::DataFolder::Log::kMayBeLost).status();
+    CHECK(moved.ok()) << moved;
+  }
+  if (found.returning.has_value()) CHECK(server::RemoveReturnRequest(*disks_, kDataDir).ok());
+  CHECK(server::RemoveMemberFile(*disks_, ReadSettings(Arguments(), server::StartedBy::kOthers)).ok());
 }
 
 storage::MemoryDisk Installation::Backup() {
-  CHECK(data_->state_machine->Flush().ok());
-  return *stores_.at(data_->folder->store_path());
+  const std::shared_ptr<Disks> disks = disks_;
+  const std::string store = process_->storage()->folder->store_path();
+  process_->storage()->state_machine->Flush().IgnoreError();  // the backup is then older
+  return *ReadFileEngine(*disks, store).value();
 }
 
-// The member is built in its final place, because the simulated disk cannot rename a tree.
-absl::Status Installation::Restore(const storage::MemoryDisk& backup) {
-  Wipe();
-  REGENT_ASSIGN_OR_RETURN(const server::Enrolment own, server::NewCluster(settings_, world_.random() | 1));
+absl::Status Installation::Restore(const storage::MemoryDisk& backup, int64_t bump_revision) {
+  is_enabled_ = false;
+  LoseProcess(Loss::kOfProcess);
+  REGENT_RETURN_IF_ERROR(disks_->Rename(kDataDir, absl::StrCat(kDataDir, ".old", ++restores_)));
+  REGENT_RETURN_IF_ERROR(disks_->CreateFolder(kDataDir));
+  REGENT_ASSIGN_OR_RETURN(
+      const server::Enrolment own,
+      server::NewCluster(ReadSettings(Arguments(), server::StartedBy::kOthers), world_.random() | 1));
   const auto fill = [&](const std::string& folder,
                         uint64_t generation) -> absl::StatusOr<std::shared_ptr<storage::Engine>> {
-    stores_[folder] = std::make_shared<storage::MemoryDisk>(backup);
-    REGENT_ASSIGN_OR_RETURN(std::shared_ptr<storage::Engine> engine, OpenEngine(folder, generation));
-    REGENT_RETURN_IF_ERROR(storage::DetachStore(*engine, 0).status());
+    storage::MemoryEngine saved(std::make_shared<storage::MemoryDisk>(backup), 1, disks_.get());
+    REGENT_RETURN_IF_ERROR(saved.Checkpoint(folder, {}).status());
+    REGENT_ASSIGN_OR_RETURN(std::shared_ptr<storage::Engine> engine, OpenFileEngine(*disks_, folder, generation));
+    REGENT_RETURN_IF_ERROR(storage::DetachStore(*engine, bump_revision).status());
     return engine;
   };
-  return server::BuildNode(*disk_, {.data_dir = "/disk", .staging = "data", .facts = own.facts, .members = own.members},
-                           fill);
+  const server::NewNode node{
+      .data_dir = kDataDir, .staging = layout::kRestoring, .facts = own.facts, .members = own.members};
+  REGENT_RETURN_IF_ERROR(server::BuildNode(*disks_, node, fill));
+  return server::PutInPlace(*disks_, node);
 }
 
 }  // namespace regent::sim

@@ -13,9 +13,7 @@ constexpr char kLogFolder[] = "/wal";
 
 }  // namespace
 
-server::NodeOptions SmallNodeOptions(const Mutants& mutants) {
-  server::NodeOptions options;
-  options.cluster_id = 0x1001;
+void UseSmallLimits(server::NodeOptions& options) {
   options.flush.check_interval = std::chrono::milliseconds(300);
   options.flush.interval = std::chrono::milliseconds(700);
   options.purge.events_max = 16;
@@ -27,6 +25,18 @@ server::NodeOptions SmallNodeOptions(const Mutants& mutants) {
   options.watch.slice_rows_min = 4;
   options.watch.slice_rows_max = 64;
   options.watch.slice_bytes_max = 4000;
+}
+
+void UseSmallMemberLimits(server::NodeOptions& options) {
+  options.flush.log_entries_kept = 20;
+  options.snapshots.piece_bytes = 8 << 10;
+  options.raft.memory_tail_bytes_max = 16 << 10;
+}
+
+server::NodeOptions SmallNodeOptions(const Mutants& mutants) {
+  server::NodeOptions options;
+  UseSmallLimits(options);
+  options.cluster_id = 0x1001;
   options.mutants = mutants.node;
   // The wall clock jumps to a random time at every reading, because nothing may depend on it.
   options.unix_seconds = [state = uint64_t{1}]() mutable {
@@ -42,9 +52,7 @@ server::NodeOptions SmallMemberOptions(const Mutants& mutants, uint64_t id, std:
   options.joining = std::move(joining);
   options.name = absl::StrCat("m", id);
   options.client_urls = {absl::StrCat("http://10.0.0.", id, ":2379")};
-  options.flush.log_entries_kept = 20;
-  options.snapshots.piece_bytes = 8 << 10;
-  options.raft.memory_tail_bytes_max = 16 << 10;
+  UseSmallMemberLimits(options);
   options.comparison = {
       .interval = std::chrono::seconds(10), .compaction_interval = std::chrono::seconds(20), .at_start = true};
   return options;
@@ -118,53 +126,12 @@ bool Machine::OpenLog(storage::RecoveredLog& recovered) {
 
   // Small segments, so that a run uses and deletes several.
   storage::LogOptions log_options{.segment_bytes = 256 << 10, .prefill_bytes = 64 << 10, .seed = random_()};
-  if (options_.mutants.zeroes_end_the_log) log_options.mutant = storage::LogMutant::kZeroesEndTheLog;
   absl::StatusOr<std::unique_ptr<storage::LogStore>> log = storage::LogStore::Open(
       *disk_, kLogFolder, {.cluster_id = options_.node.cluster_id, .node_id = options_.node.member_id}, log_options,
       &recovered);
   if (log.ok()) log_ = *std::move(log);
-  if (log_ == nullptr && !has_damaged_log_) verdict_.Broken("the log does not open: " + log.status().ToString());
+  if (log_ == nullptr) verdict_.Broken("the log does not open: " + log.status().ToString());
   return log_ != nullptr;
-}
-
-server::StoreCopy* Machine::CopyStore(std::vector<raft::NodeId> sources, std::function<void(bool)> done) {
-  storage::RecoveredLog recovered;
-  if (!OpenLog(recovered)) return nullptr;
-  store_disk_ = std::make_shared<storage::MemoryDisk>();
-  snapshots_ = std::make_unique<testing::MemorySnapshots>(*disk_, store_disk_, 1000 * ++starts_);
-  const server::NodeOptions& node = options_.node;
-  copy_ = std::make_unique<server::StoreCopy>(
-      server::SnapshotSeams{*raft_loop_, *background_, *options_.transport, metrics_, snapshots_.get()},
-      server::StoreCopy::Options{.self = {node.member_id},
-                                 .sources = std::move(sources),
-                                 .request = {{recovered.base_term, recovered.base_index}, "simulated"},
-                                 .election_timeout = node.election_timeout,
-                                 .snapshots = node.snapshots,
-                                 .mutants = node.mutants},
-      [this, recovered, done = std::move(done)](const absl::StatusOr<storage::SnapshotFacts>& copy) {
-        const bool fits = copy.ok() && server::FitLogToCopy(*copy, recovered, *log_, options_.node.mutants).ok();
-        const bool is_interrupted = random_() % 8 == 0;
-        done(fits && !is_interrupted && snapshots_->SwitchToReceived().ok());
-      });
-  copy_->Start();
-  return copy_.get();
-}
-
-void Machine::ZeroLogAt(const std::string& text) {
-  has_damaged_log_ = true;
-  for (const std::string& name : disk_->List(kLogFolder).value_or(std::vector<std::string>())) {
-    const std::string path = absl::StrCat(kLogFolder, "/", name);
-    const size_t at = disk_->Content(path).find(text);
-    if (at == std::string::npos) continue;
-    disk_->Damage(path, at - at % testing::kDiskSectorBytes, std::string(testing::kDiskSectorBytes, '\0'));
-  }
-}
-
-void Machine::RollBack(const Image& image) {
-  LosePower();
-  disk_ = image.disk->AfterCrash([](const testing::UnsyncedPiece&) { return false; });
-  store_disk_ = std::make_shared<storage::MemoryDisk>(image.store);
-  options_.node.applied = image.applied;
 }
 
 void Machine::Start(server::Loop::Task ready, const std::optional<server::Recovery>& recovery) {
@@ -183,7 +150,7 @@ void Machine::Start(server::Loop::Task ready, const std::optional<server::Recove
                 .mutant_snapshot_keeps_users = options_.mutants.snapshot_keeps_users});
   if (!state_machine.ok()) return verdict_.Broken("the store does not open: " + state_machine.status().ToString());
   StoreMutants mutants = options_.mutants;
-  mutants.one_member_differs = is_different_ || (mutants.one_member_differs && options_.node.member_id == 2);
+  mutants.one_member_differs = mutants.one_member_differs && options_.node.member_id == 2;
   std::unique_ptr<storage::StateMachine> spoiled = Spoil(*std::move(state_machine), mutants, truth_.replay().applied());
   state_machine_ = std::make_unique<WatchedStateMachine>(std::move(spoiled), truth_, scheduler_);
   if (state_machine_->applied() < recovered.base_index) {
@@ -210,7 +177,6 @@ void Machine::Start(server::Loop::Task ready, const std::optional<server::Recove
                                 .metrics = metrics_,
                                 .snapshots = snapshots_.get()};
   absl::StatusOr<std::unique_ptr<server::Node>> node = server::Node::Open(seams, options_.node, recovered);
-  if (has_damaged_log_ && absl::IsDataLoss(node.status())) return;
   if (!node.ok()) return verdict_.Broken("the node does not start: " + node.status().ToString());
   node_ = *std::move(node);
   node_->Start(std::move(ready));
@@ -258,7 +224,6 @@ void Machine::Release() {
     if (loop != nullptr) loop->Kill();
   }
   node_ = nullptr;
-  copy_ = nullptr;
   state_machine_ = nullptr;
   engine_ = nullptr;
   snapshots_installed_ = snapshots_installed();

@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "server/node/node.h"
-#include "server/replica/store_copy.h"
 #include "server/start/forced_cluster.h"
 #include "tests/sim/mutants.h"
 #include "tests/sim/scheduler.h"
@@ -29,6 +28,8 @@ struct MachineOptions {
 };
 
 // Limits so small that flushes, purges in several parts and slow watchers are frequent.
+void UseSmallLimits(server::NodeOptions& options);
+void UseSmallMemberLimits(server::NodeOptions& options);  // further ones, which make snapshots frequent
 server::NodeOptions SmallNodeOptions(const Mutants& mutants);
 server::NodeOptions SmallMemberOptions(const Mutants& mutants, uint64_t id,
                                        std::vector<api::Member> joining = {});  // for a member of a cluster
@@ -56,22 +57,6 @@ class Machine {
   // Loses power and all data on disk. The next start is like the first one, with a new incarnation.
   void LoseDisks();
 
-  // What the disks hold at one moment. RollBack loses power and puts that back.
-  struct Image {
-    std::shared_ptr<testing::MemoryDisk> disk;
-    storage::MemoryDisk store;
-    std::vector<storage::AppliedEntry> applied;
-  };
-  Image TakeImage() const { return {disk_->AfterKill(), *store_disk_, options_.node.applied}; }
-  void RollBack(const Image& image);
-  // Instead of Start: fetches a store from one of `sources` and discards its own. `done` tells whether that worked, and must
-  // not end the process in the same call.
-  server::StoreCopy* CopyStore(std::vector<raft::NodeId> sources, std::function<void(bool)> done);
-  // Zeroes the sector of the log that holds `text`. Start may then refuse the log, which is no failure of the run.
-  void ZeroLogAt(const std::string& text);
-  // From the next start on, the data differs from that of the other members.
-  void MakeDifferent() { is_different_ = true; }
-
   // Leaves almost no free disk space until FreeDisk, even across power losses.
   void FillDisk() { disk_->set_capacity(disk_->bytes_used() + random_() % 2000); }
   void FreeDisk() { disk_->set_capacity(UINT64_MAX); }
@@ -90,7 +75,6 @@ class Machine {
   raft::LogEnd log_end() const;                                  // on disk; empty while the node does not run
   std::optional<raft::Entry> LogEntry(raft::Index index) const;  // on disk; nullopt: the log does not hold it
   const storage::StateMachine& state_machine() const { return *state_machine_; }  // while the node runs
-  const std::vector<storage::AppliedEntry>& saved_applied() const { return options_.node.applied; }
   uint64_t incarnation() const { return options_.node.incarnation; }
   int snapshots_installed() const { return snapshots_installed_ + (snapshots_ ? snapshots_->installed() : 0); }
   server::Metrics& metrics() { return metrics_; }
@@ -111,8 +95,6 @@ class Machine {
   std::unique_ptr<testing::MemoryDisk> disk_;
   uint64_t writes_refused_ = 0;  // on earlier MemoryDisk instances
   bool gave_up_ = false;
-  bool is_different_ = false;
-  bool has_damaged_log_ = false;
   std::shared_ptr<storage::MemoryDisk> store_disk_;
 
   uint64_t starts_ = 0;
@@ -124,7 +106,6 @@ class Machine {
   std::unique_ptr<storage::LogStore> log_;
   std::unique_ptr<storage::StateMachine> state_machine_;
   std::unique_ptr<server::Node> node_;
-  std::unique_ptr<server::StoreCopy> copy_;
 };
 
 }  // namespace regent::sim

@@ -102,6 +102,22 @@ constexpr Named kOfRepairs[] = {
     {"replace_running_member", [](Mutants& mutants) -> bool& { return mutants.node.accept_copied_machine; }},
 };
 
+constexpr Named kOfSites[] = {
+    {"restart_repeats_orders", [](Mutants& mutants) -> bool& { return mutants.node.restart_repeats_orders; }},
+    {"ignore_told_recovery", [](Mutants& mutants) -> bool& { return mutants.node.ignore_told_recovery; }},
+    {"ignore_later_history", [](Mutants& mutants) -> bool& { return mutants.node.ignore_later_history; }},
+    {"spare_follows_any_history", [](Mutants& mutants) -> bool& { return mutants.node.spare_follows_any_history; }},
+    {"hide_other_restore", [](Mutants& mutants) -> bool& { return mutants.node.hide_other_restore; }},
+    {"serve_before_admission", [](Mutants& mutants) -> bool& { return mutants.node.serve_before_admission; }},
+    {"report_only_to_known", [](Mutants& mutants) -> bool& { return mutants.node.report_only_to_known; }},
+    {"new_token_outdates_member_file",
+     [](Mutants& mutants) -> bool& { return mutants.node.new_token_outdates_member_file; }},
+    {"wait_for_unreachable", [](Mutants& mutants) -> bool& { return mutants.node.wait_for_unreachable; }},
+    {"role_needs_both_member_files",
+     [](Mutants& mutants) -> bool& { return mutants.node.role_needs_both_member_files; }},
+    {"repair_without_healing", [](Mutants& mutants) -> bool& { return mutants.node.repair_without_healing; }},
+};
+
 std::vector<std::string_view> NamesOf(std::span<const Named> table) {
   std::vector<std::string_view> names;
   for (const Named& mutant : table) names.push_back(mutant.name);
@@ -256,11 +272,13 @@ std::vector<std::string_view> ClusterMutantNames() { return NamesOf(kOfClusters)
 std::vector<std::string_view> DisasterMutantNames() { return NamesOf(kOfDisasters); }
 std::vector<std::string_view> RepairMutantNames() { return NamesOf(kOfRepairs); }
 std::vector<std::string_view> SpareMutantNames() { return NamesOf(kOfSpares); }
+std::vector<std::string_view> SiteMutantNames() { return NamesOf(kOfSites); }
 
 bool Plant(std::string_view name, Mutants* mutants) {
   for (const std::span<const Named> table :
        {std::span<const Named>(kOfSingleNodes), std::span<const Named>(kOfClusters),
-        std::span<const Named>(kOfDisasters), std::span<const Named>(kOfRepairs), std::span<const Named>(kOfSpares)}) {
+        std::span<const Named>(kOfDisasters), std::span<const Named>(kOfRepairs), std::span<const Named>(kOfSpares),
+        std::span<const Named>(kOfSites)}) {
     for (const Named& mutant : table) {
       if (mutant.name == name) return mutant.flag(*mutants) = true;
     }

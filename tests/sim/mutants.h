@@ -35,6 +35,7 @@ std::vector<std::string_view> ClusterMutantNames();
 std::vector<std::string_view> DisasterMutantNames();  // disaster_run.h
 std::vector<std::string_view> RepairMutantNames();    // repair_run.h
 std::vector<std::string_view> SpareMutantNames();     // spare_run.h
+std::vector<std::string_view> SiteMutantNames();      // site_run.h
 // False: no mutant has this name.
 bool Plant(std::string_view name, Mutants* mutants);
 

@@ -20,10 +20,6 @@ class Network::Link final : public server::Transport {
     }
   }
   bool Tell(raft::NodeId to, server::PeerNote note) override {
-    if (network_.CanCopy(from_, to.value)) {
-      network_.CarryForCopy(from_, to.value, std::move(note));
-      return true;
-    }
     if (!network_.IsUp(to.value)) return false;
     if (from_ == network_.unreported_ && std::holds_alternative<server::MemberReport>(note)) return true;
     network_.Carry(from_, to.value, Kind::kNote,
@@ -31,7 +27,6 @@ class Network::Link final : public server::Transport {
     return true;
   }
   std::optional<MonotonicTime> ConnectedSince(raft::NodeId to) const override {
-    if (network_.CanCopy(from_, to.value)) return network_.places_.at(to.value).up_since;
     if (!network_.IsUp(to.value) || network_.IsCut(from_, to.value)) return std::nullopt;
     if (!network_.IsUp(from_) || !network_.ReadTheSame(from_, to.value)) return std::nullopt;
     return network_.places_.at(to.value).up_since;
@@ -66,14 +61,11 @@ void Network::Connect(const Process& process, server::Node& node, const std::vec
   place.gatekeeper->incarnations().SetMembers(members);
 }
 
-void Network::ConnectForCopy(uint64_t id, server::StoreCopy& copy) { places_[id].copy = &copy; }
-
 void Network::SetMembers(uint64_t id, const std::vector<api::Member>& members) {
   if (IsUp(id)) places_.at(id).gatekeeper->incarnations().SetMembers(members);
 }
 
 void Network::Disconnect(uint64_t id) {
-  if (IsCopying(id)) places_[id].copy = nullptr;
   if (!IsUp(id)) return;
   FalseAlarm(id);
   --counters_.false_alarms;  // not a false alarm
@@ -101,20 +93,6 @@ void Network::Isolate(uint64_t id) {
 bool Network::IsUp(uint64_t id) const {
   const auto found = places_.find(id);
   return found != places_.end() && found->second.node != nullptr;
-}
-
-bool Network::CanCopy(uint64_t one, uint64_t other) const {
-  return ((IsCopying(one) && IsUp(other)) || (IsCopying(other) && IsUp(one))) && Reaches(one, other);
-}
-
-void Network::CarryForCopy(uint64_t from, uint64_t to, server::PeerNote note) {
-  if (OneIn(weather_.loss_one_in)) return;
-  loop_->PostAfter(Delay(), [this, from, to, note = std::move(note)]() mutable {
-    if (!CanCopy(from, to)) return;
-    const Place& receiver = places_.at(to);
-    if (receiver.copy != nullptr) return receiver.copy->OnNote({from}, std::move(note));
-    receiver.node->OnNote({from}, std::move(note));
-  });
 }
 
 bool Network::ReadTheSame(uint64_t one, uint64_t other) const {

@@ -15,7 +15,6 @@
 
 #include "server/node/node.h"
 #include "server/peer/gatekeeper.h"
-#include "server/replica/store_copy.h"
 #include "storage/disk/newest_format.h"
 #include "tests/sim/scheduler.h"
 
@@ -54,8 +53,6 @@ class Network {
   };
   // The member's process has started. `members`: the members it knows.
   void Connect(const Process& process, server::Node& node, const std::vector<api::Member>& members);
-  // The member's process only copies a store: it exchanges notes, until Disconnect.
-  void ConnectForCopy(uint64_t id, server::StoreCopy& copy);
   // One attempt to connect. Returns whether it is accepted.
   bool Greet(uint64_t from, uint64_t to);
   void SetMembers(uint64_t id, const std::vector<api::Member>& members);
@@ -78,7 +75,6 @@ class Network {
   class Link;
   struct Place {
     server::Node* node = nullptr;  // null: down
-    server::StoreCopy* copy = nullptr;
     MonotonicTime up_since;
     Process process;
     std::unique_ptr<server::Gatekeeper> gatekeeper;
@@ -87,9 +83,6 @@ class Network {
 
   bool IsCut(uint64_t from, uint64_t to) const { return cut_.contains({from, to}); }
   bool IsUp(uint64_t id) const;
-  bool IsCopying(uint64_t id) const { return places_.contains(id) && places_.at(id).copy != nullptr; }
-  bool CanCopy(uint64_t one, uint64_t other) const;  // one of them copies, and the other one is up
-  void CarryForCopy(uint64_t from, uint64_t to, server::PeerNote note);
   // Whether each of the two accepts the other's command format. REQUIRES: both are up.
   bool ReadTheSame(uint64_t one, uint64_t other) const;
   Duration Delay();

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <iterator>
+#include <map>
 #include <memory>
+#include <set>
 #include <utility>
 
-#include "tests/sim/repair_cluster.h"
+#include "tests/sim/site.h"
 
 namespace regent::sim {
 namespace {
@@ -15,7 +17,7 @@ using std::chrono::seconds;
 
 class Repairs {
  public:
-  Repairs(uint64_t seed, const Mutants& mutants) : cluster_(seed, 3 + seed % 3, mutants) {}
+  Repairs(uint64_t seed, const Mutants& mutants) : seed_(seed), cluster_(seed, mutants) {}
 
   RepairResult Run() {
     struct Fault {
@@ -35,7 +37,7 @@ class Repairs {
                                         {"a changed network", &Repairs::ChangeNetwork},
                                         {"a namesake", &Repairs::AddNamesake},
                                         {"different data", &Repairs::MakeOneDifferent}};
-    cluster_.AwaitWhole("the first start");
+    Build();
     for (int i = 0; i < kFaultsOfRun && !broken(); ++i) {
       const Fault& fault = kFaults[cluster_.Draw(std::size(kFaults))];
       (this->*fault.inject)();
@@ -43,11 +45,45 @@ class Repairs {
     }
     if (!broken()) TryClone();
     if (!broken()) OneIn(2) ? LoseWrites() : MakeTie();
-    return cluster_.result();
+    const SiteClientCounters clients = cluster_.clients().counters();
+    counters_.writes = clients.writes;
+    counters_.permitted = clients.permitted;
+    counters_.denied = clients.denied;
+    return {cluster_.verdict().what(), cluster_.trace_hash(), counters_};
   }
 
  private:
   static constexpr int kFaultsOfRun = 6;
+
+  void Build() {
+    cluster_.prepare = [](Installation& machine) {
+      machine.traits().adjust = [](server::NodeOptions& options) { options.comparison.healing_interval = seconds(10); };
+    };
+    cluster_.on_started = std::bind_front(&Repairs::OnStarted, this);
+    cluster_.on_exit = std::bind_front(&Repairs::OnExit, this);
+    const std::string token = cluster_.IssueToken(cluster_.Init());
+    for (uint64_t more = 2 + seed_ % 3; more > 0; --more) cluster_.Join(cluster_.Add(), token);
+    if (seed_ % 2 == 0) cluster_.clients().EnableUsers();
+    cluster_.AwaitWhole("the first start");
+  }
+
+  void OnStarted(Installation& machine, const server::NodeStorage& storage) {
+    const uint64_t repairs = storage.member_file.value_or(server::MemberFile()).repairs;
+    if (repairs > 0 && !storage.joining.empty()) ++counters_.new_ids;
+    const auto damaged = damaged_.extract(&machine);
+    if (damaged.empty()) return;
+    if (storage.joining.empty()) ++counters_.copies;
+    if (repairs > damaged.mapped() + 1) Broken(machine.name() + " has taken a copy with which it cannot start");
+  }
+
+  void OnExit(Installation& machine, const server::Ending& ending) {
+    const auto* const damage = std::get_if<server::DamageRecord>(&ending.message);
+    if (&machine == namesake_ && ending.reason.find("has a member with the name") != std::string::npos) return;
+    if (damage == nullptr) return Broken(machine.name() + " ends, and does not return: " + ending.reason);
+    if (damage->kind != server::DamageRecord::Kind::kUnique) return;
+    if (!may_give_up_.contains(&machine)) Broken(machine.name() + " gives up sound data");
+    machine.traits().has_different_data = false;
+  }
 
   void DamageStores() {
     const size_t count = 1 + cluster_.Draw(cluster_.all().size() - 1);
@@ -61,7 +97,7 @@ class Repairs {
 
   // The only source lacks entries, which the damaged member has acknowledged, or has even released.
   void DamageBesideOldStore() {
-    RepairSite &old = Follower(0), &damaged = Follower(1);
+    Installation &old = Follower(0), &damaged = Follower(1);
     old.SwitchOff();
     if (OneIn(2)) {
       for (int i = 0; i < 12; ++i) WriteBallast();
@@ -76,8 +112,8 @@ class Repairs {
 
   // Its log ends with entries that were never committed.
   void DamageFormerLeader() {
-    RepairSite& leader = cluster_.leader();
-    cluster_.network().Isolate(leader.id());
+    Installation& leader = cluster_.leader();
+    leader.plug().is_isolated = true;
     Burst(leader, 100);
     cluster_.RunFor(seconds(4));
     Damage(leader);
@@ -85,26 +121,27 @@ class Repairs {
 
   // One voter lags behind, and the leader boots last.
   void ZeroSector() {
-    ++counters().damaged_logs;
-    RepairSite &old = Follower(0), &damaged = Follower(1);
+    ++counters_.damaged_logs;
+    Installation &old = Follower(0), &damaged = Follower(1);
     old.SwitchOff();
-    const std::string key = cluster_.Write(cluster_.leader());
+    const std::string key = cluster_.clients().Write(cluster_.leader());
     for (int i = 0; i < 3; ++i) Burst(cluster_.leader(), 3);
     SwitchAllOff();
-    damaged.machine().ZeroLogAt(key);
+    cluster_.Destroy(damaged, [&] { damaged.ZeroLogAt(key); });
     Boot({&old, &damaged}, seconds(8));
   }
 
   void LoseDisk() {
-    ++counters().lost_disks;
+    ++counters_.lost_disks;
     if (OneIn(2)) SwitchAllOff();
-    cluster_.all()[0]->LoseData();
+    Installation& machine = *cluster_.all()[0];
+    cluster_.Destroy(machine, [&machine] { machine.Erase(Disks::Which::kData); });
     BootAtRandom();
   }
 
   void RollBackOne() {
-    RepairSite& site = *cluster_.all()[0];
-    const Machine::Image image = site.machine().TakeImage();
+    Installation& site = *cluster_.all()[0];
+    const std::shared_ptr<Disks> image = site.disks().OnlySynced();
     RunUpTo(seconds(10));
     if (OneIn(2)) SwitchAllOff();
     RollBack(site, image);
@@ -113,8 +150,8 @@ class Repairs {
 
   // The other voter knows what the member had applied, but only the leader has the last writes.
   void RollBackBesideVoter() {
-    RepairSite &witness = Follower(0), &site = Follower(1);
-    const Machine::Image image = site.machine().TakeImage();
+    Installation &witness = Follower(0), &site = Follower(1);
+    const std::shared_ptr<Disks> image = site.disks().OnlySynced();
     cluster_.RunFor(seconds(5));
     witness.SwitchOff();
     Burst(cluster_.leader(), 5);
@@ -128,157 +165,162 @@ class Repairs {
   void RollBackBesideStandby() {
     if (cluster_.standbys().empty()) return;
     // Without its reports, nobody can tell the voter that its disk went back.
-    if (OneIn(2)) cluster_.network().Cut(Follower(1).id(), cluster_.standbys()[0]->id());
+    if (OneIn(2)) cluster_.wires().Cut(Follower(1).plug(), cluster_.standbys()[0]->plug());
     PrepareLoss();
-    cluster_.network().Heal();
+    cluster_.wires().Heal();
     Boot({&Follower(0), &Follower(1)}, milliseconds(1700));
     Boot({cluster_.standbys()[0]}, seconds(8));
   }
 
-  void PrepareLoss() {
+  // Returns a write that only the leader and the standbys have.
+  uint64_t PrepareLoss() {
     Follower(0).SwitchOff();
-    const Machine::Image image = Follower(1).machine().TakeImage();
+    const std::shared_ptr<Disks> image = Follower(1).disks().OnlySynced();
     Burst(cluster_.leader(), 5);
-    cluster_.RunFor(seconds(5));
+    cluster_.RunFor(seconds(1));
+    const uint64_t write = *cluster_.clients().ledger().kept().rbegin();
+    cluster_.RunFor(seconds(4));
     SwitchAllOff();
     RollBack(Follower(1), image);
+    return write;
   }
 
   // The same, but all members that know better are off.
   void LoseWrites() {
-    ++counters().losses;
-    RepairSite& leader = cluster_.leader();
-    PrepareLoss();
-    const int64_t revision = cluster_.AcceptLoss();
+    ++counters_.losses;
+    Installation& leader = cluster_.leader();
+    const uint64_t last_write = PrepareLoss();
+    const int64_t revision = cluster_.clients().ledger().revision();
     Boot({&Follower(0), &Follower(1)}, seconds(5 + cluster_.Draw(20)));
-    size_t kept = 0;
-    RepairCluster::Sites knowing = cluster_.standbys();
+    Site::Machines knowing = cluster_.standbys();
     knowing.push_back(&leader);
-    for (RepairSite* site : knowing) {
-      site->SwitchOn();
-      if (broken()) return;
-      const raft::LogEnd end = site->machine().log_end();
-      site->ExpectUniqueData([&kept, site, end] { kept += site->machine().log_end() == end ? 1 : 0; });
+    may_give_up_.insert(knowing.begin(), knowing.end());
+    Boot(knowing, {});
+    const std::string flaw = cluster_.Await([this] { return cluster_.FindLooseEnd(); }, seconds(60));
+    if (!flaw.empty()) return Broken("after a loss of writes, " + flaw);
+    for (Installation* machine : knowing) {
+      Ledger::Numbers kept;
+      Ledger::FindWrites(machine->disks(), kept);
+      if (!kept.contains(last_write)) Broken("the only copy of lost writes is not kept");
     }
+    cluster_.AcceptHistory();
     cluster_.AwaitWhole("a loss of writes");
     if (broken()) return;
-    if (kept != knowing.size()) Broken("the only copy of lost writes is not kept");
     const std::optional<server::ClusterStatus> status = cluster_.StatusOf(cluster_.leader());
     const auto is_loss = [](const api::IncidentRequest& one) { return one.kind == api::IncidentRequest::Kind::kLoss; };
     if (std::none_of(status->incidents.begin(), status->incidents.end(), is_loss)) Broken("the loss is not reported");
-    if (cluster_.leader().machine().state_machine().view()->revision().value < revision + 1'000'000)
+    if (cluster_.leader().node()->CurrentHeader().revision.value < revision + 1'000'000)
       Broken("the revision is not raised after a loss");
   }
 
   void MakeOneDifferent() {
-    if (counters().differences > 0) return;  // the second one needs an operator
-    ++counters().differences;
-    RepairSite& site = *cluster_.all()[0];
-    const auto replaced = std::make_shared<bool>(false);
-    site.ExpectUniqueData([replaced] { *replaced = true; });
+    if (counters_.differences > 0) return;  // the second one needs an operator
+    ++counters_.differences;
+    Installation& site = *cluster_.all()[0];
+    may_give_up_.insert(&site);
     MakeDifferent(site);
     cluster_.RunFor(seconds(30));
-    if (!*replaced) Broken("a member with different data is not replaced");
+    may_give_up_.erase(&site);
+    if (site.traits().has_different_data) Broken("a member with different data is not replaced");
   }
 
   // Two members differ, and no third one answers: neither may give up its data.
   void MakeTie() {
-    ++counters().ties;
-    for (RepairSite* standby : cluster_.standbys()) standby->SwitchOff();
+    ++counters_.ties;
+    for (Installation* standby : cluster_.standbys()) standby->SwitchOff();
     Follower(0).SwitchOff();
-    RepairSite& different = Follower(1);
+    Installation& different = Follower(1);
     cluster_.RunFor(seconds(15));  // a comparison that has begun still counts the answers of those that are off
     MakeDifferent(different);
     cluster_.RunFor(seconds(40));
   }
 
   void FillOneDisk() {
-    ++counters().full_disks;
-    RepairSite& site = *cluster_.all()[0];
-    RepairSite& other = *cluster_.all()[1];
-    site.machine().FillDisk();
+    ++counters_.full_disks;
+    Installation& site = *cluster_.all()[0];
+    Installation& other = *cluster_.all()[1];
+    site.disks().Fill(Disks::Which::kData, cluster_.Draw(2000));
     for (int i = 0; i < 12; ++i) {
       WriteBallast();
       cluster_.RunFor(seconds(1));
       if (HasAlarm(other)) Broken("one full disk raises an alarm");
     }
-    site.machine().FreeDisk();
+    site.disks().Free(Disks::Which::kData);
   }
 
   void FillAllDisks() {
-    ++counters().full_disks;
-    for (RepairSite* site : cluster_.all()) site->machine().FillDisk();
+    ++counters_.full_disks;
+    for (Installation* site : cluster_.all()) site->disks().Fill(Disks::Which::kData, cluster_.Draw(2000));
     for (int i = 0; i < 6; ++i) WriteBallast();
     RunUpTo(seconds(10));
-    for (RepairSite* site : cluster_.all()) site->machine().FreeDisk();
+    for (Installation* site : cluster_.all()) site->disks().Free(Disks::Which::kData);
     cluster_.RunFor(seconds(2));
     cluster_.leader().node()->Propose(api::AlarmRequest{.action = api::AlarmAction::kActivate,
                                                         .member_id = cluster_.leader().id(),
                                                         .alarm = api::AlarmType::kNoSpace,
                                                         .automatic = true},
                                       MonotonicTime::max(), [this](const absl::StatusOr<api::WriteResult>& raised) {
-                                        counters().alarms += raised.ok();
+                                        counters_.alarms += raised.ok();
                                       });
   }
 
-  // Raft sees changed addresses as a time without connections.
   void ChangeNetwork() {
-    ++counters().network_faults;
+    ++counters_.network_faults;
     const size_t count = 1 + cluster_.Draw(cluster_.all().size());
-    for (size_t i = 0; i < count; ++i) cluster_.network().Isolate(cluster_.all()[i]->id());
+    for (size_t i = 0; i < count; ++i) {
+      cluster_.all()[i]->plug().is_isolated = true;
+    }
     RunUpTo(seconds(20));
-    cluster_.network().Heal();
-    cluster_.network().SetWeather({.loss_one_in = 30, .delay_min = milliseconds(100), .delay_max = milliseconds(300)});
+    cluster_.wires().Heal();
+    cluster_.wires().SetDelay(milliseconds(100), milliseconds(300));
     RunUpTo(seconds(10));
   }
 
   // It takes the name while the member is off. The member returns later.
   void AddNamesake() {
-    if (counters().namesakes > 0) return;
-    ++counters().namesakes;
-    RepairSite& away = *cluster_.all()[0];
-    const auto secret = std::make_shared<std::string>();
-    cluster_.leader().node()->control().IssueToken({}, [secret](const absl::StatusOr<server::IssuedToken>& token) {
-      if (token.ok()) *secret = token->secret;
-    });
-    cluster_.RunFor(seconds(1));
+    if (counters_.namesakes > 0) return;
+    ++counters_.namesakes;
+    Installation& away = *cluster_.all()[0];
+    const std::string token = cluster_.IssueToken(cluster_.leader());
+    if (&away == &cluster_.leader()) return;  // the token leads to it
     away.SwitchOff();
-    cluster_.Add({.secret = *secret,
-                  .key = std::string(32, 'n'),
-                  .name = away.request().name,
-                  .peer_urls = {"https://10.0.2.1:2380"}});
+    namesake_ = &cluster_.Add(away.name());
+    cluster_.Join(*namesake_, token);
     cluster_.RunFor(seconds(16 + cluster_.Draw(30)));
   }
 
   void TryClone() {
-    cluster_.leader().node()->Join(cluster_.all()[0]->request(), [this](const absl::StatusOr<server::JoinAnswer>& id) {
+    const api::Member original = cluster_.leader().node()->directory().view()->members.front();
+    const server::JoinRequest request{.key = original.key, .name = original.name, .peer_urls = original.peer_urls};
+    cluster_.leader().node()->Join(request, [this](const absl::StatusOr<server::JoinAnswer>& id) {
       if (id.ok()) Broken("a copy of a running member gets a new ID");
-      counters().clones_refused += absl::IsAlreadyExists(id.status()) ? 1 : 0;
+      counters_.clones_refused += absl::IsAlreadyExists(id.status()) ? 1 : 0;
     });
     cluster_.RunFor(seconds(1));
   }
 
-  void Damage(RepairSite& site) {
-    ++counters().damaged_stores;
-    site.DamageStore();
-  }
-  void RollBack(RepairSite& site, const Machine::Image& image) {
-    ++counters().rollbacks;
+  void Damage(Installation& site) {
+    ++counters_.damaged_stores;
+    damaged_[&site] = site.Look().member_file.value_or(std::nullopt).value_or(server::MemberFile()).repairs;
     site.SwitchOff();
-    site.machine().RollBack(image);
+    site.DamageStore(StoreDamage::kUnreadable);
   }
-  static void MakeDifferent(RepairSite& site) {
+  void RollBack(Installation& site, const std::shared_ptr<Disks>& image) {
+    ++counters_.rollbacks;
+    cluster_.Destroy(site, [&] { site.RollBack(*image); });
+  }
+  static void MakeDifferent(Installation& site) {
     site.SwitchOff();
-    site.machine().MakeDifferent();
+    site.traits().has_different_data = true;
     site.SwitchOn();
   }
-  bool HasAlarm(RepairSite& site) {
+  bool HasAlarm(Installation& site) {
     const std::optional<server::ClusterStatus> status = cluster_.StatusOf(site);
     return status.has_value() && !status->alarms.empty();
   }
 
-  void Burst(RepairSite& site, int writes) {
-    for (int i = 0; i < writes; ++i) cluster_.Write(site);
+  void Burst(Installation& site, int writes) {
+    for (int i = 0; i < writes; ++i) cluster_.clients().Write(site);
     cluster_.RunFor(milliseconds(50));
   }
   // Fills the log, but not the store.
@@ -289,15 +331,15 @@ class Repairs {
   }
 
   void SwitchAllOff() {
-    for (RepairSite* site : cluster_.all()) site->SwitchOff();
+    for (Installation* site : cluster_.all()) site->SwitchOff();
     cluster_.RunFor(seconds(1));
   }
-  void Boot(const RepairCluster::Sites& sites, Duration then) {
-    for (RepairSite* site : sites) site->SwitchOn();
+  void Boot(const Site::Machines& sites, Duration then) {
+    for (Installation* site : sites) site->SwitchOn();
     cluster_.RunFor(then);
   }
   void BootAtRandom() {
-    RepairCluster::Sites off = cluster_.all();
+    Site::Machines off = cluster_.all();
     while (!off.empty()) {
       const auto next = off.begin() + static_cast<ptrdiff_t>(cluster_.Draw(off.size()));
       (*next)->SwitchOn();
@@ -307,13 +349,17 @@ class Repairs {
   }
   void RunUpTo(milliseconds most) { cluster_.RunFor(milliseconds(cluster_.Draw(static_cast<uint64_t>(most.count())))); }
 
-  RepairSite& Follower(size_t number) { return *cluster_.followers()[number]; }
-  RepairCounters& counters() { return cluster_.counters(); }
+  Installation& Follower(size_t number) { return *cluster_.followers()[number]; }
   bool OneIn(uint64_t times) { return cluster_.Draw(times) == 0; }
   bool broken() { return cluster_.verdict().broken(); }
   void Broken(const std::string& what) { cluster_.verdict().Broken(what); }
 
-  RepairCluster cluster_;
+  const uint64_t seed_;
+  RepairCounters counters_;
+  std::map<const Installation*, uint64_t> damaged_;  // with their number of repairs before
+  std::set<const Installation*> may_give_up_;        // their data, which contradicts that of the cluster
+  Installation* namesake_ = nullptr;                 // it is refused until the name is free
+  Site cluster_;
 };
 
 }  // namespace

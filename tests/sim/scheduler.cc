@@ -6,7 +6,7 @@
 namespace regent::sim {
 
 SimulatedLoop::SimulatedLoop(Scheduler& scheduler, std::string name, LoopOptions options)
-    : scheduler_(scheduler), name_(std::move(name)), options_(options), born_(scheduler.now()) {
+    : scheduler_(scheduler), name_(std::move(name)), options_(std::move(options)), born_(scheduler.now()) {
   scheduler_.loops_.push_back(this);
 }
 

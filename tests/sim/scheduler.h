@@ -12,6 +12,7 @@
 #include <memory>
 #include <random>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "server/runtime/loop.h"
@@ -28,6 +29,7 @@ class Scheduler;
 struct LoopOptions {
   bool parallel = false;
   double clock_rate = 1;  // seconds on the loop's clock for each second of virtual time
+  std::string machine;    // for log lines
 };
 
 class SimulatedLoop final : public Loop {
@@ -63,7 +65,7 @@ class Scheduler {
   explicit Scheduler(uint64_t seed) : random_(seed) {}
 
   std::unique_ptr<SimulatedLoop> NewLoop(const std::string& name, LoopOptions options = {}) {
-    return std::make_unique<SimulatedLoop>(*this, name, options);
+    return std::make_unique<SimulatedLoop>(*this, name, std::move(options));
   }
 
   // Runs one task. If no loop has one and no timer is due before `until`, advances the time to `until` and returns
@@ -86,6 +88,7 @@ class Scheduler {
   }
 
   MonotonicTime now() const { return now_; }
+  std::string running_machine() const { return running_ == nullptr ? "" : running_->options_.machine; }
   uint64_t steps() const { return steps_; }
   // A hash of everything that ran, in order. Two runs of one seed must have the same one.
   uint64_t trace_hash() const { return trace_hash_; }

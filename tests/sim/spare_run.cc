@@ -7,7 +7,7 @@
 #include <set>
 
 #include "absl/strings/str_cat.h"
-#include "tests/sim/repair_cluster.h"
+#include "tests/sim/site.h"
 
 namespace regent::sim {
 namespace {
@@ -24,7 +24,7 @@ class Spares {
         lasting_load_(seed % 10 == 3   ? 1
                       : seed % 40 == 4 ? 2
                                        : 0),
-        cluster_(seed, 3, mutants, std::to_string(standbys_)) {}
+        cluster_(seed, mutants) {}
 
   SpareResult Run() {
     struct Fault {
@@ -47,54 +47,57 @@ class Spares {
       ++counters_.strains;
       lasting_load_ == 1 ? Strain() : LetLoadFollowCopies();
     }
-    const RepairResult result = cluster_.result();
-    counters_.writes = result.counters.writes;
-    return {result.broken, result.trace_hash, counters_};
+    counters_.writes = cluster_.clients().counters().writes;
+    return {cluster_.verdict().what(), cluster_.trace_hash(), counters_};
   }
 
  private:
   void Build() {
-    for (RepairSite* site : cluster_.all()) Observe(*site);
+    Observe();
     NoteServing();
+    Installation& first = cluster_.Init();
+    cluster_.Command(first, absl::StrCat("/set?standbys=", standbys_));
+    const std::string token = cluster_.IssueToken(first);
+    for (int i = 0; i < 2; ++i) cluster_.Join(cluster_.Add(), token);
     cluster_.AwaitWhole("the first start");
     if (broken()) return;
-    const auto secret = std::make_shared<std::string>();
-    cluster_.leader().node()->control().IssueToken({}, [secret](const absl::StatusOr<server::IssuedToken>& token) {
-      if (token.ok()) *secret = token->secret;
-    });
-    RunFor(seconds(1));
     for (size_t i = 4; i <= 7 + standbys_; ++i) {
-      const std::string zone = has_zones_ ? std::string(1, static_cast<char>('a' + cluster_.Draw(3))) : "";
-      cluster_.Add({.secret = *secret,
-                    .key = std::string(32, static_cast<char>('a' + i)),
-                    .name = absl::StrCat("m", i),
-                    .zone = zone,
-                    .peer_urls = {absl::StrCat("https://10.0.1.", i, ":2380")}},
-                   [this](RepairSite& site) {
-                     if (small_.empty() && OneIn(4)) small_.insert(&site);
-                     Observe(site);
-                   });
+      Installation& site = cluster_.Add();
+      if (has_zones_) site.flags()["zone"] = std::string(1, static_cast<char>('a' + cluster_.Draw(3)));
+      if (small_.empty() && OneIn(4)) {
+        small_.insert(&site);
+        site.disks().set_free_bytes(100 << 20);
+      }
+      cluster_.Join(site, token);
       RunFor(milliseconds(cluster_.Draw(1500)));
     }
     counters_.small_disks = small_.size();
     AwaitFullStrength("the joins");
   }
 
-  void Observe(RepairSite& site) {
-    site.traits().capacity = [this, &site] {
-      const bool is_pressed = pressed_.contains(&site) || (load_follows_copies_ && !site.is_spare());
-      return server::Capacity{.disk_bytes = uint64_t{small_.contains(&site) ? 100U : 100'000U} << 20,
-                              .io_pressure = static_cast<uint8_t>(is_pressed ? 80 : 0)};
+  void Observe() {
+    cluster_.prepare = [this](Installation& site) {
+      site.traits().capacity = [this, &site] {
+        const bool is_pressed = pressed_.contains(&site) || (load_follows_copies_ && !site.is_spare());
+        return server::Capacity{.io_pressure = static_cast<uint8_t>(is_pressed ? 80 : 0)};
+      };
     };
-    site.traits().on_role = [this, &site](bool has_copy) {
-      ++(has_copy ? counters_.copies_made : counters_.copies_dropped);
-      if (has_copy && small_.contains(&site)) Broken("a machine with too little disk space gets a copy");
-      if (!has_copy) CheckOtherCopies(site);
+    cluster_.on_started = [this](Installation& site, const server::NodeStorage& storage) {
+      if (storage.joining.empty()) return;
+      ++counters_.copies_made;
+      if (small_.contains(&site)) Broken("a machine with too little disk space gets a copy");
+    };
+    cluster_.on_exit = [this](Installation& site, const server::Ending& ending) {
+      const auto* const role = std::get_if<server::MemberFile::Role>(&ending.message);
+      if (role == nullptr) return Broken(site.name() + " ends: " + ending.reason);
+      if (*role != server::MemberFile::Role::kSpare) return;
+      ++counters_.copies_dropped;
+      CheckOtherCopies(site);
     };
   }
 
   // The leader's knowledge is up to four seconds old. A standby that was away learns of its role even later.
-  void CheckOtherCopies(const RepairSite& leaving) {
+  void CheckOtherCopies(const Installation& leaving) {
     const auto is_recent = [this](MonotonicTime time) { return cluster_.now() - time < seconds(6); };
     const auto others = static_cast<size_t>(std::ranges::count_if(
         served_at_, [&](const auto& site) { return site.first != &leaving && is_recent(site.second); }));
@@ -106,7 +109,7 @@ class Spares {
   void RunFor(Duration time) { cluster_.RunFor(time); }
   void NoteServing() {
     cluster_.loop().PostAfter(milliseconds(250), [this] { NoteServing(); });
-    for (RepairSite* site : cluster_.all()) {
+    for (Installation* site : cluster_.all()) {
       (site->node() != nullptr && site->node()->ready() && site != cut_off_ ? served_at_ : away_at_)[site] =
           cluster_.now();
     }
@@ -114,13 +117,15 @@ class Spares {
 
   size_t Wanted() const { return 3 + standbys_; }
   size_t Candidates() const { return cluster_.all().size() - small_.size() - Wanted(); }  // spares with room
-  size_t Copies() const { return cluster_.all().size() - std::ranges::count_if(cluster_.all(), &RepairSite::is_spare); }
+  size_t Copies() const {
+    return cluster_.all().size() - std::ranges::count_if(cluster_.all(), &Installation::is_spare);
+  }
 
   // The rate limits can delay the last steps by ten minutes.
   void AwaitFullStrength(const std::string& fault) {
-    cluster_.network().Heal();
+    cluster_.wires().Heal();
     cut_off_ = nullptr;
-    for (RepairSite* site : cluster_.all()) site->SwitchOn();
+    for (Installation* site : cluster_.all()) site->SwitchOn();
     const MonotonicTime end = cluster_.now() + minutes(12);
     do {
       cluster_.AwaitWhole(fault, end - cluster_.now());
@@ -128,7 +133,7 @@ class Spares {
     if (!broken() && Copies() != Wanted()) Broken(absl::StrCat("after ", fault, ", there are ", Copies(), " copies"));
   }
 
-  RepairSite& AnyCopy() { return **std::ranges::find_if_not(cluster_.all(), &RepairSite::is_spare); }
+  Installation& AnyCopy() { return **std::ranges::find_if_not(cluster_.all(), &Installation::is_spare); }
 
   void KillOne() {
     if (Candidates() == 0) return;
@@ -149,8 +154,8 @@ class Spares {
   void RebootAll() {
     ++counters_.reboots;
     if (OneIn(2)) ChangeStandbys();
-    for (RepairSite* site : cluster_.all()) site->SwitchOff();
-    for (RepairSite* site : cluster_.all()) {
+    for (Installation* site : cluster_.all()) site->SwitchOff();
+    for (Installation* site : cluster_.all()) {
       RunFor(milliseconds(cluster_.Draw(3000)));
       site->SwitchOn();
     }
@@ -159,10 +164,7 @@ class Spares {
   void CutOff() {
     ++counters_.cuts;
     cut_off_ = cluster_.all()[0];
-    for (const RepairSite* site : cluster_.all()) {
-      cluster_.network().Cut(cut_off_->id(), site->id());
-      cluster_.network().Cut(site->id(), cut_off_->id());
-    }
+    cut_off_->plug().is_isolated = true;
     RunFor(seconds(cluster_.Draw(50)));
   }
 
@@ -175,21 +177,16 @@ class Spares {
       RunFor(seconds(8));
     }
     const size_t standbys = more ? standbys_ + 1 : standbys_ - 1;
-    const auto changed = std::make_shared<bool>(false);
-    while (!*changed && !broken()) {
-      standbys_ = std::min(standbys_, standbys);
-      cluster_.leader().node()->control().ChangeSetting(
-          {"standbys", std::to_string(standbys)},
-          [changed](const absl::Status& status) { *changed = *changed || status.ok(); });
+    standbys_ = std::min(standbys_, standbys);
+    while (!cluster_.Command(cluster_.leader(), absl::StrCat("/set?standbys=", standbys)).has_value() && !broken())
       RunFor(milliseconds(500));
-    }
     standbys_ = standbys;
     RunFor(milliseconds(cluster_.Draw(4000)));
   }
 
   void Peak() {
     ++counters_.peaks;
-    RepairSite& voter = *cluster_.followers()[0];
+    Installation& voter = *cluster_.followers()[0];
     const uint64_t copies = counters_.copies_made;
     pressed_.insert(&voter);
     RunFor(seconds(20));
@@ -199,13 +196,13 @@ class Spares {
   }
 
   void Strain() {
-    RepairSite& member = AnyCopy();
+    Installation& member = AnyCopy();
     const auto calm =
-        std::ranges::find_if(cluster_.spares(), [this](RepairSite* spare) { return !small_.contains(spare); });
-    for (RepairSite* site : cluster_.spares()) {
+        std::ranges::find_if(cluster_.spares(), [this](Installation* spare) { return !small_.contains(spare); });
+    for (Installation* site : cluster_.spares()) {
       if (site != *calm) pressed_.insert(site);
     }
-    RepairSite& successor = **calm;
+    Installation& successor = **calm;
     pressed_.insert(&member);
     RunFor(minutes(4));
     if (member.is_spare() || !successor.is_spare()) Broken("pressure moves a copy too early");
@@ -229,11 +226,11 @@ class Spares {
   const bool has_zones_;
   const int lasting_load_;  // 0: none; 1: on some machines; 2: on all copies. These runs are long, so they are rare
   SpareCounters counters_;
-  std::set<const RepairSite*> small_, pressed_;
-  std::map<const RepairSite*, MonotonicTime> served_at_, away_at_;
-  const RepairSite* cut_off_ = nullptr;
+  std::set<const Installation*> small_, pressed_;
+  std::map<const Installation*, MonotonicTime> served_at_, away_at_;
+  const Installation* cut_off_ = nullptr;
   bool load_follows_copies_ = false;
-  RepairCluster cluster_;
+  Site cluster_;
 };
 
 }  // namespace

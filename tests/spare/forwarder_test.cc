@@ -157,12 +157,13 @@ class ForwarderTest : public ::testing::Test {
     first_.members = second_.members = &members_;
     std::ostringstream certificate;
     certificate << std::ifstream(SelfCertificatePath(spare_.folder)).rdbuf();
-    forwarder_.emplace(Forwarder::Options{.certificate = certificate.str(),
+    forwarder_.emplace(Forwarder::Options{.links = {.members = members_,
+                                                    .election_timeout = std::chrono::seconds(1),
+                                                    .describe = [] { return SpareReport(); }},
+                                          .certificate = certificate.str(),
                                           .private_key = ReadSelfKey(spare_.folder),
-                                          .members = members_,
-                                          .election_timeout = std::chrono::seconds(1),
-                                          .request_timeout = request_timeout,
-                                          .describe = [] { return SpareReport(); }});
+                                          .request_timeout = request_timeout});
+    forwarder_->links().Start();
     methods_ = forwarder_->Methods();
   }
   const api::Method& Find(std::string_view path) { return *std::ranges::find(methods_, path, &api::Method::path); }
@@ -223,7 +224,7 @@ TEST_F(ForwarderTest, AMemberWithAnotherKeyGetsNothing) {
 
 TEST_F(ForwarderTest, ARemovedSpareLosesItsStreamsAndGetsNoFurtherCall) {
   Start(milliseconds(1));
-  ASSERT_TRUE(Eventually([this] { return forwarder_->answer() != nullptr; }));
+  ASSERT_TRUE(Eventually([this] { return forwarder_->links().answer() != nullptr; }));
   const auto watch = std::make_shared<ClientCall>();
   const auto handler = Find(kWatch).stream(watch);
   const std::shared_ptr<api::Call> call = first_.AwaitCall(0);

@@ -149,11 +149,21 @@ absl::Status MemoryDisk::RenameFolder(const std::string& from, const std::string
   if (folders_.contains(to) || Find(to) != nullptr) return absl::AlreadyExistsError("there is a folder or file " + to);
   if (!folders_.contains(ParentOf(to))) return NoSuch(ParentOf(to));
   if (const absl::Status begun = Begin(DiskCall::kRename, to); !begun.ok()) return End(begun);
-  auto folder = folders_.extract(from);
-  folder.key() = to;
-  folders_.insert(std::move(folder));
+  MoveTree(from, to);
   moves_.push_back({.call = calls_, .from = from, .to = to});
   return End(absl::OkStatus());
+}
+
+void MemoryDisk::MoveTree(const std::string& from, const std::string& to) {
+  std::vector<std::string> paths;
+  for (const auto& [path, folder] : folders_) {
+    if (path == from || path.starts_with(from + "/")) paths.push_back(path);
+  }
+  for (const std::string& path : paths) {
+    auto folder = folders_.extract(path);
+    folder.key() = to + path.substr(from.size());
+    folders_.insert(std::move(folder));
+  }
 }
 
 void MemoryDisk::SettleMoves(const std::function<bool(const FolderMove&)>& concerns) {
@@ -196,7 +206,9 @@ absl::Status MemoryDisk::CreateFolder(const std::string& folder) {
 absl::Status MemoryDisk::RemoveEmptyFolder(const std::string& folder) {
   const auto found = folders_.find(folder);
   if (found == folders_.end()) return NoSuch(folder);
-  if (!found->second.names.empty()) return absl::InternalError("not empty: " + folder);
+  const auto below = folders_.lower_bound(folder + "/");
+  if (!found->second.names.empty() || (below != folders_.end() && below->first.starts_with(folder + "/")))
+    return absl::InternalError("not empty: " + folder);
   if (const absl::Status begun = Begin(DiskCall::kFolder, folder); !begun.ok()) return End(begun);
   SettleMoves([&](const FolderMove& move) { return move.to == folder; });
   folders_.erase(found);
@@ -313,11 +325,7 @@ std::unique_ptr<MemoryDisk> MemoryDisk::AfterCrash(const std::function<bool(cons
                                     bytes.substr(loss.piece.offset - loss.data->offset, loss.piece.bytes));
     }
   }
-  for (auto move = moves_lost.rbegin(); move != moves_lost.rend(); ++move) {
-    auto folder = after->folders_.extract((*move)->to);
-    folder.key() = (*move)->from;
-    after->folders_.insert(std::move(folder));
-  }
+  for (auto move = moves_lost.rbegin(); move != moves_lost.rend(); ++move) after->MoveTree((*move)->to, (*move)->from);
   for (auto& [node, copy] : copies) copy->durable = copy->now;
   for (auto& [path, folder] : after->folders_) folder.durable_names = folder.names;
   after->capacity_ = capacity_;

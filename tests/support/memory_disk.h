@@ -174,7 +174,8 @@ class MemoryDisk : public storage::Files {
   Folder* FolderOf(const std::string& path);
   std::shared_ptr<Node> Find(const std::string& path) const;
   void Change(Folder& folder, NameChange change);
-  absl::Status RenameFolder(const std::string& from, const std::string& to);  // `from` has no subfolders
+  absl::Status RenameFolder(const std::string& from, const std::string& to);
+  void MoveTree(const std::string& from, const std::string& to);
   // Makes all moves durable up to the last one for which `concerns` is true.
   void SettleMoves(const std::function<bool(const FolderMove&)>& concerns);
   uint64_t CapacityLeft() const;

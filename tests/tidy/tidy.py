@@ -5,7 +5,9 @@
 
 Before it judges the tree it judges itself: every rule has a planted violation that it must find.
 """
+import collections
 import concurrent.futures
+import functools
 import graphlib
 import os
 import re
@@ -13,8 +15,14 @@ import shutil
 import subprocess
 import sys
 
+# The member functions of a class count together, in whichever files they are defined. So a second file does not help: split the class by job.
+CLASS_LINES_MAX = 500
+# The lines of a file outside such functions. In tests/, all lines of a file count.
 FILE_LINES_MAX = 500
 FUNCTION_LINES_MAX = 70
+
+# Classes that are older than the limit, with their sizes. They may shrink, but not grow.
+CLASS_CEILINGS = {"regent::server::H2Connection": 699, "regent::server::WatchHub": 550}
 
 # The code has the format of this clang-format, which is Debian 12's. Another one formats some lines differently: with it a file counts only
 # when this share of its lines would change.
@@ -50,12 +58,14 @@ ARROWS = {
     "server/rpc/json": ["server/rpc/grpc", "server/rpc/http", "server/runtime", "api/contract", "api/service"],
     "server/front": ["server/rpc", "server/config", "server/net", "server/runtime", "storage/disk", "api/contract", "api/service"],
     "server/peer": ["server/replica", "server/config", "server/net", "server/runtime", "raft", "storage", "api/contract"],
-    "server/spare": ["server/peer", "server/rpc", "server/replica", "server/net", "server/runtime", "api/contract", "api/service"],
-    "server/control": ["server/members", "server/peer", "server/front", "server/rpc/http", "server/config", "server/net", "server/runtime", "storage/disk",
-                       "api/contract"],
+    "server/spare": ["server/peer", "server/rpc", "server/replica", "server/net", "server/runtime", "raft", "api/contract", "api/service"],
+    "server/control": ["server/members", "server/peer", "server/front", "server/rpc/http", "server/config", "server/net", "server/runtime",
+                       "storage/cluster", "storage/disk", "api/contract"],
     "server/restore": ["server/members", "server/config", "server/runtime", "raft", "storage", "api/contract"],
     "server/start": ["server/restore", "server/peer", "server/members", "server/replica", "server/config", "server/net", "server/runtime", "raft",
                      "storage", "api/contract"],
+    "server/life": ["server/start", "server/control", "server/spare", "server/peer", "server/node", "server/members", "server/replica",
+                    "server/config", "server/net", "server/runtime", "raft", "storage/disk", "api/contract"],
     "server/cli": ["server/start", "server/restore", "server/control", "server/peer", "server/net", "server/runtime", "server/config", "raft",
                    "storage", "api/contract"],
 }
@@ -70,6 +80,12 @@ BANNED = {
     r"\bstd::atomic_(load|store|exchange)\b": [],  # of a shared_ptr it is deprecated: storage/mvcc/published.h
     r"\brocksdb/": ["storage/engine/rocks_", "tests/support/rocks_disk.cc"],
     r"\bgrpcpp/": ["server/rpc/grpc/grpc_", "server/spare/grpc_", "tests/"],
+    # A process ends in main.cc, or on the fatal path. A running node leaves messages for the next one only through ending.cc.
+    r"\b(_?exit|_Exit|quick_exit|execv\w*|raise)\(": ["server/main.cc", "server/fatal.cc", "storage/engine/rocks_engine.cc", "tests/"],
+    r"\bEndProcess\(": ["server/fatal.", "server/server.cc"],
+    r"\b(WriteDamageRecord|WriteReturnRequest|RequestRecovery|RecordRemoval)\(": [
+        "server/start/ending.cc", "server/start/join_steps.cc", "server/start/repair", "server/start/returning.",
+        "storage/disk/data_folder.", "tests/"],
     r"\bthrow\b": ["tests/"],
     r"^ *[\w.>-]+ = std::string\(\);": ["tests/"],  # keeps the memory: api/contract/free_memory.h
     r"\bTODO\b|\bFIXME\b|\bXXX\b": [],
@@ -81,7 +97,7 @@ PUT_FILES_MAX = 15  # that a reader has to open to follow a put
 SPLIT_SUITES = ("cluster", "distro")
 # Every `tests/run` has the first six, model and sim with fewer seeds. kubernetes is a part of conformance, and a
 # benchmark needs an idle machine.
-SUITES_WITHOUT_SLOT = ("tidy", "unit", "config", "formats", "model", "sim", "kubernetes", "bench")
+SUITES_WITHOUT_SLOT = ("tidy", "unit", "config", "formats", "kubernetes", "bench")
 
 CODE = (".h", ".cc")
 GROUPS = ("raft", "api", "storage", "server", "tests")
@@ -153,11 +169,74 @@ def check_arrows(tree):
                 yield path, number, "arrows", f"{own} must not include {target}"
 
 
+NOT_CODE = re.compile(r"""//[^\n]*|/\*.*?\*/|^\#(?:\\\n|[^\n])*|R"(\w*)\(.*?\)\1"|"(?:\\.|[^"\\])*"|(?<!\w)'(?:\\.|[^'\\])*'""", re.S | re.M)
+PUNCTUATION = re.compile(r"[(){};]")
+STATEMENT = re.compile(r"\s*(?:(?:public|protected|private):\s*)*")
+NAMESPACE_HEAD = re.compile(r"namespace\s*([\w:]*)\s*$")
+CLASS_HEAD = re.compile(r"(?:template\s*<.*>\s*)?(?:class|struct)\s+(?:\w+\([^()]*\)\s*|\[\[\w+\]\]\s*|[A-Z_]{4,}\s+)?([\w:]+)[^(=]*$", re.S)
+MEMBER_HEAD = re.compile(r"((?:\w+(?:<[\w, ]*>)?::)+)(?:~?\w+|operator\b[^(]*)\(")
+NOT_THE_END = re.compile(r"\s*[,;{]")  # follows the braces of an initializer
+
+
+@functools.cache
+def member_functions(text):
+    """The member functions that a file defines, as pairs of their class and their number of lines. The class is a tuple of the enclosing
+    names, with "" for an unnamed namespace."""
+    code = NOT_CODE.sub(lambda match: "\n" * match.group(0).count("\n"), text)
+    found, scopes = [], []  # a scope: its name, and whether it is a class
+    start = depth = 0  # of the present declaration; of its open braces and parentheses
+    for mark in PUNCTUATION.finditer(code):
+        sign = mark.group(0)
+        if depth == 0:
+            start = STATEMENT.match(code, start).end()
+            head = code[start:mark.start()]
+            opened = sign == "{" and (NAMESPACE_HEAD.match(head) or CLASS_HEAD.match(head))
+            if opened:
+                scopes.append((opened.group(1), opened.re is CLASS_HEAD))
+            if sign == "}" and scopes:
+                scopes.pop()
+            if opened or sign in ";}":
+                start = mark.end()
+                continue
+        depth += (sign in "({") - (sign in ")}")
+        if depth > 0 or sign != "}" or NOT_THE_END.match(code, mark.end()):
+            continue
+        definition, start = code[start:mark.end()], mark.end()
+        qualified = MEMBER_HEAD.search(definition, 0, definition.find("(") + 1)
+        names = [name for name, _ in scopes] + ([re.sub(r"<.*?>", "", qualified.group(1))[:-2]] if qualified else [])
+        if qualified or (scopes and scopes[-1][1]):
+            found.append((tuple(names), definition.count("\n") + 1))
+    return found
+
+
+def class_sizes(tree):
+    """For each class: the file with the most of it, its name, and its lines in all files."""
+    sizes = collections.defaultdict(collections.Counter)
+    for path in tree.code():
+        for names, lines in member_functions(tree.read(path)):
+            sizes["::".join(filter(None, names)), path if "" in names else ""][path] += lines
+    return [(files.most_common(1)[0][0], name, sum(files.values())) for (name, _), files in sizes.items()]
+
+
+def check_class_length(tree):
+    for path, name, lines in class_sizes(tree):
+        if name not in CLASS_CEILINGS and lines > CLASS_LINES_MAX:
+            yield path, 1, "length", f"the member functions of {name} have {lines} lines, more than {CLASS_LINES_MAX}"
+
+
+def check_class_ceilings(tree):
+    for path, name, lines in class_sizes(tree):
+        if lines > CLASS_CEILINGS.get(name, lines):
+            yield path, 1, "length", f"the member functions of {name} have {lines} lines, more than its ceiling of {CLASS_CEILINGS[name]}"
+
+
 def check_file_length(tree):
     for path in tree.code():
-        lines = tree.read(path).count("\n")
+        text, is_test = tree.read(path), path.startswith("tests/")
+        lines = text.count("\n") - (0 if is_test else sum(size for _, size in member_functions(text)))
         if lines > FILE_LINES_MAX:
-            yield path, lines, "length", f"the file has {lines} lines, more than {FILE_LINES_MAX}"
+            where = "" if is_test else " outside member functions"
+            yield path, 1, "length", f"the file has {lines} lines{where}, more than {FILE_LINES_MAX}"
 
 
 FUNCTION_START = re.compile(r"^( {0,4})(?!namespace|class|struct|enum|union|extern|using|switch|if|for|while|else|do|return\b)[\w:<>~&*\[\]].*[)\w] \{$")
@@ -325,7 +404,11 @@ def check_format(tree):
 RULES = {
     check_arrows: ("raft/planted.h", '// x\n#pragma once\n#include "storage/engine/keys.h"\n'),
     check_cycles: ("server/a.cc", '#include "server/b.h"\n', "server/b.h", '#include "server/a.h"\n'),
-    check_file_length: ("raft/planted.cc", "\n" * (FILE_LINES_MAX + 1)),
+    # Only the two halves together are too long. One is defined in the class, the other outside.
+    check_class_length: ("raft/planted.h", "namespace a {\nclass B {\n" + "  int F() { return 1; }\n" * (CLASS_LINES_MAX // 2) + "};\n}\n",
+                         "raft/planted.cc", "namespace a {\n" + "B::B() : c_{'}'} {\n}\n" * (CLASS_LINES_MAX // 4 + 1) + "}\n"),
+    check_class_ceilings: ("raft/planted.cc", "".join(f"void {name}::F() {{}}\n" * (size + 1) for name, size in CLASS_CEILINGS.items())),
+    check_file_length: ("raft/planted.cc", "void F() {}\n" * (FILE_LINES_MAX + 1)),
     check_function_length: ("raft/planted.cc", "void F() {\n" + "  ++x;\n" * (FUNCTION_LINES_MAX + 1) + "}\n"),
     check_banned_words: ("storage/planted.cc", "auto now = std::chrono::system_clock::now();\n"),
     check_pure_raft: ("raft/planted.cc", "#include <mutex>\n"),

@@ -1,0 +1,53 @@
+#include "server/life/spare_witness.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "api/contract/status_macros.h"
+#include "server/peer/peer_urls.h"
+#include "server/peer/testimony.h"
+
+namespace regent::server {
+namespace {
+
+constexpr char kIsSpareText[] = "the node at this address is a spare";
+
+std::string AnswerAsSpare(const Testimony& own, MemberLinks& links, std::string_view payload, const std::string& key) {
+  const std::optional<Testimony> question = DecodeTestimony(payload);
+  if (!question.has_value()) return "";
+  std::vector<api::Member> members = ToPeers(links.members());
+  const bool is_known = std::ranges::count(members, key, &api::Member::key) > 0;
+  return EncodeTestimony(AnswerQuestion(own, links.history(), std::move(members), *question, key, is_known));
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<SpareWitness>> SpareWitness::Open(const Settings& settings, const NodeStorage& storage,
+                                                                 std::vector<PeerUrl> listen, MemberLinks& links,
+                                                                 Metrics& metrics) {
+  const MemberFile& file = *storage.member_file;
+  std::unique_ptr<SpareWitness> witness(new SpareWitness());
+  TransportOptions options{
+      .self = {file.node_id}, .listen = std::move(listen), .tls = PeerTls(settings), .keys = &witness->keys_};
+  REGENT_ASSIGN_OR_RETURN(witness->transport_, storage.host->OpenTransport(std::move(options), metrics));
+  const Testimony own{.cluster_id = file.cluster_id,
+                      .origin = file.origin,
+                      .node_id = file.node_id,
+                      .name = settings.name,
+                      .is_spare = true};
+  TransportEvents events;
+  events.judge = [](const Hello&, KeyMatch) { return Refusal{RefusalReason::kNotMe, kIsSpareText}; };
+  events.on_join = [](const JoinRequest&, JoinDone done) { done(absl::UnavailableError(kIsSpareText)); };
+  events.on_testimony = [own, &links](std::string_view payload, const std::string& key) {
+    return AnswerAsSpare(own, links, payload, key);
+  };
+  witness->transport_->Start(std::move(events));
+  return witness;
+}
+
+SpareWitness::~SpareWitness() {
+  if (transport_ != nullptr) transport_->Stop();
+}
+
+}  // namespace regent::server

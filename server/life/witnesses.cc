@@ -1,0 +1,110 @@
+#include "server/life/witnesses.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "server/peer/peer_urls.h"
+
+namespace regent::server {
+namespace {
+
+constexpr int kAskWithoutLeader = 2, kAskWithLeader = 5;  // E
+constexpr size_t kAskedAtOnce = 16;
+
+}  // namespace
+
+Witnesses::Witnesses(const Settings& settings, const NodeStorage& storage, Node& node, Loop& loop, Events events)
+    : settings_(settings),
+      facts_(storage.facts),
+      remembered_(storage.member_file.value_or(MemberFile())),
+      questions_(storage.host->questions()),
+      node_(node),
+      loop_(loop),
+      events_(std::move(events)),
+      spares_(remembered_.spares) {
+  node_.other_histories().SetAwaitsWitnesses(true);
+}
+
+KnownHistory Witnesses::history() const {
+  KnownHistory own = node_.directory().view()->history;
+  return !node_.ready() && own.mark.entry < remembered_.history.mark.entry ? remembered_.history : own;
+}
+
+// The mark is that of the store: the question is whether this member's data is behind.
+Testimony Witnesses::DescribeSelf() const {
+  return {.cluster_id = facts_.identity.cluster_id,
+          .origin = facts_.origin,
+          .node_id = facts_.identity.node_id,
+          .name = settings_.name,
+          .has_leader = node_.HasLeader(),
+          .has_stopped = node_.other_histories().has_stopped(),
+          .mark = node_.directory().view()->history.mark};
+}
+
+std::string Witnesses::Answer(std::string_view payload, const std::string& key) {
+  const std::optional<Testimony> question = DecodeTestimony(payload);
+  if (!question.has_value()) return "";
+  const uint64_t id = node_.directory().view()->OwnerOf(key);
+  loop_.Post([this, question = *question, id] { Hear(question, id, id != 0); });
+  return EncodeTestimony(
+      AnswerQuestion(DescribeSelf(), history(), node_.directory().ForJoiners(), *question, key, id != 0));
+}
+
+void Witnesses::Tick() {
+  loop_.PostAfter(settings_.election_timeout, [this] { Tick(); });
+  std::vector<api::Member> absent = FindAbsent();
+  const int interval = node_.HasLeader() ? kAskWithLeader : kAskWithoutLeader;
+  if (unanswered_ > 0 ||
+      (asked_at_ != MonotonicTime() && loop_.Now() - asked_at_ < interval * settings_.election_timeout))
+    return;
+  asked_at_ = loop_.Now();
+  if (absent.empty()) return node_.other_histories().SetAwaitsWitnesses(false);
+  std::rotate(absent.begin(), absent.begin() + static_cast<std::ptrdiff_t>(next_ % absent.size()), absent.end());
+  absent.resize(std::min(absent.size(), kAskedAtOnce));
+  next_ += absent.size();
+  unanswered_ = absent.size();
+  for (const api::Member& node : absent) Ask(node);
+}
+
+// Also updates the addresses of the spares.
+std::vector<api::Member> Witnesses::FindAbsent() {
+  std::vector<OtherHistories::KnownNode> known = node_.other_histories().Nodes();
+  const auto add = [&known](const std::vector<api::Member>& nodes, bool is_spare) {
+    for (const api::Member& node : nodes) {
+      if (std::ranges::none_of(known, [&node](const auto& one) { return one.node.key == node.key; }))
+        known.push_back({.node = node, .is_spare = is_spare});
+    }
+  };
+  if (!node_.ready()) {
+    add(remembered_.peers, /*is_spare=*/false);
+    add(remembered_.spares, /*is_spare=*/true);
+  }
+  std::vector<api::Member> absent, spares;
+  for (OtherHistories::KnownNode& one : known) {
+    const auto before = std::ranges::find(spares_, one.node.key, &api::Member::key);
+    if (one.node.peer_urls.empty() && before != spares_.end()) one.node.peer_urls = before->peer_urls;
+    if (one.node.peer_urls.empty()) continue;
+    if (one.is_spare) spares.push_back(one.node);
+    if (!one.takes_part) absent.push_back(std::move(one.node));
+  }
+  if (node_.ready() && spares != spares_) {
+    spares_ = std::move(spares);
+    events_.on_spares_changed();
+  }
+  return absent;
+}
+
+void Witnesses::Ask(const api::Member& node) {
+  questions_.AskForHistory(node, DescribeSelf(), 3 * PatienceForMemberList(settings_), loop_,
+                           [this, id = node.id](const std::optional<HeardTestimony>& heard) {
+                             if (heard.has_value()) Hear(heard->testimony, id, heard->has_known_key);
+                             if (--unanswered_ == 0) node_.other_histories().SetAwaitsWitnesses(false);
+                           });
+}
+
+void Witnesses::Hear(const Testimony& other, uint64_t id, bool has_known_key) {
+  if (node_.other_histories().Hear(DescribeSelf(), other, id, has_known_key) && !other.members.empty())
+    events_.on_members(other);
+}
+
+}  // namespace regent::server

@@ -1,0 +1,279 @@
+#include "server/member_server.h"
+
+#include <sys/eventfd.h>
+
+#include <future>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "api/contract/hexadecimal.h"
+#include "api/contract/limits.h"
+#include "api/contract/status_macros.h"
+#include "api/service/services.h"
+#include "server/control/control_endpoints.h"
+#include "server/control/status_metrics.h"
+#include "server/fixed_metrics.h"
+#include "server/front/front.h"
+#include "server/life/member_life.h"
+#include "server/life/member_options.h"
+#include "server/net/socket.h"
+#include "server/node/directory_backups.h"
+#include "server/part_options.h"
+#include "server/runtime/clock.h"
+#include "server/runtime/json_log.h"
+#include "server/runtime/metrics_process.h"
+#include "server/runtime/mutex.h"
+#include "server/runtime/pool.h"
+#include "server/runtime/thread_loop.h"
+#include "server/spare/entrance.h"
+#include "server/spare/forwarding_at_first.h"
+#include "server/spare_server.h"
+
+namespace regent::server {
+namespace {
+
+constexpr int kBackgroundThreads = 2;
+constexpr int kBackgroundNiceness = 5;  // about a third of the CPU time when all other threads are busy
+constexpr int kCallThreads = 2 + WaitingReads::kAtOnceMax;  // for calls over HTTP/1.1, and for large reads
+constexpr int kPasswordThreads = 2;
+constexpr int kPasswordNiceness = 10;
+constexpr uint64_t kLinksOfBackups = UINT64_MAX;    // a number that no snapshot gets
+constexpr std::chrono::seconds kBackupPatience{5};  // for the disk call that a backup has begun
+
+class MemberServer final : public NodeServer {
+ public:
+  explicit MemberServer(Parts parts) : parts_(std::move(parts)) {}
+
+  absl::Status Open(BoundAddresses addresses, int64_t quota_bytes, LoginOptions logins);
+  bool Stop() override;
+
+ private:
+  absl::Status OpenLife(int64_t quota_bytes, std::vector<PeerUrl> peer_addresses);
+  absl::Status OpenFront(BoundAddresses addresses);
+  void OpenEntrance();
+  void OpenBackups();
+  void ServeAlone();
+  void ServeClients();
+  void BeginServing();
+  void AwaitPermission();
+  void StopNode();
+  bool StopThreads();
+  Node& node() { return life_->node(); }
+
+  const Parts parts_;
+  const Settings& settings_ = parts_.settings;
+  NodeStorage& storage_ = parts_.storage;
+  Metrics& metrics_ = parts_.metrics;
+  // In the order of their creation; destroyed in reverse.
+  ThreadLoop raft_loop_{{.name = "raft", .any_thread_helps = true}};
+  ThreadLoop log_loop_{{.name = "log", .spin_max = std::chrono::microseconds(120)}};
+  ThreadLoop apply_loop_{{.name = "apply", .helper = &log_loop_}};
+  ThreadLoop watch_loop_{{.name = "watch"}};
+  Pool background_{"background", kBackgroundThreads, kBackgroundNiceness};
+  Pool calls_{"calls", kCallThreads};
+  Pool passwords_{"passwords", kPasswordThreads, kPasswordNiceness};
+  std::unique_ptr<MemberLife> life_;
+  std::unique_ptr<Logins> logins_;
+  std::unique_ptr<DirectoryBackups> backups_;  // null: without --backup-dir
+  std::unique_ptr<CertificateWatch> certificates_;
+  std::unique_ptr<ControlEndpoints> control_;
+  std::unique_ptr<StatusMetrics> status_metrics_;
+  std::unique_ptr<api::Services> services_;
+  std::unique_ptr<Entrance> entrance_;
+  std::unique_ptr<ForwardingAtFirst> forwarding_;  // null: this node was no spare
+  std::unique_ptr<Front> front_;
+  Mutex stop_mutex_;  // Stop may be called while the node becomes ready
+  bool stopped_ ABSL_GUARDED_BY(stop_mutex_) = false;
+  bool serves_clients_ ABSL_GUARDED_BY(stop_mutex_) = false;
+};
+
+absl::Status MemberServer::Open(BoundAddresses addresses, int64_t quota_bytes, LoginOptions logins) {
+  REGENT_RETURN_IF_ERROR(OpenLife(quota_bytes, std::move(addresses.peers)));
+  logins_ = std::make_unique<Logins>(
+      std::move(logins), Logins::Environment{.backend = node(), .hashing = passwords_, .unix_seconds = UnixSeconds});
+  if (absl::Status opened = OpenFront(std::move(addresses)); !opened.ok()) {
+    life_->StopNetwork();
+    StopThreads();
+    return opened;
+  }
+  life_->Start({.on_ready = [this] { BeginServing(); }, .on_http2 = std::bind_front(&Entrance::Add, entrance_.get())});
+  if (parts_.control_socket != nullptr) {
+    parts_.control_socket->Serve(
+        [this](const HttpRequest& request, HttpDone done) { control_->Handle(request, std::move(done)); });
+  }
+  front_->ServeMetrics();
+  if (forwarding_ != nullptr) ServeClients();
+  return absl::OkStatus();
+}
+
+absl::Status MemberServer::OpenLife(int64_t quota_bytes, std::vector<PeerUrl> peer_addresses) {
+  NodeOptions options = MakeNodeOptions(settings_, quota_bytes, storage_);
+  FitToMachine(settings_, options);
+  options.response_memory = parts_.response_memory;
+  options.on_leader_lost = [this] { services_->LeaderLost(); };
+  options.on_waiting_for_quorum = [this] { ServeAlone(); };
+  options.on_logins = [this](const std::vector<api::Login>& logins) {
+    if (services_->has_caught_up()) logins_->OnApplied(logins);  // earlier logins may have expired long ago
+  };
+  const MemberLife::Loops loops{raft_loop_, log_loop_, apply_loop_, watch_loop_, background_, &calls_};
+  REGENT_ASSIGN_OR_RETURN(life_, MemberLife::Open({settings_, storage_, parts_.lifetime, loops, metrics_, parts_.seed},
+                                                  std::move(options), std::move(peer_addresses)));
+  return absl::OkStatus();
+}
+
+void MemberServer::ServeClients() {
+  const MutexLock lock(stop_mutex_);
+  if (!std::exchange(serves_clients_, true)) front_->ServeClients();
+}
+
+// On the raft loop, after some time without a quorum. Until then, clients that have connected wait.
+void MemberServer::ServeAlone() {
+  const MutexLock lock(stop_mutex_);
+  if (forwarding_ != nullptr) parts_.events.on_waiting_for_quorum();
+  if (stopped_ || std::exchange(serves_clients_, true)) return;
+  front_->ServeClients();
+  LOG(WARNING) << "this member has no quorum yet: it answers status and serializable reads, all other requests wait";
+  parts_.events.on_waiting_for_quorum();
+}
+
+// On the apply loop.
+void MemberServer::BeginServing() {
+  const MutexLock lock(stop_mutex_);
+  if (stopped_) return;
+  services_->CatchUp();
+  if (forwarding_ != nullptr) forwarding_->End(background_);
+  if (!std::exchange(serves_clients_, true)) front_->ServeClients();
+  if (backups_ != nullptr) backups_->Start();
+  LOG(INFO) << "ready to serve client requests" << Field("member-id", Hexadecimal(storage_.facts.identity.node_id))
+            << Field("cluster-id", Hexadecimal(storage_.facts.identity.cluster_id));
+  parts_.events.on_serving(LocalClientUrls(front_->client_addresses()));
+}
+
+void MemberServer::OpenEntrance() {
+  const auto control = [this](std::string_view key, ControlCall call, HttpDone done) {
+    call.request.headers.emplace_back(kAskedNode, Hexadecimal(node().directory().view()->OwnerOf(key)));
+    call.only_reads ? control_->HandleRead(call.request, std::move(done))
+                    : control_->Handle(call.request, std::move(done));
+  };
+  Entrance::Parts parts{.engine = MakeEngineOptions(settings_, services_->Methods()),
+                        .health = node(),
+                        .admits = [this](std::string_view key) { return node().directory().view()->OwnerOf(key) != 0; },
+                        .on_report = std::bind_front(&Node::OnSpareReport, &node()),
+                        .on_control = control};
+  parts.engine.response_memory = parts_.response_memory;
+  parts.engine.request_memory = parts_.request_memory;
+  entrance_ = std::make_unique<Entrance>(std::move(parts), metrics_);
+}
+
+void MemberServer::OpenBackups() {
+  if (settings_.backup_dir.empty()) return;
+  DirectoryBackups::Options options{
+      .directory = settings_.backup_dir,
+      .member_name = settings_.name,
+      .links = storage_.snapshots->OutgoingFolder(kLinksOfBackups),
+      .interval = settings_.backup_interval,
+      .keep = settings_.backup_keep,
+      .cluster_id = storage_.facts.identity.cluster_id,
+      .incarnation = storage_.facts.incarnation,
+      .unix_seconds = UnixSeconds,
+      .alarms = [this] {
+        return std::make_shared<const std::vector<api::AlarmMember>>(node().directory().view()->alarms);
+      }};
+  options.is_admitted = [this] { return node().directory().standing() != Directory::Standing::kBeforeAdmission; };
+  backups_ = std::make_unique<DirectoryBackups>(std::move(options), *storage_.files, *storage_.state_machine, metrics_);
+}
+
+absl::Status MemberServer::OpenFront(BoundAddresses addresses) {
+  api::ServiceOptions service_options;
+  service_options.max_request_bytes = settings_.max_request_bytes;
+  service_options.max_txn_ops = settings_.max_txn_ops;
+  service_options.request_timeout = api::kRequestTimeoutBase + 2 * settings_.election_timeout;
+  service_options.now = SteadyNow;
+  service_options.credentials = logins_.get();
+  service_options.is_peer_url = [](const std::string& text) { return ParseUrl(text).ok(); };
+  services_ = std::make_unique<api::Services>(node(), service_options);
+  OpenBackups();
+  certificates_ = std::make_unique<CertificateWatch>(settings_, background_, UnixSeconds, metrics_);
+  control_ = std::make_unique<ControlEndpoints>(
+      node().control(), calls_, UnixSeconds, [this](auto done) { life_->Recover(std::move(done)); }, backups_.get(),
+      certificates_.get());
+  status_metrics_ = std::make_unique<StatusMetrics>(node().control(), metrics_);
+  metrics_.registry.BeforeScrape([this] { node().RefreshMetrics(); });
+  CollectProcessMetrics(metrics_);
+  OpenEntrance();
+  if (storage_.was_spare && storage_.member_file.has_value()) {
+    REGENT_ASSIGN_OR_RETURN(Forwarder::Options options, MakeForwarderOptions(parts_));
+    forwarding_ = std::make_unique<ForwardingAtFirst>(std::move(options));
+  }
+  Front::Parts parts{.methods = forwarding_ != nullptr ? forwarding_->Wrap(services_->Methods()) : services_->Methods(),
+                     .health = node(),
+                     .calls = calls_,
+                     .client_addresses = std::move(addresses.clients),
+                     .metrics_addresses = std::move(addresses.metrics),
+                     .response_memory = parts_.response_memory,
+                     .request_memory = parts_.request_memory};
+  parts.status = [this](const HttpRequest& request, HttpDone done) { control_->HandleRead(request, std::move(done)); };
+  // Writing the page takes milliseconds, which the raft loop must not wait for.
+  parts.refresh_metrics = [this](absl::AnyInvocable<void()> done) {
+    status_metrics_->Refresh([this, done = std::move(done)]() mutable { calls_.Post(std::move(done)); });
+  };
+  REGENT_ASSIGN_OR_RETURN(front_, Front::Open(settings_, std::move(parts), metrics_));
+  PublishMember(storage_, metrics_);
+  return absl::OkStatus();
+}
+
+// Clients are served in the meantime.
+void MemberServer::AwaitPermission() {
+  const auto permitted = std::make_shared<OwnedFd>(eventfd(0, EFD_CLOEXEC));
+  if (permitted->get() < 0) return;  // too many descriptors: it stops without permission
+  node().AwaitPermission([permitted] { eventfd_write(permitted->get(), 1); });
+  parts_.events.await(permitted->get());
+}
+
+// Stops accepting connections. Then drains the node, which ends every stream and fails the remaining requests. Then
+// lets the answers go out, and ends the loops in the direction of the data.
+bool MemberServer::Stop() {
+  AwaitPermission();
+  {
+    const MutexLock lock(stop_mutex_);
+    stopped_ = true;
+  }
+  front_->StopAccepting();
+  if (parts_.control_socket != nullptr) parts_.control_socket->Stop();
+  StopNode();
+  life_->StopNetwork();
+  front_->Shutdown();
+  return StopThreads();
+}
+
+void MemberServer::StopNode() {
+  if (services_->WithdrawContenders().wait_for(api::kRequestTimeoutBase) != std::future_status::ready)
+    LOG(WARNING) << "cannot remove the keys of waiting Lock and Campaign calls: they stay until their leases expire";
+  entrance_->Shutdown();
+  if (forwarding_ != nullptr) forwarding_->Stop();
+  logins_->Stop();
+  std::promise<void> stopped;
+  node().Stop([&stopped] { stopped.set_value(); });
+  stopped.get_future().wait();
+}
+
+bool MemberServer::StopThreads() {
+  for (ThreadLoop* loop : {&raft_loop_, &log_loop_, &apply_loop_, &watch_loop_}) loop->Stop();
+  const bool is_complete = backups_ == nullptr || backups_->Stop(kBackupPatience);
+  LOG_IF(WARNING, !is_complete) << "the disk of --backup-dir does not respond: stopping without waiting for it";
+  for (Pool* pool : {&passwords_, &calls_, &background_}) pool->Stop();
+  storage_.host->questions().Drain();
+  return is_complete;
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<NodeServer>> OpenMemberServer(const NodeServer::Parts& parts, BoundAddresses addresses,
+                                                             int64_t quota_bytes, LoginOptions logins) {
+  auto server = std::make_unique<MemberServer>(parts);
+  REGENT_RETURN_IF_ERROR(server->Open(std::move(addresses), quota_bytes, std::move(logins)));
+  return server;
+}
+
+}  // namespace regent::server

@@ -1,0 +1,52 @@
+// What this member knows about the nodes, as input for the pure functions of server/voters. Combines the applied state
+// (`cluster`) with Raft's newest configuration, the reports of members and spares, and their loads. It changes nothing.
+//
+// Owner: the raft loop.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "api/contract/requests.h"
+#include "server/members/cluster_view.h"
+#include "server/members/member_reports.h"
+#include "server/members/node_loads.h"
+#include "server/members/spare_reports.h"
+#include "server/replica/replica.h"
+#include "server/voters/placement.h"
+#include "server/voters/view.h"
+
+namespace regent::server {
+
+class MemberViews {
+ public:
+  struct Parts {
+    Replica& replica;
+    const MemberReports& reports;
+    const SpareReports& spare_reports;
+    const NodeLoads& loads;
+  };
+
+  explicit MemberViews(const Parts& parts) : parts_(parts) {}
+
+  VotersView Voters(const ClusterView& cluster) const;
+  // Adds the spares, in the order of `cluster.spares`.
+  PlacementView Placement(const ClusterView& cluster, VotersView voters) const;
+
+  // How many more voters may fail. Negative: the quorum is lost.
+  int ToleranceOf(VotersView view) const;
+  // The quorum remains if this member fails.
+  bool HoldsWithout(VotersView view, raft::NodeId id) const;
+  bool IsGone(uint64_t id) const;  // as JoinFacts::is_gone
+  // Healing is on and no copy is missing, so a new node joins as a spare.
+  bool HasEnoughCopies(const ClusterView& cluster) const;
+  // The removal that makes room for a join; nullopt: no node can be retired.
+  std::optional<api::MemberRemoveRequest> MakeRoom(const ClusterView& cluster) const;
+  // The removal of a member. If possible, it lets the machine join again with its key.
+  api::MemberRemoveRequest RetirementOf(const ClusterView& cluster, uint64_t id) const;
+
+ private:
+  const Parts parts_;
+};
+
+}  // namespace regent::server

@@ -1,0 +1,161 @@
+#include "server/members/status_reader.h"
+
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "server/members/find_member.h"
+#include "server/voters/availability.h"
+#include "server/voters/choose.h"
+
+namespace regent::server {
+namespace {
+
+MemberState StateOfSpare(const SpareReports::Judgement& judgement) {
+  if (!judgement.responds) return MemberState::kUnreachable;
+  return judgement.ready ? MemberState::kReady : MemberState::kSettling;
+}
+
+void AddBackups(const storage::ClusterSettings& settings, ClusterStatus& status) {
+  status.expects_backups = settings.expects_backups.value_or(false);
+  for (auto* nodes : {&status.members, &status.spares}) {
+    for (MemberStatus& node : *nodes) node.has_backup_dir = settings.Of(node.id).has_backup_dir;
+  }
+}
+
+}  // namespace
+
+ClusterStatus StatusReader::Read() const {
+  const std::shared_ptr<const ClusterView> cluster = parts_.directory.view();
+  const VotersView view = parts_.views.Voters(*cluster);
+  const int tolerance = parts_.views.ToleranceOf(view);
+  Controller::Plan plan = parts_.controller.MakePlan();
+  ClusterStatus status{.cluster_id = parts_.replica.options.cluster_id,
+                       .member_id = parts_.replica.options.member_id,
+                       .leader = view.leader.value,
+                       .quorum = view.leader != raft::kNobody && tolerance >= 0,
+                       .continued_by = parts_.left_behind.continued_by().value,
+                       .failure_tolerance = static_cast<size_t>(std::max(0, tolerance)),
+                       .healing = cluster->healing,
+                       .voters_max = view.voters_max,
+                       .next_why = std::move(plan.why),
+                       .next_blocked_by = std::move(plan.blocked_by),
+                       .changes = cluster->voter_changes,
+                       .alarms = cluster->alarms};
+  for (const raft::NodeId id : plan.voters) status.next_voters.push_back(id.value);
+  for (const auto& [name, survives] : FindSurvivableZones(view)) {
+    status.zones.push_back({.name = name, .survives = survives});
+  }
+  for (const MemberView& member : view.members) status.members.push_back(StatusOf(*cluster, view, member));
+  std::sort(status.members.begin(), status.members.end(), [](const MemberStatus& one, const MemberStatus& other) {
+    return std::tie(one.name, one.id) < std::tie(other.name, other.id);
+  });
+  AddRepairs(*cluster, view, status);
+  AddSpares(*cluster, view, status);
+  status.other_histories = parts_.other_histories.Seen();
+  status.is_told_by_spare = parts_.left_behind.is_told_by_spare();
+  status.is_held_back = parts_.history.is_held_back();
+  status.lacks_writes = status.lacks_writes || parts_.history.is_overtaken();
+  AddBackups(cluster->settings, status);
+  return status;
+}
+
+MemberStatus StatusReader::StatusOf(const ClusterView& cluster, const VotersView& view,
+                                    const MemberView& member) const {
+  const api::Member* const row = FindMember(cluster.members, member.id.value);
+  const MemberReports::Judgement judgement = parts_.reports.Judge(member.id);
+  const ReportDetails details = judgement.details.value_or(ReportDetails());
+  const bool never_ran = row != nullptr && !HasStarted(*row);
+  return {.id = member.id.value,
+          .name = row == nullptr ? "" : row->name,
+          .zone = member.zone,
+          .peer_urls = row == nullptr ? std::vector<std::string>() : row->peer_urls,
+          .role = member.votes ? MemberRole::kVoter : MemberRole::kStandby,
+          .state = never_ran && !member.reports ? MemberState::kNotStarted : judgement.state,
+          .lost = member.lost,
+          .slow = member.slow,
+          .drained = member.drained,
+          .stoppable = IsStoppable(view, member.id),
+          .silence = std::chrono::duration_cast<std::chrono::milliseconds>(judgement.silence),
+          .behind = judgement.behind,
+          .log = judgement.log,
+          .step = member.step,
+          .why_not = member.votes ? "" : std::string(Text(FindWhyNot(view, member.id))),
+          .version = details.version,
+          .data_bytes = details.data_bytes,
+          .free_bytes = details.free_bytes,
+          .repairs = details.repairs,
+          .outdated = details.outdated && member.reports,
+          .problem = member.reports ? details.problem : judgement.waits_for,
+          .capacity = parts_.loads.CapacityOf(member.id.value),
+          .busy = member.busy,
+          .strained = member.strained,
+          .has_room = member.has_room};
+}
+
+void StatusReader::AddRepairs(const ClusterView& cluster, const VotersView& view, ClusterStatus& status) const {
+  status.alarms_end = status.healing && cluster.has_automatic_alarm;
+  status.quota_bytes = parts_.directory.quota_bytes();
+  status.incidents = cluster.incidents;
+  for (const storage::NodeRecord& member : cluster.retired) status.retired.push_back({member.id, member.name});
+  if (const auto link = FindMissingLink(view); link.has_value() && status.failure_tolerance > 0) {
+    status.missing_link = {link->first.value, link->second.value};
+    status.failure_tolerance = 0;
+  }
+  status.lacks_writes = status.leader == 0 && parts_.history.active();
+  const uint8_t newest = parts_.replica.options.command_format_max;
+  for (const MemberStatus& member : status.members) {
+    const bool can_lead = member.role == MemberRole::kVoter && member.state != MemberState::kUnreachable;
+    if (can_lead && member.log >= parts_.history.newest_applied()) status.lacks_writes = false;
+    if (parts_.replica.applier.command_format() < newest && member.id != status.member_id &&
+        parts_.replica.seams.transport.CommandFormatOf({member.id}).value_or(0) < newest) {
+      status.format_held_by.push_back(member.id);
+    }
+  }
+}
+
+void StatusReader::AddSpares(const ClusterView& cluster, const VotersView& view, ClusterStatus& status) const {
+  const PlacementView placement = parts_.views.Placement(cluster, view);
+  CopyController::Plan plan = parts_.copy_controller.MakePlan(placement);
+  status.standbys_max = cluster.settings.standbys;
+  status.disk_bytes_needed = DiskBytesNeeded(parts_.replica.log.store_bytes());
+  status.next_copy_why = std::move(plan.why);
+  status.next_copy_blocked_by = std::move(plan.blocked_by);
+  const std::vector<std::string_view> reasons = WhyNoCopies(placement, plan.choice);
+  for (size_t i = 0; i < placement.spares.size(); ++i) {
+    const MemberView& seen = placement.spares[i];
+    const storage::NodeRecord& spare = cluster.spares[i];
+    const SpareReports::Judgement& judgement = parts_.spare_reports.Judge(spare.id);
+    const Capacity capacity = parts_.loads.CapacityOf(spare.id);
+    const uint8_t readable = parts_.spare_reports.Readable(spare.id);
+    const bool is_too_old = judgement.responds && readable < parts_.replica.applier.command_format();
+    if (judgement.responds && readable < parts_.replica.options.command_format_max)
+      status.format_held_by.push_back(spare.id);
+    status.spares.push_back(
+        {.id = spare.id,
+         .name = spare.name,
+         .zone = seen.zone,
+         .peer_urls = judgement.report.peer_urls,
+         .role = MemberRole::kSpare,
+         .state = StateOfSpare(judgement),
+         .lost = seen.lost,
+         .drained = seen.drained,
+         .stoppable = true,
+         .silence = std::chrono::duration_cast<std::chrono::milliseconds>(judgement.silence),
+         .why_not = std::string(is_too_old ? "it needs an upgrade" : reasons[i]),
+         .version = judgement.report.version,
+         .free_bytes = capacity.disk_bytes,
+         .problem = judgement.has_twin ? "a copy of this machine runs, too: run regent join there" : "",
+         .capacity = capacity,
+         .busy = seen.busy,
+         .strained = seen.strained,
+         .has_room = seen.has_room});
+  }
+  std::ranges::sort(status.spares, {}, [](const MemberStatus& one) { return std::tie(one.name, one.id); });
+}
+
+}  // namespace regent::server

@@ -1,0 +1,106 @@
+#include "server/peer/system_host.h"
+
+#include <future>
+#include <list>
+#include <utility>
+
+#include "server/net/own_address.h"
+#include "server/net/public_key.h"
+#include "server/peer/fetch_members.h"
+#include "server/peer/join_cluster.h"
+#include "server/peer/peer_urls.h"
+#include "server/runtime/clock.h"
+#include "server/runtime/mutex.h"
+#include "server/runtime/thread_loop.h"
+
+namespace regent::server {
+namespace {
+
+class KeyFiles final : public OwnKey {
+ public:
+  explicit KeyFiles(const Settings& settings) : settings_(settings) {}
+
+  absl::Status Ensure() override { return EnsurePeerCertificate(settings_); }
+  std::string Read() override { return ReadSelfKey(folder_); }
+  absl::Status Restore(const std::string& private_key) override { return RestoreSelfKey(folder_, private_key); }
+  absl::Status Remove() override { return RemoveSelfCertificate(folder_); }
+  absl::StatusOr<std::string> Digest() override { return FileKeyDigest(SelfCertificatePath(folder_)); }
+
+ private:
+  const Settings settings_;
+  const std::string folder_ = PeerFixtures(settings_);
+};
+
+class SocketQuestions final : public Questions {
+ public:
+  explicit SocketQuestions(std::optional<TlsOptions> tls) : tls_(std::move(tls)) {}
+
+  void AskForMembers(api::Member node, std::chrono::milliseconds patience_each, Loop& loop, MembersDone done) override {
+    Ask([=, this] { return FetchMembers(ParsePeerUrls(node.peer_urls), tls_, patience_each, node.key); }, loop,
+        std::move(done));
+  }
+  void AskToJoin(JoinTarget target, JoinRequest request, std::chrono::milliseconds patience, Loop& loop,
+                 JoinDone done) override {
+    Ask([=, this] { return JoinCluster(target, tls_.value_or(TlsOptions()), request, patience); }, loop,
+        std::move(done));
+  }
+  void AskForHistory(api::Member node, Testimony question, std::chrono::milliseconds patience_each, Loop& loop,
+                     TestimonyDone done) override {
+    Ask([=, this] { return AskForTestimony(node, question, tls_.value_or(TlsOptions()), patience_each); }, loop,
+        std::move(done));
+  }
+
+  void Drain() override {
+    std::list<std::future<void>> running;  // its destructor waits
+    const MutexLock lock(mutex_);
+    running.swap(running_);
+  }
+
+ private:
+  template <typename Question, typename Done>
+  void Ask(Question question, Loop& loop, Done done) {
+    const MutexLock lock(mutex_);
+    running_.remove_if([](const std::future<void>& one) {
+      return one.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
+    });
+    running_.push_back(
+        std::async(std::launch::async, [question = std::move(question), &loop, done = std::move(done)]() mutable {
+          ThreadLoop::NeverHelpOnThisThread();  // the task may ask the next question, or wait for this one
+          loop.Post([answer = question(), done = std::move(done)]() mutable { done(std::move(answer)); });
+        }));
+  }
+
+  const std::optional<TlsOptions> tls_;
+  Mutex mutex_;
+  std::list<std::future<void>> running_ ABSL_GUARDED_BY(mutex_);
+};
+
+class SystemHost final : public Host {
+ public:
+  explicit SystemHost(const Settings& settings) : key_(settings), questions_(PeerTls(settings)) {}
+
+  OwnKey& key() override { return key_; }
+  Questions& questions() override { return questions_; }
+  absl::StatusOr<std::unique_ptr<TcpTransport>> OpenTransport(TransportOptions options, Metrics& metrics) override {
+    return TcpTransport::Open(std::move(options), metrics);
+  }
+  absl::StatusOr<std::unique_ptr<BroadcastSocket>> OpenBroadcasts(uint16_t port) override {
+    return BroadcastSocket::Open(port);
+  }
+  absl::StatusOr<std::string> OwnAddress() override { return server::OwnAddress(); }
+  std::map<std::string, std::string> LocalAddresses() override { return server::LocalAddresses(); }
+  std::unique_ptr<StoppableLoop> NewLoop(const std::string& name) override {
+    return std::make_unique<ThreadLoop>(ThreadLoop::Options{.name = name});
+  }
+  double UnixSeconds() override { return server::UnixSeconds(); }
+
+ private:
+  KeyFiles key_;
+  SocketQuestions questions_;
+};
+
+}  // namespace
+
+std::unique_ptr<Host> OpenSystemHost(const Settings& settings) { return std::make_unique<SystemHost>(settings); }
+
+}  // namespace regent::server

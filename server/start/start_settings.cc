@@ -1,0 +1,36 @@
+#include "server/start/start_settings.h"
+
+#include "api/contract/status_macros.h"
+#include "raft/planted_bug.h"
+#include "server/start/survey.h"
+
+namespace regent::server {
+namespace {
+
+void KeepStoredMode(const Surveyed& found, ParsedFlags& flags) {
+  Settings& settings = flags.settings;
+  if (!found.is_self_healing || flags.given.contains("self-healing") || !settings.join.empty()) return;
+  settings.self_healing = true;
+  if (flags.given.contains("name") || !found.owner.has_value()) return;
+  settings.data_dir = DataDirectory(settings);
+  settings.name = found.owner->name;
+  flags.given["name"] = {.shown = "the name in " + settings.data_dir, .normal = settings.name};
+}
+
+}  // namespace
+
+absl::StatusOr<bool> CompleteSettings(storage::Files& files, Machine machine, StartedBy started_by, ParsedFlags& flags,
+                                      const NodeMutants& mutants) {
+  // Repeating it would remove the members that have joined since.
+  if (started_by == StartedBy::kItself && !PLANTED(mutants.restart_repeats_orders))
+    flags.settings.force_new_cluster = false;
+  const Surveyed found = Survey(files, flags.settings);
+  KeepStoredMode(found, flags);
+  // A member need not choose between addresses: it learns at which one the others reach it.
+  const bool is_member = found.contents == Contents::kMember || found.member_file.value_or(std::nullopt).has_value();
+  if (is_member && !machine.address.ok()) machine.address = absl::NotFoundError("no address is chosen");
+  REGENT_RETURN_IF_ERROR(SetHealingDefaults(machine, flags));
+  return is_member;
+}
+
+}  // namespace regent::server

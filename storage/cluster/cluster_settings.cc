@@ -1,0 +1,215 @@
+#include "storage/cluster/cluster_settings.h"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+
+#include "absl/strings/escaping.h"
+#include "api/contract/hexadecimal.h"
+#include "api/contract/limits.h"
+#include "storage/disk/formats.h"
+#include "storage/disk/hex.h"
+
+namespace regent::storage {
+namespace {
+
+constexpr size_t kShownBytesMax = 100;
+constexpr uint8_t kFirstSettingFormat = 2;
+
+enum class SettingType : uint8_t {
+  kNumber,  // decimal, without leading zeros
+  kOddNumber,
+  kSwitch,  // on or off
+  kMark,    // on
+  kLabel,   // a Kubernetes label value
+  kDowngrade,
+};
+
+struct SettingValues {
+  SettingType type;
+  std::string_view text;  // for operators
+  size_t max = 0;         // of a number, or of the bytes of a label
+};
+
+enum class SetBy : uint8_t { kOperators, kMembers };
+
+// A stored value, and the field that receives it.
+struct SettingTarget {
+  ClusterSettings& cluster;
+  uint64_t node_id;
+  std::string_view value;
+
+  NodeSettings& node() const { return cluster.nodes[node_id]; }
+};
+
+struct SettingRule {
+  std::string_view name;  // ends with a slash if each member has its own value
+  SettingValues values;
+  SetBy set_by;
+  uint8_t format;
+  void (*decode)(const SettingTarget& to);
+};
+
+std::optional<size_t> ParseSettingNumber(std::string_view text) {
+  size_t number = 0;
+  std::from_chars(text.data(), text.data() + text.size(), number);
+  return std::to_string(number) == text ? std::optional(number) : std::nullopt;
+}
+
+constexpr SettingValues kSwitchValues{SettingType::kSwitch, "on or off"};
+constexpr SettingValues kMarkValues{SettingType::kMark, "on"};
+constexpr SettingValues kLabelValues{
+    SettingType::kLabel,
+    "a Kubernetes label value: at most 63 letters, digits, '-', '_' and '.', with a letter or digit at both ends", 63};
+
+// The text for an unknown name lists the operators' settings in this order.
+constexpr std::array<SettingRule, 11> kSettingRules = {{
+    {kVotersSetting, SettingValues{SettingType::kOddNumber, "1, 3, 5 or 7", 7}, SetBy::kOperators, kFirstSettingFormat,
+     [](const SettingTarget& to) { to.cluster.voters = ParseSettingNumber(to.value).value_or(kVotersDefault); }},
+    {kStandbysSetting, SettingValues{SettingType::kNumber, "a number from 0 to 12", 12}, SetBy::kOperators,
+     kSparesFormat, [](const SettingTarget& to) { to.cluster.standbys = ParseSettingNumber(to.value); }},
+    {kHealingSetting, kSwitchValues, SetBy::kOperators, kFirstSettingFormat,
+     [](const SettingTarget& to) { to.cluster.healing = to.value == "on"; }},
+    {kDrainedSettings, SettingValues{SettingType::kMark, "on, or empty to end the drain"}, SetBy::kOperators,
+     kFirstSettingFormat, [](const SettingTarget& to) { to.node().drained = true; }},
+    {kZoneSettings, kLabelValues, SetBy::kOperators, kFirstSettingFormat,
+     [](const SettingTarget& to) { to.node().operator_zone = to.value; }},
+    {kExpectBackupsSetting, kSwitchValues, SetBy::kOperators, kBackupsFormat,
+     [](const SettingTarget& to) { to.cluster.expects_backups = to.value == "on"; }},
+    {kBackupDirSettings, kMarkValues, SetBy::kMembers, kBackupsFormat,
+     [](const SettingTarget& to) { to.node().has_backup_dir = true; }},
+    {kOwnZoneSettings, kLabelValues, SetBy::kMembers, kFirstSettingFormat,
+     [](const SettingTarget& to) { to.node().own_zone = to.value; }},
+    {kNodeZoneSettings, kLabelValues, SetBy::kMembers, kFirstSettingFormat,
+     [](const SettingTarget& to) { to.node().kubernetes_zone = to.value; }},
+    {kStrainedSettings, kMarkValues, SetBy::kMembers, kSparesFormat,
+     [](const SettingTarget& to) {
+       to.node().strained = true;
+       to.node().relieved = to.value == kRelieved;
+     }},
+    {api::kDowngradeSetting, SettingValues{SettingType::kDowngrade, api::kDowngradeVersion}, SetBy::kMembers,
+     kAuthFormat, [](const SettingTarget& to) { to.cluster.is_downgraded = true; }},
+}};
+
+bool IsLetterOrDigit(char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
+
+bool IsLabelValue(std::string_view value) {
+  const auto fits = [](char c) { return IsLetterOrDigit(c) || c == '-' || c == '_' || c == '.'; };
+  return !value.empty() && std::all_of(value.begin(), value.end(), fits) && IsLetterOrDigit(value.front()) &&
+         IsLetterOrDigit(value.back());
+}
+
+bool IsAllowedValue(const SettingValues& values, std::string_view value) {
+  switch (values.type) {
+    case SettingType::kNumber:
+    case SettingType::kOddNumber: {
+      const std::optional<size_t> number = ParseSettingNumber(value);
+      return number.has_value() && *number <= values.max && (values.type == SettingType::kNumber || *number % 2 == 1);
+    }
+    case SettingType::kSwitch:
+      return value == "on" || value == "off";
+    case SettingType::kMark:
+      return value == "on";
+    case SettingType::kLabel:
+      return value.size() <= values.max && IsLabelValue(value);
+    case SettingType::kDowngrade:
+      return value == api::kDowngradeVersion;
+  }
+  return false;
+}
+
+bool IsOfMembers(const SettingRule& rule) { return rule.name.ends_with('/'); }
+
+std::string ShownText(std::string_view text) {
+  const std::string_view shown = text.substr(0, kShownBytesMax);
+  return "\"" + absl::CHexEscape({shown.data(), shown.size()}) + (shown.size() < text.size() ? "…\"" : "\"");
+}
+
+const SettingRule* FindSettingRule(std::string_view name) {
+  for (const SettingRule& rule : kSettingRules) {
+    if (IsOfMembers(rule) ? name.starts_with(rule.name) : name == rule.name) return &rule;
+  }
+  return nullptr;
+}
+
+absl::Status NoSuchSetting(std::string_view name) {
+  std::string names;
+  for (const SettingRule& rule : kSettingRules) {
+    if (rule.set_by != SetBy::kOperators) continue;
+    names.append(names.empty() ? "" : ", ").append(rule.name).append(IsOfMembers(rule) ? "ID" : "");
+  }
+  return absl::InvalidArgumentError("there is no setting " + ShownText(name) + "; the settings are " + names);
+}
+
+std::optional<uint64_t> ParseMemberId(std::string_view text) {
+  if (text.empty() || text.size() > 16 || text[0] == '0') return std::nullopt;
+  return FromHex(text, text.size());
+}
+
+}  // namespace
+
+const std::string& NodeSettings::zone() const {
+  if (!operator_zone.empty()) return operator_zone;
+  return own_zone.empty() ? kubernetes_zone : own_zone;
+}
+
+NodeSettings ClusterSettings::Of(uint64_t node) const {
+  const auto found = nodes.find(node);
+  return found == nodes.end() ? NodeSettings() : found->second;
+}
+
+ClusterSettings DecodeSettings(const SettingMap& rows) {
+  ClusterSettings settings;
+  for (const auto& [name, value] : rows) {
+    const SettingRule* const rule = FindSettingRule(name);
+    const std::optional<uint64_t> node = MemberOfSetting(name);
+    if (rule == nullptr || (IsOfMembers(*rule) && !node.has_value())) continue;
+    rule->decode({.cluster = settings, .node_id = node.value_or(0), .value = value});
+  }
+  return settings;
+}
+
+bool IsHealingOn(const SettingMap& rows) {
+  const auto found = rows.find(std::string(kHealingSetting));
+  return found != rows.end() && found->second == "on";
+}
+
+std::string MemberSetting(std::string_view kind, uint64_t member) { return std::string(kind) + Hexadecimal(member); }
+
+std::vector<std::string> MemberSettings(uint64_t member) {
+  std::vector<std::string> names;
+  for (const SettingRule& rule : kSettingRules) {
+    if (IsOfMembers(rule)) names.push_back(MemberSetting(rule.name, member));
+  }
+  return names;
+}
+
+std::optional<uint64_t> MemberOfSetting(std::string_view name) {
+  const SettingRule* const rule = FindSettingRule(name);
+  return rule != nullptr && IsOfMembers(*rule) ? ParseMemberId(name.substr(rule->name.size())) : std::nullopt;
+}
+
+absl::Status CheckSetting(const api::SettingRequest& setting) {
+  if (MayChangeRecord(setting)) return absl::OkStatus();
+  const SettingRule* const rule = FindSettingRule(setting.name);
+  if (rule == nullptr) return NoSuchSetting(setting.name);
+  if (IsOfMembers(*rule) && !MemberOfSetting(setting.name).has_value()) {
+    return absl::InvalidArgumentError("the setting " + ShownText(setting.name) + " must name a member: " +
+                                      std::string(rule->name) + "ID, with the ID that etcdctl member list prints");
+  }
+  if (setting.value.empty() || IsAllowedValue(rule->values, setting.value)) return absl::OkStatus();
+  return absl::InvalidArgumentError("the setting " + setting.name + " cannot be " + ShownText(setting.value) +
+                                    ": it must be " + std::string(rule->values.text));
+}
+
+absl::Status CheckOperatorSetting(const api::SettingRequest& setting) {
+  const SettingRule* const rule = FindSettingRule(setting.name);
+  return rule == nullptr || rule->set_by != SetBy::kOperators ? NoSuchSetting(setting.name) : CheckSetting(setting);
+}
+
+uint8_t FormatOfSetting(std::string_view name) {
+  if (const SettingRule* const rule = FindSettingRule(name)) return rule->format;
+  return IsHealingRecord(name) ? kRepairsFormat : kFirstSettingFormat;
+}
+
+}  // namespace regent::storage

@@ -1,0 +1,99 @@
+// The replicated settings of a cluster. Each one has a row in the table of cluster_settings.cc, with its type, its limits,
+// who may set it and the command format that it needs. cluster_rows.h stores them. All functions are pure.
+//
+//   setting         value                     default  meaning
+//   voters          1, 3, 5 or 7              3        the number of voters, if there are enough members
+//   standbys        0 to 12                   not set  the number of further copies; not set: as many as the limit of members allows
+//   healing         on, off                   off      whether the controller may change the voters
+//   drained/ID      on                        not set  the member should not vote, because of maintenance
+//   zone/ID         a Kubernetes label value  not set  the failure domain of the member, as an operator has set it
+//   own-zone/ID     the same                  not set  the same, as the member itself was told (--zone)
+//   node-zone/ID    the same                  not set  the same, as the label of its Kubernetes node says
+//   strained/ID     on, relieved              not set  see server/members/node_loads.h. Apply writes "relieved"
+//   backup-dir/ID   on                        not set  the node has --backup-dir
+//   expect-backups  on, off                   off      the status warns if no member makes backups. --backup-dir sets it
+//   downgrade       3.6.0                     not set  see api::kDowngradeVersion
+//
+// healing_records.h lists further names in the same rows.
+//
+// ID is the ID of a member or a spare as etcdctl prints it: hexadecimal, in lower case, without leading zeros.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "api/contract/requests.h"
+#include "storage/cluster/healing_records.h"
+
+namespace regent::storage {
+
+inline constexpr std::string_view kVotersSetting = "voters";
+inline constexpr std::string_view kStandbysSetting = "standbys";
+inline constexpr std::string_view kHealingSetting = "healing";
+inline constexpr std::string_view kDrainedSettings = "drained/";
+inline constexpr std::string_view kZoneSettings = "zone/";
+inline constexpr std::string_view kOwnZoneSettings = "own-zone/";
+inline constexpr std::string_view kNodeZoneSettings = "node-zone/";
+inline constexpr std::string_view kStrainedSettings = "strained/";
+inline constexpr std::string_view kBackupDirSettings = "backup-dir/";
+inline constexpr std::string_view kExpectBackupsSetting = "expect-backups";
+inline constexpr char kRelieved[] = "relieved";  // the strained member has become a spare
+inline constexpr size_t kVotersDefault = 3;
+
+// The settings of one member or spare. A zone that is not set is empty.
+struct NodeSettings {
+  bool drained = false;
+  std::string operator_zone;
+  std::string own_zone;
+  std::string kubernetes_zone;
+  bool strained = false;
+  bool relieved = false;  // implies `strained`
+  bool has_backup_dir = false;
+
+  // The first of the three zones that is set. Empty: the node is a zone of its own.
+  const std::string& zone() const;
+};
+
+// nullopt: not set.
+struct ClusterSettings {
+  size_t voters = kVotersDefault;
+  std::optional<size_t> standbys;
+  std::optional<bool> healing;
+  std::optional<bool> expects_backups;
+  bool is_downgraded = false;
+  std::map<uint64_t, NodeSettings> nodes;  // only those that have a setting
+
+  NodeSettings Of(uint64_t node) const;  // the defaults for an unknown node
+};
+
+// Skips the records of healing_records.h.
+ClusterSettings DecodeSettings(const SettingMap& rows);
+// As ClusterSettings::healing with its default, without decoding the other rows.
+bool IsHealingOn(const SettingMap& rows);
+
+// The name of a member's setting. `kind`: one of the names that end with a slash.
+std::string MemberSetting(std::string_view kind, uint64_t member);
+// The names of all settings that the member can have.
+std::vector<std::string> MemberSettings(uint64_t member);
+// The member that the setting belongs to; nullopt if it is a setting of the cluster or not a setting.
+std::optional<uint64_t> MemberOfSetting(std::string_view name);
+
+// InvalidArgument, with a text for the operator, if there is no such setting or if it cannot have this value. The empty
+// value, which removes a setting, is always valid.
+//
+// Apply refuses a setting by these rules, so they are a part of the command format (command.h): if members had
+// different rules, their stores would differ. The rules also limit the rows: to five, and six for each node.
+absl::Status CheckSetting(const api::SettingRequest& setting);
+// The same for a setting that an operator names. It also refuses the settings and records that members maintain themselves.
+absl::Status CheckOperatorSetting(const api::SettingRequest& setting);
+
+// The command format (storage/disk/formats.h) of a SettingRequest with this name, which need not be valid.
+uint8_t FormatOfSetting(std::string_view name);
+
+}  // namespace regent::storage

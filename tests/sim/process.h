@@ -1,0 +1,114 @@
+// One process of the server on a simulated machine, from its command line to its end. It runs the production start
+// (server/start), and then a member or a spare (server/life). It stands in for main.cc and server.cc, without clients' sockets.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <random>
+#include <string>
+#include <vector>
+
+#include "server/control/control_endpoints.h"
+#include "server/life/member_life.h"
+#include "server/life/spare_life.h"
+#include "server/start/start_settings.h"
+#include "server/start/starter.h"
+#include "tests/sim/disks.h"
+#include "tests/sim/mutants.h"
+#include "tests/sim/simulated_host.h"
+
+namespace regent::sim {
+
+class Process;
+
+// What all machines of a run share.
+struct World {
+  Scheduler& scheduler;
+  Wires& wires;
+  std::mt19937_64& random;
+  const Mutants& mutants;
+  std::function<Process*(const Plug&)> process_at = nullptr;  // for the calls of spares; null result: none runs
+};
+
+// How the processes of a machine differ from others.
+struct Traits {
+  uint8_t command_format = storage::NewestCommandFormat();  // the newest that the program reads
+  bool has_different_data = false;                          // its hashes differ from those of the other members
+  std::function<server::Capacity()> capacity = [] { return server::Capacity(); };
+  std::function<void(server::NodeOptions&)> adjust = [](server::NodeOptions&) {};
+  // Called when the start has ended. May wrap the state machine.
+  std::function<void(server::NodeStorage&)> on_started = [](server::NodeStorage&) {};
+};
+
+class Process {
+ public:
+  struct Parts {
+    World& world;
+    Plug& plug;
+    std::shared_ptr<Disks> disks;
+    const Traits& traits;
+    // Called once. A start that fails ends with kFail, and a stop from outside with kGoOn. It must call Freeze.
+    std::function<void(const server::Ending&)> on_exit;
+  };
+
+  // REQUIRES: the flags are valid.
+  static server::ParsedFlags Parse(const std::vector<std::string>& arguments, const std::string& host_name,
+                                   const std::string& address, storage::Files& files, server::StartedBy started_by,
+                                   const Mutants& mutants);
+
+  Process(Parts parts, server::Settings settings);
+  ~Process();  // not in one of its own tasks
+
+  // As SIGTERM.
+  void Terminate();
+  // From now on, the process has no effect on the network and runs no further task. The current one may still write to the disks.
+  void Freeze() { host_->Freeze(); }
+  // As if the store had met a wrong checksum.
+  void FailRead();
+
+  const server::Settings& settings() const { return settings_; }
+  const server::NodeStorage* storage() const { return storage_.get(); }  // null: it is still starting
+  server::Node* node() const { return member_ == nullptr ? nullptr : &member_->node(); }
+  bool is_spare() const { return spare_ != nullptr; }
+  // Why the start waits; empty: it does not.
+  std::string obstacle() const { return storage_ == nullptr ? starter_->obstacle() : ""; }
+  // The process whose node answers the calls of this one's clients; null: none.
+  Process* Server();
+  server::HistoryMark seen_history() const { return links_->history().mark; }  // REQUIRES: is_spare()
+  std::weak_ptr<void> running() const { return host_->running(); }
+  // An operator's command to a member, such as "/set?voters=5". `done` gets the exit code and the output.
+  void Command(const std::string& target, std::function<void(int exit_code, const std::string& text)> done);
+
+ private:
+  class Channel;
+
+  server::StorageParts MakeStorageParts();
+  void OnStarted(absl::StatusOr<std::unique_ptr<server::NodeStorage>> storage);
+  absl::Status RunMember();
+  void RunSpare();
+  server::MemberLinks::Options MakeLinkOptions();
+  server::MemberLinks::Carrier MakeCarrier();
+  void Report(const std::shared_ptr<Channel>& channel, const server::SpareReport& report, MonotonicTime deadline,
+              server::SpareDone done);
+  void OnEnd(const server::Ending& ending);
+  void Stop(const server::Ending& ending);
+
+  const Parts parts_;
+  const server::Settings settings_;
+  World& world_ = parts_.world;
+  server::Metrics metrics_;
+  const std::shared_ptr<SimulatedHost> host_;
+  const std::shared_ptr<SimulatedLoop> main_ = host_->NewSimulatedLoop("main");
+  std::vector<std::shared_ptr<SimulatedLoop>> loops_;
+  server::Lifetime lifetime_;
+  std::unique_ptr<server::Starter> starter_;
+  std::unique_ptr<server::NodeStorage> storage_;
+  std::unique_ptr<server::MemberLinks> links_;  // of a spare, and of a member that was one and is still catching up
+  std::unique_ptr<server::SpareLife> spare_;
+  std::unique_ptr<server::MemberLife> member_;
+  std::unique_ptr<server::ControlEndpoints> control_;
+  bool is_stopping_ = false;
+};
+
+}  // namespace regent::sim

@@ -1,0 +1,36 @@
+// A site on bad days: a random mix of the faults and commands in site_faults.h, in several rounds. After each round, the site
+// must become whole without a command, unless the manual says that it needs a person. Then the operator follows the manual.
+// It checks at all times that
+//   * the acknowledged writes form one history, but for the exceptions in docs/recovery.md, and that the status reports two
+//     histories as soon as their sides can meet;
+//   * no node deletes the last copy of an acknowledged write;
+//   * what site_clients.h and life_checker.h check holds.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "tests/sim/mutants.h"
+#include "tests/sim/site_faults.h"
+
+namespace regent::sim {
+
+struct SiteCounters {
+  SiteFaults::Counts faults{};
+  SiteClientCounters clients;
+  uint64_t healed = 0, mended = 0, losses = 0, splits = 0, handicaps = 0, virtual_seconds = 0;
+};
+
+struct SiteResult {
+  std::string broken;  // the first broken guarantee; empty: none
+  uint64_t trace_hash = 0;
+  SiteCounters counters;
+};
+
+SiteResult RunSite(uint64_t seed, const Mutants& mutants);
+
+// Searches the ordinary seeds for one that finds a mutant of SiteMutantNames, and returns what it has broken. Number 1 is the seed
+// that found it last. The later numbers are the next seeds that draw the kinds of faults without which the mutant has no effect.
+std::string RunSiteCanary(uint64_t number, const Mutants& mutants);
+
+}  // namespace regent::sim
