@@ -42,7 +42,9 @@ SnapshotExchange::SnapshotExchange(Replica& replica, uint64_t seed,
                  .arrived = [this](raft::Message message) { OnArrived(std::move(message)); }}) {}
 
 void SnapshotExchange::OnNote(raft::NodeId from, PeerNote& note) {
-  if (auto* offer = std::get_if<SnapshotOffer>(&note)) receiver_.OnOffer(from, std::move(*offer));
+  // Any other member answers a CopyRequest of this one's last start. The core would take it for the leader.
+  auto* const offer = std::get_if<SnapshotOffer>(&note);
+  if (offer != nullptr && from.value == replica_.driver.leader()) receiver_.OnOffer(from, std::move(*offer));
   if (auto* piece = std::get_if<SnapshotPiece>(&note)) receiver_.OnPiece(from, std::move(*piece));
   for (SnapshotSender* sender : {&sender_, &copies_}) {
     if (const auto* fetch = std::get_if<SnapshotFetch>(&note)) sender->OnFetch(from, *fetch);
