@@ -7,6 +7,7 @@
 
 #include "api/contract/errors.h"
 #include "glog/logging.h"
+#include "raft/planted_bug.h"
 #include "server/members/find_member.h"
 #include "storage/disk/formats.h"
 
@@ -79,15 +80,26 @@ void Membership::OnReport(raft::NodeId from, MemberReport report) {
 // A sole voter can never stop without a pause, and a copy needs no quorum.
 bool Membership::CanLeaveForRepair() const {
   const std::shared_ptr<const ClusterView> cluster = directory.view();
-  if (!cluster->healing) return false;
+  if (!cluster->healing && !PLANTED(replica_.options.mutants.repair_without_healing)) return false;
   const raft::NodeId self{replica_.options.member_id};
   const VotersView view = views.Voters(*cluster);
-  const bool has_source = std::any_of(view.members.begin(), view.members.end(), [&](const MemberView& member) {
-    return member.id != self && member.able &&
-           reports.Judge(member.id).details.value_or(ReportDetails()).problem.empty();
-  });
+  const bool has_source = std::ranges::any_of(view.members, std::bind_front(&Membership::IsSoundPeer, this));
   return has_source && (views.HoldsWithout(view, self) || replica_.driver.configuration().voters.size() == 1) &&
          (!replica_.options.can_be_repaired || replica_.options.can_be_repaired());
+}
+
+raft::NodeId Membership::FindSoundVoter() const {
+  const std::shared_ptr<const ClusterView> cluster = directory.view();
+  if (!cluster->healing) return raft::kNobody;
+  const VotersView view = views.Voters(*cluster);
+  const auto found =
+      std::ranges::find_if(view.members, [this](const MemberView& one) { return one.votes && IsSoundPeer(one); });
+  return found == view.members.end() ? raft::kNobody : found->id;
+}
+
+bool Membership::IsSoundPeer(const MemberView& member) const {
+  return member.id.value != replica_.options.member_id && member.able &&
+         reports.Judge(member.id).details.value_or(ReportDetails()).problem.empty();
 }
 
 // ---- what this member knows ----------------------------------------------------------------------------------------

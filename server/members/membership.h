@@ -51,6 +51,8 @@ class Membership final : public ClusterControl {
   void OnReport(raft::NodeId from, MemberReport report);
   // Whether a restart now ends in a repair: healing is on, the quorum remains, and there is a member to copy from.
   bool CanLeaveForRepair() const;
+  // Another voter that is in sync and reports no damage. kNobody: there is none, or healing is off.
+  raft::NodeId FindSoundVoter() const;
 
   void ReadStatus(absl::AnyInvocable<void(ClusterStatus)> done) override;
   void ChangeSetting(api::SettingRequest setting, absl::AnyInvocable<void(absl::Status)> done) override;
@@ -76,6 +78,7 @@ class Membership final : public ClusterControl {
 
  private:
   MemberReports::Own DescribeSelf();
+  bool IsSoundPeer(const MemberView& member) const;
   ReportDetails DescribeDetails() const;
   StopPermission::Situation LookBeforeStop() const;
   Controller::Observation Observe() const;

@@ -39,7 +39,9 @@ Node::Node(NodeSeams seams, NodeOptions options, NodeStart start)
       arrival_(replica_, membership_.directory, [this] { OnReady(); }),
       space_alarm_(replica_, proposer_, membership_.directory, membership_.reports),
       space_keeper_(replica_, proposer_, membership_.directory, membership_.reports, leadership_),
-      scrub_(replica_, seams.seed, [this] { return membership_.CanLeaveForRepair(); }),
+      scrub_(replica_, seams.seed,
+             {.can_leave = [this] { return membership_.CanLeaveForRepair(); },
+              .sound_voter = [this] { return membership_.FindSoundVoter(); }}),
       comparison_(replica_, proposer_, reads_, membership_.directory, leadership_),
       zones_(replica_, proposer_, membership_.directory, leadership_),
       snapshots_(

@@ -12,11 +12,12 @@ constexpr int kScrubPause = 64;  // times as long as a step took
 constexpr std::chrono::seconds kFirstScrub = std::chrono::minutes(5);
 constexpr Duration kBetweenHurried = std::chrono::minutes(10);
 constexpr uint64_t kScrubbedCheckpoint = UINT64_MAX - 1;  // a number that no snapshot gets
+constexpr int kRetreatAgainAfter = 10;                    // election timeouts; writes pause during an attempt
 
 }  // namespace
 
-Scrub::Scrub(Replica& replica, uint64_t seed, std::function<bool()> can_leave)
-    : replica_(replica), seams_(replica.seams), can_leave_(std::move(can_leave)) {
+Scrub::Scrub(Replica& replica, uint64_t seed, Cluster cluster)
+    : replica_(replica), seams_(replica.seams), cluster_(std::move(cluster)) {
   const Duration first = kFirstScrub + std::chrono::seconds(seed % kFirstScrub.count());
   next_ = seams_.raft_loop.Now() + std::min(first, replica.options.scrub_interval);
 }
@@ -29,11 +30,24 @@ void Scrub::Hurry() {
 void Scrub::Tick() {
   const NodeOptions& options = replica_.options;
   if (options.scrub_interval <= Duration::zero() || replica_.stopping.load()) return;
-  if (unreported_.has_value() && options.repairs_itself && can_leave_())
-    options.on_event(Damaged{*std::exchange(unreported_, std::nullopt), problem_});
+  if (unreported_.has_value() && options.repairs_itself) Retreat();
   if (!problem_.empty() || seams_.raft_loop.Now() < next_) return;
   next_ = MonotonicTime::max();
   seams_.log_loop.Post([this] { CheckLog(); });
+}
+
+void Scrub::Retreat() {
+  const NodeOptions& options = replica_.options;
+  if (cluster_.can_leave()) return options.on_event(Damaged{*std::exchange(unreported_, std::nullopt), problem_});
+  const MonotonicTime now = seams_.raft_loop.Now();
+  if (replica_.driver.role() != raft::Role::kLeader || now < hand_over_at_) return;
+  const raft::NodeId successor = cluster_.sound_voter();
+  if (successor == raft::kNobody) return;
+  hand_over_at_ = now + kRetreatAgainAfter * options.election_timeout;
+  LOG(WARNING) << "this leader's data is damaged: transferring leadership to another member";
+  replica_.driver.TransferLeadership(successor, now + options.election_timeout, [](const absl::Status& status) {
+    LOG_IF(WARNING, !status.ok()) << "failed to transfer leadership: " << status;
+  });
 }
 
 // On the log loop.

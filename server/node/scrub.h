@@ -6,7 +6,8 @@
 // its receiver has refused.
 //
 // A node with damage still works, so it waits until healing is on and the cluster can do without it, and then calls
-// NodeOptions::on_event. Meanwhile, it reports the damage and gives no copies.
+// NodeOptions::on_event. Meanwhile, it reports the damage and gives no copies. A leader hands over, because its snapshots would
+// keep the members from catching up for which it waits.
 //
 // Owner: the raft loop. The steps run on the background pool.
 #pragma once
@@ -22,7 +23,12 @@ namespace regent::server {
 
 class Scrub {
  public:
-  Scrub(Replica& replica, uint64_t seed, std::function<bool()> can_leave);
+  struct Cluster {
+    std::function<bool()> can_leave;
+    std::function<raft::NodeId()> sound_voter;  // another one that is in sync; kNobody: none, or healing is off
+  };
+
+  Scrub(Replica& replica, uint64_t seed, Cluster cluster);
 
   // Call it at every heartbeat interval.
   void Tick();
@@ -33,6 +39,7 @@ class Scrub {
  private:
   using Done = absl::AnyInvocable<void(absl::Status)>;
 
+  void Retreat();
   void CheckLog();
   void CheckStore();
   void RunSteps(std::unique_ptr<storage::FileCheck> check, Done done);
@@ -40,7 +47,8 @@ class Scrub {
 
   Replica& replica_;
   const NodeSeams& seams_;
-  const std::function<bool()> can_leave_;
+  const Cluster cluster_;
+  MonotonicTime hand_over_at_;
   MonotonicTime next_;  // MonotonicTime::max() while one runs
   std::optional<MonotonicTime> finished_;
   std::string problem_;
