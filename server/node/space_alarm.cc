@@ -29,7 +29,7 @@ void SpaceAlarm::Refuse(api::Done<api::WriteResult> done) {
 void SpaceAlarm::Raise(std::vector<api::Done<api::WriteResult>> refused) {
   std::move(refused.begin(), refused.end(), std::back_inserter(refused_));
   if (raising_) return;
-  if (replica_.stopping.load() || active_.load()) return AnswerRefused();
+  if (replica_.stopping.load() || active_.load() || !MayRaise()) return AnswerRefused();
   raising_ = true;
   LOG(WARNING) << "no space for more data, raising the alarm NOSPACE";
   const api::AlarmRequest raise{
@@ -42,6 +42,9 @@ void SpaceAlarm::Raise(std::vector<api::Done<api::WriteResult>> refused) {
     AnswerRefused();
   });
 }
+
+// A member that is catching up may not know yet that healing is on. Its alarm would not end by itself.
+bool SpaceAlarm::MayRaise() const { return replica_.ready.load() || !replica_.options.self_healing; }
 
 void SpaceAlarm::AnswerRefused() {
   for (api::Done<api::WriteResult>& done : std::exchange(refused_, {})) done(api::ErrNoSpace());
@@ -67,7 +70,7 @@ void SpaceAlarm::Review() {
   const bool full = !voters.empty() && with_space <= voters.size() / 2;
   disks_are_full_.store(full);
   const bool leads = replica_.driver.role() == raft::Role::kLeader && !replica_.stopping.load();
-  const bool was_raised = std::exchange(raised_for_disks_, leads && full);
+  const bool was_raised = std::exchange(raised_for_disks_, leads && full && MayRaise());
   if (raised_for_disks_ && !was_raised) return Raise({});
   const MonotonicTime now = replica_.seams.raft_loop.Now();
   if (!leads || !replica_.log.room_low() || !has_successor || raising_ || now < next_hand_over_) return;

@@ -42,6 +42,7 @@ class SpaceAlarm {
   void Review();
 
  private:
+  bool MayRaise() const;
   void AnswerRefused();
 
   Replica& replica_;
