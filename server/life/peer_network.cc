@@ -1,11 +1,13 @@
 #include "server/life/peer_network.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_join.h"
 #include "api/contract/hexadecimal.h"
 #include "api/contract/status_macros.h"
 #include "server/members/find_member.h"
+#include "server/net/ip_address.h"
 #include "server/peer/address_rules.h"
 #include "server/peer/peer_urls.h"
 #include "server/runtime/json_log.h"
@@ -65,7 +67,8 @@ Introductions::Environment PeerNetwork::ForIntroductions() {
           .loop = raft_loop_,
           .ask =
               [this](const api::Member& member, Questions::MembersDone done) {
-                host_.questions().AskForMembers(member, PatienceForMemberList(settings_), raft_loop_, std::move(done));
+                host_.questions().AskForMembers(WithCallerUrls(member), PatienceForMemberList(settings_), raft_loop_,
+                                                std::move(done));
               },
           .was_removed = [this](uint64_t member) { return node_->directory().view()->WasRemoved(member); },
           .on_members =
@@ -75,6 +78,19 @@ Introductions::Environment PeerNetwork::ForIntroductions() {
                 addresses_->SetMembers(WithOwnKey(members));
               },
           .origin = facts_.origin};
+}
+
+// A member may have moved while this one was away.
+api::Member PeerNetwork::WithCallerUrls(api::Member member) const {
+  const auto found = caller_urls_.find(member.id);
+  if (found == caller_urls_.end()) return member;
+  for (const PeerUrl& url : found->second) {
+    const std::string text = "https://" + ToText(url.address);
+    const bool is_usable = url.secure && !url.address.is_unix && IsIpAddress(url.address.host);
+    if (is_usable && std::ranges::count(member.peer_urls, text) == 0)
+      member.peer_urls.insert(member.peer_urls.begin(), text);
+  }
+  return member;
 }
 
 // The cluster learns the key a moment after the start of its first member.
@@ -161,8 +177,11 @@ TransportEvents PeerNetwork::MakeEvents() {
 std::optional<Refusal> PeerNetwork::Judge(const Hello& hello, KeyMatch key) {
   std::optional<Refusal> refusal =
       gatekeeper_.Judge(hello, node_->StandingOf(hello.from, hello.command_format), key, raft_loop_.Now());
-  if (!refusal.has_value()) was_reached_.store(true);
-  return refusal;
+  if (refusal.has_value()) return refusal;
+  was_reached_.store(true);
+  if (key == KeyMatch::kSameKey)
+    raft_loop_.Post([this, from = hello.from, urls = hello.urls] { caller_urls_[from.value] = urls; });
+  return std::nullopt;
 }
 
 bool PeerNetwork::ListensTo(raft::NodeId peer) const {
@@ -182,6 +201,7 @@ void PeerNetwork::OnRefused(raft::NodeId peer, const Refusal& refusal) {
 // ---- on the raft loop ----------------------------------------------------------------------------------------------
 
 void PeerNetwork::SetMembers(const std::vector<api::Member>& members) {
+  std::erase_if(caller_urls_, [&members](const auto& caller) { return FindMember(members, caller.first) == nullptr; });
   introductions_.SetMembers(members);
   parts_.events.on_changed();
 }

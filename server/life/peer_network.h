@@ -7,6 +7,7 @@
 
 #include <atomic>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -80,6 +81,7 @@ class PeerNetwork {
   void OnRefused(raft::NodeId peer, const Refusal& refusal);
 
   std::vector<api::Member> WithOwnKey(std::vector<api::Member> members) const;
+  api::Member WithCallerUrls(api::Member member) const;
   AddressKeeper::Environment ForAddresses();
   void CheckReachable() const;
 
@@ -98,7 +100,8 @@ class PeerNetwork {
   std::optional<AddressKeeper> addresses_;  // set by Open
   std::optional<Witnesses> witnesses_;      // only for a node that repairs itself; set by Attach
   std::vector<api::Member> later_members_;
-  std::atomic<bool> was_reached_{false};  // a member has connected to this one
+  std::map<uint64_t, std::vector<PeerUrl>> caller_urls_;  // from the last hello of each member with its key
+  std::atomic<bool> was_reached_{false};                  // a member has connected to this one
 };
 
 }  // namespace regent::server
