@@ -10,6 +10,11 @@
 #include "server/spare/route.h"
 
 namespace regent::server {
+namespace {
+
+constexpr int kHistoryLostAfter = 5;  // election timeouts in which every member that serves shows an earlier one
+
+}  // namespace
 
 std::vector<ListedMember> ToListed(const std::vector<api::Member>& members) {
   std::vector<ListedMember> listed;
@@ -185,8 +190,19 @@ void MemberLinks::CompareHistory(Link& link, const SpareAnswer& answer) {
   for (const auto& [id, other] : links_) {
     if (answer.history.left_behind.contains(id) && Serves(other)) link.has_other_history = true;
   }
-  if (!link.has_other_history && answer.serves && history_.mark.entry < answer.history.mark.entry)
-    history_ = answer.history;
+  if (link.has_other_history || !answer.serves) return;
+  if (history_.mark.entry < answer.history.mark.entry || HasLostHistory(answer.history.mark)) history_ = answer.history;
+}
+
+// The disks of all members can go back to a time with the same voters. A mark of the lost history would stop them at their next
+// change of the voters.
+bool MemberLinks::HasLostHistory(const HistoryMark& shown) {
+  const MonotonicTime now = loop_.Now();
+  const bool is_earlier = shown.entry < history_.mark.entry && shown.voters == history_.mark.voters &&
+                          shown.left_behind == history_.mark.left_behind;
+  if (!is_earlier || now - earlier_at_ > kFailedAfter * options_.election_timeout) earlier_since_ = now;
+  earlier_at_ = now;
+  return now - earlier_since_ >= kHistoryLostAfter * options_.election_timeout;
 }
 
 void MemberLinks::Adopt(const std::vector<ListedMember>& members) {

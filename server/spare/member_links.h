@@ -86,6 +86,7 @@ class MemberLinks {
   const Link* Choose() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool Serves(const Link& link) const;
   void CompareHistory(Link& link, const SpareAnswer& answer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  bool HasLostHistory(const HistoryMark& shown) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // On the loop:
   void Tick();
   void Report(bool only_to_new);
@@ -100,6 +101,7 @@ class MemberLinks {
   std::map<uint64_t, Link> links_ ABSL_GUARDED_BY(mutex_);  // by member
   std::string zone_ ABSL_GUARDED_BY(mutex_);
   KnownHistory history_ ABSL_GUARDED_BY(mutex_) = options_.history;
+  MonotonicTime earlier_since_ ABSL_GUARDED_BY(mutex_), earlier_at_ ABSL_GUARDED_BY(mutex_);  // see HasLostHistory
   uint64_t chosen_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
