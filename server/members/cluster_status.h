@@ -84,7 +84,7 @@ struct OtherHistory {
   enum class Kind : uint8_t {
     kLater,         // with other voters
     kRecovered,     // `regent recover` continued it without this member
-    kOlder,         // it has stopped, or runs although `regent recover` left it behind
+    kOlder,         // it has stopped, or runs with voters that this history has replaced
     kOtherRestore,  // one of the two was restored, or both were
   };
   Kind kind = Kind::kLater;

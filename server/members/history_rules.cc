@@ -40,6 +40,9 @@ Verdict JudgeTestimony(const Testimony& own, const Testimony& other, const Witne
   if (!facts.has_known_key) return Verdict::kNothing;
   // A member that returns alone is no second cluster. Its reports show what it has applied.
   if (facts.is_member && !other.has_leader) return Verdict::kNothing;
+  // It does not believe this member if all nodes of this side have joined since its data was written.
+  if (own.has_leader && other.has_leader && facts.is_ready && IsBehind(other.mark, own.mark))
+    return Verdict::kLagsOrOlder;
   // After a power failure, the store can be empty until the log is replayed.
   const bool is_empty = own.mark.entry == raft::LogEnd{} && other.mark.entry != raft::LogEnd{};
   return is_empty || IsBehind(own.mark, other.mark) ? Verdict::kLater : Verdict::kNothing;

@@ -35,7 +35,7 @@ struct WitnessFacts {
   bool is_ready = false;         // this member: it does not replay the past
 };
 
-enum class Verdict : uint8_t { kNothing, kOtherRestore, kLeftBehind, kLater, kOlder, kOtherRecovery };
+enum class Verdict : uint8_t { kNothing, kOtherRestore, kLeftBehind, kLater, kOlder, kLagsOrOlder, kOtherRecovery };
 
 Verdict JudgeTestimony(const Testimony& own, const Testimony& other, const WitnessFacts& facts);
 

@@ -50,6 +50,9 @@ bool OtherHistories::Hear(const Testimony& own, const Testimony& other, uint64_t
     case Verdict::kOlder:
       Note(other.name, OtherHistory::Kind::kOlder);
       return false;
+    case Verdict::kLagsOrOlder:
+      NoteEarlierVoters(other.name);
+      return false;
     case Verdict::kOtherRecovery:
       Note(other.name, OtherHistory::Kind::kRecovered);
       return false;
@@ -89,6 +92,15 @@ void OtherHistories::Note(const std::string& name, OtherHistory::Kind kind) {
   Sighting& sighting = sightings_.try_emplace(name, Sighting{.since = now}).first->second;
   sighting.kind = kind;
   sighting.until = now + kSightingShown * parts_.replica.options.election_timeout;
+}
+
+void OtherHistories::NoteEarlierVoters(const std::string& name) {
+  const MonotonicTime now = parts_.replica.seams.raft_loop.Now();
+  const Duration lasting = kLaterShownAfter * parts_.replica.options.election_timeout;
+  std::erase_if(lags_, [now](const auto& lag) { return lag.second.until <= now; });
+  Sighting& lag = lags_.try_emplace(name, Sighting{.since = now}).first->second;
+  lag.until = now + lasting;
+  if (now - lag.since >= lasting) Note(name, OtherHistory::Kind::kOlder);
 }
 
 bool OtherHistories::TakesPart(const std::string& name) const {

@@ -9,6 +9,7 @@
 //   comes from another restore                         only reports it: an operator has to choose
 //   has stopped, or was left behind and has a leader   only reports it
 //   has a leader and other recoveries behind it        only reports it, if this member has a leader, too
+//   has a leader and earlier voters                    the same, if that lasts
 //
 // Only a node with a known key can change what this member does. The status reports a node for 30 E after its last testimony,
 // or until it works with this member again.
@@ -70,10 +71,12 @@ class OtherHistories {
   };
 
   void Note(const std::string& name, OtherHistory::Kind kind);
+  void NoteEarlierVoters(const std::string& name);
   bool TakesPart(const std::string& name) const;
 
   const Parts parts_;
   std::map<std::string, Sighting> sightings_;  // by the name of the node
+  std::map<std::string, Sighting> lags_;       // the same, for nodes that may only be catching up
 };
 
 }  // namespace regent::server

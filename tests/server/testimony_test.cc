@@ -87,6 +87,15 @@ TEST(JudgeTestimony, LeavesAMemberWithoutALeaderToItsReports) {
   EXPECT_EQ(JudgeTestimony(At(kOld), member, facts), Verdict::kLater);
 }
 
+TEST(JudgeTestimony, SuspectsALeaderWithEarlierVoters) {
+  Testimony later = At(kNew), earlier = At(kOld);
+  const WitnessFacts facts{.has_known_key = true, .is_member = true, .is_ready = true};
+  later.has_leader = true;
+  EXPECT_EQ(JudgeTestimony(later, earlier, facts), Verdict::kNothing);
+  earlier.has_leader = true;
+  EXPECT_EQ(JudgeTestimony(later, earlier, facts), Verdict::kLagsOrOlder);
+}
+
 TEST(JudgeTestimony, NeverStopsAMemberBecauseOfARecoveryElsewhere) {
   Testimony recovered = At(kNew);
   recovered.mark.recovered_in = kRecoveredAt.term;
