@@ -71,9 +71,10 @@ void Applicant::AskWithToken(Patience patience, JoinDone done) {
 
 void Applicant::AskMember(JoinTarget target, Patience patience, JoinDone done) {
   if (const absl::Status usable = CheckJoinKey(settings_); !usable.ok()) return done(usable);
-  const bool has_secret = !target.token.secret.empty();  // without one, this node needs the key that it has
+  // Without a secret, this node needs the key that it has. So does a member that asks while it runs.
+  const bool may_replace_key = !target.token.secret.empty() && patience != Patience::kOnce;
   Attempt(std::make_shared<Attempts>(
-      Attempts{std::move(target), patience, std::move(done), loop_.Now() + kReachTimeout, has_secret}));
+      Attempts{std::move(target), patience, std::move(done), loop_.Now() + kReachTimeout, may_replace_key}));
 }
 
 void Applicant::Attempt(const std::shared_ptr<Attempts>& attempts) {

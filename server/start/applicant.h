@@ -28,7 +28,7 @@ class Applicant {
     std::function<void(const std::string& why)> on_obstacle = [](const std::string&) {};  // before it waits
   };
   enum class Patience : uint8_t {
-    kOnce,
+    kOnce,   // for a member that runs
     kBrief,  // for a node that has another way into a cluster: an unreachable one gets a few seconds
     kFull,   // tries an unreachable cluster for a minute
   };
