@@ -1,0 +1,165 @@
+// Faults that random seeds of site_run.h have found, each reduced to its steps. A seed would not keep meeting its fault when the
+// code changes.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "tests/sim/site.h"
+
+namespace regent::sim {
+namespace {
+
+using std::chrono::seconds;
+using Images = std::vector<std::pair<Installation*, std::shared_ptr<Disks>>>;
+
+class FoundFaults : public ::testing::Test {
+ protected:
+  // Three voters, whose log no longer begins with its first entry.
+  void Build(int spares) {
+    site_.prepare = [](Installation& machine) { machine.flags()["scrub-interval"] = "10s"; };
+    Installation& first = site_.Init();
+    ASSERT_TRUE(site_.Command(first, "/set?standbys=0").has_value());
+    const std::string token = site_.IssueToken(first);
+    for (int i = 0; i < 2 + spares; ++i) {
+      site_.Join(site_.Add(), token);
+      site_.RunFor(seconds(1));
+    }
+    site_.RunFor(seconds(60));
+    ASSERT_EQ(FindLastingFlaw(), "");
+  }
+
+  std::string FindLastingFlaw() {
+    return site_.Await([this] { return site_.FindFlaw(); }, seconds(120));
+  }
+  void AddThrough(Installation& member) { site_.Join(site_.Add(), site_.IssueToken(member)); }
+  Images TakeImagesOfMembers() {
+    Images images;
+    for (Installation* machine : site_.InOrder()) {
+      if (!machine->is_spare()) images.emplace_back(machine, machine->disks().OnlySynced());
+    }
+    return images;
+  }
+  void RollBack(const Images& images) {
+    for (const auto& one : images) site_.Destroy(*one.first, [&one] { one.first->RollBack(*one.second); });
+    for (const auto& [machine, image] : images) machine->SwitchOn();
+  }
+  void RestartLeader() {
+    for (Installation* machine : site_.InOrder()) {
+      if (site_.StatusOf(*machine).value_or(server::ClusterStatus{.leader = 1}).leader == machine->id())
+        machine->Kill();
+    }
+    site_.RunFor(seconds(6));
+  }
+
+  const Mutants none_{};
+  Site site_{1, none_};
+};
+
+TEST_F(FoundFaults, ADamagedLeaderLetsAnotherMemberSendTheSnapshot) {
+  Build(0);
+  site_.Discard(*site_.followers()[0]);
+  site_.RunFor(seconds(15));
+  site_.leader().DamageStore(StoreDamage::kRotten);
+  site_.RunFor(seconds(15));
+  AddThrough(*site_.followers()[1]);
+  EXPECT_EQ(FindLastingFlaw(), "");
+}
+
+TEST_F(FoundFaults, ALateCopyDoesNotMakeItsSenderTheLeader) {
+  Build(0);
+  Installation &repaired = *site_.followers()[0], &source = *site_.followers()[1];
+  site_.wires().Cut(site_.leader().plug(), repaired.plug());
+  site_.RunFor(seconds(4));
+  source.node()->OnNote({repaired.id()}, server::CopyRequest());
+  site_.RunFor(std::chrono::milliseconds(300));
+  EXPECT_NE(site_.StatusOf(repaired).value().leader, source.id());
+}
+
+TEST_F(FoundFaults, AMemberWithoutDataRaisesNoAlarmThatStays) {
+  Build(0);
+  ASSERT_TRUE(site_.Command(site_.leader(), "/set?standbys=1").has_value());
+  const std::string token = site_.IssueToken(site_.leader());
+  const Site::Machines voters = site_.InOrder();
+  for (Installation* voter : voters) voter->disks().Fill(Disks::Which::kData, 0);
+  Installation& added = site_.Add();
+  site_.Join(added, token);
+  site_.RunFor(seconds(120));
+  ASSERT_TRUE(added.node() != nullptr && !added.node()->ready());
+  for (Installation* voter : voters) voter->disks().Free(Disks::Which::kData);
+  EXPECT_EQ(FindLastingFlaw(), "");
+}
+
+TEST_F(FoundFaults, AReturningMemberAsksForTheNewLeaderAtNewAddresses) {
+  Build(1);
+  Installation &away = *site_.followers()[0], &successor = *site_.spares()[0];
+  const Site::Machines moved = {&site_.leader(), site_.followers()[1]};
+  away.SwitchOff();
+  site_.RunFor(seconds(30));
+  for (Installation* machine : moved) {
+    machine->plug().address = site_.wires().NewAddress();
+    site_.RunFor(seconds(20));
+  }
+  for (int i = 0; i < 30 && site_.StatusOf(successor).value().leader != successor.id(); ++i) RestartLeader();
+  ASSERT_EQ(site_.StatusOf(successor).value().leader, successor.id());
+  away.SwitchOn();
+  EXPECT_EQ(FindLastingFlaw(), "");
+}
+
+TEST_F(FoundFaults, ASpareDoesNotStopTheClusterLongAfterAllMembersWentBack) {
+  Build(3);
+  const Images images = TakeImagesOfMembers();
+  for (int i = 0; i < 4; ++i) RestartLeader();
+  for (const char* command : {"/set?standbys=1", "/set?standbys=0"}) {
+    ASSERT_TRUE(site_.Command(*images[0].first, command).has_value());
+    site_.RunFor(seconds(40));
+  }
+  RollBack(images);
+  site_.RunFor(seconds(30));
+  ASSERT_EQ(site_.StatusOf(*images[0].first).value().failure_tolerance, 1);
+  site_.Discard(*images[1].first);
+  site_.RunFor(seconds(120));
+  const server::ClusterStatus status = site_.StatusOf(*images[0].first).value();
+  EXPECT_TRUE(status.quorum && status.leader != 0 && status.failure_tolerance == 1);
+}
+
+TEST_F(FoundFaults, OldImagesThatKnowNoPresentNodeAreReported) {
+  Build(0);
+  const Images images = TakeImagesOfMembers();
+  for (const auto& [machine, image] : images) {
+    AddThrough(*site_.InOrder().back());
+    site_.RunFor(seconds(10));
+    site_.Discard(*machine);
+    site_.RunFor(seconds(40));
+  }
+  Installation& present = *site_.InOrder().back();
+  ASSERT_EQ(FindLastingFlaw(), "");
+  for (const auto& [machine, image] : images) site_.Return(*machine);
+  RollBack(images);
+  site_.RunFor(seconds(40));
+  EXPECT_THAT(site_.StatusOf(present).value().other_histories,
+              ::testing::Contains(::testing::Field(&server::OtherHistory::kind, server::OtherHistory::Kind::kOlder)));
+}
+
+TEST_F(FoundFaults, AMemberThatCannotReturnKeepsItsKey) {
+  Build(0);
+  const Site::Machines machines = site_.InOrder();
+  Installation &issuer = *machines[0], &survivor = *machines[1], &left_behind = *machines[2];
+  const std::string key = left_behind.process()->storage()->host->key().Read();
+  issuer.SwitchOff();
+  left_behind.SwitchOff();
+  site_.RunFor(seconds(6));
+  ASSERT_TRUE(site_.Command(survivor, "/recover?yes").has_value());
+  site_.RunFor(seconds(5));
+  ASSERT_TRUE(site_.Command(survivor, "/token/revoke").has_value());
+  issuer.SwitchOn();
+  left_behind.SwitchOn();
+  site_.RunFor(seconds(30));
+  EXPECT_EQ(left_behind.process()->storage()->host->key().Read(), key);
+}
+
+}  // namespace
+}  // namespace regent::sim
