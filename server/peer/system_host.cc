@@ -2,6 +2,8 @@
 
 #include <future>
 #include <list>
+#include <memory>
+#include <system_error>
 #include <utility>
 
 #include "server/net/own_address.h"
@@ -36,18 +38,18 @@ class SocketQuestions final : public Questions {
   explicit SocketQuestions(std::optional<TlsOptions> tls) : tls_(std::move(tls)) {}
 
   void AskForMembers(api::Member node, std::chrono::milliseconds patience_each, Loop& loop, MembersDone done) override {
-    Ask([=, this] { return FetchMembers(ParsePeerUrls(node.peer_urls), tls_, patience_each, node.key); }, loop,
-        std::move(done));
+    Ask([=, this] { return FetchMembers(ParsePeerUrls(node.peer_urls), tls_, patience_each, node.key); }, NoThread(),
+        loop, std::move(done));
   }
   void AskToJoin(JoinTarget target, JoinRequest request, std::chrono::milliseconds patience, Loop& loop,
                  JoinDone done) override {
-    Ask([=, this] { return JoinCluster(target, tls_.value_or(TlsOptions()), request, patience); }, loop,
+    Ask([=, this] { return JoinCluster(target, tls_.value_or(TlsOptions()), request, patience); }, NoThread(), loop,
         std::move(done));
   }
   void AskForHistory(api::Member node, Testimony question, std::chrono::milliseconds patience_each, Loop& loop,
                      TestimonyDone done) override {
-    Ask([=, this] { return AskForTestimony(node, question, tls_.value_or(TlsOptions()), patience_each); }, loop,
-        std::move(done));
+    Ask([=, this] { return AskForTestimony(node, question, tls_.value_or(TlsOptions()), patience_each); }, std::nullopt,
+        loop, std::move(done));
   }
 
   void Drain() override {
@@ -57,17 +59,24 @@ class SocketQuestions final : public Questions {
   }
 
  private:
-  template <typename Question, typename Done>
-  void Ask(Question question, Loop& loop, Done done) {
-    const MutexLock lock(mutex_);
-    running_.remove_if([](const std::future<void>& one) {
-      return one.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
-    });
-    running_.push_back(
-        std::async(std::launch::async, [question = std::move(question), &loop, done = std::move(done)]() mutable {
-          ThreadLoop::NeverHelpOnThisThread();  // the task may ask the next question, or wait for this one
-          loop.Post([answer = question(), done = std::move(done)]() mutable { done(std::move(answer)); });
-        }));
+  static absl::Status NoThread() { return absl::UnavailableError("this process cannot create another thread"); }
+
+  // `failure`: the answer if the question cannot be asked.
+  template <typename Question, typename Failure, typename Done>
+  void Ask(Question question, Failure failure, Loop& loop, Done done) {
+    const auto shared = std::make_shared<Done>(std::move(done));
+    try {
+      const MutexLock lock(mutex_);
+      running_.remove_if([](const std::future<void>& one) {
+        return one.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
+      });
+      running_.push_back(std::async(std::launch::async, [question = std::move(question), &loop, shared] {
+        ThreadLoop::NeverHelpOnThisThread();  // the task may ask the next question, or wait for this one
+        loop.Post([answer = question(), shared]() mutable { (*shared)(std::move(answer)); });
+      }));
+    } catch (const std::system_error&) {
+      loop.Post([failure = std::move(failure), shared] { (*shared)(failure); });
+    }
   }
 
   const std::optional<TlsOptions> tls_;
