@@ -105,8 +105,8 @@ int EndBySignal(int number) {
 }
 
 // Replaces this process by a new one with the same arguments. A supervisor notices nothing: some do not restart a process
-// that ends with success.
-int Restart(const std::vector<std::string>& command_line, const sigset_t& blocked) {
+// that ends with success. The ending signals stay blocked, because the first process of a container would lose them.
+int Restart(const std::vector<std::string>& command_line) {
   std::vector<std::string> words = command_line;
   std::vector<char*> arguments;
   for (std::string& word : words) arguments.push_back(word.data());
@@ -118,7 +118,6 @@ int Restart(const std::vector<std::string>& command_line, const sigset_t& blocke
   }
   variables.push_back(nullptr);
   close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC);
-  pthread_sigmask(SIG_UNBLOCK, &blocked, nullptr);
   execve("/proc/self/exe", arguments.data(), variables.data());
   LOG(ERROR) << "failed to restart the process: start it again" << Field("error", strerror(errno));
   return EXIT_FAILURE;
@@ -210,7 +209,9 @@ int Run(const ParsedFlags& flags, ServiceNotices& notices, const std::vector<std
   events.sleep = [&](Duration time) {
     if (number == 0) ReceiveWithin(time, signals, &number);
   };
+  bool has_announced = false;  // the signal
   events.on_stopping = [&](const Ending& ending) {
+    has_announced = number != 0;
     if (ending.kind != Ending::Kind::kRestart || number != 0) notices.OnStopping();
     LOG_IF(INFO, number != 0) << "received signal; shutting down" << Field("signal", strsignal(number));
   };
@@ -229,7 +230,9 @@ int Run(const ParsedFlags& flags, ServiceNotices& notices, const std::vector<std
     return EXIT_FAILURE;
   }
   if (ending->kind == Ending::Kind::kLeave) return EXIT_SUCCESS;
-  return number != 0 ? EndBySignal(number) : Restart(command_line, signals);
+  if (number == 0 && !ReceiveWithin(Duration::zero(), signals, &number)) return Restart(command_line);
+  if (!has_announced) events.on_stopping(*ending);
+  return EndBySignal(number);
 }
 
 int LogAndRun(const ParsedFlags& flags, ServiceNotices& notices, const std::vector<std::string>& command_line) {
