@@ -68,7 +68,7 @@ bool HasValidHost(const Url& url) {
   if (std::any_of(url.host.begin(), url.host.end(), [](unsigned char c) { return std::iscntrl(c) != 0; })) return false;
   if (url.is_unix()) return true;
   if (url.text.starts_with(url.scheme + "://[")) return IsIpAddress(url.host.substr(0, url.host.find('%')));
-  return url.host.find_first_of("\\^`{|}[%") == std::string::npos;
+  return url.host.find_first_of("\\^`{|}[]%") == std::string::npos;
 }
 
 }  // namespace
