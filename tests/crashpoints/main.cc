@@ -21,7 +21,7 @@
 namespace regent::crashpoints {
 namespace {
 
-constexpr uint64_t kCanaryStates = 6'000, kCanaryAttempts = 20;
+constexpr uint64_t kCanaryStates = 6'000, kCanaryAttempts = 100;
 constexpr uint64_t kShareMin = 30;          // minimum percentage of the states inside a flush or a purge
 constexpr uint64_t kSharedStatesMax = 100;  // states that two jobs have in common: the first calls on an empty disk
 constexpr uint64_t kSeedsOfAJob = 1'000'000;
