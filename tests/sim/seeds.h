@@ -75,7 +75,7 @@ struct SeedRuns {
   Share RunShare(uint64_t first, uint64_t seeds, uint64_t job, uint64_t jobs) const {
     Share share{};
     for (uint64_t seed = first + job; seed < first + seeds; seed += jobs) {
-      Result result = RunOne(seed, seed % twice_one_in == 1);
+      Result result = RunOne(seed, (seed - first) % twice_one_in == 0);
       const CounterFields sums = fields(share.counters), parts = fields(result.counters);
       for (size_t i = 0; i < sums.size(); ++i) *sums[i].second += *parts[i].second;
       ++(result.broken.empty() ? share.passed : share.failed);
