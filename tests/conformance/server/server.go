@@ -251,6 +251,9 @@ func (s *Server) awaitReady() error {
 	for {
 		attempt, done := context.WithTimeout(ctx, 5*time.Second)
 		_, err := client.Get(attempt, "health")
+		if err == nil && filepath.Base(s.program) == "etcd" {
+			err = checkClusterVersion(attempt, client)
+		}
 		done()
 		if err == nil || errors.Is(err, rpctypes.ErrUserEmpty) {
 			return nil
@@ -259,6 +262,14 @@ func (s *Server) awaitReady() error {
 			return fmt.Errorf("the server does not answer: %w\n%s\n%s", err, s.process.Command, s.process.Tail())
 		}
 	}
+}
+
+// checkClusterVersion fails in the moment after its first start in which etcd serves, but has no cluster version yet.
+func checkClusterVersion(ctx context.Context, client *clientv3.Client) error {
+	if _, err := client.Downgrade(ctx, clientv3.DowngradeValidate, "3.6"); errors.Is(err, rpctypes.ErrClusterVersionUnavailable) {
+		return err
+	}
+	return nil
 }
 
 // Kill kills the server, like a crash.
