@@ -45,9 +45,7 @@ void Scrub::Retreat() {
   if (successor == raft::kNobody) return;
   hand_over_at_ = now + kRetreatAgainAfter * options.election_timeout;
   LOG(WARNING) << "this leader's data is damaged: transferring leadership to another member";
-  replica_.driver.TransferLeadership(successor, now + options.election_timeout, [](const absl::Status& status) {
-    LOG_IF(WARNING, !status.ok()) << "failed to transfer leadership: " << status;
-  });
+  replica_.HandOverTo(successor, [] {});
 }
 
 // On the log loop.

@@ -67,9 +67,13 @@ void Replica::HandOver(Loop::Task then) {
     best = peer.id;
     most = has;
   }
-  if (driver.role() != raft::Role::kLeader || best == raft::kNobody) return then();
+  HandOverTo(best, std::move(then));
+}
+
+void Replica::HandOverTo(raft::NodeId successor, Loop::Task then) {
+  if (driver.role() != raft::Role::kLeader || successor == raft::kNobody) return then();
   const MonotonicTime deadline = seams.raft_loop.Now() + options.election_timeout;
-  driver.TransferLeadership(best, deadline, [then = std::move(then)](const absl::Status& status) mutable {
+  driver.TransferLeadership(successor, deadline, [then = std::move(then)](const absl::Status& status) mutable {
     LOG_IF(WARNING, !status.ok()) << "failed to transfer leadership: " << status;
     then();
   });

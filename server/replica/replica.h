@@ -63,6 +63,7 @@ struct Replica {
   // able get it only if no able one is connected. `then` runs on the raft loop, also if there is no such voter or the
   // transfer failed. On the raft loop.
   void HandOver(Loop::Task then);
+  void HandOverTo(raft::NodeId successor, Loop::Task then);
 
   // Writes everything to the log that was accepted before RaftDriver::CloseIntake. `then` runs on the raft loop. On the
   // raft loop.
