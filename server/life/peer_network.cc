@@ -7,7 +7,6 @@
 #include "api/contract/hexadecimal.h"
 #include "api/contract/status_macros.h"
 #include "server/members/find_member.h"
-#include "server/net/ip_address.h"
 #include "server/peer/address_rules.h"
 #include "server/peer/peer_urls.h"
 #include "server/runtime/json_log.h"
@@ -58,39 +57,38 @@ AddressKeeper::Environment PeerNetwork::ForAddresses() {
           .self = facts_.identity.node_id,
           .has_leader = [this] { return node_->HasLeader(); },
           .connect = [this](PeerUrls peers) { transport_->SetPeers(std::move(peers)); },
+          .ask = std::bind_front(&PeerNetwork::AskForMembers, this),
           .publish = publish};
 }
 
 Introductions::Environment PeerNetwork::ForIntroductions() {
   return {.self = facts_.identity.node_id,
-          .cluster_id = facts_.identity.cluster_id,
           .loop = raft_loop_,
-          .ask =
-              [this](const api::Member& member, Questions::MembersDone done) {
-                host_.questions().AskForMembers(WithCallerUrls(member), PatienceForMemberList(settings_), raft_loop_,
-                                                std::move(done));
-              },
+          .ask = std::bind_front(&PeerNetwork::AskForMembers, this),
           .was_removed = [this](uint64_t member) { return node_->directory().view()->WasRemoved(member); },
           .on_members =
               [this](const std::vector<api::Member>& members) {
                 keys_.SetMembers(WithOwnKey(members));
                 gatekeeper_.incarnations().SetMembers(members);
                 addresses_->SetMembers(WithOwnKey(members));
-              },
-          .origin = facts_.origin};
+              }};
 }
 
-// A member may have moved while this one was away.
-api::Member PeerNetwork::WithCallerUrls(api::Member member) const {
-  const auto found = caller_urls_.find(member.id);
-  if (found == caller_urls_.end()) return member;
-  for (const PeerUrl& url : found->second) {
-    const std::string text = "https://" + ToText(url.address);
-    const bool is_usable = url.secure && !url.address.is_unix && IsIpAddress(url.address.host);
-    if (is_usable && std::ranges::count(member.peer_urls, text) == 0)
-      member.peer_urls.insert(member.peer_urls.begin(), text);
+// The member may have moved while this one was away, so its newest address comes first.
+void PeerNetwork::AskForMembers(api::Member member, Questions::MembersDone done) {
+  const std::vector<PeerUrl> listed = ParsePeerUrls(member.peer_urls);
+  for (const PeerUrl& url : transport_->UrlsOf({member.id})) {
+    if (url.secure && std::ranges::count(listed, url) == 0)
+      member.peer_urls.insert(member.peer_urls.begin(), "https://" + ToText(url.address));
   }
-  return member;
+  host_.questions().AskForMembers(
+      std::move(member), PatienceForMemberList(settings_), raft_loop_,
+      [this, done = std::move(done)](absl::StatusOr<ClusterMembers> list) mutable {
+        const bool is_foreign =
+            list.ok() && (list->cluster_id != facts_.identity.cluster_id || list->origin != facts_.origin);
+        if (is_foreign) list = absl::UnavailableError("a member of another cluster answers there");
+        done(std::move(list));
+      });
 }
 
 // The cluster learns the key a moment after the start of its first member.
@@ -179,8 +177,6 @@ std::optional<Refusal> PeerNetwork::Judge(const Hello& hello, KeyMatch key) {
       gatekeeper_.Judge(hello, node_->StandingOf(hello.from, hello.command_format), key, raft_loop_.Now());
   if (refusal.has_value()) return refusal;
   was_reached_.store(true);
-  if (key == KeyMatch::kSameKey)
-    raft_loop_.Post([this, from = hello.from, urls = hello.urls] { caller_urls_[from.value] = urls; });
   return std::nullopt;
 }
 
@@ -201,7 +197,6 @@ void PeerNetwork::OnRefused(raft::NodeId peer, const Refusal& refusal) {
 // ---- on the raft loop ----------------------------------------------------------------------------------------------
 
 void PeerNetwork::SetMembers(const std::vector<api::Member>& members) {
-  std::erase_if(caller_urls_, [&members](const auto& caller) { return FindMember(members, caller.first) == nullptr; });
   introductions_.SetMembers(members);
   parts_.events.on_changed();
 }

@@ -7,7 +7,6 @@
 
 #include <atomic>
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -81,7 +80,7 @@ class PeerNetwork {
   void OnRefused(raft::NodeId peer, const Refusal& refusal);
 
   std::vector<api::Member> WithOwnKey(std::vector<api::Member> members) const;
-  api::Member WithCallerUrls(api::Member member) const;
+  void AskForMembers(api::Member member, Questions::MembersDone done);
   AddressKeeper::Environment ForAddresses();
   void CheckReachable() const;
 
@@ -100,8 +99,7 @@ class PeerNetwork {
   std::optional<AddressKeeper> addresses_;  // set by Open
   std::optional<Witnesses> witnesses_;      // only for a node that repairs itself; set by Attach
   std::vector<api::Member> later_members_;
-  std::map<uint64_t, std::vector<PeerUrl>> caller_urls_;  // from the last hello of each member with its key
-  std::atomic<bool> was_reached_{false};                  // a member has connected to this one
+  std::atomic<bool> was_reached_{false};  // a member has connected to this one
 };
 
 }  // namespace regent::server

@@ -17,6 +17,15 @@ constexpr int kAnnouncementsPerTick = 256;  // that are read
 
 std::string AnnouncementOf(const api::Member& member) { return "REGENT HERE 1\n" + member.key; }
 
+// Returns whether one was new.
+bool AddUrls(std::vector<PeerUrl>& urls, const std::vector<PeerUrl>& more) {
+  const size_t before = urls.size();
+  for (const PeerUrl& url : more) {
+    if (std::ranges::count(urls, url) == 0) urls.push_back(url);
+  }
+  return urls.size() > before;
+}
+
 }  // namespace
 
 AddressKeeper::AddressKeeper(Environment environment, std::set<std::string> interfaces,
@@ -38,6 +47,10 @@ void AddressKeeper::Start() {
 }
 
 void AddressKeeper::SetMembers(std::vector<api::Member> members) {
+  for (const api::Member& before : members_) {
+    const auto now = std::ranges::find(members, before.id, &api::Member::id);
+    if (now == members.end() || now->peer_urls != before.peer_urls) told_.erase({before.id});
+  }
   members_ = std::move(members);
   Connect();
 }
@@ -46,8 +59,9 @@ void AddressKeeper::Connect() const {
   PeerUrls peers;
   for (const api::Member& member : members_) {
     std::vector<PeerUrl>& urls = peers[{member.id}] = ParsePeerUrls(member.peer_urls);
-    const auto hint = hints_.find({member.id});
-    if (hint != hints_.end() && hint->second != urls) urls.insert(urls.end(), hint->second.begin(), hint->second.end());
+    for (const PeerUrls* source : {&hints_, &told_}) {
+      if (const auto more = source->find({member.id}); more != source->end()) AddUrls(urls, more->second);
+    }
   }
   environment_.connect(std::move(peers));
 }
@@ -69,10 +83,34 @@ void AddressKeeper::Tick() {
     announce_at_ = now + kAnnounceAfter * settings_.election_timeout;
     if (std::erase_if(hints_, [this](const auto& hint) { return IsConnected(hint.first); }) > 0) Connect();
     if (!publishing_) Publish(*own);
-  } else if (socket_ != nullptr && now >= announce_at_) {
+  } else if (now >= announce_at_) {
     announce_at_ = now + 2 * kAddressTick;
+    if (IsKeyed(settings_) && !asking_) AskForAddresses();
+    if (socket_ == nullptr) return;
     for (const std::string& interface : interfaces_) socket_->Send(interface, AnnouncementOf(*own));
   }
+}
+
+void AddressKeeper::AskForAddresses() {
+  std::vector<api::Member> connected = members_;
+  std::erase_if(connected, [this](const api::Member& member) { return !IsConnected({member.id}); });
+  if (connected.empty() || connected.size() + 1 == members_.size()) return;
+  asking_ = true;
+  environment_.ask(connected[asked_++ % connected.size()], [this](const absl::StatusOr<ClusterMembers>& answer) {
+    asking_ = false;
+    if (answer.ok()) OnAddresses(answer->members);
+  });
+}
+
+// The other list may be older than this one's, so it only adds addresses.
+void AddressKeeper::OnAddresses(const std::vector<api::Member>& theirs) {
+  bool has_new = false;
+  for (const api::Member& member : members_) {
+    const auto told = std::ranges::find(theirs, member.id, &api::Member::id);
+    if (told == theirs.end() || told->peer_urls == member.peer_urls || IsConnected({member.id})) continue;
+    has_new |= AddUrls(told_[{member.id}], ParsePeerUrls(told->peer_urls));
+  }
+  if (has_new) Connect();
 }
 
 void AddressKeeper::Listen() {

@@ -4,6 +4,8 @@
 //   * This member publishes the address at which the others reach it (address_rules.h).
 //   * After 10 election timeouts without a leader, it broadcasts an announcement every two seconds, on the interfaces through
 //     which members have reached it before. Receivers try the sender's address after the one in the member list.
+//   * At the same times, it asks a member that it reaches for the addresses of those that it does not reach. Otherwise two
+//     members that have both moved would not meet.
 //
 //   announcement := "REGENT HERE 1\n" api::Member::key
 //
@@ -21,6 +23,7 @@
 #include "server/config/settings.h"
 #include "server/peer/host.h"
 #include "server/peer/peer_url.h"
+#include "server/peer/questions.h"
 #include "server/replica/transport.h"
 
 namespace regent::server {
@@ -35,7 +38,8 @@ class AddressKeeper {
     uint64_t self = 0;
     std::function<bool()> has_leader;
     std::function<void(PeerUrls)> connect;  // receives all addresses to try, after each change
-    // Calls `done` on the loop, whatever the outcome.
+    // Both call `done` on the loop, whatever the outcome.
+    std::function<void(const api::Member&, Questions::MembersDone done)> ask;
     std::function<void(std::vector<std::string> peer_urls, std::function<void()> done)> publish;
   };
 
@@ -52,6 +56,8 @@ class AddressKeeper {
   void Connect() const;
   void Publish(const api::Member& own);
   void Listen();
+  void AskForAddresses();
+  void OnAddresses(const std::vector<api::Member>& theirs);
   bool IsConnected(raft::NodeId peer) const { return environment_.transport.ConnectedSince(peer).has_value(); }
 
   const Environment environment_;
@@ -59,10 +65,13 @@ class AddressKeeper {
   std::set<std::string> interfaces_;
   std::vector<api::Member> members_;
   PeerUrls hints_;
+  PeerUrls told_;  // by other members, until this one's list has a new address
   std::map<raft::NodeId, std::string> reached_;
   std::unique_ptr<BroadcastSocket> socket_;  // null: no announcements
   MonotonicTime announce_at_;
   bool publishing_ = false;
+  bool asking_ = false;
+  size_t asked_ = 0;  // number of questions
 };
 
 }  // namespace regent::server

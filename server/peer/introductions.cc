@@ -50,7 +50,7 @@ void Introductions::Ask() {
 void Introductions::OnAnswer(const absl::StatusOr<ClusterMembers>& answer) {
   asking_ = false;
   next_at_ = environment_.loop.Now() + kInterval;
-  if (!answer.ok() || answer->cluster_id != environment_.cluster_id || answer->origin != environment_.origin) {
+  if (!answer.ok()) {
     if (++unanswered_ % std::max<size_t>(members_.size(), 1) != 0) return;
     LOG_EVERY_N(WARNING, 10)
         << "an unknown member wants to connect, but no known member confirms it. If all members that "

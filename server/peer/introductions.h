@@ -27,15 +27,14 @@ class Introductions {
   static constexpr Duration kInterval = std::chrono::seconds(1);
 
   struct Environment {
-    uint64_t self = 0;        // this member's ID
-    uint64_t cluster_id = 0;  // answers from another cluster are ignored
+    uint64_t self = 0;  // this member's ID
     Loop& loop;
-    std::function<void(const api::Member&, Questions::MembersDone done)> ask;  // `done` runs on the loop
+    // `done` runs on the loop. An answer from another cluster is an error.
+    std::function<void(const api::Member&, Questions::MembersDone done)> ask;
     std::function<bool(uint64_t member)> was_removed;
     // Receives all known members after each change: those of SetMembers, and the introduced ones.
     std::function<void(const std::vector<api::Member>&)> on_members;
     PeerMutants mutants = {};
-    uint64_t origin = 0;  // answers with another one are ignored
   };
 
   explicit Introductions(Environment environment) : environment_(std::move(environment)) {}

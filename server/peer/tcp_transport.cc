@@ -55,6 +55,7 @@ class EpollTransport final : public TcpTransport {
   void Start(TransportEvents events) override;
   void Stop() override;
   void SetPeers(PeerUrls peers) override;
+  std::vector<PeerUrl> UrlsOf(raft::NodeId peer) const override;
   void Send(std::vector<raft::Message> messages) override;
   bool Tell(raft::NodeId to, PeerNote note) override;
   std::optional<MonotonicTime> ConnectedSince(raft::NodeId peer) const override;
@@ -88,6 +89,7 @@ class EpollTransport final : public TcpTransport {
   // Modified only by the transport's thread.
   std::map<Place, std::shared_ptr<Outgoing>> outgoing_ ABSL_GUARDED_BY(mutex_);
   std::optional<PeerUrls> wanted_ ABSL_GUARDED_BY(mutex_);  // set by SetPeers, not adopted yet
+  PeerUrls urls_ ABSL_GUARDED_BY(mutex_);                   // of outgoing_
 
   // Owned by the transport's thread once it runs:
   std::minstd_rand random_;
@@ -146,6 +148,12 @@ void EpollTransport::SetPeers(PeerUrls peers) {
     wanted_ = std::move(peers);
   }
   tasks_->Wake();
+}
+
+std::vector<PeerUrl> EpollTransport::UrlsOf(raft::NodeId peer) const {
+  const MutexLock lock(mutex_);
+  const auto found = urls_.find(peer);
+  return found == urls_.end() ? std::vector<PeerUrl>() : found->second;
 }
 
 std::optional<MonotonicTime> EpollTransport::ConnectedSince(raft::NodeId peer) const {
@@ -307,6 +315,7 @@ void EpollTransport::ConnectTo(const PeerUrls& all) {
   });
   const MutexLock lock(mutex_);
   outgoing_.swap(kept);
+  urls_ = all;
 }
 
 std::shared_ptr<Outgoing> EpollTransport::NewOutgoing(Place place, std::vector<PeerUrl> urls, uint64_t id) {

@@ -41,6 +41,8 @@ class TcpTransport : public Transport {
 
   // Sets the other members. Closes connections to peers that are no longer listed. From any thread.
   virtual void SetPeers(PeerUrls peers) = 0;
+  // Where it tries to reach the peer: as in SetPeers, and then where the peer calls from (callers.h). From any thread.
+  virtual std::vector<PeerUrl> UrlsOf(raft::NodeId peer) const = 0;
 };
 
 }  // namespace regent::server

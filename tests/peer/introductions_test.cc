@@ -27,7 +27,6 @@ class IntroductionsTest : public KeyedTest {
     server::ThreadLoop loop({.name = "raft"}), asking({.name = "asking"});
     server::Introductions introductions(
         {.self = 2,
-         .cluster_id = 0xc1,
          .loop = loop,
          .ask =
              [&](const api::Member& member, server::Questions::MembersDone done) {

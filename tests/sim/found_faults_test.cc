@@ -109,6 +109,21 @@ TEST_F(FoundFaults, AReturningMemberAsksForTheNewLeaderAtNewAddresses) {
   EXPECT_EQ(FindLastingFlaw(), "");
 }
 
+TEST_F(FoundFaults, TwoMembersThatHaveMovedMeetThroughAThirdOne) {
+  Build(0);
+  const Site::Machines machines = site_.InOrder();
+  Installation &away = *machines[1], &moved = *machines[2];
+  away.flags()["local-announcements"] = "false";
+  away.SwitchOff();
+  moved.plug().address = site_.wires().NewAddress();
+  site_.RunFor(seconds(20));
+  for (int i = 0; i < 30 && site_.StatusOf(moved).value().leader != moved.id(); ++i) RestartLeader();
+  ASSERT_EQ(site_.StatusOf(moved).value().leader, moved.id());
+  away.plug().address = site_.wires().NewAddress();
+  away.SwitchOn();
+  EXPECT_EQ(FindLastingFlaw(), "");
+}
+
 TEST_F(FoundFaults, ASpareDoesNotStopTheClusterLongAfterAllMembersWentBack) {
   Build(3);
   const Images images = TakeImagesOfMembers();

@@ -52,6 +52,11 @@ void PeerPort::SetPeers(server::PeerUrls peers) {
   });
 }
 
+std::vector<server::PeerUrl> PeerPort::UrlsOf(raft::NodeId peer) const {
+  const auto found = outgoing_.find(peer);
+  return found == outgoing_.end() ? std::vector<server::PeerUrl>() : found->second.urls;
+}
+
 std::optional<MonotonicTime> PeerPort::ConnectedSince(raft::NodeId peer) const {
   const auto found = outgoing_.find(peer);
   if (found == outgoing_.end() || found->second.open == nullptr) return std::nullopt;

@@ -29,6 +29,7 @@ class PeerPort final : public server::TcpTransport {
   // The peers see the connections close, if the machine has power and the network passes that on.
   void Stop() override;
   void SetPeers(server::PeerUrls peers) override;
+  std::vector<server::PeerUrl> UrlsOf(raft::NodeId peer) const override;
   void Send(std::vector<raft::Message> messages) override;
   bool Tell(raft::NodeId to, server::PeerNote note) override;
   std::optional<MonotonicTime> ConnectedSince(raft::NodeId peer) const override;
