@@ -6,6 +6,7 @@
 #include "api/contract/permissions.h"
 #include "server/runtime/clock.h"
 #include "server/spare/grpc_calls.h"
+#include "server/spare/repeated_read.h"
 #include "server/spare/spare_wire.h"
 
 namespace regent::server {
@@ -84,7 +85,13 @@ std::vector<api::Method> Forwarder::Methods() {
       continue;
     }
     method.watches_cancellation = true;
-    method.unary = [this, path = method.path](const std::shared_ptr<api::Call>& call, std::string_view request) {
+    method.unary = [this, path = method.path](std::shared_ptr<api::Call> call, std::string_view request) {
+      if (IsRepeatable(path)) {
+        const auto again = [this, path, request = std::string(request)](const std::shared_ptr<api::Call>& read) {
+          return SendLater(ForwardUnary(client_, path, read, request));
+        };
+        call = RepeatRead(std::move(call), SteadyNow() + request_timeout_, again);
+      }
       Send(ForwardUnary(client_, path, call, request), NeedsLeader(*call));
     };
   }
@@ -114,6 +121,16 @@ void Forwarder::Send(std::shared_ptr<Forwarded> call, bool needs_leader) {
     }
   }
   refusal.ok() ? call->Start(AsGrpc(std::move(channel))) : call->Abort(refusal);
+}
+
+bool Forwarder::SendLater(std::shared_ptr<Forwarded> call) {
+  {
+    const MutexLock lock(mutex_);
+    if (stopped_ || waiting_.size() >= kWaitingCallsMax) return false;
+    waiting_.push_back({std::move(call), SteadyNow() + request_timeout_});
+  }
+  loop_.PostAfter(links_.options().election_timeout / 10, [this] { StartWaiting(); });
+  return true;
 }
 
 void Forwarder::EndStreams() {

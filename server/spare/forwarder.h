@@ -3,8 +3,8 @@
 //   * The calls of a member that has failed end with Unavailable. The outcome of a write is unknown then.
 //   * The streams of a member that has not served for 3 election timeouts end in the same way, if another member serves.
 //
-// Nothing is sent again. etcd's clients repeat reads, and resume watches from their last revision. While no member responds, a
-// call waits for up to the request timeout.
+// Only unary reads are sent again (repeated_read.h). etcd's clients resume watches from their last revision. While no member
+// responds, a call waits for up to the request timeout.
 //
 // Threads: any.
 #pragma once
@@ -57,6 +57,8 @@ class Forwarder {
   };
 
   void Send(std::shared_ptr<Forwarded> call, bool needs_leader);
+  // After a pause, in which the links can notice a member's end. False: it cannot wait.
+  bool SendLater(std::shared_ptr<Forwarded> call);
   MemberLinks::Carrier MakeCarrier();
   // On the forwarder's thread:
   void EndStrandedCalls();

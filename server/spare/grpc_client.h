@@ -1,4 +1,4 @@
-// The connections from a spare to members, with the generic client of gRPC C++. No call is ever repeated.
+// The connections from a spare to members, with the generic client of gRPC C++. It repeats no call.
 //
 // Threads: any. One thread of the client completes all operations.
 #pragma once

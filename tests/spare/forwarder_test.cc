@@ -24,6 +24,7 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr char kPut[] = "/etcdserverpb.KV/Put";
+constexpr char kRange[] = "/etcdserverpb.KV/Range";
 constexpr char kWatch[] = "/etcdserverpb.Watch/Watch";
 
 bool Eventually(const std::function<bool()>& holds) {
@@ -79,13 +80,14 @@ class Member {
   Member(uint64_t id, const std::string& spare_key) : id_(id), identity_(std::to_string(id)) {
     const api::Method put{
         .path = kPut, .unary = [this](std::shared_ptr<api::Call> call, std::string_view) { Keep(std::move(call)); }};
+    const api::Method range{.path = kRange, .unary = put.unary};
     const api::Method watch{
         .path = kWatch, .kind = api::Method::Kind::kStream, .stream = [this](std::shared_ptr<api::Call> call) {
           Keep(std::move(call));
           return std::make_unique<Stream>(*this);
         }};
     entrance_.emplace(
-        Entrance::Parts{.engine = {.methods = {put, watch}},
+        Entrance::Parts{.engine = {.methods = {put, range, watch}},
                         .health = backend_,
                         .admits = [this, spare_key](std::string_view key) { return admits && key == spare_key; },
                         .on_report =
@@ -173,6 +175,11 @@ class ForwarderTest : public ::testing::Test {
     Find(kPut).unary(call, "request");
     return call;
   }
+  std::shared_ptr<ClientCall> Range() {
+    auto call = std::make_shared<ClientCall>();
+    Find(kRange).unary(call, "request");
+    return call;
+  }
   // So that calls go to the first member, and later to the second.
   void StartWithBoth() {
     members_.push_back(second_.listed());
@@ -245,6 +252,44 @@ TEST_F(ForwarderTest, AWriteIsNotSentAgainWhenItsMemberFails) {
   api::Answer(*second_.AwaitCall(0), "response");
   EXPECT_EQ(next->Await(), absl::OkStatus());
   EXPECT_EQ(std::tuple(second_.calls(), put->finishes.load(), next->unsent.load()), std::tuple(1U, 1, 8U));
+}
+
+TEST_F(ForwarderTest, AReadIsRepeatedWhenItsMemberStopsOrFails) {
+  StartWithBoth();
+  const auto range = Range();
+  first_.AwaitCall(0)->Finish(api::ErrStopped());
+  first_.AwaitCall(1);
+  first_.Stop();
+  const std::shared_ptr<api::Call> call = second_.AwaitCall(0);
+  EXPECT_EQ(call->certificate_name(), "alice");
+  EXPECT_EQ(call->Metadata("token"), "any\tbytes\xff");
+  api::Answer(*call, "response");
+  EXPECT_EQ(range->Await(), absl::OkStatus());
+  EXPECT_EQ(std::pair(range->finishes.load(), range->unsent.load()), std::pair(1, size_t{8}));
+}
+
+TEST_F(ForwarderTest, ARepeatedReadEndsWithAnErrorOfItsOwnOrWhenItIsCancelledOrTheSpareStops) {
+  Start();
+  const auto refused = Range();
+  first_.AwaitCall(0)->Finish(api::ErrCompacted());
+  EXPECT_EQ(refused->Await(), api::ErrCompacted());
+  const auto cancelled = Range();
+  first_.AwaitCall(1)->Finish(api::ErrStopped());
+  first_.AwaitCall(2);
+  cancelled->cancel();
+  EXPECT_EQ(cancelled->Await(), api::ErrCallCanceled());
+  const auto stopped = Range();
+  first_.AwaitCall(3);
+  forwarder_->Stop();
+  EXPECT_EQ(stopped->Await(), api::ErrStopped());
+}
+
+TEST_F(ForwarderTest, AReadIsNotRepeatedAfterTheRequestTimeout) {
+  Start(Duration::zero());
+  ASSERT_TRUE(Eventually([this] { return forwarder_->links().answer() != nullptr; }));
+  const auto range = Range();
+  first_.AwaitCall(0)->Finish(api::ErrStopped());
+  EXPECT_EQ(range->Await(), api::ErrStopped());
 }
 
 TEST_F(ForwarderTest, AStreamLeavesAMemberThatIsCutOff) {
