@@ -13,12 +13,11 @@ absl::Status StatusOf(LeaseAnswer::Outcome outcome) {
   switch (outcome) {
     case LeaseAnswer::Outcome::kDone:
       return absl::OkStatus();
-    case LeaseAnswer::Outcome::kNotLeader:
-      return api::ErrLeaderChanged();
     case LeaseAnswer::Outcome::kTimeout:
       return api::ErrTimeout();
+    case LeaseAnswer::Outcome::kNotLeader:
     case LeaseAnswer::Outcome::kStopped:
-      return api::ErrStopped();
+      break;
   }
   return api::ErrLeaderChanged();
 }

@@ -1,5 +1,6 @@
 // Requests to the leader for what it alone knows about leases. Each request is sent once. If the request, its answer or
-// the leader is lost, the caller gets an error at its deadline or at the change of leader, and may retry.
+// the leader is lost, the caller gets an error at its deadline or at the change of leader. ErrLeaderChanged: the next
+// leader may be asked.
 //
 // Owner: the raft loop. `answered` runs on it.
 #pragma once

@@ -30,18 +30,61 @@ LeaseCalls::LeaseCalls(Replica& replica, Proposer& proposer)
               }),
       questions_(replica.seams.raft_loop, replica.seams.transport, proposer.random().Next()) {}
 
-void LeaseCalls::Wait(ReadGate::Ready ready) {
-  replica_.gate.Wait(replica_.Bounded(MonotonicTime::max()), std::move(ready));
+void LeaseCalls::Tick() {
+  questions_.Tick();
+  Repeat();
+}
+
+void LeaseCalls::OnLeaderChanged() {
+  questions_.FailAll(api::ErrLeaderChanged());
+  replica_.seams.raft_loop.Post([this] { Repeat(); });  // behind the failed questions
+}
+
+void LeaseCalls::Repeat() {
+  for (Loop::Task& repeat : std::exchange(to_repeat_, {})) repeat();
+}
+
+void LeaseCalls::Stop() {
+  questions_.FailAll(api::ErrStopped());
+  Repeat();
 }
 
 // ---- from clients --------------------------------------------------------------------------------------------------
 
+template <typename Result>
+void LeaseCalls::Persist(MonotonicTime deadline, Attempt<Result> attempt, api::Done<Result> done) {
+  attempt(deadline, [this, deadline, attempt, done = std::move(done)](absl::StatusOr<Result> result) mutable {
+    if (result.ok() || result.status() != api::ErrLeaderChanged()) return done(std::move(result));
+    Loop& loop = replica_.seams.raft_loop;
+    loop.Post([this, &loop, deadline, attempt = std::move(attempt), done = std::move(done)]() mutable {
+      if (replica_.stopping.load()) return done(api::ErrStopped());
+      if (deadline <= loop.Now()) return done(api::ErrTimeout());
+      to_repeat_.emplace_back([this, deadline, attempt = std::move(attempt), done = std::move(done)]() mutable {
+        Persist(deadline, std::move(attempt), std::move(done));
+      });
+    });
+  });
+}
+
 void LeaseCalls::KeepAlive(api::LeaseId id, api::Done<api::LeaseKeepAliveResult> done) {
+  Persist<api::LeaseKeepAliveResult>(
+      Deadline(), [this, id](MonotonicTime deadline, auto tried) { TryKeepAlive(id, deadline, std::move(tried)); },
+      std::move(done));
+}
+
+void LeaseCalls::TimeToLive(api::LeaseId id, bool keys, api::Done<api::LeaseTimeToLiveResult> done) {
+  Persist<api::LeaseTimeToLiveResult>(
+      Deadline(),
+      [this, id, keys](MonotonicTime deadline, auto tried) { TryTimeToLive(id, keys, deadline, std::move(tried)); },
+      std::move(done));
+}
+
+void LeaseCalls::TryKeepAlive(api::LeaseId id, MonotonicTime deadline, api::Done<api::LeaseKeepAliveResult> done) {
   if (replica_.stopping.load(std::memory_order_relaxed)) return done(api::ErrStopped());
-  if (replica_.LeaderIsElsewhere()) return AskToKeepAlive(id, std::move(done));
-  Wait([this, id, done = std::move(done)](absl::Status status) mutable {
+  if (replica_.LeaderIsElsewhere()) return AskToKeepAlive(id, deadline, std::move(done));
+  replica_.gate.Wait(deadline, [this, id, deadline, done = std::move(done)](absl::Status status) mutable {
     if (!status.ok()) return done(std::move(status));
-    if (replica_.LeaderIsElsewhere()) return AskToKeepAlive(id, std::move(done));
+    if (replica_.LeaderIsElsewhere()) return AskToKeepAlive(id, deadline, std::move(done));
     const api::Revision revision = replica_.seams.state_machine.view()->revision();
     replica_.applier.BehindLeaseChanges([this, id, revision, done = std::move(done)]() mutable {
       if (replica_.stopping.load()) return done(api::ErrStopped());
@@ -51,12 +94,13 @@ void LeaseCalls::KeepAlive(api::LeaseId id, api::Done<api::LeaseKeepAliveResult>
   });
 }
 
-void LeaseCalls::TimeToLive(api::LeaseId id, bool keys, api::Done<api::LeaseTimeToLiveResult> done) {
+void LeaseCalls::TryTimeToLive(api::LeaseId id, bool keys, MonotonicTime deadline,
+                               api::Done<api::LeaseTimeToLiveResult> done) {
   if (replica_.stopping.load(std::memory_order_relaxed)) return done(api::ErrStopped());
-  if (replica_.LeaderIsElsewhere()) return AskTimeToLive(id, keys, std::move(done));
-  Wait([this, id, keys, done = std::move(done)](absl::Status status) mutable {
+  if (replica_.LeaderIsElsewhere()) return AskTimeToLive(id, keys, deadline, std::move(done));
+  replica_.gate.Wait(deadline, [this, id, keys, deadline, done = std::move(done)](absl::Status status) mutable {
     if (!status.ok()) return done(std::move(status));
-    if (replica_.LeaderIsElsewhere()) return AskTimeToLive(id, keys, std::move(done));
+    if (replica_.LeaderIsElsewhere()) return AskTimeToLive(id, keys, deadline, std::move(done));
     replica_.seams.raft_loop.Post([this, id, keys, done = std::move(done)]() mutable {
       if (!keeper_.leading()) return done(api::ErrLeaderChanged());
       api::LeaseTimeToLiveResult result{.revision = replica_.seams.state_machine.view()->revision()};
@@ -72,7 +116,7 @@ void LeaseCalls::TimeToLive(api::LeaseId id, bool keys, api::Done<api::LeaseTime
 
 void LeaseCalls::List(api::Done<api::LeaseLeasesResult> done) {
   if (replica_.stopping.load(std::memory_order_relaxed)) return done(api::ErrStopped());
-  Wait([this, done = std::move(done)](absl::Status status) mutable {
+  replica_.gate.Wait(Deadline(), [this, done = std::move(done)](absl::Status status) mutable {
     if (!status.ok()) return done(std::move(status));
     replica_.seams.raft_loop.Post([this, done = std::move(done)]() mutable {
       const api::Revision revision = replica_.seams.state_machine.view()->revision();
@@ -98,18 +142,18 @@ void LeaseCalls::AddKeys(api::LeaseId id, api::LeaseTimeToLiveResult result,
 // ---- questions to the leader ---------------------------------------------------------------------------------------
 
 // `answered` runs on the raft loop. If no leader is known, it fails at once: waiting for a leader is ReadGate's task.
-void LeaseCalls::AskLeader(LeaseQuestion::Kind kind, api::LeaseId lease, LeaderQuestions::Answered answered) {
-  replica_.seams.raft_loop.Post([this, kind, lease, answered = std::move(answered)]() mutable {
+void LeaseCalls::AskLeader(LeaseQuestion::Kind kind, api::LeaseId lease, MonotonicTime deadline,
+                           LeaderQuestions::Answered answered) {
+  replica_.seams.raft_loop.Post([this, kind, lease, deadline, answered = std::move(answered)]() mutable {
     if (replica_.stopping.load()) return answered(api::ErrStopped());
     if (!replica_.LeaderIsElsewhere()) return answered(api::ErrLeaderChanged());
-    questions_.Ask({replica_.driver.leader()}, kind, lease, replica_.Bounded(MonotonicTime::max()),
-                   std::move(answered));
+    questions_.Ask({replica_.driver.leader()}, kind, lease, deadline, std::move(answered));
   });
 }
 
-void LeaseCalls::AskToKeepAlive(api::LeaseId id, api::Done<api::LeaseKeepAliveResult> done) {
+void LeaseCalls::AskToKeepAlive(api::LeaseId id, MonotonicTime deadline, api::Done<api::LeaseKeepAliveResult> done) {
   const api::Revision revision = replica_.seams.state_machine.view()->revision();
-  AskLeader(LeaseQuestion::Kind::kRenew, id,
+  AskLeader(LeaseQuestion::Kind::kRenew, id, deadline,
             [revision, done = std::move(done)](absl::StatusOr<LeaseAnswer> answer) mutable {
               if (!answer.ok()) return done(answer.status());
               done(api::LeaseKeepAliveResult{.revision = revision, .ttl = answer->ttl});
@@ -118,15 +162,17 @@ void LeaseCalls::AskToKeepAlive(api::LeaseId id, api::Done<api::LeaseKeepAliveRe
 
 // The leader knows the remaining time. The keys are read from this member's store, because together they may be too
 // large for one note.
-void LeaseCalls::AskTimeToLive(api::LeaseId id, bool keys, api::Done<api::LeaseTimeToLiveResult> done) {
-  AskLeader(LeaseQuestion::Kind::kTimeToLive, id,
-            [this, id, keys, done = std::move(done)](absl::StatusOr<LeaseAnswer> answer) mutable {
+void LeaseCalls::AskTimeToLive(api::LeaseId id, bool keys, MonotonicTime deadline,
+                               api::Done<api::LeaseTimeToLiveResult> done) {
+  AskLeader(LeaseQuestion::Kind::kTimeToLive, id, deadline,
+            [this, id, keys, deadline, done = std::move(done)](absl::StatusOr<LeaseAnswer> answer) mutable {
               if (!answer.ok()) return done(answer.status());
               api::LeaseTimeToLiveResult result{.revision = replica_.seams.state_machine.view()->revision(),
                                                 .ttl = answer->ttl,
                                                 .granted_ttl = answer->granted_ttl};
               if (!keys || answer->granted_ttl == 0) return done(std::move(result));
-              Wait([this, id, result = std::move(result), done = std::move(done)](absl::Status status) mutable {
+              replica_.gate.Wait(deadline, [this, id, result = std::move(result),
+                                            done = std::move(done)](absl::Status status) mutable {
                 if (!status.ok()) return done(std::move(status));
                 AddKeys(id, std::move(result), std::move(done));
               });
@@ -150,24 +196,24 @@ void LeaseCalls::Answer(raft::NodeId from, const LeaseQuestion& question) {
     return;
   }
   if (question.kind == LeaseQuestion::Kind::kRenew) {
-    return KeepAlive(question.lease,
-                     [&transport, from, answer](absl::StatusOr<api::LeaseKeepAliveResult> result) mutable {
-                       answer.outcome = OutcomeOf(result.status());
-                       if (result.ok()) answer.ttl = result->ttl;
-                       transport.Tell(from, std::move(answer));
-                     });
+    return TryKeepAlive(question.lease, Deadline(),
+                        [&transport, from, answer](absl::StatusOr<api::LeaseKeepAliveResult> result) mutable {
+                          answer.outcome = OutcomeOf(result.status());
+                          if (result.ok()) answer.ttl = result->ttl;
+                          transport.Tell(from, std::move(answer));
+                        });
   }
   const bool keys = question.kind == LeaseQuestion::Kind::kTimeToLiveAndKeys;
-  TimeToLive(question.lease, keys,
-             [&transport, from, answer](absl::StatusOr<api::LeaseTimeToLiveResult> result) mutable {
-               answer.outcome = OutcomeOf(result.status());
-               if (result.ok()) {
-                 answer.ttl = result->ttl;
-                 answer.granted_ttl = result->granted_ttl;
-                 answer.keys = std::move(result->keys);
-               }
-               transport.Tell(from, std::move(answer));
-             });
+  TryTimeToLive(question.lease, keys, Deadline(),
+                [&transport, from, answer](absl::StatusOr<api::LeaseTimeToLiveResult> result) mutable {
+                  answer.outcome = OutcomeOf(result.status());
+                  if (result.ok()) {
+                    answer.ttl = result->ttl;
+                    answer.granted_ttl = result->granted_ttl;
+                    answer.keys = std::move(result->keys);
+                  }
+                  transport.Tell(from, std::move(answer));
+                });
 }
 
 }  // namespace regent::server

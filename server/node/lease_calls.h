@@ -1,9 +1,13 @@
 // The calls about leases that need the leader: renewals, remaining times and the list of leases. The leader answers them
 // from its LeaseKeeper, for its own clients and for other members. A member that does not lead asks the leader, with one
-// note per call; a lost note is not repeated, and the call then fails at its deadline.
+// note per attempt. If the leader changes, the call of a client is repeated until the request timeout. A note that is lost
+// otherwise is not repeated.
 //
 // Threads: KeepAlive, TimeToLive and List from any thread. All others on the raft loop.
 #pragma once
+
+#include <functional>
+#include <vector>
 
 #include "api/service/backend.h"
 #include "server/node/leader_questions.h"
@@ -22,24 +26,34 @@ class LeaseCalls {
 
   // Takes the notes about leases and ignores all others.
   void OnNote(raft::NodeId from, PeerNote& note);
-  void Tick() { questions_.Tick(); }
-  // Fails the calls that wait for a leader's answer.
-  void FailQuestions(const absl::Status& status) { questions_.FailAll(status); }
+  void Tick();
+  void OnLeaderChanged();
+  // Repeats the calls that have met a change of leader.
+  void Repeat();
+  // Fails the calls that wait. REQUIRES: Replica::stopping.
+  void Stop();
 
   LeaseKeeper& keeper() { return keeper_; }
 
  private:
+  template <typename Result>
+  using Attempt = std::function<void(MonotonicTime deadline, api::Done<Result>)>;
+  template <typename Result>
+  void Persist(MonotonicTime deadline, Attempt<Result> attempt, api::Done<Result> done);
+  void TryKeepAlive(api::LeaseId id, MonotonicTime deadline, api::Done<api::LeaseKeepAliveResult> done);
+  void TryTimeToLive(api::LeaseId id, bool keys, MonotonicTime deadline, api::Done<api::LeaseTimeToLiveResult> done);
   void Answer(raft::NodeId from, const LeaseQuestion& question);
-  void AskLeader(LeaseQuestion::Kind kind, api::LeaseId lease, LeaderQuestions::Answered answered);
-  void AskToKeepAlive(api::LeaseId id, api::Done<api::LeaseKeepAliveResult> done);
-  void AskTimeToLive(api::LeaseId id, bool keys, api::Done<api::LeaseTimeToLiveResult> done);
+  void AskLeader(LeaseQuestion::Kind kind, api::LeaseId lease, MonotonicTime deadline,
+                 LeaderQuestions::Answered answered);
+  void AskToKeepAlive(api::LeaseId id, MonotonicTime deadline, api::Done<api::LeaseKeepAliveResult> done);
+  void AskTimeToLive(api::LeaseId id, bool keys, MonotonicTime deadline, api::Done<api::LeaseTimeToLiveResult> done);
   void AddKeys(api::LeaseId id, api::LeaseTimeToLiveResult result, api::Done<api::LeaseTimeToLiveResult> done);
-  // Calls `ready` when a linearizable read may run.
-  void Wait(ReadGate::Ready ready);
+  MonotonicTime Deadline() const { return replica_.Bounded(MonotonicTime::max()); }
 
   Replica& replica_;
   LeaseKeeper keeper_;
   LeaderQuestions questions_;
+  std::vector<Loop::Task> to_repeat_;
 };
 
 }  // namespace regent::server

@@ -78,6 +78,7 @@ Replica::Events Node::MakeEvents() {
           .on_room_changed = [this] { space_alarm_.OnRoomChanged(); },
           .on_leases = [this](const auto& changes) { leases_.keeper().OnChanges(changes); },
           .on_over_quota = [this](auto refused) { space_alarm_.Raise(std::move(refused)); },
+          .on_not_applied = [this](auto proposals) { proposer_.ProposeAgain(std::move(proposals)); },
           .on_role = [this](const raft::RoleChange& change) { OnRole(change); },
           .on_configuration_appended =
               [this](const raft::Entry& entry) {
@@ -139,7 +140,7 @@ void Node::OnWaitingForQuorum() {
 
 void Node::OnRole(const raft::RoleChange& change) {
   replica_.gate.SetLocal(false);
-  leases_.FailQuestions(api::ErrLeaderChanged());
+  leases_.OnLeaderChanged();
   membership_.changes.FailAll(api::ErrLeaderChanged());
   if (change.role != raft::Role::kLeader) leadership_.End();
   if (change.leader == raft::kNobody) return;
@@ -156,6 +157,7 @@ void Node::OnTermApplied(raft::RoleChange change) {
     // Lease renewals posted from now on find the keeper leading.
     DecideLocal();
     replica_.gate.Tick();
+    leases_.Repeat();
   });
   arrival_.OnTermApplied(change.role);
 }
@@ -210,8 +212,8 @@ void Node::Stop(Loop::Task stopped) {
 
 void Node::StopRaft(Loop::Task stopped) {
   compactor_.Stop();
-  replica_.driver.FailHeld(api::ErrStopped());
-  leases_.FailQuestions(api::ErrStopped());
+  replica_.driver.StopWrites();
+  leases_.Stop();
   membership_.changes.FailAll(api::ErrStopped());
   replica_.gate.FailAll(api::ErrStopped());
   replica_.applier.FailAll(api::ErrStopped());

@@ -58,7 +58,7 @@ void Node::ProposeWhenReadable(api::Identity caller, api::WriteRequest request, 
 
 void Node::Submit(api::Identity caller, api::WriteRequest request, MonotonicTime deadline,
                   api::Done<api::WriteResult> done) {
-  RaftDriver::Request made = proposer_.Make(std::move(request), 0, deadline, std::move(done), std::move(caller));
+  RaftDriver::Request made = proposer_.ForClient(std::move(request), deadline, std::move(done), std::move(caller));
   if (made.command.size() > options_.request_bytes_max) {
     const Duration took = seams_.raft_loop.Now() - made.proposal.begun;
     replica_.request_metrics.request.Observe(made.proposal.kind, false, took);
@@ -87,7 +87,7 @@ void Node::ProposeGrantWithoutId(api::LeaseGrantRequest grant, MonotonicTime dea
     do {
       grant.id.value = static_cast<int64_t>(proposer_.random().Next() >> 1);
     } while (grant.id.value == 0 || leases_.keeper().Exists(grant.id));
-    replica_.driver.ProposeHere(proposer_.Make(grant, 0, deadline, std::move(done)));
+    replica_.driver.ProposeHere(proposer_.ForClient(grant, deadline, std::move(done)));
     replica_.driver.Turn();
   });
 }
@@ -99,7 +99,7 @@ void Node::ProposeMemberWithoutId(api::MemberAddRequest add, MonotonicTime deadl
       add.id = proposer_.random().Next();
     } while (add.id == 0 ||
              directory().view()->WasRemoved(add.id));  // (MembershipChanges refuses an id that another member has)
-    replica_.driver.ProposeHere(proposer_.Make(std::move(add), 0, deadline, std::move(done)));
+    replica_.driver.ProposeHere(proposer_.ForClient(std::move(add), deadline, std::move(done)));
     replica_.driver.Turn();
   });
 }

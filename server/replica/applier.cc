@@ -28,22 +28,30 @@ Applier::Applier(const NodeSeams& seams, const NodeOptions& options, WatchHub& h
       applied_(seams.state_machine.applied().value),
       logical_bytes_(seams.state_machine.view()->logical_size()),
       command_format_(seams.state_machine.command_format().number),
-      proposals_(seams.apply_loop, seams.metrics, requests) {}
+      proposals_(seams.apply_loop, options, seams.metrics, requests, [this](std::vector<Proposal> again) {
+        raft_loop_.Post([this, again = std::move(again)]() mutable { events_.on_not_applied(std::move(again)); });
+      }) {}
 
 void Applier::Apply(std::vector<raft::Entry> entries, std::vector<Proposal> proposals) {
-  Add({.entries = std::move(entries), .proposals = std::move(proposals), .fail_all = std::nullopt});
+  Add({.entries = std::move(entries), .proposals = std::move(proposals)});
 }
 
-void Applier::FailAll(absl::Status status) { Add({.entries = {}, .proposals = {}, .fail_all = std::move(status)}); }
+void Applier::Behind(Loop::Task task) { Add({.entries = {}, .proposals = {}, .then = std::move(task)}); }
 
 void Applier::Refuse(uint64_t sequence, absl::Status status) {
-  Add({.entries = {}, .proposals = {}, .fail_all = std::nullopt, .refuse = std::pair(sequence, std::move(status))});
+  Behind([this, sequence, status = std::move(status)] { proposals_.Answer(sequence, status); });
+}
+
+void Applier::OnLeaderChanged() {
+  Behind([this] { proposals_.OnLeaderChanged(); });
+}
+
+void Applier::FailAll(absl::Status status) {
+  Behind([this, status = std::move(status)] { proposals_.FailAll(status); });
 }
 
 void Applier::AnswerRemovals(api::MembersResult result) {
-  Work work;
-  work.removed = std::move(result);
-  Add(std::move(work));
+  Behind([this, result = std::move(result)] { proposals_.AnswerRemovals(result); });
 }
 
 bool Applier::HasTakenAll() {
@@ -70,11 +78,9 @@ void Applier::Run() {
       turn_.insert(turn_.end(), std::make_move_iterator(work.entries.begin()),
                    std::make_move_iterator(work.entries.end()));
     }
-    if (work.refuse.has_value()) proposals_.Answer(work.refuse->first, work.refuse->second);
-    if (work.removed.has_value()) proposals_.AnswerRemovals(*work.removed);
-    if (!work.fail_all.has_value()) continue;
+    if (!work.then) continue;
     ApplyGathered();
-    proposals_.FailAll(*work.fail_all);
+    work.then();
   }
   taken_.clear();
   ApplyGathered();
@@ -124,6 +130,7 @@ void Applier::ApplyTurn(std::span<const raft::Entry> turn) {
   if (outcome.alarms_changed) events_.on_alarms();
   if (!outcome.compactions.empty()) events_.on_compactions(outcome.compactions);
   Answer(std::move(outcome.answers), outcome.over_quota);
+  proposals_.OnApplied(state_machine_.applied_term());
   if (!outcome.compactions.empty()) purger_.Kick();
   RunWaiters();
 }
@@ -137,6 +144,7 @@ void Applier::Replace(std::shared_ptr<storage::Engine> engine) {
   logical_bytes_.store(state_machine_.view()->logical_size(), std::memory_order_relaxed);
   metrics_.server_proposals_applied_total.Set(static_cast<double>(state_machine_.applied().value));
   events_.on_alarms();
+  proposals_.OnSkipped(state_machine_.applied_term());
   purger_.Kick();
   RunWaiters();
 }

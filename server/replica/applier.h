@@ -7,7 +7,7 @@
 //   3. The applied index is published.
 //   4. The callers are answered, on this loop.
 //
-// Owner: the apply loop. Apply, Refuse, FailAll, the When functions and applied() may be called from any thread.
+// Owner: the apply loop. All functions but Replace and HasTakenAll may be called from any thread.
 #pragma once
 
 #include <atomic>
@@ -36,6 +36,7 @@ class Applier {
     std::function<void(const std::vector<storage::Compaction>&)> on_compactions;  // apply loop
     // Callers whose requests were applied although they exceed the quota. They get ErrNoSpace once the alarm is active.
     std::function<void(std::vector<api::Done<api::WriteResult>>)> on_over_quota;
+    Proposals::SendAgain on_not_applied;
     std::function<void()> on_applied;  // only while WantApplied(true)
     std::function<void()> on_taken;    // once after HasTakenAll returned false
   };
@@ -45,11 +46,10 @@ class Applier {
 
   // `proposals`: everything proposed since the last call, not only the proposals of `entries`.
   void Apply(std::vector<raft::Entry> entries, std::vector<Proposal> proposals);
-  // Behind all earlier Apply calls: answers the proposal with this sequence, which was certainly not made.
+  // Behind all earlier Apply calls, as in Proposals. Refuse: the proposal with this sequence was certainly not made.
   void Refuse(uint64_t sequence, absl::Status status);
-  // Behind all earlier Apply calls: answers every proposal that still waits with `status`.
+  void OnLeaderChanged();
   void FailAll(absl::Status status);
-  // Behind all earlier Apply calls: see Proposals.
   void AnswerRemovals(api::MembersResult result);
 
   // Continues with the store that a snapshot brought. On the apply loop, behind everything given to Apply before.
@@ -77,9 +77,7 @@ class Applier {
   struct Work {
     std::vector<raft::Entry> entries;
     std::vector<Proposal> proposals;
-    std::optional<absl::Status> fail_all;
-    std::optional<std::pair<uint64_t, absl::Status>> refuse = std::nullopt;
-    std::optional<api::MembersResult> removed = std::nullopt;
+    Loop::Task then = nullptr;  // once all entries so far are applied
   };
   template <typename Number>
   struct Waiter {
@@ -88,6 +86,7 @@ class Applier {
   };
 
   void Add(Work work);
+  void Behind(Loop::Task task);
   void Run();
   void ApplyGathered();
   void ApplyTurn(std::span<const raft::Entry> turn);

@@ -1,10 +1,9 @@
 // Messages between members beside the Raft protocol, mostly for clients whose request needs the leader. A note may be
 // lost like any message, but the same note is never sent twice.
 //
-// Writes are forwarded at most once. The member that received the write sends its command to the leader, and waits for
-// the entry to arrive through its own log. The leader replies only if it certainly did not propose the command
-// (WriteRefused). In all other cases the caller gets an error at its deadline or at a change of leader, and the outcome
-// of the write is unknown.
+// The member that received a write sends its command to the leader, and waits for the entry to arrive through its own log.
+// The leader replies only if it certainly did not propose the command (WriteRefused). proposals.h says when the write is
+// sent again, as another command.
 #pragma once
 
 #include <chrono>

@@ -1,20 +1,31 @@
 // The callers that wait for the answer to their proposal, and their deadlines.
 //
 // A caller arrives here with the first batch of entries that the raft loop gives to the apply loop after the proposal,
-// so it is always known before its answer. Exactly one of Answer, Take, FailAll and an expired deadline ends the wait.
-// A caller whose deadline expires gets ErrTimeout, but the write may still happen.
+// so it is always known before its answer. It gets exactly one. A caller whose deadline expires gets ErrTimeout, but the
+// write may still happen.
+//
+// A client's write outlasts a change of leader, and takes effect at most once:
+//   1. Its command is stamped with the term in which it is sent, and takes effect only in an entry of that term.
+//   2. Terms never fall along the log. So once an entry of a later term is applied here, a write that still waits will
+//      never take effect. It is returned to the raft loop, to be sent again under a new sequence.
+// It fails with ErrLeaderChanged instead if a snapshot may have hidden its entry, or if there was no room to keep its command.
 //
 // Owner: the apply loop.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "api/service/backend.h"
+#include "raft/types.h"
+#include "server/replica/node_options.h"
 #include "server/replica/request_metrics.h"
 #include "server/runtime/loop.h"
 #include "server/runtime/metrics.h"
@@ -28,18 +39,29 @@ struct Proposal {
   MonotonicTime begun;
   api::Done<api::WriteResult> done;
   bool removes_this_member = false;
+  std::optional<raft::Term> stamp = std::nullopt;  // as in the command; nullopt: it fails at a change of leader
+  raft::Bytes kept = {};                           // the stamped command, once it is sent; empty: it is not sent again
 };
 
 class Proposals {
  public:
-  Proposals(Loop& loop, Metrics& metrics, RequestMetrics& requests)
-      : loop_(loop), metrics_(metrics), requests_(requests) {}
+  // Receives writes that certainly never take effect as they were sent.
+  using SendAgain = std::function<void(std::vector<Proposal>)>;
+
+  Proposals(Loop& loop, const NodeOptions& options, Metrics& metrics, RequestMetrics& requests, SendAgain send_again)
+      : loop_(loop), options_(options), metrics_(metrics), requests_(requests), send_again_(std::move(send_again)) {}
 
   void Add(std::vector<Proposal> proposals);
+  // With the result of its entry, or with the leader's refusal.
   void Answer(uint64_t sequence, absl::StatusOr<api::WriteResult> result);
   // Removes the caller, for another component to answer. Null if it does not wait any more.
   api::Done<api::WriteResult> Take(uint64_t sequence) { return Take(sequence, End::kApplied); }
-  // With ErrLeaderChanged, a removal of this member continues to wait, because the change of the leader may be its effect.
+  // Fails the proposals without a stamp. A removal of this member continues to wait, because the change may be its effect.
+  void OnLeaderChanged();
+  // After the answers of each turn. `applied`: the term of its last entry.
+  void OnApplied(raft::Term applied);
+  // A snapshot has replaced entries that were never applied here.
+  void OnSkipped(raft::Term applied);
   void FailAll(const absl::Status& status);
   // Answers the proposals that remove this member. Its own log may never have their entries.
   void AnswerRemovals(const api::MembersResult& result);
@@ -50,15 +72,22 @@ class Proposals {
   enum class End : uint8_t { kApplied, kFailed };
 
   api::Done<api::WriteResult> Take(uint64_t sequence, End end);
+  Proposal Remove(uint64_t sequence);
+  std::vector<uint64_t> Select(absl::FunctionRef<bool(const Proposal&)> selects) const;
+  void Return(const std::vector<uint64_t>& sequences);
   void Fail(uint64_t sequence, const absl::Status& status);
   void Sweep();
   void StartTimer();
 
   Loop& loop_;
+  const NodeOptions& options_;
   Metrics& metrics_;
   RequestMetrics& requests_;
+  const SendAgain send_again_;
   absl::flat_hash_map<uint64_t, Proposal> waiting_;     // by sequence
   std::map<int64_t, std::vector<uint64_t>> deadlines_;  // time slot → sequences, some of them answered already
+  size_t kept_bytes_ = 0;
+  raft::Term applied_;
   bool timer_running_ = false;
 };
 

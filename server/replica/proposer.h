@@ -5,6 +5,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "server/replica/replica.h"
@@ -16,16 +17,23 @@ class Proposer {
  public:
   Proposer(Replica& replica, uint64_t seed) : replica_(replica), random_(seed), next_sequence_(random_.Next() << 24) {}
 
-  // From any thread. `leader_term`: as Command::leader_term.
-  RaftDriver::Request Make(api::WriteRequest body, uint64_t leader_term, MonotonicTime deadline,
-                           api::Done<api::WriteResult> done, api::Identity caller = {});
+  // A client's request. From any thread. It outlasts a change of leader (proposals.h), unless it changes the members.
+  RaftDriver::Request ForClient(api::WriteRequest body, MonotonicTime deadline, api::Done<api::WriteResult> done,
+                                api::Identity caller = {});
+  // Writes of clients that never take effect as they were sent. On the raft loop.
+  void ProposeAgain(std::vector<Proposal> proposals);
 
-  // Proposes something that this member itself wants. On the raft loop; `done` runs on it, later.
+  // Proposes something that this member itself wants. It fails at a change of leader. `leader_term`: as in Command. On
+  // the raft loop; `done` runs on it, later.
   void ProposeOwn(api::WriteRequest body, uint64_t leader_term, absl::AnyInvocable<void(absl::Status)> done);
 
   Random& random() { return random_; }  // owned by the raft loop once the node runs
 
  private:
+  RaftDriver::Request Make(api::WriteRequest body, uint64_t leader_term, MonotonicTime deadline,
+                           api::Done<api::WriteResult> done, api::Identity caller);
+  uint64_t NextSequence() { return next_sequence_.fetch_add(1, std::memory_order_relaxed); }
+
   Replica& replica_;
   Random random_;
   std::atomic<uint64_t> next_sequence_;

@@ -18,17 +18,7 @@ namespace {
 constexpr size_t kForwardBytesMax = 1 << 20;  // of one note; its last command may exceed it
 constexpr size_t kHeldMax = 10'000;
 
-// `kind`: index of the alternative in WriteRequest. Changes of join tokens are made one after the other with those of the
-// members, so that no token changes between the leader's check of a join and its entry.
-bool IsMembershipChange(size_t kind) {
-  static const std::array<size_t, 6> kKinds = {
-      api::WriteRequest(api::MemberJoinRequest()).index(),   api::WriteRequest(api::TokenCreateRequest()).index(),
-      api::WriteRequest(api::TokensRevokeRequest()).index(), api::WriteRequest(api::MemberAddRequest()).index(),
-      api::WriteRequest(api::MemberRemoveRequest()).index(), api::WriteRequest(api::MemberPromoteRequest()).index()};
-  return std::find(kKinds.begin(), kKinds.end(), kind) != kKinds.end();
-}
-
-// Why the leader did not append a write. During a transfer, clients should retry at the next leader.
+// Why the leader did not append a write. ErrLeaderChanged: the next leader may take it.
 absl::Status ErrorOf(const raft::ProposeResult& refused) {
   const bool transferring = std::get<raft::Refused>(refused).reason == raft::Refused::Reason::kTransferring;
   return transferring ? api::ErrLeaderChanged() : api::ErrTooManyRequests();
@@ -44,6 +34,14 @@ raft::CoreOptions CoreOptionsOf(const NodeOptions& options) {
 }
 
 }  // namespace
+
+bool IsMembershipChange(size_t kind) {
+  static const std::array<size_t, 6> kKinds = {
+      api::WriteRequest(api::MemberJoinRequest()).index(),   api::WriteRequest(api::TokenCreateRequest()).index(),
+      api::WriteRequest(api::TokensRevokeRequest()).index(), api::WriteRequest(api::MemberAddRequest()).index(),
+      api::WriteRequest(api::MemberRemoveRequest()).index(), api::WriteRequest(api::MemberPromoteRequest()).index()};
+  return std::find(kKinds.begin(), kKinds.end(), kind) != kKinds.end();
+}
 
 RaftDriver::RaftDriver(const NodeSeams& seams, const NodeOptions& options, raft::CoreStart start,
                        const ShownBefore& shown, LogDriver& log, Applier& applier, ReadGate& gate, Events events)
@@ -107,10 +105,7 @@ void RaftDriver::TakeRest() {
 
 void RaftDriver::ProposeHere(Request request) {
   const absl::Status readable = CheckCommandFormat(request.command, applier_.command_format());
-  if (!readable.ok() && !request.raises_format) {
-    metrics_.server_proposals_failed_total.Increment();
-    return request.proposal.done(readable);
-  }
+  if (!readable.ok() && !request.raises_format) return Fail(std::move(request), readable);
   if (core_.role() != raft::Role::kLeader) {
     if (core_.leader() == raft::kNobody) return Hold(std::move(request));
     forwards_.push_back(std::move(request));
@@ -122,23 +117,48 @@ void RaftDriver::ProposeHere(Request request) {
                                   .sequence = request.proposal.sequence,
                                   .proposal = std::move(request.proposal)});
   }
-  const raft::ProposeResult result = core_.Propose(raft::Bytes(std::move(request.command)));
-  if (std::holds_alternative<raft::Proposed>(result)) {
-    fresh_.push_back(std::move(request.proposal));
-    return;
-  }
+  const bool is_stamped = request.proposal.stamp.has_value();
+  if (is_stamped && core_.transferee() != raft::kNobody) return Hold(std::move(request));
+  Stamp(request);
+  const raft::Bytes command(std::move(request.command));
+  const raft::ProposeResult result = core_.Propose(command);
+  if (!std::holds_alternative<raft::Proposed>(result)) return Fail(std::move(request), ErrorOf(result));
+  if (is_stamped) request.proposal.kept = command;
+  fresh_.push_back(std::move(request.proposal));
+}
+
+// A write that the leader of this term has refused waits for the next leader, or the next tick.
+void RaftDriver::ProposeAgain(Request request) {
+  if (writes_stopped_) return Fail(std::move(request), api::ErrStopped());
+  if (request.proposal.deadline <= loop_.Now()) return Fail(std::move(request), api::ErrTimeout());
+  request.proposal.stamp == core_.term() ? Hold(std::move(request)) : ProposeHere(std::move(request));
+}
+
+// REQUIRES: the command was never sent under its present sequence.
+void RaftDriver::Stamp(Request& request) const {
+  std::optional<raft::Term>& stamp = request.proposal.stamp;
+  if (!stamp.has_value()) return;
+  if (std::exchange(*stamp, core_.term()) != core_.term())
+    request.command = storage::Restamp(request.command, request.proposal.sequence, stamp->value);
+  if (PLANTED(options_.mutants.send_without_stamp))
+    request.command = storage::Restamp(request.command, request.proposal.sequence, 0);
+}
+
+void RaftDriver::Fail(Request request, const absl::Status& why) {
   metrics_.server_proposals_failed_total.Increment();
-  request.proposal.done(ErrorOf(result));
+  request.proposal.done(why);
+}
+
+void RaftDriver::HandCallers() {
+  if (!fresh_.empty()) applier_.Apply({}, std::exchange(fresh_, {}));
 }
 
 void RaftDriver::Hold(Request request) {
   const size_t bytes = request.command.size();
-  if (held_.size() < kHeldMax && held_bytes_ + bytes <= options_.proposals_waiting_bytes_max) {
-    held_bytes_ += bytes;
-    return held_.push_back(std::move(request));
-  }
-  metrics_.server_proposals_failed_total.Increment();
-  request.proposal.done(api::ErrTooManyRequests());
+  if (held_.size() >= kHeldMax || held_bytes_ + bytes > options_.proposals_waiting_bytes_max)
+    return Fail(std::move(request), api::ErrTooManyRequests());
+  held_bytes_ += bytes;
+  held_.push_back(std::move(request));
 }
 
 std::vector<RaftDriver::Request> RaftDriver::TakeHeld() {
@@ -166,18 +186,21 @@ void RaftDriver::SendForwards() {
     ForwardedWrites writes;
     const size_t first = next;
     for (size_t bytes = 0; next < requests.size() && bytes < kForwardBytesMax; ++next) {
+      Stamp(requests[next]);
       bytes += requests[next].command.size();
-      writes.commands.push_back(std::move(requests[next].command));
+      writes.commands.push_back(requests[next].command);
     }
     if (PLANTED(options_.mutants.forward_twice)) transport_.Tell(leader, writes);
     const bool sent = transport_.Tell(leader, std::move(writes));
+    const bool is_congested = !sent && transport_.ConnectedSince(leader).has_value();
     for (size_t i = first; i < next; ++i) {
-      if (sent) {
-        fresh_.push_back(std::move(requests[i].proposal));
+      Request request = std::move(requests[i]);
+      if (!sent) {
+        is_congested ? Fail(std::move(request), api::ErrTooManyRequests()) : Hold(std::move(request));
         continue;
       }
-      metrics_.server_proposals_failed_total.Increment();
-      requests[i].proposal.done(api::ErrTooManyRequests());
+      if (request.proposal.stamp.has_value()) request.proposal.kept = std::move(request.command);
+      fresh_.push_back(std::move(request.proposal));
     }
   }
 }
@@ -205,13 +228,13 @@ void RaftDriver::OnForwarded(raft::NodeId from, ForwardedWrites writes) {
 }
 
 void RaftDriver::OnRefused(const WriteRefused& refused) {
-  applier_.Apply({}, std::exchange(fresh_, {}));  // the caller may still be in fresh_
+  HandCallers();  // the caller may still be in fresh_
   applier_.Refuse(refused.sequence, refused.why);
 }
 
 void RaftDriver::OnRemoved(std::vector<api::Member> rest) {
   for (Request& request : TakeHeld()) fresh_.push_back(std::move(request.proposal));  // no leader will take them
-  applier_.Apply({}, std::exchange(fresh_, {}));
+  HandCallers();
   applier_.AnswerRemovals({.revision = {}, .members = std::move(rest)});
 }
 
@@ -337,14 +360,12 @@ void RaftDriver::Tick() {
   }
   for (Request& request : TakeHeld()) {
     if (request.proposal.deadline <= loop_.Now()) {
-      metrics_.server_proposals_failed_total.Increment();
-      request.proposal.done(api::ErrTimeout());
+      Fail(std::move(request), api::ErrTimeout());
     } else {
       ProposeHere(std::move(request));
     }
   }
-  // Callers whose entries are not committed must reach the applier, too: it checks their deadlines.
-  if (!fresh_.empty()) applier_.Apply({}, std::exchange(fresh_, {}));
+  HandCallers();  // also those whose entries are not committed: the applier checks their deadlines
   Turn();
   WatchTransfer();
   gate_.Tick();
@@ -356,11 +377,12 @@ void RaftDriver::Tick() {
   }
 }
 
-void RaftDriver::FailHeld(const absl::Status& status) {
+void RaftDriver::StopWrites() {
   TakeRest();
-  for (Request& request : TakeHeld()) request.proposal.done(status);
-  if (transfer_.has_value()) std::exchange(transfer_, std::nullopt)->done(status);
-  if (!fresh_.empty()) applier_.Apply({}, std::exchange(fresh_, {}));
+  writes_stopped_ = true;
+  for (Request& request : TakeHeld()) request.proposal.done(api::ErrStopped());
+  if (transfer_.has_value()) std::exchange(transfer_, std::nullopt)->done(api::ErrStopped());
+  HandCallers();
 }
 
 // ---- outputs -------------------------------------------------------------------------------------------------------
@@ -393,6 +415,7 @@ void RaftDriver::Handle(raft::Output output) {
   if (output.install.has_value()) {
     after_persist_ = std::move(output.send_after_persist);
     settling_.DropHeld();
+    HandCallers();  // the snapshot may contain their entries
     events_.on_install(*output.step, output.hard_state, *output.install);
   } else if (output.step.has_value()) {
     after_persist_ = std::move(output.send_after_persist);
@@ -437,12 +460,14 @@ void RaftDriver::OnRole(const raft::RoleChange& change) {
   }
   metrics_.server_has_leader.Set(change.leader == raft::kNobody ? 0 : 1);
   metrics_.server_is_leader.Set(change.role == raft::Role::kLeader ? 1 : 0);
-  // Entries proposed in an earlier term may still be committed, or may not. This member cannot tell.
-  if (!fresh_.empty()) applier_.Apply({}, std::exchange(fresh_, {}));
-  if (!PLANTED(options_.mutants.wait_for_ever)) applier_.FailAll(api::ErrLeaderChanged());
+  HandCallers();
+  applier_.OnLeaderChanged();
   Publish();
   events_.on_role(change);
-  if (change.leader != raft::kNobody) ProposeHeld();
+  if (change.leader != raft::kNobody) {
+    ProposeHeld();
+    gate_.Tick();
+  }
   WatchTransfer();
 }
 

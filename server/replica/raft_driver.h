@@ -12,8 +12,9 @@
 // steps cost less. So there are at most as many syncs as turns of the apply loop, and each sync runs beside the turn
 // before it.
 //
-// A member that does not lead forwards its writes to the leader (peer_note.h), each at most once. The answer comes with
-// the entry, through its own log. Writes that find no leader wait here until there is one or their deadline expires.
+// A member that does not lead forwards its writes to the leader (peer_note.h). The answer comes with the entry, through
+// its own log. Writes that find no leader, or one that is handing over, wait here until their deadline. Proposals says
+// when a write is sent again.
 //
 // Owner: the raft loop. Propose, CloseIntake and the functions that return numbers may be called from any thread.
 #pragma once
@@ -37,6 +38,10 @@
 #include "server/runtime/random.h"
 
 namespace regent::server {
+
+// `kind`: index of the alternative in WriteRequest. Changes of join tokens are made one after the other with those of the
+// members, so that no token changes between the leader's check of a join and its entry.
+bool IsMembershipChange(size_t kind);
 
 // A client's request to change the members, received by this member or forwarded by another one.
 struct MembershipRequest {
@@ -78,6 +83,7 @@ class RaftDriver {
 
   // All of the following run on the loop.
   void ProposeHere(Request request);
+  void ProposeAgain(Request request);
   bool ReadIndex(raft::ReadId id);
   void OnPersisted(raft::StepId step);
   void OnInstalled(raft::StepId step);
@@ -103,7 +109,8 @@ class RaftDriver {
   void Turn();
   // Proposes everything that was accepted before CloseIntake.
   void TakeRest();
-  void FailHeld(const absl::Status& status);
+  // Fails the writes that wait here, and those that come back later, with ErrStopped.
+  void StopWrites();
 
   // If no change is possible now, returns false and leaves `request` unchanged. Otherwise the request travels with the
   // first entry of the change.
@@ -136,6 +143,9 @@ class RaftDriver {
 
  private:
   void TakeIntake();
+  void Stamp(Request& request) const;
+  void Fail(Request request, const absl::Status& why);
+  void HandCallers();
   void Hold(Request request);
   std::vector<Request> TakeHeld();
   void ProposeHeld();
@@ -185,6 +195,7 @@ class RaftDriver {
   StepTimes step_times_;
   bool step_out_ = false;
   bool silent_ = false;
+  bool writes_stopped_ = false;
   bool in_turn_ = false;
   bool intake_waits_ = false;  // for the applier; only OnApplierTookAll continues the intake
   bool applied_wanted_ = false;

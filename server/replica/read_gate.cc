@@ -50,10 +50,11 @@ void ReadGate::Ask(std::vector<Waiting> reads) {
   if (reads.empty()) return;
   const raft::ReadId id{++last_id_};
   asked_.emplace(id, Batch{loop_.Now(), std::move(reads)});
-  if (ask_(id)) return;
-  auto refused = asked_.extract(id);
-  std::vector<Waiting>& back = refused.mapped().reads;
-  unasked_.insert(unasked_.end(), std::make_move_iterator(back.begin()), std::make_move_iterator(back.end()));
+  if (!ask_(id)) AskLater(std::move(asked_.extract(id).mapped().reads));
+}
+
+void ReadGate::AskLater(std::vector<Waiting> reads) {
+  unasked_.insert(unasked_.end(), std::make_move_iterator(reads.begin()), std::make_move_iterator(reads.end()));
 }
 
 void ReadGate::OnRead(raft::Read read) {
@@ -79,7 +80,7 @@ void ReadGate::OnReadFailed(raft::ReadId id) {
   auto found = asked_.extract(id);
   if (found.empty()) return;
   metrics_.server_read_indexes_failed_total.Increment();
-  Finish(std::move(found.mapped().reads), api::ErrLeaderChanged());
+  AskLater(std::move(found.mapped().reads));
 }
 
 void ReadGate::Finish(std::vector<Waiting> reads, const absl::Status& status) {

@@ -41,7 +41,7 @@ class ReadGate {
   void SetLocal(bool local) { local_.store(local, std::memory_order_release); }
 
   // Calls `ready` once, now or later: with OK when the state applied here is new enough for a read that begins now.
-  // Errors: ErrTimeout at the deadline, ErrLeaderChanged, ErrTooManyRequests, ErrStopped.
+  // Errors: ErrTimeout at the deadline, ErrTooManyRequests, ErrStopped.
   void Wait(MonotonicTime deadline, Ready ready);
   void Close() { arrived_.Close(); }
 
@@ -49,7 +49,7 @@ class ReadGate {
   void OnRead(raft::Read read);
   void OnReadFailed(raft::ReadId id);
 
-  // Call it regularly: it checks deadlines and repeats requests that the core has not answered.
+  // Call it regularly and for a new leader: it checks deadlines, and repeats requests that failed or have no answer.
   void Tick();
   void FailAll(const absl::Status& status);
 
@@ -66,6 +66,7 @@ class ReadGate {
 
   void TakeArrived();
   void Ask(std::vector<Waiting> reads);
+  void AskLater(std::vector<Waiting> reads);
   void FinishApplied();
   void Finish(std::vector<Waiting> reads, const absl::Status& status);
   void DropExpired(std::vector<Waiting>& reads);
@@ -79,7 +80,7 @@ class ReadGate {
   std::atomic<bool> local_{false};
   Mailbox<Waiting> arrived_;
 
-  std::vector<Waiting> unasked_;  // the core refused the request, because no leader is known
+  std::vector<Waiting> unasked_;  // no leader is known, or the one that was asked is gone
   std::map<raft::ReadId, Batch> asked_;
   std::map<raft::Index, std::vector<Waiting>> unapplied_;  // by read index, which is not applied yet
   uint64_t last_id_ = 0;

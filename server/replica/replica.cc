@@ -34,6 +34,7 @@ Replica::Replica(const NodeSeams& node_seams, const NodeOptions& node_options, r
                .on_members = std::move(events.on_members),
                .on_compactions = [this](const auto& compactions) { hash_jobs.OnCompactions(compactions); },
                .on_over_quota = std::move(events.on_over_quota),
+               .on_not_applied = std::move(events.on_not_applied),
                .on_applied = [this] { driver.Turn(); },
                .on_taken = [this] { driver.OnApplierTookAll(); }}),
       gate(seams.raft_loop, seams.calls != nullptr ? *seams.calls : seams.background, applier, seams.metrics,

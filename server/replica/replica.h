@@ -40,6 +40,7 @@ struct Replica {
     // All others run on the raft loop; see Applier::Events and RaftDriver::Events.
     std::function<void(std::vector<storage::LeaseChange>)> on_leases;
     std::function<void(std::vector<api::Done<api::WriteResult>>)> on_over_quota;
+    Proposals::SendAgain on_not_applied;
     std::function<void(const raft::RoleChange&)> on_role;
     std::function<void(const raft::Entry&)> on_configuration_appended;
     std::function<void(MembershipRequest)> on_membership;

@@ -271,4 +271,11 @@ std::string EncodeCommand(const Command& command) {
   return std::move(writer).Take();
 }
 
+std::string Restamp(std::string_view command, uint64_t sequence, uint64_t leader_term) {
+  Command decoded = DecodeCommand(command).value();
+  decoded.request.sequence = sequence;
+  decoded.leader_term = leader_term;
+  return EncodeCommand(decoded);
+}
+
 }  // namespace regent::storage

@@ -27,8 +27,8 @@ struct RequestId {
 
 struct Command {
   RequestId request;
-  // For decisions of a leader, such as the expiry of leases: the leader's term. An entry of another term is refused
-  // with ErrLeaderChanged. 0: the command came from a client.
+  // The only term in which the command may take effect: an entry of another term is refused with ErrLeaderChanged. It
+  // binds a leader's decision to its leadership, and lets a member send a client's write again. 0: any term.
   uint64_t leader_term = 0;
   api::WriteRequest body;
   api::Identity caller{};  // of a client's request while authentication is enabled
@@ -36,6 +36,8 @@ struct Command {
 
 std::string EncodeCommand(const Command& command);
 absl::StatusOr<Command> DecodeCommand(std::string_view bytes);
+// The same command with another sequence and term. REQUIRES: it can be decoded.
+std::string Restamp(std::string_view command, uint64_t sequence, uint64_t leader_term);
 
 // The format of an encoded command. Also works for commands of later versions.
 inline uint8_t FormatOf(std::string_view command) { return command.empty() ? 0 : static_cast<uint8_t>(command[0]); }

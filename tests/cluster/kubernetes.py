@@ -87,6 +87,7 @@ class Objects:
 
     def __init__(self, server, pause=0.005):
         self.server, self.pause, self.stopping, self.acknowledged, self.times = server, pause, threading.Event(), set(), []
+        self.failures = []
         self.threads = [threading.Thread(target=self.create, args=(writer,), daemon=True) for writer in range(3)]
 
     def create(self, writer):
@@ -94,10 +95,12 @@ class Objects:
         while not self.stopping.is_set():
             count += 1
             name = f"object-{writer}-{count}"
-            status, _ = client.call("POST", NAMESPACE, {"metadata": {"name": name}, "data": {"count": str(count)}})
+            status, answer = client.call("POST", NAMESPACE, {"metadata": {"name": name}, "data": {"count": str(count)}})
             if status == 201:
                 self.times.append(time.monotonic())
                 self.acknowledged.add(name)
+            else:
+                self.failures.append(f"{status} {answer}")
             time.sleep(self.pause)
 
     def __enter__(self):

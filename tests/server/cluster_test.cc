@@ -13,8 +13,6 @@ namespace {
 
 using std::chrono::milliseconds;
 using std::chrono::seconds;
-using ::testing::AnyOf;
-using ::testing::Eq;
 
 std::string Numbered(const std::string& word, int number) { return word + std::to_string(number); }
 
@@ -97,9 +95,7 @@ TEST_F(ClusterTest, WhenTheLeaderDiesTheOthersGoOnWithinAFewHeartbeatsAndNothing
   const MonotonicTime died = cluster_.now();
   cluster_.Crash(leader_);
   const uint64_t through = cluster_.AnyFollower();
-  // A write sent right after the crash may still fail with the old leader. The next one finds the new leader.
-  const absl::Status first = cluster_.Put(through, "at once", "value");
-  EXPECT_THAT(first, AnyOf(Eq(absl::OkStatus()), Eq(api::ErrLeaderChanged())));
+  ASSERT_EQ(cluster_.Put(through, "at once", "value"), absl::OkStatus());
   ASSERT_TRUE(cluster_.Put(through, "next", "value").ok());
   EXPECT_LT(cluster_.now() - died, milliseconds(600));
   EXPECT_GE(*cluster_.Count(through), 101);
@@ -342,8 +338,7 @@ TEST_F(ClusterTest, WithoutAQuorumReadsThatMayBeOldGoOnAndTheRestFailsInTime) {
     if (id != alone) cluster_.Crash(id);
   }
   const MonotonicTime begun = cluster_.now();
-  const absl::Status write = cluster_.Put(alone, "lost", "value");
-  EXPECT_THAT(write, AnyOf(Eq(api::ErrTimeout()), Eq(api::ErrLeaderChanged())));
+  EXPECT_EQ(cluster_.Put(alone, "lost", "value"), api::ErrTimeout());
   EXPECT_FALSE(cluster_.Count(alone).ok());
   EXPECT_LT(cluster_.now() - begun, seconds(16));
   EXPECT_FALSE(cluster_.node(alone).HasLeader());
@@ -411,25 +406,6 @@ TEST_F(ClusterTest, TheLeadershipIsHandedOver) {
   EXPECT_LT(cluster_.now() - begun, milliseconds(100));
   EXPECT_EQ(cluster_.leader(), to);
   EXPECT_TRUE(cluster_.Put(leader_, "key", "value").ok());
-}
-
-TEST_F(ClusterTest, AWriteThatFailsDuringATransferReportsThatTheLeaderChanged) {
-  const uint64_t to = cluster_.AnyFollower();
-  bool moved = false;
-  cluster_.node(leader_).MoveLeader(to, [&](const absl::StatusOr<std::monostate>&) { moved = true; });
-  std::vector<absl::Status> failed;
-  while (!moved) {
-    for (uint64_t through = 1; through <= 3; ++through) {
-      cluster_.node(through).Propose(api::PutRequest{.key = "key", .value = "value"}, MonotonicTime::max(),
-                                     [&](const absl::StatusOr<api::WriteResult>& result) {
-                                       if (!result.ok()) failed.push_back(result.status());
-                                     });
-    }
-    cluster_.RunFor(std::chrono::microseconds(100));
-  }
-  cluster_.RunFor(seconds(1));
-  EXPECT_THAT(failed, ::testing::Not(::testing::IsEmpty()));
-  EXPECT_THAT(failed, ::testing::Each(api::ErrLeaderChanged()));
 }
 
 TEST_F(ClusterTest, AllLosePowerAtOnceAndNothingAcknowledgedIsLost) {

@@ -41,6 +41,9 @@ constexpr Named kOfSingleNodes[] = {
 // tests/raft reaches.
 constexpr Named kOfClusters[] = {
     {"forward_twice", [](Mutants& mutants) -> bool& { return mutants.node.forward_twice; }},
+    {"send_again_early", [](Mutants& mutants) -> bool& { return mutants.node.send_again_early; }},
+    {"send_without_stamp", [](Mutants& mutants) -> bool& { return mutants.node.send_without_stamp; }},
+    {"send_again_after_snapshot", [](Mutants& mutants) -> bool& { return mutants.node.send_again_after_snapshot; }},
     {"keep_deadlines_when_leading", [](Mutants& mutants) -> bool& { return mutants.node.keep_deadlines_when_leading; }},
     {"snapshot_skips_events", [](Mutants& mutants) -> bool& { return mutants.node.watch.snapshot_skips_events; }},
     {"snapshot_forgets_starts", [](Mutants& mutants) -> bool& { return mutants.node.watch.snapshot_forgets_starts; }},
