@@ -13,7 +13,7 @@ target_link_libraries(regent_sim PUBLIC regent_flags regent_network regent_node 
 add_library(regent_site STATIC disks.cc file_engine.cc narrator.cc wires.cc peer_port.cc simulated_host.cc process.cc installation.cc ledger.cc site_clients.cc life_checker.cc site.cc
                                site_operator.cc site_faults.cc site_run.cc disaster_run.cc repair_run.cc spare_run.cc)
 target_link_libraries(regent_site PUBLIC regent_flags regent_sim regent_life)
-regent_test(life_tests SOURCES endings_test.cc found_faults_test.cc DEPS regent_site)
+regent_test(life_tests SOURCES endings_test.cc found_faults_test.cc site_checks_test.cc DEPS regent_site)
 add_executable(sim main.cc)
 target_link_libraries(sim PRIVATE regent_sim)
 add_executable(sim_cluster cluster_main.cc)

@@ -3,6 +3,8 @@
 #include <span>
 #include <utility>
 
+#include "tests/sim/user_client.h"
+
 namespace regent::sim {
 namespace {
 
@@ -191,6 +193,7 @@ class SpoiledStateMachine final : public storage::StateMachine {
     std::vector<raft::Entry> entries(turn.begin(), turn.end());
     for (raft::Entry& entry : entries) {
       if (mutants_.ranges_skipped_in_replay && entry.index <= known_) SkipRanges(entry);
+      if (mutants_.anonymous_is_root) LogInAsRoot(entry);
     }
     storage::ApplyOutcome outcome = machine_->Apply(entries, wants);
     if (mutants_.event_of_last_turn_again) outcome.events = WithEventOfLastTurn(outcome.events);
@@ -239,6 +242,14 @@ class SpoiledStateMachine final : public storage::StateMachine {
     auto* txn = std::get_if<api::TxnRequest>(&command.body);
     if (txn == nullptr) return;
     *txn = WithoutRanges(*txn);
+    entry.data = raft::Bytes(storage::EncodeCommand(command));
+  }
+
+  static void LogInAsRoot(raft::Entry& entry) {
+    if (entry.type != raft::EntryType::kNormal || entry.data.empty()) return;
+    storage::Command command = *storage::DecodeCommand(entry.data.view());
+    if (!std::holds_alternative<api::PutRequest>(command.body) || !command.caller.user.empty()) return;
+    command.caller = UserClient::Root();
     entry.data = raft::Bytes(storage::EncodeCommand(command));
   }
 
@@ -293,7 +304,7 @@ std::unique_ptr<storage::StateMachine> Spoil(std::unique_ptr<storage::StateMachi
                                              raft::Index known) {
   const bool spoiled = mutants.ranges_skipped_in_replay || mutants.tombstone_lost_at_compacted ||
                        mutants.event_of_last_turn_again || mutants.hash_of_revision_before ||
-                       mutants.one_member_differs;
+                       mutants.one_member_differs || mutants.anonymous_is_root;
   if (!spoiled) return machine;
   return std::make_unique<SpoiledStateMachine>(std::move(machine), mutants, known);
 }

@@ -21,6 +21,7 @@ struct StoreMutants {
   bool zeroes_end_the_log = false;           // the log takes a zeroed sector for its end
   bool start_raises_auth_revision = false;
   bool snapshot_keeps_users = false;
+  bool anonymous_is_root = false;  // a put without a login is applied as one of root
 };
 
 struct Mutants {

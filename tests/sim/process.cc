@@ -82,8 +82,10 @@ void Process::OnStarted(absl::StatusOr<std::unique_ptr<server::NodeStorage>> sto
   absl::Status running = storage.status();
   if (storage.ok()) {
     storage_ = *std::move(storage);
-    if (storage_->state_machine != nullptr && parts_.traits.has_different_data)
-      storage_->state_machine = Spoil(std::move(storage_->state_machine), {.one_member_differs = true}, {});
+    const StoreMutants spoils{.one_member_differs = parts_.traits.has_different_data,
+                              .anonymous_is_root = world_.mutants.store.anonymous_is_root};
+    if (storage_->state_machine != nullptr)
+      storage_->state_machine = Spoil(std::move(storage_->state_machine), spoils, {});
     parts_.traits.on_started(*storage_);
     if (storage_->is_spare) return RunSpare();
     running = RunMember();

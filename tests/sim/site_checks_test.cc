@@ -1,0 +1,47 @@
+// Planted bugs for the checks of a site that no canary of site_run.h reaches.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "tests/sim/site.h"
+
+namespace regent::sim {
+namespace {
+
+using std::chrono::seconds;
+using ::testing::HasSubstr;
+
+void BuildThreeMembers(Site& site) {
+  const std::string token = site.IssueToken(site.Init());
+  for (int i = 0; i < 2; ++i) site.Join(site.Add(), token);
+  ASSERT_EQ(site.Await([&site] { return site.FindFlaw(); }, seconds(120)), "");
+}
+
+TEST(SiteChecks, FindAWriteWithoutALogin) {
+  for (const bool is_planted : {false, true}) {
+    const Mutants mutants{.node = {}, .store = {.anonymous_is_root = is_planted}, .peer = {}};
+    Site site(1, mutants);
+    BuildThreeMembers(site);
+    site.clients().EnableUsers();
+    site.RunFor(seconds(60));
+    EXPECT_EQ(site.verdict().broken(), is_planted);
+    EXPECT_THAT(site.verdict().what(), HasSubstr(is_planted ? "accepts a write without a login" : ""));
+  }
+}
+
+// Data that vanishes outside Site::Destroy counts as deleted by its node.
+TEST(SiteChecks, FindTheDeletionOfTheLastCopy) {
+  const Mutants none{};
+  Site site(1, none);
+  BuildThreeMembers(site);
+  site.RunFor(seconds(10));
+  for (Installation* machine : site.all()) machine->SwitchOff();
+  for (Installation* machine : site.all()) machine->Erase(Disks::Which::kData);
+  ASSERT_FALSE(site.verdict().broken()) << site.verdict().what();
+  site.CheckCopies();
+  EXPECT_THAT(site.verdict().what(), HasSubstr("has deleted the last copy"));
+}
+
+}  // namespace
+}  // namespace regent::sim
