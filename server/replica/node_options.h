@@ -70,7 +70,7 @@ struct NodeOptions {
 
   size_t request_bytes_max = api::kMaxRequestBytesDefault;  // the largest encoded command
   size_t proposals_waiting_max = 100'000;                   // accepted, but not yet taken by the raft loop
-  size_t proposals_waiting_bytes_max = 256 << 20;           // of their commands, and again of those without a leader
+  size_t proposals_waiting_bytes_max = 256 << 20;           // of their commands; again of those held, and of those sent
   uint64_t unapplied_entries_max = 5'000;  // committed but not applied; beyond it, proposals are refused
   int64_t quota_bytes = 0;                 // the state machine's quota; 0 or less: none
   bool quota_is_default = false;           // as in storage::StateMachineOptions

@@ -178,7 +178,7 @@ class RaftDriver {
   raft::Core core_;
   Settling settling_;
   std::vector<Request> taken_;     // buffer of TakeIntake
-  std::vector<Request> held_;      // no leader is known, or it is not connected
+  std::vector<Request> held_;      // no leader can take them now
   size_t held_bytes_ = 0;          // of their commands
   std::vector<Request> forwards_;  // requests of this turn, to be sent to the leader
   std::vector<Proposal> fresh_;    // proposed, but their callers are not yet given to the applier

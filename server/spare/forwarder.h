@@ -4,7 +4,7 @@
 //   * The streams of a member that has not served for 3 election timeouts end in the same way, if another member serves.
 //
 // Only unary reads are sent again (repeated_read.h). etcd's clients resume watches from their last revision. While no member
-// responds, a call waits for up to the request timeout.
+// responds, each attempt waits for up to the request timeout.
 //
 // Threads: any.
 #pragma once
