@@ -60,6 +60,7 @@ bool Incoming::OnReadable() {
       if (!frame.ok() || !frame->has_value()) break;
       OnFrame(**frame);
     }
+    if (moved.is_drained && !hung_up_) return false;
   }
   return false;
 }

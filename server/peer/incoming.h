@@ -37,6 +37,8 @@ class Incoming {
 
   // Reads and handles received frames, up to a limit per call. Returns true if there may be more to read.
   bool OnReadable();
+  // epoll has reported the peer's end, and will not do so again. So OnReadable must read up to it.
+  void OnHangUp() { hung_up_ = true; }
   // Sends the answer to a newcomer and ends the connection.
   void Answer(const std::string& frame);
   // Passes the connection to TransportEvents::on_http2. REQUIRES: kHttp2. Nothing else may be called afterwards.
@@ -74,6 +76,7 @@ class Incoming {
   const std::string peer_text_;
   MonotonicTime deadline_;
   bool handshaken_ = false;
+  bool hung_up_ = false;
   State state_ = State::kUndecided;
   FrameReader reader_{kHelloBytesMax};
   std::string key_;                                                              // of the TLS session; empty: plain

@@ -84,11 +84,12 @@ void IncomingConnections::ReadRest() {
   for (const uint64_t id : std::exchange(unread_, {})) Read(id);
 }
 
-void IncomingConnections::Read(uint64_t id) {
+void IncomingConnections::Read(uint64_t id, bool hung_up) {
   const auto found = connections_.find(id);
   if (found == connections_.end()) return;
   Incoming& incoming = *found->second;
   const Incoming::State before = incoming.state();
+  if (hung_up) incoming.OnHangUp();
   if (incoming.OnReadable()) unread_.insert(id);
   const Incoming::State after = incoming.state();
   const Place from{incoming.from(), incoming.lane()};

@@ -39,8 +39,8 @@ class IncomingConnections {
       : environment_(std::move(environment)), silent_(environment_.options.silent_max) {}
 
   void Add(OwnedFd fd, bool secure, MonotonicTime now);
-  void Read(uint64_t id);
-  void ReadRest();  // continues with connections that had more data than one turn reads
+  void Read(uint64_t id, bool hung_up = false);  // as Incoming::OnHangUp
+  void ReadRest();                               // continues with connections that had more data than one turn reads
   void Answer(uint64_t id, const std::string& frame);
   void Tick(MonotonicTime now);
 

@@ -68,7 +68,7 @@ class EpollTransport final : public TcpTransport {
   void Run();
   bool NeedsTick() const;
   void Watch(int fd, uint64_t id, uint32_t events);
-  void OnEvent(uint64_t id, MonotonicTime now);
+  void OnEvent(const epoll_event& event, MonotonicTime now);
   void TakePosts(MonotonicTime now);
   void AdoptPeers();
   void ConnectTo(const PeerUrls& all);
@@ -213,7 +213,7 @@ void EpollTransport::Run() {
     const int timeout = incoming_.has_rest() ? 0 : patience;
     const int count = epoll_wait(epoll_.get(), ready.data(), ready.size(), timeout);
     const MonotonicTime now = SteadyNow();
-    for (int i = 0; i < count; ++i) OnEvent(ready[static_cast<size_t>(i)].data.u64, now);
+    for (int i = 0; i < count; ++i) OnEvent(ready[static_cast<size_t>(i)], now);
     incoming_.ReadRest();
     if (now < next_tick) continue;
     next_tick = now + kTick;
@@ -233,7 +233,8 @@ void EpollTransport::Watch(int fd, uint64_t id, uint32_t events) {
   PCHECK(epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, fd, &event) == 0) << "epoll_ctl of " << fd;
 }
 
-void EpollTransport::OnEvent(uint64_t id, MonotonicTime now) {
+void EpollTransport::OnEvent(const epoll_event& event, MonotonicTime now) {
+  const uint64_t id = event.data.u64;
   if (id == kWakeEvent) return TakePosts(now);
   if (accepting_.IsEvent(id)) {
     const size_t index = accepting_.IndexOf(id);
@@ -243,7 +244,7 @@ void EpollTransport::OnEvent(uint64_t id, MonotonicTime now) {
   if (const auto outgoing = outgoing_by_id_.find(id); outgoing != outgoing_by_id_.end()) {
     return outgoing->second->OnReady(now);
   }
-  incoming_.Read(id);
+  incoming_.Read(id, (event.events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR)) != 0);
 }
 
 void EpollTransport::TakePosts(MonotonicTime now) {
