@@ -277,6 +277,15 @@ void Core::PeerGone(NodeId peer, Term term) {
   if (auto* leader = std::get_if<Leader>(&state.role)) leader->OnPeerGone(peer);
 }
 
+void Core::SuspectLeader() {
+  if (auto* follower = std::get_if<Follower>(&state_->role)) follower->suspects_leader = true;
+}
+
+bool Core::suspects_leader() const {
+  const auto* follower = std::get_if<Follower>(&state_->role);
+  return follower != nullptr && follower->suspects_leader;
+}
+
 // Output.
 
 bool Core::HasOutput() const { return state_->changed; }

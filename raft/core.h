@@ -44,6 +44,9 @@ class Core {
   // node no longer ignores candidates and soon campaigns itself. A false alarm is harmless: the other nodes still hear
   // from the leader and ignore the campaign. A leader treats the messages in flight to `peer` as lost.
   void PeerGone(NodeId peer, Term term);
+  // A follower no longer ignores candidates, until its leader's next message.
+  void SuspectLeader();
+  bool suspects_leader() const;
 
   // Defences against disks that lose what they have synced. With sound disks, neither changes the winner of an election.
   //

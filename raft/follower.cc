@@ -90,8 +90,13 @@ void Follower::OnAppend(Node& node, NodeId from, AppendRequest request) {
     Reject(node, from, request);
     return;
   }
+  const Index commit = std::min(request.commit, last_new);
+  // If the earlier acknowledgement was lost, the leader asks again after a heartbeat, and then without a new commit index.
+  const bool is_notice = request.entries.empty() && commit > node.commit && last_new <= acknowledged;
   Merge(node, std::move(request.entries));
-  node.CommitThrough(std::min(request.commit, last_new));
+  node.CommitThrough(commit);
+  if (is_notice) return;
+  acknowledged = std::max(acknowledged, last_new);
   node.SendWhenDurable(from, AppendAccepted{.match = last_new}, last_new);
 }
 

@@ -16,6 +16,8 @@ struct Follower {
   uint32_t silent_ticks = 0;    // since the last message of the leader or the last granted vote
   uint32_t patience_ticks = 0;  // campaign after this many silent ticks
   FollowerReads reads;
+  bool suspects_leader = false;  // since its last message (Core::SuspectLeader)
+  Index acknowledged{};          // the newest entry that it has promised to acknowledge in this term
 
   // True: no message of the leader for patience_ticks; the node should campaign.
   bool Tick(const Node& node);
@@ -23,7 +25,8 @@ struct Follower {
 
   // True: ignore candidates, because the leader was heard within an election timeout (thesis, section 4.2.3).
   bool Sticky(const Node& node) const {
-    return node.options.check_quorum && leader != kNobody && silent_ticks < node.options.election_ticks;
+    return node.options.check_quorum && leader != kNobody && !suspects_leader &&
+           silent_ticks < node.options.election_ticks;
   }
 
   void OnAppend(Node& node, NodeId from, AppendRequest request);

@@ -19,7 +19,7 @@
 namespace regent::raft {
 
 // Leader to every other node: the entries after (prev_index, prev_term). Without entries it looks for the last common
-// entry or announces the commit index.
+// entry or announces the commit index. An announcement gets no answer that would only repeat an earlier one.
 struct AppendRequest {
   Index prev_index;
   Term prev_term;

@@ -83,6 +83,7 @@ void Core::State::HeardLeader(NodeId leader) {
     follower.patience_ticks = node.RandomElectionTicks();
   }
   follower.silent_ticks = 0;
+  follower.suspects_leader = false;
 }
 
 // True if, to this node's knowledge, a leader is active. A leader with check_quorum counts itself: it would have

@@ -104,6 +104,18 @@ TEST(Follower, AnAppendBelowTheCommitIndexIsAcknowledgedWithTheCommitIndex) {
   EXPECT_EQ(bench.core().last_index(), Index{3});
 }
 
+TEST(Follower, AnswersANewCommitIndexOnlyIfTheLeaderMayLackItsAcknowledgement) {
+  Bench bench({.terms = {1, 1, 1}});
+  const auto answers = [&bench](uint64_t commit) {
+    bench.Step(2, 1, Append(3, 1, {}, commit));
+    return Bodies<AppendAccepted>(bench.Drain().send).size();
+  };
+  EXPECT_EQ(answers(1), 1u) << "it has acknowledged nothing yet";
+  EXPECT_EQ(answers(2), 0u);
+  EXPECT_EQ(bench.core().commit(), Index{2});
+  EXPECT_EQ(answers(2), 1u) << "the leader asks again";
+}
+
 TEST(Follower, DropsAnAppendThatNoCoreSends) {
   Bench bench({});
   AppendRequest gap = Append(0, 0, {1, 1});
