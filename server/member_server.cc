@@ -17,17 +17,19 @@
 #include "server/front/front.h"
 #include "server/life/member_life.h"
 #include "server/life/member_options.h"
+#include "server/life/spare_life.h"
 #include "server/net/socket.h"
 #include "server/node/directory_backups.h"
 #include "server/part_options.h"
+#include "server/peer/peer_urls.h"
 #include "server/runtime/clock.h"
 #include "server/runtime/json_log.h"
 #include "server/runtime/metrics_process.h"
 #include "server/runtime/mutex.h"
 #include "server/runtime/pool.h"
 #include "server/runtime/thread_loop.h"
+#include "server/spare/detour.h"
 #include "server/spare/entrance.h"
-#include "server/spare/forwarding_at_first.h"
 #include "server/spare_server.h"
 
 namespace regent::server {
@@ -41,6 +43,19 @@ constexpr int kPasswordNiceness = 10;
 constexpr uint64_t kLinksOfBackups = UINT64_MAX;    // a number that no snapshot gets
 constexpr std::chrono::seconds kBackupPatience{5};  // for the disk call that a backup has begun
 
+// The others only check the URLs in the report of a member.
+MemberLinks::Options LinksToOthers(const Settings& settings, uint64_t self, const ClusterView& cluster) {
+  std::vector<ListedMember> others = ToListed(cluster.members);
+  std::erase_if(others, [self](const ListedMember& member) { return member.id == self; });
+  SpareReport report;
+  for (const Url& url : settings.initial_advertise_peer_urls) report.peer_urls.push_back(url.text);
+  return {.self = self,
+          .members = std::move(others),
+          .history = cluster.history,
+          .election_timeout = settings.election_timeout,
+          .describe = [report] { return report; }};
+}
+
 class MemberServer final : public NodeServer {
  public:
   explicit MemberServer(Parts parts) : parts_(std::move(parts)) {}
@@ -52,6 +67,7 @@ class MemberServer final : public NodeServer {
   absl::Status OpenLife(int64_t quota_bytes, std::vector<PeerUrl> peer_addresses);
   absl::Status OpenFront(BoundAddresses addresses);
   void OpenEntrance();
+  absl::Status OpenDetour();
   void OpenBackups();
   void ServeAlone();
   void ServeClients();
@@ -60,6 +76,7 @@ class MemberServer final : public NodeServer {
   void StopNode();
   bool StopThreads();
   Node& node() { return life_->node(); }
+  bool WasSpare() const { return storage_.was_spare && storage_.member_file.has_value(); }
 
   const Parts parts_;
   const Settings& settings_ = parts_.settings;
@@ -81,7 +98,7 @@ class MemberServer final : public NodeServer {
   std::unique_ptr<StatusMetrics> status_metrics_;
   std::unique_ptr<api::Services> services_;
   std::unique_ptr<Entrance> entrance_;
-  std::unique_ptr<ForwardingAtFirst> forwarding_;  // null: this node was no spare
+  std::unique_ptr<Detour> detour_;  // null: the members do not know each other by their keys
   std::unique_ptr<Front> front_;
   Mutex stop_mutex_;  // Stop may be called while the node becomes ready
   bool stopped_ ABSL_GUARDED_BY(stop_mutex_) = false;
@@ -103,7 +120,7 @@ absl::Status MemberServer::Open(BoundAddresses addresses, int64_t quota_bytes, L
         [this](const HttpRequest& request, HttpDone done) { control_->Handle(request, std::move(done)); });
   }
   front_->ServeMetrics();
-  if (forwarding_ != nullptr) ServeClients();
+  if (WasSpare()) ServeClients();
   return absl::OkStatus();
 }
 
@@ -113,6 +130,9 @@ absl::Status MemberServer::OpenLife(int64_t quota_bytes, std::vector<PeerUrl> pe
   options.response_memory = parts_.response_memory;
   options.on_leader_lost = [this] { services_->LeaderLost(); };
   options.on_waiting_for_quorum = [this] { ServeAlone(); };
+  options.on_slow_disk = [this](bool is_slow) {
+    if (detour_ != nullptr) detour_->OnSlowDisk(is_slow);
+  };
   options.on_logins = [this](const std::vector<api::Login>& logins) {
     if (services_->has_caught_up()) logins_->OnApplied(logins);  // earlier logins may have expired long ago
   };
@@ -130,7 +150,7 @@ void MemberServer::ServeClients() {
 // On the raft loop, after some time without a quorum. Until then, clients that have connected wait.
 void MemberServer::ServeAlone() {
   const MutexLock lock(stop_mutex_);
-  if (forwarding_ != nullptr) parts_.events.on_waiting_for_quorum();
+  if (WasSpare()) parts_.events.on_waiting_for_quorum();
   if (stopped_ || std::exchange(serves_clients_, true)) return;
   front_->ServeClients();
   LOG(WARNING) << "this member has no quorum yet: it answers status and serializable reads, all other requests wait";
@@ -142,7 +162,7 @@ void MemberServer::BeginServing() {
   const MutexLock lock(stop_mutex_);
   if (stopped_) return;
   services_->CatchUp();
-  if (forwarding_ != nullptr) forwarding_->End(background_);
+  if (detour_ != nullptr) detour_->OnReady();
   if (!std::exchange(serves_clients_, true)) front_->ServeClients();
   if (backups_ != nullptr) backups_->Start();
   LOG(INFO) << "ready to serve client requests" << Field("member-id", Hexadecimal(storage_.facts.identity.node_id))
@@ -164,6 +184,27 @@ void MemberServer::OpenEntrance() {
   parts.engine.response_memory = parts_.response_memory;
   parts.engine.request_memory = parts_.request_memory;
   entrance_ = std::make_unique<Entrance>(std::move(parts), metrics_);
+}
+
+// The files are read now, because the disk may hang when they are needed.
+absl::Status MemberServer::OpenDetour() {
+  REGENT_ASSIGN_OR_RETURN(Forwarder::Options options, MakeForwarderOptions(parts_));
+  const auto forwarding = [this, options]() mutable {
+    options.links = LinksToOthers(settings_, storage_.facts.identity.node_id, *node().directory().view());
+    return options;
+  };
+  const auto catch_up = [this](api::StatusDone done) {
+    node().AwaitState(api::Freshness::kLinearizable, MonotonicTime::max(), std::move(done));
+  };
+  detour_ = std::make_unique<Detour>(
+      Detour::Parts{.forwarding = forwarding,
+                    .set_clients_ahead = std::bind_front(&Node::SetClientsAhead, &node()),
+                    .catch_up = catch_up,
+                    .on_forwarding = [this](bool forwards) { metrics_.regent_forwarding.Set(forwards ? 1 : 0); }});
+  if (!WasSpare()) return absl::OkStatus();
+  options.links = MakeLinkOptions(settings_, storage_, parts_.seed, MakeCapacityMeter());
+  detour_->BeginWithoutData(std::move(options));
+  return absl::OkStatus();
 }
 
 void MemberServer::OpenBackups() {
@@ -202,11 +243,8 @@ absl::Status MemberServer::OpenFront(BoundAddresses addresses) {
   metrics_.registry.BeforeScrape([this] { node().RefreshMetrics(); });
   CollectProcessMetrics(metrics_);
   OpenEntrance();
-  if (storage_.was_spare && storage_.member_file.has_value()) {
-    REGENT_ASSIGN_OR_RETURN(Forwarder::Options options, MakeForwarderOptions(parts_));
-    forwarding_ = std::make_unique<ForwardingAtFirst>(std::move(options));
-  }
-  Front::Parts parts{.methods = forwarding_ != nullptr ? forwarding_->Wrap(services_->Methods()) : services_->Methods(),
+  if (IsKeyed(settings_) || WasSpare()) REGENT_RETURN_IF_ERROR(OpenDetour());
+  Front::Parts parts{.methods = detour_ != nullptr ? detour_->Wrap(services_->Methods()) : services_->Methods(),
                      .health = node(),
                      .calls = calls_,
                      .client_addresses = std::move(addresses.clients),
@@ -251,7 +289,7 @@ void MemberServer::StopNode() {
   if (services_->WithdrawContenders().wait_for(api::kRequestTimeoutBase) != std::future_status::ready)
     LOG(WARNING) << "cannot remove the keys of waiting Lock and Campaign calls: they stay until their leases expire";
   entrance_->Shutdown();
-  if (forwarding_ != nullptr) forwarding_->Stop();
+  if (detour_ != nullptr) detour_->Stop();
   logins_->Stop();
   std::promise<void> stopped;
   node().Stop([&stopped] { stopped.set_value(); });

@@ -57,7 +57,7 @@ SpareServer::SpareServer(const Parts& parts, Forwarder::Options forwarding)
       life_({settings_, parts.storage, parts.lifetime, keeper_, metrics_},
             {.on_serving = [this] { parts_.events.on_serving(LocalClientUrls(front_->client_addresses())); },
              .on_waiting_for_quorum = parts.events.on_waiting_for_quorum}) {
-  forwarding.links = life_.Connect(std::move(forwarding.links));
+  forwarding.links = life_.Connect(MakeLinkOptions(settings_, parts.storage, parts.seed, MakeCapacityMeter()));
   forwarder_ = std::make_unique<Forwarder>(std::move(forwarding));
 }
 
@@ -183,9 +183,9 @@ absl::StatusOr<Forwarder::Options> MakeForwarderOptions(const NodeServer::Parts&
   std::ostringstream certificate;
   if (!(certificate << std::ifstream(path).rdbuf()))
     return absl::FailedPreconditionError("cannot read the certificate " + path);
-  return Forwarder::Options{.links = MakeLinkOptions(parts.settings, parts.storage, parts.seed, MakeCapacityMeter()),
+  return Forwarder::Options{.links = {},
                             .certificate = certificate.str(),
-                            .private_key = parts.storage.member_file->private_key,
+                            .private_key = parts.storage.host->key().Read(),
                             .request_timeout = api::kRequestTimeoutBase + 2 * parts.settings.election_timeout,
                             .response_memory = parts.response_memory};
 }

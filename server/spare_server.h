@@ -14,7 +14,7 @@ namespace regent::server {
 // After an error, nothing is running.
 absl::StatusOr<std::unique_ptr<NodeServer>> OpenSpareServer(const NodeServer::Parts& parts, BoundAddresses addresses);
 
-// Also for a member that is still copying the data. Errors name the unreadable file. REQUIRES: there is a member file.
+// Without the links; also for a member (server/spare/detour.h). Errors name the unreadable file.
 absl::StatusOr<Forwarder::Options> MakeForwarderOptions(const NodeServer::Parts& parts);
 
 }  // namespace regent::server

@@ -207,6 +207,14 @@ absl::Status Validate(const TxnRequest& request, size_t ops_max) {
   return CheckBranch(request.failure);
 }
 
+bool IsSerializable(const TxnRequest& request) {
+  const auto is_serializable = [](const RequestOp& operation) {
+    const auto* range = std::get_if<RangeRequest>(&operation);
+    return range != nullptr && range->serializable;
+  };
+  return std::ranges::all_of(request.success, is_serializable) && std::ranges::all_of(request.failure, is_serializable);
+}
+
 bool IsReadOnly(const TxnRequest& request) {
   const auto is_range = [](const RequestOp& op) { return std::holds_alternative<RangeRequest>(op); };
   return std::ranges::all_of(request.success, is_range) && std::ranges::all_of(request.failure, is_range);

@@ -30,6 +30,8 @@ absl::Status Validate(const TxnRequest& request, size_t ops_max);
 
 // True if the transaction contains only ranges on its top level, or nothing: it changes nothing and skips the log.
 bool IsReadOnly(const TxnRequest& request);
+// True if both branches contain only serializable ranges.
+bool IsSerializable(const TxnRequest& request);
 
 // The cancel_reason if a watch cannot be created with these arguments, otherwise "". `key` must not be empty.
 std::string WatchRefusal(std::string_view key, std::string_view range_end, Revision start_revision);

@@ -51,7 +51,8 @@ constexpr auto kTable = std::to_array<Option>({
     {"heartbeat-interval", kMember, kActive, &Settings::heartbeat_interval,
      "Heartbeat interval in milliseconds; the leader sends heartbeats to all members."},
     {"election-timeout", kMember, kActive, &Settings::election_timeout,
-     "Election timeout in milliseconds; after this time without a leader, a member starts an election. At least five "
+     "Election timeout in milliseconds; after this time without a leader, a member starts an election, and on a quiet "
+     "network sooner. At least five "
      "heartbeat intervals, at most 50000."},
     {"initial-election-tick-advance", kMember, kNotActive, kOn,
      "Shorten the wait before the first election after a start.",

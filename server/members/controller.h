@@ -38,8 +38,8 @@
 #include <vector>
 
 #include "api/contract/requests.h"
-#include "server/members/awake_clock.h"
 #include "server/replica/node_options.h"
+#include "server/runtime/awake_clock.h"
 #include "server/voters/choose.h"
 #include "server/voters/view.h"
 

@@ -1,5 +1,7 @@
 #include "server/members/member_health.h"
 
+#include "server/replica/step_times.h"
+
 namespace regent::server {
 namespace {
 
@@ -11,7 +13,7 @@ constexpr size_t kUnableSamplesMax = 20;  // of those in the last 60 E
 
 constexpr Duration kLostCounts = std::chrono::minutes(10);
 
-constexpr std::chrono::microseconds kSlowStep = std::chrono::milliseconds(100);
+constexpr Duration kSlowStep = StepTimes::kSlowStep;
 constexpr std::chrono::microseconds kFastStep = std::chrono::milliseconds(50);
 constexpr Duration kSlowAfter = std::chrono::seconds(60);
 constexpr Duration kFastAfter = std::chrono::minutes(10);

@@ -27,11 +27,11 @@
 #include <vector>
 
 #include "raft/types.h"
-#include "server/members/awake_clock.h"
 #include "server/members/cluster_status.h"
 #include "server/members/member_health.h"
 #include "server/replica/node_options.h"
 #include "server/replica/raft_driver.h"
+#include "server/runtime/awake_clock.h"
 
 namespace regent::server {
 

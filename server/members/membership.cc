@@ -28,6 +28,7 @@ Membership::Membership(Replica& replica, Proposer& proposer, const Leadership& l
       changes(replica.seams, replica.options, replica.driver, replica.applier, [this] { return ForChanges(); }),
       history(replica, proposer, directory, leadership),
       reports(replica.seams.raft_loop, replica.seams.transport, replica.options, [this] { return DescribeSelf(); }),
+      slow_disk(replica, reports),
       controller(replica.seams.raft_loop, replica.options, [this] { return Observe(); },
                  {.propose = [this](const api::VotersRequest& voters) { return changes.ProposeVoters(voters); },
                   .remove =
@@ -50,7 +51,8 @@ Membership::Membership(Replica& replica, Proposer& proposer, const Leadership& l
       views({replica, reports, spare_reports, loads}),
       copy_controller(replica.seams.raft_loop, replica.options, ForCopies()),
       other_histories({replica, directory, reports, spare_reports, history, left_behind}),
-      spare_answers({replica, leadership, directory, views, reports, spare_reports, other_histories, own_settings}),
+      spare_answers(
+          {replica, leadership, directory, views, reports, slow_disk, spare_reports, other_histories, own_settings}),
       status_reader_({replica, directory, views, reports, spare_reports, loads, controller, copy_controller, history,
                       other_histories, left_behind}),
       replica_(replica),
@@ -62,6 +64,7 @@ void Membership::Tick() {
   changes.Advance();
   history.Tick();
   reports.Tick(replica_.driver.configuration());
+  slow_disk.Tick();
   spare_reports.Tick(directory.view()->spares);
   ObserveLoads();
   controller.Tick();
@@ -111,7 +114,7 @@ MemberReports::Own Membership::DescribeSelf() {
                      .last_term = persisted.term,
                      .last_index = persisted.index,
                      .applied = replica_.applier.applied(),
-                     .step = driver.StepMedian(),
+                     .step = driver.UsualStep(),
                      .has_space = !replica_.log.room_low() && !replica_.log.waits_for_space(),
                      .stopping = replica_.stopping.load(),
                      .details = DescribeDetails()},

@@ -34,7 +34,8 @@ SpareAnswer SpareAnswers::Answer(const ClusterView& cluster, uint64_t id, const 
   SpareAnswer answer{.is_member = FindMember(cluster.members, id) != nullptr,
                      .zone = cluster.settings.Of(id).zone(),
                      .serves = parts_.replica.ready.load() && view.leader != raft::kNobody &&
-                               parts_.reports.Judge({parts_.replica.options.member_id}).able,
+                               parts_.reports.Judge({parts_.replica.options.member_id}).able &&
+                               !parts_.slow_disk.holds_up_clients(),
                      .failure_tolerance = static_cast<uint64_t>(std::max(0, parts_.views.ToleranceOf(view))),
                      .healing = cluster.healing,
                      .has_auth = parts_.replica.seams.state_machine.auth()->enabled,

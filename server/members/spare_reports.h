@@ -12,10 +12,10 @@
 #include <optional>
 #include <vector>
 
-#include "server/members/awake_clock.h"
 #include "server/members/member_health.h"
 #include "server/replica/node_options.h"
 #include "server/replica/spare_report.h"
+#include "server/runtime/awake_clock.h"
 #include "storage/cluster/healing_records.h"
 
 namespace regent::server {

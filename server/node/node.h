@@ -59,7 +59,9 @@ class Node final : public api::Backend {
   void Stop(Loop::Task stopped);              // `stopped` runs on the log loop
 
   bool ready() const { return replica_.ready.load(std::memory_order_acquire); }
-  bool ShowsState() const override { return replica_.shows_state.load(std::memory_order_acquire); }
+  bool ShowsState() const override { return replica_.ShowsKeys(); }
+  // While set, serializable reads of keys are linearizable: forwarded calls may have shown more than is applied here.
+  void SetClientsAhead(bool are_ahead) { replica_.clients_are_ahead.store(are_ahead); }
   bool KeepsStandbys() const override;
 
   api::Header CurrentHeader() const override;

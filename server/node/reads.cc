@@ -7,6 +7,7 @@
 #include "api/contract/errors.h"
 #include "api/contract/key_range.h"
 #include "api/contract/range_shape.h"
+#include "api/contract/validate.h"
 #include "raft/planted_bug.h"
 #include "server/replica/view_slices.h"
 
@@ -58,13 +59,6 @@ size_t MemoryOf(const api::TxnRequest& request) {
   return bytes;
 }
 
-bool IsSerializable(const std::vector<api::RequestOp>& operations) {
-  return std::all_of(operations.begin(), operations.end(), [](const api::RequestOp& operation) {
-    const auto* range = std::get_if<api::RangeRequest>(&operation);
-    return range != nullptr && range->serializable;
-  });
-}
-
 }  // namespace
 
 // ---- when a read may run -------------------------------------------------------------------------------------------
@@ -81,7 +75,7 @@ void Reads::WaitSerializable(MonotonicTime deadline, ReadGate::Ready ready) {
 void Reads::Range(api::RangeRequest request, MonotonicTime deadline, api::Done<api::RangeResult> done) {
   if (replica_.stopping.load(std::memory_order_relaxed)) return done(api::ErrStopped());
   const MonotonicTime begun = replica_.seams.raft_loop.Now();
-  const bool at_once = replica_.gate.local() || (request.serializable && replica_.shows_state.load());
+  const bool at_once = replica_.gate.local() || (request.serializable && replica_.ShowsKeys());
   if (at_once) return Answer(std::move(request), begun, std::move(done));
   WaitLinearizable(
       deadline, [this, begun, request = std::move(request), done = std::move(done)](absl::Status status) mutable {
@@ -95,7 +89,7 @@ void Reads::OpenRange(api::RangeRequest request, MonotonicTime deadline,
                       api::Done<std::unique_ptr<api::SlicedRange>> done) {
   replica_.seams.metrics.mvcc_range_total.Increment();
   if (replica_.stopping.load(std::memory_order_relaxed)) return done(api::ErrStopped());
-  const bool at_once = replica_.gate.local() || (request.serializable && replica_.shows_state.load());
+  const bool at_once = replica_.gate.local() || (request.serializable && replica_.ShowsKeys());
   auto slices = std::make_unique<ViewSlices>(replica_.seams.state_machine, std::move(request));
   if (at_once) return done(std::move(slices));
   WaitLinearizable(deadline, [slices = std::move(slices), done = std::move(done)](absl::Status status) mutable {
@@ -107,8 +101,7 @@ void Reads::OpenRange(api::RangeRequest request, MonotonicTime deadline,
 void Reads::Txn(api::TxnRequest request, MonotonicTime deadline, api::Done<api::TxnResult> done) {
   if (replica_.stopping.load(std::memory_order_relaxed)) return done(api::ErrStopped());
   const MonotonicTime begun = replica_.seams.raft_loop.Now();
-  const bool at_once = replica_.gate.local() || (replica_.shows_state.load() && IsSerializable(request.success) &&
-                                                 IsSerializable(request.failure));
+  const bool at_once = replica_.gate.local() || (replica_.ShowsKeys() && api::IsSerializable(request));
   if (at_once) return Answer(std::move(request), begun, std::move(done));
   WaitLinearizable(deadline,
                    [this, begun, request = std::move(request), done = std::move(done)](absl::Status status) mutable {

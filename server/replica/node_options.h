@@ -102,6 +102,8 @@ struct NodeOptions {
   std::function<void()> on_leader_lost;
   // On the raft loop, repeatedly: the node is not ready, because there is no quorum. It answers what it can alone.
   std::function<void()> on_waiting_for_quorum;
+  // On the raft loop: whether other members should answer this one's clients (server/members/slow_disk.h). May be null.
+  std::function<void(bool)> on_slow_disk;
   // On the raft loop, at start and after every change of the members that the transport must connect to.
   std::function<void(const std::vector<api::Member>&)> on_members;
   // On the apply loop, before the applied index covers the logins. May be null.

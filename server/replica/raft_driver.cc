@@ -27,7 +27,7 @@ absl::Status ErrorOf(const raft::ProposeResult& refused) {
 raft::CoreOptions CoreOptionsOf(const NodeOptions& options) {
   raft::CoreOptions core = options.raft;
   core.heartbeat_ticks = 1;
-  core.peer_gone_ticks_max = 0;  // RaftDriver::PeerGone waits instead
+  core.peer_gone_ticks_max = 0;  // LeaderWatch waits instead
   core.election_ticks = static_cast<uint32_t>(std::max<int64_t>(
       2, options.election_timeout.count() / std::max<int64_t>(1, options.heartbeat_interval.count())));
   return core;
@@ -53,9 +53,9 @@ RaftDriver::RaftDriver(const NodeSeams& seams, const NodeOptions& options, raft:
       gate_(gate),
       transport_(seams.transport),
       events_(std::move(events)),
-      random_(seams.seed ^ 0x676f6e65),
       intake_(options.proposals_waiting_max),
       core_(std::move(start), CoreOptionsOf(options), options.mutants.core),
+      leader_watch_(seams, options, core_, [this] { GiveUpLeader(); }),
       settling_(seams.raft_loop, log, applier, shown, options.mutants),
       handed_(core_.applied()) {
   Publish();
@@ -276,7 +276,9 @@ void RaftDriver::OnFetched(const raft::LogFetch& fetch, raft::FetchResult result
 
 void RaftDriver::Step(raft::Message message) {
   if (silent_) return;
+  const raft::NodeId from = message.from;
   core_.Step(std::move(message));
+  leader_watch_.AfterMessage(from);
   Turn();
 }
 
@@ -314,20 +316,19 @@ bool RaftDriver::ProposeConfiguration(raft::Configuration target, MembershipRequ
   return true;
 }
 
-// The other followers notice the loss at the same moment, but only one should campaign. So each waits for a random part
-// of a heartbeat interval, which is finer than a tick. The tick afterwards starts the campaign.
 void RaftDriver::PeerGone(raft::NodeId peer) {
-  if (peer != core_.leader()) {
-    core_.PeerGone(peer, core_.term());
-    return Turn();
-  }
-  const auto wait = static_cast<uint64_t>(Duration(options_.heartbeat_interval).count());
-  loop_.PostAfter(Duration(static_cast<int64_t>(random_.Next() % (wait + 1))), [this, peer, term = core_.term()] {
-    if (silent_ || core_.term() != term || core_.leader() != peer) return;
-    core_.PeerGone(peer, term);
-    core_.Tick();
-    Turn();
-  });
+  leader_watch_.OnClosed(peer);
+  if (peer == core_.leader()) return;
+  core_.PeerGone(peer, core_.term());
+  Turn();
+}
+
+// The tick starts the campaign.
+void RaftDriver::GiveUpLeader() {
+  if (silent_) return;
+  core_.PeerGone(core_.leader(), core_.term());
+  core_.Tick();
+  Turn();
 }
 
 // Counted and logged as in etcd: a heartbeat that is more than one interval late.
@@ -346,6 +347,7 @@ void RaftDriver::Tick() {
   WatchHeartbeats();
   loop_.PostAfter(options_.heartbeat_interval, [this] { Tick(); });
   if (!silent_) core_.Tick();
+  if (!silent_) leader_watch_.Tick();
   if (step_since_.has_value() && log_.waits_for_space()) step_since_ = loop_.Now();
   if (step_since_.has_value() && loop_.Now() - *step_since_ >= options_.disk_stall_max) {
     step_since_.reset();

@@ -29,13 +29,13 @@
 
 #include "raft/core.h"
 #include "server/replica/applier.h"
+#include "server/replica/leader_watch.h"
 #include "server/replica/log_driver.h"
 #include "server/replica/node_options.h"
 #include "server/replica/read_gate.h"
 #include "server/replica/settling.h"
 #include "server/replica/step_times.h"
 #include "server/runtime/mailbox.h"
-#include "server/runtime/random.h"
 
 namespace regent::server {
 
@@ -134,7 +134,10 @@ class RaftDriver {
   Position persisted() const { return PositionOf(core_.persisted_index()); }  // the last entry that is durable here
   Position committed() const { return PositionOf(core_.commit()); }
   Position applied() const { return PositionOf(core_.applied()); }
-  std::chrono::microseconds StepMedian() { return step_times_.Median(loop_.Now()); }
+  std::chrono::microseconds UsualStep() { return step_times_.Usual(loop_.Now()); }
+  const StepTimes& step_times() const { return step_times_; }
+  // How long the outstanding step has waited for a disk that has space. 0: there is none.
+  Duration StepAge() const { return step_since_.has_value() ? loop_.Now() - *step_since_ : Duration::zero(); }
 
   uint64_t commit() const { return commit_.load(std::memory_order_relaxed); }
   uint64_t last_index() const { return last_index_.load(std::memory_order_relaxed); }
@@ -151,6 +154,7 @@ class RaftDriver {
   void ProposeHeld();
   void SendForwards();
   void WatchTransfer();
+  void GiveUpLeader();
   void Handle(raft::Output output);
   void Send(std::vector<raft::Message> messages);
   void OnRole(const raft::RoleChange& change);
@@ -169,13 +173,13 @@ class RaftDriver {
   Transport& transport_;
   const Events events_;
 
-  Random random_;  // owned by the raft loop
   Mailbox<Request> intake_;
   std::atomic<size_t> intake_bytes_{0};  // of the commands in intake_
   std::atomic<uint64_t> commit_{0}, last_index_{0}, term_{0}, leader_{0};
 
   // Owned by the raft loop:
   raft::Core core_;
+  LeaderWatch leader_watch_;
   Settling settling_;
   std::vector<Request> taken_;     // buffer of TakeIntake
   std::vector<Request> held_;      // no leader can take them now

@@ -56,6 +56,8 @@ struct Replica {
           WatchHub& hub, Events events);
 
   bool LeaderIsElsewhere() const;
+  // Whether a serializable read of keys can run at once.
+  bool ShowsKeys() const { return shows_state.load() && !clients_are_ahead.load(); }
 
   // The deadline of a call: the one that the caller gave, but not later than the request timeout allows.
   MonotonicTime Bounded(MonotonicTime deadline) const;
@@ -75,9 +77,10 @@ struct Replica {
   const ShownBefore shown_before;
 
   // From any thread:
-  std::atomic<bool> stopping{false};     // new calls get ErrStopped
-  std::atomic<bool> ready{false};        // an entry of the current term was applied once
-  std::atomic<bool> shows_state{false};  // everything that clients have ever seen here is applied
+  std::atomic<bool> stopping{false};           // new calls get ErrStopped
+  std::atomic<bool> ready{false};              // an entry of the current term was applied once
+  std::atomic<bool> shows_state{false};        // everything that clients have ever seen here is applied
+  std::atomic<bool> clients_are_ahead{false};  // they may have seen more through forwarded calls
 
   RequestMetrics request_metrics;
   SlowRequests slow_requests;

@@ -1,6 +1,8 @@
 // The median time that the log took to make a step durable (raft/durability.h), over the last 10 seconds. Adding a time
 // costs a few nanoseconds: it is counted in a class of similar times, so the median is up to a fifth too high.
 //
+// A disk that turns slow shows much earlier as a series of steps that all take at least 100 ms.
+//
 // Owner: the raft loop.
 #pragma once
 
@@ -10,6 +12,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 
 #include "server/runtime/loop.h"
 
@@ -17,9 +20,31 @@ namespace regent::server {
 
 class StepTimes {
  public:
+  static constexpr Duration kSlowStep = std::chrono::milliseconds(100);
+  struct SlowSeries {
+    MonotonicTime begun, ended;
+    Duration shortest;
+    int64_t steps = 0;
+  };
+
   void Add(MonotonicTime now, Duration took) {
     Advance(now);
     ++periods_[newest_ % kPeriods][ClassOf(took)];
+    if (took < kSlowStep) return series_.reset();
+    if (!series_.has_value()) series_ = {.begun = now - took, .ended = now, .shortest = took};
+    series_->ended = now;
+    series_->shortest = std::min(series_->shortest, took);
+    ++series_->steps;
+  }
+
+  // nullopt: the last step was not slow.
+  const std::optional<SlowSeries>& slow_series() const { return series_; }
+
+  // The median, or the shortest step of a recent series of several slow ones if that is longer.
+  std::chrono::microseconds Usual(MonotonicTime now) {
+    const bool counts = series_.has_value() && series_->steps > 1 && now - series_->ended < kPeriod;
+    return std::max(Median(now),
+                    std::chrono::ceil<std::chrono::microseconds>(counts ? series_->shortest : Duration::zero()));
   }
 
   // 0: no step ended in this time.
@@ -70,6 +95,7 @@ class StepTimes {
 
   std::array<Period, kPeriods> periods_{};
   int64_t newest_ = 0;  // the number of the newest period
+  std::optional<SlowSeries> series_;
 };
 
 }  // namespace regent::server

@@ -70,6 +70,11 @@ struct Metrics {
   Single<Gauge> regent_healing{registry, "regent_healing",
                                "1 if the cluster replaces lost voters by itself, 0 if not."};
   Single<Gauge> regent_spare{registry, "regent_spare", "1 if this node is a spare, which forwards all calls."};
+  Single<Gauge> regent_slow_disk{registry, "regent_slow_disk",
+                                 "1 if this member's disk was recently much slower than those of the others."};
+  Single<Gauge> regent_forwarding{
+      registry, "regent_forwarding",
+      "1 if this member forwards its clients' calls, because of its disk or while it copies the data."};
   Single<Gauge> regent_repairs{registry, "regent_repairs",
                                "How often this node's data was replaced, each time within a day of the one before."};
   Single<Gauge> regent_last_repair_timestamp_seconds{registry, "regent_last_repair_timestamp_seconds",

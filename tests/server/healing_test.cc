@@ -50,7 +50,7 @@ class HealingTest : public ::testing::Test {
   }
   std::vector<uint64_t> Voters() { return VotersOf(Status(cluster_->leader())); }
   uint64_t Standby() {
-    for (const MemberStatus& member : Status(cluster_->leader()).members) {
+    for (const MemberStatus& member : Status(cluster_->AwaitLeader()).members) {
       if (member.role == MemberRole::kStandby) return member.id;
     }
     return 0;

@@ -3,8 +3,8 @@
 
 #include <gtest/gtest.h>
 
-#include "server/members/awake_clock.h"
 #include "server/replica/step_times.h"
+#include "server/runtime/awake_clock.h"
 
 namespace regent::server {
 namespace {

@@ -4,152 +4,13 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <filesystem>
-#include <fstream>
-#include <sstream>
-#include <thread>
-
-#include "api/contract/errors.h"
 #include "api/service/services.h"
-#include "server/net/public_key.h"
-#include "server/net/self_certificate.h"
-#include "server/peer/tcp_transport.h"
-#include "server/runtime/clock.h"
-#include "server/spare/entrance.h"
-#include "tests/api/fakes.h"
+#include "tests/spare/scripted_members.h"
 
 namespace regent::server {
 namespace {
 
 using std::chrono::milliseconds;
-
-constexpr char kPut[] = "/etcdserverpb.KV/Put";
-constexpr char kRange[] = "/etcdserverpb.KV/Range";
-constexpr char kWatch[] = "/etcdserverpb.Watch/Watch";
-
-bool Eventually(const std::function<bool()>& holds) {
-  for (const MonotonicTime end = SteadyNow() + std::chrono::minutes(1); !holds();
-       std::this_thread::sleep_for(milliseconds(1))) {
-    if (SteadyNow() > end) return false;
-  }
-  return true;
-}
-
-struct Identity {
-  explicit Identity(const std::string& name)
-      : folder(::testing::TempDir() + "spare-" + std::to_string(getpid()) + name) {
-    EXPECT_TRUE(EnsureSelfCertificate(folder, {"localhost"}, 1).ok());
-    key = FileKeyDigest(SelfCertificatePath(folder)).value_or("");
-  }
-  ~Identity() { std::filesystem::remove_all(folder); }
-
-  const std::string folder;
-  std::string key;
-};
-
-// A client that reads only when the test says so.
-struct ClientCall final : api::Call {
-  std::optional<std::string_view> Metadata(std::string_view name) const override {
-    return name == "token" ? std::optional<std::string_view>("any\tbytes\xff") : std::nullopt;
-  }
-  std::string_view certificate_name() const override { return "alice"; }
-  MonotonicTime deadline() const override { return until; }
-  void Send(api::WireMessage message) override { unsent += api::SizeBytes(message); }
-  void Finish(absl::Status given) override {
-    status = std::move(given);
-    ++finishes;
-  }
-  size_t unsent_bytes() const override { return unsent; }
-  void PauseInput(bool pause) override { is_paused = pause; }
-  void WhenCancelled(const std::function<void()>& cancelled) override { cancel = cancelled; }
-  absl::Status Await() {
-    return Eventually([this] { return finishes > 0; }) ? status : absl::DataLossError("no status");
-  }
-
-  MonotonicTime until = MonotonicTime::max();
-  std::atomic<size_t> unsent{0};
-  std::atomic<int> finishes{0};
-  std::atomic<bool> is_paused{false};
-  std::function<void()> cancel;
-  absl::Status status;
-};
-
-// Keeps its calls for the test, which answers them.
-class Member {
- public:
-  Member(uint64_t id, const std::string& spare_key) : id_(id), identity_(std::to_string(id)) {
-    const api::Method put{
-        .path = kPut, .unary = [this](std::shared_ptr<api::Call> call, std::string_view) { Keep(std::move(call)); }};
-    const api::Method range{.path = kRange, .unary = put.unary};
-    const api::Method watch{
-        .path = kWatch, .kind = api::Method::Kind::kStream, .stream = [this](std::shared_ptr<api::Call> call) {
-          Keep(std::move(call));
-          return std::make_unique<Stream>(*this);
-        }};
-    entrance_.emplace(
-        Entrance::Parts{.engine = {.methods = {put, range, watch}},
-                        .health = backend_,
-                        .admits = [this, spare_key](std::string_view key) { return admits && key == spare_key; },
-                        .on_report =
-                            [this](const std::string&, const SpareReport&, SpareDone done) {
-                              ++reports;
-                              done(SpareAnswer{.serves = serves, .members = *members});
-                            }},
-        metrics_);
-    const TlsOptions tls{.certificate_file = SelfCertificatePath(identity_.folder),
-                         .key_file = SelfKeyPath(identity_.folder),
-                         .hosts = PinnedKeys(),
-                         .callers = PinnedKeys()};
-    transport_ = *TcpTransport::Open(
-        {.self = {id}, .listen = {{.secure = true, .address = {.host = "127.0.0.1"}}}, .tls = tls}, metrics_);
-    transport_->Start({.on_http2 = std::bind_front(&Entrance::Add, &*entrance_)});
-  }
-  ~Member() { Stop(); }
-
-  void Stop() {
-    transport_->Stop();
-    entrance_->Shutdown();
-  }
-  ListedMember listed() const {
-    return {.id = id_, .key = identity_.key, .peer_urls = {"https://" + ToText(transport_->listen()[0].address)}};
-  }
-  std::shared_ptr<api::Call> AwaitCall(size_t number) {
-    EXPECT_TRUE(Eventually([&] { return calls() > number; }));
-    const MutexLock lock(mutex_);
-    return calls_.at(number);
-  }
-  size_t calls() {
-    const MutexLock lock(mutex_);
-    return calls_.size();
-  }
-
-  const std::vector<ListedMember>* members = nullptr;
-  std::atomic<bool> admits{true}, serves{true};
-  std::atomic<size_t> reports{0}, received_bytes{0}, half_closes{0}, ended_streams{0};
-
- private:
-  struct Stream final : api::StreamHandler {
-    explicit Stream(Member& of) : member(of) {}
-    void OnMessage(std::string_view message) override { member.received_bytes += message.size(); }
-    void OnHalfClose() override { ++member.half_closes; }
-    void OnSent() override {}
-    void OnDone() override { ++member.ended_streams; }
-    Member& member;
-  };
-  void Keep(std::shared_ptr<api::Call> call) {
-    const MutexLock lock(mutex_);
-    calls_.push_back(std::move(call));
-  }
-
-  const uint64_t id_;
-  const Identity identity_;
-  Metrics metrics_;
-  api::FakeBackend backend_;
-  std::optional<Entrance> entrance_;
-  std::unique_ptr<TcpTransport> transport_;
-  Mutex mutex_;
-  std::vector<std::shared_ptr<api::Call>> calls_;
-};
 
 class ForwarderTest : public ::testing::Test {
  protected:
@@ -157,14 +18,7 @@ class ForwarderTest : public ::testing::Test {
 
   void Start(Duration request_timeout = std::chrono::minutes(1)) {
     first_.members = second_.members = &members_;
-    std::ostringstream certificate;
-    certificate << std::ifstream(SelfCertificatePath(spare_.folder)).rdbuf();
-    forwarder_.emplace(Forwarder::Options{.links = {.members = members_,
-                                                    .election_timeout = std::chrono::seconds(1),
-                                                    .describe = [] { return SpareReport(); }},
-                                          .certificate = certificate.str(),
-                                          .private_key = ReadSelfKey(spare_.folder),
-                                          .request_timeout = request_timeout});
+    forwarder_.emplace(ForwarderOptionsOf(spare_, members_, request_timeout));
     forwarder_->links().Start();
     methods_ = forwarder_->Methods();
   }
