@@ -1,4 +1,4 @@
-"""Rows 3c and 17: three members on one machine, sharing its cores and its disk."""
+"""Rows 3c, 17 and 25: three members on one machine, sharing its cores and its disk."""
 import time
 
 from latency_rows import MANY, SHARE_OF_MAXIMUM, puts_at_rate
@@ -85,6 +85,15 @@ def fill_for_snapshot(session):
     session.fill(session.sizes.snapshot_bytes // SNAPSHOT_VALUE_BYTES, SNAPSHOT_VALUE_BYTES)
 
 
+def updates_at_rate(name: str, per_second: int, seconds: float, goal: float) -> Group:
+    """The kernel reports CPU time in steps of 10 ms, so a low rate needs more `seconds`."""
+    def run(session):
+        return session.load(["--workload", "txn-update", "--value-bytes", 1024, "--rate", per_second, "--keys", 4096,
+                             "--clients", 256, "--connections", MEMBERS, "--seconds", seconds, "--warmup", 2])
+    return Group([Row(name, f"3 members: Kubernetes’ update of 1 kB, {per_second:,} a second", [cpu(goal), latency("p99")], run)],
+                 seconds + 6, members=MEMBERS)
+
+
 def groups(sizes):
     a_run = sizes.seconds + sizes.warmup + 4
     return [
@@ -106,4 +115,6 @@ def groups(sizes):
                     lower("until the member is ready", "s", None, None, path("transfer_seconds"))], puts_during_snapshot)],
               a_run + 30 + sizes.snapshot_bytes / 20e6, prepare=fill_for_snapshot, pairs_max=3,
               flags=["--snapshot-catchup-entries=100"], members=MEMBERS),
+        updates_at_rate("25a", 50, 5 * sizes.seconds, 4),
+        updates_at_rate("25b", 2000, sizes.seconds, 2.5),
     ]

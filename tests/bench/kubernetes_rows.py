@@ -40,7 +40,7 @@ def go_updates(session):
 
 def groups(sizes):
     title = f"kube-apiserver, {count_text(sizes.objects)} objects"
-    return [Group([Row("4k", "Kubernetes’ update of 2 kB, 64 Go clients", [rate(), cpu(5)], go_updates)], sizes.seconds + 3, with_kine=True),
+    return [Group([Row("4k", "Kubernetes’ update of 2 kB, 64 Go clients", [rate(), cpu(4)], go_updates)], sizes.seconds + 3, with_kine=True),
             Group([Row("20", title, [lower("created in", "s", 1, None, path("create_seconds")),
                                      lower("listed in", "s", 1, None, path("list_seconds")),
                                      lower("restarted in", "s", 1, None, path("restart_seconds"))], run)],

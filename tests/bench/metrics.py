@@ -3,11 +3,12 @@
 
 class Metric:
     """`better` is "higher" or "lower". The ratio to etcd is always above 1 if regent is better. `must` and `bold` are
-    goals for this ratio. With `own`, they are goals for regent's own value, which compares regent with itself."""
+    goals for this ratio. With `own`, they are goals for regent's own value, which compares regent with itself.
+    A `summed` metric is the sum of all pairs instead of their median, and has no ratio."""
 
-    def __init__(self, name, unit, better, must, bold, read, own=False):
+    def __init__(self, name, unit, better, must, bold, read, own=False, summed=False):
         self.name, self.unit, self.better, self.must, self.bold = name, unit, better, must, bold
-        self.read, self.own = read, own
+        self.read, self.own, self.summed = read, own, summed
 
     def ratio(self, etcd, regent):
         low = 1e-9
@@ -36,6 +37,10 @@ def cpu(must=None, bold=None):
 
 def latency(percentile, must=None, bold=None, of="latency_us", name=None):
     return Metric(name or percentile, "µs", "lower", must, bold, path(of, percentile))
+
+
+def failed_requests() -> Metric:
+    return Metric("failed requests", "in all runs", "lower", 0, None, path("failed"), own=True, summed=True)
 
 
 def lower(name, unit, must, bold, read):

@@ -66,7 +66,7 @@ def labels(line, first_of_row, top):
 
 def plot(all_lines, title, reaches, number):
     """Returns an SVG document. `reaches(line, limit)` and `number(value)` are the functions of report.py."""
-    lines = [line for line in all_lines if line["must"] is not None]
+    lines = [line for line in all_lines if line["must"] is not None and line["ratio"] is not None]
     axis = Axis(lines)
     bottom = TOP + LINE * len(lines)
     width = LEFT + WIDTH + RIGHT

@@ -22,11 +22,12 @@ def summarize(rows, runs, pairs_wanted):
             regent = [metric.read(pair["regent"]) for pair in pairs]
             kine = [metric.read(pair["kine"]) for pair in pairs if "kine" in pair]
             ratios = [metric.ratio(one, other) for one, other in zip(etcd, regent)]
+            combine = sum if metric.summed else statistics.median
             lines.append({
                 "row": row.name, "work": row.title, "metric": metric.name, "unit": metric.unit, "pairs": len(pairs),
-                "etcd": statistics.median(etcd), "regent": statistics.median(regent),
-                "kine": statistics.median(kine) if kine else None,
-                "ratio": statistics.median(ratios), "ratio_min": min(ratios), "ratio_max": max(ratios),
+                "etcd": combine(etcd), "regent": combine(regent), "kine": combine(kine) if kine else None,
+                **({"ratio": None} if metric.summed else
+                   {"ratio": statistics.median(ratios), "ratio_min": min(ratios), "ratio_max": max(ratios)}),
                 "must": metric.must, "bold": metric.bold, "own": metric.own, "better": metric.better,
                 "errors": sum(pair[side]["errors"] for pair in pairs for side in pair),
                 # With a fully used core, the load program limits the rate, not the server.
@@ -72,9 +73,10 @@ def table(lines):
     cells = [head]
     for line in lines:
         at_least = "≥ " if line["loader_full"] and line["better"] == "higher" else ""
+        ratio = ("", "") if line["ratio"] is None else (
+            at_least + f"{line['ratio']:.2f}", f"{line['ratio_min']:.2f} – {line['ratio_max']:.2f}")
         cells.append((line["row"], line["work"], f"{line['metric']}, {line['unit']}", number(line["kine"]),
-                      number(line["etcd"]), number(line["regent"]), at_least + f"{line['ratio']:.2f}",
-                      f"{line['ratio_min']:.2f} – {line['ratio_max']:.2f}",
+                      number(line["etcd"]), number(line["regent"]), *ratio,
                       limit_text(line, line["must"]), limit_text(line, line["bold"]), verdict(line)))
     widths = [max(len(cell[i]) for cell in cells) for i in range(len(head))]
     text = [" | ".join(word.ljust(width) for word, width in zip(cell, widths)).rstrip() for cell in cells]
@@ -95,7 +97,8 @@ def markdown(lines):
     previous = None
     for line in lines:
         at_least = "≥ " if line["loader_full"] and line["better"] == "higher" else ""
-        ratio = f"**{at_least}{number(line['ratio'])}** ({number(line['ratio_min'])}–{number(line['ratio_max'])})"
+        ratio = "" if line["ratio"] is None else (
+            f"**{at_least}{number(line['ratio'])}** ({number(line['ratio_min'])}–{number(line['ratio_max'])})")
         work = "" if line["row"] == previous else f"{line['row']}: {line['work']}"
         previous = line["row"]
         cells = [work, f"{line['metric']}, {line['unit']}", *(number(line[side]) for side in ("kine", "etcd", "regent")),

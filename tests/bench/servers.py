@@ -179,9 +179,10 @@ class RunningKine(Running):
 
 class RunningCluster:
     """The members of a cluster on one machine and one disk, for a `with` statement. Clients are spread over all of
-    them. With `tls`, the members also use TLS between each other."""
+    them. With `tls` or `with_peer_tls`, the members also use TLS between each other."""
 
-    def __init__(self, binary, folder, size, more_flags=(), tls=None):
+    def __init__(self, binary, folder, size, more_flags=(), tls=None, with_peer_tls=False):
+        self.with_peer_tls = with_peer_tls or tls is not None
         self.binary, self.folder, self.more_flags, self.tls = binary, folder, more_flags, tls
         self.environment = tls.environment if tls else {}
         self.members = [self.make(f"m{number}") for number in range(1, size + 1)]
@@ -191,13 +192,13 @@ class RunningCluster:
     def make(self, name):
         member = Running(self.binary, os.path.join(self.folder, name), self.more_flags, self.tls)
         member.set_flags(f"--name={name}")
-        if self.tls:
+        if self.with_peer_tls:
             url = self.peer_url(member)
             member.set_flags(f"--listen-peer-urls={url}", f"--initial-advertise-peer-urls={url}", "--peer-auto-tls=true")
         return member
 
     def peer_url(self, member):
-        return f"{'https' if self.tls else 'http'}://127.0.0.1:{member.peer_port}"
+        return f"{'https' if self.with_peer_tls else 'http'}://127.0.0.1:{member.peer_port}"
 
     def leader(self):
         for member in self.members:
@@ -205,6 +206,10 @@ class RunningCluster:
             if status.get("leader") == status["header"]["member_id"]:
                 return member
         raise Failed("no member leads")
+
+    def move_leader(self, target: Running) -> None:
+        status = json.loads(etcdctl(target.endpoint, "endpoint", "status", "--write-out=json"))[0]["Status"]
+        etcdctl(self.leader().endpoint, "move-leader", f"{status['header']['member_id']:x}")
 
     def initial_cluster(self):
         return ",".join(f"m{number}={self.peer_url(member)}" for number, member in enumerate(self.members, 1))

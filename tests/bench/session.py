@@ -32,11 +32,12 @@ class Session:
     def __init__(self, bench, side, server):
         self.bench, self.side, self.server, self.sizes = bench, side, server, bench.sizes
 
-    def start(self, program, arguments, urgent=False, reluctant=False):
+    def start(self, program, arguments, urgent=False, reluctant=False, members=None):
         """`urgent`: runs with high priority (if the user may do that), because the program measures latencies during
-        another load and must not wait for a CPU itself. `reluctant`: runs with low priority."""
+        another load and must not wait for a CPU itself. `reluctant`: runs with low priority. `members`: connects only
+        to these members of a cluster."""
         words = [str(word) for word in arguments]
-        common = ["--endpoint", self.server.endpoint]
+        common = ["--endpoint", ",".join(member.endpoint for member in members) if members else self.server.endpoint]
         if "--behind" not in words and program != "bench_probe":
             common += ["--server-pid", self.server.pids]
             if "--seed" not in words and program != "bench_idle":
@@ -73,6 +74,12 @@ class Session:
     def refuse_errors(self, result):
         if result["errors"]:
             raise Failed(f"{self.side}: preparing had {result['errors']} errors: {result.get('first_error')}")
+
+    def count_failures(self, results: list[dict]) -> dict:
+        """Sums the failed requests of loads during a fault. Only Regent's are errors, which fail the row."""
+        failed = sum(result["errors"] for result in results)
+        return {"failed": failed, "errors": failed if self.side == "regent" else 0,
+                "first_error": next((result["first_error"] for result in results if result["errors"]), None)}
 
     def settle(self, seconds):
         """Waits for the server to finish its background work."""

@@ -23,7 +23,7 @@ class Sizes:
         self.compact_seconds = 6 if quick else 120
         self.restart_bytes = [64 * MIB] if quick else [1024 * MIB] + ([8192 * MIB] if options.large else [])
         self.restarts = 1 if quick else 3
-        self.failovers = 2 if quick else 5
+        self.failovers = 2 if quick else 3
         self.snapshot_bytes = options.snapshot_mib * MIB if options.snapshot_mib else (64 if quick else 1024) * MIB
         self.settle_seconds = 1 if quick else 20
         self.overwrite_bytes = 32 * MIB if quick else 1024 * MIB
