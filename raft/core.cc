@@ -154,7 +154,12 @@ bool Core::Contradicts(const Message& message) const {
 
 // Clients.
 
-ProposeResult Core::Propose(Bytes data) { return ProposeBatch({&data, 1}); }
+ProposeResult Core::Propose(Bytes data, NodeId origin) {
+  const ProposeResult result = ProposeBatch({&data, 1});
+  const auto* proposed = std::get_if<Proposed>(&result);
+  if (proposed != nullptr && origin != kNobody) std::get<Leader>(state_->role).OnAwaited(origin, proposed->index);
+  return result;
+}
 
 ProposeResult Core::ProposeBatch(std::span<Bytes> batch) {
   auto* leader = std::get_if<Leader>(&state_->role);

@@ -59,7 +59,8 @@ class Core {
 
   // Client requests. Appending is O(1) for each entry; TakeOutput combines all entries since the last call into few
   // messages and one durable step.
-  ProposeResult Propose(Bytes data);
+  // `origin`: the follower whose caller waits for the entry, if any. It learns of the commit without delay.
+  ProposeResult Propose(Bytes data, NodeId origin = kNobody);
   // Appends the whole batch as consecutive entries, or nothing. Proposed names the last entry. Moves the data out of
   // `batch` only if the result is Proposed.
   ProposeResult ProposeBatch(std::span<Bytes> batch);

@@ -20,6 +20,7 @@
 // refer to entries that never became durable.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <vector>
@@ -41,6 +42,8 @@ class Durability {
   bool HardStateDurable() const { return current_ == durable_; }
   Index stable() const { return stable_; }  // the entries through it are durable
   bool StepOutstanding() const { return step_.has_value(); }
+  // True if the entry has to wait for the end of the outstanding step.
+  bool AwaitsStep(Index index) const { return step_.has_value() && index > std::max(stable_, step_->last); }
 
   void EnterTerm(Term term);  // clears the vote and drops waiting messages; REQUIRES: term > current().term
   void Vote(NodeId candidate);

@@ -19,6 +19,13 @@ std::optional<Term> TermBefore(const Node& node, const Progress& peer) {
   return std::nullopt;
 }
 
+// A node that is being removed gets no later append.
+bool NeedsCommitIndex(const Node& node, const Progress& peer) {
+  const Index tellable = std::min(node.commit, Index{peer.next.value - 1});
+  if (peer.state != Progress::State::kReplicate || peer.commit_sent >= tellable) return false;
+  return node.commit == node.log.last_index() || peer.commit_sent < std::max(peer.awaited, node.membership.index());
+}
+
 uint64_t DataBytes(const std::vector<Entry>& entries) {
   uint64_t bytes = 0;
   for (const Entry& entry : entries) bytes += entry.data.size();
@@ -257,6 +264,11 @@ void Leader::OnPeerGone(NodeId id) {
   found->second.ProbeFrom(Index{found->second.match.value + 1});  // messages in flight are lost
 }
 
+void Leader::OnAwaited(NodeId id, Index index) {
+  if (const auto peer = peers_.find(id); peer != peers_.end())
+    peer->second.awaited = std::max(peer->second.awaited, index);
+}
+
 void Leader::AdvanceCommit(Node& node) {
   const Configuration& configuration = node.membership.current();
   const auto match_of = [&](NodeId id) -> uint64_t {
@@ -290,13 +302,13 @@ void Leader::Flush(Node& node) {
 }
 
 void Leader::SendAppends(Node& node, NodeId to, Progress& peer) {
+  const bool news = NeedsCommitIndex(node, peer);
+  if (!news && !peer.nudge && !peer.in_flight.empty() && node.durability.AwaitsStep(peer.next)) return;
   bool sent = false;
   while (peer.next <= node.log.last_index() && peer.MaySendEntries(node.options) && SendOne(node, to, peer))
     sent = true;
   // Without new entries, an empty append announces the commit index or, after a nudge, finds out what the peer has
   // missed.
-  const Index tellable = std::min(node.commit, Index{peer.next.value - 1});
-  const bool news = peer.state == Progress::State::kReplicate && peer.commit_sent < tellable;
   if (!sent && !peer.fetching && peer.state != Progress::State::kSnapshot && !peer.probe_out && (news || peer.nudge)) {
     SendEmpty(node, to, peer);
   }
@@ -378,6 +390,7 @@ void Leader::Answer(Node& node, const std::vector<LeaderReads::Confirmed>& confi
       node.pending.reads.push_back({.id = *id, .index = read.index});
     } else {
       const auto& remote = std::get<LeaderReads::Remote>(read.origin);
+      OnAwaited(remote.node, read.index);
       node.SendNow(remote.node, ReadIndexReply{.round = remote.round, .index = read.index});
     }
   }

@@ -4,6 +4,12 @@
 // Inputs only change state. Flush then creates the messages to the other nodes, once for all inputs since the last
 // Output.
 //
+// Under load, messages are saved in two ways:
+//   * New entries wait for each other while both this node and the follower are busy with earlier ones. They leave when either
+//     is done, or with any other append.
+//   * While further entries are uncommitted, a later append announces the commit index, unless a caller on that follower waits
+//     for it. The next commit or heartbeat ends that delay.
+//
 // Configuration changes: a configuration, and the nodes in it, take effect when its entry is appended. When a joint
 // entry is committed, Flush appends the entry that ends the joint configuration, even if an earlier leader appended the
 // joint one. Removed nodes still receive entries until that second entry is committed, so they usually learn of their
@@ -53,6 +59,7 @@ class Leader {
   void OnFetched(Node& node, const LogFetch& fetch, FetchResult result);
   void OnSnapshotReported(NodeId peer, bool sent, Index index);
   void OnPeerGone(NodeId peer);
+  void OnAwaited(NodeId peer, Index index);  // see Progress::awaited
 
   // Commits the entries that a quorum holds. Also called when local entries have become durable.
   void AdvanceCommit(Node& node);

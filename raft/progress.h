@@ -34,6 +34,7 @@ struct Progress {
   Index match;        // acknowledged as durable on the node
   Index next;         // the next entry to send
   Index commit_sent;  // the newest commit index that an append carried to it
+  Index awaited;      // a caller on the node waits until this entry is committed
   bool probe_out = false;
   bool nudge = false;  // send an append even if it is empty: the node may have missed the last one
   bool recently_heard = false;

@@ -218,7 +218,7 @@ void RaftDriver::OnForwarded(raft::NodeId from, ForwardedWrites writes) {
         events_.on_membership({.command = std::move(command), .from = from, .sequence = refused.sequence});
         continue;
       }
-      const raft::ProposeResult result = core_.Propose(raft::Bytes(std::move(command)));
+      const raft::ProposeResult result = core_.Propose(raft::Bytes(std::move(command)), from);
       if (std::holds_alternative<raft::Proposed>(result)) continue;
       refused.why = ErrorOf(result);
     }

@@ -204,6 +204,63 @@ TEST(Leader, TellsANewCommitIndexWithoutWaitingForEntriesOrHeartbeats) {
   EXPECT_EQ(appends[0].commit, Index{1});
 }
 
+// A leader of three whose first entry is committed, and known to be so everywhere.
+class BusyLeader : public ::testing::Test {
+ protected:
+  BusyLeader() {
+    bench_.BecomeLeader({2});
+    bench_.Drain();
+    for (const uint64_t follower : {2, 3}) bench_.Step(follower, 1, AppendAccepted{.match = {1}});
+    bench_.Drain();
+  }
+  static std::vector<uint64_t> Receivers(const std::vector<Message>& messages) {
+    std::vector<uint64_t> receivers;
+    for (const Message& message : messages) {
+      if (std::holds_alternative<AppendRequest>(message.body)) receivers.push_back(message.to.value);
+    }
+    return receivers;
+  }
+  // Entries 2 and 3 are on their way, and node 2 acknowledges the first of them.
+  void CommitOneOfTwo(NodeId origin) {
+    bench_.core().Propose("first", origin);
+    bench_.core().Propose("second");
+    bench_.Drain();
+    bench_.Step(2, 1, AppendAccepted{.match = {2}});
+  }
+
+  Bench bench_{{}};
+};
+
+TEST_F(BusyLeader, GathersEntriesUntilTheFollowerOrItsOwnDiskIsDone) {
+  Core& core = bench_.core();
+  core.Propose("first");
+  const StepId step = core.TakeOutput().step.value_or(StepId());
+  for (const char* data : {"second", "third"}) {
+    core.Propose(data);
+    EXPECT_TRUE(core.TakeOutput().send.empty());
+  }
+  bench_.Step(2, 1, AppendAccepted{.match = {2}});
+  const std::vector<Message> sent = core.TakeOutput().send;
+  EXPECT_EQ(Receivers(sent), std::vector<uint64_t>{2});
+  EXPECT_EQ(Bodies<AppendRequest>(sent).at(0).entries.size(), 2u);
+  core.Persisted(step);
+  EXPECT_EQ(Receivers(core.TakeOutput().send), std::vector<uint64_t>{3});
+}
+
+TEST_F(BusyLeader, AnnouncesOnlyTheLastCommit) {
+  CommitOneOfTwo(kNobody);
+  EXPECT_TRUE(bench_.Drain().send.empty());
+  bench_.Step(2, 1, AppendAccepted{.match = {3}});
+  EXPECT_EQ(Receivers(bench_.Drain().send), (std::vector<uint64_t>{2, 3}));
+}
+
+TEST_F(BusyLeader, AnnouncesACommitAtOnceWhereAWriteOrAReadWaits) {
+  CommitOneOfTwo(NodeId{3});
+  EXPECT_EQ(Receivers(bench_.Drain().send), std::vector<uint64_t>{3});
+  bench_.Step(2, 1, ReadIndexRequest{.round = 1});
+  EXPECT_EQ(Receivers(bench_.Drain().send), std::vector<uint64_t>{2});
+}
+
 TEST(Leader, AHeartbeatNeverNamesACommitThatTheReceiverHasNotAcknowledged) {
   Bench bench({});
   bench.BecomeLeader({2});
