@@ -17,8 +17,10 @@ constexpr int kHelpRounds = 4;
 constexpr int kSpinCreditMax = 8;
 // After an involuntary context switch, the loop does not spin for this long.
 constexpr Duration kContention = std::chrono::milliseconds(50);
-// While loans occur, the deputy looks at them at this interval. So a loan costs no system call.
+// While loans occur, the deputy looks at them regularly, so a loan costs no system call. It uses the short interval only while
+// tasks arrive during loans.
 constexpr Duration kBriefLoan = std::chrono::milliseconds(10);
+constexpr Duration kUnnoticedLoan = std::chrono::milliseconds(100);
 
 inline void Relax() {
 #if defined(__x86_64__)
@@ -78,7 +80,8 @@ void ThreadLoop::Post(Task task) {
     if (ended_) return;
     queue_.push_back(std::move(task));
     has_work_.store(true, std::memory_order_relaxed);
-    if (loan_ == Loan::kLong) wake_deputy_.NotifyOne();
+    const bool hurries = loan_ == Loan::kBrief && !std::exchange(task_met_loan_, true) && vigil_ != Vigil::kQuick;
+    if (hurries || loan_ == Loan::kLong) wake_deputy_.NotifyOne();
     if (sleeping_ && help_ == Help::kNone) {
       help = MayHelp();
       if (help) help_ = Help::kClaimed, ++helpers_;
@@ -227,7 +230,8 @@ void ThreadLoop::Lend() {
     const MutexLock lock(mutex_);
     loan_ = Loan::kBrief;
     ++loans_;
-    wake = std::exchange(deputy_parked_, false);
+    wake = vigil_ == Vigil::kParked;
+    if (wake) vigil_ = Vigil::kSlow;
   }
   if (wake) wake_deputy_.NotifyOne();
   state.claimed.swap(state.borrowers);
@@ -305,10 +309,12 @@ bool ThreadLoop::TakeBatchAsDeputy(std::vector<Task>& batch) {
     }
     const bool watches = loan_ == Loan::kBrief || seen != loans_;
     seen = loans_;
-    deputy_parked_ = !watches;
+    const bool is_urgent = std::exchange(task_met_loan_, false) || (loan_ == Loan::kBrief && !queue_.empty());
+    vigil_ = !watches ? Vigil::kParked : is_urgent ? Vigil::kQuick : Vigil::kSlow;
     if (watches) {
-      wake_deputy_.WaitUntil(mutex_, Now() + kBriefLoan);
-      if (loan_ == Loan::kBrief && seen == loans_) loan_ = Loan::kLong;
+      const MonotonicTime until = Now() + (is_urgent ? kBriefLoan : kUnnoticedLoan);
+      wake_deputy_.WaitUntil(mutex_, until);
+      if (loan_ == Loan::kBrief && seen == loans_ && Now() >= until) loan_ = Loan::kLong;
     } else if (due == MonotonicTime::max()) {
       wake_deputy_.Wait(mutex_);
     } else {

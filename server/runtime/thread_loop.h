@@ -18,7 +18,8 @@
 // a lock that tasks of the loop take.
 //
 // A long task never holds up another loop for long:
-//   * If a loop's thread has been lent for 10 to 20 ms, a second thread, the deputy, runs that loop until the first returns.
+//   * If a task has waited for 10 to 20 ms because its loop's thread is lent, a second thread, the deputy, runs that loop
+//     until the first returns. A timer may wait for up to 200 ms.
 //   * If a helper has claimed a loop but not begun when a timer of that loop is due, the loop's own thread takes over.
 //
 // Guarantees beyond those of loop.h:
@@ -89,6 +90,7 @@ class ThreadLoop final : public StoppableLoop {
     kRunning,  // a helper runs the tasks, so the thread must not
   };
   enum class Loan : uint8_t { kNone, kBrief, kLong };
+  enum class Vigil : uint8_t { kParked, kSlow, kQuick };  // how often the deputy looks at the loans
 
   const Options options_;
 
@@ -106,7 +108,8 @@ class ThreadLoop final : public StoppableLoop {
   Condition wake_deputy_;
   Loan loan_ ABSL_GUARDED_BY(mutex_) = Loan::kNone;  // of this loop's thread to other loops
   uint64_t loans_ ABSL_GUARDED_BY(mutex_) = 0;
-  bool deputy_parked_ ABSL_GUARDED_BY(mutex_) = false;  // the next loan must wake it
+  Vigil vigil_ ABSL_GUARDED_BY(mutex_) = Vigil::kSlow;
+  bool task_met_loan_ ABSL_GUARDED_BY(mutex_) = false;  // since the deputy has looked
   bool deputy_runs_ ABSL_GUARDED_BY(mutex_) = false;    // tasks or timers, so the thread must not
 
   std::atomic<bool> has_work_{false};  // a hint for Idle and Spin: the queue is not empty
