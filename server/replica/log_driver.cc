@@ -13,6 +13,7 @@ constexpr Duration kTryAgain = std::chrono::seconds(1);
 // Low space ends with this much to spare: more than the log then fills with zeroes, which must not make it low again.
 constexpr int64_t kSpareBytesAfterLow = 20 << 20;
 constexpr int64_t kUnmeasuredBytesMin = 1 << 20;
+constexpr int kBusyWrites = 5;  // between two idle timers
 
 }  // namespace
 
@@ -40,7 +41,6 @@ void LogDriver::Write(raft::StepId step, std::optional<raft::HardState> hard_sta
 void LogDriver::WriteNow(raft::StepId step, std::optional<raft::HardState> hard_state,
                          std::vector<raft::Entry> entries) {
   if (fenced_) return;
-  ++writes_;
   absl::Status status = hard_state.has_value() ? log_.SaveHardState(*hard_state) : absl::OkStatus();
   if (status.ok() && !entries.empty()) status = log_.Append(entries);
   if (absl::IsResourceExhausted(status)) {
@@ -59,6 +59,14 @@ void LogDriver::WriteNow(raft::StepId step, std::optional<raft::HardState> hard_
     raft_loop_.Post([this, step] { events_.on_persisted(step); });
   }
   prepare_wanted_ = true;
+  NoteWrite();
+}
+
+void LogDriver::NoteWrite() {
+  const MonotonicTime now = loop_.Now();
+  const bool is_among_writes = now - std::exchange(written_at_, now) < options_.idle_among_writes;
+  idle_at_ = now + (is_among_writes ? std::max(options_.idle, options_.idle_among_writes) : options_.idle);
+  ++writes_since_timer_;
   StartIdleTimer();
 }
 
@@ -152,24 +160,20 @@ absl::Status LogDriver::Mark() {
   return log_.Settle(last);
 }
 
-// There is one timer at a time. When it fires, it checks whether anything was written since it was started.
-void LogDriver::StartIdleTimer() {
+// There is one timer at a time. A busy log prepares the next segment at short intervals, in small steps.
+void LogDriver::StartIdleTimer(bool is_busy) {
   if (std::exchange(idle_timer_, true)) return;
-  writes_at_timer_ = writes_;
-  loop_.PostAfter(options_.idle, [this] {
-    idle_timer_ = false;
-    if (writes_ == writes_at_timer_) return OnIdle();
-    // Not idle: the next segment is still prepared, in small steps.
-    Prepare();
-    StartIdleTimer();
-  });
+  writes_since_timer_ = 0;
+  const Duration delay = is_busy ? options_.idle : std::max(options_.idle, idle_at_ - loop_.Now());
+  loop_.PostAfter(delay, [this] { OnIdleTimer(); });
 }
 
-void LogDriver::OnIdle() {
-  if (fenced_) return;
-  if (!Check(Mark())) return;
+void LogDriver::OnIdleTimer() {
+  idle_timer_ = false;
+  const bool is_idle = loop_.Now() >= idle_at_;
+  if (fenced_ || (is_idle && !Check(Mark()))) return;
   Prepare();
-  if (prepare_wanted_) StartIdleTimer();
+  if (prepare_wanted_ || !is_idle) StartIdleTimer(prepare_wanted_ || writes_since_timer_ >= kBusyWrites);
 }
 
 void LogDriver::Prepare() {

@@ -34,6 +34,8 @@ struct LogDriverOptions {
   uint64_t kept_bytes_max = 1024 << 20;           // a larger log keeps fewer entries for members that are behind
   uint64_t held_bytes_max = 4096ull << 20;        // a larger log does not wait for snapshot transfers
   Duration idle = std::chrono::milliseconds(10);  // then the log's mark is written, the next segment prepared
+  // Instead of `idle` for a write that follows another one within this time: the next one will probably make a mark needless.
+  Duration idle_among_writes = std::chrono::milliseconds(50);
 };
 
 class LogDriver {
@@ -86,8 +88,9 @@ class LogDriver {
   void WriteNow(raft::StepId step, std::optional<raft::HardState> hard_state, std::vector<raft::Entry> entries);
   void FetchNow(const raft::LogFetch& fetch);
   absl::Status ResetNow(const std::optional<raft::HardState>& hard_state, raft::Index base, raft::Term base_term);
-  void StartIdleTimer();
-  void OnIdle();
+  void NoteWrite();
+  void StartIdleTimer(bool is_busy = false);
+  void OnIdleTimer();
   absl::Status Mark();
   void Prepare();
   void WatchSpaceAfter(Duration delay);
@@ -119,8 +122,9 @@ class LogDriver {
   int64_t unmeasured_bytes_left_ = 0;  // may be appended before the next MeasureSpace
   bool idle_timer_ = false;
   bool prepare_wanted_ = true;
-  uint64_t writes_ = 0;  // counts writes, to detect an idle log
-  uint64_t writes_at_timer_ = 0;
+  MonotonicTime written_at_;
+  MonotonicTime idle_at_;  // unless another write comes first
+  int writes_since_timer_ = 0;
 };
 
 }  // namespace regent::server

@@ -110,7 +110,7 @@ class LogStore {
   [[nodiscard]] virtual absl::Status Reset(raft::Index base_index, raft::Term base_term) = 0;
 
   // True while the durability of the newest batch is not yet recorded on disk. The owner calls WriteMark when the log
-  // has been idle for about 10 ms, and on a clean stop.
+  // has been idle for 10 to 50 ms, and on a clean stop.
   virtual bool MarkWanted() const = 0;
   [[nodiscard]] virtual absl::Status WriteMark() = 0;
 

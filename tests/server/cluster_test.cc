@@ -456,5 +456,19 @@ TEST(ClusterOfOneTest, BeginsWithTheBootstrapEntryAndKnowsItself) {
   EXPECT_EQ(*cluster.Count(1), 1);
 }
 
+TEST(FrequentWrites, CostOneSyncEachAndTheLastOneStillGetsItsMark) {
+  VirtualCluster cluster(3);
+  const uint64_t leader = cluster.AwaitLeader();
+  cluster.RunFor(std::chrono::seconds(5));
+  const int before = cluster.log_syncs(leader);
+  for (int i = 0; i < 100; ++i) {
+    ASSERT_TRUE(cluster.Put(leader, "key", "value").ok());
+    cluster.RunFor(std::chrono::milliseconds(20));
+  }
+  EXPECT_EQ(cluster.log_syncs(leader) - before, 100 + 1) << "only the first write was a lone one";
+  cluster.RunFor(std::chrono::milliseconds(40));
+  EXPECT_EQ(cluster.log_syncs(leader) - before, 100 + 2);
+}
+
 }  // namespace
 }  // namespace regent::server

@@ -61,6 +61,7 @@ class VirtualCluster {
   Node& node(uint64_t id) { return *member(id).node; }
   const storage::StateMachine& store(uint64_t id) { return *member(id).state_machine; }
   Metrics& metrics(uint64_t id) { return member(id).metrics; }
+  int log_syncs(uint64_t id) { return member(id).log_syncs; }  // of batches and marks
   int snapshots_installed(uint64_t id) { return member(id).snapshots->installed(); }
   // Fills the disk: the reserve file is given up, and there is no space to restore it.
   void FillDisk(uint64_t id) {
@@ -227,9 +228,12 @@ class VirtualCluster {
       watch_loop = scheduler.NewLoop("watch");
       pool = scheduler.NewLoop("pool", {.parallel = true});
       storage::RecoveredLog recovered;
-      auto opened =
-          storage::LogStore::Open(*disk, "/wal", {.cluster_id = 7, .node_id = id},
-                                  {.segment_bytes = 1 << 20, .prefill_bytes = 1 << 16, .seed = ++starts}, &recovered);
+      auto opened = storage::LogStore::Open(*disk, "/wal", {.cluster_id = 7, .node_id = id},
+                                            {.segment_bytes = 1 << 20,
+                                             .prefill_bytes = 1 << 16,
+                                             .seed = ++starts,
+                                             .on_sync = [this](auto, auto) { ++log_syncs; }},
+                                            &recovered);
       ASSERT_TRUE(opened.ok()) << opened.status();
       log = *std::move(opened);
       if (joining.empty()) {
@@ -296,6 +300,7 @@ class VirtualCluster {
     std::string name = "m" + std::to_string(id);
     std::vector<api::Member> joining;  // of a node that has joined with a token; empty: an initial member
     uint64_t starts = 0;
+    int log_syncs = 0;
     std::unique_ptr<regent::testing::MemoryDisk> disk = std::make_unique<regent::testing::MemoryDisk>();
     std::shared_ptr<storage::MemoryDisk> store_disk = std::make_shared<storage::MemoryDisk>();
     regent::testing::MemoryDisk reserve_disk;
