@@ -18,8 +18,9 @@ void Incarnations::SetMembers(const std::vector<api::Member>& members) {
   for (const api::Member& member : members) {
     const auto heard = known_.find(member.id);
     const bool published = member.incarnation != 0;
-    known[member.id] = published || heard == known_.end() ? Known{member.incarnation, published}
-                                                          : Known{heard->second.incarnation, false};
+    known[member.id] = published || heard == known_.end()
+                           ? Known{member.incarnation, published}
+                           : Known{heard->second.incarnation, false, heard->second.forgotten};
   }
   known_ = std::move(known);
 }
@@ -29,6 +30,7 @@ std::optional<Refusal> Incarnations::Judge(const Hello& hello) {
   const auto found = known_.find(hello.from.value);
   if (found == known_.end() || hello.incarnation == 0) return std::nullopt;
   Known& known = found->second;
+  if (known.incarnation == 0 && hello.incarnation == known.forgotten) return std::nullopt;
   if (known.incarnation == 0) known.incarnation = hello.incarnation;
   if (known.incarnation == hello.incarnation) return std::nullopt;
   if (known.published) return Refusal{RefusalReason::kForgot, ForgotText(hello.from.value)};
@@ -39,7 +41,8 @@ std::optional<Refusal> Incarnations::Judge(const Hello& hello) {
 void Incarnations::Forget(raft::NodeId member) {
   const MutexLock lock(mutex_);
   const auto found = known_.find(member.value);
-  if (found != known_.end() && !found->second.published) found->second.incarnation = 0;
+  if (found == known_.end() || found->second.published || found->second.incarnation == 0) return;
+  found->second.forgotten = std::exchange(found->second.incarnation, 0);
 }
 
 std::vector<api::Member> Incarnations::Complete(std::vector<api::Member> members) const {

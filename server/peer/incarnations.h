@@ -42,7 +42,8 @@ class Incarnations {
   // Returns the refusal for this hello, or nullopt to accept it. If no incarnation of the sender is known yet,
   // remembers the one in the hello. Accepts a hello without an incarnation, and one of a non-member.
   std::optional<Refusal> Judge(const Hello& hello);
-  // Forgets the incarnation that was heard from this member, unless it is published.
+  // Forgets the incarnation that was heard from this member, unless it is published. Judge does not remember that one
+  // again, because its connection may outlive the process and be judged once more.
   void Forget(raft::NodeId member);
   // Fills in the incarnations of members that have not published theirs, as far as they were heard in a hello.
   std::vector<api::Member> Complete(std::vector<api::Member> members) const;
@@ -51,6 +52,7 @@ class Incarnations {
   struct Known {
     uint64_t incarnation = 0;  // 0: unknown
     bool published = false;
+    uint64_t forgotten = 0;
   };
 
   mutable Mutex mutex_;

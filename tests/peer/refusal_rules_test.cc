@@ -95,6 +95,26 @@ TEST(Origin, IsPartOfTheMemberList) {
   EXPECT_FALSE(DecodeRestoredMembers("short").ok());
 }
 
+TEST(Incarnations, TheLeftOverConnectionOfAForgottenOneDoesNotLockItsSuccessorOut) {
+  const auto hello_of = [](uint64_t incarnation) {
+    Hello hello;
+    hello.from = {2};
+    hello.incarnation = incarnation;
+    return hello;
+  };
+  std::vector<api::Member> members(1);
+  members[0].id = 2;
+  Incarnations incarnations;
+  incarnations.SetMembers(members);
+  EXPECT_FALSE(incarnations.Judge(hello_of(7)).has_value());
+  incarnations.Forget({2});
+  incarnations.Forget({2});
+  incarnations.SetMembers(members);
+  EXPECT_FALSE(incarnations.Judge(hello_of(7)).has_value());
+  EXPECT_FALSE(incarnations.Judge(hello_of(8)).has_value());
+  EXPECT_TRUE(incarnations.Judge(hello_of(7)).has_value());
+}
+
 }  // namespace
 
 }  // namespace regent::server
