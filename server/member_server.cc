@@ -38,6 +38,7 @@ namespace {
 constexpr int kBackgroundThreads = 2;
 constexpr int kBackgroundNiceness = 5;  // about a third of the CPU time when all other threads are busy
 constexpr int kCallThreads = 2 + WaitingReads::kAtOnceMax;  // for calls over HTTP/1.1, and for large reads
+constexpr int kDiskReadThreads = 4;  // apart from those, so that a slow disk does not hold up metrics and probes
 constexpr int kPasswordThreads = 2;
 constexpr int kPasswordNiceness = 10;
 constexpr uint64_t kLinksOfBackups = UINT64_MAX;    // a number that no snapshot gets
@@ -89,6 +90,7 @@ class MemberServer final : public NodeServer {
   ThreadLoop watch_loop_{{.name = "watch"}};
   Pool background_{"background", kBackgroundThreads, kBackgroundNiceness};
   Pool calls_{"calls", kCallThreads};
+  Pool disk_reads_{"reads", kDiskReadThreads};
   Pool passwords_{"passwords", kPasswordThreads, kPasswordNiceness};
   std::unique_ptr<MemberLife> life_;
   std::unique_ptr<Logins> logins_;
@@ -136,7 +138,7 @@ absl::Status MemberServer::OpenLife(int64_t quota_bytes, std::vector<PeerUrl> pe
   options.on_logins = [this](const std::vector<api::Login>& logins) {
     if (services_->has_caught_up()) logins_->OnApplied(logins);  // earlier logins may have expired long ago
   };
-  const MemberLife::Loops loops{raft_loop_, log_loop_, apply_loop_, watch_loop_, background_, &calls_};
+  const MemberLife::Loops loops{raft_loop_, log_loop_, apply_loop_, watch_loop_, background_, &calls_, &disk_reads_};
   REGENT_ASSIGN_OR_RETURN(life_, MemberLife::Open({settings_, storage_, parts_.lifetime, loops, metrics_, parts_.seed},
                                                   std::move(options), std::move(peer_addresses)));
   return absl::OkStatus();
@@ -300,7 +302,7 @@ bool MemberServer::StopThreads() {
   for (ThreadLoop* loop : {&raft_loop_, &log_loop_, &apply_loop_, &watch_loop_}) loop->Stop();
   const bool is_complete = backups_ == nullptr || backups_->Stop(kBackupPatience);
   LOG_IF(WARNING, !is_complete) << "the disk of --backup-dir does not respond: stopping without waiting for it";
-  for (Pool* pool : {&passwords_, &calls_, &background_}) pool->Stop();
+  for (Pool* pool : {&passwords_, &disk_reads_, &calls_, &background_}) pool->Stop();
   storage_.host->questions().Drain();
   return is_complete;
 }

@@ -50,7 +50,8 @@ absl::StatusOr<std::unique_ptr<MemberLife>> MemberLife::Open(const Parts& parts,
                         .metrics = parts.metrics,
                         .reserve = storage.reserve.get(),
                         .snapshots = storage.snapshots.get(),
-                        .calls = loops.calls};
+                        .calls = loops.calls,
+                        .disk_reads = loops.disk_reads};
   REGENT_ASSIGN_OR_RETURN(life.node_, Node::Open(seams, std::move(options), storage.recovered));
   return opened;
 }

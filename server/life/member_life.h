@@ -21,7 +21,8 @@ class MemberLife {
  public:
   struct Loops {
     Loop &raft, &log, &apply, &watch, &background;
-    Loop* calls = nullptr;  // as in NodeSeams
+    Loop* calls = nullptr;       // as in NodeSeams
+    Loop* disk_reads = nullptr;  // likewise
   };
   // Everything that is passed by reference must outlive the object.
   struct Parts {

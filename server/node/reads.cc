@@ -112,26 +112,34 @@ void Reads::Txn(api::TxnRequest request, MonotonicTime deadline, api::Done<api::
 
 // ---- the read itself -----------------------------------------------------------------------------------------------
 
-// The calling thread may be that of the connections or of the raft loop, so it never runs a long scan.
+// The calling thread may be that of the connections or of the raft loop, so it runs no long scan and awaits no disk.
 template <typename Request, typename Result>
 void Reads::Answer(Request request, MonotonicTime begun, api::Done<Result> done) {
-  if (!ScansMoreThanItReturns(request)) return AnswerIfSmall(std::move(request), begun, std::move(done));
+  if (!ScansMoreThanItReturns(request))
+    return AnswerIfSmall(Thread::kCallers, std::move(request), begun, std::move(done));
   if (!replica_.options.response_memory->is_scarce()) return AnswerLater(std::move(request), begun, std::move(done));
   // A small result must not wait for memory.
-  pool_.Post([this, begun, request = std::move(request), done = std::move(done)]() mutable {
+  AnswerOn(pool_, std::move(request), begun, std::move(done));
+}
+
+template <typename Request, typename Result>
+void Reads::AnswerOn(Loop& pool, Request request, MonotonicTime begun, api::Done<Result> done) {
+  pool.Post([this, begun, request = std::move(request), done = std::move(done)]() mutable {
     if (replica_.stopping.load()) return done(api::ErrStopped());
-    AnswerIfSmall(std::move(request), begun, std::move(done));
+    AnswerIfSmall(Thread::kPool, std::move(request), begun, std::move(done));
   });
 }
 
-// Only the attempt shows whether a result is small.
+// Only the attempt shows whether a result is small and cached.
 template <typename Request, typename Result>
-void Reads::AnswerIfSmall(Request request, MonotonicTime begun, api::Done<Result> done) {
+void Reads::AnswerIfSmall(Thread thread, Request request, MonotonicTime begun, api::Done<Result> done) {
   const ResponseMemory& memory = *replica_.options.response_memory;
   const MonotonicTime read = replica_.seams.raft_loop.Now();
   const size_t bytes_max = memory.is_scarce() ? api::kSmallResponseBytes : kQuickResultBytes;
-  absl::StatusOr<Result> result =
-      ReadNow(request, {.held_bytes_max = std::min(bytes_max, memory.response_bytes_max())});
+  absl::StatusOr<Result> result = ReadNow(request, {.held_bytes_max = std::min(bytes_max, memory.response_bytes_max()),
+                                                    .cached_only = thread == Thread::kCallers});
+  if (!result.ok() && result.status() == storage::ErrNotCached())
+    return AnswerOn(disk_pool_, std::move(request), begun, std::move(done));
   if (!result.ok() && result.status() == api::ErrResponseTooLarge())
     return AnswerLater(std::move(request), begun, std::move(done));
   Count(request, result, begun, read);
@@ -176,10 +184,10 @@ absl::StatusOr<api::RangeResult> Reads::ReadNow(const api::RangeRequest& request
 }
 
 absl::StatusOr<api::TxnResult> Reads::ReadNow(const api::TxnRequest& request, storage::ReadLimits limits) {
-  absl::StatusOr<api::TxnResult> result = View()->ReadTxnWithin(request, limits.held_bytes_max);
+  absl::StatusOr<api::TxnResult> result = View()->ReadTxnWithin(request, limits);
   // The error may come from a range at an old, compacted revision. Then a retry returns the same error.
   for (int again = 0; again < 3 && !result.ok() && result.status() == api::ErrCompacted(); ++again) {
-    result = View()->ReadTxnWithin(request, limits.held_bytes_max);
+    result = View()->ReadTxnWithin(request, limits);
   }
   return result;
 }

@@ -20,6 +20,7 @@ class Reads {
   explicit Reads(Replica& replica)
       : replica_(replica),
         pool_(replica.seams.calls != nullptr ? *replica.seams.calls : replica.seams.background),
+        disk_pool_(replica.seams.disk_reads != nullptr ? *replica.seams.disk_reads : replica.seams.background),
         waiting_(pool_, *replica.options.response_memory) {}
 
   void Range(api::RangeRequest request, MonotonicTime deadline, api::Done<api::RangeResult> done);
@@ -35,12 +36,16 @@ class Reads {
   void Stop() { waiting_.Stop(); }
 
  private:
+  enum class Thread : uint8_t { kCallers, kPool };
+
   std::shared_ptr<const storage::View> View();
-  // Reads now if the read is small, otherwise through waiting_. `begun`: when the call arrived.
+  // Reads now if the read is small and cached. A large one goes through waiting_. `begun`: when the call arrived.
   template <typename Request, typename Result>
   void Answer(Request request, MonotonicTime begun, api::Done<Result> done);
   template <typename Request, typename Result>
-  void AnswerIfSmall(Request request, MonotonicTime begun, api::Done<Result> done);
+  void AnswerOn(Loop& pool, Request request, MonotonicTime begun, api::Done<Result> done);
+  template <typename Request, typename Result>
+  void AnswerIfSmall(Thread thread, Request request, MonotonicTime begun, api::Done<Result> done);
   template <typename Request, typename Result>
   void AnswerLater(Request request, MonotonicTime begun, api::Done<Result> done);
   storage::ReadLimits Limits() const;
@@ -54,6 +59,7 @@ class Reads {
 
   Replica& replica_;
   Loop& pool_;
+  Loop& disk_pool_;
   WaitingReads waiting_;
   // For a planted bug:
   std::atomic<uint64_t> reads_{0};

@@ -150,6 +150,7 @@ struct NodeSeams {
   // Runs reads that had to wait, if the thread they came from cannot resume them (call_thread.h). Null: the background
   // pool does.
   Loop* calls = nullptr;
+  Loop* disk_reads = nullptr;  // runs small reads that need the disk; null: the background pool does
 };
 
 }  // namespace regent::server

@@ -18,6 +18,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -82,6 +83,9 @@ enum class Scope : uint8_t {
             // show up after them is undefined
   kRange,   // any rows
   kAll,     // a single pass over very many rows, which must not evict others from the caches
+  // Like kRange and kAll, but a value that is not empty may be replaced by any other that is not empty.
+  kKeys,
+  kAllKeys,
 };
 
 // The disk space of an engine. Threads: any.
@@ -118,6 +122,11 @@ class Engine {
 
   // Iterates over rows below `upper_bound`. The iterator starts without a position: call Seek first.
   virtual std::unique_ptr<RowIterator> Iterate(std::string upper_bound, Scope scope) const = 0;
+
+  // Like Iterate, but instead of waiting for the disk, the iterator sets `missed`. While that is set, it has no rows.
+  virtual std::unique_ptr<RowIterator> IterateCached(std::string upper_bound, Scope scope, bool& /*missed*/) const {
+    return Iterate(std::move(upper_bound), scope);
+  }
 
   virtual void Write(const Batch& batch) = 0;
 

@@ -18,7 +18,9 @@
 #include "rocksdb/utilities/checkpoint.h"
 #include "rocksdb/write_buffer_manager.h"
 #include "storage/engine/keys.h"
+#include "storage/engine/rocks_cached_reads.h"
 #include "storage/engine/rocks_damage.h"
+#include "storage/engine/rocks_key_scans.h"
 #include "storage/engine/rocks_log.h"
 #include "storage/engine/rocks_manifest.h"
 #include "storage/engine/rocks_space.h"
@@ -56,34 +58,50 @@ class InsertHintTransform final : public rocksdb::SliceTransform {
 class RocksIterator final : public RowIterator {
  public:
   RocksIterator(rocksdb::DB* db, rocksdb::ReadOptions options, std::string upper_bound, Scope scope,
-                const DamageListener& damage)
-      : damage_(damage), upper_bound_(std::move(upper_bound)), upper_bound_slice_(upper_bound_) {
+                const DamageListener& damage, bool* missed)
+      : damage_(damage),
+        missed_(missed),
+        skips_values_(scope == Scope::kKeys || scope == Scope::kAllKeys),
+        upper_bound_(std::move(upper_bound)),
+        upper_bound_slice_(upper_bound_) {
     options.iterate_upper_bound = &upper_bound_slice_;
     options.prefix_same_as_start = scope == Scope::kOneKey;
     options.total_order_seek = scope != Scope::kOneKey;
-    options.fill_cache = scope != Scope::kAll;
+    options.fill_cache = scope != Scope::kAll && scope != Scope::kAllKeys;
+    if (skips_values_) AllowSkippedValues(options);
+    const CachedReadsOnly cached(missed_);
     iterator_.reset(db->NewIterator(options));
   }
 
   void Seek(std::string_view row) override {
-    iterator_->Seek(ToSlice(row));
-    CheckStatus();
+    Move([&] { iterator_->Seek(ToSlice(row)); });
   }
   void Next() override {
-    iterator_->Next();
-    CheckStatus();
+    Move([&] { iterator_->Next(); });
   }
-  bool Valid() const override { return iterator_->Valid(); }
+  bool Valid() const override { return !has_missed() && iterator_->Valid(); }
   std::string_view row() const override { return iterator_->key().ToStringView(); }
-  std::string_view value() const override { return iterator_->value().ToStringView(); }
+  std::string_view value() const override {
+    if (skips_values_) return HasValue(*iterator_) ? "?" : "";
+    return iterator_->value().ToStringView();
+  }
 
  private:
-  void CheckStatus() const {
-    if (!iterator_->Valid())
+  bool has_missed() const { return missed_ != nullptr && *missed_; }
+
+  template <typename Step>
+  void Move(Step step) {
+    if (has_missed()) return;
+    const CachedReadsOnly cached(missed_);
+    const SkippingValues skipping(skips_values_);
+    step();
+    if (!has_missed() && !iterator_->Valid())
       CHECK(iterator_->status().ok()) << "the store cannot be read: " << damage_.Report(iterator_->status());
   }
 
   const DamageListener& damage_;
+  bool* const missed_;  // null: the iterator waits for the disk
+  const bool skips_values_;
   const std::string upper_bound_;
   const rocksdb::Slice upper_bound_slice_;
   std::unique_ptr<rocksdb::Iterator> iterator_;
@@ -104,7 +122,10 @@ class RocksEngine final : public Engine {
   bool Get(std::string_view row, std::string* value) const override { return Read(Checked(), row, value); }
 
   std::unique_ptr<RowIterator> Iterate(std::string upper_bound, Scope scope) const override {
-    return std::make_unique<RocksIterator>(db_.get(), Checked(), std::move(upper_bound), scope, damage_);
+    return std::make_unique<RocksIterator>(db_.get(), Checked(), std::move(upper_bound), scope, damage_, nullptr);
+  }
+  std::unique_ptr<RowIterator> IterateCached(std::string upper_bound, Scope scope, bool& missed) const override {
+    return std::make_unique<RocksIterator>(db_.get(), Checked(), std::move(upper_bound), scope, damage_, &missed);
   }
 
   void Write(const Batch& batch) override {
@@ -242,7 +263,7 @@ class NoSyncFolder final : public rocksdb::FSDirectoryWrapper {
 
 class NoSyncFileSystem final : public rocksdb::FileSystemWrapper {
  public:
-  NoSyncFileSystem() : rocksdb::FileSystemWrapper(rocksdb::FileSystem::Default()) {}
+  NoSyncFileSystem() : rocksdb::FileSystemWrapper(MakeCachedReadsFileSystem()) {}
   const char* Name() const override { return "regent.NoSync"; }
 
   rocksdb::IOStatus NewWritableFile(const std::string& path, const rocksdb::FileOptions& options,
@@ -282,6 +303,12 @@ rocksdb::Env* NoSyncEnvironment() {
   return environment;
 }
 
+// Likewise.
+rocksdb::Env* SyncingEnvironment() {
+  static rocksdb::Env* const environment = rocksdb::NewCompositeEnv(MakeCachedReadsFileSystem()).release();
+  return environment;
+}
+
 rocksdb::CompressionType FastCompression() {
   const std::vector<rocksdb::CompressionType> supported = rocksdb::GetSupportedCompressions();
   const bool lz4 = std::find(supported.begin(), supported.end(), rocksdb::kLZ4Compression) != supported.end();
@@ -307,7 +334,7 @@ rocksdb::Options MakeOptions(const RocksOptions& options) {
   const uint64_t memtable_bytes = std::clamp<uint64_t>(options.memory_bytes / 8, 64 << 10, 64 << 20);
   const std::shared_ptr<rocksdb::Cache> cache = rocksdb::NewLRUCache(options.memory_bytes, /*num_shard_bits=*/4);
   rocksdb::Options result;
-  if (options.unsafe_no_sync) result.env = NoSyncEnvironment();
+  result.env = options.unsafe_no_sync ? NoSyncEnvironment() : SyncingEnvironment();
   if (options.environment != nullptr) result.env = options.environment;
   result.create_if_missing = true;
   result.paranoid_checks = true;
@@ -329,7 +356,7 @@ rocksdb::Options MakeOptions(const RocksOptions& options) {
   result.min_blob_size = kBlobBytesMin;
   result.blob_file_size = memtable_bytes * 5 / 4;  // one flush; collecting a file needs that much free space
   result.blob_compression_type = result.compression;
-  result.blob_cache = cache;
+  result.blob_cache = MakeBlobCache(cache);
   result.blob_garbage_collection_age_cutoff = 0.1;
   result.blob_garbage_collection_force_threshold = 0.5;
   result.level_compaction_dynamic_level_bytes = true;

@@ -4,9 +4,6 @@
 #include <utility>
 
 #include "rocksdb/rate_limiter.h"
-#include "rocksdb/version.h"
-
-#define REGENT_ROCKSDB_RELEASE (ROCKSDB_MAJOR * 100 + ROCKSDB_MINOR)
 
 #if (REGENT_ROCKSDB_RELEASE >= 801 && REGENT_ROCKSDB_RELEASE < 807) || \
     (REGENT_ROCKSDB_RELEASE >= 1101 && REGENT_ROCKSDB_RELEASE < 1106)

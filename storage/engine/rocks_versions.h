@@ -6,6 +6,9 @@
 #include <string>
 
 #include "rocksdb/db.h"
+#include "rocksdb/version.h"
+
+#define REGENT_ROCKSDB_RELEASE (ROCKSDB_MAJOR * 100 + ROCKSDB_MINOR)
 
 namespace regent::storage {
 

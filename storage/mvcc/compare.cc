@@ -72,6 +72,7 @@ absl::StatusOr<bool> HoldsAt(const api::Compare& compare, const RowSource& rows,
     any = true;
     if (!HoldsForRest(compare, cursor.rest())) return false;
   }
+  REGENT_RETURN_IF_ERROR(rows.CheckNoMiss());
   return any || Holds(compare, std::nullopt);
 }
 

@@ -1,6 +1,8 @@
 #include "storage/mvcc/key_counts.h"
 
 #include <algorithm>
+#include <atomic>
+#include <mutex>
 #include <utility>
 
 #include "api/contract/key_range.h"
@@ -21,35 +23,91 @@ constexpr size_t kLeafBucketsMin = 16;  // a smaller leaf is joined with the nex
 
 uint32_t Keys(const CountTree::Bucket& bucket) { return bucket.live + bucket.dead; }
 
+// nullopt: the rows fill more than `leaves_max` leaves.
+std::optional<CountTree::Leaves> ReadLeaves(const Engine& engine, size_t leaves_max) {
+  CountTree::Leaves leaves;
+  std::shared_ptr<std::vector<std::string>> separators;  // of the last leaf
+  const auto add = [&](std::string_view separator, CountTree::Bucket bucket) {
+    if (leaves.empty() || separators->size() == kLeafBucketsAfterSplit) {
+      separators = std::make_shared<std::vector<std::string>>();
+      separators->reserve(kLeafBucketsAfterSplit);
+      leaves.push_back(std::make_shared<CountTree::Leaf>());
+      leaves.back()->separators = separators;
+    }
+    separators->emplace_back(separator);
+    leaves.back()->buckets.push_back(bucket);
+    leaves.back()->live += bucket.live;
+  };
+  const std::string first = CountRow("");
+  const std::unique_ptr<RowIterator> row = engine.Iterate(api::PrefixEnd(first), Scope::kAll);
+  for (row->Seek(first); row->Valid(); row->Next()) {
+    const std::optional<CountTree::Bucket> bucket = ParseBucket(row->value());
+    CHECK(bucket.has_value()) << "a row of the key counts is malformed";
+    CHECK(!leaves.empty() || row->row() == first) << "the first row of the key counts is missing";
+    add(row->row().substr(1), *bucket);
+    if (leaves.size() > leaves_max) return std::nullopt;
+  }
+  if (leaves.empty()) add("", {});
+  return leaves;
+}
+
 }  // namespace
 
-CountTree::CountTree() {
-  auto leaf = std::make_shared<Leaf>();
-  leaf->separators = std::make_shared<const std::vector<std::string>>(1);
-  leaf->buckets.resize(1);
-  leaves_.push_back(std::move(leaf));
+// The leaves as they were when the store was opened. Their edition is 0, so the writer copies them. Threads: any.
+class CountTree::StoredLeaves {
+ public:
+  explicit StoredLeaves(const Engine& engine) : engine_(engine) {}
+
+  bool is_loaded() const { return is_loaded_.load(); }
+  const Leaves& Load() {
+    if (is_loaded()) return leaves_;
+    std::call_once(loading_, [this] {
+      leaves_ = *ReadLeaves(engine_, SIZE_MAX);
+      is_loaded_.store(true);
+    });
+    return leaves_;
+  }
+
+ private:
+  const Engine& engine_;
+  std::once_flag loading_;
+  std::atomic<bool> is_loaded_{false};
+  Leaves leaves_;
+};
+
+CountTree::CountTree(const Engine& engine) : leaves_(ReadLeaves(engine, 1).value_or(Leaves{})) {
+  if (leaves_.empty()) stored_ = std::make_shared<StoredLeaves>(engine);
+}
+
+bool CountTree::is_loaded() const { return stored_ == nullptr || stored_->is_loaded(); }
+
+const CountTree::Leaves& CountTree::leaves() const { return stored_ == nullptr ? leaves_ : stored_->Load(); }
+
+CountTree::Leaves& CountTree::leaves() {
+  if (stored_ != nullptr) leaves_ = std::exchange(stored_, nullptr)->Load();
+  return leaves_;
 }
 
 CountTree::Place CountTree::Find(std::string_view key) const {
-  const auto leaf = std::upper_bound(leaves_.begin() + 1, leaves_.end(), key,
+  const auto leaf = std::upper_bound(leaves().begin() + 1, leaves().end(), key,
                                      [](std::string_view k, const auto& l) { return k < l->separators->front(); });
-  const size_t leaf_position = static_cast<size_t>(leaf - leaves_.begin()) - 1;
-  const std::vector<std::string>& separators = *leaves_[leaf_position]->separators;
+  const size_t leaf_position = static_cast<size_t>(leaf - leaves().begin()) - 1;
+  const std::vector<std::string>& separators = *leaves()[leaf_position]->separators;
   const auto bucket = std::upper_bound(separators.begin() + 1, separators.end(), key);
   return Place{leaf_position, static_cast<size_t>(bucket - separators.begin()) - 1};
 }
 
 int64_t CountTree::LiveBefore(Place place) const {
   int64_t live = 0;
-  for (size_t leaf = 0; leaf < place.leaf; ++leaf) live += leaves_[leaf]->live;
-  const std::vector<Bucket>& buckets = leaves_[place.leaf]->buckets;
+  for (size_t leaf = 0; leaf < place.leaf; ++leaf) live += leaves()[leaf]->live;
+  const std::vector<Bucket>& buckets = leaves()[place.leaf]->buckets;
   for (size_t bucket = 0; bucket < place.bucket; ++bucket) live += buckets[bucket].live;
   return live;
 }
 
 int64_t CountTree::live() const {
   int64_t live = 0;
-  for (const auto& leaf : leaves_) live += leaf->live;
+  for (const auto& leaf : leaves()) live += leaf->live;
   return live;
 }
 
@@ -80,10 +138,10 @@ int64_t CountTree::CountAtLeast(std::string_view key, std::string_view range_end
   Place place = Find(key);
   const bool is_smallest_key = key == std::string_view("\0", 1);
   if (SeparatorAt(place) != key && !is_smallest_key) ++place.bucket;
-  const Place end = api::IsFromKey(range_end) ? Place{leaves_.size(), 0} : Find(range_end);
+  const Place end = api::IsFromKey(range_end) ? Place{leaves().size(), 0} : Find(range_end);
   int64_t live = 0;
   for (; place < end; place = {place.leaf + 1, 0}) {
-    for (; place < end && place.bucket < leaves_[place.leaf]->buckets.size(); ++place.bucket)
+    for (; place < end && place.bucket < leaves()[place.leaf]->buckets.size(); ++place.bucket)
       live += BucketAt(place).live;
   }
   return live;
@@ -100,30 +158,6 @@ std::optional<CountTree::Bucket> ParseBucket(std::string_view value) {
   bucket.dead = static_cast<uint32_t>(reader.Varint());
   if (reader.malformed()) return std::nullopt;
   return bucket;
-}
-
-KeyCounts KeyCounts::Load(const Engine& engine) {
-  KeyCounts counts;
-  std::vector<std::shared_ptr<CountTree::Leaf>> leaves;
-  std::shared_ptr<std::vector<std::string>> separators;  // of the last leaf
-  const std::string first = CountRow("");
-  const std::unique_ptr<RowIterator> row = engine.Iterate(api::PrefixEnd(first), Scope::kAll);
-  for (row->Seek(first); row->Valid(); row->Next()) {
-    const std::optional<CountTree::Bucket> bucket = ParseBucket(row->value());
-    CHECK(bucket.has_value()) << "a row of the key counts is malformed";
-    if (leaves.empty() || separators->size() == kLeafBucketsAfterSplit) {
-      separators = std::make_shared<std::vector<std::string>>();
-      separators->reserve(kLeafBucketsAfterSplit);
-      leaves.push_back(std::make_shared<CountTree::Leaf>());
-      leaves.back()->separators = separators;
-    }
-    separators->emplace_back(row->row().substr(1));
-    leaves.back()->buckets.push_back(*bucket);
-    leaves.back()->live += bucket->live;
-  }
-  if (!leaves.empty()) counts.tree_.leaves() = std::move(leaves);
-  CHECK(counts.tree_.SeparatorAt({}).empty()) << "the first row of the key counts is missing";
-  return counts;
 }
 
 std::shared_ptr<const CountTree> KeyCounts::Publish() {
@@ -195,9 +229,8 @@ std::vector<KeyCounts::Piece> KeyCounts::ScanBucket(CountTree::Place place, cons
   if (++next.bucket == tree_.leaves()[place.leaf]->buckets.size()) next = {place.leaf + 1, 0};
   const bool last = next.leaf == tree_.leaves().size();
   std::string end = last ? VersionRowsEnd(api::kFromKey) : KeyPrefix(tree_.SeparatorAt(next));
-  // RocksDB reads the values, too. They must not displace what clients read.
   absl::StatusOr<VersionCursor> cursor =
-      OpenCursor(rows, {tree_.SeparatorAt(place), std::move(end)}, through, Scope::kAll);
+      OpenCursor(rows, {tree_.SeparatorAt(place), std::move(end)}, through, Scope::kAllKeys);
   CHECK(cursor.ok()) << cursor.status();
   std::vector<Piece> pieces;
   pieces.push_back(Piece{.separator = tree_.SeparatorAt(place), .bucket = {}});

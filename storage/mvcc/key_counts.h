@@ -8,6 +8,9 @@
 //
 // Every batch that completes an entry also writes the changed rows, with the counts at that moment. Splitting and
 // merging never change a sum, so after a crash at any point the loaded tree is correct.
+//
+// The rows of a large store are loaded when the first range, creation or deletion needs them, by whichever thread that is.
+// The writer changes no row before that, so a reader never loads counts that are newer than its view.
 #pragma once
 
 #include <cstdint>
@@ -45,15 +48,21 @@ class CountTree {
     auto operator<=>(const Place&) const = default;
   };
 
-  CountTree();
+  using Leaves = std::vector<std::shared_ptr<Leaf>>;  // at least one; the first separator of all is ""
+
+  // The counts in the rows of `engine`, which must exist while the tree or a copy is used.
+  explicit CountTree(const Engine& engine);
+
+  // If not, all other functions wait for the disk.
+  bool is_loaded() const;
 
   // For the writer.
-  std::vector<std::shared_ptr<Leaf>>& leaves() { return leaves_; }
-  const std::vector<std::shared_ptr<Leaf>>& leaves() const { return leaves_; }
+  Leaves& leaves();
+  const Leaves& leaves() const;
 
   Place Find(std::string_view key) const;
-  const std::string& SeparatorAt(Place place) const { return (*leaves_[place.leaf]->separators)[place.bucket]; }
-  const Bucket& BucketAt(Place place) const { return leaves_[place.leaf]->buckets[place.bucket]; }
+  const std::string& SeparatorAt(Place place) const { return (*leaves()[place.leaf]->separators)[place.bucket]; }
+  const Bucket& BucketAt(Place place) const { return leaves()[place.leaf]->buckets[place.bucket]; }
   int64_t LiveBefore(Place place) const;  // the sum over all buckets before this one
   int64_t live() const;                   // the sum over all buckets
 
@@ -66,7 +75,10 @@ class CountTree {
   int64_t CountAtLeast(std::string_view key, std::string_view range_end) const;
 
  private:
-  std::vector<std::shared_ptr<Leaf>> leaves_;  // at least one; the first separator of all is ""
+  class StoredLeaves;
+
+  std::shared_ptr<StoredLeaves> stored_;  // if not null, it takes the place of leaves_; copies of the tree share it
+  Leaves leaves_;
 };
 
 // Ends the process if a complete scan of a range has found fewer keys than CountTree::CountAtLeast.
@@ -78,7 +90,7 @@ std::optional<CountTree::Bucket> ParseBucket(std::string_view value);
 // Maintains the tree. Owner: the apply loop.
 class KeyCounts {
  public:
-  static KeyCounts Load(const Engine& engine);
+  explicit KeyCounts(const Engine& engine) : tree_(engine) {}
 
   // The tree with all changes noted so far.
   const CountTree& tree() const { return tree_; }

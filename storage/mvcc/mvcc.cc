@@ -67,7 +67,7 @@ Mvcc::Mvcc(Engine& engine, const StateMachineOptions& options)
       options_(options),
       counters_(LoadCounters(engine)),
       leases_(engine),
-      counts_(KeyCounts::Load(engine)),
+      counts_(engine),
       heads_(options.head_cache_bytes_max),
       overlay_(batch_),
       next_{counters_.revision + 1, 0} {

@@ -218,10 +218,7 @@ class RangeReader {
       REGENT_RETURN_IF_ERROR(Give(cursor));
       if (++given == request_.limit) last_key = cursor.key();
     }
-    if (!result_.more) {
-      CheckComplete();
-      return absl::OkStatus();
-    }
+    if (!result_.more) return CheckComplete();
     const int64_t before = result_.count - 1;  // live keys up to the last returned one, including filtered ones
     REGENT_ASSIGN_OR_RETURN(result_.count, Count());
     if (state_.pages != nullptr && !api::HasRevisionFilters(request_)) {
@@ -268,17 +265,16 @@ class RangeReader {
     }
     result_.more = items.more();
     items.MoveTo(result_.kvs);
-    if (whole_range) {
-      CheckComplete();
-    } else {
-      REGENT_ASSIGN_OR_RETURN(result_.count, Count());
-    }
+    if (whole_range) return CheckComplete();
+    REGENT_ASSIGN_OR_RETURN(result_.count, Count());
     return absl::OkStatus();
   }
 
   // After a scan to the end of the range. The counts describe only the newest state.
-  void CheckComplete() const {
+  absl::Status CheckComplete() const {
+    REGENT_RETURN_IF_ERROR(state_.rows.CheckNoMiss());
     if (at_ == state_.newest) CheckScan(result_.count, state_.counts.CountAtLeast(request_.key, request_.range_end));
+    return absl::OkStatus();
   }
 
   absl::StatusOr<int64_t> Count() const {
@@ -312,6 +308,7 @@ class RangeReader {
         continue;
       change += event.kind == EventKind::kCreate ? 1 : -1;
     }
+    REGENT_RETURN_IF_ERROR(state_.rows.CheckNoMiss());
     return change;
   }
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "api/contract/errors.h"
+#include "storage/mvcc/view.h"
 
 namespace regent::storage {
 
@@ -72,9 +73,15 @@ std::unique_ptr<RowIterator> Overlay::Merge(std::unique_ptr<RowIterator> below, 
 absl::StatusOr<std::unique_ptr<RowIterator>> RowSource::Iterate(std::string upper_bound, Scope scope) const {
   if (overlay_ != nullptr && !overlay_->empty())
     return overlay_->Merge(engine_->Iterate(upper_bound, scope), upper_bound);
-  std::unique_ptr<RowIterator> rows = engine_->Iterate(std::move(upper_bound), scope);
+  std::unique_ptr<RowIterator> rows = missed_ == nullptr
+                                          ? engine_->Iterate(std::move(upper_bound), scope)
+                                          : engine_->IterateCached(std::move(upper_bound), scope, *missed_);
   if (compacted_ != nullptr && compacted_->load() > revision_) return api::ErrCompacted();
   return rows;
+}
+
+absl::Status RowSource::CheckNoMiss() const {
+  return missed_ != nullptr && *missed_ ? ErrNotCached() : absl::OkStatus();
 }
 
 bool RowSource::Get(std::string_view row, std::string* value) const {

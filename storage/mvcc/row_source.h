@@ -51,19 +51,22 @@ class RowSource {
   // For the apply loop.
   explicit RowSource(const Engine& engine, const Overlay* overlay = nullptr) : engine_(&engine), overlay_(overlay) {}
 
-  // For a reader at `revision` on another thread.
-  RowSource(const Engine& engine, const std::atomic<int64_t>& compacted, int64_t revision)
-      : engine_(&engine), compacted_(&compacted), revision_(revision) {}
+  // For a reader at `revision` on another thread. With `missed`, its iterators are those of Engine::IterateCached.
+  RowSource(const Engine& engine, const std::atomic<int64_t>& compacted, int64_t revision, bool* missed = nullptr)
+      : engine_(&engine), compacted_(&compacted), revision_(revision), missed_(missed) {}
 
   // ErrCompacted if the revision has been compacted.
   absl::StatusOr<std::unique_ptr<RowIterator>> Iterate(std::string upper_bound, Scope scope) const;
   bool Get(std::string_view row, std::string* value) const;
+  // ErrNotCached if an iterator has ended early. Call it before drawing a conclusion from the end of one.
+  absl::Status CheckNoMiss() const;
 
  private:
   const Engine* engine_;
   const Overlay* overlay_ = nullptr;
   const std::atomic<int64_t>* compacted_ = nullptr;
   int64_t revision_ = 0;
+  bool* missed_ = nullptr;
 };
 
 }  // namespace regent::storage

@@ -7,6 +7,7 @@
 #include "api/contract/errors.h"
 #include "api/contract/key_range.h"
 #include "api/contract/status_macros.h"
+#include "glog/logging.h"
 #include "storage/mvcc/compare.h"
 #include "storage/mvcc/hash_kv.h"
 #include "storage/mvcc/kv_writer.h"
@@ -30,7 +31,10 @@ absl::StatusOr<api::RangeResult> StoreView::RangeWithin(const api::RangeRequest&
   if (request.revision.value > revision_) return api::ErrFutureRevision();
   const int64_t revision = request.revision.value > 0 ? request.revision.value : revision_;
   if (revision < shared_->compacted.load()) return api::ErrCompacted();
-  const RowSource rows(*engine_, shared_->compacted, revision);
+  CHECK(!limits.cached_only || limits.at_once_bytes == SIZE_MAX) << "the rest of a range must be able to wait";
+  if (limits.cached_only && !api::IsSingleKey(request.range_end) && !counts_->is_loaded()) return ErrNotCached();
+  bool missed = false;
+  const RowSource rows(*engine_, shared_->compacted, revision, limits.cached_only ? &missed : nullptr);
   return ReadRange(RangeState{.rows = rows,
                               .counts = *counts_,
                               .newest = Through(revision_),
@@ -59,8 +63,7 @@ absl::StatusOr<api::HashKvResult> StoreView::HashKv(int64_t at, const std::atomi
   return HashKeyValues(*engine_, shared_->compacted, {.at = at == 0 ? revision_ : at, .current = revision_}, stop);
 }
 
-absl::StatusOr<bool> StoreView::Succeeds(const api::TxnRequest& request) const {
-  const RowSource rows(*engine_, shared_->compacted, revision_);
+absl::StatusOr<bool> StoreView::Succeeds(const api::TxnRequest& request, const RowSource& rows) const {
   for (const api::Compare& compare : request.compare) {
     REGENT_ASSIGN_OR_RETURN(const bool holds, HoldsAt(compare, rows, Through(revision_)));
     if (!holds) return false;
@@ -68,21 +71,24 @@ absl::StatusOr<bool> StoreView::Succeeds(const api::TxnRequest& request) const {
   return true;
 }
 
-absl::StatusOr<api::TxnResult> StoreView::ReadTxnWithin(const api::TxnRequest& request, size_t held_bytes_max) const {
+absl::StatusOr<api::TxnResult> StoreView::ReadTxnWithin(const api::TxnRequest& request, ReadLimits limits) const {
   api::TxnResult result;
   result.revision.value = revision_;
   if (revision_ < shared_->compacted.load()) return api::ErrCompacted();
+  bool missed = false;
+  const RowSource rows(*engine_, shared_->compacted, revision_, limits.cached_only ? &missed : nullptr);
   if (HasRanges(request)) {
-    const RowSource rows(*engine_, shared_->compacted, revision_);
+    if (limits.cached_only && !counts_->is_loaded()) return ErrNotCached();
     REGENT_RETURN_IF_ERROR(CheckWork(request, rows, *counts_, Through(revision_)));
   }
-  REGENT_ASSIGN_OR_RETURN(result.succeeded, Succeeds(request));
+  REGENT_ASSIGN_OR_RETURN(result.succeeded, Succeeds(request, rows));
+  limits.at_once_bytes = SIZE_MAX;
   for (const api::RequestOp& operation : result.succeeded ? request.success : request.failure) {
     const auto* range = std::get_if<api::RangeRequest>(&operation);
     if (range == nullptr) return absl::InvalidArgumentError("a read-only transaction may contain only ranges");
     REGENT_RETURN_IF_ERROR(CheckTxnRevision(range->revision, revision_, shared_->compacted.load()));
-    REGENT_ASSIGN_OR_RETURN(api::RangeResult answer, RangeWithin(*range, {.held_bytes_max = held_bytes_max}));
-    held_bytes_max -= answer.kvs.size_bytes();
+    REGENT_ASSIGN_OR_RETURN(api::RangeResult answer, RangeWithin(*range, limits));
+    limits.held_bytes_max -= answer.kvs.size_bytes();
     result.responses.emplace_back(std::move(answer));
   }
   return result;

@@ -41,9 +41,9 @@ class StoreView final : public View {
   absl::StatusOr<api::RangeSlice> Slice(const api::RangeRequest& request, size_t bytes_max) const override;
   absl::StatusOr<api::HashKvResult> HashKv(int64_t at, const std::atomic<bool>& stop) const override;
   absl::StatusOr<api::TxnResult> ReadTxn(const api::TxnRequest& request) const override {
-    return ReadTxnWithin(request, SIZE_MAX);
+    return ReadTxnWithin(request, {});
   }
-  absl::StatusOr<api::TxnResult> ReadTxnWithin(const api::TxnRequest& request, size_t held_bytes_max) const override;
+  absl::StatusOr<api::TxnResult> ReadTxnWithin(const api::TxnRequest& request, ReadLimits limits) const override;
   absl::StatusOr<EventSlice> Events(std::string_view key, std::string_view range_end, api::Revision from, bool previous,
                                     size_t events_max) const override;
   absl::StatusOr<EventSlice> EventsWithin(std::string_view key, std::string_view range_end, api::Revision from,
@@ -54,7 +54,7 @@ class StoreView final : public View {
   const Engine& engine() const { return *engine_; }
 
  private:
-  absl::StatusOr<bool> Succeeds(const api::TxnRequest& request) const;
+  absl::StatusOr<bool> Succeeds(const api::TxnRequest& request, const RowSource& rows) const;
 
   const std::shared_ptr<const Engine> engine_;
   const std::shared_ptr<SharedState> shared_;

@@ -24,7 +24,9 @@ std::optional<Version> FindNewest(RowIterator& row, std::string from, Position t
 absl::StatusOr<std::optional<Version>> FindVersion(const RowSource& rows, std::string_view key, Position through) {
   std::string prefix = KeyPrefix(key);
   REGENT_ASSIGN_OR_RETURN(const std::unique_ptr<RowIterator> row, rows.Iterate(AfterKeyPrefix(prefix), Scope::kOneKey));
-  return FindNewest(*row, std::move(prefix), through);
+  std::optional<Version> found = FindNewest(*row, std::move(prefix), through);
+  REGENT_RETURN_IF_ERROR(rows.CheckNoMiss());
+  return found;
 }
 
 std::optional<Version> FindVersion(RowIterator& row, std::string_view key, Position through) {
@@ -84,9 +86,10 @@ absl::StatusOr<VersionCursor> OpenCursor(const RowSource& rows, KeySpan span, Po
 }
 
 absl::StatusOr<int64_t> WalkCount(const RowSource& rows, KeySpan span, Position through) {
-  REGENT_ASSIGN_OR_RETURN(VersionCursor cursor, OpenCursor(rows, std::move(span), through));
+  REGENT_ASSIGN_OR_RETURN(VersionCursor cursor, OpenCursor(rows, std::move(span), through, Scope::kKeys));
   int64_t count = 0;
   while (cursor.Next()) count += cursor.live() ? 1 : 0;
+  REGENT_RETURN_IF_ERROR(rows.CheckNoMiss());
   return count;
 }
 

@@ -33,10 +33,14 @@ struct EventLimits {
   size_t revision_bytes_max = SIZE_MAX;
 };
 
-// Bounds the memory of a read.
+// Ends a read with ReadLimits::cached_only. Clients never see it.
+inline absl::Status ErrNotCached() { return absl::UnavailableError("the read would wait for the disk"); }
+
+// Bounds the memory and the time of a read.
 struct ReadLimits {
   size_t at_once_bytes = SIZE_MAX;   // a range in key order leaves further key-values to the result's `rest`
   size_t held_bytes_max = SIZE_MAX;  // a read that must hold more key-values fails with ErrResponseTooLarge
+  bool cached_only = false;          // a read that needs the disk fails with ErrNotCached; REQUIRES: no `at_once_bytes`
 };
 
 class View {
@@ -71,9 +75,8 @@ class View {
   // Evaluates all compares and ranges at this view's revision. REQUIRES: the chosen branch contains only ranges.
   // ErrTooMuchWork: see txn_work.h.
   virtual absl::StatusOr<api::TxnResult> ReadTxn(const api::TxnRequest& request) const = 0;
-  // The same, with ReadLimits::held_bytes_max for all ranges together.
-  virtual absl::StatusOr<api::TxnResult> ReadTxnWithin(const api::TxnRequest& request,
-                                                       size_t /*held_bytes_max*/) const {
+  // The same, with `held_bytes_max` for all ranges together, and without `at_once_bytes`.
+  virtual absl::StatusOr<api::TxnResult> ReadTxnWithin(const api::TxnRequest& request, ReadLimits /*limits*/) const {
     return ReadTxn(request);
   }
 

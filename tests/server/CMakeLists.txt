@@ -2,7 +2,7 @@
 regent_test(metrics_tests SOURCES metrics_test.cc DEPS regent_runtime)
 regent_test(runtime_tests SOURCES request_memory_test.cc runtime_loop_test.cc DEPS regent_runtime)
 regent_test(watch_tests SOURCES watch_hub_test.cc watch_matcher_test.cc watch_model_test.cc DEPS regent_node regent_scheduler)
-regent_test(node_tests SOURCES node_test.cc directory_backups_test.cc lease_keeper_test.cc purger_test.cc node_memory_test.cc defragmenter_test.cc node_quota_test.cc node_disk_full_test.cc flusher_test.cc slow_requests_test.cc snapshot_receiver_test.cc snapshot_sender_test.cc compaction_planner_test.cc
+regent_test(node_tests SOURCES node_test.cc directory_backups_test.cc lease_keeper_test.cc purger_test.cc node_memory_test.cc node_cold_test.cc defragmenter_test.cc node_quota_test.cc node_disk_full_test.cc flusher_test.cc slow_requests_test.cc snapshot_receiver_test.cc snapshot_sender_test.cc compaction_planner_test.cc
   DEPS regent_node regent_memory_engine regent_test_support regent_scheduler)
 regent_test(cluster_tests SOURCES cluster_test.cc command_format_test.cc controller_test.cc data_comparison_test.cc failover_test.cc forced_cluster_test.cc healing_test.cc history_guard_test.cc history_rules_test.cc join_model_test.cc joining_test.cc kubernetes_zone_test.cc left_behind_test.cc member_health_test.cc member_reports_test.cc lone_start_test.cc membership_test.cc space_alarm_test.cc space_keeper_test.cc stop_permission_test.cc lease_expiry_test.cc partition_times_test.cc leader_silence_test.cc leadership_test.cc slow_disk_test.cc cluster_view_test.cc
   DEPS regent_node regent_memory_engine regent_test_support regent_network)

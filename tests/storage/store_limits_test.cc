@@ -38,8 +38,9 @@ TEST(ResultLimit, CountsAllRangesOfATransaction) {
   Store store;
   PutTenLargeValues(store);
   const api::RangeRequest all{.key = "k", .range_end = "l"};
-  EXPECT_TRUE(store.view()->ReadTxnWithin({.success = {all}}, 150'000).ok());
-  EXPECT_EQ(store.view()->ReadTxnWithin({.success = {all, all}}, 150'000).status(), api::ErrResponseTooLarge());
+  EXPECT_TRUE(store.view()->ReadTxnWithin({.success = {all}}, {.held_bytes_max = 150'000}).ok());
+  EXPECT_EQ(store.view()->ReadTxnWithin({.success = {all, all}}, {.held_bytes_max = 150'000}).status(),
+            api::ErrResponseTooLarge());
 }
 
 TEST(ResultLimit, ASortHoldsOnlyWhatItReturns) {

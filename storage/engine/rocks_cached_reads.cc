@@ -1,0 +1,101 @@
+#include "storage/engine/rocks_cached_reads.h"
+
+#include <fcntl.h>
+#include <sys/uio.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <string>
+#include <system_error>
+#include <utility>
+
+namespace regent::storage {
+namespace {
+
+thread_local bool* cache_missed = nullptr;  // RocksDB passes nothing from an iterator to its blob files
+
+rocksdb::IOStatus ReportMiss() {
+  *cache_missed = true;
+  return rocksdb::IOStatus::Busy();
+}
+
+// DamageListener looks for the system's text.
+rocksdb::IOStatus FileError(int number, const char* action, const std::string& path) {
+  const std::string what = std::string("cannot ") + action + " " + path;
+  const std::string why = std::generic_category().message(number);
+  return number == ENOENT ? rocksdb::IOStatus::PathNotFound(what, why) : rocksdb::IOStatus::IOError(what, why);
+}
+
+// It replaces RocksDB's class, which hides its descriptor.
+class CachedReadsFile final : public rocksdb::FSRandomAccessFile {
+ public:
+  CachedReadsFile(int descriptor, std::string path) : descriptor_(descriptor), path_(std::move(path)) {}
+  ~CachedReadsFile() override { ::close(descriptor_); }
+
+  rocksdb::IOStatus Read(uint64_t offset, size_t size, const rocksdb::IOOptions& /*options*/, rocksdb::Slice* result,
+                         char* buffer, rocksdb::IODebugContext* /*context*/) const override {
+    *result = rocksdb::Slice();
+    size_t done = 0;
+    if (cache_missed != nullptr) {
+      // Errors and the end of the file count as misses, too: the read that may wait reports them.
+      const iovec all{.iov_base = buffer, .iov_len = size};
+      const ssize_t cached = ::preadv2(descriptor_, &all, 1, static_cast<off_t>(offset), RWF_NOWAIT);
+      if (cached != static_cast<ssize_t>(size)) return ReportMiss();
+      done = size;
+    }
+    while (done < size) {
+      const ssize_t part = ::pread(descriptor_, buffer + done, size - done, static_cast<off_t>(offset + done));
+      if (part == 0) break;
+      if (part < 0 && errno != EINTR) return FileError(errno, "read", path_);
+      if (part > 0) done += static_cast<size_t>(part);
+    }
+    *result = rocksdb::Slice(buffer, done);
+    return rocksdb::IOStatus::OK();
+  }
+
+  rocksdb::IOStatus Prefetch(uint64_t offset, size_t size, const rocksdb::IOOptions& /*options*/,
+                             rocksdb::IODebugContext* /*context*/) override {
+    if (cache_missed == nullptr) ::readahead(descriptor_, static_cast<off64_t>(offset), size);
+    return rocksdb::IOStatus::OK();
+  }
+
+  void Hint(AccessPattern pattern) override {
+    ::posix_fadvise(descriptor_, 0, 0, pattern == kRandom ? POSIX_FADV_RANDOM : POSIX_FADV_NORMAL);
+  }
+
+ private:
+  const int descriptor_;
+  const std::string path_;
+};
+
+class CachedReadsFileSystem final : public rocksdb::FileSystemWrapper {
+ public:
+  CachedReadsFileSystem() : FileSystemWrapper(rocksdb::FileSystem::Default()) {}
+  const char* Name() const override { return "regent.CachedReads"; }
+
+  rocksdb::IOStatus NewRandomAccessFile(const std::string& path, const rocksdb::FileOptions& /*options*/,
+                                        std::unique_ptr<rocksdb::FSRandomAccessFile>* file,
+                                        rocksdb::IODebugContext* /*context*/) override {
+    // No read may miss while a table is opened: RocksDB would keep the table without its filter.
+    if (cache_missed != nullptr) return ReportMiss();
+    const auto descriptor = static_cast<int>(TEMP_FAILURE_RETRY(::open(path.c_str(), O_RDONLY | O_CLOEXEC)));
+    if (descriptor < 0) return FileError(errno, "open", path);
+    *file = std::make_unique<CachedReadsFile>(descriptor, path);
+    return rocksdb::IOStatus::OK();
+  }
+
+  // RocksDB asks for the size of a blob file before it opens it.
+  rocksdb::IOStatus GetFileSize(const std::string& path, const rocksdb::IOOptions& options, uint64_t* size,
+                                rocksdb::IODebugContext* context) override {
+    return cache_missed != nullptr ? ReportMiss() : target()->GetFileSize(path, options, size, context);
+  }
+};
+
+}  // namespace
+
+std::shared_ptr<rocksdb::FileSystem> MakeCachedReadsFileSystem() { return std::make_shared<CachedReadsFileSystem>(); }
+
+CachedReadsOnly::CachedReadsOnly(bool* missed) { cache_missed = missed; }
+CachedReadsOnly::~CachedReadsOnly() { cache_missed = nullptr; }
+
+}  // namespace regent::storage
