@@ -17,6 +17,9 @@ struct PreCandidate {
   std::map<NodeId, bool> votes;
   uint32_t ticks = 0;
   uint32_t patience_ticks = 0;  // campaign again after this many ticks
+  // Those of a candidacy in this term that has timed out; empty if there was none. A voter's disk may take longer than an
+  // election timeout, and its vote still counts.
+  std::map<NodeId, bool> real_votes;
 
   // Asks all voters that have not answered. A voter that believes in a leader does not answer, and when a leader fails,
   // some voters notice it later than others. So the question is repeated after 1, 2, 4, 8 … ticks.

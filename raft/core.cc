@@ -95,6 +95,7 @@ void Core::Tick() {
   State& state = *state_;
   state.changed = true;
   if (state.campaign_at_once) return;  // TakeOutput starts the campaign
+  if (state.StoresVote()) return;  // otherwise a slow disk would begin each term before its vote in the last has left
   if (auto* follower = std::get_if<Follower>(&state.role)) {
     if (!follower->Tick(state.node)) return;
     if (state.node.MayCampaign()) {

@@ -40,6 +40,7 @@ struct Core::State {
   void OnVoteRequest(NodeId from, const VoteRequest& request);
   void OnVoteReply(NodeId from, const VoteReply& reply);
   bool IgnoresCandidates() const;
+  bool StoresVote() const;  // an election may be waiting for this node's disk
   void Dispatch(Message message);
 };
 

@@ -93,6 +93,10 @@ bool Core::State::IgnoresCandidates() const {
   return std::holds_alternative<Leader>(role) && node.options.check_quorum;
 }
 
+bool Core::State::StoresVote() const {
+  return CurrentLeader() == kNobody && node.durability.current().vote != kNobody && !node.durability.HardStateDurable();
+}
+
 // The reply tells a stale sender the current term. Without it, a node with a higher term could stay without a leader
 // forever: it ignores the leader of the lower term, and that leader never learns that it has to be replaced.
 void Core::State::OnLowerTerm(const Message& message) {
@@ -111,6 +115,8 @@ void Core::State::OnPreVoteRequest(const Message& message, const PreVoteRequest&
   const bool stale = request.campaign_term <= node.term();
   if (stale && PLANTED(node.mutants.silent_to_lower_terms)) return;
   if (!stale && IgnoresCandidates()) return;
+  // The answer would leave together with this node's vote, and depose the leader that the vote elects.
+  if (!stale && StoresVote()) return;
   const bool granted = !stale && node.LogIsUpToDate(request.last_index, request.last_term);
   node.SendWhenDurable(message.from, PreVoteReply{.campaign_term = request.campaign_term, .granted = granted});
 }
@@ -143,6 +149,11 @@ void Core::State::OnVoteRequest(NodeId from, const VoteRequest& request) {
 }
 
 void Core::State::OnVoteReply(NodeId from, const VoteReply& reply) {
+  if (auto* late = std::get_if<PreCandidate>(&role); late != nullptr && !late->real_votes.empty()) {
+    late->real_votes.emplace(from, reply.granted);
+    if (CountVotes(node.membership.current(), late->real_votes) == VoteOutcome::kWon) BecomeLeader();
+    return;
+  }
   auto* candidate = std::get_if<Candidate>(&role);
   if (candidate == nullptr) return;
   switch (candidate->OnReply(node, from, reply.granted)) {
@@ -190,7 +201,10 @@ void Core::State::Campaign() {
 
 void Core::State::BecomePreCandidate() {
   LeaveRole();
-  role = PreCandidate{.votes = {}, .ticks = 0, .patience_ticks = node.RandomElectionTicks()};
+  PreCandidate next{.votes = {}, .ticks = 0, .patience_ticks = node.RandomElectionTicks(), .real_votes = {}};
+  if (auto* candidate = std::get_if<Candidate>(&role)) next.real_votes = std::move(candidate->votes);
+  if (auto* before = std::get_if<PreCandidate>(&role)) next.real_votes = std::move(before->real_votes);
+  role = std::move(next);
   std::get<PreCandidate>(role).Ask(node);
 }
 
