@@ -160,6 +160,8 @@ class Health {
   virtual ~Health() = default;
 
   virtual bool HasLeader() const = 0;
+  // Also true for an election timeout after the loss of a leader, so that a failover refuses no call that requires one.
+  virtual bool ExpectsLeader() const { return HasLeader(); }
   // False if clients may already have seen a newer state than this member's, as after a restart. Serializable reads
   // then wait for a leader.
   virtual bool ShowsState() const { return true; }

@@ -41,7 +41,7 @@ void ServiceContext::AwaitState(Freshness freshness, const Call& call, StatusDon
 absl::Status ServiceContext::Admit(const Call& call) const {
   const auto version = call.Metadata("client-api-version");
   if (version && !IsUtf8(*version)) return ErrInvalidClientApiVersion();
-  if (RequiresLeader(call) && !backend_.HasLeader()) return ErrNoLeader();
+  if (RequiresLeader(call) && !backend_.ExpectsLeader()) return ErrNoLeader();
   return absl::OkStatus();
 }
 

@@ -90,7 +90,13 @@ Replica::Events Node::MakeEvents() {
           .on_install = [this](raft::StepId step, std::optional<raft::HardState> hard_state,
                                const auto& snapshot) { snapshots_.Install(step, hard_state, snapshot); },
           .on_tick = [this] { OnTick(); },
-          .is_able = [this](raft::NodeId id) { return membership_.reports.Judge(id).able; }};
+          .fitness_of =
+              [this](raft::NodeId id) {
+                const MemberReports::Judgement other = membership_.reports.Judge(id);
+                return !other.able                          ? Fitness::kUnable
+                       : other.step >= StepTimes::kSlowStep ? Fitness::kSlowDisk
+                                                            : Fitness::kFit;
+              }};
 }
 
 // ---- start ---------------------------------------------------------------------------------------------------------

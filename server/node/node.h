@@ -66,6 +66,7 @@ class Node final : public api::Backend {
 
   api::Header CurrentHeader() const override;
   bool HasLeader() const override { return replica_.driver.leader() != 0; }
+  bool ExpectsLeader() const override { return HasLeader() || replica_.driver.had_leader_lately(); }
   std::shared_ptr<const api::AuthState> auth() const override { return seams_.state_machine.auth(); }
   bool IsDowngraded() const override { return directory().view()->settings.is_downgraded; }
   uint64_t applied_index() const override { return replica_.applier.applied().value; }

@@ -377,6 +377,8 @@ void RaftDriver::Tick() {
   } else if (++ticks_without_leader_ == 3 * CoreOptionsOf(options_).election_ticks && options_.on_leader_lost) {
     options_.on_leader_lost();
   }
+  if (ticks_without_leader_ == 0 || ticks_without_leader_ > CoreOptionsOf(options_).election_ticks)
+    had_leader_lately_.store(ticks_without_leader_ == 0);
 }
 
 void RaftDriver::StopWrites() {

@@ -143,6 +143,7 @@ class RaftDriver {
   uint64_t last_index() const { return last_index_.load(std::memory_order_relaxed); }
   uint64_t term() const { return term_.load(std::memory_order_relaxed); }
   uint64_t leader() const { return leader_.load(std::memory_order_relaxed); }
+  bool had_leader_lately() const { return had_leader_lately_.load(); }  // within an election timeout
 
  private:
   void TakeIntake();
@@ -206,6 +207,7 @@ class RaftDriver {
   size_t handed_bytes_ = 0;  // given to the applier since it last had nothing left to apply
   raft::Index handed_;       // the last entry given to the applier
   uint32_t ticks_without_leader_ = 0;
+  std::atomic<bool> had_leader_lately_{false};
 };
 
 }  // namespace regent::server

@@ -46,7 +46,7 @@ Replica::Replica(const NodeSeams& node_seams, const NodeOptions& node_options, r
               .on_snapshot_wanted = std::move(events.on_snapshot_wanted),
               .on_install = std::move(events.on_install),
               .on_tick = std::move(events.on_tick)}),
-      is_able_(std::move(events.is_able)) {}
+      fitness_of_(std::move(events.fitness_of)) {}
 
 bool Replica::LeaderIsElsewhere() const {
   const uint64_t leader = driver.leader();
@@ -60,10 +60,10 @@ MonotonicTime Replica::Bounded(MonotonicTime deadline) const {
 
 void Replica::HandOver(Loop::Task then) {
   raft::NodeId best;
-  std::pair<bool, raft::Index> most;  // able, match
+  std::pair<Fitness, raft::Index> most;
   for (const raft::PeerStatus& peer : driver.peers()) {
     const bool votes = raft::IsVoter(driver.configuration(), peer.id);
-    const std::pair<bool, raft::Index> has{is_able_(peer.id), peer.match};
+    const std::pair<Fitness, raft::Index> has{fitness_of_(peer.id), peer.match};
     if (!votes || !seams.transport.ConnectedSince(peer.id).has_value() || has < most) continue;
     best = peer.id;
     most = has;

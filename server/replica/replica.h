@@ -30,6 +30,9 @@
 
 namespace regent::server {
 
+// Of a member, as the next leader. An able one responds, is in sync, has disk space and is not about to stop.
+enum class Fitness : uint8_t { kUnable, kSlowDisk, kFit };
+
 struct Replica {
   struct Events {
     // On the apply loop, before the callers are answered.
@@ -47,8 +50,7 @@ struct Replica {
     std::function<void(const raft::SnapshotToSend&)> on_snapshot_wanted;
     std::function<void(raft::StepId, std::optional<raft::HardState>, const raft::SnapshotToInstall&)> on_install;
     std::function<void()> on_tick;
-    // On the raft loop: whether the member responds, is in sync, has disk space and is not about to stop.
-    std::function<bool(raft::NodeId)> is_able;
+    std::function<Fitness(raft::NodeId)> fitness_of;  // on the raft loop
   };
 
   // The seams, the options and `hub` must outlive the replica.
@@ -96,7 +98,7 @@ struct Replica {
  private:
   void DrainRounds(int rounds, Loop::Task then);
 
-  const std::function<bool(raft::NodeId)> is_able_;
+  const std::function<Fitness(raft::NodeId)> fitness_of_;
 };
 
 }  // namespace regent::server

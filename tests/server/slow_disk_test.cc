@@ -114,5 +114,50 @@ TEST_F(SlowDiskTest, WhileClientsAreAheadASerializableReadWaitsForTheDisk) {
   EXPECT_FALSE(finds("second"));
 }
 
+TEST(SlowVoter, IsAwaitedWhenTheElectionNeedsItsVote) {
+  for (uint64_t seed = 1; seed <= 20; ++seed) {
+    VirtualCluster cluster(seed % 2 == 0 ? 3 : 5, nullptr, seed);
+    const uint64_t lost = cluster.AwaitLeader();
+    if (cluster.size() == 5) cluster.Crash(cluster.AnyFollower());
+    const uint64_t slow = cluster.AnyFollower();
+    const uint64_t term = cluster.node(slow).CurrentHeader().raft_term;
+    cluster.Crash(lost);
+    bool has_leader = false;
+    for (int write = 0; write < 6 && !has_leader; ++write) {
+      cluster.StallDisk(slow, seconds(3));
+      cluster.RunFor(milliseconds(500));
+      has_leader = cluster.node(slow).HasLeader();
+      cluster.RunFor(milliseconds(2500) + std::chrono::microseconds(200));
+    }
+    EXPECT_TRUE(has_leader) << "seed " << seed;
+    EXPECT_LE(cluster.node(slow).CurrentHeader().raft_term, term + 3) << "seed " << seed;
+  }
+}
+
+TEST(SlowVoter, DoesNotGetTheLeadership) {
+  for (uint64_t offset = 0; offset < 4; ++offset) {
+    VirtualCluster cluster(5);
+    const uint64_t leader = cluster.AwaitLeader(), slow = (leader + offset) % 5 + 1;
+    for (int write = 0; write < 20; ++write) {
+      cluster.StallDisk(slow, milliseconds(200));
+      ASSERT_TRUE(cluster.Put(slow, "key", "").ok());
+    }
+    cluster.RunFor(milliseconds(20));
+    cluster.node(leader).Stop([] {});
+    cluster.RunFor(milliseconds(500));
+    EXPECT_THAT(cluster.LeaderSeenBy(slow), ::testing::Not(::testing::AnyOf(0U, leader, slow)));
+  }
+}
+
+TEST_F(SlowDiskTest, CallsThatRequireALeaderAreRefusedOnlyAfterAnElectionTimeoutWithoutOne) {
+  cluster_.Crash(6 - leader_ - follower_);
+  cluster_.Crash(leader_);
+  ASSERT_TRUE(cluster_.RunUntil([this] { return !cluster_.node(follower_).HasLeader(); }));
+  cluster_.RunFor(milliseconds(800));
+  EXPECT_TRUE(cluster_.node(follower_).ExpectsLeader());
+  cluster_.RunFor(milliseconds(400));
+  EXPECT_FALSE(cluster_.node(follower_).ExpectsLeader());
+}
+
 }  // namespace
 }  // namespace regent::server
