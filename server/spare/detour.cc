@@ -1,13 +1,11 @@
 #include "server/spare/detour.h"
 
-#include <algorithm>
 #include <chrono>
 #include <string_view>
 #include <utility>
-#include <variant>
 
 #include "api/contract/errors.h"
-#include "api/contract/limits.h"
+#include "api/contract/key_range.h"
 #include "api/contract/validate.h"
 #include "api/service/decode.h"
 #include "glog/logging.h"
@@ -35,6 +33,11 @@ std::string Linearizable(std::string_view range) {
   return changed;
 }
 
+bool IsList(std::string_view range) {
+  api::RangeRequest request;
+  return api::Decode(range, request).ok() && !api::IsSingleKey(request.range_end) && !request.count_only;
+}
+
 // No suffix makes such a transaction linearizable.
 bool IsSerializableTxn(std::string_view txn) {
   api::TxnRequest request;
@@ -56,7 +59,10 @@ class LinearizableRanges final : public api::StreamHandler {
 
 }  // namespace
 
-Detour::Trip::Trip(Forwarder::Options options) : drain(options.request_timeout), forwarder(std::move(options)) {
+Detour::Trip::Trip(Forwarder::Options options)
+    : drain(options.request_timeout),
+      lists(options.response_memory->response_bytes_max()),
+      forwarder(std::move(options)) {
   for (const api::Method& method : forwarder.Methods()) methods.emplace(method.path, method);
   forwarder.links().Start();
 }
@@ -71,15 +77,15 @@ api::Method Detour::WrapUnary(api::Method own) {
   own.unary = [this, path = own.path, from = IsForData(own.path) ? Scope::kData : Scope::kAll,
                run = std::move(own.unary)](std::shared_ptr<api::Call> call, std::string_view request) {
     const Scope scope = scope_.load();
-    std::shared_ptr<Trip> trip;
-    if (scope >= from && (scope == Scope::kAll || path != kTxnPath || !IsSerializableTxn(request))) {
-      const MutexLock lock(mutex_);
-      trip = trip_;
-    }
+    const bool forwards = scope >= from && (scope == Scope::kAll || path != kTxnPath || !IsSerializableTxn(request));
+    const std::shared_ptr<Trip> trip = forwards ? CurrentTrip() : nullptr;
     if (trip == nullptr) return run(std::move(call), request);
     const auto& forward = trip->methods.at(path).unary;
-    const bool keeps_order = scope == Scope::kData && path == kRangePath;
-    keeps_order ? forward(std::move(call), Linearizable(request)) : forward(std::move(call), request);
+    if (scope != Scope::kData || path != kRangePath) return forward(std::move(call), request);
+    const std::string range = Linearizable(request);
+    if (IsList(range))
+      call = trip->lists.Bound(std::move(call), [run, range](auto client) { run(std::move(client), range); });
+    forward(std::move(call), range);
   };
   return own;
 }
@@ -128,10 +134,7 @@ void Detour::OnReady() {
 void Detour::OnSlowDisk(bool is_slow) {
   loop_.Post([this, is_slow] {
     is_slow_ = is_slow;
-    {
-      const MutexLock lock(mutex_);
-      if (!is_slow || trip_ != nullptr) return;
-    }
+    if (!is_slow || CurrentTrip() != nullptr) return;
     Begin(parts_.forwarding());
     Review();
   });
@@ -139,12 +142,12 @@ void Detour::OnSlowDisk(bool is_slow) {
 
 void Detour::Stop() {
   loop_.Stop();
-  std::shared_ptr<Trip> trip;
-  {
-    const MutexLock lock(mutex_);
-    trip = trip_;
-  }
-  if (trip != nullptr) trip->forwarder.Stop();
+  if (const std::shared_ptr<Trip> trip = CurrentTrip()) trip->forwarder.Stop();
+}
+
+std::shared_ptr<Detour::Trip> Detour::CurrentTrip() {
+  const MutexLock lock(mutex_);
+  return trip_;
 }
 
 // ---- on the loop ---------------------------------------------------------------------------------------------------
@@ -158,11 +161,7 @@ void Detour::Begin(Forwarder::Options options) {
 
 // Runs regularly from OnReady or a slow disk until the end of the trip.
 void Detour::Review() {
-  std::shared_ptr<Trip> trip;
-  {
-    const MutexLock lock(mutex_);
-    trip = trip_;
-  }
+  const std::shared_ptr<Trip> trip = CurrentTrip();
   SetScope(is_slow_ && !trip->forwarder.links().channels().serving.empty() ? Scope::kData : Scope::kNothing);
   if (is_slow_) needed_at_ = loop_.Now();
   if (is_slow_ || loop_.Now() - needed_at_ < trip->drain) {

@@ -2,7 +2,7 @@
 // endpoint:
 //   * all calls, while a spare that has become a standby copies the data
 //   * the calls for keys, watches, leases and logins, while its disk is slow (server/members/slow_disk.h) and another member
-//     serves
+//     serves, except for large lists (bounded_read.h)
 //
 // Each call is answered where it began. Streams of watches and renewals end with ErrStopped when they are on the wrong side:
 // the member's own at once, forwarded ones a request timeout after the detour. etcd's clients resume them from their last
@@ -25,6 +25,7 @@
 #include "api/service/backend.h"
 #include "server/runtime/mutex.h"
 #include "server/runtime/thread_loop.h"
+#include "server/spare/bounded_read.h"
 #include "server/spare/forwarder.h"
 
 namespace regent::server {
@@ -60,12 +61,14 @@ class Detour {
     explicit Trip(Forwarder::Options options);
 
     const Duration drain;
+    BoundedReads lists;
     Forwarder forwarder;
     std::map<std::string, api::Method> methods;  // by path
   };
 
   api::Method WrapUnary(api::Method own);
   api::Method WrapStream(api::Method own);
+  std::shared_ptr<Trip> CurrentTrip();
   // On the loop:
   void Begin(Forwarder::Options options);
   void Review();

@@ -1,6 +1,7 @@
 #include "server/spare/entrance.h"
 
 #include <algorithm>
+#include <charconv>
 #include <optional>
 #include <utility>
 
@@ -47,14 +48,24 @@ class RelayedCall final : public api::Call {
   std::string_view certificate_name() const override { return caller_.certificate_name; }
   // A unary call gets its response in any case: it may be the one that has removed the spare.
   void Send(api::WireMessage message) override {
+    if (!Fits(api::SizeBytes(message))) return Finish(api::ErrResponseTooLarge());
     kind_ == api::Method::Kind::kUnary || admits_(key()) ? call_->Send(std::move(message)) : Finish(ErrNoNode());
   }
-  void SendFrom(std::unique_ptr<api::MessageSource> source) override { call_->SendFrom(std::move(source)); }
+  void SendFrom(std::unique_ptr<api::MessageSource> source) override {
+    Fits(source->size_bytes()) ? call_->SendFrom(std::move(source)) : Finish(api::ErrResponseTooLarge());
+  }
   void Finish(absl::Status status) override { call_->Finish(MarkAsMembers(status)); }
   size_t unsent_bytes() const override { return call_->unsent_bytes(); }
   bool MustWait(Bulk bulk) override { return call_->MustWait(bulk); }
 
  private:
+  bool Fits(size_t bytes) const {
+    const std::string_view limit = Metadata(kResponseBytesMaxKey).value_or("");
+    size_t bytes_max = SIZE_MAX;
+    std::from_chars(limit.data(), limit.data() + limit.size(), bytes_max);
+    return bytes <= bytes_max;
+  }
+
   const std::shared_ptr<api::Call> call_;
   const ForwardedCaller caller_;
   const api::Method::Kind kind_;

@@ -21,6 +21,8 @@ inline constexpr char kCheckPath[] = "/regentpb.Spares/Check";  // a linearizabl
 // The client of a forwarded call. It travels in one metadata value, in Base64, because gRPC's client ends the process at
 // some bytes that clients may send.
 inline constexpr char kCallerKey[] = "regent-caller";
+// Among the caller's metadata, in decimal: a larger response is replaced by ErrResponseTooLarge. Older members ignore it.
+inline constexpr std::string_view kResponseBytesMaxKey = "regent-response-bytes-max";
 struct ForwardedCaller {
   std::vector<std::pair<std::string, std::string>> metadata;
   std::string certificate_name;

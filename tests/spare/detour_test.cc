@@ -21,7 +21,8 @@ class DetourTest : public ::testing::Test {
     other_.members = &members_;
     std::vector<api::Method> own;
     for (const char* path : {kPut, kRange, kStatus, kTxn}) {
-      own.push_back({.path = path, .unary = [](const std::shared_ptr<api::Call>& call, std::string_view) {
+      own.push_back({.path = path, .unary = [this](const std::shared_ptr<api::Call>& call, std::string_view) {
+                       ++own_answers_;
                        call->Finish(absl::OkStatus());
                      }});
     }
@@ -31,7 +32,11 @@ class DetourTest : public ::testing::Test {
     methods_ = detour_.Wrap(std::move(own));
   }
 
-  Forwarder::Options Options() const { return ForwarderOptionsOf(self_, members_, std::chrono::milliseconds(200)); }
+  Forwarder::Options Options() const {
+    Forwarder::Options options = ForwarderOptionsOf(self_, members_, std::chrono::milliseconds(200));
+    options.response_memory = std::make_shared<ResponseMemory>(4 << 20);
+    return options;
+  }
   std::shared_ptr<ClientCall> Call(std::string_view path, std::string_view request = "") {
     auto call = std::make_shared<ClientCall>();
     const api::Method& method = *std::ranges::find(methods_, path, &api::Method::path);
@@ -50,7 +55,7 @@ class DetourTest : public ::testing::Test {
   Member other_{1, self_.key};
   const std::vector<ListedMember> members_{other_.listed()};
   std::atomic<bool> forwards_{false}, clients_are_ahead_{false}, has_quorum_{true};
-  std::atomic<int> catch_ups_{0};
+  std::atomic<int> catch_ups_{0}, own_answers_{0};
   std::vector<std::unique_ptr<api::StreamHandler>> streams_;
   Detour detour_{{.forwarding = [this] { return Options(); },
                   .set_clients_ahead = [this](bool are_ahead) { clients_are_ahead_ = are_ahead; },
@@ -96,6 +101,23 @@ TEST_F(DetourTest, SerializableReadsAreLinearizableOnBothSidesUntilThisMemberHas
   EXPECT_TRUE(clients_are_ahead_);
   has_quorum_ = true;
   EXPECT_TRUE(Eventually([this] { return !clients_are_ahead_; }));
+}
+
+TEST_F(DetourTest, AListThatExceedsItsShareOfTheMemoryIsAnsweredHere) {
+  constexpr std::string_view kList = "\x0a\x01k\x12\x01l";
+  SetSlow(true);
+  for (size_t round = 0; round < 2; ++round) {
+    own_answers_ = 0;
+    const auto first = Call(kRange, kList);
+    other_.AwaitCall(2 * round);
+    const auto second = Call(kRange, kList);
+    api::Answer(*other_.AwaitCall(2 * round), std::string(500'000, 'x'));
+    EXPECT_EQ(first->Await(), absl::OkStatus());
+    EXPECT_EQ(own_answers_, 0);
+    api::Answer(*other_.AwaitCall(2 * round + 1), std::string(500'000, 'x'));
+    EXPECT_EQ(second->Await(), absl::OkStatus());
+    EXPECT_EQ(own_answers_, 1);
+  }
 }
 
 TEST_F(DetourTest, NothingIsForwardedWhileNoOtherMemberServes) {
