@@ -152,6 +152,7 @@ void Front::StopAccepting() {
   for (Listener* listener : {listener_.get(), metrics_listener_.get()}) {
     if (listener != nullptr) listener->Stop();
   }
+  engine_->SendGoAway();
 }
 
 void Front::Shutdown() { engine_->Shutdown(kRpcDrain); }

@@ -54,7 +54,8 @@ class Front {
   void ServeClients();
   const std::vector<ListenAddress>& client_addresses() const { return listener_->addresses(); }
 
-  // The end has two steps, between which the owner answers or fails the calls in progress.
+  // The end has two steps, between which the owner answers or fails the calls in progress. After the first,
+  // clients send no new call on their connections, where it could only fail.
   void StopAccepting();
   void Shutdown();
 

@@ -219,6 +219,18 @@ TEST_F(H2EngineTest, ShutdownSaysGoAwayAndLetsCallsEnd) {
   shutdown.join();
 }
 
+TEST_F(H2EngineTest, GoAwayCanPrecedeTheShutdown) {
+  Start();
+  H2TestClient client(Connect());
+  const int32_t id = client.Call("/test.Echo/Hold", "x");
+  ASSERT_TRUE(client.PumpUntil([&] { return service_.Holds("x"); }));
+  engine_->SendGoAway();
+  EXPECT_TRUE(client.PumpUntil([&] { return client.goaway().has_value(); }));
+  EXPECT_FALSE(client.stream(id).closed);
+  Shutdown(0ms);
+  EXPECT_TRUE(client.AwaitClosed(id));
+}
+
 // Go's client interleaves concurrent requests, so hundreds of large ones are incomplete at the same moment.
 TEST_F(H2EngineTest, ManyLargeInterleavedRequestsAllArrive) {
   Start();

@@ -28,6 +28,10 @@ class H2Engine final : public RpcEngine {
     workers_[turn % workers_.size()]->AddConnection(std::move(connection));
   }
 
+  void SendGoAway() override {
+    for (const std::shared_ptr<H2Worker>& worker : workers_) worker->BeginShutdown(MonotonicTime::max());
+  }
+
   void Shutdown(std::chrono::nanoseconds drain) override {
     const MonotonicTime deadline = SteadyNow() + std::chrono::duration_cast<Duration>(drain);
     for (const std::shared_ptr<H2Worker>& worker : workers_) worker->BeginShutdown(deadline);

@@ -55,6 +55,8 @@ class RpcEngine {
   // The same after a TLS handshake. gRPC C++ does not support it here and closes the connection.
   virtual void AddSecureConnection(ClientConnection) {}
 
+  // Tells the clients to send new RPCs elsewhere, and returns at once. gRPC C++ does that only in Shutdown.
+  virtual void SendGoAway() {}
   // Refuses new RPCs, waits up to `drain` for running ones, then cancels the rest. Returns when the last OnDone has
   // returned and the threads have ended. Not on an engine thread. Handlers may still hold calls afterwards.
   virtual void Shutdown(std::chrono::nanoseconds drain) = 0;
