@@ -99,3 +99,11 @@ groups:
         annotations:
           summary: No node of the Regent cluster {{ $labels.job }} makes backups any more.
           description: No running voter or standby has --backup-dir. "regent status" on any of its machines says what to do.
+      - alert: RegentSlowDisk
+        expr: regent_slow_disk == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The disk of the Regent member {{ $labels.instance }} is much slower than those of the others.
+          description: If another voter fails, all writes may have to wait for this disk. Check the device, and what else uses it.
