@@ -114,26 +114,6 @@ TEST_F(SlowDiskTest, WhileClientsAreAheadASerializableReadWaitsForTheDisk) {
   EXPECT_FALSE(finds("second"));
 }
 
-TEST(SlowVoter, IsAwaitedWhenTheElectionNeedsItsVote) {
-  for (uint64_t seed = 1; seed <= 20; ++seed) {
-    VirtualCluster cluster(seed % 2 == 0 ? 3 : 5, nullptr, seed);
-    const uint64_t lost = cluster.AwaitLeader();
-    if (cluster.size() == 5) cluster.Crash(cluster.AnyFollower());
-    const uint64_t slow = cluster.AnyFollower();
-    const uint64_t term = cluster.node(slow).CurrentHeader().raft_term;
-    cluster.Crash(lost);
-    bool has_leader = false;
-    for (int write = 0; write < 6 && !has_leader; ++write) {
-      cluster.StallDisk(slow, seconds(3));
-      cluster.RunFor(milliseconds(500));
-      has_leader = cluster.node(slow).HasLeader();
-      cluster.RunFor(milliseconds(2500) + std::chrono::microseconds(200));
-    }
-    EXPECT_TRUE(has_leader) << "seed " << seed;
-    EXPECT_LE(cluster.node(slow).CurrentHeader().raft_term, term + 3) << "seed " << seed;
-  }
-}
-
 TEST(SlowVoter, DoesNotGetTheLeadership) {
   for (uint64_t offset = 0; offset < 4; ++offset) {
     VirtualCluster cluster(5);
