@@ -124,7 +124,14 @@ void Reads::Answer(Request request, MonotonicTime begun, api::Done<Result> done)
 
 template <typename Request, typename Result>
 void Reads::AnswerOn(Loop& pool, Request request, MonotonicTime begun, api::Done<Result> done) {
-  pool.Post([this, begun, request = std::move(request), done = std::move(done)]() mutable {
+  const size_t bytes = kCallBytes + MemoryOf(request);
+  if (posted_bytes_.load() >= WaitingReads::kRequestBytesMax) {
+    Count(request, absl::StatusOr<Result>(api::ErrTooManyRequests()), begun, begun);
+    return done(api::ErrTooManyRequests());
+  }
+  posted_bytes_.fetch_add(bytes);
+  pool.Post([this, bytes, begun, request = std::move(request), done = std::move(done)]() mutable {
+    posted_bytes_.fetch_sub(bytes);
     if (replica_.stopping.load()) return done(api::ErrStopped());
     AnswerIfSmall(Thread::kPool, std::move(request), begun, std::move(done));
   });

@@ -60,6 +60,7 @@ class Reads {
   Replica& replica_;
   Loop& pool_;
   Loop& disk_pool_;
+  std::atomic<size_t> posted_bytes_{0};  // of the requests that AnswerOn has queued
   WaitingReads waiting_;
   // For a planted bug:
   std::atomic<uint64_t> reads_{0};

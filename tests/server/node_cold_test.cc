@@ -3,7 +3,9 @@
 
 #include <chrono>
 #include <memory>
+#include <string>
 
+#include "api/contract/errors.h"
 #include "tests/server/virtual_node.h"
 #include "tests/storage/cold_engine.h"
 
@@ -27,6 +29,23 @@ TEST(ColdNode, OnlyAReadThatNeedsTheDiskLeavesTheCallersThread) {
     EXPECT_EQ(found, is_cached ? 2 : 0);
     node.RunFor(std::chrono::seconds(1));
     EXPECT_EQ(found, 2);
+  }
+}
+
+TEST(ColdNode, TheReadsThatWaitForTheDiskTakeLimitedMemory) {
+  testing::MemoryDisk disk;
+  VirtualNode node(disk, {.engine = std::make_shared<storage::ColdEngine>()});
+  for (int round = 0; round < 2; ++round) {
+    int served = 0, refused = 0;
+    for (int i = 0; i < 20; ++i) {
+      node.node().Range({.key = std::string(1 << 20, 'k')}, MonotonicTime::max(), [&](const auto& result) {
+        served += result.ok() ? 1 : 0;
+        refused += result.status() == api::ErrTooManyRequests() ? 1 : 0;
+      });
+    }
+    node.RunFor(std::chrono::seconds(1));
+    EXPECT_EQ(served, 16);
+    EXPECT_EQ(refused, 4);
   }
 }
 
