@@ -2,7 +2,7 @@
 replicas: 3
 
 # The image of deploy/image/build.
-image: docker.io/library/regent:0.1.0
+image: docker.io/library/regent:0.2.0
 # Any image with curl and the commands of BusyBox, including flock.
 keeperImage: docker.io/curlimages/curl:8.16.0
 
