@@ -34,8 +34,10 @@ Verdict JudgeTestimony(const Testimony& own, const Testimony& other, const Witne
   if (facts.has_known_key && other.continued_without.has_value()) return Verdict::kLeftBehind;
   // A recovery on the small side of a partition must not stop the majority (left_behind.h), so both sides only report it.
   if (other.mark.left_behind != own.mark.left_behind) {
-    if (!own.has_leader || !other.has_leader || !facts.is_ready || facts.is_member) return Verdict::kNothing;
-    return other.mark.recovered_in < own.mark.recovered_in ? Verdict::kOlder : Verdict::kOtherRecovery;
+    if (!own.has_leader || !other.has_leader || !facts.is_ready) return Verdict::kNothing;
+    if (other.mark.recovered_in < own.mark.recovered_in) return facts.is_member ? Verdict::kNothing : Verdict::kOlder;
+    // This member may be about to apply the recovery. Or the recovered node has an old disk, and is still listed here.
+    return facts.is_member ? Verdict::kLagsOrOtherRecovery : Verdict::kOtherRecovery;
   }
   if (!facts.has_known_key) return Verdict::kNothing;
   // A member that returns alone is no second cluster. Its reports show what it has applied.

@@ -35,7 +35,16 @@ struct WitnessFacts {
   bool is_ready = false;         // this member: it does not replay the past
 };
 
-enum class Verdict : uint8_t { kNothing, kOtherRestore, kLeftBehind, kLater, kOlder, kLagsOrOlder, kOtherRecovery };
+enum class Verdict : uint8_t {
+  kNothing,
+  kOtherRestore,
+  kLeftBehind,
+  kLater,
+  kOlder,
+  kLagsOrOlder,
+  kOtherRecovery,
+  kLagsOrOtherRecovery
+};
 
 Verdict JudgeTestimony(const Testimony& own, const Testimony& other, const WitnessFacts& facts);
 

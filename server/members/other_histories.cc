@@ -51,7 +51,10 @@ bool OtherHistories::Hear(const Testimony& own, const Testimony& other, uint64_t
       Note(other.name, OtherHistory::Kind::kOlder);
       return false;
     case Verdict::kLagsOrOlder:
-      NoteEarlierVoters(other.name);
+      NoteIfLasting(other.name, OtherHistory::Kind::kOlder);
+      return false;
+    case Verdict::kLagsOrOtherRecovery:
+      NoteIfLasting(other.name, OtherHistory::Kind::kRecovered);
       return false;
     case Verdict::kOtherRecovery:
       Note(other.name, OtherHistory::Kind::kRecovered);
@@ -94,13 +97,13 @@ void OtherHistories::Note(const std::string& name, OtherHistory::Kind kind) {
   sighting.until = now + kSightingShown * parts_.replica.options.election_timeout;
 }
 
-void OtherHistories::NoteEarlierVoters(const std::string& name) {
+void OtherHistories::NoteIfLasting(const std::string& name, OtherHistory::Kind kind) {
   const MonotonicTime now = parts_.replica.seams.raft_loop.Now();
   const Duration lasting = kLaterShownAfter * parts_.replica.options.election_timeout;
   std::erase_if(lags_, [now](const auto& lag) { return lag.second.until <= now; });
   Sighting& lag = lags_.try_emplace(name, Sighting{.since = now}).first->second;
   lag.until = now + lasting;
-  if (now - lag.since >= lasting) Note(name, OtherHistory::Kind::kOlder);
+  if (now - lag.since >= lasting) Note(name, kind);
 }
 
 bool OtherHistories::TakesPart(const std::string& name) const {

@@ -9,6 +9,7 @@
 //   comes from another restore                         only reports it: an operator has to choose
 //   has stopped, or was left behind and has a leader   only reports it
 //   has a leader and other recoveries behind it        only reports it, if this member has a leader, too
+//   likewise, but is a member here                     the same, if that lasts
 //   has a leader and earlier voters                    the same, if that lasts
 //
 // Only a node with a known key can change what this member does. The status reports a node for 30 E after its last testimony,
@@ -71,7 +72,7 @@ class OtherHistories {
   };
 
   void Note(const std::string& name, OtherHistory::Kind kind);
-  void NoteEarlierVoters(const std::string& name);
+  void NoteIfLasting(const std::string& name, OtherHistory::Kind kind);
   bool TakesPart(const std::string& name) const;
 
   const Parts parts_;

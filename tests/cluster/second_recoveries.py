@@ -81,6 +81,22 @@ def recovered_beside_later_history(options):
         return "both sides report the other"
 
 
+def recovered_while_still_listed(options):
+    """The later history has no witness but the recovered nodes themselves, which it still lists as members."""
+    with unvisited(options, "recovered_while_still_listed", 7) as site:
+        old, new, spare = replace_all_voters(site)
+        site.switch_off(spare)
+        for one in new:
+            site.unplug(one)
+        site.switch_on(old[1])
+        chosen = recover(site, old[1])
+        site.put(chosen, "recovered", "value")
+        for one in new:
+            site.plug_in(one)
+        site.wait(lambda: any("recovered" in others_of(one) for one in new), "the report of the recovered side")
+        return f"{chosen.name} is reported"
+
+
 def join_between_histories(options):
     """The recovered node has issued the first token, too. Still, the command does not claim that the node has joined it."""
     with unvisited(options, "join_between_histories", 3) as site:
@@ -120,4 +136,5 @@ def stopped_while_alone(options):
         return "the spare follows"
 
 
-SCENARIOS = [stopped_while_alone, recovered_node_is_lost, return_to_old_data, recovered_beside_later_history, join_between_histories]
+SCENARIOS = [stopped_while_alone, recovered_node_is_lost, return_to_old_data, recovered_beside_later_history,
+             recovered_while_still_listed, join_between_histories]

@@ -115,6 +115,7 @@ TEST(JudgeTestimony, TwoLeadersWithDifferentRecoveriesReportEachOther) {
   EXPECT_EQ(JudgeTestimony(other, recovered, {.is_ready = true}), Verdict::kOtherRecovery);
   EXPECT_EQ(JudgeTestimony(other, recovered, {}), Verdict::kNothing) << "it may still replay the time before";
   EXPECT_EQ(JudgeTestimony(recovered, other, {.is_member = true, .is_ready = true}), Verdict::kNothing);
+  EXPECT_EQ(JudgeTestimony(other, recovered, {.is_member = true, .is_ready = true}), Verdict::kLagsOrOtherRecovery);
 }
 
 TEST(JudgeTestimony, ReportsWhatRunsOrHasStoppedOnTheOtherSide) {
