@@ -8,6 +8,7 @@
 #include "server/config/version.h"
 #include "server/peer/peer_urls.h"
 #include "server/start/mend_files.h"
+#include "server/start/repair.h"
 #include "storage/disk/applied_file.h"
 
 namespace regent::server {
@@ -34,6 +35,7 @@ void AddRepairs(const Settings& settings, const NodeStorage& storage, NodeOption
   if (!storage.member_file.has_value()) return;
   options.repairs = storage.member_file->repairs;
   options.repaired_at = static_cast<int64_t>(storage.member_file->repaired_at);
+  options.repair_delay = RepairDelay(*storage.member_file, static_cast<int64_t>(storage.host->UnixSeconds()));
 }
 
 }  // namespace

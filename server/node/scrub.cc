@@ -17,7 +17,10 @@ constexpr int kRetreatAgainAfter = 10;                    // election timeouts; 
 }  // namespace
 
 Scrub::Scrub(Replica& replica, uint64_t seed, Cluster cluster)
-    : replica_(replica), seams_(replica.seams), cluster_(std::move(cluster)) {
+    : replica_(replica),
+      seams_(replica.seams),
+      cluster_(std::move(cluster)),
+      repairable_at_(seams_.raft_loop.Now() + replica.options.repair_delay) {
   const Duration first = kFirstScrub + std::chrono::seconds(seed % kFirstScrub.count());
   next_ = seams_.raft_loop.Now() + std::min(first, replica.options.scrub_interval);
 }
@@ -38,8 +41,9 @@ void Scrub::Tick() {
 
 void Scrub::Retreat() {
   const NodeOptions& options = replica_.options;
-  if (cluster_.can_leave()) return options.on_event(Damaged{*std::exchange(unreported_, std::nullopt), problem_});
   const MonotonicTime now = seams_.raft_loop.Now();
+  if (now >= repairable_at_ && cluster_.can_leave())
+    return options.on_event(Damaged{*std::exchange(unreported_, std::nullopt), problem_});
   if (replica_.driver.role() != raft::Role::kLeader || now < hand_over_at_) return;
   const raft::NodeId successor = cluster_.sound_voter();
   if (successor == raft::kNobody) return;

@@ -48,6 +48,7 @@ class Scrub {
   Replica& replica_;
   const NodeSeams& seams_;
   const Cluster cluster_;
+  const MonotonicTime repairable_at_;  // an earlier restart would repair nothing
   MonotonicTime hand_over_at_;
   MonotonicTime next_;  // MonotonicTime::max() while one runs
   std::optional<MonotonicTime> finished_;

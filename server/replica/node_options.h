@@ -81,6 +81,7 @@ struct NodeOptions {
   size_t lease_revokes_max = 32;                       // leases revoked by one command
   ComparisonOptions comparison;
   Duration scrub_interval{0};  // server/node/scrub.h; 0: never
+  Duration repair_delay{0};    // for this long after the start, another process would postpone a repair
   std::shared_ptr<ResponseMemory> response_memory = std::make_shared<ResponseMemory>();
 
   // Each struct is defined beside the class that it configures.

@@ -59,6 +59,21 @@ class FoundFaults : public ::testing::Test {
   Site site_{1, none_};
 };
 
+TEST_F(FoundFaults, AScrubDoesNotRestartANodeWhoseRepairHasToWait) {
+  Build(0);
+  Installation& machine = *site_.followers()[0];
+  int restarts = 0;
+  const auto before = std::exchange(machine.on_exit, [&restarts](const server::Ending&) { ++restarts; });
+  constexpr int kRepairs = 5;
+  for (int i = 0; i < kRepairs; ++i) {
+    machine.DamageStore(StoreDamage::kRotten);
+    site_.RunFor(seconds(15));
+    EXPECT_EQ(FindLastingFlaw(), "");
+  }
+  machine.on_exit = before;
+  EXPECT_EQ(restarts, kRepairs);
+}
+
 TEST_F(FoundFaults, ADamagedLeaderLetsAnotherMemberSendTheSnapshot) {
   Build(0);
   site_.Discard(*site_.followers()[0]);
