@@ -18,7 +18,7 @@ class BoundedRead final : public api::Call {
       : client_(std::move(client)), bytes_max_(std::to_string(bytes_max)), finish_(std::move(finish)) {}
 
   std::optional<std::string_view> Metadata(std::string_view key) const override {
-    return key == kResponseBytesMaxKey ? std::string_view(bytes_max_) : client_->Metadata(key);
+    return key == kOwnResponseBytesMaxKey ? std::string_view(bytes_max_) : client_->Metadata(key);
   }
   void Finish(absl::Status status) override { finish_(std::move(status)); }
 

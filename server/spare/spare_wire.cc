@@ -36,7 +36,7 @@ std::string EncodeCaller(const api::Call& call) {
   for (const std::string_view key : api::kMetadataKeys) {
     if (const std::optional<std::string_view> value = call.Metadata(key)) SetPair(caller.add_metadata(), key, *value);
   }
-  if (const std::optional<std::string_view> limit = call.Metadata(kResponseBytesMaxKey))
+  if (const std::optional<std::string_view> limit = call.Metadata(kOwnResponseBytesMaxKey))
     SetPair(caller.add_metadata(), kResponseBytesMaxKey, *limit);
   caller.set_certificate_name(std::string(call.certificate_name()));
   caller.set_address(std::string(call.peer()));

@@ -23,6 +23,8 @@ inline constexpr char kCheckPath[] = "/regentpb.Spares/Check";  // a linearizabl
 inline constexpr char kCallerKey[] = "regent-caller";
 // Among the caller's metadata, in decimal: a larger response is replaced by ErrResponseTooLarge. Older members ignore it.
 inline constexpr std::string_view kResponseBytesMaxKey = "regent-response-bytes-max";
+// EncodeCaller takes that value from this key of the call. No client can send it, because it is no valid name of a header.
+inline constexpr std::string_view kOwnResponseBytesMaxKey = "response bytes max";
 struct ForwardedCaller {
   std::vector<std::pair<std::string, std::string>> metadata;
   std::string certificate_name;
