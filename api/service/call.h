@@ -46,7 +46,7 @@ class MessageSource {
 
 // All that the services read.
 inline constexpr auto kMetadataKeys = std::to_array<std::string_view>(
-    {"token", "authorization", "hasleader", "client-api-version", "grpcgateway-accept"});
+    {"token", "authorization", "hasleader", "client-api-version", "grpcgateway-accept", "traceparent"});
 
 class Call {
  public:

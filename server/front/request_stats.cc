@@ -14,6 +14,7 @@
 #include "api/contract/request_text.h"
 #include "api/contract/wire.h"
 #include "api/service/decode.h"
+#include "server/front/trace_id.h"
 #include "server/runtime/clock.h"
 #include "server/runtime/json_log.h"
 
@@ -157,7 +158,8 @@ class MeasuredCall final : public api::Call {
                  << Field("time spent", api::DurationText(took)) << Field("remote", remote)
                  << Field("response type", path_) << Field("request count", request.count)
                  << Field("request size", request.size) << Field("response count", answer.count)
-                 << Field("response size", answer.size) << Field("request content", content);
+                 << Field("response size", answer.size) << Field("request content", content)
+                 << TraceId{Metadata("traceparent").value_or("")};
   }
 
   const std::shared_ptr<api::Call> call_;
