@@ -1,8 +1,7 @@
 # regent_log has the log and the small files beside it; sanitizer builds and the fuzzer use it without RocksDB.
 # regent_storage is the store. Only engine/rocks_*.cc may include rocksdb/ headers.
 
-regent_library(regent_log FOLDERS disk log DEPS regent_contract regent_raft absl::status absl::statusor glog::glog
-               regent_external_isal)
+regent_library(regent_log FOLDERS disk log DEPS regent_contract regent_raft absl::status absl::statusor glog::glog)
 # The tests recover logs hundreds of thousands of times: optimise this library in debug builds, too.
 regent_always_optimize(regent_log)
 

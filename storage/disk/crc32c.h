@@ -1,4 +1,4 @@
-// CRC-32C (Castagnoli), the checksum of everything that the log writes. ISA-L computes it, with the CRC instruction
+// CRC-32C (Castagnoli), the checksum of everything that the log writes. It is computed with the CRC instruction
 // of x86-64 and arm64. Crc32c("123456789") is 0xE3069283.
 #pragma once
 
@@ -9,6 +9,9 @@ namespace regent::storage {
 
 // The checksum of some bytes followed by `bytes`; `before` is the checksum of the former.
 uint32_t ExtendCrc32c(uint32_t before, std::string_view bytes);
+
+// The same for processors without the instruction. Public for tests.
+uint32_t ExtendCrc32cPortably(uint32_t before, std::string_view bytes);
 
 inline uint32_t Crc32c(std::string_view bytes) { return ExtendCrc32c(0, bytes); }
 

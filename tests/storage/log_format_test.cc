@@ -72,6 +72,7 @@ TEST(Crc32c, AnyCutGivesTheSame) {
     const size_t cut = random() % (bytes.size() + 1);
     const std::string_view view = bytes;
     EXPECT_EQ(ExtendCrc32c(Crc32c(view.substr(0, cut)), view.substr(cut)), Crc32cBitByBit(view));
+    EXPECT_EQ(ExtendCrc32cPortably(Crc32c(view.substr(0, cut)), view.substr(cut)), Crc32c(view));
   }
 }
 
