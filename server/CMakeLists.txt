@@ -16,28 +16,37 @@ add_subdirectory(restore)
 add_subdirectory(start)
 add_subdirectory(life)
 
+# regent_program(name source...)
+function(regent_program name)
+  add_executable(${name} ${ARGN})
+  regent_link(${name} regent_cli regent_auth regent_life regent_front regent_forwarder regent_rocks_engine regent_external_acl)
+  if(REGENT_SANITIZE)
+    return()
+  endif()
+  target_link_libraries(${name} PUBLIC regent_external_jemalloc regent_external_static)
+  # A build ID would depend on the directory of the build, through the debugging information.
+  target_link_options(${name} PRIVATE -Wl,--gc-sections -Wl,--build-id=none
+                      -Wl,--wrap=_ZN7rocksdb6crc32c6ExtendEjPKcm -Wl,--wrap=arc4random -Wl,--wrap=arc4random_buf)
+  set_target_properties(${name} PROPERTIES RULE_LAUNCH_LINK ${CMAKE_CURRENT_SOURCE_DIR}/linking/link-static
+                                           LINK_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/linking/link-static)
+endfunction()
+
 if(REGENT_RPC AND REGENT_ROCKSDB)
   add_subdirectory(cli)
   file(GLOB sources CONFIGURE_DEPENDS *.cc)
-  set(tuning allocator.cc rocks_crc32c.cc)
-  list(TRANSFORM tuning PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
-  if(REGENT_SANITIZE)
-    list(REMOVE_ITEM sources ${tuning})
+  if(NOT REGENT_SANITIZE)
+    list(APPEND sources linking/allocator.cc linking/older_glibc.cc linking/rocks_crc32c.cc linking/stack_frames.cc)
   endif()
-  # `regent` ships. `regent_tested`, which is built as tests/regent, is the same program with the libraries that the other
-  # tests link, so that a test run compiles them once. No flag or request switches their planted bugs on.
-  foreach(program regent regent_tested)
-    add_executable(${program} ${sources})
-    regent_link(${program} regent_cli regent_auth regent_life regent_front regent_forwarder regent_rocks_engine)
-    if(NOT REGENT_SANITIZE)
-      target_link_libraries(${program} PUBLIC regent_external_jemalloc regent_external_static)
-      target_link_options(${program} PRIVATE -static-libstdc++ -static-libgcc -Wl,--gc-sections
-                          -Wl,--wrap=_ZN7rocksdb6crc32c6ExtendEjPKcm)
-      set_property(TARGET ${program} PROPERTY RULE_LAUNCH_LINK ${CMAKE_CURRENT_SOURCE_DIR}/link-static)
-      set_property(TARGET ${program} PROPERTY LINK_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/link-static)
-    endif()
-  endforeach()
+  # The program of the Debian package.
+  regent_program(regent ${sources})
   set_target_properties(regent PROPERTIES REGENT_SHIPPED ON)
   target_compile_definitions(regent PRIVATE REGENT_SHIPPED)
+  # The same code without any shared library, for all other systems.
+  regent_program(regent_static EXCLUDE_FROM_ALL $<TARGET_OBJECTS:regent> linking/foreign_system.cc)
+  set_target_properties(regent_static PROPERTIES REGENT_SHIPPED ON OUTPUT_NAME regent-static)
+  target_link_options(regent_static PRIVATE -static-pie)
+  # tests/regent is the same program with the libraries that the other tests link, so that a test run compiles them once. No
+  # flag or request switches their planted bugs on.
+  regent_program(regent_tested ${sources})
   set_target_properties(regent_tested PROPERTIES OUTPUT_NAME regent RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 endif()

@@ -1,64 +1,26 @@
 #include "server/addresses.h"
 
-#include <grp.h>
-#include <sys/socket.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include <algorithm>
-#include <cerrno>
 #include <cstdint>
-#include <filesystem>
-#include <system_error>
 #include <utility>
 
-#include "absl/strings/numbers.h"
 #include "api/contract/status_macros.h"
+#include "server/client_socket.h"
 #include "server/config/healing_defaults.h"
 #include "server/peer/peer_urls.h"
-#include "server/runtime/system_error.h"
-#include "server/start/node_storage.h"
 
 namespace regent::server {
 namespace {
 
-// Lets a group use a file, or enter a directory.
-absl::Status ShareWithGroup(const std::string& path, const std::string& name, mode_t mode) {
-  gid_t id = 0;
-  if (!absl::SimpleAtoi(name, &id)) {
-    const group* const found = getgrnam(name.c_str());
-    if (found == nullptr)
-      return absl::InvalidArgumentError("--client-socket-group: there is no group \"" + name + "\"");
-    id = found->gr_gid;
-  }
-  if (chown(path.c_str(), static_cast<uid_t>(-1), id) == 0 && chmod(path.c_str(), mode) == 0) return absl::OkStatus();
-  return absl::UnavailableError("cannot give " + path + " to the group " + name + ": " + SystemError(errno) +
-                                ". The server's user must own it, and be in this group");
-}
-
-// The socket for clients of this machine is as private as the data. It has its mode before it listens.
-absl::Status BindClientSocket(const Settings& settings, ListenAddress& address) {
-  const std::filesystem::path folder = std::filesystem::path(address.host).parent_path();
-  bool is_own_folder = settings.client_socket.empty();
-  for (const std::filesystem::path& created : {folder.parent_path(), folder}) {
-    std::error_code error;
-    const bool is_new = std::filesystem::create_directories(created, error);
-    if (is_new) std::filesystem::permissions(created, std::filesystem::perms::owner_all, error);
-    if (error) {
-      return absl::UnavailableError("cannot create " + created.string() + ": " + error.message() + kDirectoryAdvice);
+// Whether some listener has an IPv6 address and this port. 0.0.0.0 must then leave IPv6 to it.
+bool HasIpv6Listener(const Settings& settings, uint32_t port) {
+  for (const auto* urls : {&settings.listen_client_urls, &settings.listen_client_http_urls, &settings.listen_peer_urls,
+                           &settings.listen_metrics_urls}) {
+    for (const Url& url : *urls) {
+      if (!url.is_unix() && url.port == port && url.host.find(':') != std::string::npos) return true;
     }
-    is_own_folder |= is_new;
   }
-  REGENT_RETURN_IF_ERROR(BindSocket(address));
-  if (chmod(address.host.c_str(), S_IRUSR | S_IWUSR) != 0) {
-    return absl::UnavailableError("cannot restrict " + address.host + " to its owner: " + SystemError(errno));
-  }
-  if (const std::string& group = settings.client_socket_group; !group.empty()) {
-    if (is_own_folder) REGENT_RETURN_IF_ERROR(ShareWithGroup(folder, group, S_IRWXU | S_IXGRP));
-    REGENT_RETURN_IF_ERROR(ShareWithGroup(address.host, group, S_IRUSR | S_IWUSR | S_IRGRP | S_IWGRP));
-  }
-  if (listen(address.bound->get(), SOMAXCONN) == 0) return absl::OkStatus();
-  return absl::UnavailableError("cannot listen on " + address.host + ": " + SystemError(errno));
+  return false;
 }
 
 absl::Status Bind(const Settings& settings, const std::vector<Url>& urls, ListenAddress::Serves serves,
@@ -76,7 +38,8 @@ absl::Status Bind(const Settings& settings, const std::vector<Url>& urls, Listen
     ListenAddress address{{.is_unix = url.is_unix(),
                            .host = url.host,
                            .port = static_cast<uint16_t>(url.port),
-                           .reuse_port = settings.socket_reuse_port && !url.is_unix()},
+                           .reuse_port = settings.socket_reuse_port && !url.is_unix(),
+                           .only_ipv4 = HasIpv6Listener(settings, url.port)},
                           serves,
                           security};
     const bool is_private = url.is_unix() && url.host == ClientSocketPath(settings);
@@ -92,7 +55,7 @@ absl::StatusOr<BoundAddresses> BindAddresses(const Settings& settings) {
   BoundAddresses bound;
   for (const Url& url : settings.listen_peer_urls) {
     PeerUrl peer = ToPeerUrl(url);
-    if (settings.listens_for_peers_everywhere) peer.address.host.clear();
+    peer.address.only_ipv4 = HasIpv6Listener(settings, url.port);
     peer.address.reuse_port = settings.socket_reuse_port && !url.is_unix();
     REGENT_RETURN_IF_ERROR(BindSocket(peer.address));
     bound.peers.push_back(std::move(peer));

@@ -27,8 +27,12 @@ int64_t QuotaBytes(const Settings& settings) {
   return quota;
 }
 
+static uint64_t MachineMemoryBytes() {
+  return static_cast<uint64_t>(::sysconf(_SC_PHYS_PAGES)) * static_cast<uint64_t>(::sysconf(_SC_PAGESIZE));
+}
+
 MemoryPlan PlanMemory(const Settings& settings) {
-  static const uint64_t limit = ReadMemoryLimit();
+  static const uint64_t limit = DefaultMemoryLimit(ReadMemoryLimit(), MachineMemoryBytes());
   return {settings.memory_bytes, limit};
 }
 
@@ -67,8 +71,7 @@ namespace {
 // Unlike MemoryPlan::bytes, it can exceed the memory for full sizes by default.
 uint64_t UsableMemoryBytes(const Settings& settings) {
   if (settings.memory_bytes != 0) return settings.memory_bytes;
-  const auto machine =
-      static_cast<uint64_t>(::sysconf(_SC_PHYS_PAGES)) * static_cast<uint64_t>(::sysconf(_SC_PAGESIZE));
+  const uint64_t machine = MachineMemoryBytes();
   const uint64_t limit = ReadMemoryLimit();
   return limit == 0 ? machine : std::min(limit, machine);
 }

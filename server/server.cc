@@ -124,6 +124,12 @@ void Process::OpenControlSocket() {
   if (!settings_.client_socket.empty() && !is_used) unlink(former.c_str());
   absl::StatusOr<std::unique_ptr<ControlSocket>> opened =
       ControlSocket::Open(DataDirectory(settings_), metrics_, settings_.control_socket);
+  if (!opened.ok() && !settings_.control_socket.empty()) {
+    // An image names a directory in /run, but its container may have another user. The commands look in both places.
+    LOG(WARNING) << "the control socket goes into the data directory instead"
+                 << Field("error", std::string(opened.status().message()));
+    opened = ControlSocket::Open(DataDirectory(settings_), metrics_, "");
+  }
   if (opened.ok()) control_socket_ = *std::move(opened);
   LOG_IF(WARNING, !opened.ok()) << "regent status and other commands cannot reach this server"
                                 << Field("error", std::string(opened.status().message()));

@@ -14,15 +14,20 @@
 #include <system_error>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "api/contract/status_macros.h"
 #include "server/cli/service_settings.h"
 #include "server/cli/unit_text.h"
+#include "server/net/socket.h"
 #include "server/runtime/system_error.h"
 
 namespace regent::server {
 namespace {
 
-constexpr const char* kProgram = "/usr/local/bin/regent";
+// The unit's text has the first one. Systems with a read-only /usr, such as Flatcar, have the second in their PATH.
+constexpr std::array<const char*, 3> kProgramPlaces = {"/usr/local/bin/regent", "/opt/bin/regent",
+                                                       "/var/lib/regent-program/regent"};
 constexpr const char* kOwnUnit = "/etc/systemd/system/regent.service";
 constexpr std::array<const char*, 3> kUnits = {kOwnUnit, "/usr/lib/systemd/system/regent.service",
                                                "/lib/systemd/system/regent.service"};
@@ -43,25 +48,65 @@ pid_t Spawn(std::vector<std::string> words) {
   return error == 0 ? started : -1;
 }
 
-void Run(std::vector<std::string> words) {
+// Returns whether the program has succeeded.
+bool Run(std::vector<std::string> words) {
   const pid_t started = Spawn(std::move(words));
-  if (started > 0) waitpid(started, nullptr, 0);
+  int status = 0;
+  return started > 0 && waitpid(started, &status, 0) == started && status == 0;
 }
 
 absl::Status CannotInstall(const std::string& path, const std::string& why) {
   return absl::PermissionDeniedError("cannot install " + path + ": " + why);
 }
 
-absl::Status InstallProgram() {
+// The service's user must be able to enter new directories, whatever the caller's umask is.
+std::error_code CreatePublicFolders(const std::filesystem::path& folder) {
   std::error_code error;
-  const std::filesystem::path own = std::filesystem::read_symlink("/proc/self/exe", error);
-  if (!error && own == kProgram) return absl::OkStatus();
-  // A rename also works while the old program runs.
-  const std::string copy = std::string(kProgram) + ".new";
-  if (!error) std::filesystem::copy_file(own, copy, std::filesystem::copy_options::overwrite_existing, error);
+  const mode_t before = umask(S_IWGRP | S_IWOTH);
+  std::filesystem::create_directories(folder, error);
+  umask(before);
+  return error;
+}
+
+// A rename also works while the old program runs.
+std::error_code CopyProgram(const std::filesystem::path& target) {
+  constexpr const char* kOwn = "/proc/self/exe";
+  std::error_code ignored;
+  if (std::filesystem::equivalent(kOwn, target, ignored)) return {};
+  const std::string copy = target.string() + ".new";
+  std::error_code error = CreatePublicFolders(target.parent_path());
+  if (!error) std::filesystem::copy_file(kOwn, copy, std::filesystem::copy_options::overwrite_existing, error);
   if (!error) std::filesystem::permissions(copy, std::filesystem::perms(0755), error);
-  if (!error) std::filesystem::rename(copy, kProgram, error);
-  return error ? CannotInstall(kProgram, error.message()) : absl::OkStatus();
+  if (!error && access(copy.c_str(), X_OK) != 0) error.assign(errno, std::generic_category());  // mounted with noexec
+  if (!error) std::filesystem::rename(copy, target, error);
+  if (error) {
+    std::filesystem::remove(copy, ignored);
+    return error;
+  }
+  // After a power failure, the unit must not name an incomplete file.
+  const OwnedFd file(open(target.c_str(), O_RDONLY | O_CLOEXEC));
+  return {syncfs(file.get()) == 0 ? 0 : errno, std::generic_category()};
+}
+
+// Returns the path of the installed program.
+absl::StatusOr<std::string> InstallProgram() {
+  std::string obstacles;
+  for (const char* target : kProgramPlaces) {
+    const std::error_code error = CopyProgram(target);
+    if (!error) return target;
+    absl::StrAppend(&obstacles, target, ": ", error.message(), ". ");
+  }
+  return CannotInstall("the program", obstacles + "Make one of these places writable, and run the command again");
+}
+
+// As in deploy/debian/postinst. Some systems have no systemd-sysusers.
+absl::Status CreateUser() {
+  if (Run({"systemd-sysusers", "--inline", "u regent - Regent /var/lib/regent"}) || Run({"id", "regent"}) ||
+      Run({"useradd", "--system", "--user-group", "--home-dir=/var/lib/regent", "--shell=/bin/false", "regent"})) {
+    return absl::OkStatus();
+  }
+  return CannotInstall("the user regent",
+                       "both systemd-sysusers and useradd fail. Create this system user, and run the command again");
 }
 
 }  // namespace
@@ -69,16 +114,16 @@ absl::Status InstallProgram() {
 // The directory that systemd's sd_booted() looks for, too.
 bool HasSystemd() { return access("/run/systemd/system", F_OK) == 0; }
 
-absl::Status InstallService() {
+absl::StatusOr<std::string> InstallService() {
   for (const char* unit : kUnits) {
-    if (access(unit, F_OK) == 0) return absl::OkStatus();
+    if (access(unit, F_OK) == 0) return std::string();
   }
-  REGENT_RETURN_IF_ERROR(InstallProgram());
-  Run({"systemd-sysusers", "--inline", "u regent - Regent /var/lib/regent"});  // as in deploy/debian/postinst
-  REGENT_RETURN_IF_ERROR(WritePrivateFile(kOwnUnit, kUnitText));
+  REGENT_ASSIGN_OR_RETURN(std::string program, InstallProgram());
+  REGENT_RETURN_IF_ERROR(CreateUser());
+  REGENT_RETURN_IF_ERROR(WritePrivateFile(kOwnUnit, absl::StrReplaceAll(kUnitText, {{kProgramPlaces[0], program}})));
   if (chmod(kOwnUnit, 0644) != 0) return CannotInstall(kOwnUnit, SystemError(errno));
   Run({"systemctl", "daemon-reload"});
-  return absl::OkStatus();
+  return program;
 }
 
 ServiceStart::ServiceStart(bool has_new_settings) {

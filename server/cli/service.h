@@ -7,6 +7,7 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 
 namespace regent::server {
 
@@ -15,9 +16,9 @@ inline constexpr const char* kServiceSettings = "/etc/default/regent";
 // False in most containers. The server is then started with its flags instead.
 bool HasSystemd();
 
-// Installs this program as /usr/local/bin/regent, together with the unit and its user, unless a package or an administrator has
-// installed a unit already.
-absl::Status InstallService();
+// Installs this program together with the unit and its user, and returns the program's new path: /usr/local/bin/regent, or
+// another one if that is read-only. Does nothing, and returns an empty path, if there is a unit already.
+absl::StatusOr<std::string> InstallService();
 
 // Starts the service, and lets it start with the machine. A service that runs is restarted if its settings have changed.
 // systemctl does the work in the background, because a start takes as long as the server needs to serve clients.

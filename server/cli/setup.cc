@@ -309,7 +309,9 @@ absl::Status Setup::Configure() {
   std::error_code ignored;  // the file cannot be written either
   std::filesystem::create_directories(std::filesystem::path(kServiceSettings).parent_path(), ignored);
   REGENT_RETURN_IF_ERROR(WritePrivateFile(kServiceSettings, changed));
-  return InstallService();
+  REGENT_ASSIGN_OR_RETURN(const std::string program, InstallService());
+  if (!program.empty()) std::cerr << "The program is installed as " << program << ".\n";
+  return absl::OkStatus();
 }
 
 // The cluster may have removed this node while it was off. Its server learns that only now, and ends.

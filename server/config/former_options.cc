@@ -15,7 +15,7 @@ namespace {
 using Fate = FormerOption::Fate;
 
 constexpr std::string_view kFullLease = "a new leader gives every lease its full time to live";
-constexpr std::string_view kNoTraces = "distributed tracing is not implemented yet";
+constexpr std::string_view kNoTraces = "Regent sends no traces, but logs slow requests with their trace ID";
 constexpr std::string_view kNoV2 = "Regent does not serve etcd's API v2";
 constexpr std::string_view kNoProxy = "Regent has no proxy mode";
 constexpr std::string_view kNoService = "Regent uses no discovery service; name the members with --initial-cluster";

@@ -42,7 +42,6 @@ absl::Status SetPeerDefaults(const Machine& machine, ParsedFlags& flags) {
   const bool listens = flags.given.contains("listen-peer-urls");
   const bool advertises = flags.given.contains("initial-advertise-peer-urls");
   if (!listens) {
-    settings.listens_for_peers_everywhere = true;
     const bool only_ipv6 = machine.address.ok() && IsIpv6(*machine.address);
     settings.listen_peer_urls = {TcpUrl("https", only_ipv6 ? "::" : "0.0.0.0", kPeerPort)};
   }

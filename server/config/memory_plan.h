@@ -10,14 +10,20 @@ namespace regent::server {
 inline constexpr uint64_t kMemorySettingMin = uint64_t{128} << 20;
 inline constexpr uint64_t kMemoryForFullSizes = uint64_t{1} << 30;
 
+// The limit that the default plan follows. A small machine needs the other half for Kubernetes and for the page cache.
+// `cgroup_limit` is 0 if there is none.
+constexpr uint64_t DefaultMemoryLimit(uint64_t cgroup_limit, uint64_t machine_bytes) {
+  return cgroup_limit == 0 ? machine_bytes / 2 : std::min(cgroup_limit, machine_bytes / 2);
+}
+
 class MemoryPlan {
  public:
-  // `setting`: 0 follows `cgroup_limit`, which is 0 if there is none. A larger limit is often that of a whole machine, and
+  // `setting`: 0 follows `limit`, which is 0 if there is none. A larger limit is often that of a whole machine, and
   // raises nothing.
-  constexpr MemoryPlan(uint64_t setting, uint64_t cgroup_limit)
-      : bytes_(setting != 0        ? setting
-               : cgroup_limit != 0 ? std::clamp(cgroup_limit, kMemorySettingMin, kMemoryForFullSizes)
-                                   : kMemoryForFullSizes) {}
+  constexpr MemoryPlan(uint64_t setting, uint64_t limit)
+      : bytes_(setting != 0 ? setting
+               : limit != 0 ? std::clamp(limit, kMemorySettingMin, kMemoryForFullSizes)
+                            : kMemoryForFullSizes) {}
 
   constexpr uint64_t bytes() const { return bytes_; }
   // The store's cache, which includes the memtables. It alone grows beyond its full size.

@@ -33,7 +33,7 @@ constexpr Unread Time(std::string_view by_default) { return {Form::kDuration, by
 constexpr std::string_view kNoDiscovery = "cluster discovery is not implemented yet";
 constexpr std::string_view kNothingDiscovered = "cluster discovery is not implemented yet";
 constexpr std::string_view kOwnLimits = "connections between members have fixed timeouts";
-constexpr std::string_view kNoTracing = "distributed tracing is not implemented yet";
+constexpr std::string_view kNoTracing = "Regent sends no traces, but logs slow requests with their trace ID";
 constexpr std::string_view kOtherStore = "data is stored in RocksDB, not in bbolt";
 constexpr std::string_view kOtherLog =
     "log segments are deleted automatically once the store has flushed their entries";
@@ -92,8 +92,8 @@ constexpr auto kTable = std::to_array<Option>({
     {"max-request-bytes", kMember, kActive, &Settings::max_request_bytes,
      "Maximum size of a request in bytes; at most 134217728 (128 MiB)."},
     {"memory-bytes", kMember, kActive, &Settings::memory_bytes,
-     "Memory to stay within; at least 134217728 (128 MiB). 0 follows the limit of the cgroup, up to "
-     "1 GiB."},
+     "Memory to stay within; at least 134217728 (128 MiB). 0 means the least of 1 GiB, the limit of the cgroup and "
+     "half of the machine's memory."},
     {"response-memory-bytes", kMember, kActive, &Settings::response_memory_bytes,
      "Memory for unread responses; watch events count, too. At least 16777216 (16 MiB). 0 means an eighth of "
      "--memory-bytes, up to 128 MiB."},
@@ -189,6 +189,10 @@ constexpr auto kTable = std::to_array<Option>({
     {"client-socket-group", kHealing, kActive, &Settings::client_socket_group,
      "Group that may use the socket for clients; a name or a number. The server's user must be in it. If empty, only "
      "this user and root may."},
+    {"client-socket-user", kHealing, kActive, &Settings::client_socket_user,
+     "A further user who may use the socket for clients; a name or a number. The data directory stays private, so also "
+     "set "
+     "--client-socket, for example to /run/regent/client.sock."},
     {"member-file-dir", kHealing, kActive, &Settings::member_file_dir,
      "Directory for a second copy of the member file. It has this member's key and the addresses of the others, so a "
      "node whose data directory is lost joins its cluster again by itself. Each node needs its own, best on another "
@@ -289,7 +293,7 @@ constexpr auto kTable = std::to_array<Option>({
     {"warning-unary-request-duration", kLogging, kActive, &Settings::warning_unary_request_duration,
      "Warn about unary calls slower than this."},
 
-    {"enable-distributed-tracing", kTracing, kRefused, kOff, "Send OpenTelemetry traces to a collector.", kNoTracing},
+    {"enable-distributed-tracing", kTracing, kNotActive, kOff, "Send OpenTelemetry traces to a collector.", kNoTracing},
     {"distributed-tracing-address", kTracing, kNotActive, Unread{Form::kText, "localhost:4317"},
      "Address of the collector.", kNoTracing},
     {"distributed-tracing-service-name", kTracing, kNotActive, Unread{Form::kText, "etcd"}, "Service name in traces.",

@@ -53,11 +53,11 @@ struct Settings {
   std::string member_file_dir;      // empty: the data directory
   std::string client_socket;        // empty: inside data_dir
   std::string client_socket_group;  // empty: only the server's user and root may connect
+  std::string client_socket_user;   // may connect, too
   bool local_announcements = true;
   std::chrono::nanoseconds scrub_interval = std::chrono::hours(168);  // 0: never
   // initial_advertise_peer_urls has this machine's address by default. The member then follows a change of the address.
   bool advertises_own_address = false;
-  bool listens_for_peers_everywhere = false;  // listen_peer_urls is the default, which stands for IPv4 and IPv6
 
   // Security of client connections
   std::string cert_file;

@@ -163,6 +163,16 @@ absl::Status CheckRefused(const ParsedFlags& flags) {
   return absl::OkStatus();
 }
 
+// As in etcd, although neither option has an effect.
+absl::Status CheckTracing(const ParsedFlags& flags) {
+  const auto enabled = flags.given.find("enable-distributed-tracing");
+  const auto rate = flags.given.find("distributed-tracing-sampling-rate");
+  if (enabled == flags.given.end() || enabled->second.normal != "true" || rate == flags.given.end())
+    return absl::OkStatus();
+  return rate->second.normal.starts_with('-') ? Invalid(rate->second.shown + ": tracing sampling rate must be positive")
+                                              : absl::OkStatus();
+}
+
 absl::Status CheckAddresses(const Settings& settings) {
   for (const auto* urls : {&settings.listen_client_urls, &settings.listen_client_http_urls, &settings.listen_peer_urls,
                            &settings.listen_metrics_urls}) {
@@ -241,6 +251,7 @@ absl::Status ValidateSettings(const ParsedFlags& flags) {
   REGENT_RETURN_IF_ERROR(CheckCipherSuites(settings));
   REGENT_RETURN_IF_ERROR(ParseAuthToken(settings.auth_token).status());
   REGENT_RETURN_IF_ERROR(CheckRefused(flags));
+  REGENT_RETURN_IF_ERROR(CheckTracing(flags));
   REGENT_RETURN_IF_ERROR(CheckSelfSigned(settings));
   REGENT_RETURN_IF_ERROR(CheckPeerTls(settings));
   REGENT_RETURN_IF_ERROR(CheckClientTls(settings));

@@ -103,13 +103,18 @@ void ReadBoundPort(int fd, SocketAddress& address) {
   address.port = PortOf(bound);
 }
 
+bool ListensOnBothFamilies(const SocketAddress& address) {
+  return !address.is_unix &&
+         (address.host.empty() || address.host == "::" || (address.host == "0.0.0.0" && !address.only_ipv4));
+}
+
 absl::StatusOr<OwnedFd> Bind(RawAddress raw, const SocketAddress& address) {
   OwnedFd fd(socket(raw.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
   if (fd.get() < 0) return SocketError("listen", address, "socket", errno);
   const int on = 1, off = 0;
   if (!address.is_unix) setsockopt(fd.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
   if (address.reuse_port) setsockopt(fd.get(), SOL_SOCKET, SO_REUSEPORT, &on, sizeof on);
-  if (raw.family() == AF_INET6 && address.host.empty()) {
+  if (raw.family() == AF_INET6 && ListensOnBothFamilies(address)) {
     setsockopt(fd.get(), IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off);
   }
   if (bind(fd.get(), raw.get(), raw.size_bytes) != 0) return SocketError("listen", address, "bind", errno);
@@ -133,11 +138,12 @@ OwnedFd::~OwnedFd() {
 int OwnedFd::Release() { return std::exchange(fd_, -1); }
 
 absl::Status BindSocket(SocketAddress& address) {
-  absl::StatusOr<RawAddress> raw = ToRaw("listen", address);
+  const bool has_both_families = ListensOnBothFamilies(address);
+  absl::StatusOr<RawAddress> raw = ToRaw("listen", has_both_families ? SocketAddress{.port = address.port} : address);
   if (!raw.ok()) return raw.status();
   if (address.is_unix) RemoveStaleUnixSocket(address.host);
   absl::StatusOr<OwnedFd> fd = Bind(*raw, address);
-  if (!fd.ok() && !address.is_unix && address.host.empty()) {  // perhaps the machine has no IPv6
+  if (!fd.ok() && has_both_families && address.host != "::") {  // perhaps the machine has no IPv6
     SocketAddress all_ipv4 = address;
     all_ipv4.host = "0.0.0.0";
     raw = ToRaw("listen", all_ipv4);

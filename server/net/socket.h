@@ -29,6 +29,7 @@ struct SocketAddress {
   std::string host;         // IP address without brackets, "localhost", or empty for all interfaces; unix: the path
   uint16_t port = 0;        // 0: let the system choose one
   bool reuse_port = false;  // share the port with other processes that set this, too (SO_REUSEPORT)
+  bool only_ipv4 = false;   // for listening: as in Go, 0.0.0.0 otherwise includes IPv6
   std::shared_ptr<OwnedFd> bound = nullptr;  // set by BindSocket; copies of the address share it
 };
 

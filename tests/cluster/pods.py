@@ -1,4 +1,5 @@
 """What kubelets, kubeadm and systemd need from a member: probes, places of sockets, dates of certificates, a start that ends."""
+import contextlib
 import json
 import os
 import socket
@@ -69,6 +70,49 @@ def sockets_outside(options):
         code, said = execute(*command, "--client-socket-group=no-such-group")
         require(code == 1 and "there is no group" in said, f"an unknown group gives {code}: {said}")
     return "both sockets work outside"
+
+
+def socket_for_a_user(options):
+    """As k0s runs its API server: with a user of its own, and the group of root. The control socket falls back to the data directory."""
+    def connects(user):
+        return subprocess.run(["curl", "--silent", "--fail", "--unix-socket", client, "http://localhost/version"], env={"PATH": os.defpath},
+                              user=user, group=0, extra_groups=[], capture_output=True, check=False).returncode == 0
+
+    [port] = free_ports(1)
+    with tempfile.TemporaryDirectory() as folder:
+        os.chmod(folder, 0o755)
+        client = f"{folder}/run/client.sock"
+        command = [options.binary, "--self-healing", f"--data-dir={folder}/data", f"--listen-peer-urls=https://127.0.0.1:{port}",
+                   "--listen-metrics-urls=http://127.0.0.1:0", f"--client-socket={client}"]
+        variables = {"ETCD_CONTROL_SOCKET": f"{folder}/log/control.sock"}
+        server = processes.start([*command, "--client-socket-user=nobody"], folder + "/log", env=variables)
+        try:
+            eventually(lambda: connects("nobody"), "a connection of the user")
+            require(not connects("daemon"), "another user connects")
+            require(execute(options.binary, "status", "--wait=synced", f"--data-dir={folder}/data", **variables)[0] == 0, "no control socket")
+        finally:
+            processes.kill(server)
+        code, said = execute(*command, "--client-socket-user=no-such-user")
+        require(code == 1 and "there is no user" in said, f"an unknown user gives {code}: {said}")
+    return "only this user connects"
+
+
+def both_families(options):
+    """0.0.0.0 includes IPv6, as in etcd. It can still share its port with an IPv6 address."""
+    def accepts(host, port):
+        with contextlib.suppress(OSError), socket.create_connection((host, port)):
+            return True
+
+    client, peer, metrics = ports = free_ports(3)
+    with tempfile.TemporaryDirectory() as folder:
+        server = processes.start([options.binary, f"--data-dir={folder}/data", f"--listen-client-urls=http://0.0.0.0:{client}",
+                                  f"--advertise-client-urls=http://[::1]:{client}", f"--listen-peer-urls=http://0.0.0.0:{peer}",
+                                  f"--listen-metrics-urls=http://0.0.0.0:{metrics},http://[::1]:{metrics}"], folder + "/log", env={})
+        try:
+            eventually(lambda: all(accepts(host, port) for host in ("127.0.0.1", "::1") for port in ports), "connections of both families")
+        finally:
+            processes.kill(server)
+    return "three ports accept IPv4 and IPv6"
 
 
 def expiring_certificate(options):

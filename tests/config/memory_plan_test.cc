@@ -21,6 +21,12 @@ TEST(MemoryPlanTest, FollowsTheCgroupDownToTheMinimum) {
   EXPECT_EQ(MemoryPlan(0, 50 * kMebibyte).bytes(), kMemorySettingMin);
 }
 
+TEST(MemoryPlanTest, ASmallMachineKeepsHalfOfItsMemory) {
+  EXPECT_EQ(DefaultMemoryLimit(0, 512 * kMebibyte), 256 * kMebibyte);
+  EXPECT_EQ(DefaultMemoryLimit(2048 * kMebibyte, 512 * kMebibyte), 256 * kMebibyte);
+  EXPECT_EQ(DefaultMemoryLimit(200 * kMebibyte, 512 * kMebibyte), 200 * kMebibyte);
+}
+
 TEST(MemoryPlanTest, TheSettingWinsAndRaisesOnlyTheCache) {
   const MemoryPlan plan(8192 * kMebibyte, 128 * kMebibyte);
   EXPECT_EQ(plan.cache_bytes(), 2048 * kMebibyte);

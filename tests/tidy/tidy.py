@@ -66,6 +66,7 @@ ARROWS = {
                      "storage", "api/contract"],
     "server/life": ["server/start", "server/control", "server/spare", "server/peer", "server/node", "server/members", "server/replica",
                     "server/config", "server/net", "server/runtime", "raft", "storage/disk", "api/contract"],
+    "server/linking": ["storage/disk"],
     "server/cli": ["server/start", "server/restore", "server/control", "server/peer", "server/net", "server/runtime", "server/config", "raft",
                    "storage", "api/contract"],
 }
