@@ -1,0 +1,38 @@
+# The static program, for RHEL, SUSE and their relatives. deploy/release provides the files and the version.
+Name: regent
+Version: %{regent_version}
+Release: 1
+Summary: Key-value server with etcd's API, for Kubernetes
+License: Apache-2.0
+AutoReqProv: no
+Requires(post): systemd
+
+%description
+Regent stores the state of a Kubernetes cluster and serves etcd's v3 API. A
+cluster of Regent nodes replaces lost voters by itself. Start one with "regent
+init", and add machines with "regent join".
+
+%files
+%defattr(-,root,root,-)
+/usr/bin/regent
+/usr/lib/systemd/system/regent.service
+/usr/share/bash-completion/completions/regent
+/usr/share/doc/regent
+/usr/share/fish/vendor_completions.d/regent.fish
+/usr/share/man/man1/regent.1.gz
+/usr/share/zsh/site-functions/_regent
+
+%post
+# As with the Debian package, an installation starts nothing, and an upgrade restarts a service that runs.
+set -e
+systemd-sysusers --inline 'u regent - Regent /var/lib/regent'
+[ -d /run/systemd/system ] || exit 0
+systemctl daemon-reload
+if [ "$1" -gt 1 ]; then timeout 60 systemctl try-restart regent.service || [ $? = 124 ]; fi
+
+%preun
+if [ "$1" = 0 ] && [ -d /run/systemd/system ]; then systemctl disable --now regent.service; fi
+
+%postun
+# The data, the settings and the user stay.
+if [ -d /run/systemd/system ]; then systemctl daemon-reload; fi
