@@ -1,95 +1,55 @@
 #include "server/restore/kine_file.h"
 
-#include <sqlite3.h>
-
-#include <filesystem>
-#include <memory>
-#include <string_view>
-#include <system_error>
-
-#include "absl/functional/function_ref.h"
-#include "absl/strings/str_replace.h"
-#include "api/contract/limits.h"
 #include "api/contract/status_macros.h"
+#include "server/restore/kine_damage.h"
+#include "server/restore/sqlite_file.h"
 
 namespace regent::server {
 namespace {
 
-using Database = std::unique_ptr<sqlite3, int (*)(sqlite3*)>;
-using Statement = std::unique_ptr<sqlite3_stmt, int (*)(sqlite3_stmt*)>;
-
+// No query uses an index, which may be damaged. SQLite sorts the names in files.
 constexpr const char* kCurrentRows = R"(
-  SELECT name, value, CASE WHEN created THEN id ELSE create_revision END, id, lease FROM kine
-  WHERE id IN (SELECT MAX(id) FROM kine GROUP BY name) AND NOT deleted
+  SELECT name, value, CASE WHEN created THEN id ELSE create_revision END, id, lease FROM kine NOT INDEXED
+  WHERE id IN (SELECT MAX(id) FROM kine NOT INDEXED GROUP BY name) AND NOT deleted
     AND name NOT IN ('compact_rev_key', 'compact_rev_key_apiserver', '/registry/health')
   ORDER BY id)";
 
-absl::Status SqliteError(sqlite3* database) {
-  return absl::DataLossError(std::string("SQLite says: ") + sqlite3_errmsg(database));
+std::string LogWarning(SqliteFile::Log log, const std::string& path, int64_t revision) {
+  const bool is_missing = log == SqliteFile::Log::kMissing;
+  return "the write-ahead log " + path + "-wal is " + (is_missing ? "missing" : "cut or damaged") +
+         ". The newest revision that was found is " + std::to_string(revision) + ", and later writes may be lost. " +
+         (is_missing ? "If the original database has a -wal file, stop" : "Stop") +
+         " its server, copy both files, and restore again";
 }
 
-std::string_view ColumnBytes(sqlite3_stmt* row, int column) {
-  const auto* const bytes = static_cast<const char*>(sqlite3_column_blob(row, column));
-  return {bytes, static_cast<size_t>(sqlite3_column_bytes(row, column))};
-}
-
-absl::Status ForEachRow(sqlite3* database, const char* query, absl::FunctionRef<absl::Status(sqlite3_stmt*)> visit) {
-  sqlite3_stmt* prepared = nullptr;
-  if (sqlite3_prepare_v2(database, query, -1, &prepared, nullptr) != SQLITE_OK) return SqliteError(database);
-  const Statement statement(prepared, sqlite3_finalize);
-  int step = SQLITE_ROW;
-  while ((step = sqlite3_step(prepared)) == SQLITE_ROW) REGENT_RETURN_IF_ERROR(visit(prepared));
-  return step == SQLITE_DONE ? absl::OkStatus() : SqliteError(database);
-}
-
-absl::StatusOr<Database> OpenDatabase(const std::string& path) {
-  std::error_code ignored;
-  const std::string real = std::filesystem::weakly_canonical(std::filesystem::absolute(path, ignored), ignored);
-  // Without "immutable", SQLite would create its two other files beside the database.
-  const bool has_log =
-      std::filesystem::exists(real + "-wal", ignored) || std::filesystem::exists(real + "-journal", ignored);
-  const std::string uri = "file://" + absl::StrReplaceAll(real, {{"%", "%25"}, {"?", "%3f"}, {"#", "%23"}}) +
-                          (has_log ? "" : "?immutable=1");
-  sqlite3* opened = nullptr;
-  const int result = sqlite3_open_v2(uri.c_str(), &opened, SQLITE_OPEN_READONLY | SQLITE_OPEN_URI, nullptr);
-  Database database(opened, sqlite3_close);
-  if (result != SQLITE_OK) return SqliteError(opened);
-  // The file must not bring queries of its own.
-  sqlite3_db_config(opened, SQLITE_DBCONFIG_ENABLE_VIEW, 0, nullptr);
-  sqlite3_db_config(opened, SQLITE_DBCONFIG_TRUSTED_SCHEMA, 0, nullptr);
-  sqlite3_limit(opened, SQLITE_LIMIT_LENGTH, static_cast<int>(api::kMaxRequestBytesMax));
-  return database;
+absl::StatusOr<int64_t> ReadKineTable(const SqliteFile& database, const std::string& path, KeyImport& import,
+                                      std::vector<std::string>& warnings) {
+  REGENT_ASSIGN_OR_RETURN(const int64_t revision, database.Number("SELECT MAX(id) FROM kine NOT INDEXED"));
+  if (database.log() != SqliteFile::Log::kFine) warnings.push_back(LogWarning(database.log(), path, revision));
+  if (const absl::Status whole = database.CheckAll(); !whole.ok()) {
+    REGENT_RETURN_IF_ERROR(CheckKineTable(database));
+    warnings.push_back(path + " is damaged in an index or elsewhere outside its table (" +
+                       std::string(whole.message()) +
+                       "). The keys were restored from the table. SQLite has no checksums for values, so check the "
+                       "cluster's objects");
+  }
+  REGENT_RETURN_IF_ERROR(database.ForEachRow(kCurrentRows, [&](SqliteRow row) {
+    return import.Add({.key = row.Bytes(0),
+                       .value = row.Bytes(1),
+                       .create_revision = row.Number(2),
+                       .mod_revision = row.Number(3),
+                       .ttl_seconds = row.Number(4)});
+  }));
+  return revision;
 }
 
 }  // namespace
 
-absl::StatusOr<int64_t> ReadKineFile(const std::string& path, KeyImport& import) {
-  REGENT_ASSIGN_OR_RETURN(const Database database, OpenDatabase(path));
-  // One transaction, so that all queries see the same state if kine still runs.
-  if (sqlite3_exec(database.get(), "BEGIN", nullptr, nullptr, nullptr) != SQLITE_OK) return SqliteError(database.get());
-  int64_t revision = 0;
-  REGENT_RETURN_IF_ERROR(ForEachRow(database.get(), "SELECT MAX(id) FROM kine", [&](sqlite3_stmt* row) {
-    revision = sqlite3_column_int64(row, 0);
-    return absl::OkStatus();
-  }));
-  // SQLite would fill a last page that is cut with zeroes.
-  REGENT_RETURN_IF_ERROR(ForEachRow(database.get(), "PRAGMA page_size", [&](sqlite3_stmt* row) {
-    std::error_code ignored;
-    const bool is_whole =
-        std::filesystem::file_size(path, ignored) % static_cast<uint64_t>(sqlite3_column_int64(row, 0)) == 0;
-    return is_whole ? absl::OkStatus() : absl::DataLossError("it ends within a page");
-  }));
-  REGENT_RETURN_IF_ERROR(ForEachRow(database.get(), "PRAGMA integrity_check(1)", [](sqlite3_stmt* row) {
-    const std::string verdict(ColumnBytes(row, 0));
-    return verdict == "ok" ? absl::OkStatus() : absl::DataLossError("SQLite says: " + verdict);
-  }));
-  REGENT_RETURN_IF_ERROR(ForEachRow(database.get(), kCurrentRows, [&](sqlite3_stmt* row) {
-    return import.Add({.key = ColumnBytes(row, 0),
-                       .value = ColumnBytes(row, 1),
-                       .create_revision = sqlite3_column_int64(row, 2),
-                       .mod_revision = sqlite3_column_int64(row, 3),
-                       .ttl_seconds = sqlite3_column_int64(row, 4)});
-  }));
+absl::StatusOr<int64_t> ReadKineFile(const std::string& path, const std::string& scratch, KeyImport& import,
+                                     std::vector<std::string>& warnings) {
+  REGENT_ASSIGN_OR_RETURN(const SqliteFile database, SqliteFile::Open(path, scratch));
+  absl::StatusOr<int64_t> revision = ReadKineTable(database, path, import, warnings);
+  REGENT_RETURN_IF_ERROR(database.CheckUnchanged());  // first, because a change looks like damage
   return revision;
 }
 

@@ -1,116 +1,108 @@
 #include "server/restore/microk8s_archive.h"
 
-#include <archive.h>
-#include <archive_entry.h>
-
-#include <algorithm>
 #include <array>
-#include <filesystem>
+#include <charconv>
 #include <map>
-#include <memory>
-#include <optional>
 #include <set>
-#include <string_view>
 #include <utility>
-#include <vector>
 
-#include "absl/strings/numbers.h"
+#include "absl/strings/str_join.h"
 #include "api/contract/limits.h"
 #include "api/contract/status_macros.h"
-#include "server/restore/source_file.h"
+#include "server/restore/container.h"
 
 namespace regent::server {
 namespace {
 
+using KeysByNumber = std::map<uint64_t, std::string>;
+
+constexpr uint64_t kAllKeysBytesMax = 512 << 20;
+
+// kube-apiserver creates these keys at its start. The backup has no count, but the migrator writes the keys in ascending or
+// descending order, and these are near both ends.
+constexpr std::array<std::string_view, 3> kWellKnownKeys = {"/registry/apiregistration.k8s.io/apiservices/v1.",
+                                                            "/registry/namespaces/kube-system",
+                                                            "/registry/services/specs/default/kubernetes"};
+
 int64_t TimeToLive(std::string_view key) {
-  if (key.starts_with("/registry/events/")) return 3600;
+  if (key.starts_with("/registry/events/")) return 300;
   if (key.starts_with("/registry/masterleases/") || key.starts_with("/registry/peerserverleases/")) return 15;
   return 0;
 }
 
-class ArchiveReader {
- public:
-  ArchiveReader(const std::string& path, KeyImport& import) : gzip_(path), import_(import) {}
-
-  absl::StatusOr<int64_t> Run() {
-    archive_read_support_format_tar(tar_.get());
-    if (archive_read_open(tar_.get(), this, nullptr, Fill, nullptr) != ARCHIVE_OK) return TarError();
-    archive_entry* entry = nullptr;
-    for (int next = 0; (next = archive_read_next_header(tar_.get(), &entry)) != ARCHIVE_EOF;) {
-      if (next < ARCHIVE_WARN) return TarError();
-      if (archive_entry_filetype(entry) != AE_IFDIR) REGENT_RETURN_IF_ERROR(ReadEntry(entry));
+absl::Status ForEachNumberedFile(const std::string& container, const std::string& directory, std::string_view extension,
+                                 absl::FunctionRef<absl::Status(uint64_t number, std::string content)> visit) {
+  std::vector<char> buffer(1 << 16);
+  return ForEachContainedFile(container, [&](const ContainedFile& file) -> absl::Status {
+    if (!file.name.starts_with(directory) || !file.name.ends_with(extension)) return absl::OkStatus();
+    const std::optional<uint64_t> number = MicroK8sFileNumber(file.name.substr(directory.size()));
+    if (!number.has_value()) return absl::OkStatus();
+    if (!file.is_regular) return absl::DataLossError(file.name + " is not a regular file");
+    std::string content;
+    for (size_t size = buffer.size(); size == buffer.size();) {
+      REGENT_ASSIGN_OR_RETURN(size, file.read(buffer));
+      if (file.bytes > api::kMaxRequestBytesMax || content.size() + size > api::kMaxRequestBytesMax)
+        return absl::DataLossError(file.name + " is larger than 128 MiB");
+      content.append(buffer.data(), size);
     }
-    // gzip's checksum comes after the end of the tar file.
-    for (size_t size = 1; size > 0;) {
-      REGENT_ASSIGN_OR_RETURN(size, gzip_.Read(buffer_));
-    }
-    if (!halves_.empty())
-      return absl::DataLossError("a file of the key " + std::to_string(halves_.begin()->first) + " is missing");
-    if (numbers_.empty() || *numbers_.rbegin() + 1 != numbers_.size()) return absl::DataLossError("keys are missing");
-    return revision_;
+    return visit(*number, std::move(content));
+  });
+}
+
+absl::StatusOr<KeysByNumber> ReadKeyFiles(const std::string& container, const std::string& directory) {
+  KeysByNumber keys;
+  uint64_t bytes = 0;
+  REGENT_RETURN_IF_ERROR(ForEachNumberedFile(container, directory, ".key", [&](uint64_t number, std::string key) {
+    bytes += key.size();
+    if (bytes > kAllKeysBytesMax) return absl::DataLossError("its keys alone are larger than 512 MiB");
+    if (keys.emplace(number, std::move(key)).second) return absl::OkStatus();
+    return absl::DataLossError("it contains " + std::to_string(number) + ".key twice");
+  }));
+  return keys;
+}
+
+absl::Status CheckKeyFiles(const KeysByNumber& keys, std::vector<std::string>& warnings) {
+  std::set<std::string_view> seen;
+  for (const auto& [number, key] : keys) {
+    if (number != seen.size()) return absl::DataLossError(std::to_string(seen.size()) + ".key is missing");
+    if (!seen.insert(key).second)
+      return absl::DataLossError("it contains the key of " + std::to_string(number) + ".key twice");
   }
-
- private:
-  struct Pair {
-    std::optional<std::string> key, value;
-  };
-
-  // libarchive's own gzip filter ignores the checksum.
-  static la_ssize_t Fill(archive* /*tar*/, void* self, const void** bytes) {
-    auto& reader = *static_cast<ArchiveReader*>(self);
-    const absl::StatusOr<size_t> size = reader.gzip_.Read(reader.buffer_);
-    reader.gzip_error_.Update(size.status());
-    *bytes = reader.buffer_.data();
-    return size.ok() ? static_cast<la_ssize_t>(*size) : -1;
+  std::vector<std::string> missing;
+  for (const std::string_view key : kWellKnownKeys) {
+    if (!seen.contains(key)) missing.emplace_back(key);
   }
-
-  absl::Status TarError() const {
-    const char* const text = archive_error_string(tar_.get());
-    return gzip_error_.ok() ? absl::DataLossError(text == nullptr ? "it ends too early" : text) : gzip_error_;
-  }
-
-  absl::Status ReadEntry(archive_entry* entry) {
-    const char* const name = archive_entry_pathname(entry);
-    const std::filesystem::path path(name == nullptr ? "" : name);
-    const bool is_key = path.extension() == ".key";
-    uint64_t number = 0;
-    if (archive_entry_filetype(entry) != AE_IFREG || archive_entry_hardlink(entry) != nullptr ||
-        (!is_key && path.extension() != ".data") || !absl::SimpleAtoi(path.stem().string(), &number)) {
-      return absl::DataLossError("it contains " + path.string() + " instead of files such as 0.key and 0.data");
-    }
-    const auto size = static_cast<uint64_t>(archive_entry_size(entry));
-    if (size > api::kMaxRequestBytesMax) return absl::DataLossError(path.string() + " is larger than 128 MiB");
-    Pair& pair = halves_[number];
-    std::optional<std::string>& half = is_key ? pair.key : pair.value;
-    if (half.has_value() || numbers_.contains(number))
-      return absl::DataLossError("it contains " + path.filename().string() + " twice");
-    half.emplace(size, '\0');
-    if (archive_read_data(tar_.get(), half->data(), size) != static_cast<la_ssize_t>(size)) return TarError();
-    if (!pair.key.has_value() || !pair.value.has_value()) return absl::OkStatus();
-    if (!keys_.insert(*pair.key).second)
-      return absl::DataLossError("it contains the key of " + path.string() + " twice");
-    ++revision_;
-    REGENT_RETURN_IF_ERROR(import_.Add({*pair.key, *pair.value, revision_, revision_, TimeToLive(*pair.key)}));
-    numbers_.insert(number);
-    halves_.erase(number);
-    return absl::OkStatus();
-  }
-
-  GzipReader gzip_;
-  KeyImport& import_;
-  std::vector<char> buffer_ = std::vector<char>(1 << 16);
-  absl::Status gzip_error_;
-  const std::unique_ptr<archive, int (*)(archive*)> tar_{archive_read_new(), archive_read_free};
-  std::map<uint64_t, Pair> halves_;  // by number, until both files are read
-  std::set<uint64_t> numbers_;       // of the imported keys
-  std::set<std::string> keys_;
-  int64_t revision_ = kMicroK8sRevision;
-};
+  if (missing.empty()) return absl::OkStatus();
+  warnings.push_back("the backup is probably incomplete: it lacks keys that every Kubernetes cluster has (" +
+                     absl::StrJoin(missing, ", ") +
+                     "). microk8s dbctl backup reports success even if its migrator was killed. Make a new backup, "
+                     "and restore that one");
+  return absl::OkStatus();
+}
 
 }  // namespace
 
-absl::StatusOr<int64_t> ReadMicroK8sArchive(const std::string& path, KeyImport& import) {
-  return ArchiveReader(path, import).Run();
+std::optional<uint64_t> MicroK8sFileNumber(std::string_view name) {
+  uint64_t number = 0;
+  const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), number);
+  const std::string_view extension(end, name.data() + name.size());
+  return error == std::errc() && (extension == ".key" || extension == ".data") ? std::optional(number) : std::nullopt;
+}
+
+absl::StatusOr<int64_t> ReadMicroK8sArchive(const std::string& container, const std::string& directory,
+                                            KeyImport& import, std::vector<std::string>& warnings) {
+  REGENT_ASSIGN_OR_RETURN(KeysByNumber keys, ReadKeyFiles(container, directory));
+  REGENT_RETURN_IF_ERROR(CheckKeyFiles(keys, warnings));
+  int64_t revision = kMicroK8sRevision;
+  const auto add = [&](uint64_t number, const std::string& value) {
+    const KeysByNumber::node_type key = keys.extract(number);
+    if (key.empty()) return absl::DataLossError(std::to_string(number) + ".data has no key, or is there twice");
+    ++revision;
+    return import.Add({key.mapped(), value, revision, revision, TimeToLive(key.mapped())});
+  };
+  REGENT_RETURN_IF_ERROR(ForEachNumberedFile(container, directory, ".data", add));
+  if (!keys.empty()) return absl::DataLossError(std::to_string(keys.begin()->first) + ".data is missing");
+  return revision;
 }
 
 }  // namespace regent::server

@@ -1,112 +1,87 @@
 #include "server/restore/source_file.h"
 
-#include <minizip/unzip.h>
-#include <unistd.h>
-#include <zlib.h>
-
-#include <array>
 #include <filesystem>
-#include <string_view>
+#include <optional>
+#include <set>
 #include <system_error>
-#include <vector>
+#include <utility>
 
-#include "absl/functional/function_ref.h"
 #include "api/contract/status_macros.h"
+#include "server/restore/container.h"
 
 namespace regent::server {
 namespace {
 
-constexpr size_t kUnpackBytes = 1 << 20;
-constexpr uint64_t kFreeAfterUnpacking = 64 << 20;
+constexpr int kNestedContainersMax = 4;
+constexpr size_t kSourceCandidatesMax = 10'000;
 
-bool HasAt(std::string_view bytes, size_t offset, std::string_view magic) {
-  return bytes.size() >= offset && bytes.substr(offset).starts_with(magic);
-}
-
-using ReadPiece = absl::FunctionRef<absl::StatusOr<size_t>(std::span<char>)>;
-
-absl::Status CopySnapshot(ReadPiece read, storage::File& to, uint64_t free_bytes) {
-  constexpr size_t kBoltMagicAt = 16;
-  std::vector<char> buffer(kUnpackBytes);
-  for (uint64_t offset = 0;;) {
-    REGENT_ASSIGN_OR_RETURN(const size_t size, read(buffer));
-    const std::string_view piece(buffer.data(), size);
-    if (offset == 0 && !HasAt(piece, kBoltMagicAt, "\xed\xda\x0c\xed"))
-      return absl::DataLossError("it contains no snapshot of etcd. If it contains a database of kine, unpack it first");
-    if (size == 0) return absl::OkStatus();
-    if (offset + size + kFreeAfterUnpacking > free_bytes) {
-      return absl::ResourceExhaustedError("the unpacked snapshot needs more than the " +
-                                          std::to_string(free_bytes >> 20) +
-                                          " MiB of free space on the disk of the data directory");
+absl::StatusOr<std::set<SourceCandidate>> FindCandidates(const std::string& container) {
+  std::set<SourceCandidate> candidates;
+  std::vector<std::string> names;
+  uint64_t count = 0;
+  REGENT_RETURN_IF_ERROR(ForEachContainedFile(container, [&](const ContainedFile& file) -> absl::Status {
+    if (++count <= kListedNamesMax) names.push_back(file.name);
+    std::optional<std::string> head;
+    if (file.is_regular) {
+      REGENT_ASSIGN_OR_RETURN(head, ReadHead(file.read));
     }
-    REGENT_RETURN_IF_ERROR(to.WriteAt(offset, piece));
-    offset += size;
-  }
+    if (auto candidate = CandidateOf(file.name, head)) candidates.insert(*std::move(candidate));
+    if (candidates.size() <= kSourceCandidatesMax) return absl::OkStatus();
+    return absl::InvalidArgumentError("it has more than " + std::to_string(kSourceCandidatesMax) +
+                                      " possible backups. Name the one to restore");
+  }));
+  if (!candidates.empty()) return candidates;
+  return absl::NotFoundError("there is no backup in it. It contains " +
+                             (count == 0 ? "no files" : ListNames(names, count)) +
+                             ". regent restore --help lists what can be restored");
 }
 
-absl::Status Unzip(const std::string& path, storage::File& to, uint64_t free_bytes) {
-  const std::unique_ptr<void, int (*)(unzFile)> zip(unzOpen64(path.c_str()), unzClose);
-  unz_global_info64 about{};
-  if (zip == nullptr || unzGetGlobalInfo64(zip.get(), &about) != UNZ_OK)
-    return absl::DataLossError("its list of files is missing");
-  if (about.number_entry != 1)
-    return absl::DataLossError("it has " + std::to_string(about.number_entry) + " files instead of one");
-  if (unzOpenCurrentFile(zip.get()) != UNZ_OK) return absl::DataLossError("its file cannot be unpacked");
-  const auto read = [&zip](std::span<char> buffer) -> absl::StatusOr<size_t> {
-    const int size = unzReadCurrentFile(zip.get(), buffer.data(), static_cast<unsigned>(buffer.size()));
-    if (size < 0) return absl::DataLossError("its file cannot be unpacked");
-    return static_cast<size_t>(size);
-  };
-  REGENT_RETURN_IF_ERROR(CopySnapshot(read, to, free_bytes));
-  return unzCloseCurrentFile(zip.get()) == UNZ_OK ? absl::OkStatus() : absl::DataLossError("its checksum is wrong");
+std::string PathWithin(const std::string& container, std::string name) {
+  if (name.ends_with('/')) name.pop_back();
+  return name.empty() ? container : (std::filesystem::path(container) / name).string();
+}
+
+// Replaces a container by the data in it.
+absl::Status EnterContainer(RestoreSource& source, const std::string& target) {
+  REGENT_ASSIGN_OR_RETURN(const std::set<SourceCandidate> candidates, FindCandidates(source.path));
+  REGENT_ASSIGN_OR_RETURN(const SourceChoice choice, ChooseSource(candidates));
+  const SourceCandidate& chosen = choice.chosen;
+  if (chosen.kind != SourceKind::kMicroK8s) {
+    std::error_code ignored;
+    const bool is_directory = std::filesystem::is_directory(source.path, ignored);
+    const auto is_needed = [&chosen](const std::string& name) { return IsPartOf(chosen, name); };
+    if (!is_directory) REGENT_RETURN_IF_ERROR(Unpack(source.path, is_needed, target));
+    source.path = PathWithin(is_directory ? source.path : target, chosen.name);
+  }
+  source.kind = chosen.kind;
+  source.inner = chosen.name;
+  source.shown = PathWithin(source.shown, chosen.name);
+  source.warnings.insert(source.warnings.end(), choice.warnings.begin(), choice.warnings.end());
+  return absl::OkStatus();
+}
+
+absl::Status NameContainer(const absl::Status& status, const std::string& shown) {
+  const std::string cause(status.message());
+  if (!absl::IsDataLoss(status)) return {status.code(), "cannot restore " + shown + ": " + cause};
+  return absl::DataLossError("the archive " + shown + " is damaged or incomplete: " + cause +
+                             ". Copy or save it again");
 }
 
 }  // namespace
 
-GzipReader::GzipReader(const std::string& path) : file_(gzopen(path.c_str(), "rbe"), gzclose) {}
-
-bool GzipReader::is_compressed() const { return file_ != nullptr && gzdirect(file_.get()) == 0; }
-
-absl::StatusOr<size_t> GzipReader::Read(std::span<char> buffer) {
-  if (file_ == nullptr) return absl::DataLossError("it cannot be opened");
-  const int size = gzread(file_.get(), buffer.data(), static_cast<unsigned>(buffer.size()));
-  int error = Z_OK;
-  gzerror(file_.get(), &error);
-  if (size >= 0 && error == Z_OK) return static_cast<size_t>(size);
-  return absl::DataLossError(error == Z_BUF_ERROR ? "it ends too early" : "it cannot be unpacked");
-}
-
-SourceKind KindOfSource(const std::string& path) {
-  constexpr size_t kTarMagicAt = 257;
-  std::error_code ignored;
-  if (!std::filesystem::is_regular_file(path, ignored)) return SourceKind::kSnapshot;
-  GzipReader reader(path);
-  std::array<char, 512> buffer{};
-  reader.Read(buffer).IgnoreError();  // reading the whole file reports it
-  const std::string_view head(buffer.data(), buffer.size());
-  if (HasAt(head, kTarMagicAt, "ustar")) return SourceKind::kMicroK8s;
-  if (reader.is_compressed()) return SourceKind::kGzippedSnapshot;
-  if (head.starts_with("PK\3\4")) return SourceKind::kZippedSnapshot;
-  return head.starts_with("SQLite format 3") ? SourceKind::kKine : SourceKind::kSnapshot;
-}
-
-absl::StatusOr<std::unique_ptr<storage::File>> UnpackSnapshot(const std::string& path, SourceKind kind,
-                                                              storage::Files& files, const std::string& data_dir) {
-  std::error_code ignored;
-  std::filesystem::path folder = std::filesystem::absolute(data_dir, ignored);
-  while (folder.has_relative_path() && !std::filesystem::is_directory(folder, ignored)) folder = folder.parent_path();
-  REGENT_ASSIGN_OR_RETURN(const uint64_t free_bytes, files.FreeBytes(folder));
-  const std::string name = folder / (".regent-unpacked-" + std::to_string(getpid()));
-  REGENT_ASSIGN_OR_RETURN(std::unique_ptr<storage::File> file, files.Open(name, storage::OpenMode::kCreateNew));
-  REGENT_RETURN_IF_ERROR(files.Remove(name));
-  if (kind == SourceKind::kZippedSnapshot) {
-    REGENT_RETURN_IF_ERROR(Unzip(path, *file, free_bytes));
-    return file;
+absl::StatusOr<RestoreSource> LocateSource(const std::string& path, const std::string& scratch) {
+  RestoreSource source{.kind = SourceKind::kArchive, .path = path, .inner = "", .shown = path, .warnings = {}};
+  if (std::error_code ignored; !std::filesystem::is_directory(path, ignored)) {
+    REGENT_ASSIGN_OR_RETURN(const std::string head, ReadHeadOfFile(path));
+    source.kind = KindOfFile(head).value_or(SourceKind::kSnapshot);
   }
-  GzipReader reader(path);
-  REGENT_RETURN_IF_ERROR(
-      CopySnapshot([&reader](std::span<char> buffer) { return reader.Read(buffer); }, *file, free_bytes));
-  return file;
+  for (int depth = 0; source.kind == SourceKind::kArchive; ++depth) {
+    const absl::Status entered = depth < kNestedContainersMax
+                                     ? EnterContainer(source, scratch + "/" + std::to_string(depth))
+                                     : absl::InvalidArgumentError("it is within too many archives. Unpack it first");
+    if (!entered.ok()) return NameContainer(entered, source.shown);
+  }
+  return source;
 }
 
 }  // namespace regent::server

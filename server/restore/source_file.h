@@ -1,43 +1,24 @@
-// The files that `regent restore` reads. They are recognised by their content, not by their names.
+// Finds the data in the file or directory that `regent restore` is given. A container (container.h) is read twice: first to
+// choose the data (source_choice.h), then to unpack only its files. The files of a directory are used where they are.
 #pragma once
 
-#include <cstdint>
-#include <memory>
-#include <span>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
-#include "storage/disk/files.h"
-
-struct gzFile_s;
+#include "server/restore/source_choice.h"
 
 namespace regent::server {
 
-enum class SourceKind : uint8_t {
-  kSnapshot,  // or anything that is none of the others
-  kGzippedSnapshot,
-  kZippedSnapshot,  // the only file of a zip archive, as k3s and RKE2 save it
-  kKine,            // kine_file.h
-  kMicroK8s,        // microk8s_archive.h
-};
-SourceKind KindOfSource(const std::string& path);
-
-// Reads a file from front to back, and decompresses it if it has gzip's format.
-class GzipReader {
- public:
-  explicit GzipReader(const std::string& path);
-
-  // Returns the number of bytes, which is below the buffer's size only at the end. DataLoss: the file is cut or damaged.
-  absl::StatusOr<size_t> Read(std::span<char> buffer);
-  bool is_compressed() const;
-
- private:
-  std::unique_ptr<gzFile_s, int (*)(gzFile_s*)> file_;
+struct RestoreSource {
+  SourceKind kind = SourceKind::kSnapshot;  // never kArchive. A file of no known format counts as a snapshot
+  std::string path;                         // where to read; for kMicroK8s, the container, which is not unpacked
+  std::string inner;                        // the name in the innermost container
+  std::string shown;                        // for messages, such as "backup.zip/db/state.db"
+  std::vector<std::string> warnings;
 };
 
-// Unpacks a snapshot into a file without a name, on the disk of `data_dir`, which need not exist yet. DataLoss: the
-// archive is cut or damaged, or has no snapshot. ResourceExhausted: the disk has too little space.
-absl::StatusOr<std::unique_ptr<storage::File>> UnpackSnapshot(const std::string& path, SourceKind kind,
-                                                              storage::Files& files, const std::string& data_dir);
+// `scratch`: an empty directory for unpacked files, which the caller removes. Errors name the container.
+absl::StatusOr<RestoreSource> LocateSource(const std::string& path, const std::string& scratch);
 
 }  // namespace regent::server

@@ -220,6 +220,28 @@ absl::Status Finish(storage::Files& files, const NewNode& node) {
 
 }  // namespace
 
+absl::StatusOr<size_t> ImportEtcdDirectory(const std::string& data_dir, const std::shared_ptr<storage::Engine>& engine,
+                                           const storage::EtcdImportOptions& options) {
+  const std::string path = layout::EtcdStore(data_dir);
+  const auto incomplete = [&path](const std::string& cause) {
+    return absl::FailedPreconditionError(
+        cause + ". Start etcd again, save a snapshot, and restore that. To do without the last writes, restore " +
+        path + " with --skip-hash-check");
+  };
+  REGENT_ASSIGN_OR_RETURN(const std::unique_ptr<storage::File> file,
+                          storage::ReadOnlyPosixFiles().Open(path, storage::OpenMode::kExisting));
+  REGENT_ASSIGN_OR_RETURN(const std::unique_ptr<storage::FileLock> lock, LockEtcdOut(path));
+  REGENT_ASSIGN_OR_RETURN(const std::unique_ptr<storage::BoltReader> database, storage::BoltReader::Open(*file));
+  const absl::StatusOr<EtcdMember> etcd = ReadEtcdMember(*database, layout::DefaultLogFolder(data_dir));
+  if (absl::IsFailedPrecondition(etcd.status())) return incomplete("its log is damaged, or etcd was killed");
+  if (etcd.ok() ? etcd->log.node_id == 0 : absl::IsNotFound(etcd.status())) return incomplete("its log is missing");
+  REGENT_RETURN_IF_ERROR(etcd.status());
+  REGENT_RETURN_IF_ERROR(storage::ImportEtcdFile(*database, *engine, options).status());
+  REGENT_ASSIGN_OR_RETURN(const bool complete, storage::ReplayChangesNothing(etcd->log.tail, engine));
+  if (!complete || !TailKeepsMembers(*etcd)) return incomplete("its last writes are only in its log");
+  return etcd->members.size();
+}
+
 absl::Status FinishTakeOver(storage::Files& files, const TakeOverOptions& options) {
   const NewNode node = NodeToTakeOver(options);
   REGENT_RETURN_IF_ERROR(RefuseSecondBuild(node));

@@ -23,6 +23,7 @@
 #include "absl/status/statusor.h"
 #include "storage/disk/files.h"
 #include "storage/engine/engine.h"
+#include "storage/etcd_file/etcd_import.h"
 
 namespace regent::server {
 
@@ -42,5 +43,11 @@ absl::Status TakeOverEtcd(storage::Files& files, const OpenStore& open_store, co
 
 // Step 4 alone.
 absl::Status FinishTakeOver(storage::Files& files, const TakeOverOptions& options);
+
+// For `regent restore`: fills a new store from the data directory of a stopped etcd, which does not change. Returns the
+// number of members of its cluster. FailedPrecondition: etcd runs, or its database may lack writes of its log. REQUIRES:
+// `options` do not raise the revision.
+absl::StatusOr<size_t> ImportEtcdDirectory(const std::string& data_dir, const std::shared_ptr<storage::Engine>& engine,
+                                           const storage::EtcdImportOptions& options);
 
 }  // namespace regent::server

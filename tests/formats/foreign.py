@@ -142,13 +142,15 @@ def check_microk8s(program, folder):
             keys = stored(node)
             require({key: facts[0] for key, facts in keys.items()} == expected, f"the keys of the {name} archive differ")
             leases = {key.split(b"/")[2]: facts[3] for key, facts in keys.items() if facts[3]}
-            require(leases == {b"events": 3600, b"masterleases": 15}, f"the leases are {leases}")
+            require(leases == {b"events": 300, b"masterleases": 15}, f"the leases are {leases}")
             check_continues(node, 10**12)
     pair = {"b/0.key": b"/k", "b/0.data": b"v"}
-    for bad in ({"notes.txt": b"x"}, {"b/0.key": b"/k"}, pair | {"b/2.key": b"/l", "b/2.data": b""}, pair | {"b/1.key": b"/k", "b/1.data": b""},
-                pair | {"c/0.key": b"/l"}, {"b/0.key": b"", "b/0.data": b"v"}):
+    for bad in ({"b/0.key": b"/k"}, pair | {"b/2.key": b"/l", "b/2.data": b""}, pair | {"b/1.key": b"/k", "b/1.data": b""},
+                {"b/0.key": b"", "b/0.data": b"v"}):
         require(refused(program, folder, pack(bad), words), f"an archive with {bad} is restored")
-    check_cut(program, folder, content, words)
+    for bad, cause in (({"notes.txt": b"x"}, "It contains notes.txt"), (pair | {"c/0.key": b"/l"}, "2 possible backups: b/, c/")):
+        require(refused(program, folder, pack(bad), cause), f"an archive with {bad} is restored")
+    check_cut(program, folder, content, "source is damaged or incomplete")
     require(check_flipped(program, folder, content) == 12, "a damaged archive is restored")
     return len(expected)
 
@@ -168,7 +170,7 @@ def check_compressed(program, folder):
             put(node, f"key{number}", random.Random(number).randbytes(40_000).hex())
         expected = stored(node)
         execute(ETCDCTL, f"--endpoints={node.client_url}", "snapshot", "save", folder / "snapshot")
-    snapshot, words = (folder / "snapshot").read_bytes(), "is not a compressed snapshot"
+    snapshot, words = (folder / "snapshot").read_bytes(), "source is damaged or incomplete"
     for name, content in (("zip", zipped({"etcd-snapshot-n1-1767225600": snapshot})), ("gzip", gzip.compress(snapshot))):
         (folder / name).mkdir()
         (folder / name / "packed").write_bytes(content)
@@ -177,8 +179,9 @@ def check_compressed(program, folder):
         for size in (len(content) // 3, len(content) - 30):
             require(refused(program, folder, content[:size], words), f"a cut {name} file is restored")
         require(check_flipped(program, folder, content) == 12, f"a damaged {name} file is restored")
-    for bad in (zipped({"a": snapshot, "b": snapshot}), zipped({"notes": b"text"}), gzip.compress(bytes(10**7))):
-        require(refused(program, folder, bad, words), "a foreign archive is restored")
+    for bad, cause in ((zipped({"a": snapshot, "b": snapshot}), "2 possible backups: a, b"), (zipped({"notes": b"text"}), "It contains notes"),
+                       (gzip.compress(bytes(10**7)), "there is no backup in it")):
+        require(refused(program, folder, bad, cause), "a foreign archive is restored")
     return len(expected)
 
 
