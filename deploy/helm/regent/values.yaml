@@ -12,17 +12,20 @@ storage:
   className: ""
 
 # A Secret with ca.crt, tls.crt and tls.key for the client port. Clients need a certificate from this CA. If it is empty,
-# the chart generates one, and the Secret RELEASE-client for clients.
+# the chart generates one, and the Secret RELEASE-client for clients. With "helm template", each rendering then has a new CA.
 tlsSecret: ""
 
-# Further flags of the server, as keys of its configuration file.
+# Further flags of the server, without their dashes. A duration without a unit is in nanoseconds.
 settings:
-  watch-progress-notify-interval: 5000000000
+  watch-progress-notify-interval: 5s
 
+# Of the server. It sizes its caches and queues for the memory limit or, without one, for the request.
 resources:
   requests:
     cpu: 100m
     memory: 256Mi
+# Of the two other containers. A ResourceQuota needs them, for example {requests: {cpu: 10m, memory: 16Mi}}.
+keeperResources: {}
 
 clusterDomain: cluster.local
 nodeSelector: {}

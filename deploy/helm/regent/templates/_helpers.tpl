@@ -9,6 +9,7 @@
 {{- define "regent.keeper" -}}
 image: {{ .Values.keeperImage | quote }}
 securityContext: {{ include "regent.confined" . }}
+resources: {{ .Values.keeperResources | default dict | toJson }}
 env:
   - {name: RELEASE, value: {{ .Release.Name | quote }}}
   - {name: NAMESPACE, value: {{ .Release.Namespace | quote }}}

@@ -4,7 +4,7 @@
 {{- $hosts := list $name $service (printf "%s.svc" $service) (printf "%s.svc.%s" $service .Values.clusterDomain) "localhost" }}
 {{- $hosts = append $hosts (printf "*.%s-peers.%s.svc.%s" $name .Release.Namespace .Values.clusterDomain) }}
 {{- $ca := genCA $name 3650 }}
-{{- $new := dict "server" (genSignedCert $name (list "127.0.0.1") $hosts 3650 $ca) "client" (genSignedCert "client" nil nil 3650 $ca) }}
+{{- $new := dict "server" (genSignedCert $name (list "127.0.0.1" "::1") $hosts 3650 $ca) "client" (genSignedCert "client" nil nil 3650 $ca) }}
 {{- /* An upgrade keeps both, or replaces both if one was deleted. */}}
 {{- $kept := and (lookup "v1" "Secret" .Release.Namespace (printf "%s-server" $name)) (lookup "v1" "Secret" .Release.Namespace (printf "%s-client" $name)) }}
 {{- range $role, $certificate := $new }}

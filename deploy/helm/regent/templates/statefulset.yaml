@@ -1,10 +1,7 @@
 {{- if or (lt (int .Values.replicas) 1) (gt (int .Values.replicas) 15) }}
 {{- fail (printf "replicas is %v, but must be from 1 to 15" .Values.replicas) }}
 {{- end }}
-{{- $tls := dict "cert-file" "/etc/regent/tls/tls.crt" "key-file" "/etc/regent/tls/tls.key" "trusted-ca-file" "/etc/regent/tls/ca.crt" "client-cert-auth" true }}
-{{- $own := dict "data-dir" "/var/lib/regent/data" "control-socket" "/run/regent/control.sock" "client-transport-security" $tls }}
-{{- $_ := merge $own (dict "listen-client-urls" "https://0.0.0.0:2379" "listen-metrics-urls" "http://0.0.0.0:2381") }}
-{{- $settings := merge $own .Values.settings | toYaml }}
+{{- $settings := include "regent.settings" . }}
 apiVersion: v1
 kind: ConfigMap
 metadata:

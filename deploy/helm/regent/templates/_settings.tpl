@@ -1,0 +1,85 @@
+{{- /* The server's configuration file. Its values have types, while `settings` are written as on the command line. */}}
+{{- define "regent.settings" }}
+  {{- $flags := .Files.Get "files/flags.yaml" | fromYaml }}
+  {{- $own := include "regent.ownSettings" . | fromYaml }}
+  {{- $given := dict "memory-bytes" (include "regent.memoryBytes" .) }}
+  {{- $sections := dict }}
+  {{- range $written, $value := .Values.settings }}
+    {{- $name := lower $written }}
+    {{- if kindIs "invalid" $value }}
+    {{- else if has $name $flags.impossible }}
+      {{- fail (printf "settings.%s cannot be passed in the server's configuration file, which the chart uses; remove it" $name) }}
+    {{- else if or (has $name $flags.ofKeeper) (and (hasKey $own $name) (ne (toString $value) (get $own $name | toString))) }}
+      {{- fail (printf "settings.%s is chosen by the chart; remove it" $name) }}
+    {{- else if kindIs "map" $value }}
+      {{- $_ := set $sections $name (deepCopy $value) }}
+    {{- else }}
+      {{- $_ := set $given $name $value }}
+    {{- end }}
+  {{- end }}
+  {{- range $name, $value := mergeOverwrite $given $own }}
+    {{- $typed := include "regent.typedValue" (dict "name" $name "value" $value "flags" $flags) }}
+    {{- with get $flags.sections $name }}
+      {{- $section := get $sections (first .) | default dict }}
+      {{- $_ := set $sections (first .) (set $section (last .) (mustFromJson $typed)) }}
+    {{- else }}
+      {{- printf "%s: %s\n" (toJson $name) $typed }}
+    {{- end }}
+  {{- end }}
+  {{- range $name, $section := $sections }}
+    {{- printf "%s: %s\n" (toJson $name) (toJson $section) }}
+  {{- end }}
+{{- end }}
+
+{{- /* 0.0.0.0 includes IPv6. */}}
+{{- define "regent.ownSettings" -}}
+data-dir: /var/lib/regent/data
+control-socket: /run/regent/control.sock
+listen-client-urls: https://0.0.0.0:2379
+listen-metrics-urls: http://0.0.0.0:2381
+cert-file: /etc/regent/tls/tls.crt
+key-file: /etc/regent/tls/tls.key
+trusted-ca-file: /etc/regent/tls/ca.crt
+client-cert-auth: true
+{{- end }}
+
+{{- /* The `value` of the flag `name`, in YAML. Helm reads numbers as floats, which only toJson prints without an exponent. */}}
+{{- define "regent.typedValue" }}
+  {{- $flag := trimPrefix "experimental-" .name }}
+  {{- $text := kindIs "float64" .value | ternary (toJson .value) (join "," .value) }}
+  {{- $refusal := printf "settings.%s is %q, but must be " .name $text }}
+  {{- $isWhole := regexMatch "^[-+]?([0-9][0-9_]*|0[xX][0-9a-fA-F_]+|0[oO][0-7_]+|0[bB][01_]+)$" $text }}
+  {{- if has $flag .flags.durations }}
+    {{- if $isWhole }}
+      {{- $text }}
+    {{- else if regexMatch `^[-+]?(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))+$` $text }}
+      {{- $start := now }}
+      {{- ((mustDateModify $text $start).Sub $start).Nanoseconds }}
+    {{- else }}
+      {{- fail (print $refusal "a duration, such as 500ms, 5s or 1h30m") }}
+    {{- end }}
+  {{- else if has $flag .flags.numbers }}
+    {{- if not $isWhole }}{{ fail (print $refusal "a whole number without a unit") }}{{ end }}
+    {{- $text }}
+  {{- else if has $flag .flags.switches }}
+    {{- if not (regexMatch "^(?i:[01tf]|true|false)$" $text) }}{{ fail (print $refusal "true or false") }}{{ end }}
+    {{- regexMatch "^[1tT]" $text }}
+  {{- else if has $flag .flags.lists }}
+    {{- kindIs "slice" .value | ternary .value (splitList "," $text | compact) | toStrings | toJson }}
+  {{- else }}
+    {{- toJson $text }}
+  {{- end }}
+{{- end }}
+
+{{- /* The server sees a limit by itself, but not a request. It needs at least 128 MiB. */}}
+{{- define "regent.memoryBytes" }}
+  {{- $request := ((.Values.resources).requests).memory | default 0 | toString }}
+  {{- if or ((.Values.resources).limits).memory (eq $request "0") }}
+    {{- 0 }}
+  {{- else }}
+    {{- $units := dict "" 1 "n" 1e-9 "u" 1e-6 "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15 "E" 1e18 }}
+    {{- $_ := merge $units (dict "Ki" 0x1p10 "Mi" 0x1p20 "Gi" 0x1p30 "Ti" 0x1p40 "Pi" 0x1p50 "Ei" 0x1p60) }}
+    {{- $unit := regexFind "[a-zA-Z]*$" $request }}
+    {{- mulf (trimSuffix $unit $request) (get $units $unit) | int64 | max 134217728 }}
+  {{- end }}
+{{- end }}
