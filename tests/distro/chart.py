@@ -1,12 +1,14 @@
 """The Helm chart on one host. The test stands in for the add-ons: the cluster's DNS, and the address of the API's Service."""
 import contextlib
+import ipaddress
 import json
 import socket
 import struct
 import threading
 import time
 
-from hosts import GATEWAY, booted, eventually, execute, require
+from chart_values import released_chart
+from hosts import booted, eventually, execute, require, with_port
 from kubelets import NEW, blocks, import_images, init, install_kubelets
 from regent_test import Failed
 
@@ -21,6 +23,7 @@ spec: {{capacity: {{storage: 8Gi}}, accessModes: [ReadWriteOnce], hostPath: {{pa
 @contextlib.contextmanager
 def cluster_dns(host):
     addresses, stopped = {}, threading.Event()
+    family, record_type = (socket.AF_INET6, 28) if host.lan.version == 6 else (socket.AF_INET, 1)
 
     def follow_pods():
         while not stopped.wait(2):
@@ -35,11 +38,12 @@ def cluster_dns(host):
                 labels.append(query[at + 1:at + 1 + query[at]].decode())
                 at += query[at] + 1
             address = addresses.get(".".join(labels).removesuffix(PEERS))
-            record = struct.pack(">3HIH", 0xC00C, 1, 1, 1, 4) + socket.inet_aton(address) if address and query[at + 2] == 1 else b""
+            packed = socket.inet_pton(family, address) if address and query[at + 2] == record_type else b""
+            record = packed and struct.pack(">3HIH", 0xC00C, record_type, 1, 1, len(packed)) + packed
             server.sendto(query[:2] + struct.pack(">5H", 0x8580 if address else 0x8583, 1, bool(record), 0, 0) + query[12:at + 5] + record, received[1])
 
-    with socket.socket(type=socket.SOCK_DGRAM) as server:
-        server.bind((GATEWAY, 53))
+    with socket.socket(family, socket.SOCK_DGRAM) as server:
+        server.bind((host.lan.gateway, 53))
         threads = [threading.Thread(target=work) for work in (follow_pods, serve)]
         for thread in threads:
             thread.start()
@@ -58,9 +62,10 @@ def prepare(host):
     configuration, begin, *_ = blocks("kubeadm.md", "A new cluster")
     host.write("/root/kubeadm.yaml", configuration)
     init(host, begin, NEW)
-    execute("ip", "route", "add", "10.88.0.0/24", "via", host.address)
-    host.run("ip address add 10.96.0.1/32 dev lo; "
-             "systemd-run --socket-property=ListenStream=10.96.0.1:443 /lib/systemd/systemd-socket-proxyd 127.0.0.1:6443")
+    execute("ip", "route", "add", host.lan.pods, "via", host.address)
+    api = str(ipaddress.ip_network(host.lan.services)[1])
+    host.run(f"ip address add {api} dev lo; "
+             f"systemd-run --socket-property=ListenStream={with_port(api, 443)} /lib/systemd/systemd-socket-proxyd 127.0.0.1:6443")
     host.write("/root/volumes.yaml", "---\n".join(VOLUME.format(number) for number in range(12)))
     host.run("install -d -o 65532 -g 65532 /srv/volume{0..11}; kubectl apply --filename volumes.yaml")
 
@@ -99,9 +104,20 @@ def stop_and_resume(host):
     require((await_members(host, 3), claims()) == before, "the cluster has resumed with other members or volumes")
 
 
-def chart():
+def upgrade_under_quota(host):
+    """The released chart, with today's image, gets no pod under a quota. An upgrade that reuses its values helps."""
+    released_chart(host.path("/root/released"))
+    host.run("kubectl create namespace limited; kubectl --namespace limited create quota memory --hard=requests.memory=1Gi; "
+             "helm --namespace limited install old ./released --set replicas=1,image=$(sed -n 's/^image: //p' deploy/helm/regent/values.yaml)")
+    eventually(lambda: "must specify requests.memory" in host.run("kubectl --namespace limited get events"), "the refusal of the pod")
+    host.run("helm --namespace limited upgrade old deploy/helm/regent --reuse-values --wait "
+             "--set keeperResources.requests.memory=16Mi,settings.auto-compaction-retention=1,settings.watch-progress-notify-interval=5s")
+    require(f'"memory-bytes":{256 << 20}' in host.run("kubectl --namespace limited logs old-0"), "the server does not know its request")
+
+
+def chart(variant):
     """It grows, loses the volume of its first pod, loses all addresses at once, shrinks, grows again, stops and resumes."""
-    with booted("chart", 1) as [host]:
+    with booted("chart", 1, variant=variant) as [host]:
         prepare(host)
         with cluster_dns(host):
             install, grow, status = blocks("kubernetes.md", "Inside Kubernetes")[0].splitlines()
@@ -122,3 +138,4 @@ def chart():
             host.run("kubectl exec store-0 -- regent remove store-2 --yes")
             require(await_members(host, 3)[1]["store-2"] != before["store-2"], "the removed pod has its former ID")
             require(etcdctl(host, "get greeting --print-value-only") == "hello\n", "the data is lost")
+            upgrade_under_quota(host)

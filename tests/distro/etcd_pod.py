@@ -16,10 +16,10 @@ def serial(host):
     return host.run("sha256sum /etc/kubernetes/pki/etcd/{server,peer}.crt").splitlines()
 
 
-def new_cluster():
+def new_cluster(variant):
     """kubeadm 1.33 makes the cluster, and 1.34 upgrades its first node."""
     configuration, begin, status, checks = blocks("kubeadm.md", "A new cluster")
-    with booted("new_cluster", 3) as hosts:
+    with booted("new_cluster", 3, variant=variant) as hosts:
         first, _, third = hosts
         install_kubelets(hosts, OLD)
         for host in hosts:
@@ -49,9 +49,9 @@ def new_cluster():
         scale(first, 3)
 
 
-def take_over():
+def take_over(variant):
     """kubeadm has written the flags for etcd 3.5, and only the image changes."""
-    with booted("take_over", 1) as [host]:
+    with booted("take_over", 1, variant=variant) as [host]:
         install_kubelets([host], OLD)
         import_images(host, "etcd-3.5", "etcd")
         configuration, begin, *_ = blocks("kubeadm.md", "A new cluster")

@@ -1,5 +1,6 @@
 """Hosts with real systemd, in containers of systemd-nspawn. Their network is a bridge in the test's own namespace, without a way out."""
 import contextlib
+import dataclasses
 import os
 import shutil
 import signal
@@ -12,19 +13,57 @@ from regent_test import Failed, processes
 ROOT = Path(__file__).resolve().parents[2]
 WORK = ROOT / "out/distro"
 SHARE = WORK / "share"  # /mnt in each host
-GATEWAY = "10.77.0.254"
 PACKAGES = ("systemd,systemd-sysv,dbus,iproute2,curl,procps,ca-certificates,containerd,runc,containernetworking-plugins,iptables,"
-            "libunwind8,libisal2,libsqlite3-0")
+            "libunwind8,libisal2,sqlite3")
 NETWORK = """[Match]
 Name=host0
 [Network]
-Address={address}/24
-Gateway=10.77.0.254
-IPForward=ipv4
-IPv4Forwarding=yes
-LinkLocalAddressing=no
+Address={address}/{lan.bits}
+Gateway={lan.gateway}
+IPForward=ipv{lan.version}
+IPv{lan.version}Forwarding=yes
+LinkLocalAddressing={lan.link_local}
 IPv6AcceptRA=no
+IPv6DuplicateAddressDetection=0
 """
+
+
+@dataclasses.dataclass(frozen=True)
+class Lan:
+    """The addresses of a network that has one version of IP. The loopback device always has both."""
+    version: int
+    prefix: str
+    bits: int
+    link_local: str
+    everywhere: str
+    pods: str
+    services: str
+
+    @property
+    def gateway(self):
+        return self.prefix + "254"
+
+
+IPV4 = Lan(version=4, prefix="10.77.0.", bits=24, link_local="no", everywhere="0.0.0.0/0", pods="10.88.0.0/24", services="10.96.0.0/12")
+IPV6 = Lan(version=6, prefix="fd77::", bits=64, link_local="ipv6", everywhere="::/0", pods="fd88::/64", services="fd96::/112")
+
+
+@dataclasses.dataclass(frozen=True)
+class Variant:
+    """What can differ in each scenario."""
+    ipv6: bool = False
+    rootless: bool = False  # the pods of kubeadm's control plane have their own users
+
+    @property
+    def lan(self):
+        return IPV6 if self.ipv6 else IPV4
+
+
+PLAIN = Variant()
+
+
+def with_port(address, port):
+    return f"[{address}]:{port}" if ":" in address else f"{address}:{port}"
 
 
 def execute(*command, **options):
@@ -55,7 +94,7 @@ def eventually(attempt, what, patience=300):
 def make_base(suite):
     """Needs the way to Debian's packages, so it runs before the test enters its namespaces."""
     base = WORK / f"base-{suite}"
-    if not (base / "complete").exists():
+    if not (base / "complete").exists() or (base / "complete").read_text() != PACKAGES:
         shutil.rmtree(base, ignore_errors=True)
         base.mkdir(parents=True)
         execute("debootstrap", "--variant=minbase", f"--include={PACKAGES}", suite, base)
@@ -63,7 +102,7 @@ def make_base(suite):
         execute("systemctl", f"--root={base}", "enable", "systemd-networkd")
         shutil.rmtree(base / "var/cache/apt/archives")
         (base / "etc/resolv.conf").write_text("")
-        (base / "complete").touch()
+        (base / "complete").write_text(PACKAGES)
 
 
 def own_groups():
@@ -78,19 +117,21 @@ def own_groups():
 
 
 class Host:
-    def __init__(self, scenario, number, suite):
-        self.name, self.address = f"n{number}", f"10.77.0.{number}"
+    def __init__(self, scenario, number, suite, variant=PLAIN):
+        self.lan, self.rootless = variant.lan, variant.rootless
+        self.name, self.address = f"n{number}", f"{self.lan.prefix}{number}"
         self.root, self.log = WORK / scenario / self.name, WORK / scenario / f"{self.name}.log"
         self.groups = [group / f"distro-{scenario}-{self.name}" for group in own_groups()]  # below ours, so that our limits hold
         self.nspawn, self.init = None, None
+        self.read_only, self.memory_bytes = [], None  # directories and a limit, from the next boot on
         shutil.rmtree(self.root, ignore_errors=True)
         self.log.parent.mkdir(exist_ok=True)
         self.log.write_text("")
         execute("cp", "-a", WORK / f"base-{suite}", self.root)
         self.write("/etc/hostname", self.name + "\n")
         self.write("/etc/machine-id", f"{number:032x}\n")
-        self.write("/etc/hosts", f"127.0.0.1 localhost\n127.0.1.1 {self.name}\n")
-        self.write("/etc/systemd/network/10-host0.network", NETWORK.format(address=self.address))
+        self.write("/etc/hosts", f"127.0.0.1 localhost\n::1 localhost\n127.0.1.1 {self.name}\n")
+        self.write("/etc/systemd/network/10-host0.network", NETWORK.format(address=self.address, lan=self.lan))
 
     def path(self, inside):
         return self.root / inside.lstrip("/")
@@ -105,13 +146,17 @@ class Host:
             for name in ("cpuset.cpus", "cpuset.mems"):
                 if (group / name).exists() and (group.parent / name).exists():
                     (group / name).write_text((group.parent / name).read_text())
+            for name in ("memory.limit_in_bytes", "memory.max"):
+                if self.memory_bytes and (group / name).exists():
+                    (group / name).write_text(str(self.memory_bytes))
         enter = "".join(f"echo $$ >{group}/cgroup.procs; " for group in self.groups) + 'exec "$@"'
         self.nspawn = processes.start(
             ["sh", "-ec", enter, "enter", "unshare", "--mount", "systemd-nspawn", "--boot", f"--directory={self.root}", f"--machine={self.name}",
              "--register=no", "--keep-unit", "--private-users=identity", "--private-users-ownership=off", "--network-bridge=br0",
-             "--resolv-conf=off", "--link-journal=no", "--console=read-only", f"--bind-ro={SHARE}:/mnt", "--system-call-filter=@keyring"], self.log)
+             "--resolv-conf=off", "--link-journal=no", "--console=read-only", f"--bind-ro={SHARE}:/mnt", "--system-call-filter=@keyring",
+             *(f"--bind-ro=+{folder}:{folder}" for folder in self.read_only)], self.log)
         self.init = eventually(lambda: execute("pgrep", "--parent", self.nspawn.pid, "--exact", "systemd"), f"systemd of {self.name}", 60).strip()
-        eventually(lambda: self.run("systemctl is-active basic.target && ip route | grep default"), f"the boot of {self.name}")
+        eventually(lambda: self.run(f"systemctl is-active basic.target && ip -{self.lan.version} route | grep default"), f"the boot of {self.name}")
 
     def run(self, script, patience=900):
         """Runs shell commands as root, and returns their output."""
@@ -134,13 +179,13 @@ class Host:
 
 
 @contextlib.contextmanager
-def booted(scenario, count, suite="bookworm"):
+def booted(scenario, count, suite="bookworm", variant=PLAIN):
     """The files of the hosts stay in out/distro/SCENARIO if it fails."""
     execute("ip", "link", "add", "br0", "up", "type", "bridge")
-    execute("ip", "address", "add", GATEWAY + "/24", "dev", "br0")
+    execute("ip", "address", "add", f"{variant.lan.gateway}/{variant.lan.bits}", "dev", "br0", *(["nodad"] if variant.ipv6 else []))
     with contextlib.ExitStack() as stack:
         stack.callback(execute, "ip", "link", "delete", "br0")
-        hosts = [Host(scenario, number, suite) for number in range(1, count + 1)]
+        hosts = [Host(scenario, number, suite, variant) for number in range(1, count + 1)]
         for host in hosts:
             stack.callback(host.kill)
             host.boot()

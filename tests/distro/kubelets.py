@@ -1,7 +1,8 @@
 """containerd, the kubelet and kubeadm on hosts, and the commands of the manual."""
+import json
 import re
 
-from hosts import GATEWAY, ROOT, eventually
+from hosts import ROOT, eventually, require
 
 OLD, NEW = "1.33.4", "1.34.3"
 COMPONENTS = ("kube-apiserver", "kube-controller-manager", "kube-scheduler")
@@ -26,17 +27,21 @@ RestartSec=3
 [Install]
 WantedBy=multi-user.target
 """,
-    "/etc/cni/net.d/10-pods.conflist": """{"cniVersion": "1.0.0", "name": "pods", "plugins": [
-  {"type": "ptp", "ipam": {"type": "host-local", "subnet": "10.88.0.0/24", "routes": [{"dst": "0.0.0.0/0"}]}}]}""",
 }
 # What these hosts need beyond the manual: they have no registry, no add-ons, and a user namespace.
 INIT = "skipPhases: [addon]\nnodeRegistration:\n  imagePullPolicy: Never\n  taints: []\n"
-CLUSTER = "kubernetesVersion: v{version}\nimageRepository: localhost/k8s\ndns: {{disabled: true}}\nproxy: {{disabled: true}}\n"
-KUBELET = f"""---
+CLUSTER = """kubernetesVersion: v{version}
+imageRepository: localhost/k8s
+dns: {{disabled: true}}
+proxy: {{disabled: true}}
+networking: {{serviceSubnet: "{services}"}}
+"""
+ROOTLESS = "featureGates: {RootlessControlPlane: true}\n"
+KUBELET = """---
 apiVersion: kubelet.config.k8s.io/v1beta1
 kind: KubeletConfiguration
 cgroupDriver: cgroupfs
-clusterDNS: [{GATEWAY}]
+clusterDNS: ["{gateway}"]
 featureGates: {{KubeletInUserNamespace: true}}
 imageGCHighThresholdPercent: 100
 evictionHard: {{nodefs.available: "0%", imagefs.available: "0%"}}
@@ -63,10 +68,18 @@ def install_kubelets(hosts, version):
     for host in hosts:
         for path, text in FILES.items():
             host.write(path, text)
+        addresses = {"type": "host-local", "subnet": host.lan.pods, "routes": [{"dst": host.lan.everywhere}]}
+        host.write("/etc/cni/net.d/10-pods.conflist", json.dumps({"cniVersion": "1.0.0", "name": "pods", "plugins": [{"type": "ptp", "ipam": addresses}]}))
+        admit_api_server(host)
         host.run(f"printf '%s kubernetes.example\\n' {host.address} {hosts[0].address} >>/etc/hosts; ln -s /mnt/deploy deploy; "
                  "systemctl daemon-reload; systemctl enable kubelet; systemctl enable --now containerd")
         import_images(host, "pause")
         use_version(host, version)
+
+
+def admit_api_server(host):
+    if host.rootless:
+        host.run(blocks("kubernetes.md", "An API server that is not root")[0])
 
 
 def init(host, command, version):
@@ -74,10 +87,12 @@ def init(host, command, version):
     text = host.path("/root/kubeadm.yaml").read_text()
     if "InitConfiguration" not in text:
         text += "---\napiVersion: kubeadm.k8s.io/v1beta4\nkind: InitConfiguration\nnodeRegistration:\n"
-    text = text.replace("nodeRegistration:\n", INIT).replace("kind: ClusterConfiguration\n", "kind: ClusterConfiguration\n" + CLUSTER.format(version=version))
-    host.write("/root/kubeadm.yaml", text + KUBELET)
+    cluster = CLUSTER.format(version=version, services=host.lan.services) + (ROOTLESS if host.rootless else "")
+    text = text.replace("nodeRegistration:\n", INIT).replace("kind: ClusterConfiguration\n", "kind: ClusterConfiguration\n" + cluster)
+    host.write("/root/kubeadm.yaml", text + KUBELET.format(gateway=host.lan.gateway))
     printed = host.run(command)
     host.run("kubectl wait --for=create serviceaccount/default --timeout=300s")
+    require((host.run("ps -C kube-apiserver -o uid=").strip() != "0") == host.rootless, "the API server has the wrong user")
     return re.search(r"kubeadm join [^\n]*\\\n[^\n]*\\\n[^\n]*--certificate-key \w+", printed)[0]
 
 

@@ -31,9 +31,9 @@ def follow(hosts, block, printed):
             printed["regent join"] = re.search(r"regent join \S+", said)[0]
 
 
-def self_healing():
+def self_healing(variant):
     """The leader's host dies, and another voter's after the healing."""
-    with booted("self_healing", 4) as hosts:
+    with booted("self_healing", 4, variant=variant) as hosts:
         install_kubelets(hosts, NEW)
         for host in hosts:
             host.run(INSTALL.format("regent"))
@@ -54,9 +54,9 @@ def self_healing():
         scale(alive[0], 3)
 
 
-def restore_and_leave():
+def restore_and_leave(variant):
     """kube-apiserver keeps its mount through a restore. Then a machine leaves as the manual says."""
-    with booted("restore_and_leave", 3) as hosts:
+    with booted("restore_and_leave", 3, variant=variant) as hosts:
         first, *others = hosts
         install_kubelets([first, others[1]], NEW)
         for host in hosts:
@@ -76,9 +76,9 @@ def restore_and_leave():
         require([one["name"] for one in status(first)["members"]] == ["n1", "n2"], "n3 is still a member")
 
 
-def upgraded_package(suite):
+def upgraded_package(suite, variant):
     """The release had a dynamic user. Without a quorum, neither dpkg nor the boot waits."""
-    with booted(f"package_{suite}", 3, suite) as hosts:
+    with booted(f"package_{suite}", 3, suite, variant=variant) as hosts:
         first = hosts[0]
         for host in hosts:
             host.run(INSTALL.format("released"))

@@ -62,7 +62,7 @@ class Node(Member):
         for name in ("ca.crt", "ca.key"):
             os.symlink(os.path.join(cluster.pki, name), os.path.join(self.pki, name))
         for name in ("server", "peer"):
-            certificates.issue(self.pki, name, [self.host, "127.0.0.1"])
+            certificates.issue(self.pki, name, [self.host, "127.0.0.1"], ["localhost"])
         certificates.issue(self.pki, "healthcheck-client")
 
     @property
