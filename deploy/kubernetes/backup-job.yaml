@@ -19,7 +19,7 @@ spec:
           containers:
             - name: backup
               image: localhost/regent/etcd:3.7.5-regent.0.2.0
-              command: [etcdctl, --endpoints=https://127.0.0.1:2379, snapshot, save, /backups/snapshot.db]
+              command: [etcdctl, --endpoints=https://localhost:2379, snapshot, save, /backups/snapshot.db]
               env:
                 - {name: ETCDCTL_CACERT, value: /pki/ca.crt}
                 - {name: ETCDCTL_CERT, value: /pki/healthcheck-client.crt}
