@@ -3,7 +3,8 @@
 
 # The results must not depend on the time, the language or the umask.
 SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2>/dev/null || stat --format=%Y LICENSE)}
-export SOURCE_DATE_EPOCH LC_ALL=C TZ=UTC
+export SOURCE_DATE_EPOCH TZ=UTC LC_COLLATE=C
+unset LC_ALL # setting it instead would make ccache miss the results of other builds
 umask 022
 
 die() { echo "$0: $*" >&2; exit 1; }
