@@ -9,13 +9,13 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
-ROOT = Path(__file__).resolve().parents[2]
-sys.path[1:1] = [str(ROOT / folder) for folder in ("deploy/microk8s/addons/regent", "tests/support", "tests/distro")]
+sys.path.extend(str(Path(__file__).resolve().parents[2] / folder) for folder in ("deploy/microk8s/addons/regent", "tests/support", "tests/distro"))
 
 import clients
 import decisions
 import move
 from decisions import DQLITE, REGENT, Member
+from hosts import ROOT
 from machine import Failure
 
 KINE = "unix://${SNAP_DATA}/var/kubernetes/backend/kine.sock:12379"
