@@ -104,10 +104,11 @@ absl::StatusOr<std::unique_ptr<Front>> Front::Open(const Settings& settings, Par
   engine.response_memory = parts.response_memory;
   engine.request_memory = parts.request_memory;
   front->engine_ = StartH2Engine(std::move(engine), metrics);
-  front->gateway_ = std::make_unique<JsonGateway>(
-      JsonGateway::Options{
-          .methods = methods, .message_bytes_max = MessageBytesMax(settings), .response_memory = parts.response_memory},
-      parts.calls, metrics);
+  front->gateway_ = std::make_unique<JsonGateway>(JsonGateway::Options{.methods = methods,
+                                                                       .message_bytes_max = MessageBytesMax(settings),
+                                                                       .response_memory = parts.response_memory,
+                                                                       .request_memory = parts.request_memory},
+                                                  parts.calls, metrics);
   HttpEndpoints::Options http = MakeHttpOptions(settings);
   if (settings.enable_grpc_gateway) http.gateway = std::bind_front(&JsonGateway::Handle, front->gateway_.get());
   http.status = parts.status;

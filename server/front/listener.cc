@@ -27,6 +27,7 @@
 #include "server/net/tls_handshakes.h"
 #include "server/rpc/http/client_refusals.h"
 #include "server/rpc/http/http_connection.h"
+#include "server/rpc/json/json_routes.h"
 
 namespace regent::server {
 namespace {
@@ -150,7 +151,8 @@ absl::Status EpollListener::OpenTls() {
     const auto handle = [handle = handle_, serves = address.serves](const HttpRequest& request, HttpDone done) {
       handle(request, serves, std::move(done));
     };
-    const HttpService service{.handle = handle, .body_bytes_max = options_.http_body_bytes_max};
+    const HttpService service{
+        .handle = handle, .body_bytes_max = options_.http_body_bytes_max, .reads_open_body = HasManyRequests};
     http_services_.push_back(address.serves_http() ? std::make_shared<const HttpService>(service) : nullptr);
   }
   absl::StatusOr<std::unique_ptr<ServerTls>> tls = ServerTls::Open(*options_.tls);
@@ -303,7 +305,7 @@ void EpollListener::Decide(uint64_t id, uint32_t events) {
 void EpollListener::AddHttp(uint64_t id, ByteStream stream, ListenAddress::Serves serves,
                             std::string certificate_name) {
   const int fd = stream.fd();
-  const HttpLimits limits{.body_bytes_max = options_.http_body_bytes_max};
+  const HttpLimits limits{.body_bytes_max = options_.http_body_bytes_max, .reads_open_body = HasManyRequests};
   // The kernel would let the buffer grow to megabytes, which a waiting body fills and the cgroup counts.
   setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &kHttpReceiveBufferBytes, sizeof kHttpReceiveBufferBytes);
   http_.emplace(id,

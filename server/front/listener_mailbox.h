@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include <cstdint>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -32,7 +33,7 @@ class ListenerMailbox {
   struct Mail {
     std::vector<Answer> answers;
     std::vector<Secured> secured;
-    std::vector<uint64_t> streaming;  // connections whose channel has output, or whose request is admitted
+    std::set<uint64_t> streaming;  // connections that can continue without an event of their socket
   };
 
   ListenerMailbox() : wake_(eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)) { PCHECK(wake_.get() >= 0) << "eventfd"; }
@@ -60,7 +61,7 @@ class ListenerMailbox {
   void PostStreaming(uint64_t connection) {
     {
       const MutexLock lock(mutex_);
-      mail_.streaming.push_back(connection);
+      mail_.streaming.insert(connection);
     }
     Wake();
   }

@@ -1,5 +1,5 @@
 // Feeds the bytes of a client to the HTTP/1.1 receiver and the endpoints. Checks that
-//   * the result does not depend on how the bytes are split into portions;
+//   * the result does not depend on how the bytes are split into portions, also for open bodies and WebSockets;
 //   * memory use is bounded: the receiver refuses heads and bodies beyond the limits;
 //   * every request gets exactly one response, which can be encoded.
 #include <cstddef>
@@ -10,6 +10,9 @@
 
 #include "server/front/http_endpoints.h"
 #include "server/rpc/http/http_receiver.h"
+#include "server/rpc/http/web_socket.h"
+#include "server/rpc/json/json_routes.h"
+#include "server/rpc/json/json_upgrade.h"
 #include "tests/server/rpc_fake_backend.h"
 
 namespace regent::server {
@@ -41,10 +44,29 @@ void Answer(const HttpRequest& request) {
   Require(answers == 1);
 }
 
+// Returns the output of a WebSocket that receives `frames` in portions of `size` bytes, and the data of valid frames.
+std::string ReceiveFrames(const HttpRequest& request, std::string_view frames, size_t size) {
+  Require(HeadersAfterUpgrade(request).size() <= 1);
+  const std::unique_ptr<WebSocket> socket = WebSocket::Accept(*request.Header("sec-websocket-key"), "").value();
+  Require(socket->TakeOutput().starts_with("HTTP/1.1 101 "));
+  std::string data;
+  for (size_t at = 0; at < frames.size(); at += size) data += socket->Receive(frames.substr(at, size));
+  Require(data.size() <= frames.size());
+  return socket->TakeOutput() + (socket->violation().empty() ? data : "");
+}
+
+// Like Advance, but first reads the rest of the last request's open body.
+HttpReceiver::State Continue(HttpReceiver& receiver, std::vector<HttpRequest>& requests) {
+  if (!receiver.has_open_body()) return receiver.Advance();
+  const HttpReceiver::State state = receiver.ReadOpenBody(requests.back().body);
+  return state == HttpReceiver::State::kComplete ? receiver.Advance() : state;
+}
+
 // Parses all requests in `input`, split into portions of `size` bytes. The body of the last element tells how the input
 // ended.
 std::vector<HttpRequest> ReceiveAll(std::string_view input, size_t size) {
-  const HttpLimits limits{.head_bytes_max = 512, .headers_max = 8, .body_bytes_max = 64};
+  const HttpLimits limits{
+      .head_bytes_max = 512, .headers_max = 8, .body_bytes_max = 64, .reads_open_body = HasManyRequests};
   HttpReceiver receiver(limits);
   std::vector<HttpRequest> requests;
   HttpReceiver::State state = HttpReceiver::State::kIdle;
@@ -52,10 +74,13 @@ std::vector<HttpRequest> ReceiveAll(std::string_view input, size_t size) {
     const std::string_view portion = input.substr(0, size);
     input.remove_prefix(portion.size());
     receiver.Append(portion);
-    while ((state = receiver.Advance()) == HttpReceiver::State::kComplete) {
+    while ((state = Continue(receiver, requests)) == HttpReceiver::State::kComplete) {
       requests.push_back(receiver.Take());
       Require(requests.back().headers.size() <= limits.headers_max);
       Require(requests.back().body.size() <= limits.body_bytes_max);
+      if (!requests.back().wants_web_socket || AnswerUpgrade(requests.back()).status != kSwitchingProtocols) continue;
+      requests.back().body = ReceiveFrames(requests.back(), receiver.TakeUnparsed().append(input), size);
+      input = {};
     }
     constexpr size_t kChunkLineMax = 4 * 1024;
     Require(receiver.held_bytes() <= limits.head_bytes_max + limits.body_bytes_max + kChunkLineMax + portion.size());

@@ -19,6 +19,11 @@ constexpr const char* kSeeds[] = {
     "POST /v3/kv/put HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n5;x=y\r\nhello\r\n0\r\nA: b\r\n\r\n",
     "GET //v3/../health HTTP/1.0\n\nGET /metrics HTTP/1.1\nHost: a\nAccept-Encoding: gzip\n x\n\n",
     "GET /livez/serializable_read HTTP/1.1\r\nHost: a\r\nContent-Length: 00064\r\n\r\n",
+    "POST /v3/watch HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n1\r\n{\r\n0\r\n\r\n",
+    "POST /v3/watch HTTP/1.1\r\nHost: a\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\n{}",
+    ("GET /v3/watch HTTP/1.0\nConnection: upgrade\nUpgrade: websocket\nSec-WebSocket-Version: 13\n"
+     "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\nSec-WebSocket-Protocol: Bearer, t\nCookie: a=b; token=\"t\"\n\n"
+     "\x01\x83maskone\x89\x84maskping\x80\x83masktwo\x82\x83masksix\x88\x80mask"),
 };
 
 std::string Mutate(std::string text, std::mt19937_64& random) {

@@ -1,6 +1,8 @@
 // Sends arbitrary bytes as the body of a JSON request. Checks that every request is answered exactly once, that a
 // method only receives messages that its decoder accepts, and that any other result is an error with a message.
 //
+// Also checks that JsonSplitter loses nothing, and releases each valid object exactly at its last byte.
+//
 // The first byte selects the path.
 #include <cstddef>
 #include <cstdint>
@@ -14,6 +16,8 @@
 
 #include "api/service/decode.h"
 #include "server/rpc/json/json_gateway.h"
+#include "server/rpc/json/json_scan.h"
+#include "server/rpc/json/json_splitter.h"
 
 namespace regent::server {
 namespace {
@@ -90,7 +94,23 @@ struct Fixture {
   }
 };
 
+void CheckSplitting(std::string_view text) {
+  JsonSplitter at_once, in_bytes;
+  const std::string complete = at_once.Add(text);
+  Require(complete + at_once.TakeRest() == text);
+  std::string released;
+  std::string_view object;  // the valid one that is arriving
+  for (size_t i = 0; i < text.size(); ++i) {
+    if (in_bytes.held_bytes() == 0) object = text[i] == '{' ? FirstJsonValue(text.substr(i)).value_or("") : "";
+    const std::string piece = in_bytes.Add(text.substr(i, 1));
+    if (!object.empty()) Require(piece == (&text[i] == &object.back() ? object : ""));
+    released += piece;
+  }
+  Require(released == complete);
+}
+
 void CheckRequest(const Route& route, std::string_view body) {
+  CheckSplitting(body);
   static Fixture* const fixture = new Fixture;
   HttpRequest request;
   request.method = "POST";

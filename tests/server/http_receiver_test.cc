@@ -96,6 +96,24 @@ TEST(HttpReceiverTest, AClientThatExpectsContinueIsAnsweredOnce) {
   EXPECT_EQ(RefusedStatus("GET / HTTP/1.1\r\nHost: a\r\nExpect: tea\r\n\r\n"), 417);
 }
 
+TEST(HttpReceiverTest, AnOpenBodyIsReadWhileItArrivesAndHasNoLimit) {
+  HttpReceiver receiver({.body_bytes_max = 4, .reads_open_body = [](std::string_view path) { return path == "/a"; }});
+  const std::string head = "POST /a HTTP/1.1\r\nHost: a\r\n";
+  for (const auto& [begin, end] : {std::pair("Transfer-Encoding: chunked\r\n\r\n5\r\nhel", "lo\r\n0\r\n\r\n"),
+                                   std::pair("Expect: 100-continue\r\nContent-Length: 5\r\n\r\nhel", "lo")}) {
+    ASSERT_EQ(Receive(receiver, head + begin), State::kComplete);
+    ASSERT_TRUE(receiver.Take().has_open_body);
+    std::string data;
+    EXPECT_EQ(receiver.ReadOpenBody(data), State::kIncomplete);
+    EXPECT_EQ(data, "hel");
+    receiver.Append(end + head + "Content-Length: 2\r\n\r\n{}");
+    EXPECT_EQ(receiver.ReadOpenBody(data), State::kComplete);
+    EXPECT_EQ(data, "hello");
+    ASSERT_EQ(receiver.Advance(), State::kComplete);
+    EXPECT_EQ(receiver.Take().body, "{}") << "a plain request is received first";
+  }
+}
+
 TEST(HttpReceiverTest, WhatCouldBeReadInTwoWaysIsRefused) {
   EXPECT_EQ(RefusedStatus("GET / HTTP/1.1\r\n\r\n"), 400) << "no Host";
   EXPECT_EQ(RefusedStatus("GET / HTTP/1.1\r\nHost: a\r\nHost: b\r\n\r\n"), 400);

@@ -10,6 +10,7 @@
 
 #include "api/contract/proto/range.pb.h"
 #include "server/front/http_endpoints.h"
+#include "server/rpc/http/http_channel.h"
 #include "tests/server/rpc_fake_backend.h"
 
 namespace regent::server {
@@ -21,9 +22,16 @@ namespace pb = etcdserverpb;
 class ManualLoop final : public Loop {
  public:
   void Post(Task task) override { tasks_.push_back(std::move(task)); }
-  TimerId PostAfter(Duration, Task) override { return TimerId::kNone; }
+  TimerId PostAfter(Duration, Task task) override {
+    timers_.push_back(std::move(task));
+    return TimerId::kNone;
+  }
   void Cancel(TimerId) override {}
   MonotonicTime Now() const override { return {}; }
+  void FireTimers() {
+    for (Task& task : std::exchange(timers_, {})) Post(std::move(task));
+    RunAll();
+  }
   void RunAll() {
     while (!tasks_.empty()) {
       Task task = std::move(tasks_.front());
@@ -33,7 +41,7 @@ class ManualLoop final : public Loop {
   }
 
  private:
-  std::deque<Task> tasks_;
+  std::deque<Task> tasks_, timers_;
 };
 
 class JsonGatewayTest : public testing::Test {
@@ -167,6 +175,78 @@ TEST_F(JsonGatewayTest, TheEndpointsHandOverWhatIsBelowV3) {
   EXPECT_EQ(seen, (std::vector<std::string>{"/v3/kv/put", "/v3/kv/put"}));
   EXPECT_EQ(found, 2);
   EXPECT_EQ(missing, 10);
+}
+
+class JsonOpenBodyTest : public testing::Test {
+ protected:
+  class Handler final : public api::StreamHandler {
+   public:
+    explicit Handler(std::string& events) : events_(events) {}
+    void OnMessage(std::string_view) override { events_ += "message "; }
+    void OnHalfClose() override { events_ += "half-close "; }
+    void OnSent() override {}
+    void OnDone() override { events_ += "done "; }
+
+   private:
+    std::string& events_;
+  };
+
+  JsonOpenBodyTest() {
+    api::Method watch{.path = "/etcdserverpb.Watch/Watch", .kind = api::Method::Kind::kStream};
+    watch.stream = [this](std::shared_ptr<api::Call> call) {
+      call_ = std::move(call);
+      return std::make_unique<Handler>(events_);
+    };
+    JsonGateway({.methods = {watch}, .request_memory = memory_}, loop_, metrics_)
+        .Handle({.method = "POST", .path = "/v3/watch", .channel = channel_, .has_open_body = true},
+                [this](const HttpResponse& response) { status_ = response.status; });
+    loop_.RunAll();
+  }
+  ~JsonOpenBodyTest() override {
+    channel_->Close();
+    loop_.RunAll();
+  }
+
+  // Returns what the handler sees.
+  std::string Add(std::string_view bytes, std::optional<absl::Status> end = std::nullopt) {
+    channel_->AddInput(bytes, std::move(end));
+    loop_.RunAll();
+    return std::exchange(events_, "");
+  }
+
+  ManualLoop loop_;
+  Metrics metrics_;
+  const std::shared_ptr<RequestMemory> memory_ = std::make_shared<RequestMemory>(1 << 20);
+  const std::shared_ptr<HttpChannel> channel_ =
+      std::make_shared<HttpChannel>(std::make_shared<ResponseMemory>(), [] {});
+  std::shared_ptr<api::Call> call_;
+  std::string events_;
+  int status_ = 0;
+};
+
+TEST_F(JsonOpenBodyTest, PausedInputStaysInTheChannel) {
+  EXPECT_EQ(Add("{}\n{"), "message ");
+  call_->PauseInput(true);
+  EXPECT_EQ(Add("}", absl::OkStatus()), "");
+  EXPECT_EQ(channel_->unread_bytes(), 1u);
+  call_->PauseInput(false);
+  EXPECT_EQ(Add(""), "message half-close ");
+}
+
+TEST_F(JsonOpenBodyTest, ATruncatedObjectIsAnError) {
+  EXPECT_EQ(Add("{}{", absl::OkStatus()), "message done ");
+  EXPECT_EQ(status_, 400);
+}
+
+TEST_F(JsonOpenBodyTest, AStalledObjectMakesRoomForAnotherUpload) {
+  EXPECT_EQ(Add("{" + std::string(20'000, ' ')), "");
+  RequestMemory::Claim other(*memory_);
+  ASSERT_TRUE(other.RequireAdmission(1 << 20, RequestMemory::Siblings::kNone));
+  other.Ask([] {});
+  EXPECT_FALSE(other.is_admitted());
+  for (int second = 0; second < 4; ++second) loop_.FireTimers();
+  EXPECT_EQ(status_, 503);
+  EXPECT_TRUE(other.is_admitted());
 }
 
 }  // namespace

@@ -60,10 +60,7 @@ void H2Connection::Answer(int32_t id, CallOutput outgoing) {
   if (outgoing.input == CallOutput::Input::kResumed) return OpenWindow(stream);
   if (outgoing.input == CallOutput::Input::kAdmitted) return OnAdmitted(stream);
   if (outgoing.http != nullptr) return AnswerHttp(stream, std::move(*outgoing.http));
-  if (stream.http != nullptr) {
-    if (stream.responded) Respond(stream);
-    return;
-  }
+  if (stream.http != nullptr) return OnHttpChannel(stream);
   const std::optional<size_t> size_bytes = MessageBytes(outgoing);
   if (size_bytes.has_value()) {
     absl::Status fits = CheckSentMessage(*size_bytes, stream.method->method.kind);

@@ -134,6 +134,8 @@ class H2Connection {
   // Requests that are not gRPC calls (h2_http.cc).
   bool IsForHttp(const H2Stream& stream) const;
   void OpenHttp(H2Stream& stream);
+  void CountOpenBody(H2Stream& stream);
+  void OnHttpChannel(H2Stream& stream);
   void OnHttpBody(H2Stream& stream, std::string_view bytes);
   void OnHttpComplete(H2Stream& stream);
   void StartHttp(H2Stream& stream, std::string body);

@@ -51,7 +51,8 @@ struct H2Stream {
     size_t announced_bytes = 0;  // of the body; without a length, the limit
     bool is_head = false;
     OwnedHttpChannel channel;
-    bool is_streamed = false;  // the response's body comes from `channel`
+    bool has_open_body = false;  // the request's body goes to `channel`
+    bool is_streamed = false;    // the response's body comes from `channel`
   };
   std::unique_ptr<Http> http;  // null: a gRPC call
 

@@ -60,6 +60,7 @@ void H2Connection::OpenWindow(H2Stream& stream) {
   if (stream.window_bytes == 0 || !stream.claim.may_receive()) return;
   if (stream.backlog != nullptr && stream.backlog->unsent_bytes.load(std::memory_order_relaxed) > kUnsentMax) return;
   if (stream.backlog != nullptr && stream.backlog->pauses_input.load()) return;
+  if (stream.http != nullptr && stream.http->has_open_body && stream.http->channel->unread_bytes() > 0) return;
   nghttp2_session_consume_stream(session_, stream.id, std::exchange(stream.window_bytes, 0));
 }
 

@@ -13,7 +13,8 @@ namespace regent::server {
 // Answers HTTP requests that are not gRPC calls. Immutable; the connections of an address share it.
 struct HttpService {
   HttpHandler handle;
-  size_t body_bytes_max = 64 * 1024;  // per request
+  size_t body_bytes_max = 64 * 1024;        // per request
+  ReadsOpenBody reads_open_body = nullptr;  // null: never
 };
 
 struct ClientConnection {

@@ -41,6 +41,34 @@ bool HttpChannel::is_closed() const {
   return is_closed_;
 }
 
+HttpChannel::Input HttpChannel::Read() {
+  Input input;
+  {
+    const MutexLock lock(mutex_);
+    input = {.bytes = std::exchange(input_.bytes, {}), .end = input_.end};
+  }
+  if (!input.bytes.empty()) on_output_();
+  return input;
+}
+
+void HttpChannel::AddInput(std::string_view bytes, std::optional<absl::Status> end) {
+  if (bytes.empty() && !end.has_value()) return;
+  std::function<void()> on_change;
+  {
+    const MutexLock lock(mutex_);
+    if (input_.end.has_value()) return;
+    if (input_.bytes.empty()) on_change = on_change_;
+    input_.bytes.append(bytes);
+    input_.end = std::move(end);
+  }
+  if (on_change != nullptr) on_change();
+}
+
+size_t HttpChannel::unread_bytes() const {
+  const MutexLock lock(mutex_);
+  return input_.bytes.size();
+}
+
 HttpChannel::Output HttpChannel::Take() {
   Output taken;
   std::function<void()> on_change;

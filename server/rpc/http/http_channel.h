@@ -1,16 +1,21 @@
 // Connects the handler of one HTTP request with its connection. The handler learns through it that the client has gone,
 // and writes the body of a response that is produced while it is sent (HttpResponse::is_streamed).
 //
+// The input is an open request body, or the messages of a WebSocket with a line feed after each.
+//
 // Threads: any. No callback runs under the mutex.
 #pragma once
 
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "server/runtime/mutex.h"
 #include "server/runtime/response_memory.h"
 
@@ -18,17 +23,23 @@ namespace regent::server {
 
 class HttpChannel {
  public:
-  // `on_output` runs when Take has something new.
+  // `on_output` runs when Take has something new, and when the handler has read input.
   HttpChannel(std::shared_ptr<ResponseMemory> memory, std::function<void()> on_output)
       : memory_(std::move(memory)), on_output_(std::move(on_output)) {}
 
-  // For the handler. `on_change` runs after Take and Close, and at once if the channel is closed already. It is kept until
-  // End or Close.
+  // For the handler. `on_change` runs after Take and Close, when Read has something new, and at once if the channel is
+  // closed already. It is kept until End or Close.
   void Listen(std::function<void()> on_change);
-  void Write(std::string piece);  // REQUIRES: it is not empty. HTTP/1.1 sends each piece as one chunk
+  // REQUIRES: it is not empty. HTTP/1.1 sends it as one chunk, a WebSocket as one message without a final line feed.
+  void Write(std::string piece);
   void End();
   size_t unsent_bytes() const;
   bool is_closed() const;
+  struct Input {
+    std::string bytes;
+    std::optional<absl::Status> end;  // follows `bytes`; an error if the connection has refused the rest
+  };
+  Input Read();
 
   // For the connection, which takes more only when it has sent most of the previous pieces.
   struct Output {
@@ -37,12 +48,16 @@ class HttpChannel {
   };
   Output Take();
   void Close();
+  // The connection stops receiving while the handler does not read.
+  void AddInput(std::string_view bytes, std::optional<absl::Status> end = std::nullopt);
+  size_t unread_bytes() const;
 
  private:
   const std::shared_ptr<ResponseMemory> memory_;
   const std::function<void()> on_output_;
   mutable Mutex mutex_;
   std::function<void()> on_change_ ABSL_GUARDED_BY(mutex_);
+  Input input_ ABSL_GUARDED_BY(mutex_);
   Output output_ ABSL_GUARDED_BY(mutex_);
   ResponseMemory::Share unsent_ ABSL_GUARDED_BY(mutex_){*memory_, 0};
   bool is_closed_ ABSL_GUARDED_BY(mutex_) = false;

@@ -11,6 +11,9 @@
 // A large body stays in the socket until it is admitted (request_memory.h).
 //
 // A streamed response alternates between sending and streaming, in which it waits for the next pieces of its body.
+//
+// An open request body or a WebSocket is the input of the request's channel. It is received in the phases answering, sending
+// and streaming, as fast as the handler reads it. If the response ends before the input, the connection closes.
 #pragma once
 
 #include <cstddef>
@@ -23,6 +26,7 @@
 #include "server/rpc/http/http_channel.h"
 #include "server/rpc/http/http_receiver.h"
 #include "server/rpc/http/stall_watch.h"
+#include "server/rpc/http/web_socket.h"
 #include "server/runtime/request_memory.h"
 
 namespace regent::server {
@@ -31,15 +35,15 @@ class HttpConnection {
  public:
   enum class Phase { kIdle, kReceiving, kAnswering, kSending, kStreaming, kClosing, kClosed };
 
-  // `refusals` must outlive the connection. `certificate_name`: see Call::certificate_name. `on_admitted` runs on any
-  // thread, and must lead to a call of Advance.
+  // `refusals` must outlive the connection. `certificate_name`: see Call::certificate_name. `wake` runs on any
+  // thread, and must lead to a later call of Advance.
   HttpConnection(ByteStream stream, std::string certificate_name, const HttpLimits& limits, ClientRefusals& refusals,
-                 std::shared_ptr<RequestMemory> memory, std::function<void()> on_admitted)
+                 std::shared_ptr<RequestMemory> memory, std::function<void()> wake)
       : stream_(std::move(stream)),
         certificate_name_(std::move(certificate_name)),
         refusals_(refusals),
         memory_(std::move(memory)),
-        on_admitted_(std::move(on_admitted)),
+        wake_(std::move(wake)),
         claim_(*memory_),
         receiver_(limits) {}
 
@@ -61,7 +65,7 @@ class HttpConnection {
 
   // The memory used for requests, and for the last response.
   size_t request_bytes() const { return receiver_.held_bytes() + request_.body.size(); }
-  size_t answer_bytes() const { return unsent_.size(); }
+  size_t answer_bytes() const { return unsent_.size() + UnsentFrameBytes(); }
 
   // True if the client has stopped reading the response. Call it about once a second in phase kSending.
   bool ReviewReader() {
@@ -84,17 +88,30 @@ class HttpConnection {
   bool ParseReceived();
   HttpReceiver::State CountReceived(HttpReceiver::State state);
   void StartSending(const HttpResponse& response);
+  void StartWebSocket(const HttpResponse& response);
+  void EncodeChunks(const HttpChannel::Output& output);
+  void EncodeFrames(const HttpChannel::Output& output);
+  size_t UnsentFrameBytes() const { return web_socket_ == nullptr ? 0 : web_socket_->output_bytes(); }
+
+  // The input of the channel.
+  void ReceiveInput();
+  void PassBody(std::string_view bytes);
+  void PassFrames(std::string_view bytes);
+  void RefuseInput(ClientRefusal reason, std::string_view why, absl::Status status);
+  void StopInput();
 
   ByteStream stream_;
   const std::string certificate_name_;
   ClientRefusals& refusals_;
   const std::shared_ptr<RequestMemory> memory_;
-  const std::function<void()> on_admitted_;
-  RequestMemory::Claim claim_;  // of the incomplete request
+  const std::function<void()> wake_;
+  RequestMemory::Claim claim_;  // of the incomplete request, or of the unread input
   HttpReceiver receiver_;
   Phase phase_ = Phase::kIdle;
   HttpRequest request_;
   OwnedHttpChannel channel_;
+  std::unique_ptr<WebSocket> web_socket_;  // null: HTTP
+  bool receives_input_ = false;
   bool is_streaming_ = false;  // more of the body follows `unsent_`
   bool has_hung_up_ = false;
   std::string unsent_;

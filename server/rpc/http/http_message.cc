@@ -116,6 +116,24 @@ Refused ParseHeaders(std::string_view head, const HttpLimits& limits, HttpReques
   return std::nullopt;
 }
 
+// A plain request with a length is received first, as in etcd, because its client may not read before it has sent it all.
+bool HasOpenBody(const HttpLimits& limits, const HttpHead& head) {
+  const HttpRequest& request = head.request;
+  if (!head.is_chunked && !head.expects_continue && request.keep_alive) return false;
+  return request.method == "POST" && limits.reads_open_body != nullptr && limits.reads_open_body(request.path);
+}
+
+// Whether a header with this name has the token in its comma-separated list. Both are in lower case.
+bool ListsToken(const HttpRequest& request, std::string_view header, std::string_view token) {
+  for (const auto& [name, value] : request.headers) {
+    if (name != header) continue;
+    for (std::string_view rest = value; !rest.empty();) {
+      if (Lower(Trim(CutAt(',', rest))) == token) return true;
+    }
+  }
+  return false;
+}
+
 // Determines the length of the body. As in Go, the only supported transfer encoding is "chunked", and it overrides a
 // Content-Length. A request with both is the last one on its connection, because a proxy in front of the server could
 // interpret it differently (request smuggling).
@@ -139,15 +157,16 @@ Refused FindBody(const HttpLimits& limits, HttpHead& head) {
     head.is_chunked = !request.is_1_0;
     if (head.is_chunked && Lower(*coding) != "chunked") return HttpRefused{501, "unsupported transfer encoding"};
   }
+  request.has_open_body = HasOpenBody(limits, head);
   if (head.is_chunked || !length.has_value()) return std::nullopt;
   constexpr size_t kDigitsMax = 18;
   const size_t size_bytes = length->size() > kDigitsMax ? SIZE_MAX : std::stoull(std::string(*length));
-  if (size_bytes > limits.body_bytes_max) return HttpRefused{413, "the body is too large"};
+  if (size_bytes > limits.body_bytes_max && !request.has_open_body) return HttpRefused{413, "the body is too large"};
   head.body_bytes = size_bytes;
   return std::nullopt;
 }
 
-// Evaluates the headers Connection, Expect and Host.
+// Evaluates the headers Connection, Upgrade, Expect and Host.
 Refused ApplyHeaders(HttpHead& head) {
   HttpRequest& request = head.request;
   int hosts = 0;
@@ -157,14 +176,11 @@ Refused ApplyHeaders(HttpHead& head) {
       if (Lower(value) != "100-continue") return HttpRefused{417, "unknown expectation"};
       head.expects_continue = !request.is_1_0;
     }
-    if (name != "connection") continue;
-    std::string_view rest = value;
-    while (!rest.empty()) {
-      const std::string option = Lower(Trim(CutAt(',', rest)));
-      if (option == "close") request.keep_alive = false;
-      if (option == "keep-alive" && request.is_1_0) request.keep_alive = true;
-    }
   }
+  if (ListsToken(request, "connection", "keep-alive")) request.keep_alive = true;
+  if (ListsToken(request, "connection", "close")) request.keep_alive = false;
+  request.wants_web_socket =
+      ListsToken(request, "connection", "upgrade") && ListsToken(request, "upgrade", "websocket");
   if (hosts > 1) return HttpRefused{400, "too many Host headers"};
   if (hosts == 0 && !request.is_1_0) return HttpRefused{400, "missing required Host header"};
   return std::nullopt;

@@ -23,6 +23,12 @@ using HttpHeaders = std::vector<std::pair<std::string, std::string>>;
 
 class HttpChannel;
 
+// As the response to HttpRequest::wants_web_socket, this status makes the connection a WebSocket for the request's channel.
+inline constexpr int kSwitchingProtocols = 101;
+
+// Tells whether the handler of a path can read the body of a POST while it arrives.
+using ReadsOpenBody = bool (*)(std::string_view path);
+
 struct HttpRequest {
   std::string method;
   std::string target;                                      // as received: path and query, without the host
@@ -36,6 +42,8 @@ struct HttpRequest {
   std::string certificate_name;          // see Call::certificate_name
   std::shared_ptr<HttpChannel> channel;  // set by the connection
   std::shared_ptr<const void> memory;    // the request counts against its budget for as long as a copy of this exists
+  bool has_open_body = false;            // `body` is empty; it follows as the input of `channel`
+  bool wants_web_socket = false;         // HTTP/1 only
 
   std::optional<std::string_view> Header(std::string_view lower_case_name) const;  // the first one with this name
   bool HasQuery(std::string_view name) const;
@@ -54,7 +62,8 @@ struct HttpResponse {
   int status = 200;
   HttpHeaders headers;  // without Content-Length and Connection, which the writer adds
   std::string body;
-  bool is_streamed = false;  // the body follows through the request's channel
+  bool is_streamed = false;           // the body follows through the request's channel
+  std::string_view subprotocol = {};  // of a WebSocket; a string literal
 
   static HttpResponse Text(int status, std::string body);  // like Go's http.Error: plain text, nosniff, newline
   static HttpResponse Refusal(const HttpRefused& refused);
@@ -68,6 +77,7 @@ struct HttpLimits {
   size_t head_bytes_max = 1024 * 1024;  // request line and headers; Go's limit
   size_t headers_max = 10'000;
   size_t body_bytes_max = 64 * 1024;
+  ReadsOpenBody reads_open_body = nullptr;  // null: never. An open body has no limit
 };
 
 // The request line and headers of a request, with what they say about the body.

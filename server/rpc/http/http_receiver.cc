@@ -19,15 +19,36 @@ HttpReceiver::State HttpReceiver::Advance() {
     if (buffer_.empty()) return State::kIdle;
     if (const State state = ReceiveHead(); state != State::kComplete) return state;
   }
-  return ReceiveBody();
+  return head_->request.has_open_body ? State::kComplete : ReceiveBody();
 }
 
 HttpRequest HttpReceiver::Take() {
   HttpRequest request = std::move(head_->request);
+  if (request.has_open_body) open_body_ = OpenBody{.is_chunked = head_->is_chunked, .bytes_left = head_->body_bytes};
   head_.reset();
   chunks_ = HttpChunks();
   return request;
 }
+
+HttpReceiver::State HttpReceiver::ReadOpenBody(std::string& data) {
+  State state = State::kIncomplete;
+  if (open_body_->is_chunked) {
+    state = ReceiveChunks(SIZE_MAX, data);
+  } else {
+    const size_t size_bytes = std::min(buffer_.size(), open_body_->bytes_left);
+    data.append(buffer_, 0, size_bytes);
+    Consume(size_bytes);
+    open_body_->bytes_left -= size_bytes;
+    if (open_body_->bytes_left == 0) state = State::kComplete;
+  }
+  if (state == State::kComplete) {
+    open_body_.reset();
+    chunks_ = HttpChunks();
+  }
+  return state;
+}
+
+std::string HttpReceiver::TakeUnparsed() { return std::exchange(buffer_, {}); }
 
 bool HttpReceiver::TakeExpectsContinue() {
   return head_.has_value() && std::exchange(head_->expects_continue, false) && buffer_.empty();
@@ -87,8 +108,12 @@ HttpReceiver::State HttpReceiver::ReceiveBody() {
     }
     return State::kComplete;
   }
+  return ReceiveChunks(limits_.body_bytes_max, body);
+}
+
+HttpReceiver::State HttpReceiver::ReceiveChunks(size_t body_bytes_max, std::string& body) {
   size_t used = 0;
-  const HttpChunks::State state = chunks_.Decode(buffer_, limits_.body_bytes_max, body, used);
+  const HttpChunks::State state = chunks_.Decode(buffer_, body_bytes_max, body, used);
   Consume(used);
   switch (state) {
     case HttpChunks::State::kIncomplete:

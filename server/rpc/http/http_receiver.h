@@ -5,6 +5,9 @@
 //   kComplete            Take the request, then call Advance again
 //   kRefused             respond with refused() and close the connection
 //
+// A request with an open body is complete after its headers. After Take, call ReadOpenBody instead of Advance, until that
+// returns kComplete.
+//
 // Every byte is scanned only once, no matter how small the portions are that arrive.
 #pragma once
 
@@ -30,6 +33,13 @@ class HttpReceiver {
   HttpRequest Take();  // REQUIRES: kComplete
   const HttpRefused& refused() const { return *refused_; }
 
+  // Appends the data that has arrived to `data`. Never returns kIdle. REQUIRES: has_open_body()
+  State ReadOpenBody(std::string& data);
+  bool has_open_body() const { return open_body_.has_value(); }
+
+  // Returns the bytes after the last request, when the connection changes to another protocol.
+  std::string TakeUnparsed();
+
   // Returns true once if the client waits for "100 Continue" and has not sent any of the body yet.
   bool TakeExpectsContinue();
 
@@ -43,8 +53,14 @@ class HttpReceiver {
   void Reserve(size_t spare_bytes);
 
  private:
+  struct OpenBody {
+    bool is_chunked = false;
+    size_t bytes_left = 0;  // if not chunked
+  };
+
   State ReceiveHead();
   State ReceiveBody();
+  State ReceiveChunks(size_t body_bytes_max, std::string& body);
   void Consume(size_t size_bytes);
 
   const HttpLimits limits_;
@@ -52,6 +68,7 @@ class HttpReceiver {
   size_t line_begin_ = 0;  // where the last line of the headers begins
   size_t scanned_ = 0;     // bytes already searched for the end of that line
   std::optional<HttpHead> head_;
+  std::optional<OpenBody> open_body_;
   HttpChunks chunks_;
   std::optional<HttpRefused> refused_;
 };

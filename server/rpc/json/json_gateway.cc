@@ -24,9 +24,11 @@
 #include "api/contract/proto/watch.pb.h"
 #include "server/rpc/grpc/grpc_wire.h"
 #include "server/rpc/grpc/method_table.h"
+#include "server/rpc/http/http_channel.h"
 #include "server/rpc/json/json_call.h"
 #include "server/rpc/json/json_routes.h"
 #include "server/rpc/json/json_stream.h"
+#include "server/rpc/json/json_upgrade.h"
 
 namespace regent::server {
 namespace {
@@ -58,11 +60,13 @@ class JsonGateway::Served : public std::enable_shared_from_this<Served> {
  private:
   class HttpCall;
 
+  void Upgrade(HttpRequest request, Done done);
   void Serve(const JsonEndpoint& endpoint, HttpRequest request, Done done);
 
   Loop& executor_;
   const size_t message_bytes_max_;
   const std::shared_ptr<ResponseMemory> memory_;
+  const std::shared_ptr<RequestMemory> request_memory_;
   MethodTable methods_;
   std::map<std::string, JsonEndpoint, std::less<>> endpoints_;  // by HTTP path
   const api::MessageJson json_;
@@ -122,6 +126,7 @@ JsonGateway::Served::Served(Options options, Loop& executor, Metrics& metrics)
     : executor_(executor),
       message_bytes_max_(options.message_bytes_max),
       memory_(std::move(options.response_memory)),
+      request_memory_(std::move(options.request_memory)),
       methods_(std::move(options.methods), metrics, MetricsDetail::kBasic) {
   LinkGeneratedCode();
   for (const JsonRoute& route : kJsonRoutes) {
@@ -129,6 +134,7 @@ JsonGateway::Served::Served(Options options, Loop& executor, Metrics& metrics)
     std::replace(name.begin(), name.end(), '/', '.');
     const auto* method = google::protobuf::DescriptorPool::generated_pool()->FindMethodByName(name);
     CHECK(method != nullptr) << "the contract has no " << name;
+    CHECK_EQ(HasManyRequests(route.path), method->client_streaming()) << name;
     ServedMethod* served = methods_.Find(std::string(route.rpc));
     if (served == nullptr) continue;  // not served, so the path does not exist
     endpoints_.emplace(route.path, JsonEndpoint{.method = served,
@@ -140,11 +146,33 @@ JsonGateway::Served::Served(Options options, Loop& executor, Metrics& metrics)
 }
 
 void JsonGateway::Served::Handle(const HttpRequest& request, Done done) {
+  if (request.wants_web_socket) return Upgrade(request, std::move(done));
   const auto found = endpoints_.find(request.path);
   if (found == endpoints_.end()) return done(ErrorResponse(absl::NotFoundError("Not Found")));
   if (request.method != "POST") return done(ErrorResponse(absl::UnimplementedError("Method Not Allowed")));
   executor_.Post([self = shared_from_this(), &endpoint = found->second, request = HttpRequest(request),
                   done = std::move(done)]() mutable { self->Serve(endpoint, std::move(request), std::move(done)); });
+}
+
+// As in etcd, the handshake succeeds for every path, and an error is the only message.
+void JsonGateway::Served::Upgrade(HttpRequest request, Done done) {
+  const HttpResponse response = AnswerUpgrade(request);
+  done(response);
+  if (response.status != kSwitchingProtocols) return;
+  const auto refuse = [&request](const absl::Status& status) {
+    request.channel->Write(ErrorResponse(status).body);
+    request.channel->End();
+  };
+  const auto found = endpoints_.find(request.path);
+  if (found == endpoints_.end()) return refuse(absl::NotFoundError("Not Found"));
+  if (!found->second.has_many_requests) {
+    return refuse(absl::UnimplementedError("regent: a WebSocket serves only watches and keep-alives; use POST for " +
+                                           request.path));
+  }
+  request.headers = HeadersAfterUpgrade(request);
+  request.body.clear();
+  request.has_open_body = true;
+  Serve(found->second, std::move(request), nullptr);
 }
 
 void JsonGateway::Served::Serve(const JsonEndpoint& endpoint, HttpRequest request, Done done) {
@@ -154,7 +182,9 @@ void JsonGateway::Served::Serve(const JsonEndpoint& endpoint, HttpRequest reques
                             .json = json_,
                             .executor = executor_,
                             .memory = *memory_,
-                            .message_bytes_max = message_bytes_max_},
+                            .request_memory = *request_memory_,
+                            .message_bytes_max = message_bytes_max_,
+                            .object_bytes_max = BodyBytesMax(message_bytes_max_)},
                            std::move(request), std::move(done));
   }
   std::string_view body = request.body;

@@ -8,7 +8,7 @@
 // request headers (RFC 9110) and some others become `grpcgateway-<name>`.
 //
 // The limits and checks of the methods apply, as does the RPC engine's limit on the size of a message. For streams, see
-// json_stream.h.
+// json_stream.h. Methods that take a stream of requests are also served over a WebSocket (json_upgrade.h).
 //
 // Threads: Handle may be called from any thread. Conversions and methods run on `executor`, so that they do not block
 // the thread that reads the sockets. The response is delivered on the executor, too.
@@ -24,6 +24,7 @@
 #include "server/rpc/http/http_message.h"
 #include "server/runtime/loop.h"
 #include "server/runtime/metrics.h"
+#include "server/runtime/request_memory.h"
 #include "server/runtime/response_memory.h"
 
 namespace regent::server {
@@ -34,6 +35,7 @@ class JsonGateway {
     std::vector<api::Method> methods;  // the same as those of the RPC engine
     size_t message_bytes_max = 2 * 1024 * 1024;
     std::shared_ptr<ResponseMemory> response_memory = std::make_shared<ResponseMemory>();
+    std::shared_ptr<RequestMemory> request_memory = std::make_shared<RequestMemory>();
   };
 
   // `executor` must outlive the gateway and all calls.

@@ -64,4 +64,10 @@ inline constexpr JsonRoute kJsonRoutes[] = {
     {"/v3/election/resign", "/v3electionpb.Election/Resign"},
 };
 
+// Whether the method of a path takes a stream of requests.
+constexpr bool HasManyRequests(std::string_view path) {
+  return path == "/v3/watch" || path == "/v3/lease/keepalive" || path == "/v3beta/watch" ||
+         path == "/v3beta/lease/keepalive";
+}
+
 }  // namespace regent::server

@@ -2,14 +2,16 @@
 
 #include <atomic>
 #include <chrono>
+#include <functional>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "api/contract/errors.h"
-#include "api/contract/free_memory.h"
 #include "api/service/serial.h"
 #include "server/rpc/grpc/grpc_wire.h"
 #include "server/rpc/http/http_channel.h"
+#include "server/rpc/json/json_input.h"
 
 namespace regent::server {
 namespace {
@@ -18,6 +20,7 @@ constexpr size_t kUnsentForRequestsMax = 256 << 10;  // above it, further reques
 constexpr int kRequestsPerTurn = 64;
 constexpr int kTasksPerTurn = 8;
 constexpr std::chrono::milliseconds kMemoryReview{100};
+constexpr std::chrono::seconds kInputReview{1};
 
 // Except for the atomics, the fields belong to the tasks of `serial_`.
 class JsonStream final : public JsonCall, public std::enable_shared_from_this<JsonStream> {
@@ -26,6 +29,7 @@ class JsonStream final : public JsonCall, public std::enable_shared_from_this<Js
       : JsonCall(request.headers),
         environment_(std::move(environment)),
         channel_(std::move(request.channel)),
+        has_open_body_(request.has_open_body),
         body_(std::move(request.body)),
         unread_(body_),
         body_memory_(environment_.memory, body_.size()),
@@ -34,6 +38,10 @@ class JsonStream final : public JsonCall, public std::enable_shared_from_this<Js
   void Start() {
     Post([this] {
       counters().Started();
+      if (has_open_body_) {
+        input_.emplace(*channel_, environment_.request_memory, environment_.object_bytes_max,
+                       Callback(&JsonStream::FeedRequests));
+      }
       handler_ = environment_.endpoint.method->method.stream(shared_from_this());
       channel_->Listen([self = shared_from_this()] { self->Post([&stream = *self] { stream.OnChannel(); }); });
       FeedRequests();
@@ -71,11 +79,24 @@ class JsonStream final : public JsonCall, public std::enable_shared_from_this<Js
     return true;
   }
 
+  void PauseInput(bool is_paused) override {
+    is_paused_.store(is_paused);
+    if (!is_paused) Post([this] { FeedRequests(); });
+  }
+
  private:
   RpcCounters& counters() const { return environment_.endpoint.method->counters; }
 
   void Post(api::Serial::Task task) {
     if (serial_.Add(std::move(task))) TakeTurn();
+  }
+
+  // Returns a function for any thread, which posts `step` if the stream still exists.
+  std::function<void()> Callback(void (JsonStream::*step)()) {
+    return [weak = weak_from_this(), step] {
+      if (const std::shared_ptr<JsonStream> self = weak.lock())
+        self->Post([&stream = *self, step] { (stream.*step)(); });
+    };
   }
 
   // A busy stream shares the executor with other calls.
@@ -94,12 +115,50 @@ class JsonStream final : public JsonCall, public std::enable_shared_from_this<Js
 
   void FeedRequests() {
     for (int i = 0; handler_ != nullptr && !is_half_closed_ && unsent_bytes() <= kUnsentForRequestsMax; ++i) {
+      if (waits_for_turn_ || is_paused_.load()) return;
       if (i == kRequestsPerTurn) {
-        return environment_.executor.Post(
-            [self = shared_from_this()] { self->Post([&stream = *self] { stream.FeedRequests(); }); });
+        waits_for_turn_ = true;
+        return environment_.executor.Post(Callback(&JsonStream::ResumeRequests));
       }
+      if (unread_.empty() && input_.has_value() && !TakeInput()) return;
       FeedRequest();
     }
+  }
+
+  void ResumeRequests() {
+    waits_for_turn_ = false;
+    FeedRequests();
+  }
+
+  // Returns true if there is more text, or the body has ended.
+  bool TakeInput() {
+    absl::StatusOr<std::string> text = input_->Take();
+    if (!text.ok()) {
+      End(text.status());
+      return false;
+    }
+    SetBody(*std::move(text));
+    if (input_->has_ended()) input_.reset();
+    ScheduleReview();
+    return !unread_.empty() || !input_.has_value();
+  }
+
+  void SetBody(std::string text) {
+    body_.swap(text);
+    unread_ = body_;
+    body_memory_.Set(body_.size());
+  }
+
+  void ScheduleReview() {
+    if (!input_.has_value() || !input_->needs_review() || std::exchange(waits_for_review_, true)) return;
+    environment_.executor.PostAfter(kInputReview, Callback(&JsonStream::ReviewInput));
+  }
+
+  void ReviewInput() {
+    waits_for_review_ = false;
+    if (!input_.has_value()) return;
+    if (const absl::Status status = input_->Review(); !status.ok()) return End(status);
+    ScheduleReview();
   }
 
   void FeedRequest() {
@@ -116,10 +175,9 @@ class JsonStream final : public JsonCall, public std::enable_shared_from_this<Js
       handler_->OnMessage(message);
     }
     if (has_message && has_many) return;
+    SetBody("");
+    if (input_.has_value()) return;
     is_half_closed_ = true;
-    unread_ = {};
-    FreeMemory(body_);
-    body_memory_.Set(0);
     handler_->OnHalfClose();
   }
 
@@ -145,6 +203,7 @@ class JsonStream final : public JsonCall, public std::enable_shared_from_this<Js
   void End(const absl::Status& status) {
     if (handler_ == nullptr) return;
     std::exchange(handler_, nullptr)->OnDone();
+    input_.reset();
     counters().Handled(status.code(), {});
     HttpResponse last = status.ok() ? JsonResponse(200, std::move(only_response_)) : ErrorResponse(status);
     if (!status.ok() && environment_.endpoint.has_many_responses) last.body = "{\"error\":" + last.body + "}\n";
@@ -158,10 +217,14 @@ class JsonStream final : public JsonCall, public std::enable_shared_from_this<Js
 
   const JsonStreamEnvironment environment_;
   const std::shared_ptr<HttpChannel> channel_;
+  const bool has_open_body_;
   api::Serial serial_;
   std::atomic<size_t> converting_bytes_{0};
   std::atomic<bool> waits_for_memory_{false};
+  std::atomic<bool> is_paused_{false};
 
+  std::optional<JsonInput> input_;  // refills body_ until an open body has ended
+  bool waits_for_turn_ = false, waits_for_review_ = false;
   std::string body_;
   std::string_view unread_;  // of body_
   ResponseMemory::Share body_memory_;

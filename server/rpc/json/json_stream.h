@@ -1,6 +1,6 @@
 // Serves a streaming method through the JSON gateway.
 //
-//   request    JSON objects with any whitespace between them. The call begins when the body is complete, and the end of
+//   request    JSON objects with any whitespace between them. An open body is read while the call runs. The end of
 //              the body is a half-close: a watch continues, and a keep-alive ends after its last response.
 //   response   one line for each message: {"result":{…}}. An error is the last line: {"error":{"code":…,"message":…}}.
 //              Before the first message, it also sets the HTTP status.
@@ -14,6 +14,7 @@
 
 #include "server/rpc/json/json_call.h"
 #include "server/runtime/loop.h"
+#include "server/runtime/request_memory.h"
 #include "server/runtime/response_memory.h"
 
 namespace regent::server {
@@ -24,10 +25,12 @@ struct JsonStreamEnvironment {
   const api::MessageJson& json;
   Loop& executor;  // runs the handler and the conversions
   ResponseMemory& memory;
+  RequestMemory& request_memory;
   size_t message_bytes_max = 0;
+  size_t object_bytes_max = 0;  // of the JSON of one request in an open body
 };
 
-// REQUIRES: the request has a channel.
+// REQUIRES: the request has a channel. `done` is null if the head of the response is sent already.
 void ServeJsonStream(JsonStreamEnvironment environment, HttpRequest request, HttpDone done);
 
 }  // namespace regent::server

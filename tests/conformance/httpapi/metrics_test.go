@@ -48,6 +48,7 @@ func metrics(t testing.TB, base string) map[string]float64 {
 const positive = -2
 
 func TestTheMetricsThatAlertsUseAreThere(t *testing.T) {
+	server.NotThroughSpare(t, "the metrics are the member's")
 	s := server.Shared(t)
 	for name, base := range bases(s) {
 		t.Run(name, func(t *testing.T) {
@@ -96,6 +97,7 @@ func TestTheMetricsThatAlertsUseAreThere(t *testing.T) {
 }
 
 func TestCountersCountWhatWasDone(t *testing.T) {
+	server.NotThroughSpare(t, "the metrics are the member's")
 	s := server.Start(t)
 	client, ctx := s.Client(t), server.Context(t)
 	unary := func(service, method, code string) string {
@@ -164,6 +166,7 @@ func TestCountersCountWhatWasDone(t *testing.T) {
 
 // Checks how the metrics change with every kind of write and read. The expected numbers are etcd's.
 func TestOperationsAreCountedByWhatTheyDo(t *testing.T) {
+	server.NotThroughSpare(t, "the metrics are the member's")
 	s := server.Start(t)
 	client, ctx := s.Client(t), server.Context(t)
 	lease, err := client.Grant(ctx, 100)
@@ -266,6 +269,7 @@ func TestOperationsAreCountedByWhatTheyDo(t *testing.T) {
 }
 
 func TestFeaturesAndAlarmsAreShown(t *testing.T) {
+	server.NotThroughSpare(t, "the metrics are the member's")
 	s := server.Start(t)
 	client, ctx := s.Client(t), server.Context(t)
 	samples := metrics(t, s.Metrics)
@@ -321,6 +325,7 @@ func eventually(holds func() bool) bool {
 }
 
 func TestWatchersAreCounted(t *testing.T) {
+	server.NotThroughSpare(t, "the metrics are the member's")
 	s := server.Start(t)
 	client := s.Client(t)
 	watch := client.Watch(server.Context(t), "a", clientv3.WithCreatedNotify())
