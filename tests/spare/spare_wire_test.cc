@@ -3,9 +3,20 @@
 #include <gtest/gtest.h>
 
 #include "api/contract/errors.h"
+#include "tests/api/fakes.h"
 
 namespace regent::server {
 namespace {
+
+TEST(SpareWire, AClientPassesOnItsTraceButNoLimitForTheResponse) {
+  using Pairs = decltype(ForwardedCaller::metadata);
+  api::FakeCall call;
+  const auto forwarded = [&call] { return DecodeCaller(EncodeCaller(call)).value_or(ForwardedCaller()).metadata; };
+  call.metadata = {{"traceparent", "t"}, {"regent-response-bytes-max", "1"}};
+  EXPECT_EQ(forwarded(), (Pairs{{"traceparent", "t"}}));
+  call.metadata = {{std::string(kOwnResponseBytesMaxKey), "2"}};
+  EXPECT_EQ(forwarded(), (Pairs{{"regent-response-bytes-max", "2"}}));
+}
 
 TEST(SpareWire, AReportAndItsAnswerKeepTheirFields) {
   const SpareReport report{7, "1.0", "z\xff", {"https://a:1"}, {1, 2, 3, 4, 5}, true};
