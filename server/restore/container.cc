@@ -125,15 +125,21 @@ absl::Status VisitZipEntry(unzFile zip, VisitFile visit) {
   if (about.compression_method != 0 && about.compression_method != Z_DEFLATED)
     return absl::InvalidArgumentError("it is compressed with another method than deflate. Unpack it first");
   if (unzOpenCurrentFile(zip) != UNZ_OK) return absl::DataLossError(name + " cannot be unpacked");
+  // minizip 1.1 does not read the sizes of the ZIP64 format. It then stops at 4 GiB, and skips the checksum of a smaller file.
+  const bool has_size = about.uncompressed_size != UINT32_MAX;
+  uLong checksum = 0;
   const auto read = [&](std::span<char> buffer) -> absl::StatusOr<size_t> {
     const int size = unzReadCurrentFile(zip, buffer.data(), static_cast<unsigned>(buffer.size()));
-    // minizip does not compare the checksum of a file that ends early.
-    if (size < 0 || (std::cmp_less(size, buffer.size()) && unzeof(zip) != 1))
-      return absl::DataLossError(name + " cannot be unpacked");
-    return static_cast<size_t>(size);
+    if (size < 0) return absl::DataLossError(name + " cannot be unpacked");
+    checksum = crc32(checksum, reinterpret_cast<const Bytef*>(buffer.data()), static_cast<uInt>(size));
+    if (std::cmp_equal(size, buffer.size()) || checksum == about.crc) return static_cast<size_t>(size);
+    if (has_size) return absl::DataLossError("the checksum of " + name + " is wrong");
+    return absl::InvalidArgumentError(name + " is larger than 4 GiB, or damaged. Unpack it first");
   };
-  REGENT_RETURN_IF_ERROR(visit(
-      {.name = name, .is_regular = !S_ISLNK(about.external_fa >> 16), .bytes = about.uncompressed_size, .read = read}));
+  REGENT_RETURN_IF_ERROR(visit({.name = name,
+                                .is_regular = !S_ISLNK(about.external_fa >> 16),
+                                .bytes = has_size ? about.uncompressed_size : 0,
+                                .read = read}));
   if (unzCloseCurrentFile(zip) != UNZ_OK) return absl::DataLossError("the checksum of " + name + " is wrong");
   return absl::OkStatus();
 }

@@ -32,6 +32,7 @@ struct SourceCandidate {
   std::string name;  // in the container. That of a directory is empty or ends with a slash
   SourceKind kind = SourceKind::kSnapshot;
 
+  // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 objects to the comparison that the compiler generates.
   auto operator<=>(const SourceCandidate&) const = default;
 };
 

@@ -12,6 +12,7 @@ import tarfile
 import tempfile
 import threading
 from pathlib import Path
+from unittest import mock
 
 from contents import put
 from foreign import FOLDER, check_continues, pack, replay, require, stored, zipped
@@ -138,6 +139,10 @@ def check_containers(program, folder):
             restores.accepts(source, keys)
     restores.accepts(restores.file(gzip.compress(kine)), kine_keys)
     restores.accepts(restores.file(zipped({"saved/": b"", "saved/x": snapshot})), expected)
+    with mock.patch("zipfile.ZIP64_LIMIT", 100):
+        zip64 = zipped({"a": kine})
+    restores.accepts(restores.file(zip64), kine_keys)
+    restores.refuses(restores.file(zip64.replace(zip64[14:18], b"\1\2\3\4")), "damaged")  # both copies of the checksum
     for name in ("../" * 20 + f"{folder}/escaped", f"{folder}/escaped"):
         for content in (pack({name: snapshot}), zipped({name: snapshot})):
             restores.accepts(restores.file(content), expected)
