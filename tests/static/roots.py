@@ -13,10 +13,12 @@ FILES = {
     "etc/passwd": "root:x:0:0::/:\n",
 }
 # Unlike chroot(1), it keeps the working directory and the name under which it was called.
-LAUNCHER = """#include <stdio.h>
+LAUNCHER = """#include <sched.h>
+#include <stdio.h>
 #include <unistd.h>
 int main(int, char** words) {
   const char* folder = getcwd(nullptr, 0);
+  if (geteuid() != 0) unshare(CLONE_NEWUSER);  // allows chroot, and gives no right to a file
   if (chroot(ROOT) == 0 && (chdir(folder) == 0 || chdir("/") == 0)) execv("/regent", words);
   perror("cannot start /regent in " ROOT);
   return 127;
@@ -36,6 +38,17 @@ def make_root(folder, program, shared=()):
         subprocess.run(["mount", "--rbind", path, f"{root}{path}"], check=True)
     subprocess.run(["g++", "-xc++", f'-DROOT="{root}"', "-o", launcher, "-"], input=LAUNCHER, text=True, check=True)
     return launcher
+
+
+def make_user_namespace():
+    """Returns the beginning of a command that runs in a new user namespace, in which all users keep their numbers."""
+    with subprocess.Popen(["unshare", "--user", "sh", "-c", "echo; cat"], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as holder:
+        holder.stdout.readline()
+        for name in "uid_map", "gid_map":
+            Path(f"/proc/{holder.pid}/{name}").write_text("0 0 65536")
+        namespace = os.open(f"/proc/{holder.pid}/ns/user", os.O_RDONLY)
+    os.set_inheritable(namespace, True)
+    return ["nsenter", f"--user=/proc/{os.getpid()}/fd/{namespace}"]
 
 
 def emulate_arm64():
