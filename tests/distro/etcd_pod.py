@@ -5,7 +5,7 @@ from kubelets import NEW, OLD, blocks, import_images, init, install_kubelets, sc
 MANIFEST = "/etc/kubernetes/manifests/etcd.yaml"
 IMAGE = "localhost/regent/etcd:3.7.5-regent.0.2.0"
 IN_POD = 'kubectl --namespace kube-system exec "etcd-$(hostname)" -- '
-ETCDCTL = IN_POD + "etcdctl --cacert=$pki/ca.crt --cert=$pki/healthcheck-client.crt --key=$pki/healthcheck-client.key ".replace("$pki", "/etc/kubernetes/pki/etcd")
+ETCDCTL = IN_POD + "etcdctl --endpoints=https://localhost:2379 --cacert=$pki/ca.crt --cert=$pki/peer.crt --key=$pki/peer.key ".replace("$pki", "/etc/kubernetes/pki/etcd")
 
 
 def members(host):
@@ -37,7 +37,7 @@ def new_cluster(variant):
                   "kubectl create job now --from=cronjob/etcd-backup; kubectl wait --for=condition=complete job/now --timeout=300s; "
                   "kubectl config set-context --current --namespace default")
         [saved] = [host for host in hosts if host.path("/var/backups/etcd/snapshot.db").exists()]
-        saved.run("cp /var/backups/etcd/snapshot.db /var/lib/etcd/; " + IN_POD + "etcdutl snapshot status /var/lib/etcd/snapshot.db; rm /var/lib/etcd/snapshot.db")
+        saved.run("install -m 666 /var/backups/etcd/snapshot.db /var/lib/etcd/; " + IN_POD + "etcdutl snapshot status /var/lib/etcd/snapshot.db; rm /var/lib/etcd/snapshot.db")
         before = serial(first)
         use_version(first, NEW)
         first.run(f"kubeadm upgrade apply v{NEW} --yes --ignore-preflight-errors=CoreDNSUnsupportedPlugins,CoreDNSMigration")
