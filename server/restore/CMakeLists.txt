@@ -2,6 +2,6 @@ regent_library(regent_new_node SOURCES new_node.cc take_over.cc
                DEPS regent_members regent_config regent_runtime regent_etcd_file regent_storage regent_contract regent_proto absl::strings)
 if(REGENT_ROCKSDB)
   regent_library(regent_restore SOURCES restore.cc restore_arguments.cc key_import.cc kine_file.cc microk8s_archive.cc source_file.cc
-                         container.cc kine_damage.cc source_choice.cc source_import.cc sqlite_file.cc
+                         container.cc kine_damage.cc source_choice.cc source_import.cc sqlite_file.cc sqlite_log.cc
                  DEPS regent_new_node regent_rocks_engine regent_external_archive regent_external_minizip regent_external_sqlite3 ZLIB::ZLIB)
 endif()

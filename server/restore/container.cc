@@ -127,14 +127,18 @@ absl::Status VisitZipEntry(unzFile zip, VisitFile visit) {
   if (unzOpenCurrentFile(zip) != UNZ_OK) return absl::DataLossError(name + " cannot be unpacked");
   // minizip 1.1 does not read the sizes of the ZIP64 format. It then stops at 4 GiB, and skips the checksum of a smaller file.
   const bool has_size = about.uncompressed_size != UINT32_MAX;
+  const auto failure = [&](const std::string& damage) {
+    return has_size ? absl::DataLossError(damage)
+                    : absl::InvalidArgumentError(
+                          name + " is damaged, or in the format for files above 4 GiB. Unpack it first");
+  };
   uLong checksum = 0;
   const auto read = [&](std::span<char> buffer) -> absl::StatusOr<size_t> {
     const int size = unzReadCurrentFile(zip, buffer.data(), static_cast<unsigned>(buffer.size()));
-    if (size < 0) return absl::DataLossError(name + " cannot be unpacked");
+    if (size < 0) return failure(name + " cannot be unpacked");
     checksum = crc32(checksum, reinterpret_cast<const Bytef*>(buffer.data()), static_cast<uInt>(size));
     if (std::cmp_equal(size, buffer.size()) || checksum == about.crc) return static_cast<size_t>(size);
-    if (has_size) return absl::DataLossError("the checksum of " + name + " is wrong");
-    return absl::InvalidArgumentError(name + " is larger than 4 GiB, or damaged. Unpack it first");
+    return failure("the checksum of " + name + " is wrong");
   };
   REGENT_RETURN_IF_ERROR(visit({.name = name,
                                 .is_regular = !S_ISLNK(about.external_fa >> 16),

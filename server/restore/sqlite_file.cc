@@ -10,14 +10,14 @@
 #include "api/contract/limits.h"
 #include "api/contract/status_macros.h"
 #include "server/restore/container.h"
+#include "server/restore/sqlite_log.h"
 
 namespace regent::server {
 namespace {
 
 constexpr size_t kSqliteHeaderBytes = 100;
 constexpr size_t kJournalModeAt = 18;  // 2: with a write-ahead log
-constexpr uint64_t kWalHeaderBytes = 32;
-constexpr uint64_t kWalFrameHeaderBytes = 24;
+constexpr int kBusyMilliseconds = 10'000;
 
 // Each program that uses a write-ahead log holds a lock in its index, PATH-shm.
 bool IsOpenElsewhere(const std::string& path) {
@@ -28,11 +28,6 @@ bool IsOpenElsewhere(const std::string& path) {
   const bool is_locked = fcntl(index, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
   close(index);
   return is_locked;
-}
-
-bool IsWholeWal(std::string_view head, uint64_t bytes, uint64_t page_bytes) {
-  return bytes == 0 || (head.starts_with("\x37\x7f\x06") && bytes >= kWalHeaderBytes &&
-                        (bytes - kWalHeaderBytes) % (kWalFrameHeaderBytes + page_bytes) == 0);
 }
 
 // Even a reader would give the log the owner and the mode of the database.
@@ -75,19 +70,20 @@ absl::StatusOr<SqliteFile> SqliteFile::Open(const std::string& path, const std::
     REGENT_RETURN_IF_ERROR(file.Connect(wal_head.value_or("").empty() ? "immutable=1" : "vfs=unix-none", scratch));
     REGENT_RETURN_IF_ERROR(file.Execute("PRAGMA locking_mode=EXCLUSIVE"));
   }
-  REGENT_RETURN_IF_ERROR(file.Execute("PRAGMA cell_size_check=ON; BEGIN; SELECT COUNT(*) FROM sqlite_schema"));
+  REGENT_RETURN_IF_ERROR(file.BeginReading());
 
   REGENT_ASSIGN_OR_RETURN(const int64_t page_size, file.Number("PRAGMA page_size"));
   const auto page_bytes = static_cast<uint64_t>(page_size);
   // SQLite would fill a last page that is cut with zeroes.
   if (std::filesystem::file_size(path, ignored) % page_bytes != 0) return absl::DataLossError("it ends within a page");
-  if (!uses_locks && wal_head.ok() && !IsWholeWal(*wal_head, std::filesystem::file_size(wal, ignored), page_bytes))
-    file.log_ = Log::kMalformed;
+  if (!uses_locks && wal_head.ok()) {
+    REGENT_ASSIGN_OR_RETURN(const bool is_whole, IsWholeSqliteLog(wal, page_bytes));
+    if (!is_whole) file.log_ = Log::kMalformed;
+  }
   return file;
 }
 
 absl::Status SqliteFile::Connect(const std::string& parameters, const std::string& scratch) {
-  constexpr int kBusyMilliseconds = 10'000;
   KeepOwnersAndModes();
   const std::string uri =
       "file://" + absl::StrReplaceAll(path_, {{"%", "%25"}, {"?", "%3f"}, {"#", "%23"}}) + "?" + parameters;
@@ -102,6 +98,18 @@ absl::Status SqliteFile::Connect(const std::string& parameters, const std::strin
   sqlite3_db_config(opened, SQLITE_DBCONFIG_TRUSTED_SCHEMA, 0, nullptr);
   sqlite3_limit(opened, SQLITE_LIMIT_LENGTH, static_cast<int>(api::kMaxRequestBytesMax));
   return Execute("PRAGMA temp_store_directory='" + absl::StrReplaceAll(scratch, {{"'", "''"}}) + "'");
+}
+
+// A reader that may not write the log's index is turned away while a writer changes it, and SQLite does not try again.
+absl::Status SqliteFile::BeginReading() const {
+  constexpr int kPauseMilliseconds = 10;
+  for (int waited = 0;; waited += sqlite3_sleep(kPauseMilliseconds)) {
+    absl::Status begun = Execute("PRAGMA cell_size_check=ON; BEGIN; SELECT COUNT(*) FROM sqlite_schema");
+    const int error = sqlite3_extended_errcode(database_.get());
+    const bool is_passing = error == SQLITE_READONLY_RECOVERY || error == SQLITE_READONLY_CANTINIT;
+    if (!is_passing || waited >= kBusyMilliseconds) return begun;
+    Execute("ROLLBACK").IgnoreError();
+  }
 }
 
 absl::Status SqliteFile::ForEachRow(const std::string& query, absl::FunctionRef<absl::Status(SqliteRow)> visit) const {

@@ -52,6 +52,7 @@ class SqliteFile {
  private:
   SqliteFile() = default;
   absl::Status Connect(const std::string& parameters, const std::string& scratch);
+  absl::Status BeginReading() const;
   absl::Status Execute(const std::string& statement) const;
   absl::Status CheckIntegrity(const std::string& argument) const;
   absl::Status Error() const;

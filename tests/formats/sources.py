@@ -4,6 +4,7 @@ import contextlib
 import gzip
 import io
 import os
+import random
 import re
 import shutil
 import sqlite3
@@ -12,7 +13,6 @@ import tarfile
 import tempfile
 import threading
 from pathlib import Path
-from unittest import mock
 
 from contents import put
 from foreign import FOLDER, check_continues, pack, replay, require, stored, zipped
@@ -139,8 +139,9 @@ def check_containers(program, folder):
             restores.accepts(source, keys)
     restores.accepts(restores.file(gzip.compress(kine)), kine_keys)
     restores.accepts(restores.file(zipped({"saved/": b"", "saved/x": snapshot})), expected)
-    with mock.patch("zipfile.ZIP64_LIMIT", 100):
-        zip64 = zipped({"a": kine})
+    forced = restores.directory({"a": kine})
+    execute("zip", "--force-zip64", "--junk-paths", forced / "a.zip", forced / "a")  # zip also writes this format for a pipe
+    zip64 = (forced / "a.zip").read_bytes()
     restores.accepts(restores.file(zip64), kine_keys)
     restores.refuses(restores.file(zip64.replace(zip64[14:18], b"\1\2\3\4")), "damaged")  # both copies of the checksum
     for name in ("../" * 20 + f"{folder}/escaped", f"{folder}/escaped"):
@@ -238,6 +239,12 @@ def check_kine_log(program, folder):
         restores.accepts(source, older, "-wal is missing", f"is {revision}, and later writes may be lost")
     for damaged in (log[:100], bytes(len(log))):
         restores.accepts(restores.directory(alone | {"db/state.db-wal": damaged}), older, "-wal is cut or damaged")
+    last_frame = len(log) - 24 - int.from_bytes(log[8:12], "big")
+    for offset in (17, last_frame + 9, len(log) - 1, *random.Random(1).sample(range(last_frame), 8)):  # both salts, a page, any
+        copied = alone | {"db/state.db-wal": overwritten(log, offset, bytes([log[offset] ^ 1]))}
+        restores.accepts(restores.directory(copied), restores.rows(copied)[0], "-wal is cut or damaged")
+    former_frame = overwritten(log[last_frame:], 8, b"old salt")
+    restores.accepts(restores.directory(alone | {"db/state.db-wal": log + former_frame}), expected)
     restores.refuses(restores.directory(files | {"db/state.db": b""}), "ends within its header")
     return restores.count
 
