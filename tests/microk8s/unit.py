@@ -52,6 +52,11 @@ class Decisions(unittest.TestCase):
         self.assertIn("c has no address", decisions.membership_problems(members, ["a", "b"])[0])
         self.assertIn("a, b, c", decisions.membership_problems(members[:2], ["a", "b", "c"])[0])
 
+    def test_a_machine_that_has_joined_again_counts_once(self):
+        members = [Member("a", "10.0.0.1"), Member("b", "10.0.0.2"), Member("b", "10.0.0.2")]
+        self.assertEqual(decisions.machines(members), ["10.0.0.1", "10.0.0.2"])
+        self.assertIn("a, b, c", decisions.membership_problems(members, ["a", "b", "c"])[0])
+
     def test_a_node_resembles_members_by_name_or_address(self):
         members = [Member("N1", "10.0.0.9"), Member("x", "10.0.0.1"), Member("n11", "10.0.0.11")]
         node = {"metadata": {"name": "n1"}, "status": {"addresses": [{"address": "10.0.0.1"}]}}
@@ -100,8 +105,9 @@ class Cluster:
                 self.current &= {written}
         if self.actions in self.failing:
             raise Failure("planted")
+        return self.serving[node]
 
-    def enable_twice(self):
+    def enable_twice(self, meanwhile=lambda: None):
         stores = {name: mock.Mock(members=list) for name in (DQLITE, REGENT)}
         pool = move.ThreadPoolExecutor
         with tempfile.TemporaryDirectory() as folder, contextlib.redirect_stdout(io.StringIO()), contextlib.redirect_stderr(io.StringIO()), \
@@ -112,6 +118,7 @@ class Cluster:
             with contextlib.suppress(Failure):
                 move.move_to(REGENT)
             self.failing = ()
+            meanwhile()
             move.move_to(REGENT)
         return self
 
@@ -125,6 +132,13 @@ class Coordinator(unittest.TestCase):
                 cluster = Cluster(range(first, first + count), has_effect).enable_twice()
                 self.assertEqual(cluster.violations, [])
                 self.assertEqual(set(cluster.serving.values()), {REGENT})
+
+    def test_a_coordinator_that_was_given_up_does_not_take_the_other_store(self):
+        first_settle = Cluster((), True).enable_twice().actions - 2
+        cluster = Cluster(range(first_settle, 100), False)
+        with self.assertRaisesRegex(Failure, "b uses dqlite"):
+            cluster.enable_twice(meanwhile=lambda: cluster.serving.update(b=DQLITE, c=DQLITE))
+        self.assertIsNone(cluster.serving["127.0.0.1"])
 
     def test_the_model_finds_an_ignored_failure_to_freeze(self):
         with mock.patch.object(move, "refuse"):

@@ -54,10 +54,15 @@ def regent_members(status: dict[str, Any]) -> list[Member]:
     return sorted(Member(node["name"], host_of((node.get("peer_urls") or [""])[0])) for node in nodes)
 
 
+def machines(members: list[Member]) -> list[str]:
+    """Each address once. A machine that has lost its data and joined again is listed twice for a while."""
+    return list(dict.fromkeys(member.address for member in members))
+
+
 def membership_problems(members: list[Member], control_plane: list[str]) -> list[str]:
     """Finds signs of an API server that a move would not stop. `control_plane` has the names of Kubernetes' Nodes."""
     problems = [f"{name} has no address. Start it, or remove it with regent remove." for name, address in members if not address]
-    if len(control_plane) > len(members):
+    if len(control_plane) > len(machines(members)):
         problems.append(f"Kubernetes has the control-plane nodes {', '.join(control_plane)}, but the datastore has only "
                         f"{', '.join(member.name for member in members)}. Start the missing nodes, or remove them with remove-node.")
     return problems

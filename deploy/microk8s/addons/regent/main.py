@@ -39,12 +39,13 @@ def status() -> None:
         raise Failure(f"A move is unfinished, and ends with {journal['store']}. Run here: microk8s regent {move.COMMANDS[journal['store']]}")
     steps.refuse_frozen()
     if steps.current_store() == REGENT and not steps.ENABLED.exists():
-        raise Failure("This node has not joined Regent yet. Run: microk8s regent join ADDRESS")
+        raise Failure("This node has not joined Regent yet. Run: microk8s regent join ADDRESS\n"
+                      "If its cluster has gone back to dqlite, run microk8s regent leave --force, and join that again.")
 
 
 def settle(store: str, *, yes: bool) -> None:
     journal = read_record(move.JOURNAL)
-    if journal and journal["store"] != store:
+    if journal and journal["store"] != store and not (yes and any(move.uses(node, store) for node in journal["nodes"][1:])):
         raise Failure(f"The other nodes continue with {journal['store']}, so this one must do the same.")
     with locked("step", wait=True):
         frozen = read_record(steps.FROZEN)

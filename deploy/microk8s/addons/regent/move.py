@@ -17,7 +17,7 @@ from typing import Any
 import export
 import peers
 import steps
-from decisions import DQLITE, OTHER, REGENT, differing_keys, first_revision, membership_problems, needed_bytes, printable
+from decisions import DQLITE, OTHER, REGENT, differing_keys, first_revision, machines, membership_problems, needed_bytes, printable
 from machine import STATE, Failure, is_local, kubectl, read_record, remove, retry, run, write
 from stores import STORES
 
@@ -56,7 +56,7 @@ def check_nodes(target: str) -> list[str]:
     members = source.members()
     control_plane = kubectl("get", "nodes", "--selector=node.kubernetes.io/microk8s-controlplane", "--output=name").split()
     addresses = [member.address for member in members]
-    nodes = sorted(addresses, key=is_local, reverse=True)
+    nodes = sorted(machines(members), key=is_local, reverse=True)
     if not is_local(nodes[0]):
         raise Failure(f"This machine has none of the datastore's addresses: {', '.join(nodes)}. Run the command on one of those.")
     size = int(run("du", "-sk", f"{source.folder}/", accepted=(0, 1)).split()[0]) * 1024  # files may vanish meanwhile
@@ -97,6 +97,8 @@ def finish() -> None:
     if journal is None:
         return
     move, store = journal["move"], journal["store"]
+    refuse([f"{node} uses {OTHER[store]}, but this node has decided on {store}." for node in journal["nodes"][1:] if uses(node, OTHER[store])],
+           "Compare microk8s regent status on the cluster's other nodes, and run here with their store: microk8s regent settle STORE --yes")
     with contextlib.suppress(OSError):  # the terminal may be gone
         print(f"Starting the API servers with {store}.")
     # This node is the last, so that the others show the outcome if it is lost.
@@ -104,6 +106,14 @@ def finish() -> None:
     refuse(problems, f"These nodes may have no API server. When they are repaired, run here: microk8s regent {COMMANDS[store]}")
     remove(JOURNAL)
     await_api_server()
+
+
+def uses(node: str, store: str) -> bool:
+    """An operator may have given this node up, and ended the move on the others."""
+    try:
+        return bool(peers.call(node, "serving") == store)
+    except Failure:
+        return False
 
 
 def await_api_server() -> None:

@@ -100,6 +100,11 @@ def settle(move: str, store: str) -> None:
         continue_with(store)
 
 
+def serving() -> str | None:
+    """The store that this node's API server uses, unless it is frozen."""
+    return None if FROZEN.exists() else current_store()
+
+
 def continue_with(store: str) -> None:
     frozen = read_record(FROZEN)
     if problem := settle_problem(store, REGENT if ENABLED.exists() else DQLITE, frozen):
@@ -131,7 +136,7 @@ def require_frozen(move: str) -> dict[str, Any]:
 
 
 STEPS: dict[str, Callable[..., Any]] = {
-    "check": check, "freeze": freeze, "invite": invite, "join": join, "prepare": prepare, "settle": settle}
+    "check": check, "freeze": freeze, "invite": invite, "join": join, "prepare": prepare, "settle": settle, "serving": serving}
 
 
 def perform(step: str, arguments: dict[str, Any]) -> Any:
