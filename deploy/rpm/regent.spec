@@ -25,12 +25,17 @@ init", and add machines with "regent join".
 %post
 # As with the Debian package, an installation starts nothing, and an upgrade restarts a service that runs.
 set -e
+if grep -Eqs '^ExecStart=/(usr/local|opt|var)/' /etc/systemd/system/regent.service; then
+  echo "regent: THE SERVICE DOES NOT RUN THIS PACKAGE'S PROGRAM. To change that, delete /etc/systemd/system/regent.service" >&2
+  echo "regent: and the program that it names. Then run: systemctl reenable regent && systemctl restart regent" >&2
+fi
 systemd-sysusers --inline 'u regent - Regent /var/lib/regent'
 [ -d /run/systemd/system ] || exit 0
 systemctl daemon-reload
 if [ "$1" -gt 1 ]; then timeout 60 systemctl try-restart regent.service || [ $? = 124 ]; fi
 
 %preun
+if grep -Eqs '^ExecStart=/(usr/local|opt|var)/' /etc/systemd/system/regent.service; then exit 0; fi # the service is not the package's
 if [ "$1" = 0 ] && [ -d /run/systemd/system ]; then systemctl disable --now regent.service; fi
 
 %postun

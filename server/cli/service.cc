@@ -96,7 +96,7 @@ absl::StatusOr<std::string> InstallProgram() {
     if (!error) return target;
     absl::StrAppend(&obstacles, target, ": ", error.message(), ". ");
   }
-  return CannotInstall("the program", obstacles + "Make one of these places writable, and run the command again");
+  return CannotInstall("the program", obstacles + "One of these places must be writable and have 50 MB free");
 }
 
 // As in deploy/debian/postinst. Some systems have no systemd-sysusers.
