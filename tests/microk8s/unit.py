@@ -45,7 +45,7 @@ class Decisions(unittest.TestCase):
         self.assertEqual(decisions.without_membership("ETCD_JOIN=a/b\nETCD_BACKUP_DIR=/b\nETCD_INITIAL_CLUSTER_STATE=existing"), "ETCD_BACKUP_DIR=/b\n")
 
     def test_spares_and_retired_members_have_api_servers_too(self):
-        members = decisions.regent_members({"members": [{"name": "a", "peer_urls": ["https://[fd00::1]:2380"]}], "retired": [{"name": "c"}],
+        members = decisions.regent_members({"members": [{"name": "a", "peer_urls": ["https://[fd00::1]:2380"]}], "retired": [{"name": "c"}, {"name": "a"}],
                                             "spares": [{"name": "b", "peer_urls": ["https://10.0.0.2:2380"]}]})
         self.assertEqual(members, [("a", "fd00::1"), ("b", "10.0.0.2"), ("c", "")])
         self.assertEqual(decisions.membership_problems(members[:2], ["a", "b"]), [])

@@ -50,7 +50,9 @@ def with_port(address: str, port: int) -> str:
 
 
 def regent_members(status: dict[str, Any]) -> list[Member]:
-    nodes = [node for kind in ("members", "spares", "retired") for node in status.get(kind, [])]
+    nodes = [node for kind in ("members", "spares") for node in status.get(kind, [])]
+    names = {node["name"] for node in nodes}
+    nodes += [node for node in status.get("retired", []) if node["name"] not in names]  # the others were replaced
     return sorted(Member(node["name"], host_of((node.get("peer_urls") or [""])[0])) for node in nodes)
 
 
