@@ -11,4 +11,10 @@ set(CMAKE_FIND_ROOT_PATH_MODE_INCLUDE ONLY)
 set(CMAKE_FIND_ROOT_PATH_MODE_PACKAGE ONLY)
 set(ENV{PKG_CONFIG_SYSROOT_DIR} ${CMAKE_SYSROOT})
 set(ENV{PKG_CONFIG_LIBDIR} ${CMAKE_SYSROOT}/usr/lib/aarch64-linux-gnu/pkgconfig:${CMAKE_SYSROOT}/usr/share/pkgconfig)
-set(MOLD OFF CACHE INTERNAL "Debian's cross compiler does not find mold")
+
+# The static glibc reaches only the first 4,096 entries of the global offset table, and GNU ld places some of its entries
+# beyond them. mold does not work around erratum 843419 of the Cortex-A53, which many boards have. So lld links.
+set(MOLD OFF CACHE INTERNAL "")
+file(REAL_PATH /usr/bin/ld.lld lld)
+cmake_path(GET lld PARENT_PATH lld_folder)
+set(CMAKE_EXE_LINKER_FLAGS_INIT "-B${lld_folder} -fuse-ld=lld -Wl,--fix-cortex-a53-843419")
