@@ -190,7 +190,7 @@ constexpr auto kTable = std::to_array<Option>({
      "Group that may use the socket for clients; a name or a number. The server's user must be in it. If empty, only "
      "this user and root may."},
     {"client-socket-user", kHealing, kActive, &Settings::client_socket_user,
-     "A further user who may use the socket for clients; a name or a number. The data directory stays private, so also "
+     "Further user of the socket for clients; a name or a number. The data directory stays private, so also "
      "set "
      "--client-socket, for example to /run/regent/client.sock."},
     {"member-file-dir", kHealing, kActive, &Settings::member_file_dir,
@@ -271,7 +271,7 @@ constexpr auto kTable = std::to_array<Option>({
     {"enable-pprof", kMonitoring, kNotActive, kOff, "Serve Go runtime profiles over HTTP.",
      "Regent is not a Go program; profile it with perf"},
     {"metrics", kMonitoring, kActive, &Settings::metrics,
-     "Detail of the metrics: basic or extensive; extensive adds histograms of RPC latency, any other value means "
+     "Level of detail: basic or extensive; extensive adds histograms of RPC latency, any other value means "
      "basic."},
     {"listen-metrics-urls", kMonitoring, kActive, &Settings::listen_metrics_urls,
      "More URLs for metrics and health checks; comma-separated. They serve /metrics, /health, /livez, /readyz and the "

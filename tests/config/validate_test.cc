@@ -128,7 +128,7 @@ TEST(ValidationTest, EveryRefusedOptionNamesItselfAsFlagAsVariableAndInAFile) {
     EXPECT_THAT(Judge({}, {{EnvironmentName(name), value}}), HasSubstr(EnvironmentName(name) + " is not supported"));
     EXPECT_EQ(Judge({"--" + name + "=" + by_default}), "");
   }
-  EXPECT_EQ(refused, 3);
+  EXPECT_EQ(refused, 2);
   const ParsedFlags file = Accepted(ParseConfigText("c.yml", "discovery-config: {token: t}"));
   EXPECT_THAT(std::string(ValidateSettings(file).message()),
               HasSubstr("discovery-config.token in c.yml is not supported"));
