@@ -87,6 +87,9 @@ func TestTheMetricsThatAlertsUseAreThere(t *testing.T) {
 				`grpc_server_started_total{grpc_method="Watch",grpc_service="etcdserverpb.Watch",grpc_type="bidi_stream"}`:       -1,
 			} {
 				value, present := samples[sample]
+				if sample == "process_resident_memory_bytes" && server.IsEmulated() {
+					want = -1 // QEMU makes up /proc/self/stat
+				}
 				if !present || (want >= 0 && value != want) || (want == positive && value <= 0) {
 					t.Errorf("%s: %v (present %v), want %v", sample, value, present, want)
 				}

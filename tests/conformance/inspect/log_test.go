@@ -225,6 +225,9 @@ func TestLeasesThatExpireAreOneLine(t *testing.T) {
 
 // A log of several segments is read in pieces, so the peak memory use must be far below its size.
 func TestALargeLogIsReadInBoundedMemory(t *testing.T) {
+	if server.IsEmulated() {
+		t.Skip("the memory would be the emulator's")
+	}
 	const writers, puts, valueBytes = 16, 200, 64 << 10
 	const peakMax, logMin = 48 << 20, 64 << 20
 	s := server.Start(t)

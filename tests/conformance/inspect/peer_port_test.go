@@ -28,7 +28,9 @@ func hello(cluster, to uint64) []byte {
 	for _, number := range []uint64{cluster, 77, to} {
 		text = binary.LittleEndian.AppendUint64(text, number)
 	}
-	return frame(1, text)
+	text = binary.LittleEndian.AppendUint64(append(text, 0), 0) // no URLs, and no incarnation
+	// The server refuses members that cannot read its command format, which rises soon after its start.
+	return frame(1, append(text, math.MaxUint8))
 }
 
 // A member that adopts the term 2^64 - 1 could never win another election.

@@ -199,3 +199,6 @@ var IsRegent = sync.OnceValue(func() bool {
 	version, err := exec.Command(Binary(), "--version").Output()
 	return err == nil && strings.HasPrefix(string(version), "regent")
 })
+
+// IsEmulated reports whether the server is built for another processor, and runs in QEMU.
+func IsEmulated() bool { return os.Getenv("CONFORMANCE_EMULATED") != "" }
