@@ -131,8 +131,7 @@ void Node::OnTick() {
   zones_.Tick();
   snapshots_.Tick();
   quorum_watch_.Tick();
-  if (replica_.ready.load())  // until then, the log that is replayed may raise the format
-    format_.Tick([this] { return membership_.spare_reports.ReadableByAll(directory().view()->spares); });
+  format_.Tick([this] { return membership_.spare_reports.ReadableByAll(directory().view()->spares); });
   DecideLocal();  // the directory announces changes a moment before the applied index covers them
 }
 

@@ -32,6 +32,7 @@ CommandFormat::CommandFormat(Self self, Transport& transport, const RaftDriver& 
 void CommandFormat::Tick(absl::FunctionRef<uint8_t()> readable_by_spares) {
   const uint8_t current = applier_.command_format();
   if (raising_ || current >= self_.readable || driver_.role() != raft::Role::kLeader) return;
+  if (driver_.applied().term != raft::Term{driver_.term()}) return;  // an entry of an earlier term may raise it
   const uint8_t next = std::min(ReadableByAll(), readable_by_spares());
   if (next <= current) return;
   raising_ = true;
