@@ -113,15 +113,23 @@ class EngineSpace {
   [[nodiscard]] virtual absl::Status Defragment() = 0;
 };
 
-class Engine {
+// Rows that can be read. Threads: any.
+class Rows {
  public:
-  virtual ~Engine() = default;
+  virtual ~Rows() = default;
 
   // Returns false if the row does not exist.
   virtual bool Get(std::string_view row, std::string* value) const = 0;
 
   // Iterates over rows below `upper_bound`. The iterator starts without a position: call Seek first.
   virtual std::unique_ptr<RowIterator> Iterate(std::string upper_bound, Scope scope) const = 0;
+};
+
+class Engine : public Rows {
+ public:
+  // The rows as they are now. Unlike an iterator, the result holds no memory, but it keeps the disk space of rows that are
+  // deleted later. It is destroyed before the engine. Null: the engine cannot do that.
+  virtual std::unique_ptr<const Rows> Freeze() const { return nullptr; }
 
   // Like Iterate, but instead of waiting for the disk, the iterator sets `missed`. While that is set, it has no rows.
   virtual std::unique_ptr<RowIterator> IterateCached(std::string upper_bound, Scope scope, bool& /*missed*/) const {

@@ -14,10 +14,10 @@ namespace regent::storage {
 // its sequence.
 class MemoryEngine::Iterator final : public RowIterator {
  public:
-  Iterator(const MemoryEngine& engine, std::string upper_bound)
+  Iterator(const MemoryEngine& engine, std::string upper_bound, const Iterator* same_time = nullptr)
       : engine_(engine), upper_bound_(std::move(upper_bound)) {
     const std::lock_guard<std::mutex> lock(engine_.mutex_);
-    sequence_ = engine_.sequence_;
+    sequence_ = same_time == nullptr ? engine_.sequence_ : same_time->sequence_;
     ++engine_.iterators_[sequence_];
   }
   ~Iterator() override {
@@ -65,6 +65,27 @@ class MemoryEngine::Iterator final : public RowIterator {
   std::string row_;
   std::string value_;
 };
+
+class MemoryEngine::Frozen final : public Rows {
+ public:
+  explicit Frozen(const MemoryEngine& engine) : engine_(engine), moment_(engine, "") {}
+
+  bool Get(std::string_view row, std::string* value) const override {
+    Iterator found(engine_, std::string(row) + '\0', &moment_);
+    found.Seek(row);
+    if (found.Valid()) *value = found.value();
+    return found.Valid();
+  }
+  std::unique_ptr<RowIterator> Iterate(std::string upper_bound, Scope) const override {
+    return std::make_unique<Iterator>(engine_, std::move(upper_bound), &moment_);
+  }
+
+ private:
+  const MemoryEngine& engine_;
+  const Iterator moment_;
+};
+
+std::unique_ptr<const Rows> MemoryEngine::Freeze() const { return std::make_unique<Frozen>(*this); }
 
 MemoryEngine::MemoryEngine(std::shared_ptr<MemoryDisk> disk, uint64_t generation, Files* files)
     : disk_(std::move(disk)), generation_(generation), files_(files) {

@@ -32,6 +32,7 @@ class MemoryEngine : public Engine {
 
   bool Get(std::string_view row, std::string* value) const override;
   std::unique_ptr<RowIterator> Iterate(std::string upper_bound, Scope scope) const override;
+  std::unique_ptr<const Rows> Freeze() const override;
   void Write(const Batch& batch) override;
   [[nodiscard]] absl::Status Flush() override;
   std::optional<std::string> GetPersisted(std::string_view row) const override;
@@ -48,6 +49,7 @@ class MemoryEngine : public Engine {
 
  private:
   class Iterator;
+  class Frozen;
   // One state of a row; nullopt: deleted. A state is kept while an iterator may still see it.
   struct State {
     uint64_t sequence = 0;

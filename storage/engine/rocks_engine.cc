@@ -128,6 +128,8 @@ class RocksEngine final : public Engine {
     return std::make_unique<RocksIterator>(db_.get(), Checked(), std::move(upper_bound), scope, damage_, &missed);
   }
 
+  std::unique_ptr<const Rows> Freeze() const override { return std::make_unique<Frozen>(*this); }
+
   void Write(const Batch& batch) override {
     rocksdb::WriteBatch rows(batch.size_bytes() + 64);
     for (size_t i = 0; i < batch.count(); ++i) {
@@ -188,6 +190,25 @@ class RocksEngine final : public Engine {
   EngineSpace* space() override { return &space_; }
 
  private:
+  class Frozen final : public Rows {
+   public:
+    explicit Frozen(const RocksEngine& engine) : engine_(engine), options_(engine.Checked()) {
+      options_.snapshot = engine.db_->GetSnapshot();
+      options_.fill_cache = false;
+    }
+    ~Frozen() override { engine_.db_->ReleaseSnapshot(options_.snapshot); }
+
+    bool Get(std::string_view row, std::string* value) const override { return engine_.Read(options_, row, value); }
+    std::unique_ptr<RowIterator> Iterate(std::string upper_bound, Scope scope) const override {
+      return std::make_unique<RocksIterator>(engine_.db_.get(), options_, std::move(upper_bound), scope,
+                                             engine_.damage_, nullptr);
+    }
+
+   private:
+    const RocksEngine& engine_;
+    rocksdb::ReadOptions options_;
+  };
+
   rocksdb::ReadOptions Checked() const {
     rocksdb::ReadOptions options;
     // The store has no range deletions. The code that looks for them drops read errors (third_party/README.md).

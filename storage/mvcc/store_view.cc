@@ -117,4 +117,10 @@ absl::StatusOr<api::Revision> StoreView::VisitEventKeys(api::Revision from, size
                        {.from = from.value, .through = revision_, .events_max = events_max}, visit);
 }
 
+std::shared_ptr<const Rows> StoreView::Freeze() const {
+  const auto both = std::make_shared<std::pair<std::shared_ptr<const Engine>, std::unique_ptr<const Rows>>>(
+      engine_, engine_->Freeze());
+  return {both, both->second.get()};
+}
+
 }  // namespace regent::storage

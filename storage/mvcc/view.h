@@ -19,6 +19,8 @@
 
 namespace regent::storage {
 
+class Rows;
+
 // A part of the events that a watcher has missed.
 struct EventSlice {
   std::shared_ptr<const EventBatch> events;  // matching events of complete revisions, ascending; may be null
@@ -98,6 +100,9 @@ class View {
   using VisitEventKey = absl::FunctionRef<bool(api::Revision revision, std::string_view key)>;
   virtual absl::StatusOr<api::Revision> VisitEventKeys(api::Revision from, size_t events_max,
                                                        VisitEventKey visit) const = 0;
+
+  // As Engine::Freeze, so the rows may be newer than this view. The result keeps the engine alive.
+  virtual std::shared_ptr<const Rows> Freeze() const { return nullptr; }
 };
 
 // One slice of the purge. PlanPurge creates it, RunPurge executes it.
