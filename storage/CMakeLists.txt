@@ -12,6 +12,7 @@ regent_library(regent_storage FOLDERS engine mvcc cluster state backup EXCLUDE e
                DEPS regent_log regent_contract regent_raft absl::status absl::statusor absl::flat_hash_map glog::glog)
 regent_library(regent_memory_engine DEPS regent_storage SOURCES engine/memory_engine.cc)
 add_subdirectory(etcd_file)
+add_subdirectory(archive)
 if(REGENT_ROCKSDB)
   regent_library(regent_rocks_engine DEPS regent_storage regent_external_rocksdb SOURCES ${rocks_sources})
 endif()

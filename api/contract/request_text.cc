@@ -180,6 +180,9 @@ struct BodyText {
     return std::string(AuthRequestName(auth.kind)) + ":{" +
            Fields(Form::kPlain).Bytes("user", auth.user).Bytes("role", auth.role).Take() + "}";
   }
+  std::string operator()(const ArchiveRequest& archive) const {
+    return std::string(ArchiveRequestName(archive.kind)) + ":{timeline:" + Hexadecimal(archive.timeline) + "}";
+  }
   // The hashes of join tokens stay out of logs.
   std::string operator()(const MemberJoinRequest& join) const {
     return "member_join:{ID:" + Hexadecimal(join.id) + " name:" + join.name + " peerURLs:[" +

@@ -305,12 +305,28 @@ struct AuthRequest {
   bool operator==(const AuthRequest&) const = default;
 };
 
+// A change of the archive's state. Clients never send it. storage/cluster/archive_rows.h says what each kind does.
+struct ArchiveRequest {
+  // The log stores these numbers.
+  enum class Kind : uint8_t { kStart = 0, kStop = 1, kMark = 2, kProgress = 3, kIncident = 4, kFork = 5 };
+  Kind kind = Kind::kStart;
+  uint64_t timeline = 0;
+  uint64_t number = 0;
+  std::string data{};  // kStart: a secret, which is never printed
+  bool operator==(const ArchiveRequest&) const = default;
+};
+inline const char* ArchiveRequestName(ArchiveRequest::Kind kind) {
+  constexpr const char* kNames[] = {"archive_start",    "archive_stop",     "archive_mark",
+                                    "archive_progress", "archive_incident", "archive_fork"};
+  return kNames[static_cast<uint8_t>(kind)];
+}
+
 // Every request that goes through the log, from clients or from the members themselves.
 using WriteRequest =
     std::variant<PutRequest, DeleteRangeRequest, TxnRequest, CompactionRequest, LeaseGrantRequest, LeaseRevokeRequest,
                  AlarmRequest, LeaseExpiryRequest, MemberAddRequest, MemberRemoveRequest, MemberPromoteRequest,
                  MemberUpdateRequest, MemberPublishRequest, MemberBootstrapRequest, FormatRaiseRequest, VotersRequest,
                  SettingRequest, MemberJoinRequest, TokenCreateRequest, TokensRevokeRequest, RecoveryRequest,
-                 IncidentRequest, AuthRequest>;
+                 IncidentRequest, AuthRequest, ArchiveRequest>;
 
 }  // namespace regent::api

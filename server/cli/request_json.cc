@@ -8,6 +8,7 @@
 #include "raft/configuration.h"
 #include "server/cli/row_json.h"
 #include "server/runtime/json_object.h"
+#include "storage/disk/hex.h"
 
 namespace regent::server {
 namespace {
@@ -184,6 +185,11 @@ class CommandPrinter {
     body.Text("name", incident.name).Number("unix_seconds", incident.unix_seconds);
     body.Number("term", incident.term).Number("revisions", incident.revisions);
     return JsonObject().Json("incident", body.Take()).Take();
+  }
+  // Without the data, which may be the key and the credentials.
+  absl::StatusOr<std::string> operator()(const api::ArchiveRequest& archive) const {
+    const std::string body = JsonObject().Text("timeline", storage::ToHex(archive.timeline)).Take();
+    return JsonObject().Json(api::ArchiveRequestName(archive.kind), body).Take();
   }
   // Without the hash of the password or token.
   absl::StatusOr<std::string> operator()(const api::AuthRequest& auth) const {

@@ -40,6 +40,7 @@ class StoreSummary {
   void Count(const storage::StoredAuth&) {}
   void Count(const storage::StoredUser&) {}
   void Count(const storage::StoredRole&) {}
+  void Count(const storage::StoredArchive&) {}
 
   std::optional<storage::Counters> counters_;
   storage::PurgeProgress purge_;

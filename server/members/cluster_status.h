@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -18,6 +19,8 @@
 #include "server/voters/capacity.h"
 
 namespace regent::server {
+
+struct ArchiveStatus;  // archive_status.h
 
 enum class MemberRole : uint8_t { kVoter, kStandby, kSpare };
 
@@ -125,6 +128,7 @@ struct ClusterStatus {
   bool is_held_back = false;      // by a later history
   bool is_told_by_spare = false;  // `continued_by` is a spare, so the recovered cluster may be lost
   bool expects_backups = false;   // a member has had --backup-dir, and no operator has waived the backups since
+  std::shared_ptr<const ArchiveStatus> archive;  // null: the cluster has no archive
 };
 
 struct TokenTerms {

@@ -22,6 +22,7 @@ MemberState StateOfSpare(const SpareReports::Judgement& judgement) {
 
 void AddBackups(const storage::ClusterSettings& settings, ClusterStatus& status) {
   status.expects_backups = settings.expects_backups.value_or(false);
+  if (parts_.replica.options.archive_status) status.archive = parts_.replica.options.archive_status();
   for (auto* nodes : {&status.members, &status.spares}) {
     for (MemberStatus& node : *nodes) node.has_backup_dir = settings.Of(node.id).has_backup_dir;
   }

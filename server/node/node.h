@@ -23,6 +23,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "api/contract/errors.h"
 #include "api/service/backend.h"
 #include "server/members/bootstrap.h"
 #include "server/members/leadership.h"
@@ -109,6 +110,12 @@ class Node final : public api::Backend {
   bool StartsAlone() const { return VotesAlone() && !membership_.history.awaits_reports(); }
   absl::Status CheckPeerFormat(raft::NodeId peer, uint8_t readable) const { return format_.CheckPeer(peer, readable); }
   PeerStanding StandingOf(raft::NodeId peer, uint8_t readable) const;
+
+  // On the raft loop: the term in which this member acts as the leader (0: none), and Proposer::ProposeOwn.
+  uint64_t led_term() const { return leadership_.leads() && !replica_.stopping.load() ? replica_.driver.term() : 0; }
+  void ProposeOwn(api::WriteRequest body, uint64_t term, absl::AnyInvocable<void(absl::Status)> done) {
+    replica_.stopping.load() ? done(api::ErrStopped()) : proposer_.ProposeOwn(std::move(body), term, std::move(done));
+  }
 
   const Directory& directory() const { return membership_.directory; }
   OtherHistories& other_histories() { return membership_.other_histories; }

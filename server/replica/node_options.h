@@ -30,6 +30,8 @@
 
 namespace regent::server {
 
+struct ArchiveStatus;
+
 // When the members compare their data (server/node/data_comparison.h).
 struct ComparisonOptions {
   Duration interval{0};             // the leader compares all members this often; 0: never
@@ -109,6 +111,11 @@ struct NodeOptions {
   std::function<void(const std::vector<api::Member>&)> on_members;
   // On the apply loop, before the applied index covers the logins. May be null.
   std::function<void(const std::vector<api::Login>&)> on_logins;
+  // On the apply loop, before callers are answered and before the purge goes on: the archive's rows or the compacted revision
+  // have changed, or a snapshot has replaced the store. May be null.
+  std::function<void(bool is_replaced)> on_history;
+  // On the raft loop: for ClusterStatus::archive. May be null.
+  std::function<std::shared_ptr<const ArchiveStatus>()> archive_status;
   // On the raft loop: the memory and the load of this machine. The node knows its disk space itself. May be null.
   std::function<Capacity()> capacity;
   // On the background pool, one call at a time: makes the entries durable for the next start. May be null.

@@ -30,6 +30,7 @@ constexpr auto kKinds = std::to_array<std::string_view>({"Put",
                                                          "Recovery",
                                                          "Incident",
                                                          "Auth",
+                                                         "Archive",
                                                          /*reads*/ "Range",
                                                          "ReadonlyTxn"});
 static_assert(kKinds.size() == kReadTxnKind + 1);

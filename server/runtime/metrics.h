@@ -118,6 +118,31 @@ struct Metrics {
   Single<Gauge> regent_backup_size_bytes{registry, "regent_backup_size_bytes",
                                          "Size of the last backup, including the files that it shares with others."};
 
+  // ---- the archive (server/members/archive_status.h) -------------------------------------------------------------------
+  Single<Gauge> regent_archive_enabled{registry, "regent_archive_enabled", "1 if the cluster has an archive."};
+  Single<Gauge> regent_archive_restorable{registry, "regent_archive_restorable",
+                                          "1 if the archive has a complete base."};
+  Single<Gauge> regent_archive_age_seconds{registry, "regent_archive_age_seconds",
+                                           "The age of the newest second that can be restored."};
+  Single<Gauge> regent_archive_interval_seconds{registry, "regent_archive_interval_seconds",
+                                                "The setting archive-interval."};
+  Single<Gauge> regent_archive_revision{registry, "regent_archive_revision",
+                                        "The newest revision that can be restored."};
+  Single<Gauge> regent_archive_holes{registry, "regent_archive_holes", "Periods that cannot be restored."};
+  Single<Gauge> regent_archive_failing{registry, "regent_archive_failing",
+                                       "1 if the leader or this member cannot use the bucket."};
+  Single<Gauge> regent_archive_incident{registry, "regent_archive_incident",
+                                        "1 if a failed verification or another history waits for regent confirm."};
+  Single<Gauge> regent_archive_verified_timestamp_seconds{
+      registry, "regent_archive_verified_timestamp_seconds",
+      "Unix time of the last successful verification; 0 if there was none."};
+  Single<Gauge> regent_archive_spool_bytes{registry, "regent_archive_spool_bytes",
+                                           "Objects that wait for the bucket on the disk of this member."};
+  Single<Counter> regent_archive_sent_bytes_total{registry, "regent_archive_sent_bytes_total",
+                                                  "Bytes of the objects that this member has stored."};
+  Single<Counter> regent_archive_failures_total{registry, "regent_archive_failures_total",
+                                                "Uploads and lists of this member that failed."};
+
   // ---- proposals, apply and reads ----------------------------------------------------------------------------------
   Single<Gauge> server_proposals_committed_total{registry, "etcd_server_proposals_committed_total",
                                                  "The index of the last committed entry."};

@@ -7,20 +7,20 @@
 #include <thread>
 #include <vector>
 
-#include "server/runtime/loop.h"
 #include "server/runtime/mutex.h"
+#include "server/runtime/stoppable_loop.h"
 #include "server/runtime/timers.h"
 
 namespace regent::server {
 
-class Pool final : public Loop {
+class Pool final : public StoppableLoop {
  public:
   // `niceness` of the threads, 0 to 19: the higher it is, the more they yield the CPU to other threads.
   Pool(const std::string& name, int threads, int niceness = 0);
   ~Pool() override;
 
   // Runs all tasks posted before, then ends the threads. Not on a thread of the pool. Further calls do nothing.
-  void Stop();
+  void Stop() override;
 
   void Post(Task task) override;
   TimerId PostAfter(Duration delay, Task task) override;

@@ -14,6 +14,7 @@ namespace regent::storage {
 namespace {
 
 constexpr size_t kShownBytesMax = 100;
+constexpr size_t kRateMin = 1000;
 constexpr uint8_t kFirstSettingFormat = 2;
 
 enum class SettingType : uint8_t {
@@ -23,12 +24,15 @@ enum class SettingType : uint8_t {
   kMark,    // on
   kLabel,   // a Kubernetes label value
   kDowngrade,
+  kDuration,  // a number above 0 with s, m, h or d
+  kRate,      // 0, or at least kRateMin
+  kProxy,
 };
 
 struct SettingValues {
   SettingType type;
   std::string_view text;  // for operators
-  size_t max = 0;         // of a number, or of the bytes of a label
+  size_t max = 0;         // of a number, of seconds, or of the bytes of a text
 };
 
 enum class SetBy : uint8_t { kOperators, kMembers };
@@ -56,6 +60,15 @@ std::optional<size_t> ParseSettingNumber(std::string_view text) {
   return std::to_string(number) == text ? std::optional(number) : std::nullopt;
 }
 
+// 0: malformed.
+int64_t ParseSettingSeconds(std::string_view text) {
+  for (const auto& [unit, seconds] : {std::pair{'s', 1}, {'m', 60}, {'h', 3600}, {'d', 24 * 3600}}) {
+    if (!text.ends_with(unit) || text.size() > 10) continue;
+    return static_cast<int64_t>(ParseSettingNumber(text.substr(0, text.size() - 1)).value_or(0)) * seconds;
+  }
+  return 0;
+}
+
 constexpr SettingValues kSwitchValues{SettingType::kSwitch, "on or off"};
 constexpr SettingValues kMarkValues{SettingType::kMark, "on"};
 constexpr SettingValues kLabelValues{
@@ -63,7 +76,7 @@ constexpr SettingValues kLabelValues{
     "a Kubernetes label value: at most 63 letters, digits, '-', '_' and '.', with a letter or digit at both ends", 63};
 
 // The text for an unknown name lists the operators' settings in this order.
-constexpr std::array<SettingRule, 11> kSettingRules = {{
+constexpr std::array<SettingRule, 16> kSettingRules = {{
     {kVotersSetting, SettingValues{SettingType::kOddNumber, "1, 3, 5 or 7", 7}, SetBy::kOperators, kFirstSettingFormat,
      [](const SettingTarget& to) { to.cluster.voters = ParseSettingNumber(to.value).value_or(kVotersDefault); }},
     {kStandbysSetting, SettingValues{SettingType::kNumber, "a number from 0 to 12", 12}, SetBy::kOperators,
@@ -76,6 +89,22 @@ constexpr std::array<SettingRule, 11> kSettingRules = {{
      [](const SettingTarget& to) { to.node().operator_zone = to.value; }},
     {kExpectBackupsSetting, kSwitchValues, SetBy::kOperators, kBackupsFormat,
      [](const SettingTarget& to) { to.cluster.expects_backups = to.value == "on"; }},
+    {"archive-interval", SettingValues{SettingType::kDuration, "a time from 1s to 1h, such as 90s or 5m", 3600},
+     SetBy::kOperators, kArchiveFormat,
+     [](const SettingTarget& to) { to.cluster.archive.interval_seconds = ParseSettingSeconds(to.value); }},
+    {"archive-keep",
+     SettingValues{SettingType::kDuration, "a time of up to 3650d, such as 36h or 30d", size_t{3650} * 24 * 3600},
+     SetBy::kOperators, kArchiveFormat,
+     [](const SettingTarget& to) { to.cluster.archive.keep_seconds = ParseSettingSeconds(to.value); }},
+    {"archive-rate",
+     SettingValues{SettingType::kRate, "bytes a second from 1000 to 10000000000, or 0 for no limit", 10'000'000'000},
+     SetBy::kOperators, kArchiveFormat,
+     [](const SettingTarget& to) { to.cluster.archive.bytes_per_second = ParseSettingNumber(to.value).value_or(0); }},
+    {"archive-metered", kSwitchValues, SetBy::kOperators, kArchiveFormat,
+     [](const SettingTarget& to) { to.cluster.archive.metered = to.value == "on"; }},
+    {"archive-proxy",
+     SettingValues{SettingType::kProxy, "http://HOST:PORT; a proxy with a password belongs in the site file", 300},
+     SetBy::kOperators, kArchiveFormat, [](const SettingTarget& to) { to.cluster.archive.proxy = to.value; }},
     {kBackupDirSettings, kMarkValues, SetBy::kMembers, kBackupsFormat,
      [](const SettingTarget& to) { to.node().has_backup_dir = true; }},
     {kOwnZoneSettings, kLabelValues, SetBy::kMembers, kFirstSettingFormat,
@@ -99,6 +128,18 @@ bool IsLabelValue(std::string_view value) {
          IsLetterOrDigit(value.back());
 }
 
+bool IsProxyValue(std::string_view value) {
+  constexpr std::string_view kScheme = "http://";
+  if (value.ends_with('/')) value.remove_suffix(1);
+  const size_t colon = value.rfind(':');
+  if (!value.starts_with(kScheme) || colon <= kScheme.size()) return false;
+  const size_t port = ParseSettingNumber(value.substr(colon + 1)).value_or(0);
+  const auto fits = [](char c) {
+    return IsLetterOrDigit(c) || std::string_view("-_.:[]").find(c) != std::string_view::npos;
+  };
+  return port > 0 && port <= UINT16_MAX && std::ranges::all_of(value.substr(kScheme.size()), fits);
+}
+
 bool IsAllowedValue(const SettingValues& values, std::string_view value) {
   switch (values.type) {
     case SettingType::kNumber:
@@ -114,6 +155,14 @@ bool IsAllowedValue(const SettingValues& values, std::string_view value) {
       return value.size() <= values.max && IsLabelValue(value);
     case SettingType::kDowngrade:
       return value == api::kDowngradeVersion;
+    case SettingType::kDuration:
+      return ParseSettingSeconds(value) > 0 && static_cast<size_t>(ParseSettingSeconds(value)) <= values.max;
+    case SettingType::kRate: {
+      const std::optional<size_t> rate = ParseSettingNumber(value);
+      return rate == 0 || (rate >= kRateMin && rate <= values.max);
+    }
+    case SettingType::kProxy:
+      return value.size() <= values.max && IsProxyValue(value);
   }
   return false;
 }
@@ -198,8 +247,10 @@ absl::Status CheckSetting(const api::SettingRequest& setting) {
                                       std::string(rule->name) + "ID, with the ID that etcdctl member list prints");
   }
   if (setting.value.empty() || IsAllowedValue(rule->values, setting.value)) return absl::OkStatus();
-  return absl::InvalidArgumentError("the setting " + setting.name + " cannot be " + ShownText(setting.value) +
-                                    ": it must be " + std::string(rule->values.text));
+  const bool may_be_secret = rule->values.type == SettingType::kProxy;
+  return absl::InvalidArgumentError("the setting " + setting.name + " cannot be " +
+                                    (may_be_secret ? "this value" : ShownText(setting.value)) + ": it must be " +
+                                    std::string(rule->values.text));
 }
 
 absl::Status CheckOperatorSetting(const api::SettingRequest& setting) {

@@ -14,6 +14,12 @@
 //   expect-backups  on, off                   off      the status warns if no member makes backups. --backup-dir sets it
 //   downgrade       3.6.0                     not set  see api::kDowngradeVersion
 //
+//   archive-interval  1s to 1h                60s      how often the archive stores changes
+//   archive-keep      1s to 3650d             30d      how far back it can be restored
+//   archive-rate      bytes a second          0        the limit of its traffic in each direction; 0: none
+//   archive-metered   on, off                 off      on: the cluster downloads nothing to verify it
+//   archive-proxy     http://HOST:PORT        not set  replaces the proxy of the site file
+//
 // healing_records.h lists further names in the same rows.
 //
 // ID is the ID of a member or a spare as etcdctl prints it: hexadecimal, in lower case, without leading zeros.
@@ -60,6 +66,14 @@ struct NodeSettings {
   const std::string& zone() const;
 };
 
+struct ArchiveSettings {
+  int64_t interval_seconds = 60;
+  int64_t keep_seconds = int64_t{30} * 24 * 3600;
+  uint64_t bytes_per_second = 0;
+  bool metered = false;
+  std::string proxy;
+};
+
 // nullopt: not set.
 struct ClusterSettings {
   size_t voters = kVotersDefault;
@@ -67,6 +81,7 @@ struct ClusterSettings {
   std::optional<bool> healing;
   std::optional<bool> expects_backups;
   bool is_downgraded = false;
+  ArchiveSettings archive;
   std::map<uint64_t, NodeSettings> nodes;  // only those that have a setting
 
   NodeSettings Of(uint64_t node) const;  // the defaults for an unknown node
@@ -88,7 +103,7 @@ std::optional<uint64_t> MemberOfSetting(std::string_view name);
 // value, which removes a setting, is always valid.
 //
 // Apply refuses a setting by these rules, so they are a part of the command format (command.h): if members had
-// different rules, their stores would differ. The rules also limit the rows: to five, and six for each node.
+// different rules, their stores would differ. The rules also limit the rows: to ten, and six for each node.
 absl::Status CheckSetting(const api::SettingRequest& setting);
 // The same for a setting that an operator names. It also refuses the settings and records that members maintain themselves.
 absl::Status CheckOperatorSetting(const api::SettingRequest& setting);

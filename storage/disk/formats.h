@@ -27,14 +27,19 @@ inline constexpr uint8_t kRowFormat = 1;                 // storage/engine/keys.
 // 4: the callers of commands, the rows of storage/state/auth_rows.h, and downgrades.
 // 5: spares, the number of standbys, and reports with a node's capacity.
 // 6: the state machine limits the work of a transaction (storage/mvcc/txn_work.h); the settings about backups; testimonies and histories.
+// 7: the commands, rows and settings of the archive.
 inline constexpr uint8_t kRepairsFormat = 3;
 inline constexpr uint8_t kAuthFormat = 4;
 inline constexpr uint8_t kSparesFormat = 5;
 inline constexpr uint8_t kWorkLimitFormat = 6;
 inline constexpr uint8_t kBackupsFormat = 6;
-inline constexpr uint8_t kCommandFormatNewest = 6;
+inline constexpr uint8_t kArchiveFormat = 7;
+inline constexpr uint8_t kCommandFormatNewest = 7;
 
 inline constexpr std::string_view kBackupFormat = "format 1\n";  // storage/backup/backup_folder.h
+
+inline constexpr std::string_view kArchiveMagic = "RGA1";  // storage/archive/seal.h, with names.h and records.h
+inline constexpr std::string_view kSiteFileFormat = "regent archive 1";  // server/bucket/site_file.h
 
 // server/peer/hello.h. 2: hellos and member lists have an origin. Only programs that read kSparesFormat meet spares.
 inline constexpr uint16_t kPeerVersionMin = 1;

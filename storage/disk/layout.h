@@ -11,6 +11,7 @@
 //   <data-dir>/member/removed            the last process ended because the cluster has removed the member
 //   <data-dir>/member/applied            what each member is known to have applied (applied_file.h)
 //   <data-dir>/member/damage             what an earlier process found wrong with this data (server/start/repair.h)
+//   <data-dir>/member/archive/           objects that wait for the bucket (server/archive/spool.h)
 //   <data-dir>/member-<id>/              data of a member that will never run again; <wal-dir> has such a directory, too
 //   <data-dir>/mode                      whether the node runs with --self-healing (stored_mode.h)
 //   <data-dir>/membership-1, -2          two copies of the member file (server/start/member_file.h)
@@ -60,6 +61,7 @@ inline constexpr char kRecovery[] = "recover";
 inline constexpr char kApplied[] = "applied";
 inline constexpr char kDamage[] = "damage";
 inline constexpr char kRemoval[] = "removed";
+inline constexpr char kArchive[] = "archive";
 
 // In member/snap/:
 inline constexpr char kEtcdStore[] = "db";
@@ -103,7 +105,8 @@ inline bool BelongsInDataFolder(std::string_view name) {
 // Whether Regent creates this name in member/.
 inline bool BelongsInMemberFolder(std::string_view name) {
   if (name.ends_with(kReplacementSuffix)) name.remove_suffix(kReplacementSuffix.size());
-  for (const char* own : {kLock, kIdentity, kLog, kSnapshots, kReserve, kRecovery, kApplied, kDamage, kRemoval}) {
+  for (const char* own :
+       {kLock, kIdentity, kLog, kSnapshots, kReserve, kRecovery, kApplied, kDamage, kRemoval, kArchive}) {
     if (name == own) return true;
   }
   return name == std::string(kReserve) + kReserveForStartSuffix || name.starts_with(kStorePrefix);

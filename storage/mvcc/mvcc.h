@@ -64,6 +64,7 @@ enum class DigestKind : uint64_t {
   kAdmission = 29,
   kAdmissionsRevoked = 30,
   kAuth = 31,
+  kArchive = 32,
 };
 
 // Whether the size of an entry's rows is bounded by the size of its request.

@@ -32,6 +32,7 @@
 //                                                                password, 2 the permission follows)
 //     join as spare  = 27  as join                                                        (format 5)
 //     become spare   = 28  id:v                                                           (format 5)
+//     archive        = 29  kind:1 timeline:v number:v value                               (format 7)
 //   member    = id:v name urls urls flags:1 [incarnation:v]     (peer URLs, client URLs; flags: 1 learner,
 //                                                                2 incarnation follows)
 //   urls      = count:v url*
@@ -233,6 +234,10 @@ class Writer {
     Byte(Flags(auth.no_password, auth.permission.has_value()));
     if (!auth.permission.has_value()) return;
     Signed(auth.permission->type), Bytes(auth.permission->key), Bytes(auth.permission->range_end);
+  }
+  void Body(const api::ArchiveRequest& archive) {
+    EnumByte(Kind::kArchive);
+    EnumByte(archive.kind), Varint(archive.timeline), Varint(archive.number), Bytes(archive.data);
   }
 
   std::string Take() && { return std::move(out_); }

@@ -78,7 +78,7 @@ class CommandReader {
   }
 
   api::WriteRequest Body() {
-    switch (EnumByte(Kind::kMemberToSpare)) {
+    switch (EnumByte(Kind::kArchive)) {
       case Kind::kRange:
       case Kind::kCaller:
         return Fail(), api::PutRequest{};
@@ -124,7 +124,8 @@ class CommandReader {
         return MemberJoin(/*as_spare=*/true);
       case Kind::kMemberToSpare:
         return api::MemberRemoveRequest{.id = Varint(), .becomes_spare = true};
-
+      case Kind::kArchive:
+        return api::ArchiveRequest{EnumByte(api::ArchiveRequest::Kind::kFork), Varint(), Varint(), Bytes()};
       case Kind::kTokenCreate:
         return TokenCreate();
       case Kind::kTokensRevoke:

@@ -43,6 +43,7 @@ enum class CommandKind : uint8_t {
   kCaller = 26,  // precedes the body
   kSpareJoin = 27,
   kMemberToSpare = 28,
+  kArchive = 29,
 };
 
 template <typename... Requests>
@@ -76,6 +77,7 @@ inline uint8_t NeededFormat(const Command& command) {
   if (const auto* setting = std::get_if<api::SettingRequest>(&body)) {
     return std::max<uint8_t>(FormatOfSetting(setting->name), command.caller.revision != 0 ? kAuthFormat : 0);
   }
+  if (std::holds_alternative<api::ArchiveRequest>(body)) return kArchiveFormat;
   if (NeedsSparesFormat(body)) return kSparesFormat;
   if (command.caller.revision != 0 || NeedsAuthFormat(body)) return kAuthFormat;
   if (NeedsRepairsFormat(body)) return kRepairsFormat;

@@ -14,8 +14,9 @@
 namespace regent::storage {
 namespace {
 
-constexpr std::array<std::string_view, 7> kClusterRows = {
-    kConfigurationRow, kMemberRows, kMemberKeyRows, kRemovedMemberRows, kAdmissionRows, kSettingRows, kVoterChangeRows};
+constexpr std::array<std::string_view, 8> kClusterRows = {kConfigurationRow,  kMemberRows,    kMemberKeyRows,
+                                                          kRemovedMemberRows, kAdmissionRows, kSettingRows,
+                                                          kVoterChangeRows,   kArchiveRows};
 
 void RemoveClusterRows(Engine& engine) {
   Batch batch;

@@ -13,8 +13,8 @@ namespace regent::storage {
 inline constexpr raft::Index kImportedIndex{1};
 inline constexpr raft::Term kImportedTerm{1};
 
-// Detaches a copy of a member's store from its cluster. Keys with their history, leases and alarms stay. Members, settings
-// and tokens are removed. The same backup gives the same store on every member.
+// Detaches a copy of a member's store from its cluster. Keys with their history, leases and alarms stay. Members, settings,
+// tokens and the state of the archive are removed. The same backup gives the same store on every member.
 //
 // Above 0, `bump_revision` works as in RaiseRevision (compaction.h). Returns the revision of the store. If it is
 // interrupted, the store is useless: delete it.

@@ -12,6 +12,7 @@
 #include "api/contract/status_macros.h"
 #include "glog/logging.h"
 #include "raft/configuration.h"
+#include "storage/cluster/archive_rows.h"
 #include "storage/cluster/cluster_state.h"
 #include "storage/disk/formats.h"
 #include "storage/mvcc/compaction.h"
@@ -112,6 +113,11 @@ class Machine final : public StateMachine {
   Result Execute(const api::AuthRequest& request, ApplyOutcome& outcome) {
     return users_.Execute(request, *mvcc_, outcome.logins);
   }
+  Result Execute(const api::ArchiveRequest& request, ApplyOutcome& outcome) {
+    REGENT_RETURN_IF_ERROR(ApplyArchiveRequest(request, UsersVersion(users_.state()), archive_, *mvcc_));
+    outcome.archive_changed = true;
+    return api::MembersResult{.revision = {mvcc_->revision()}};
+  }
   template <typename ClusterRequest>  // all others
   Result Execute(const ClusterRequest& request, ApplyOutcome& outcome);
   Result ShowMembers() const { return api::MembersResult{.revision = {mvcc_->revision()}, .members = Members()}; }
@@ -135,6 +141,7 @@ class Machine final : public StateMachine {
   std::optional<ClusterState> cluster_;
   ClusterFormat format_;
   Users users_;
+  ArchiveState archive_;
   int64_t quota_bytes_ = 0;
   raft::Term term_;  // of the entry that is being applied
   std::shared_ptr<SharedState> shared_;
@@ -467,6 +474,7 @@ void Machine::Load(std::shared_ptr<Engine> engine) {
   if (std::string row; engine->Get(kFormatRow, &row) && IsUnfinishedFormatRow(row)) engine->Write(mark.clear);
   mvcc_->MarkUnfinishedWith(std::move(mark));
   users_.Load(*engine, options_);
+  archive_ = LoadArchive(*engine);
   AdoptQuota();
   const absl::Status readable = CheckReadable(format_, options_.command_format_max);
   CHECK(readable.ok()) << readable.message();

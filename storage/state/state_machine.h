@@ -62,6 +62,7 @@ struct ApplyOutcome {
   OperationCounts operations;
   size_t result_bytes = 0;  // of the key-values in `answers`
   bool alarms_changed = false;
+  bool archive_changed = false;  // the rows of storage/cluster/archive_rows.h
   // The list of members, which of them vote, the settings, or the command format that the members must read.
   bool members_changed = false;
   // A request exceeded this member's quota (quota.h). It was applied as on every member, but its answer here is

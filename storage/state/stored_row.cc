@@ -3,6 +3,7 @@
 #include "api/contract/auth_wire.h"
 #include "api/contract/wire.h"
 #include "storage/cluster/admissions.h"
+#include "storage/cluster/archive_rows.h"
 #include "storage/cluster/cluster_rows.h"
 #include "storage/cluster/configuration_row.h"
 #include "storage/cluster/members.h"
@@ -105,6 +106,10 @@ absl::StatusOr<StoredRow> ParseMeta(std::string_view row, std::string_view value
   if (row == kAuthRow) return OrMalformed(ParseAuthRow(value), "the authentication");
   if (row.starts_with(kUserRows)) return Named<StoredUser>(rest, api::ParseUser(value), "a user");
   if (row.starts_with(kRoleRows)) return Named<StoredRole>(rest, api::ParseRole(value), "a role");
+  if (row.starts_with(kArchiveRows)) {
+    const std::string_view part = ArchiveRowName(row, value);
+    return OrMalformed(part.empty() ? std::nullopt : std::optional(StoredArchive{part}), "the archive");
+  }
   if (rest.size() < 8) return Malformed("a lease");
   const api::LeaseId id{static_cast<int64_t>(ReadBigEndian64(rest))};
   if (row.starts_with(kLeaseKeyRows)) return StoredLeaseKey{.id = id, .key = rest.substr(8)};
@@ -125,7 +130,7 @@ absl::StatusOr<StoredRow> ParseStoredRow(std::string_view row, std::string_view 
   }
   for (const std::string_view meta : {kCountersRow, kPurgeRow, kConfigurationRow, kFormatRow, kLeaseRows, kLeaseKeyRows,
                                       kAlarmRows, kMemberRows, kRemovedMemberRows, kSettingRows, kVoterChangeRows,
-                                      kMemberKeyRows, kAdmissionRows, kAuthRow, kUserRows, kRoleRows}) {
+                                      kMemberKeyRows, kAdmissionRows, kAuthRow, kUserRows, kRoleRows, kArchiveRows}) {
     if (row.starts_with(meta)) return ParseMeta(row, value);
   }
   return absl::DataLossError("a row of an unknown kind");

@@ -67,10 +67,15 @@ struct StoredRole {
   api::Role role;
 };
 
+// Without its value, which may be a secret.
+struct StoredArchive {
+  std::string_view part;  // as ArchiveRowName
+};
+
 using StoredRow =
     std::variant<StoredVersion, StoredEvent, StoredCount, Counters, PurgeProgress, raft::Entry, StoredLease,
                  StoredLeaseKey, api::AlarmMember, StoredMember, ClusterFormat, api::SettingRequest, StoredVoterChange,
-                 StoredMemberKey, api::Admission, StoredAuth, StoredUser, StoredRole>;
+                 StoredMemberKey, api::Admission, StoredAuth, StoredUser, StoredRole, StoredArchive>;
 
 // Views in the result point into `row` and `value`. DataLoss if the store would not write such a row.
 absl::StatusOr<StoredRow> ParseStoredRow(std::string_view row, std::string_view value);

@@ -1,0 +1,21 @@
+// Opens the bucket that a site file names.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+
+#include "server/bucket/site_file.h"
+#include "storage/archive/bucket.h"
+
+namespace regent::server {
+
+struct BucketOptions {
+  BucketPlace place;
+  uint64_t bytes_per_second = 0;  // 0: no limit
+  bool operator==(const BucketOptions&) const = default;
+};
+
+// Never null, and does not block: the calls of the bucket report what is wrong with the place.
+std::unique_ptr<storage::Bucket> OpenBucket(const BucketOptions& options);
+
+}  // namespace regent::server

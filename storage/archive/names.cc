@@ -1,0 +1,97 @@
+#include "storage/archive/names.h"
+
+#include <algorithm>
+
+#include "api/contract/status_macros.h"
+#include "storage/disk/hex.h"
+#include "storage/engine/keys.h"
+
+namespace regent::storage {
+namespace {
+
+constexpr size_t kPartDigits = 8;
+// Each name costs traffic, and most lists need few.
+constexpr size_t kFirstPageNames = 16;
+constexpr size_t kPageNamesMax = 100'000;
+
+void AddListed(const ObjectName& name, uint64_t bytes, std::vector<Series>& all) {
+  if (all.empty() || all.back().id != name.series) all.push_back({.id = name.series});
+  Series& series = all.back();
+  if (series.is_complete) return;
+  series.bytes += bytes;
+  series.has_end = series.has_end || name.is_end;
+  if (name.part != series.parts) return;
+  ++series.parts;
+  series.is_complete = name.is_end;
+}
+
+absl::StatusOr<std::vector<Series>> ListAfter(Bucket& bucket, const std::string& prefix, std::string after,
+                                              uint64_t last) {
+  std::vector<Series> all;
+  for (size_t listed = 0; listed < kListedNamesMax;) {
+    REGENT_ASSIGN_OR_RETURN(const ListedPage page,
+                            bucket.List(prefix, after, std::clamp(listed, kFirstPageNames, kPageNamesMax)));
+    for (const ListedObject& object : page.objects) {
+      const std::optional<ObjectName> name = ParseObjectName(object.name);
+      if (!name.has_value()) continue;
+      if (name->series.mark.number > last) return all;
+      AddListed(*name, object.bytes, all);
+    }
+    if (!page.has_more) return all;
+    after = page.objects.back().name;
+    listed += page.objects.size();
+  }
+  return absl::ResourceExhaustedError("the archive has more than " + std::to_string(kListedNamesMax) +
+                                      " objects: move old timelines to another prefix");
+}
+
+}  // namespace
+
+std::string SeriesFolder(uint64_t timeline, SeriesKind kind) {
+  return ToHex(timeline) + (kind == SeriesKind::kBase ? "/base/" : "/log/");
+}
+
+std::string NumberPrefix(uint64_t timeline, SeriesKind kind, uint64_t number) {
+  return SeriesFolder(timeline, kind) + ToHex(number);
+}
+
+std::string ObjectName::Text() const {
+  const Mark& mark = series.mark;
+  std::string text = NumberPrefix(series.timeline, series.kind, mark.number);
+  for (const uint64_t field :
+       {static_cast<uint64_t>(mark.revision), static_cast<uint64_t>(mark.time), mark.previous, mark.id}) {
+    text.append("-").append(ToHex(field));
+  }
+  return text + "-" + ToHex(part, kPartDigits) + (is_end ? "-end" : "");
+}
+
+// Reads the fields at their places. The comparison at the end refuses everything that Text would not write.
+std::optional<ObjectName> ParseObjectName(std::string_view text) {
+  std::string_view rest = text;
+  const auto field = [&rest] {
+    const std::string_view found = rest.substr(0, rest.find_first_of("/-"));
+    rest.remove_prefix(std::min(found.size() + 1, rest.size()));
+    return found;
+  };
+  const auto number = [&field] { return FromHex(field()).value_or(0); };
+  const auto bounded = [&number] { return static_cast<int64_t>(std::min<uint64_t>(number(), kRevisionMax)); };
+  ObjectName name;
+  name.series.timeline = number();
+  name.series.kind = field() == "base" ? SeriesKind::kBase : SeriesKind::kLog;
+  name.series.mark = {static_cast<uint64_t>(bounded()), bounded(), bounded(), number(), number()};
+  name.part = static_cast<uint32_t>(FromHex(field(), kPartDigits).value_or(0));
+  name.is_end = !rest.empty();
+  if (name.series.mark.number == 0 || name.Text() != text) return std::nullopt;
+  return name;
+}
+
+absl::StatusOr<std::vector<Series>> ListSeries(Bucket& bucket, const std::string& prefix) {
+  return ListAfter(bucket, prefix, "", UINT64_MAX);
+}
+
+absl::StatusOr<std::vector<Series>> ListSeries(Bucket& bucket, uint64_t timeline, SeriesKind kind, uint64_t first,
+                                               uint64_t last) {
+  return ListAfter(bucket, SeriesFolder(timeline, kind), NumberPrefix(timeline, kind, first), last);
+}
+
+}  // namespace regent::storage
