@@ -3,19 +3,14 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "storage/archive/bucket.h"
 #include "storage/archive/names.h"
+#include "storage/archive/replay.h"
 #include "storage/archive/seal.h"
-#include "storage/disk/files.h"
 
 namespace regent::storage {
-
-// For a temporary file, as in SortedRows.
-struct ScratchFile {
-  Files& files;
-  std::string path;
-};
 
 // Reads the base `newer` back, and compares it with its totals. If `older` is a mark, it also replays that base and the log
 // between the two, which must lead to the same totals. It takes about 10 MiB of memory.
@@ -24,5 +19,14 @@ struct ScratchFile {
 // about the archive.
 absl::Status VerifyBase(Bucket& bucket, const ArchiveKey& key, uint64_t timeline, const Mark& older, const Mark& newer,
                         const ScratchFile& scratch);
+
+struct ArchiveFindings {
+  std::vector<std::string> problems;  // each names an object that is damaged or missing
+  std::vector<std::string> warnings;  // about uploads or deletions that have not ended
+};
+
+// Reads every object of the catalog, and replays each base up to the next one. An error says nothing about the archive.
+absl::StatusOr<ArchiveFindings> VerifyArchive(const ArchiveSource& source, const Catalog& catalog,
+                                              const ScratchFile& scratch);
 
 }  // namespace regent::storage
