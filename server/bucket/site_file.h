@@ -1,5 +1,15 @@
 // The site file: everything that is needed to reach and to read an archive. `regent archive start` writes it, and the cluster
 // replicates its text. It is a secret. All functions are pure.
+//
+//   regent archive 1
+//   # a comment
+//   to = s3://backups/shop-17
+//   endpoint = https://s3.example.com      likewise region, access-key-id, secret-access-key, session-token and proxy
+//   -----BEGIN CERTIFICATE-----            any number of CA certificates in PEM
+//   key = 00010203-…-1c1d1e1f-FINGERPRINT
+//
+// The key has 8 groups of 8 hexadecimal digits. A ninth, its fingerprint, reveals typing errors. The key is written last, so a
+// file that is cut off is refused. saved_text.h says how else the text may be spelled.
 #pragma once
 
 #include <string>
@@ -29,8 +39,12 @@ struct SiteFile {
   bool operator==(const SiteFile&) const = default;
 };
 
+inline constexpr size_t kSiteFileBytesMax = 512 << 10;
+
 std::string FormatSiteFile(const SiteFile& site);
-// InvalidArgument, with the line and the cause, but without its secret.
+// Also true for other versions of the format.
+bool BeginsLikeSiteFile(std::string_view text);
+// InvalidArgument, with the line and the cause, but without its secret. The place has passed CompletePlace.
 absl::StatusOr<SiteFile> ParseSiteFile(std::string_view text);
 
 }  // namespace regent::server

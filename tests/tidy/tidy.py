@@ -84,7 +84,7 @@ BANNED = {
     r"random_device": ["server/server.cc", "tests/"],
     r"\bstd::atomic_(load|store|exchange)\b": [],  # of a shared_ptr it is deprecated: storage/mvcc/published.h
     r"\brocksdb/": ["storage/engine/rocks_", "tests/support/rocks_disk.cc"],
-    r"<boost/": ["server/rpc/http/web_socket.cc"],
+    r"<boost/": ["server/rpc/http/web_socket.cc", "server/bucket/response_parser.cc"],
     r"\bgrpcpp/": ["server/rpc/grpc/grpc_", "server/spare/grpc_", "tests/"],
     # A process ends in main.cc, or on the fatal path. A running node leaves messages for the next one only through ending.cc.
     r"\b(_?exit|_Exit|quick_exit|execv\w*|raise)\(": ["server/main.cc", "server/fatal.cc", "storage/engine/rocks_engine.cc", "tests/"],

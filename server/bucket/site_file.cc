@@ -1,0 +1,149 @@
+#include "server/bucket/site_file.h"
+
+#include <algorithm>
+#include <array>
+#include <set>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "api/contract/status_macros.h"
+#include "server/bucket/ca_certificates.h"
+#include "server/bucket/place.h"
+#include "server/bucket/saved_text.h"
+#include "server/config/yaml_document.h"
+#include "storage/disk/formats.h"
+#include "storage/disk/hex.h"
+
+namespace regent::server {
+namespace {
+
+struct SiteField {
+  const char* name;
+  std::string BucketPlace::*value;
+};
+constexpr std::array<SiteField, 7> kSiteFields = {{
+    {"to", &BucketPlace::to},
+    {"endpoint", &BucketPlace::endpoint},
+    {"region", &BucketPlace::region},
+    {"access-key-id", &BucketPlace::access_key_id},
+    {"secret-access-key", &BucketPlace::secret_access_key},
+    {"session-token", &BucketPlace::session_token},
+    {"proxy", &BucketPlace::proxy},
+}};
+
+constexpr const char* kSiteAdvice =
+    "# Keep this file secret, and keep a copy away from the site, for example in a password manager.\n"
+    "# The archive cannot be read without it. To rebuild the site, run: regent init --restore FILE\n";
+
+std::string ArchiveKeyText(const storage::ArchiveKey& key) {
+  std::string text;
+  for (size_t i = 0; i < key.bytes.size(); ++i) text += storage::ToHex(key.bytes[i], 2) + (i % 4 == 3 ? "-" : "");
+  return text + storage::ToHex(key.Fingerprint(), 8);
+}
+
+absl::Status ParseArchiveKey(const std::string& text, storage::ArchiveKey& key) {
+  const std::string digits = FoldedName(text);
+  const std::optional<std::string> bytes = storage::BytesFromHex(digits);
+  if (!bytes || bytes->size() != key.bytes.size() + sizeof key.Fingerprint()) {
+    return absl::InvalidArgumentError(
+        "the key must have 9 groups of 8 characters from 0-9 and a-f: compare it with the original");
+  }
+  std::copy_n(bytes->begin(), key.bytes.size(), key.bytes.begin());
+  if (FoldedName(ArchiveKeyText(key)) == digits) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      "the key is mistyped, because its checksum does not match: compare it with the original");
+}
+
+bool HasSiteContent(const std::string& line) { return !line.empty() && line[0] != '#' && line[0] != ';'; }
+
+// A field for passwords drops line breaks, or turns them into spaces. This restores them.
+std::vector<std::string> SiteLines(std::string_view text) {
+  std::vector<std::string> lines = SavedLines(text);
+  if (std::count_if(lines.begin(), lines.end(), HasSiteContent) != 1) return lines;
+  std::vector<std::pair<std::string, std::string>> breaks;
+  const auto break_before = [&breaks](const std::string& start) { breaks.emplace_back(start, "\n" + start); };
+  for (const SiteField& field : kSiteFields) break_before(absl::StrCat(field.name, " = "));
+  break_before("key = ");
+  break_before("# Keep");
+  break_before(std::string(kCertificateBegin));
+  return SavedLines(absl::StrReplaceAll(*std::find_if(lines.begin(), lines.end(), HasSiteContent), breaks));
+}
+
+// Errors do not repeat an unknown name, because it may be a piece of a secret.
+absl::Status ParseSiteLine(const std::string& line, std::set<std::string>& seen, SiteFile& site) {
+  const std::optional<NamedValue> given = SplitNamedValue(line);
+  if (!given) return absl::InvalidArgumentError("expected NAME = VALUE: if a long line was wrapped, join it again");
+  if (!seen.insert(given->name).second)
+    return absl::InvalidArgumentError("an earlier line has the same name: remove one of them");
+  if (given->name == "key") return ParseArchiveKey(given->value, site.key);
+  std::string names;
+  for (const SiteField& field : kSiteFields) {
+    absl::StrAppend(&names, field.name, ", ");
+    if (FoldedName(field.name) != given->name) continue;
+    site.place.*field.value = given->value;
+    return absl::OkStatus();
+  }
+  return absl::InvalidArgumentError("the name is unknown: use one of " + names + "key");
+}
+
+}  // namespace
+
+std::string FormatSiteFile(const SiteFile& site) {
+  std::string text = std::string(storage::kSiteFileFormat) + "\n" + kSiteAdvice;
+  for (const SiteField& field : kSiteFields) {
+    const std::string& value = site.place.*field.value;
+    const char* const quote = BareValue(value) == value ? "" : "\"";
+    if (!value.empty()) absl::StrAppend(&text, field.name, " = ", quote, value, quote, "\n");
+  }
+  text += site.place.ca_certificates;
+  if (!text.ends_with('\n')) text += '\n';
+  return text + "key = " + ArchiveKeyText(site.key) + "\n";
+}
+
+bool BeginsLikeSiteFile(std::string_view text) {
+  const std::vector<std::string> lines = SavedLines(text);
+  const auto first = std::find_if(lines.begin(), lines.end(), HasSiteContent);
+  // A tar file begins with the name of a file and zeros.
+  return first != lines.end() && first->find('\0') == std::string::npos &&
+         FoldedName(*first).starts_with("regentarchive");
+}
+
+absl::StatusOr<SiteFile> ParseSiteFile(std::string_view text) {
+  if (text.size() > kSiteFileBytesMax) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("a site file has at most ", kSiteFileBytesMax >> 10, " KiB: check that this is the right file"));
+  }
+  const std::vector<std::string> lines = SiteLines(text);
+  const std::string format(storage::kSiteFileFormat);
+  auto line = std::find_if(lines.begin(), lines.end(), HasSiteContent);
+  if (line == lines.end() || FoldedName(BareValue(*line)) != FoldedName(format)) {
+    return absl::InvalidArgumentError("the first line is not \"" + format + "\": " +
+                                      (BeginsLikeSiteFile(text)
+                                           ? "if a later version of Regent wrote this site file, use that version"
+                                           : "give the site file that \"regent archive start\" wrote"));
+  }
+  SiteFile site;
+  std::set<std::string> seen;
+  bool is_in_certificate = false;
+  while (++line != lines.end()) {
+    if (is_in_certificate || line->starts_with(kCertificateBegin)) {
+      site.place.ca_certificates += *line;
+      is_in_certificate = !line->ends_with(kCertificateEnd);
+    } else if (HasSiteContent(*line)) {
+      const absl::Status parsed = ParseSiteLine(*line, seen, site);
+      if (!parsed.ok())
+        return absl::InvalidArgumentError(AtLine(line - lines.begin() + 1, std::string(parsed.message())));
+    }
+  }
+  if (is_in_certificate)
+    return absl::InvalidArgumentError("a CA certificate lacks its END line: copy the whole site file again");
+  for (const char* name : {"key", "to"}) {
+    if (!seen.contains(name))
+      return absl::InvalidArgumentError(
+          absl::StrCat("the line \"", name, " = ...\" is missing: copy the whole site file again"));
+  }
+  REGENT_ASSIGN_OR_RETURN(site.place, CompletePlace(site.place));
+  return site;
+}
+
+}  // namespace regent::server

@@ -1,0 +1,51 @@
+#include "server/bucket/test_bucket.h"
+
+#include <cstdlib>
+
+#include "absl/strings/str_cat.h"
+#include "api/contract/status_macros.h"
+#include "server/bucket/descriptor_io.h"
+#include "server/bucket/object_directory.h"
+#include "server/runtime/time_text.h"
+
+namespace regent::server {
+namespace {
+
+constexpr int64_t kClockErrorSecondsMax = 60;
+constexpr std::string_view kProbeText = "Regent has tested this bucket. This object may be deleted.\n";
+
+absl::Status ReadProbe(storage::Bucket& bucket, const std::string& name) {
+  const absl::StatusOr<std::string> read = bucket.Get(name, kProbeText.size());
+  if (!read.ok() && !absl::IsNotFound(read.status()) && !absl::IsDataLoss(read.status())) return read.status();
+  if (!read.ok() || *read != kProbeText) {
+    return absl::FailedPreconditionError(
+        "the bucket accepts an object, but does not return it: check that the endpoint is the S3 API, not a web "
+        "console or a cache");
+  }
+  REGENT_ASSIGN_OR_RETURN(const storage::ListedPage page, bucket.List(name, "", 1));
+  if (page.objects == std::vector<storage::ListedObject>{{name, kProbeText.size()}}) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "the bucket accepts an object, but does not list it: use storage whose lists are consistent");
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<std::string>> TestBucket(storage::Bucket& bucket, int64_t now) {
+  const std::string name = std::string(kProbePrefix) + UniqueSuffix();
+  REGENT_RETURN_IF_ERROR(bucket.Put(name, kProbeText));
+  std::vector<std::string> warnings;
+  if (const int64_t there = bucket.answered_at().value_or(now); std::abs(there - now) > kClockErrorSecondsMax) {
+    warnings.push_back("this machine's clock shows " + TimeText(now) + ", but the bucket's shows " + TimeText(there) +
+                       ": the archive uses the bucket's time; set the clock that is wrong");
+  }
+  const absl::Status read = ReadProbe(bucket, name);
+  const absl::Status deleted = bucket.Delete(name);
+  REGENT_RETURN_IF_ERROR(read);
+  if (absl::IsCancelled(deleted)) return deleted;
+  if (!deleted.ok())
+    warnings.push_back(
+        absl::StrCat("the archive will grow until you delete old objects yourself: ", deleted.message()));
+  return warnings;
+}
+
+}  // namespace regent::server
