@@ -15,6 +15,7 @@ add_subdirectory(spare)
 add_subdirectory(control)
 add_subdirectory(restore)
 add_subdirectory(start)
+add_subdirectory(archive)
 add_subdirectory(life)
 
 # regent_program(name source...)

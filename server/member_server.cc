@@ -41,6 +41,7 @@ constexpr int kCallThreads = 2 + WaitingReads::kAtOnceMax;  // for calls over HT
 constexpr int kDiskReadThreads = 4;  // apart from those, so that a slow disk does not hold up metrics and probes
 constexpr int kPasswordThreads = 2;
 constexpr int kPasswordNiceness = 10;
+constexpr int kArchiveNiceness = 10;
 constexpr uint64_t kLinksOfBackups = UINT64_MAX;    // a number that no snapshot gets
 constexpr std::chrono::seconds kBackupPatience{5};  // for the disk call that a backup has begun
 
@@ -139,8 +140,10 @@ absl::Status MemberServer::OpenLife(int64_t quota_bytes, std::vector<PeerUrl> pe
     if (services_->has_caught_up()) logins_->OnApplied(logins);  // earlier logins may have expired long ago
   };
   const MemberLife::Loops loops{raft_loop_, log_loop_, apply_loop_, watch_loop_, background_, &calls_, &disk_reads_};
-  REGENT_ASSIGN_OR_RETURN(life_, MemberLife::Open({settings_, storage_, parts_.lifetime, loops, metrics_, parts_.seed},
-                                                  std::move(options), std::move(peer_addresses)));
+  MemberLife::Parts parts{settings_, storage_, parts_.lifetime, loops, metrics_, parts_.seed};
+  parts.archive.open_bucket = OpenBucket;
+  parts.archive.new_loop = [](const std::string& name) { return std::make_unique<Pool>(name, 1, kArchiveNiceness); };
+  REGENT_ASSIGN_OR_RETURN(life_, MemberLife::Open(parts, std::move(options), std::move(peer_addresses)));
   return absl::OkStatus();
 }
 
@@ -300,6 +303,7 @@ void MemberServer::StopNode() {
 
 bool MemberServer::StopThreads() {
   for (ThreadLoop* loop : {&raft_loop_, &log_loop_, &apply_loop_, &watch_loop_}) loop->Stop();
+  life_->StopArchive();
   const bool is_complete = backups_ == nullptr || backups_->Stop(kBackupPatience);
   LOG_IF(WARNING, !is_complete) << "the disk of --backup-dir does not respond: stopping without waiting for it";
   for (Pool* pool : {&passwords_, &disk_reads_, &calls_, &background_}) pool->Stop();

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/contract/status_macros.h"
+#include "server/archive/archiver.h"
 #include "server/control/describe.h"
 #include "server/members/find_member.h"
 #include "server/peer/peer_urls.h"
@@ -38,6 +39,8 @@ absl::StatusOr<std::unique_ptr<MemberLife>> MemberLife::Open(const Parts& parts,
   options.can_be_repaired = [&life] { return life.parts_.lifetime.self_help() == SelfHelp::kRepairs; };
   options.on_event = std::bind_front(&MemberLife::OnNodeEvent, &life);
   options.on_fatal = [&life](const std::string& why) { life.parts_.lifetime.Report(Failed{why}); };
+  options.on_history = [&life](bool is_replaced) { life.archiver_->OnHistory(is_replaced); };
+  options.archive_status = [&life] { return life.archiver_->status(); };
   const NodeSeams seams{.raft_loop = loops.raft,
                         .log_loop = loops.log,
                         .apply_loop = loops.apply,
@@ -53,8 +56,30 @@ absl::StatusOr<std::unique_ptr<MemberLife>> MemberLife::Open(const Parts& parts,
                         .calls = loops.calls,
                         .disk_reads = loops.disk_reads};
   REGENT_ASSIGN_OR_RETURN(life.node_, Node::Open(seams, std::move(options), storage.recovered));
+  life.CreateArchiver(random.Next());
   return opened;
 }
+
+MemberLife::~MemberLife() = default;
+
+void MemberLife::CreateArchiver(uint64_t seed) {
+  archiver_ = std::make_unique<Archiver>(
+      Archiver::Parts{.options = parts_.archive,
+                      .raft_loop = parts_.loops.raft,
+                      .store = *parts_.storage.state_machine,
+                      .files = *parts_.storage.files,
+                      .data_dir = parts_.settings.data_dir,
+                      .metrics = parts_.metrics,
+                      .seed = seed,
+                      .unix_seconds = [this] { return host_.UnixSeconds(); },
+                      .settings = [this] { return node_->directory().view()->settings.archive; },
+                      .led_term = [this] { return node_->led_term(); },
+                      .propose = std::bind_front(&Node::ProposeOwn, node_.get())});
+}
+
+ArchiveControl& MemberLife::archive() { return *archiver_; }
+
+void MemberLife::StopArchive() { archiver_->Stop(); }
 
 // Messages from other members must find a running node. If no other member votes, the network starts after the log is applied:
 // until then, the store may list members that `regent recover` gave up. This one has a later term and would disturb them.
@@ -69,8 +94,10 @@ void MemberLife::Start(Events events) {
       StartNetwork();
       UpdateMemberFile();
     });
+    archiver_->OnReady();
     events_.on_ready();
   });
+  archiver_->Start();
   if (!starts_alone) StartNetwork();
 }
 

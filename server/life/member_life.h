@@ -1,5 +1,5 @@
 // A member from the end of its start to the end of its process, without its clients: the node, its network, its member file,
-// and the events that end it. The server and the simulation both run it.
+// its archiver, and the events that end it. The server and the simulation both run it.
 //
 // Threads: any. Stop the loops, and drain the host's questions, before it is destroyed.
 #pragma once
@@ -9,6 +9,8 @@
 #include <optional>
 #include <vector>
 
+#include "server/archive/archive_control.h"
+#include "server/archive/archive_options.h"
 #include "server/life/peer_network.h"
 #include "server/node/node.h"
 #include "server/start/applicant.h"
@@ -16,6 +18,8 @@
 #include "server/start/member_file_keeper.h"
 
 namespace regent::server {
+
+class Archiver;
 
 class MemberLife {
  public:
@@ -33,6 +37,7 @@ class MemberLife {
     Metrics& metrics;
     uint64_t seed = 0;  // must be random
     PeerMutants mutants = {};
+    ArchiveOptions archive = {};
   };
   struct Events {
     std::function<void()> on_ready;                                    // on the apply loop
@@ -42,17 +47,22 @@ class MemberLife {
   // Binds `listen`. `options`: from MakeNodeOptions; the callbacks for the network and for endings are added here.
   static absl::StatusOr<std::unique_ptr<MemberLife>> Open(const Parts& parts, NodeOptions options,
                                                           std::vector<PeerUrl> listen);
+  ~MemberLife();
 
   Node& node() { return *node_; }
+  ArchiveControl& archive();
   void Start(Events events);
   // For ControlEndpoints::Recover: the next process carries out the request.
   void Recover(absl::AnyInvocable<void(absl::Status)> done);
   // Call it after Node::Stop, or instead of Start.
   void StopNetwork();
+  // Call it after the raft loop has ended.
+  void StopArchive();
 
  private:
   explicit MemberLife(const Parts& parts);
 
+  void CreateArchiver(uint64_t seed);
   void StartNetwork();
   void OnNodeEvent(NodeEvent event);
   void OnRefused(Refused refused);
@@ -67,6 +77,7 @@ class MemberLife {
   Events events_;
   std::unique_ptr<PeerNetwork> network_;
   std::unique_ptr<Node> node_;
+  std::unique_ptr<Archiver> archiver_;
   std::optional<MemberFileKeeper> member_file_;  // only for a node that repairs itself
   Applicant applicant_{{parts_.settings, *parts_.storage.files, host_, parts_.loops.background}};
   Mutex mutex_;

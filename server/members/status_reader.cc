@@ -22,7 +22,6 @@ MemberState StateOfSpare(const SpareReports::Judgement& judgement) {
 
 void AddBackups(const storage::ClusterSettings& settings, ClusterStatus& status) {
   status.expects_backups = settings.expects_backups.value_or(false);
-  if (parts_.replica.options.archive_status) status.archive = parts_.replica.options.archive_status();
   for (auto* nodes : {&status.members, &status.spares}) {
     for (MemberStatus& node : *nodes) node.has_backup_dir = settings.Of(node.id).has_backup_dir;
   }
@@ -62,6 +61,7 @@ ClusterStatus StatusReader::Read() const {
   status.is_held_back = parts_.history.is_held_back();
   status.lacks_writes = status.lacks_writes || parts_.history.is_overtaken();
   AddBackups(cluster->settings, status);
+  if (parts_.replica.options.archive_status) status.archive = parts_.replica.options.archive_status();
   return status;
 }
 

@@ -20,6 +20,11 @@ Value WellFormed(std::optional<Value> parsed) {
   return *std::move(parsed);
 }
 
+StoredAuth ReadAuthRow(const Rows& rows) {
+  std::string value;
+  return rows.Get(kAuthRow, &value) ? WellFormed(ParseAuthRow(value)) : StoredAuth();
+}
+
 template <typename Record>
 void AppendNamedRows(const Rows& rows, std::string_view prefix, std::string& records) {
   const std::unique_ptr<RowIterator> row = rows.Iterate(api::PrefixEnd(prefix), Scope::kAll);
@@ -48,6 +53,10 @@ std::optional<SeriesWriter> SeriesWriter::Open(const std::vector<FrozenStore>& s
     break;
   }
   if (writer.at_mark_ == nullptr) return std::nullopt;
+  if (kind == SeriesKind::kBase) {
+    const StoredAuth auth = ReadAuthRow(*writer.at_mark_);
+    if (UsersVersion({.enabled = auth.enabled, .revision = auth.revision}) != writer.mark_.users) return std::nullopt;
+  }
   writer.id_ = {timeline, kind, writer.mark_.mark};
   writer.part_bytes_ = part_bytes;
   int64_t reached = kind == SeriesKind::kBase ? writer.id_.mark.revision : writer.mark_.from;
@@ -135,8 +144,7 @@ bool SeriesWriter::AddChange(const ChangeRecord& change, const Rows& rows) {
 }
 
 void SeriesWriter::AddUsers() {
-  std::string value;
-  const StoredAuth auth = at_mark_->Get(kAuthRow, &value) ? WellFormed(ParseAuthRow(value)) : StoredAuth();
+  const StoredAuth auth = ReadAuthRow(*at_mark_);
   AppendRecord(records_, AuthRecord{auth.enabled, auth.revision});
   AppendNamedRows<RoleRecord>(*at_mark_, kRoleRows, records_);
   AppendNamedRows<UserRecord>(*at_mark_, kUserRows, records_);

@@ -34,8 +34,8 @@ class SeriesWriter {
     std::string records;
   };
 
-  // `stores`: oldest first. nullopt: they do not have all revisions of the series, or none of them has its mark. Only tests
-  // choose `part_bytes`.
+  // `stores`: oldest first. nullopt: they do not have all revisions of the series, or its mark, or for a base the users
+  // of that mark. A log then gets later users. Only tests choose `part_bytes`.
   static std::optional<SeriesWriter> Open(const std::vector<FrozenStore>& stores, uint64_t timeline, SeriesKind kind,
                                           uint64_t number, size_t part_bytes = kPartBytes);
 

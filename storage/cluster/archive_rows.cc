@@ -83,7 +83,7 @@ Value Stored(std::optional<Value> parsed) {
   return *std::move(parsed);
 }
 
-// An empty value deletes the row. The value stays out of the digest: the digest is public, and the site file is not.
+// An empty value deletes the row. Values stay out of the digest, because one of them is a secret.
 void SetArchiveRow(std::string_view row, std::string_view value, Mvcc& mvcc) {
   value.empty() ? mvcc.batch().Delete(row) : mvcc.batch().Put(row, value);
   mvcc.Digest(static_cast<uint64_t>(DigestKind::kArchive), row, value.size());
@@ -116,9 +116,8 @@ absl::Status AddMark(const api::ArchiveRequest& request, uint64_t users, Archive
   if (mark.number != before.number + 1 || mark.revision < before.revision || mark.revision > mvcc.revision()) {
     return absl::AbortedError("the mark does not follow the newest one");
   }
-  mvcc.Digest(static_cast<uint64_t>(DigestKind::kArchive), request.data, request.number);
   mark.previous = before.id;
-  mark.id = mvcc.counters().digest;
+  mark.id = ChainDigest(ChainDigest(before.id, request.number), request.data);
   row.from = before.revision;
   row.users = users;
   row.users_changed = users != state.newest.users;
@@ -196,7 +195,8 @@ absl::Status ApplyArchiveRequest(const api::ArchiveRequest& request, uint64_t us
   switch (request.kind) {
     case Kind::kStart:
       if (request.data.empty()) break;
-      SetTimeline(request.timeline, request.data, state, mvcc);
+      SetTimeline(request.number != 0 && request.number == state.timeline ? state.timeline : request.timeline,
+                  request.data, state, mvcc);
       return absl::OkStatus();
     case Kind::kStop:
       SetTimeline(0, "", state, mvcc);

@@ -1,7 +1,7 @@
 // The replicated state of the archive, from command format 7 on, and how an api::ArchiveRequest changes it.
 //
 //   kind       effect
-//   kStart     `data` is the site file. If `timeline` is not the present one, it begins, without marks and progress
+//   kStart     `data` is the site file. Unless `number` names the present timeline, `timeline` begins, without marks
 //   kStop      removes all rows
 //   kMark      `data` is a mark with its number, revision, time and notes; apply adds the rest. `number` is random
 //   kProgress  `data` is the progress
@@ -40,7 +40,7 @@ class Mvcc;
 
 inline constexpr uint64_t kMarksKept = 1000;
 
-// A point in the history that the cluster has agreed on. Its ID is the store's digest, which covers all earlier entries and a
+// A point in the history that the cluster has agreed on. Its ID is a hash of the previous ID and a
 // random number. So two histories have no mark in common after they part, even if they make the same changes.
 struct Mark {
   uint64_t number = 0;  // counts from 1 in each timeline; 0: no mark
@@ -88,7 +88,7 @@ struct ArchiveProgress {
   std::string error;               // why uploads fail
 
   int64_t oldest = 0;            // the time of the oldest base
-  uint64_t verified_number = 0;  // of the last base that was verified, with any result
+  uint64_t verified_number = 0;  // of the last base that has passed the verification; 0: none
   int64_t verified_at = 0;       // the last success
   std::string warning;           // why verification or retention cannot do their work
   bool operator==(const ArchiveProgress&) const = default;

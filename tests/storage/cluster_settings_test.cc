@@ -72,6 +72,7 @@ std::vector<FrozenSetting> FrozenSettings() {
           {"drained/a2", 2, true, mark, "on, or empty to end the drain"},
           {"zone/a2", 2, true, TriedLabels(), label},
           {"expect-backups", 6, true, on_or_off, "on or off"},
+          {"archive-metered", 7, true, on_or_off, "on or off"},
           {"backup-dir/a2", 6, false, mark, "on"},
           {"own-zone/a2", 2, false, TriedLabels(), label},
           {"node-zone/ffffffffffffffff", 2, false, TriedLabels(), label},
@@ -96,7 +97,8 @@ std::vector<FrozenSetting> FrozenSettings() {
 absl::Status UnknownSettingError(const std::string& name) {
   return absl::InvalidArgumentError(
       "there is no setting \"" + name +
-      "\"; the settings are voters, standbys, healing, drained/ID, zone/ID, expect-backups");
+      "\"; the settings are voters, standbys, healing, drained/ID, zone/ID, expect-backups, "
+      "archive-interval, archive-keep, archive-rate, archive-metered, archive-proxy");
 }
 
 absl::Status FrozenAnswer(const FrozenSetting& setting, const std::string& value) {
@@ -136,6 +138,30 @@ TEST(SettingRules, EveryNameHasItsFrozenFormatAndACallerNeedsFormatFour) {
     command.caller.revision = 1;
     EXPECT_EQ(int{FormatOf(EncodeCommand(command))}, setting.format < 4 ? 4 : setting.format) << setting.name;
   }
+}
+
+TEST(SettingRules, TheSettingsOfTheArchiveHaveFrozenLimits) {
+  const auto expect = [](const char* name, bool is_valid, std::initializer_list<const char*> values) {
+    EXPECT_EQ(FormatOfSetting(name), 7);
+    for (const char* value : values)
+      EXPECT_EQ(CheckOperatorSetting({name, value}).ok(), is_valid) << name << "=" << value;
+  };
+  expect("archive-interval", true, {"", "1s", "3600s", "60m", "1h"});
+  expect("archive-interval", false, {"0s", "60", "s", "3601s", "1d", "-1s", "01s", "500ms", "1.5m"});
+  expect("archive-keep", true, {"1s", "36h", "3650d", "315360000s"});
+  expect("archive-keep", false, {"0d", "30", "3651d", "999999999d", "18446744073709551617s"});
+  expect("archive-rate", true, {"0", "1000", "10000000000"});
+  expect("archive-rate", false, {"999", "10000000001", "1M", "-1"});
+  expect("archive-proxy", true, {"http://proxy.example:3128", "http://[::1]:1/"});
+  expect("archive-proxy", false,
+         {"proxy:1", "http://proxy", "http://:1", "https://p:1", "http://p:65536", "http://u:p@p:1"});
+  EXPECT_EQ(CheckSetting({"archive-proxy", "http://u:hidden@p:1"}).ToString().find("hidden"), std::string::npos);
+
+  const ArchiveSettings set =
+      DecodeSettings({{"archive-interval", "5m"}, {"archive-keep", "2d"}, {"archive-rate", "8000"}}).archive;
+  EXPECT_EQ(set.interval_seconds, 300);
+  EXPECT_EQ(set.keep_seconds, 172'800);
+  EXPECT_EQ(set.bytes_per_second, 8000u);
 }
 
 TEST(SettingRules, WithoutRowsEverySettingHasItsDefault) {

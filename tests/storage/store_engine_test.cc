@@ -102,6 +102,25 @@ TEST_P(EngineTest, AnIteratorSeesTheRowsOfItsBeginning) {
   EXPECT_EQ(Scan("", "z"), (std::vector<std::string>{"a", "b"}));
 }
 
+TEST_P(EngineTest, FrozenRowsOutlastDeletesAndADefragmentation) {
+  const std::string large(100'000, 'x');
+  Put("a", large);
+  const auto frozen = engine_->Freeze();
+  Batch batch;
+  batch.Delete("a");
+  batch.Put("b", "later");
+  engine_->Write(batch);
+  ASSERT_TRUE(engine_->Flush().ok());
+  ASSERT_TRUE(engine_->space() == nullptr || engine_->space()->Defragment().ok());
+  std::string value;
+  EXPECT_FALSE(frozen->Get("b", &value));
+  EXPECT_TRUE(frozen->Get("a", &value) && value == large);
+  const auto row = frozen->Iterate("z", Scope::kAll);
+  std::string seen;
+  for (row->Seek(""); row->Valid(); row->Next()) seen += row->row();
+  EXPECT_EQ(seen, "a");
+}
+
 TEST_P(EngineTest, TheUpperBoundIsNotSeen) {
   for (const char* row : {"a", "b", "c"}) Put(row, "");
   EXPECT_EQ(Scan("a", "c"), (std::vector<std::string>{"a", "b"}));

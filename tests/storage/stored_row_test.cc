@@ -47,6 +47,7 @@ std::vector<Row> RowOfEachKind() {
       {std::string(kAuthRow), std::string("\1\0\0\0\0\0\0\0\5", 9)},
       {std::string(kUserRows) + "ann", api::EncodeUser("ann", {})},
       {std::string(kRoleRows) + "reader", api::EncodeRole("reader", {})},
+      {std::string(kArchiveRows) + "n", "\1\2\3\4\5"},
   };
 }
 

@@ -1,0 +1,1 @@
+regent_library(regent_archive DEPS regent_archive_objects regent_bucket regent_runtime)

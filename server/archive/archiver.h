@@ -1,0 +1,99 @@
+// A member's part in the archive (docs/archive.md). It holds nothing that a write waits for. While the cluster has no
+// archive, it has no thread and no timer.
+//
+//   apply loop     kept_history.h   publishes the archive's state, and freezes rows
+//   raft loop      marker.h         notes the seconds; the leader proposes marks
+//   archive loop   uploader.h       seals, spools and sends; archive_lead.h decides what
+//   upkeep loop    upkeep.h         verifies and deletes
+//
+// Owner: the raft loop, except where a function or ArchiveControl says otherwise.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "server/archive/archive_control.h"
+#include "server/archive/marker.h"
+#include "server/archive/uploader.h"
+#include "server/runtime/random.h"
+
+namespace regent::server {
+
+class Archiver final : public ArchiveControl {
+ public:
+  // Everything that is passed by reference must outlive the archiver.
+  struct Parts {
+    ArchiveOptions options;
+    Loop& raft_loop;
+    const storage::StateMachine& store;
+    storage::Files& files;
+    std::string data_dir;
+    Metrics& metrics;
+    uint64_t seed = 0;
+    std::function<double()> unix_seconds;                // from any thread
+    std::function<storage::ArchiveSettings()> settings;  // likewise
+    std::function<uint64_t()> led_term;                  // as in Node
+    std::function<void(api::ArchiveRequest request, uint64_t term, Done done)> propose;
+  };
+
+  // Reads the store, so create it before the apply loop runs.
+  explicit Archiver(Parts parts);
+
+  // From any thread, once the node runs.
+  void Start();
+  // On the apply loop: the node is ready, and NodeOptions::on_history.
+  void OnReady();
+  void OnHistory(bool is_replaced);
+  // Ends the calls to the bucket and the archiver's loops. Call it after the raft loop has ended.
+  void Stop();
+
+  std::shared_ptr<const ArchiveStatus> status() const override;
+  std::optional<Access> access() const override;
+  void Begin(const SiteFile& site, Done done) override;
+  void End(Done done) override { ProposeOnce(api::ArchiveRequest::Kind::kStop, std::move(done)); }
+  void Confirm(Done done) override { ProposeOnce(api::ArchiveRequest::Kind::kIncident, std::move(done)); }
+  void MarkNow(absl::AnyInvocable<void(absl::StatusOr<uint64_t>)> done) override;
+
+ private:
+  void Tick();
+  void Review();
+  void CreateUploader();
+  void CancelCalls();
+  void ProposeOnce(api::ArchiveRequest::Kind kind, Done done);
+  void Propose(api::ArchiveRequest request, uint64_t term, Done done);
+  void ProposeAsLeader(api::ArchiveRequest request, uint64_t term);
+  uint64_t Draw();
+  void ReadSite();
+  bool HasEverything(const storage::ArchiveState& state) const;
+
+  struct Site {
+    uint64_t timeline = 0;
+    std::string text;
+    absl::StatusOr<SiteFile> file;
+  };
+
+  const Parts parts_;
+  // From any thread:
+  KeptHistory history_{parts_.store, parts_.raft_loop};
+  ArchiveClock clock_{parts_.raft_loop, parts_.unix_seconds};
+  storage::Published<const Site> site_;  // never null
+  storage::Published<const UploadState> upload_;
+  std::atomic<bool> is_ready_{false};
+  std::atomic<MonotonicTime> complete_at_{};  // the archive had all changes; zero: not in this process
+  std::atomic<MonotonicTime> advanced_at_{};  // `restorable` changed
+
+  Marker marker_{parts_.store, parts_.raft_loop, clock_};
+  Random random_{parts_.seed};
+  bool is_ticking_ = false;
+  int proposals_ = 0;  // of the leader, without an answer
+  std::shared_ptr<const storage::ArchiveState> reviewed_ = history_.state();
+  BucketOptions bucket_options_;
+  UploadOrders orders_;
+  std::unique_ptr<Uploader> uploader_;
+  std::unique_ptr<StoppableLoop> loop_, upkeep_loop_;
+};
+
+}  // namespace regent::server

@@ -1,0 +1,273 @@
+#include "server/archive/uploader.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "api/contract/free_memory.h"
+#include "glog/logging.h"
+#include "raft/planted_bug.h"
+#include "storage/disk/layout.h"
+
+namespace regent::server {
+namespace {
+
+constexpr Duration kTurn = std::chrono::seconds(2);
+constexpr Duration kReportPause = std::chrono::milliseconds(500);
+constexpr Duration kRetryPauseMin = std::chrono::seconds(1);
+constexpr Duration kRetryPauseMax = std::chrono::minutes(1);
+constexpr int kRefusalPauses = 10;  // a refusal lasts longer than an outage, and each attempt costs traffic
+constexpr Duration kStalledMax = std::chrono::hours(1);
+
+}  // namespace
+
+Uploader::Uploader(Parts parts)
+    : parts_(std::move(parts)),
+      spool_(parts_.files, layout::In(layout::MemberFolder(parts_.data_dir), layout::kArchive), parts_.options.spool) {}
+
+void Uploader::Wake(UploadOrders orders) {
+  next_orders_.Store(std::make_shared<const UploadOrders>(std::move(orders)));
+  Schedule();
+}
+
+void Uploader::Schedule() {
+  if (!is_scheduled_.exchange(true)) parts_.loop.Post([this] { Step(); });
+}
+
+void Uploader::Step() {
+  is_scheduled_.store(false);
+  const std::shared_ptr<const UploadOrders> orders = next_orders_.Load();
+  const std::shared_ptr<const storage::ArchiveState> state = parts_.history.state();
+  if (orders->timeline != state->timeline) return;  // new orders follow
+  Obey(*orders, *state);
+  spool_.Load();
+  if (orders_.timeline != 0) {
+    const Moment moment = MomentOf(*state);
+    if (const auto begun = std::exchange(put_at_, std::nullopt)) is_slow_ = moment.now - *begun > kTurn;
+    Tidy(moment);
+    const auto work = [&] { return is_sealing_ ? SealLog(moment) : Send(moment); };
+    bool has_worked = moment.now < turn_ends_ && work();
+    for (int turns = 0; turns < 2 && !has_worked; ++turns) {
+      is_sealing_ = !is_sealing_;
+      turn_ends_ = moment.now + kTurn;
+      has_worked = work();
+    }
+    if (lead_ != nullptr) Report(*lead_, moment);
+    if (has_worked) Schedule();
+  } else if (orders_.is_ready) {
+    spool_.RemoveAll();
+  }
+  parts_.shown.Store(
+      std::make_shared<const UploadState>(UploadState{spool_.bytes(), base_ == nullptr ? 0 : base_->bytes, error_}));
+}
+
+void Uploader::Obey(const UploadOrders& orders, const storage::ArchiveState& state) {
+  if (orders.timeline != orders_.timeline || orders.term != orders_.term) {
+    log_ = nullptr;
+    base_ = nullptr;
+    lead_ = orders.term == 0 || orders.timeline == 0
+                ? nullptr
+                : std::make_shared<ArchiveLead>(parts_.options, parts_.history, state);
+    next_attempt_ = {};
+  }
+  if (orders.bucket != orders_.bucket) {
+    error_.clear();
+    next_attempt_ = next_probe_ = {};
+    if (lead_ != nullptr) lead_->CheckSoon();
+  }
+  orders_ = orders;
+}
+
+Uploader::Moment Uploader::MomentOf(const storage::ArchiveState& state) const {
+  return {state, orders_.settings, parts_.loop.Now(), static_cast<int64_t>(parts_.clock.Now(state).value_or(0))};
+}
+
+// The spool and frozen rows both take disk space, and the store comes first.
+void Uploader::Tidy(const Moment& moment) {
+  const bool is_failing = !error_.empty();
+  const std::shared_ptr<storage::EngineSpace> space =
+      is_failing || is_slow_ || spool_.bytes() > 0 ? parts_.store.space() : nullptr;
+  const bool store_needs_space = space != nullptr && space->Measure().spare_bytes < 0;
+  if (const size_t dropped = spool_.Trim(store_needs_space); dropped > 0) {
+    LOG(WARNING) << "the disk is nearly full: dropped " << dropped << " objects that waited for the archive";
+    log_ = nullptr;
+  }
+  if (is_failing && (store_needs_space || moment.now > failing_since_ + kStalledMax)) base_ = nullptr;
+  if (is_failing && store_needs_space && log_ != nullptr)
+    lead_->OnLost(std::exchange(log_, nullptr)->writer.id().mark.number);
+}
+
+void Uploader::Report(ArchiveLead& lead, const Moment& moment) {
+  parts_.history.Release(lead.timeline(), lead.sealed());
+  if (std::optional<UpkeepJob> job = error_.empty() ? lead.NextUpkeep(moment) : std::nullopt)
+    BeginUpkeep(*std::move(job));
+  if (parts_.loop.Now() < next_report_) return;
+  for (api::ArchiveRequest& request : lead.Requests(moment.state, error_)) {
+    parts_.propose(std::move(request), orders_.term);
+    next_report_ = parts_.loop.Now() + kReportPause;
+  }
+}
+
+void Uploader::BeginUpkeep(UpkeepJob job) {
+  job.key = orders_.key;
+  parts_.upkeep_loop.Post([this, job = std::move(job), bucket = orders_.upkeep_bucket, asking = std::weak_ptr(lead_)] {
+    if (asking.expired()) return;
+    const storage::ScratchFile scratch{parts_.files,
+                                       layout::In(layout::SnapshotFolder(parts_.data_dir), layout::kArchive)};
+    parts_.loop.Post([this, job, asking, result = RunUpkeep(job, *bucket, scratch)] {
+      if (const std::shared_ptr<ArchiveLead> lead = asking.lock())
+        lead->OnUpkeep(MomentOf(*parts_.history.state()), job, result);
+    });
+  });
+}
+
+// ---- sealing -------------------------------------------------------------------------------------------------------
+
+bool Uploader::SealLog(const Moment& moment) {
+  if (lead_ == nullptr) return false;
+  if (log_ == nullptr) {
+    if (lead_->IsCheckDue(moment.now) && error_.empty()) return false;  // the bucket may have the log
+    std::optional<storage::SeriesWriter> writer = lead_->NextLog(moment, spool_);
+    if (!writer.has_value()) return false;
+    log_ = std::make_unique<Transfer>(Transfer{*std::move(writer)});
+  }
+  const storage::Mark mark = log_->writer.id().mark;
+  if (mark.number <= lead_->progress().restorable.number) {  // a base or another member was faster
+    log_ = nullptr;
+    return true;
+  }
+  if (log_->object.empty()) {
+    if (SealPart(*log_)) return true;
+    lead_->OnLost(mark.number);
+    log_ = nullptr;
+    return true;
+  }
+  const bool must_wait = !error_.empty() || is_slow_ ||
+                         spool_.FirstAfter(orders_.timeline, lead_->progress().restorable.number).has_value();
+  if (!must_wait || !spool_.Add(log_->name, log_->object)) return false;
+  FreeMemory(log_->object);
+  if (log_->name.is_end) {
+    lead_->OnSealed(mark);
+    log_ = nullptr;
+  }
+  return true;
+}
+
+bool Uploader::SealPart(Transfer& transfer) {
+  const storage::SeriesWriter::Part part = transfer.writer.Next();
+  absl::StatusOr<std::string> object = storage::Seal(orders_.key, part.name.Text(), part.records);
+  if (!object.ok()) {
+    Fail(object.status());
+    return false;
+  }
+  transfer.name = part.name;
+  transfer.object = *std::move(object);
+  return true;
+}
+
+// ---- sending -------------------------------------------------------------------------------------------------------
+
+bool Uploader::Send(const Moment& moment) {
+  if (moment.now < next_attempt_) return false;
+  if (lead_ != nullptr && SendAsLeader(*lead_, moment)) return true;
+  if (const std::optional<storage::ObjectName> name = spool_.First()) return SendSpooled(moment, *name);
+  if (error_.empty() && moment.now < next_probe_) return false;
+  Answered(orders_.bucket->List(storage::SeriesFolder(orders_.timeline, storage::SeriesKind::kBase), "", 1).status());
+  return true;
+}
+
+// First comes what makes a later second restorable: the log, or the base that it needs. Logs from before a hole come last.
+// The parts of a series are sent in order, so its end completes it.
+bool Uploader::SendAsLeader(ArchiveLead& lead, const Moment& moment) {
+  if (base_ == nullptr && error_.empty() && !lead.IsCheckDue(moment.now)) {
+    if (auto writer = lead.NextBase(moment)) base_ = std::make_unique<Transfer>(Transfer{*std::move(writer)});
+  }
+  const uint64_t reached = lead.progress().restorable.number;
+  const std::optional<storage::ObjectName> spooled = spool_.FirstAfter(lead.timeline(), reached);
+  if (lead.IsCheckDue(moment.now)) {
+    Answered(lead.Check(moment, *orders_.bucket));
+  } else if (log_ != nullptr && !log_->object.empty() && (!spooled.has_value() || log_->name < *spooled)) {
+    SendPart(lead, moment, log_);
+  } else if (base_ != nullptr && (lead.needs_base() || !spooled.has_value())) {
+    SendPart(lead, moment, base_);
+  } else {
+    return spooled.has_value() && SendSpooled(moment, *spooled);
+  }
+  return true;
+}
+
+void Uploader::SendPart(ArchiveLead& lead, const Moment& moment, std::unique_ptr<Transfer>& transfer) {
+  if (transfer->object.empty() && !SealPart(*transfer)) return transfer.reset();
+  if (!Put(transfer->name, transfer->object)) return;
+  transfer->bytes += transfer->object.size();
+  FreeMemory(transfer->object);
+  if (!transfer->name.is_end) return;
+  const storage::SeriesId& id = transfer->writer.id();
+  if (id.kind == storage::SeriesKind::kLog) lead.OnSealed(id.mark);
+  lead.OnStored(moment, {.id = id, .bytes = transfer->bytes});
+  transfer = nullptr;
+}
+
+// A damaged file must not replace an object that another member has stored.
+bool Uploader::SendSpooled(const Moment& moment, const storage::ObjectName& name) {
+  if (name.series.timeline != orders_.timeline && !orders_.is_ready) return false;  // its key may still be in the log
+  const absl::StatusOr<std::string> object = spool_.Read(name);
+  if (const absl::Status sound =
+          object.ok() ? storage::Unseal(orders_.key, name.Text(), *object).status() : object.status();
+      !sound.ok()) {
+    LOG(WARNING) << "dropping a log from the archive's spool: " << sound.message();
+    spool_.Drop(name.series);
+    log_ = nullptr;
+    return true;
+  }
+  if (!Put(name, *object)) return true;
+  spool_.Remove(name);
+  spooled_series_bytes_ += object->size();
+  if (!name.is_end) return true;
+  const storage::Series series{.id = name.series, .bytes = std::exchange(spooled_series_bytes_, 0)};
+  if (lead_ == nullptr) return true;
+  if (spool_.bytes() == 0 && name.series.mark <= lead_->progress().restorable)
+    lead_->CheckSoon();  // a hole may have closed
+  lead_->OnStored(moment, series);
+  return true;
+}
+
+bool Uploader::Put(const storage::ObjectName& name, std::string_view object) {
+  put_at_ = parts_.loop.Now();
+  if (!Answered(orders_.bucket->Put(name.Text(), object))) return false;
+  if (!orders_.bucket->answered_at().has_value())
+    parts_.clock.OnAnswer(static_cast<int64_t>(parts_.clock.own()));  // it has no clock
+  parts_.metrics.regent_archive_sent_bytes_total.Increment(object.size());
+  return true;
+}
+
+bool Uploader::Answered(const absl::Status& status) {
+  if (!status.ok()) {
+    Fail(status);
+    return false;
+  }
+  if (const std::optional<int64_t> time = orders_.bucket->answered_at()) {
+    parts_.clock.OnAnswer(PLANTED(parts_.options.mutants.trusts_own_clock) ? static_cast<int64_t>(parts_.clock.own())
+                                                                           : *time);
+  }
+  next_probe_ = parts_.loop.Now() + std::chrono::seconds(kDaySeconds);
+  if (error_.empty()) return true;
+  LOG(INFO) << "the archive's bucket works again";
+  error_.clear();
+  if (lead_ != nullptr) lead_->CheckSoon();
+  return true;
+}
+
+// The pause grows with the length of the outage.
+void Uploader::Fail(const absl::Status& status) {
+  const MonotonicTime now = parts_.loop.Now();
+  next_attempt_ = now + kRetryPauseMin;
+  if (absl::IsCancelled(status)) return;
+  parts_.metrics.regent_archive_failures_total.Increment();
+  if (error_.empty()) failing_since_ = now;
+  LOG_IF(WARNING, status.message() != error_) << "cannot use the archive: " << status.message();
+  error_ = std::string(status.message());
+  next_attempt_ = now + std::clamp((now - failing_since_) / 4, kRetryPauseMin,
+                                   kRetryPauseMax * (absl::IsUnavailable(status) ? 1 : kRefusalPauses));
+}
+
+}  // namespace regent::server
