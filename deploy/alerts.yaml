@@ -99,6 +99,62 @@ groups:
         annotations:
           summary: No node of the Regent cluster {{ $labels.job }} makes backups any more.
           description: No running voter or standby has --backup-dir. "regent status" on any of its machines says what to do.
+      # Spares export 0 for all metrics of the archive. A member without a leader sees no changes, so its age says nothing.
+      - alert: RegentArchiveBehind
+        expr: |
+          min without (instance, pod, node) (
+            regent_archive_age_seconds - regent_archive_interval_seconds
+            and regent_archive_restorable == 1 and etcd_server_has_leader == 1) > 10 * 60
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: The archive of the Regent cluster {{ $labels.job }} lacks the changes of more than ten minutes.
+          description: They would be lost with the site. "regent status" on any of its machines says why.
+      - alert: RegentArchiveFailing
+        expr: max without (instance, pod, node) (regent_archive_failing) == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: A member of the Regent cluster {{ $labels.job }} cannot use the bucket of the archive.
+          description: Run "regent status" on a member whose regent_archive_failing is 1. It shows the error.
+      - alert: RegentArchiveNotRestorable
+        expr: |
+          max without (instance, pod, node) (regent_archive_enabled) == 1
+          and max without (instance, pod, node) (regent_archive_restorable) == 0
+        for: 1h
+        labels:
+          severity: critical
+        annotations:
+          summary: The archive of the Regent cluster {{ $labels.job }} has no complete base.
+          description: Its timeline cannot be restored yet. "regent status" on the leader shows the progress.
+      - alert: RegentArchiveHole
+        expr: |
+          max without (instance, pod, node) (regent_archive_holes)
+          > max without (instance, pod, node) (regent_archive_holes offset 1h)
+        labels:
+          severity: warning
+        annotations:
+          summary: The archive of the Regent cluster {{ $labels.job }} has a new period that cannot be restored.
+          description: Earlier and later times are not affected. "regent status" shows the period.
+      - alert: RegentArchiveIncident
+        expr: max without (instance, pod, node) (regent_archive_incident) == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: The archive of the Regent cluster {{ $labels.job }} is damaged, or another cluster writes to it.
+          description: Run "regent status" and "regent archive verify". "regent confirm" ends the report.
+      - alert: RegentArchiveStopped
+        expr: |
+          max without (instance, pod, node) (regent_archive_enabled) == 0
+          and max without (instance, pod, node) (max_over_time(regent_archive_enabled[1d])) == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: The Regent cluster {{ $labels.job }} no longer has an archive.
+          description: It was stopped, or the cluster was restored. Run "regent archive start" with the site file.
       - alert: RegentSlowDisk
         expr: regent_slow_disk == 1
         for: 5m

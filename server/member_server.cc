@@ -11,6 +11,7 @@
 #include "api/contract/limits.h"
 #include "api/contract/status_macros.h"
 #include "api/service/services.h"
+#include "server/control/archive_endpoints.h"
 #include "server/control/control_endpoints.h"
 #include "server/control/status_metrics.h"
 #include "server/fixed_metrics.h"
@@ -71,6 +72,7 @@ class MemberServer final : public NodeServer {
   void OpenEntrance();
   absl::Status OpenDetour();
   void OpenBackups();
+  void HandleControl(const HttpRequest& request, HttpDone done);
   void ServeAlone();
   void ServeClients();
   void BeginServing();
@@ -98,6 +100,7 @@ class MemberServer final : public NodeServer {
   std::unique_ptr<DirectoryBackups> backups_;  // null: without --backup-dir
   std::unique_ptr<CertificateWatch> certificates_;
   std::unique_ptr<ControlEndpoints> control_;
+  std::unique_ptr<ArchiveEndpoints> archive_endpoints_;
   std::unique_ptr<StatusMetrics> status_metrics_;
   std::unique_ptr<api::Services> services_;
   std::unique_ptr<Entrance> entrance_;
@@ -119,8 +122,7 @@ absl::Status MemberServer::Open(BoundAddresses addresses, int64_t quota_bytes, L
   }
   life_->Start({.on_ready = [this] { BeginServing(); }, .on_http2 = std::bind_front(&Entrance::Add, entrance_.get())});
   if (parts_.control_socket != nullptr) {
-    parts_.control_socket->Serve(
-        [this](const HttpRequest& request, HttpDone done) { control_->Handle(request, std::move(done)); });
+    parts_.control_socket->Serve(std::bind_front(&MemberServer::HandleControl, this));
   }
   front_->ServeMetrics();
   if (WasSpare()) ServeClients();
@@ -175,11 +177,17 @@ void MemberServer::BeginServing() {
   parts_.events.on_serving(LocalClientUrls(front_->client_addresses()));
 }
 
+// For requests from the control socket, also that of a spare.
+void MemberServer::HandleControl(const HttpRequest& request, HttpDone done) {
+  if (request.path.starts_with("/archive/")) return archive_endpoints_->Handle(request, std::move(done));
+  control_->Handle(request, std::move(done));
+}
+
 void MemberServer::OpenEntrance() {
   const auto control = [this](std::string_view key, ControlCall call, HttpDone done) {
     call.request.headers.emplace_back(kAskedNode, Hexadecimal(node().directory().view()->OwnerOf(key)));
     call.only_reads ? control_->HandleRead(call.request, std::move(done))
-                    : control_->Handle(call.request, std::move(done));
+                    : HandleControl(call.request, std::move(done));
   };
   Entrance::Parts parts{.engine = MakeEngineOptions(settings_, services_->Methods()),
                         .health = node(),
@@ -243,7 +251,8 @@ absl::Status MemberServer::OpenFront(BoundAddresses addresses) {
   certificates_ = std::make_unique<CertificateWatch>(settings_, background_, UnixSeconds, metrics_);
   control_ = std::make_unique<ControlEndpoints>(
       node().control(), calls_, UnixSeconds, [this](auto done) { life_->Recover(std::move(done)); }, backups_.get(),
-      certificates_.get());
+      certificates_.get(), &life_->archive());
+  archive_endpoints_ = std::make_unique<ArchiveEndpoints>(node().control(), life_->archive(), calls_, OpenBucket);
   status_metrics_ = std::make_unique<StatusMetrics>(node().control(), metrics_);
   metrics_.registry.BeforeScrape([this] { node().RefreshMetrics(); });
   CollectProcessMetrics(metrics_);
@@ -284,10 +293,11 @@ bool MemberServer::Stop() {
   }
   front_->StopAccepting();
   if (parts_.control_socket != nullptr) parts_.control_socket->Stop();
+  const bool have_tests_ended = archive_endpoints_->Stop(kBackupPatience);
   StopNode();
   life_->StopNetwork();
   front_->Shutdown();
-  return StopThreads();
+  return StopThreads() && have_tests_ended;
 }
 
 void MemberServer::StopNode() {

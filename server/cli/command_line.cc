@@ -50,7 +50,7 @@ std::string HelpText(const Command& command, std::span<const FlagText> texts) {
   }
   help += "\n\n" + std::string(command.summary) + "\n" + std::string(command.details) + "\n" + lines;
   const bool names_nodes = command.arguments.find("NODE") != std::string_view::npos;
-  if (!command.asks_server) return help + "\nRun the command as root.\n";
+  if (!command.asks_server) return command.needs_root ? help + "\nRun the command as root.\n" : help;
   return help + "\n" + (names_nodes ? "NODE is a node's name or its ID. " : "") +
          "Run the command on a machine of the cluster, as the user of the server or as root.\n";
 }

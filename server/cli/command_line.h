@@ -20,6 +20,7 @@ struct Command {
   std::vector<std::string_view> flags;  // "--timeout=" takes a value
   std::vector<std::string_view> words;  // for shell completion
   bool asks_server = true;              // through the control socket in --data-dir
+  bool needs_root = true;               // if it asks no server
 };
 
 // A flag as in Command::flags, and its lines in the help.

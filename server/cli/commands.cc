@@ -5,6 +5,7 @@
 #include <functional>
 #include <iostream>
 
+#include "server/cli/archive.h"
 #include "server/cli/control.h"
 #include "server/cli/control_arguments.h"
 #include "server/cli/inspect.h"
@@ -113,6 +114,7 @@ std::vector<OwnCommand> MakeCommands() {
     };
     commands.push_back({std::move(command), run});
   }
+  commands.push_back({ArchiveCommand(), RunArchive});
   commands.push_back(
       {KubeadmConfigCommand(), [](const Words& words, const Environment&) { return RunKubeadmConfig(words); }});
   commands.push_back(

@@ -39,21 +39,6 @@ std::string FindDataDirectory(const std::map<std::string, std::string>& environm
   return service.ok() ? DirectoryIn(*service, "ETCD_DATA_DIR", kDataDirectory) : kDataDirectory;
 }
 
-// A server that has its socket elsewhere leaves none in its data directory.
-std::string FindControlSocket(const ControlRequest& request, const std::map<std::string, std::string>& environment) {
-  if (!request.socket.empty()) return request.socket;
-  const std::string data_dir = request.data_dir.empty() ? FindDataDirectory(environment) : request.data_dir;
-  std::error_code ignored;
-  if (std::filesystem::exists(ControlSocketPath(data_dir), ignored)) return ControlSocketPath(data_dir);
-  std::string given = Find(environment, "ETCD_CONTROL_SOCKET");
-  const absl::StatusOr<EnvironmentFile> service = ReadServiceSettings(kServiceSettings);
-  if (given.empty() && service.ok() &&
-      std::filesystem::equivalent(data_dir, DirectoryIn(*service, "ETCD_DATA_DIR", kDataDirectory), ignored)) {
-    given = DirectoryIn(*service, "ETCD_CONTROL_SOCKET");
-  }
-  return ControlSocketPath(data_dir, given);
-}
-
 // With --wait, the server may still be starting, or restarting.
 absl::StatusOr<ControlResponse> Send(const std::string& socket, const ControlRequest& request) {
   const MonotonicTime deadline = SteadyNow() + request.timeout;
@@ -79,6 +64,21 @@ int AwaitRecovery(const std::string& socket) {
 
 }  // namespace
 
+// A server that has its socket elsewhere leaves none in its data directory.
+std::string FindControlSocket(const ControlRequest& request, const std::map<std::string, std::string>& environment) {
+  if (!request.socket.empty()) return request.socket;
+  const std::string data_dir = request.data_dir.empty() ? FindDataDirectory(environment) : request.data_dir;
+  std::error_code ignored;
+  if (std::filesystem::exists(ControlSocketPath(data_dir), ignored)) return ControlSocketPath(data_dir);
+  std::string given = Find(environment, "ETCD_CONTROL_SOCKET");
+  const absl::StatusOr<EnvironmentFile> service = ReadServiceSettings(kServiceSettings);
+  if (given.empty() && service.ok() &&
+      std::filesystem::equivalent(data_dir, DirectoryIn(*service, "ETCD_DATA_DIR", kDataDirectory), ignored)) {
+    given = DirectoryIn(*service, "ETCD_CONTROL_SOCKET");
+  }
+  return ControlSocketPath(data_dir, given);
+}
+
 int RunControl(std::string_view name, const std::vector<std::string>& words,
                const std::map<std::string, std::string>& environment) {
   const ParsedControl parsed = ParseControl(name, words);
@@ -91,14 +91,18 @@ int RunControl(std::string_view name, const std::vector<std::string>& words,
     return kExitNoAnswer;
   }
   const std::string socket = FindControlSocket(*parsed.request, environment);
-  const absl::StatusOr<ControlResponse> response = Send(socket, *parsed.request);
+  const int exit_code = SendAndPrint(name, socket, *parsed.request);
+  return name == "recover" && exit_code == kExitDone ? AwaitRecovery(socket) : exit_code;
+}
+
+int SendAndPrint(std::string_view name, const std::string& socket, const ControlRequest& request) {
+  const absl::StatusOr<ControlResponse> response = Send(socket, request);
   if (!response.ok()) {
     std::cerr << "regent " << name << ": " << response.status().message() << "\n";
     return kExitNoAnswer;
   }
   constexpr int kOk = 200;
   (response->status == kOk ? std::cout : std::cerr) << response->body;
-  if (name == "recover" && response->exit_code == kExitDone) return AwaitRecovery(socket);
   return response->exit_code;
 }
 

@@ -7,11 +7,19 @@
 #include <string_view>
 #include <vector>
 
+#include "server/cli/control_arguments.h"
+
 namespace regent::server {
 
 // Runs the command with the arguments after its name and returns the exit code; 3 if no server answers or the arguments
 // are wrong. REQUIRES: ControlCommands() has the name.
 int RunControl(std::string_view name, const std::vector<std::string>& words,
                const std::map<std::string, std::string>& environment);
+
+// The socket that the request's flags name, or else the environment or the settings of the service.
+std::string FindControlSocket(const ControlRequest& request, const std::map<std::string, std::string>& environment);
+
+// Prints the response to the request of the command `name`, or why there is none, and returns the exit code.
+int SendAndPrint(std::string_view name, const std::string& socket, const ControlRequest& request);
 
 }  // namespace regent::server

@@ -16,6 +16,18 @@ constexpr char kDrainDetails[] =
     "cluster works without it; otherwise it changes nothing and says what to do. Without NODE, it drains\n"
     "the node of this machine.\n";
 
+constexpr char kSetDetails[] =
+    "  voters=5     how many nodes vote, if there are enough; 5 survive two failures, 3 survive one\n"
+    "  standbys=3   how many more nodes hold the data, from 0 to 12; all others are spares\n"
+    "  healing=on   the cluster replaces lost voters by itself\n"
+    "  expect-backups=off  ends the warning that no node makes backups any more\n"
+    "  NODE zone=b  the node's failure domain; zone= removes the setting\n"
+    "  archive-interval=60s  how often the archive stores changes, from 1s to 1h\n"
+    "  archive-keep=30d      how far back the archive can be restored, up to 3650d\n"
+    "  archive-rate=0        limits its traffic to so many bytes a second; 0 is no limit\n"
+    "  archive-metered=off   on: the cluster downloads nothing to verify the archive\n"
+    "  archive-proxy=URL     replaces the proxy of the site file; archive-proxy= removes the setting\n";
+
 const std::vector<Command>& Commands() {
   static const std::vector<Command> kCommands = {
       {.name = "status",
@@ -54,19 +66,18 @@ const std::vector<Command>& Commands() {
       {.name = "confirm",
        .arguments = "",
        .summary = "Confirm the incidents that the status reports.",
-       .details = "Ends the reports of lost writes and of different data. The data that was kept aside stays.\n",
+       .details =
+           "Ends the reports of lost writes, of different data and of the archive. Data that was kept aside stays.\n",
        .flags = {},
        .words = {}},
       {.name = "set",
-       .arguments = "voters=N | standbys=N | healing=on|off | expect-backups=off | NODE zone=NAME",
+       .arguments = "voters=N | standbys=N | healing=on|off | expect-backups=off | archive-NAME=VALUE | NODE zone=NAME",
        .summary = "Change a setting of the cluster.",
-       .details = "  voters=5     how many nodes vote, if there are enough; 5 survive two failures, 3 survive one\n"
-                  "  standbys=3   how many more nodes hold the data, from 0 to 12; all others are spares\n"
-                  "  healing=on   the cluster replaces lost voters by itself\n"
-                  "  expect-backups=off  ends the warning that no node makes backups any more\n"
-                  "  NODE zone=b  the node's failure domain; zone= removes the setting\n",
+       .details = kSetDetails,
        .flags = {},
-       .words = {"voters=3", "voters=5", "standbys=3", "healing=on", "healing=off", "expect-backups=off"}},
+       .words = {"voters=3", "voters=5", "standbys=3", "healing=on", "healing=off", "expect-backups=off",
+                 "archive-interval=", "archive-keep=", "archive-rate=", "archive-metered=on", "archive-metered=off",
+                 "archive-proxy="}},
       {.name = "backup",
        .arguments = "",
        .summary = "Back up the store of this node now.",
@@ -111,31 +122,16 @@ constexpr auto kFlagTexts = std::to_array<FlagText>({
     {"--uses=", "  --uses=N         how many nodes can join with it; by default, any number\n"},
 });
 
-std::string PercentEncode(std::string_view text) {
-  constexpr std::string_view kDigits = "0123456789ABCDEF";
-  std::string encoded;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    const bool is_plain =
-        (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '.';
-    if (is_plain) {
-      encoded += c;
-    } else {
-      encoded.append("%").append(1, kDigits[byte / 16]).append(1, kDigits[byte % 16]);
-    }
-  }
-  return encoded;
-}
-
 std::string CheckWords(const Command& command, const std::vector<std::string>& words) {
   if (command.name == "set") {
     const bool valid =
         (words.size() == 1 && (words[0].starts_with("voters=") || words[0].starts_with("standbys=") ||
-                               words[0].starts_with("healing=") || words[0].starts_with("expect-backups="))) ||
+                               words[0].starts_with("healing=") || words[0].starts_with("expect-backups=") ||
+                               (words[0].starts_with("archive-") && words[0].find('=') != std::string::npos))) ||
         (words.size() == 2 && words[1].starts_with("zone="));
     return valid ? ""
-                 : "expected voters=NUMBER, standbys=NUMBER, healing=on, healing=off, expect-backups=off, or NODE "
-                   "zone=NAME";
+                 : "expected voters=NUMBER, standbys=NUMBER, healing=on, healing=off, expect-backups=off, "
+                   "archive-NAME=VALUE, or NODE zone=NAME";
   }
   if (command.name == "remove" && words.empty()) return "name the node to remove";
   if (command.arguments.empty() && !words.empty()) return "unexpected argument \"" + words[0] + "\"";
@@ -156,26 +152,13 @@ ParsedControl ParseControl(std::string_view name, const std::vector<std::string>
   ControlRequest request{.method = name == "status" ? "GET" : "POST", .target = "/" + std::string(name)};
   const auto add = [&request](std::string_view parameter, std::string_view value) {
     request.target += request.target.find('?') == std::string::npos ? '?' : '&';
-    request.target.append(parameter).append("=").append(PercentEncode(value));
+    request.target.append(parameter).append("=").append(EscapeQueryValue(value));
   };
   // The first backup of a large store takes long.
   request.timeout = name == "backup" ? std::chrono::hours(24) : std::chrono::seconds(60);
   for (const auto& [flag, value] : parsed.flags) {
-    if (flag == "data-dir") {
-      if (value.empty()) return {.error = "--data-dir needs a directory"};
-      request.data_dir = value;
-      continue;
-    }
-    if (flag == "control-socket") {
-      if (value.empty()) return {.error = "--control-socket needs a path"};
-      request.socket = value;
-      continue;
-    }
-    if (flag == "timeout") {
-      const absl::StatusOr<std::chrono::nanoseconds> timeout = ParseDuration(value);
-      if (!timeout.ok()) return {.error = "--timeout: " + std::string(timeout.status().message())};
-      request.timeout = *timeout;
-    }
+    if (std::string error = SetRequestFlag(flag, value, request); !error.empty()) return {.error = std::move(error)};
+    if (flag == "data-dir" || flag == "control-socket") continue;
     if (flag == "list") {
       request.method = "GET";
       continue;
@@ -203,6 +186,44 @@ std::vector<SubCommand> ControlCommands() {
   std::vector<SubCommand> commands;
   for (const Command& command : Commands()) commands.push_back(DescribeCommand(command, kFlagTexts));
   return commands;
+}
+
+std::vector<FlagText> WithSocketFlags(std::vector<FlagText> texts) {
+  for (const FlagText& text : kFlagTexts) {
+    if (text.first == "--data-dir=" || text.first == "--control-socket=") texts.push_back(text);
+  }
+  return texts;
+}
+
+std::string SetRequestFlag(const std::string& flag, const std::string& value, ControlRequest& request) {
+  if (flag == "data-dir") {
+    if (value.empty()) return "--data-dir needs a directory";
+    request.data_dir = value;
+  } else if (flag == "control-socket") {
+    if (value.empty()) return "--control-socket needs a path";
+    request.socket = value;
+  } else if (flag == "timeout") {
+    const absl::StatusOr<std::chrono::nanoseconds> timeout = ParseDuration(value);
+    if (!timeout.ok()) return "--timeout: " + std::string(timeout.status().message());
+    request.timeout = *timeout;
+  }
+  return "";
+}
+
+std::string EscapeQueryValue(std::string_view text) {
+  constexpr std::string_view kDigits = "0123456789ABCDEF";
+  std::string encoded;
+  for (const char c : text) {
+    const auto byte = static_cast<unsigned char>(c);
+    const bool is_plain =
+        (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '.';
+    if (is_plain) {
+      encoded += c;
+    } else {
+      encoded.append("%").append(1, kDigits[byte / 16]).append(1, kDigits[byte % 16]);
+    }
+  }
+  return encoded;
 }
 
 }  // namespace regent::server

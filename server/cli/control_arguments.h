@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "server/cli/command_line.h"
 #include "server/config/help.h"
 
 namespace regent::server {
@@ -20,6 +21,7 @@ struct ControlRequest {
   // How long the server may take. With --wait, the command also waits for a server that does not run yet.
   std::chrono::nanoseconds timeout{0};
   bool awaits_server = false;
+  std::string body;  // the place for secrets
 };
 
 struct ParsedControl {
@@ -33,5 +35,12 @@ ParsedControl ParseControl(std::string_view name, const std::vector<std::string>
 std::string ControlHelp(std::string_view name);
 
 std::vector<SubCommand> ControlCommands();
+
+// The help for --data-dir and --control-socket, after `texts`.
+std::vector<FlagText> WithSocketFlags(std::vector<FlagText> texts);
+// Stores --data-dir, --control-socket or --timeout in `request`, and ignores other flags. Returns the error, if any.
+std::string SetRequestFlag(const std::string& flag, const std::string& value, ControlRequest& request);
+
+std::string EscapeQueryValue(std::string_view text);
 
 }  // namespace regent::server

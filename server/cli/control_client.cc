@@ -41,6 +41,7 @@ absl::StatusOr<OwnedFd> Connect(const std::string& socket, std::chrono::nanoseco
   fcntl(fd->get(), F_SETFL, fcntl(fd->get(), F_GETFL) & ~O_NONBLOCK);
   const timeval limit{.tv_sec = std::chrono::duration_cast<std::chrono::seconds>(patience).count(), .tv_usec = 0};
   setsockopt(fd->get(), SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
+  setsockopt(fd->get(), SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
   return fd;
 }
 
@@ -55,7 +56,9 @@ int NumberAfter(std::string_view head, std::string_view name, int otherwise) {
 absl::StatusOr<ControlResponse> SendToControlSocket(const std::string& socket, const ControlRequest& request) {
   REGENT_ASSIGN_OR_RETURN(const OwnedFd fd, Connect(socket, request.timeout + kGrace));
   const std::string text =
-      request.method + " " + request.target + " HTTP/1.1\r\nHost: regent\r\nConnection: close\r\n\r\n";
+      request.method + " " + request.target +
+      " HTTP/1.1\r\nHost: regent\r\nConnection: close\r\nContent-Length: " + std::to_string(request.body.size()) +
+      "\r\n\r\n" + request.body;
   std::string received;
   bool sent = send(fd.get(), text.data(), text.size(), MSG_NOSIGNAL) == static_cast<ssize_t>(text.size());
   std::array<char, 16 * 1024> buffer;

@@ -132,7 +132,7 @@ void ControlEndpoints::Handle(const HttpRequest& request, HttpDone done) {
   }
   done(HttpResponse::Text(404, "there is no " + Printable(path) +
                                    "; the paths are /status, /drain, /undrain, /remove, /set, /token, /token/revoke, "
-                                   "/backup, /confirm and /recover"));
+                                   "/archive/start, /archive/stop, /backup, /confirm and /recover"));
 }
 
 void ControlEndpoints::Status(const HttpRequest& request, HttpDone done) {

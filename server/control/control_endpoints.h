@@ -15,6 +15,7 @@
 //   POST /token/revoke   revokes all join tokens
 //   POST /confirm    removes the records of all incidents
 //   POST /set        ?voters=5, ?healing=on, or ?node=NAME&zone=b
+//   /archive/...     see archive_endpoints.h
 //
 // NAME is a member's name or its ID in hexadecimal. Without it, the node that is asked is meant: a spare passes requests on
 // to a member, and names itself in the header kAskedNode. Only the control socket
@@ -43,17 +44,18 @@ class ControlEndpoints {
   // happens.
   using Recover = std::function<void(absl::AnyInvocable<void(absl::Status)> done)>;
 
-  // `control`, `loop`, `backups` and `certificates` must outlive the endpoints, and the endpoints all pending responses. `unix_seconds` is
+  // `control`, `loop`, `backups`, `certificates` and `archive` must outlive the endpoints, and the endpoints all pending responses. `unix_seconds` is
   // the wall clock. `backups` is null if this member makes none.
   ControlEndpoints(ClusterControl& control, Loop& loop, std::function<double()> unix_seconds, Recover recover,
-                   BackupControl* backups, const CertificateWatch* certificates = nullptr)
+                   BackupControl* backups, const CertificateWatch* certificates = nullptr,
+                   ArchiveControl* archive = nullptr)
       : control_(control),
         loop_(loop),
         unix_seconds_(std::move(unix_seconds)),
         recover_(std::move(recover)),
         backups_(backups),
         certificates_(certificates),
-        commands_(control, loop),
+        commands_(control, loop, archive),
         begun_(loop.Now()) {}
 
   // For HttpHandler. Neither function blocks, and both may be called from any thread.

@@ -33,10 +33,13 @@ absl::StatusOr<std::unique_ptr<ControlSocket>> ControlSocket::Open(const std::st
   if (chmod(address.host.c_str(), S_IRUSR | S_IWUSR) != 0) {
     return absl::UnavailableError("cannot restrict " + address.host + " to its owner: " + SystemError(errno));
   }
+  constexpr size_t kBodyBytesMax = 1 << 20;  // a site file may contain a bundle of CA certificates
   const auto handle = [self = socket.get()](const HttpRequest& request, HttpDone done) {
     self->Handle(request, std::move(done));
   };
-  REGENT_ASSIGN_OR_RETURN(socket->listener_, Listener::OpenHttp({.addresses = {address}}, handle, metrics));
+  REGENT_ASSIGN_OR_RETURN(
+      socket->listener_,
+      Listener::OpenHttp({.addresses = {address}, .http_body_bytes_max = kBodyBytesMax}, handle, metrics));
   socket->listener_->Start();
   return socket;
 }

@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "api/contract/hexadecimal.h"
 #include "api/contract/request_text.h"
+#include "server/control/describe_archive.h"
 #include "server/runtime/printable.h"
 #include "server/runtime/time_text.h"
 #include "storage/disk/hex.h"
@@ -365,6 +366,10 @@ std::vector<std::string> WarningTexts(const ClusterStatus& status) {
   if (const std::string why = WhyBackupsEnded(status); !why.empty()) {
     texts.push_back("Backups have ended: " + why +
                     ". Give --backup-dir to all nodes, or run regent set expect-backups=off");
+  }
+  if (status.archive != nullptr) {
+    for (std::string& text : ArchiveWarnings(*status.archive, NameOf(status, status.member_id)))
+      texts.push_back(std::move(text));
   }
   std::vector<std::string> names;
   for (const uint64_t id : status.format_held_by) names.push_back(NameOf(status, id));

@@ -60,7 +60,7 @@ std::string WhyBackupsEnded(const ClusterStatus& status);
 bool HasDamage(const MemberStatus& member);
 
 // What an operator should know, although writes may work: incidents, failing disks, damage that is not repaired, backups that
-// have ended, members that hold back an upgrade.
+// have ended, trouble with the archive, members that hold back an upgrade.
 std::vector<std::string> WarningTexts(const ClusterStatus& status);
 // The part of them about certificates that expire within 30 days.
 std::vector<std::string> CertificateWarnings(const std::vector<CertificateStatus>& certificates);

@@ -12,6 +12,8 @@
 
 namespace regent::server {
 
+class ArchiveControl;
+
 // The exit codes of the commands. docs/operating.md explains them.
 enum ExitCode : int {
   kExitDone = 0,      // the command succeeded; for the status: the cluster is highly available
@@ -29,8 +31,9 @@ class OperatorCommands {
  public:
   using Done = absl::AnyInvocable<void(CommandAnswer)>;
 
-  // `control` and `loop` must outlive all commands.
-  OperatorCommands(ClusterControl& control, Loop& loop) : control_(control), loop_(loop) {}
+  // `control`, `loop` and `archive` must outlive all commands. `archive` may be null if the status never shows one.
+  OperatorCommands(ClusterControl& control, Loop& loop, ArchiveControl* archive = nullptr)
+      : control_(control), loop_(loop), archive_(archive) {}
 
   // `node` is a name or an ID in hexadecimal; empty means the member that runs the command.
 
@@ -38,7 +41,7 @@ class OperatorCommands {
   // take over, the node keeps its vote; the command then succeeds if the quorum holds without the node. If it fails, the
   // node is not drained.
   void Drain(std::string node, Duration timeout, Done done);
-  // Removes the records of all incidents.
+  // Removes the records of all incidents, also that of the archive.
   void Confirm(Done done);
   void Undrain(std::string node, Done done);
 
@@ -68,6 +71,7 @@ class OperatorCommands {
 
   ClusterControl& control_;
   Loop& loop_;
+  ArchiveControl* const archive_;
 };
 
 // Nothing can be changed without a quorum, and a write would only time out. Calls `then` when the cluster has one, which

@@ -5,6 +5,7 @@
 #include "api/contract/hexadecimal.h"
 #include "api/contract/request_text.h"
 #include "server/control/describe.h"
+#include "server/control/describe_archive.h"
 #include "server/runtime/json_log.h"
 #include "server/runtime/json_object.h"
 #include "server/runtime/metrics_registry.h"
@@ -187,6 +188,7 @@ std::string StatusJson(const ClusterStatus& status) {
   if (!status.certificates.empty()) object.Json("certificates", Array(status.certificates, CertificateJson));
   if (const std::string why = WhyBackupsEnded(status); !why.empty()) object.Text("backups_ended", why);
   if (status.backup.has_value()) object.Json("backup", LastBackupJson(*status.backup));
+  object.Json("archive", status.archive == nullptr ? "null" : ArchiveJson(*status.archive));
   return object.Take() + "\n";
 }
 

@@ -8,9 +8,27 @@
 #include <vector>
 
 #include "server/control/describe.h"
+#include "server/control/describe_archive.h"
 #include "server/control/status_json.h"
 
 namespace regent::server {
+namespace {
+
+void SetArchiveGauges(const ArchiveStatus& archive, Metrics& metrics) {
+  const bool is_enabled = archive.timeline != 0;
+  metrics.regent_archive_enabled.Set(is_enabled ? 1 : 0);
+  metrics.regent_archive_restorable.Set(IsRestorable(archive) ? 1 : 0);
+  metrics.regent_archive_age_seconds.Set(static_cast<double>(archive.age_seconds));
+  metrics.regent_archive_interval_seconds.Set(is_enabled ? static_cast<double>(archive.settings.interval_seconds) : 0);
+  metrics.regent_archive_revision.Set(static_cast<double>(archive.progress.restorable.revision));
+  metrics.regent_archive_holes.Set(static_cast<double>(archive.progress.holes.size()));
+  metrics.regent_archive_failing.Set(ArchiveError(archive).empty() ? 0 : 1);
+  metrics.regent_archive_incident.Set(archive.incident.empty() ? 0 : 1);
+  metrics.regent_archive_verified_timestamp_seconds.Set(static_cast<double>(archive.progress.verified_at));
+  metrics.regent_archive_spool_bytes.Set(static_cast<double>(archive.spool_bytes));
+}
+
+}  // namespace
 
 void StatusMetrics::Refresh(absl::AnyInvocable<void()> done) {
   control_.ReadStatus([this, done = std::move(done)](const ClusterStatus& status) mutable {
@@ -46,6 +64,7 @@ void StatusMetrics::Update(const ClusterStatus& status) {
   metrics_.regent_member_step_seconds.SetAll(steps);
   metrics_.regent_member_repairs.SetAll(repairs);
   metrics_.regent_incidents.SetAll(incidents);
+  SetArchiveGauges(status.archive != nullptr ? *status.archive : ArchiveStatus(), metrics_);
   CountChanges(status.changes);
 }
 

@@ -5,6 +5,7 @@
 
 #include "api/contract/hexadecimal.h"
 #include "server/control/describe.h"
+#include "server/control/describe_archive.h"
 #include "server/runtime/json_log.h"
 #include "server/runtime/printable.h"
 #include "server/runtime/time_text.h"
@@ -223,6 +224,19 @@ std::string Backup(const ClusterStatus& status) {
          (failure.empty() ? "" : "<li>" + Escape("The last attempt failed: " + failure) + "</li>") + "</ul></section>";
 }
 
+std::string ArchiveSection(const ClusterStatus& status) {
+  if (status.archive == nullptr) return "";
+  const ArchiveStatus& archive = *status.archive;
+  const std::string member = NameOf(status, status.member_id);
+  Level level = IsRestorable(archive) && ArchiveWarnings(archive, member).empty() ? Level::kGood : Level::kWarning;
+  if (!ArchiveError(archive).empty()) level = Level::kBad;
+  std::string facts;
+  for (const auto& [label, value] : ArchiveFacts(archive, member))
+    facts += "<dt>" + label + "</dt><dd>" + Escape(value) + "</dd>";
+  return "<section><h2>Archive</h2><ul><li>" + Mark(level, Capitalized(RestorableText(archive))) + "</li></ul><dl>" +
+         facts + "</dl></section>";
+}
+
 std::string_view TitleOf(const ClusterStatus& status) {
   if (!status.quorum) return "No quorum";
   return IsHighlyAvailable(status) ? "Highly available" : "Not highly available";
@@ -239,7 +253,7 @@ std::string StatusPage(const ClusterStatus& status) {
          Banner(status) + Alarms(status) + "<div class=columns><div>" +
          Members(status, MemberRole::kVoter, "Voters", "A majority of them must confirm each write.") +
          Members(status, MemberRole::kStandby, "Standbys", "They hold all data and can replace a lost voter.") +
-         Spares(status) + "</div><div>" + Failures(status) + Changes(status) + Backup(status) +
+         Spares(status) + "</div><div>" + Failures(status) + ArchiveSection(status) + Changes(status) + Backup(status) +
          "</div></div><footer>Cluster " + Hexadecimal(status.cluster_id) + ", as seen by " +
          Escape(NameOf(status, status.member_id)) +
          ". <a href=\"/status?format=json\">JSON</a> <a href=\"/metrics\">Metrics</a></footer></main><script>" +

@@ -9,6 +9,7 @@
 
 #include "api/contract/hexadecimal.h"
 #include "server/control/describe.h"
+#include "server/control/describe_archive.h"
 #include "server/runtime/json_log.h"
 #include "server/runtime/printable.h"
 
@@ -92,6 +93,14 @@ std::string LastBackup(const BackupStatus& backup, int64_t now) {
   return backup.failure.empty() ? text : text + ". The last attempt failed: " + backup.failure;
 }
 
+std::string ArchiveLines(const ClusterStatus& status) {
+  if (status.archive == nullptr) return "";
+  std::string text = "Archive: " + RestorableText(*status.archive) + "\n";
+  for (const auto& [label, value] : ArchiveFacts(*status.archive, NameOf(status, status.member_id)))
+    text += "  " + label + ": " + value + "\n";
+  return text;
+}
+
 std::string YesOrNo(bool value) { return value ? "yes" : "no"; }
 
 }  // namespace
@@ -125,7 +134,7 @@ std::string StatusText(const ClusterStatus& status, int64_t now) {
   if (!retired.empty()) text += "Retired, and may return: " + ListText(retired, "") + "\n";
   for (const std::string& warning : WarningTexts(status)) text += "Warning: " + warning + "\n";
   if (!status.healing) text += "Healing: off (regent set healing=on lets the cluster replace lost voters)\n";
-  text += "Next change: " + NextChangeText(status) + "\n";
+  text += "Next change: " + NextChangeText(status) + "\n" + ArchiveLines(status);
   return status.backup.has_value() ? text + "Last backup: " + Printable(LastBackup(*status.backup, now)) + "\n" : text;
 }
 

@@ -35,8 +35,11 @@ void OwnSettings::Tick() {
   if (!missing.has_value()) return;
   next_ = now + kSettingRetry;
   const std::string name = missing->name;
-  Propose(*std::move(missing), [name](const absl::Status& status) {
+  Propose(*std::move(missing), [this, name](const absl::Status& status) {
     LOG_IF(WARNING, !status.ok()) << "failed to change the setting " << name << ", retrying: " << status;
+    if (!status.ok() || name != storage::kStandbysSetting) return;
+    next_ = {};  // healing follows at once, so that a new cluster does not report it as off
+    Tick();
   });
 }
 

@@ -155,14 +155,16 @@ std::string EncodeControlCall(const HttpRequest& request, bool only_reads) {
   message.set_target(request.target);
   message.set_accept(std::string(request.Header("accept").value_or("")));
   message.set_only_reads(only_reads);
+  if (!only_reads) message.set_body(request.body);
   return message.SerializeAsString();
 }
 
 std::optional<ControlCall> DecodeControlCall(std::string_view bytes) {
   const std::optional<regentpb::ControlRequest> message = ParseAs<regentpb::ControlRequest>(bytes);
   if (!message.has_value()) return std::nullopt;
-  ControlCall call{.request = {.method = message->method(), .headers = {{"accept", message->accept()}}},
-                   .only_reads = message->only_reads()};
+  ControlCall call{
+      .request = {.method = message->method(), .headers = {{"accept", message->accept()}}, .body = message->body()},
+      .only_reads = message->only_reads()};
   if (message->target().empty() || !ParseHttpTarget(message->target(), call.request)) return std::nullopt;
   return call;
 }

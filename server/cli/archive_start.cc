@@ -1,0 +1,227 @@
+#include "server/cli/archive_start.h"
+
+#include <poll.h>
+
+#include <filesystem>
+#include <iostream>
+#include <system_error>
+#include <utility>
+
+#include "api/contract/status_macros.h"
+#include "server/bucket/place.h"
+#include "server/bucket/site_files.h"
+#include "server/cli/control.h"
+#include "server/cli/control_client.h"
+#include "server/control/archive_endpoints.h"
+#include "server/runtime/clock.h"
+#include "server/runtime/printable.h"
+#include "server/runtime/terminal_line.h"
+
+namespace regent::server {
+namespace {
+
+using ArchiveFlags = std::map<std::string, std::string>;
+
+constexpr std::chrono::minutes kFirstBaseTimeout{10};
+constexpr std::chrono::minutes kBucketTestTimeout{5};  // the server's calls to the bucket fail earlier
+constexpr int kBasePollMilliseconds = 200;
+
+Command ArchiveChangeCommand(const std::string& name) {
+  if (name == "stop") {
+    return {.name = "archive stop",
+            .summary = "Archive the last changes, and stop the archive of the cluster.",
+            .details = "The cluster forgets the key and the credentials. The bucket keeps its objects.\n",
+            .flags = {"--yes", "--timeout="}};
+  }
+  std::vector<std::string_view> flags = {
+      "--to=", "--endpoint=", "--region=", "--credentials=", "--cacert=", "--proxy="};
+  if (name == "prepare") {
+    return {
+        .name = "archive prepare",
+        .summary = "Print a site file with a new key.",
+        .details = "The output is a secret. Nothing is tested or started until regent archive start gets the file.\n",
+        .flags = flags,
+        .asks_server = false,
+        .needs_root = false};
+  }
+  flags.emplace_back("--timeout=");
+  return {.name = "archive start",
+          .arguments = "FILE",
+          .summary = "Start the archive of the cluster, and wait until it can be restored.",
+          .details =
+              "The server tests the bucket. The command then writes the site file FILE, with the place, the\n"
+              "credentials and a new key. Keep a copy at another site: nothing can be restored without it.\n"
+              "If FILE exists, it keeps its key and its --to. Other flags replace its values, also in the cluster.\n",
+          .flags = flags};
+}
+
+std::vector<FlagText> ArchiveChangeFlags(const std::string& name) {
+  return WithSocketFlags(
+      {{"--to=", "  --to=PLACE       s3://BUCKET/PREFIX, or the absolute path of a directory that all nodes share\n"},
+       {"--endpoint=", "  --endpoint=URL   of the storage service. Default: that of AWS\n"},
+       {"--region=", "  --region=NAME    default: the one in the endpoint's name, else us-east-1\n"},
+       {"--credentials=",
+        "  --credentials=FILE  has aws_access_key_id and aws_secret_access_key, like ~/.aws/credentials\n"},
+       {"--cacert=", "  --cacert=FILE    the CA certificates of the endpoint. Default: those of the system\n"},
+       {"--proxy=", "  --proxy=URL      an HTTP proxy, as http://HOST:PORT\n"},
+       {"--yes", "  --yes            stop even if the last changes cannot be archived\n"},
+       {"--timeout=", name == "stop" ? "  --timeout=30s    how long to wait for the last changes\n"
+                                     : "  --timeout=10m    how long to wait for the first base\n"}});
+}
+
+// An empty --cacert or --proxy removes the value.
+absl::StatusOr<BucketPlace> PlaceWithFlags(BucketPlace place, const ArchiveFlags& flags) {
+  for (const auto& [flag, value] : flags) {
+    if (flag == "to") place.to = value;
+    if (flag == "endpoint") place.endpoint = value;
+    if (flag == "region") place.region = value;
+    if (flag == "proxy") place.proxy = value;
+    if (flag == "cacert") place.ca_certificates.clear();
+    if (flag == "cacert" && !value.empty()) REGENT_RETURN_IF_ERROR(ReadCaCertificates(value, place));
+    if (flag == "credentials") REGENT_RETURN_IF_ERROR(ReadCredentials(value, place));
+  }
+  return CompletePlace(std::move(place));
+}
+
+// Returns the text of a success. FailedPrecondition: the server has changed nothing. Unavailable: no server answers.
+absl::StatusOr<std::string> AskArchive(const std::string& socket, const ControlRequest& request) {
+  constexpr int kUnknownPath = 404;
+  absl::StatusOr<ControlResponse> response = SendToControlSocket(socket, request);
+  if (!response.ok()) return absl::UnavailableError(response.status().message());
+  if (response->exit_code == kExitDone) return response->body;
+  if (response->status == kUnknownPath)
+    return absl::FailedPreconditionError("the server runs an older version: upgrade and restart all nodes");
+  if (response->body.ends_with('\n')) response->body.pop_back();
+  if (response->status == kArchiveRefused) return absl::FailedPreconditionError(response->body);
+  return response->exit_code == kExitNoAnswer ? absl::UnavailableError(response->body)
+                                              : absl::UnknownError(response->body);
+}
+
+absl::StatusOr<std::string> PostSite(const std::string& socket, const char* path, const SiteFile& site) {
+  const TerminalLine line;
+  line.Show("Testing " + site.place.to);
+  return AskArchive(socket,
+                    {.method = "POST", .target = path, .timeout = kBucketTestTimeout, .body = FormatSiteFile(site)});
+}
+
+// Outlasts a restart of the server.
+absl::Status AwaitFirstBase(const std::string& socket, const SiteFile& site, Duration timeout) {
+  const MonotonicTime deadline = SteadyNow() + timeout;
+  const ControlRequest request{.method = "GET",
+                               .target = "/archive/base?key=" + std::to_string(site.key.Fingerprint())};
+  const TerminalLine line;
+  while (true) {
+    const absl::StatusOr<std::string> answer = AskArchive(socket, request);
+    const std::string state(answer.status().message());
+    line.Show(answer.ok() ? "" : "Waiting: " + state.substr(0, state.find(':')));
+    if (answer.ok()) {
+      std::cout << *answer;
+      return absl::OkStatus();
+    }
+    if (SteadyNow() >= deadline) {
+      return absl::DeadlineExceededError("the archive has started, but " + state +
+                                         "\nThe cluster keeps trying; regent status shows its progress.");
+    }
+    poll(nullptr, 0, kBasePollMilliseconds);
+  }
+}
+
+absl::Status PrintNewSite(const ArchiveFlags& flags) {
+  SiteFile site{.key = storage::ArchiveKey::Generate()};
+  REGENT_ASSIGN_OR_RETURN(site.place, PlaceWithFlags({}, flags));
+  if (!(std::cout << FormatSiteFile(site) << std::flush)) return absl::DataLossError("cannot write the output");
+  return absl::OkStatus();
+}
+
+// `stored`: the result of reading `path`.
+absl::StatusOr<SiteFile> ChooseSite(const std::string& path, const absl::StatusOr<SiteFile>& stored,
+                                    const ArchiveFlags& flags) {
+  if (!stored.ok() && !absl::IsNotFound(stored.status())) return stored.status();
+  if (!stored.ok() && !flags.contains("to"))
+    return absl::InvalidArgumentError("there is no site file " + Printable(path) +
+                                      ": to create it, name the place with --to");
+  SiteFile site = stored.ok() ? *stored : SiteFile{.key = storage::ArchiveKey::Generate()};
+  REGENT_ASSIGN_OR_RETURN(site.place, PlaceWithFlags(site.place, flags));
+  if (stored.ok() && site.place.to != stored->place.to) {
+    return absl::AlreadyExistsError(Printable(path + " belongs to the archive in " + stored->place.to) +
+                                    ": name a new file for another place");
+  }
+  return site;
+}
+
+absl::Status StartFromFile(const std::string& path, const ArchiveFlags& flags, const std::string& socket,
+                           Duration timeout) {
+  const absl::StatusOr<SiteFile> stored = ReadSiteFile(path);
+  REGENT_ASSIGN_OR_RETURN(const SiteFile site, ChooseSite(path, stored, flags));
+  if (stored.ok() && site == *stored)
+    return StartArchive(socket, site, std::chrono::ceil<std::chrono::seconds>(timeout));
+  REGENT_RETURN_IF_ERROR(PostSite(socket, "/archive/test", site).status());
+  REGENT_RETURN_IF_ERROR(WriteSiteFile(path, site));
+  const absl::StatusOr<std::string> begun = PostSite(socket, "/archive/start", site);
+  if (absl::IsFailedPrecondition(begun.status()) && !stored.ok()) {
+    std::error_code ignored;  // a file that stays does no harm
+    std::filesystem::remove(path, ignored);
+    return begun.status();
+  }
+  if (!begun.ok()) {
+    return {begun.status().code(), std::string(begun.status().message()) + "\nKeep " + Printable(path) +
+                                       ", which has been written, and run the command again."};
+  }
+  std::cout << *begun << (stored.ok() ? "Updated " : "Wrote ") << Printable(path)
+            << ". It has the key and the credentials, and nothing can be restored without it.\n"
+               "Keep a copy in a safe place at another site. For Kubernetes, also keep /etc/kubernetes/pki and the\n"
+               "encryption configuration there: the archive does not contain them.\n"
+            << std::flush;
+  return AwaitFirstBase(socket, site, timeout);
+}
+
+// Returns the error, if any.
+std::string ReadChangeArguments(const Command& command, const SplitArguments& parsed, ArchiveFlags& flags,
+                                ControlRequest& request) {
+  if (!parsed.error.empty()) return parsed.error;
+  const size_t word_count = command.arguments.empty() ? 0 : 1;
+  if (parsed.words.size() < word_count) return "name the site file, such as site.archive";
+  if (parsed.words.size() > word_count) return "unexpected argument \"" + parsed.words[word_count] + "\"";
+  for (const auto& [flag, value] : parsed.flags) {
+    if (std::string error = SetRequestFlag(flag, value, request); !error.empty()) return error;
+    flags[flag] = value;
+  }
+  return "";
+}
+
+}  // namespace
+
+int RunArchiveChange(const std::string& name, const std::vector<std::string>& words,
+                     const std::map<std::string, std::string>& environment) {
+  const Command command = ArchiveChangeCommand(name);
+  const SplitArguments parsed = Split(command, words);
+  if (parsed.help) {
+    std::cout << HelpText(command, ArchiveChangeFlags(name));
+    return kExitDone;
+  }
+  ArchiveFlags flags;
+  ControlRequest request{.method = "POST", .timeout = name == "stop" ? kArchiveStopTimeout : kFirstBaseTimeout};
+  if (const std::string error = ReadChangeArguments(command, parsed, flags, request); !error.empty()) {
+    std::cerr << UsageErrorText(command.name, error);
+    return kExitNoAnswer;
+  }
+  const std::string socket = FindControlSocket(request, environment);
+  if (name == "stop") {
+    request.target = "/archive/stop?timeout=" + std::to_string(request.timeout.count()) + "ns" +
+                     (flags.contains("yes") ? "&yes" : "");
+    return SendAndPrint(command.name, socket, request);
+  }
+  const absl::Status status =
+      name == "prepare" ? PrintNewSite(flags) : StartFromFile(parsed.words[0], flags, socket, request.timeout);
+  if (status.ok()) return kExitDone;
+  std::cerr << "regent " << command.name << ": " << status.message() << "\n";
+  return absl::IsUnavailable(status) || absl::IsInvalidArgument(status) ? kExitNoAnswer : kExitNot;
+}
+
+absl::Status StartArchive(const std::string& socket, const SiteFile& site, std::chrono::seconds timeout) {
+  REGENT_ASSIGN_OR_RETURN(const std::string begun, PostSite(socket, "/archive/start", site));
+  std::cout << begun << std::flush;
+  return AwaitFirstBase(socket, site, timeout);
+}
+
+}  // namespace regent::server

@@ -1,0 +1,170 @@
+#include "server/control/archive_endpoints.h"
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "server/config/duration.h"
+#include "server/control/await_status.h"
+#include "server/control/control_endpoints.h"
+#include "server/control/describe.h"
+#include "server/control/describe_archive.h"
+#include "server/runtime/printable.h"
+
+namespace regent::server {
+namespace {
+
+// A new cluster needs a moment to find its quorum and to raise its command format.
+constexpr std::chrono::seconds kNewClusterPatience{5};
+constexpr std::chrono::milliseconds kBeginRetry{200};
+constexpr char kNoArchive[] = "The cluster has no archive.";
+
+std::string CauseOf(const absl::Status& status) { return Printable(std::string(status.message())); }
+
+HttpResponse RefuseStart(const absl::Status& why) {
+  HttpResponse response = Answer({kExitNot, CauseOf(why)});
+  response.status = kArchiveRefused;
+  return response;
+}
+
+absl::Status CheckClusterForArchive(const ClusterStatus& status) {
+  if (!status.quorum) return absl::UnavailableError("the cluster has no quorum: " + AdviceText(status));
+  const MemberStatus* const own = FindId(status, status.member_id);
+  if (own != nullptr && own->state == MemberState::kCatchingUp)  // it may not know of a running archive
+    return absl::UnavailableError(NameOf(status, own->id) + " is catching up: wait, or use another node");
+  if (status.archive != nullptr || status.format_held_by.empty()) return absl::OkStatus();
+  std::vector<std::string> names;
+  names.reserve(status.format_held_by.size());
+  for (const uint64_t id : status.format_held_by) names.push_back(NameOf(status, id));
+  return absl::FailedPreconditionError("no node may run an older version: upgrade, start or remove " +
+                                       ListText(names, "and"));
+}
+
+CommandAnswer DescribeFirstBase(const ArchiveStatus* archive, std::string_view fingerprint) {
+  if (archive == nullptr || std::to_string(archive->timeline >> 32) != fingerprint)
+    return {kExitNot, "the cluster has no archive with this key"};
+  if (IsRestorable(*archive)) return {kExitDone, "The archive is " + RestorableText(*archive) + "."};
+  const std::string& error = ArchiveError(*archive);
+  return {kExitNot, RestorableText(*archive) + (error.empty() ? "" : ": " + Printable(error))};
+}
+
+std::string UnarchivedText(const ArchiveStatus& archive) {
+  if (!IsRestorable(archive)) return "It has no complete base, so nothing can be restored from this timeline.";
+  return "It lacks all changes after revision " + std::to_string(archive.progress.restorable.revision) +
+         ", which are those of the last " + DurationText(std::chrono::seconds(archive.age_seconds)) + ".";
+}
+
+}  // namespace
+
+void ArchiveEndpoints::Handle(const HttpRequest& request, HttpDone done) {
+  const std::string route = request.method + " " + request.path;
+  if (route == "POST /archive/test" || route == "POST /archive/start") return Start(request, std::move(done));
+  if (route == "GET /archive/base")
+    return done(Answer(DescribeFirstBase(archive_.status().get(), request.Query("key"))));
+  if (route != "POST /archive/stop") {
+    return done(HttpResponse::Text(
+        404, "there is no " + Printable(route) + "; use POST for /archive/test, /archive/start and /archive/stop"));
+  }
+  absl::StatusOr<std::chrono::nanoseconds> timeout = kArchiveStopTimeout;
+  if (request.HasQuery("timeout")) timeout = ParseDuration(request.Query("timeout"));
+  if (!timeout.ok()) return done(Answer({kExitNoAnswer, CauseOf(timeout.status())}));
+  const StopTerms terms{.timeout = *timeout, .may_lose = request.HasQuery("yes")};
+  AwaitQuorum(
+      control_, loop_, [done = std::move(done)](const CommandAnswer& answer) mutable { done(Answer(answer)); },
+      [this, terms](const ClusterStatus&, OperatorCommands::Done answer) { Flush(terms, std::move(answer)); });
+}
+
+void ArchiveEndpoints::Start(const HttpRequest& request, HttpDone done) {
+  if (request.body.empty() && request.Header(kAskedNode).has_value())  // an older spare drops the body
+    return done(RefuseStart(absl::FailedPreconditionError("this spare runs an older version: upgrade it")));
+  const absl::StatusOr<SiteFile> site = ParseSiteFile(request.body);
+  if (!site.ok()) return done(RefuseStart(site.status()));
+  const bool only_tests = request.path == "/archive/test";
+  Check(*site, [this, only_tests, site = *site, done = std::move(done)](const BucketTester::Result& checked) mutable {
+    if (!checked.ok()) return done(RefuseStart(checked.status()));
+    std::string text =
+        (only_tests ? "The server can use " : "The cluster archives to ") + Printable(site.place.to) + ".";
+    for (const std::string& warning : *checked) text += "\nWarning: " + Printable(warning);
+    if (only_tests) return done(Answer({kExitDone, text}));
+    Begin(site, text, loop_.Now() + kNewClusterPatience, std::move(done));
+  });
+}
+
+void ArchiveEndpoints::Check(const SiteFile& site, BucketTester::Done done) {
+  const auto is_ready = [](const ClusterStatus& status) { return CheckClusterForArchive(status).ok(); };
+  auto test = [this, site, done = std::move(done)](const ClusterStatus& status, bool) mutable {
+    absl::Status checked = CheckClusterForArchive(status);
+    checked.Update(CheckSameArchive(site));
+    if (!checked.ok()) return done(checked);
+    BucketOptions options{.place = site.place};
+    if (status.archive != nullptr && !status.archive->settings.proxy.empty())
+      options.place.proxy = status.archive->settings.proxy;
+    const std::string failure = NameOf(status, status.member_id) + " cannot use " + site.place.to + ": ";
+    tester_.Test(open_(options), [failure, done = std::move(done)](const BucketTester::Result& tested) mutable {
+      if (tested.ok()) return done(tested);
+      done(absl::Status(tested.status().code(), failure + CauseOf(tested.status())));
+    });
+  };
+  AwaitStatus(control_, loop_, kNewClusterPatience, is_ready, std::move(test));
+}
+
+absl::Status ArchiveEndpoints::CheckSameArchive(const SiteFile& site) const {
+  const std::optional<ArchiveControl::Access> running = archive_.access();
+  if (!running.has_value()) return absl::OkStatus();
+  const bool has_key = running->key == site.key;
+  if (has_key && running->bucket.place.to == site.place.to) return absl::OkStatus();
+  return absl::AlreadyExistsError("the cluster archives to " + running->bucket.place.to + " already" +
+                                  (has_key ? "" : ", with another key") +
+                                  ". Use the site file of that archive, or run regent archive stop first");
+}
+
+void ArchiveEndpoints::Begin(const SiteFile& site, const std::string& text, MonotonicTime deadline, HttpDone done) {
+  // Another start may have succeeded while the bucket was tested.
+  if (const absl::Status same = CheckSameArchive(site); !same.ok()) return done(RefuseStart(same));
+  archive_.Begin(site, [this, site, text, deadline, done = std::move(done)](const absl::Status& begun) mutable {
+    if (begun.ok()) return done(Answer({kExitDone, text}));
+    if (!absl::IsFailedPrecondition(begun))
+      return done(Answer({kExitNot, "the archive may not have started: " + CauseOf(begun)}));
+    if (loop_.Now() >= deadline) return done(RefuseStart(begun));
+    loop_.PostAfter(kBeginRetry, [this, site, text, deadline, done = std::move(done)]() mutable {
+      Begin(site, text, deadline, std::move(done));
+    });
+  });
+}
+
+void ArchiveEndpoints::Flush(StopTerms terms, OperatorCommands::Done done) {
+  const std::shared_ptr<const ArchiveStatus> before = archive_.status();
+  if (before == nullptr) return done({kExitDone, kNoArchive});
+  archive_.MarkNow([this, terms, before, done = std::move(done)](const absl::StatusOr<uint64_t>& mark) mutable {
+    if (!mark.ok()) return End(terms, CauseOf(mark.status()), std::move(done));
+    const auto is_over = [before, number = *mark](const ClusterStatus& status) {
+      const ArchiveStatus* const now = status.archive.get();
+      return now == nullptr || (now->timeline == before->timeline && now->progress.restorable.number >= number);
+    };
+    AwaitStatus(control_, loop_, terms.timeout, is_over,
+                [this, terms, done = std::move(done)](const ClusterStatus& status, bool holds) mutable {
+                  if (holds) return End(terms, "", std::move(done));
+                  const std::string& error = ArchiveError(*status.archive);
+                  End(terms, error.empty() ? "the upload takes longer than --timeout" : Printable(error),
+                      std::move(done));
+                });
+  });
+}
+
+void ArchiveEndpoints::End(StopTerms terms, const std::string& obstacle, OperatorCommands::Done done) {
+  const std::shared_ptr<const ArchiveStatus> last = archive_.status();
+  if (last == nullptr) return done({kExitDone, kNoArchive});
+  if (!obstacle.empty() && !terms.may_lose) {
+    return done({kExitNot, "cannot archive the last changes: " + obstacle + "\nThe archive keeps running. " +
+                               UnarchivedText(*last) + "\nTo stop it anyway: regent archive stop --yes"});
+  }
+  const std::string complete = "It ends at revision " + std::to_string(last->progress.restorable.revision) + ".";
+  std::string text = "The archive is stopped. " + (obstacle.empty() ? complete : UnarchivedText(*last)) +
+                     "\nIts objects stay in " + Printable(last->to) + ". Keep the site file to restore them.";
+  archive_.End([text = std::move(text), done = std::move(done)](const absl::Status& ended) mutable {
+    if (!ended.ok()) return done({kExitNot, "the archive may not have stopped: " + CauseOf(ended)});
+    done({kExitDone, std::move(text)});
+  });
+}
+
+}  // namespace regent::server

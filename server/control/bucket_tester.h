@@ -1,0 +1,45 @@
+// Tests buckets for `regent archive start` in the server, whose user, sandbox and network are those of the archiver. The tests
+// block, so they run in turn on a thread of their own, which begins with the first one.
+//
+// Threads: any.
+#pragma once
+
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/status/statusor.h"
+#include "server/runtime/mutex.h"
+#include "server/runtime/pool.h"
+#include "storage/archive/bucket.h"
+
+namespace regent::server {
+
+class BucketTester {
+ public:
+  using Result = absl::StatusOr<std::vector<std::string>>;  // of TestBucket: warnings
+  using Done = absl::AnyInvocable<void(const Result&)>;
+
+  static constexpr size_t kPendingMax = 4;
+
+  // Calls `done` on the thread, or at once if the test is refused: beyond kPendingMax, and after Stop.
+  void Test(std::shared_ptr<storage::Bucket> bucket, Done done);
+
+  // Cancels all tests, which then do not call `done`, and waits for them. False: a call hangs in the kernel, as on a dead
+  // network file system, so the process must end without destroying this object.
+  bool Stop(Duration patience);
+
+ private:
+  absl::StatusOr<Pool*> Admit(const std::shared_ptr<storage::Bucket>& bucket);
+  bool IsStopped();
+
+  Mutex mutex_;
+  Condition ended_;
+  std::set<std::shared_ptr<storage::Bucket>> pending_ ABSL_GUARDED_BY(mutex_);
+  bool is_stopped_ ABSL_GUARDED_BY(mutex_) = false;
+  std::unique_ptr<Pool> thread_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace regent::server

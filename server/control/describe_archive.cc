@@ -1,0 +1,130 @@
+#include "server/control/describe_archive.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdlib>
+
+#include "server/control/describe.h"
+#include "server/runtime/json_object.h"
+#include "server/runtime/printable.h"
+#include "server/runtime/time_text.h"
+#include "storage/disk/hex.h"
+
+namespace regent::server {
+namespace {
+
+constexpr size_t kHolesShown = 3;
+constexpr int64_t kArchiveLateSeconds = 600;  // beyond the interval, as in deploy/alerts.yaml
+
+std::string SecondsText(int64_t seconds) { return DurationText(std::chrono::seconds(std::max<int64_t>(seconds, 0))); }
+
+std::string MarkText(const storage::Mark& mark) {
+  return mark.time == 0 ? "revision " + std::to_string(mark.revision) : TimeText(mark.time);
+}
+
+std::string HoleJson(const storage::ArchiveHole& hole) {
+  return JsonObject()
+      .Number("from_revision", hole.from.revision)
+      .Number("from_time", hole.from.time)
+      .Number("to_revision", hole.to.revision)
+      .Number("to_time", hole.to.time)
+      .Take();
+}
+
+}  // namespace
+
+bool IsRestorable(const ArchiveStatus& archive) { return archive.progress.restorable.number != 0; }
+
+const std::string& ArchiveError(const ArchiveStatus& archive) {
+  return archive.progress.error.empty() ? archive.error : archive.progress.error;
+}
+
+std::string RestorableText(const ArchiveStatus& archive) {
+  if (!IsRestorable(archive)) {
+    return "the first base is not complete yet" +
+           (archive.base_sent_bytes == 0 ? "" : " (" + BytesText(archive.base_sent_bytes) + " sent)");
+  }
+  return "restorable up to " + (archive.age_seconds == 0 ? "now" : SecondsText(archive.age_seconds) + " ago") +
+         " (revision " + std::to_string(archive.progress.restorable.revision) + ")";
+}
+
+std::vector<std::pair<std::string, std::string>> ArchiveFacts(const ArchiveStatus& archive, const std::string& member) {
+  const storage::ArchiveProgress& progress = archive.progress;
+  std::vector<std::pair<std::string, std::string>> facts = {
+      {"Place", Printable(archive.to) + ", timeline " + storage::ToHex(archive.timeline)}};
+  if (progress.oldest != 0) facts.emplace_back("Oldest", TimeText(progress.oldest));
+  const size_t hidden = progress.holes.size() - std::min(progress.holes.size(), kHolesShown);
+  for (size_t i = progress.holes.size(); i > hidden; --i) {
+    const storage::ArchiveHole& hole = progress.holes[i - 1];
+    facts.emplace_back("Hole", "from " + MarkText(hole.from) + " to " + MarkText(hole.to));
+  }
+  if (hidden > 0) facts.back().second += ", and " + std::to_string(hidden) + " before";
+  std::string verified = progress.verified_at == 0 ? "not yet" : TimeText(progress.verified_at);
+  if (archive.settings.metered) verified += "; archive-metered is on, so run regent archive verify elsewhere";
+  facts.emplace_back("Verified", std::move(verified));
+  if (IsRestorable(archive) && archive.base_sent_bytes > 0)
+    facts.emplace_back("New base", BytesText(archive.base_sent_bytes) + " sent");
+  if (archive.spool_bytes > 0) facts.emplace_back("Spool", BytesText(archive.spool_bytes) + " on " + member);
+  return facts;
+}
+
+std::vector<std::string> ArchiveWarnings(const ArchiveStatus& archive, const std::string& member) {
+  const storage::ArchiveProgress& progress = archive.progress;
+  std::vector<std::string> texts;
+  if (!progress.error.empty()) texts.push_back("Uploads to the archive fail: " + Printable(progress.error));
+  if (!archive.error.empty() && archive.error != progress.error)
+    texts.push_back(member + " cannot use the archive: " + Printable(archive.error));
+  if (texts.empty() && archive.age_seconds > archive.settings.interval_seconds + kArchiveLateSeconds) {
+    texts.push_back("The archive lacks the changes of the last " + SecondsText(archive.age_seconds) +
+                    ". Check the link to the bucket, and archive-rate");
+  }
+  if (!progress.warning.empty()) texts.push_back("The archive needs attention: " + Printable(progress.warning));
+  if (!archive.incident.empty()) {
+    texts.push_back("The archive had an incident: " + Printable(archive.incident) +
+                    ". When you have seen to it, run regent confirm");
+  }
+  if (archive.clock_error_seconds != 0) {
+    texts.push_back("The clock of " + member + " is " + SecondsText(std::abs(archive.clock_error_seconds)) +
+                    (archive.clock_error_seconds > 0 ? " ahead of" : " behind") +
+                    " that of the bucket. The archive uses the bucket's time; correct the wrong clock");
+  }
+  return texts;
+}
+
+std::string ArchiveJson(const ArchiveStatus& archive) {
+  const storage::ArchiveProgress& progress = archive.progress;
+  std::string holes;
+  for (const storage::ArchiveHole& hole : progress.holes) holes += (holes.empty() ? "" : ",") + HoleJson(hole);
+  return JsonObject()
+      .Text("to", archive.to)
+      .Text("timeline", storage::ToHex(archive.timeline))
+      .Flag("restorable", IsRestorable(archive))
+      .Number("restorable_revision", progress.restorable.revision)
+      .Number("restorable_time", progress.restorable.time)
+      .Number("restorable_mark", progress.restorable.number)
+      .Number("newest_revision", archive.newest.revision)
+      .Number("newest_mark", archive.newest.number)
+      .Number("age_seconds", archive.age_seconds)
+      .Number("oldest_time", progress.oldest)
+      .Number("base_revision", progress.base.revision)
+      .Number("base_time", progress.base.time)
+      .Number("base_mark", progress.base.number)
+      .Number("base_bytes", progress.base_bytes)
+      .Number("log_bytes", progress.log_bytes)
+      .Number("base_sent_bytes", archive.base_sent_bytes)
+      .Number("spool_bytes", archive.spool_bytes)
+      .Json("holes", "[" + holes + "]")
+      .Text("error", ArchiveError(archive))
+      .Text("warning", progress.warning)
+      .Text("incident", archive.incident)
+      .Number("verified_time", progress.verified_at)
+      .Number("verified_mark", progress.verified_number)
+      .Number("clock_error_seconds", archive.clock_error_seconds)
+      .Number("interval_seconds", archive.settings.interval_seconds)
+      .Number("keep_seconds", archive.settings.keep_seconds)
+      .Number("bytes_per_second", archive.settings.bytes_per_second)
+      .Flag("metered", archive.settings.metered)
+      .Take();
+}
+
+}  // namespace regent::server
