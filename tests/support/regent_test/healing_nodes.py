@@ -12,13 +12,13 @@ from regent_test.ports import free_ports
 PATIENCE_SECONDS = 120  # only ends a test that hangs
 
 
-def until(holds, what):
+def until(holds, what, pause=0.1):
     """Returns the first true result of `holds`."""
     end = time.monotonic() + PATIENCE_SECONDS
     while not (result := holds()):
         if time.monotonic() > end:
             raise Failed(f"waited in vain for {what}")
-        time.sleep(0.1)
+        time.sleep(pause)
     return result
 
 
