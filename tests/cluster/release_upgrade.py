@@ -63,7 +63,8 @@ def upgrade_from_release(options):
 
 
 def upgrade_with_spares_and_users(options):
-    """After each node's upgrade, every node takes a user's write and refuses a stranger. At the end, a spare replaces a voter."""
+    """After each node's upgrade, every node takes a user's write and refuses a stranger. The archive starts only after the last
+    one. At the end, a spare replaces a voter."""
     release = argparse.Namespace(**vars(options) | {"binary": build_older(LAST_RELEASE)})
     with unvisited(release, "upgrade_with_spares_and_users", 5) as site:
         first, second, third, *spares = site.build(3)
@@ -80,6 +81,10 @@ def upgrade_with_spares_and_users(options):
                 require(found == written, f"{machine.name} has {len(found)} of {len(written)} keys")
                 require("user name is empty" in try_etcdctl(machine, "get", written[0])[1], f"{machine.name} answers without a login")
 
+        def start_archive():
+            return second.run("regent", "archive", "start", f"{site.folder}/site.archive", f"--to={site.folder}/bucket")
+
+        (site.folder / "bucket").mkdir()
         etcdctl(first, "user", "add", "root:secret")
         etcdctl(first, "user", "grant-role", "root", "root")
         etcdctl(first, "auth", "enable")
@@ -91,7 +96,12 @@ def upgrade_with_spares_and_users(options):
                 require(count_raises(site) == raises, "the command format has risen, so the last spare could replace no member")
             replace_program(site, machine, options.binary)
             check(site.machines)
+            if machine is not spares[1]:
+                code, said = start_archive()
+                require(code == 1 and "upgrade" in said.lower(), f"beside an older node, regent archive start exits with {code}: {said}")
+                require(not status_of(second)["archive"] and not (site.folder / "site.archive").exists(), "a refused start has had an effect")
         site.wait(lambda: count_raises(site) > raises, "the new command format")
+        site.wait(lambda: start_archive()[0] == 0, "the start of the archive")
         lost = next(machine for machine in site.machines if machine.name in copies_of(first) and machine is not first)
         site.switch_off(lost)
         site.wait(lambda: len(copies_of(first) - {lost.name}) == 3, "the promotion of a spare")
