@@ -66,9 +66,9 @@ absl::Status BucketWaiter::RunOnThread(std::function<void()> call, const absl::S
   if (*running_calls_ >= kHangingCallsMax) return stalled;
   const auto end = std::make_shared<CallEnd>();
   if (end->event.get() < 0) return absl::UnavailableError("cannot reach the archive: " + SystemError(errno));
+  ++*running_calls_;
   try {
     std::thread([call = std::move(call), end, running = running_calls_]() mutable {
-      ++*running;
       call();
       call = nullptr;  // frees its memory before the caller continues
       --*running;
@@ -76,6 +76,7 @@ absl::Status BucketWaiter::RunOnThread(std::function<void()> call, const absl::S
       eventfd_write(end->event.get(), 1);
     }).detach();
   } catch (const std::system_error& error) {
+    --*running_calls_;
     return absl::UnavailableError("cannot start a thread for the archive: " + SystemError(error.code().value()));
   }
   while (!end->is_reached) {

@@ -1,0 +1,181 @@
+// Site files, credentials and places. Nothing here opens a connection.
+#include <fstream>
+
+#include "absl/strings/str_replace.h"
+#include "server/bucket/credentials.h"
+#include "server/bucket/place.h"
+#include "server/bucket/site_files.h"
+#include "tests/archive/bucket_testing.h"
+#include "tests/support/certificates.h"
+
+namespace regent::server {
+namespace {
+
+constexpr auto kInvalid = absl::StatusCode::kInvalidArgument;
+
+SiteFile ExampleSite() {
+  SiteFile site{.place = {.to = "s3://backups/Köln 🏭",
+                          .endpoint = "https://store.example",
+                          .region = "eu-1",
+                          .access_key_id = "ID",
+                          .secret_access_key = "hush/+="}};
+  for (size_t i = 0; i < site.key.bytes.size(); ++i) site.key.bytes[i] = i;
+  return site;
+}
+
+TEST(SiteFileText, SurvivesEditorsAndPasswordManagers) {
+  const testing::Certificates certificates("site");
+  certificates.MakeAuthority("ca");
+  SiteFile site = ExampleSite();
+  ASSERT_EQ(ReadCaCertificates(certificates.Path("ca", "crt"), site.place), absl::OkStatus());
+  EXPECT_THAT(ReadCaCertificates(certificates.Path("ca", "key"), site.place),
+              FailsWith(kInvalid, "ca.key: found no CA"));
+  site.place.ca_certificates += site.place.ca_certificates;
+  const std::string text = FormatSiteFile(site);
+  for (const auto& [from, to] : {std::pair{"\n", "\n"},
+                                 {"\n", "\r\n"},
+                                 {"\n", "\r"},
+                                 {"\n", " \n\n\t"},
+                                 {"\n", " "},
+                                 {"\n", ""},
+                                 {" = ", ": "},
+                                 {" = ", "\u00a0=\u00a0"},
+                                 {"regent a", "\ufeff# shop\n\nRegent a"},
+                                 {"eu-1", "“eu-1” # moved"},
+                                 {"0e0f-", "0E0F "},
+                                 {"access-key", "Access_Key"}}) {
+    const std::string saved = absl::StrReplaceAll(text, {{from, to}});
+    EXPECT_TRUE(BeginsLikeSiteFile(saved) && ParseSiteFile(saved).value() == site) << saved;
+  }
+  for (size_t size = 0; size + 1 < text.size(); ++size) EXPECT_FALSE(ParseSiteFile(text.substr(0, size)).ok()) << size;
+}
+
+TEST(SiteFileText, IsReadAsUtf16) {
+  const std::u16string text =
+      u"\ufeffregent archive 1\r\nto = /Köln 🏭\r\nkey = "
+      u"00010203-04050607-08090a0b-0c0d0e0f-10111213-14151617-18191a1b-1c1d1e1f-4ee11eb0";
+  for (const int shift : {0, 8}) {
+    std::string bytes;
+    for (const char16_t unit : text)
+      bytes += {static_cast<char>(unit >> shift), static_cast<char>(unit >> (8 - shift))};
+    for (const size_t skipped : {0, 2})
+      EXPECT_TRUE(ParseSiteFile(bytes.substr(skipped)).value() == (SiteFile{{.to = "/Köln 🏭"}, ExampleSite().key}));
+  }
+}
+
+TEST(SiteFileText, KeepsOddSecrets) {
+  SiteFile site = ExampleSite();
+  for (const char* secret :
+       {" a ", "a #b", "#a", "\"a\"", "'", "a\" #\"", "key = a", "a\\n", "-----BEGIN CERTIFICATE-----"}) {
+    site.place.secret_access_key = secret;
+    EXPECT_EQ(ParseSiteFile(FormatSiteFile(site)).value().place.secret_access_key, secret);
+  }
+}
+
+TEST(SiteFileText, ErrorsNameTheCauseButNoSecret) {
+  for (const auto& [from, to, cause] : {std::tuple{"0a0b", "0b0a", "line 9: the key is mistyped"},
+                                        {"0a0b", "Oa0b", "9 groups"},
+                                        {"archive 1", "archive 2", "later version"},
+                                        {"regent archive 1", "hush", "first line"},
+                                        {"hush", "\nhush", "line 9: the name is unknown"},
+                                        {"region", "to", "same name"},
+                                        {"hush", "hush\x1b", "control character"},
+                                        {"https://", "https://a:hush@", "endpoint"}}) {
+    const absl::Status status =
+        ParseSiteFile(absl::StrReplaceAll(FormatSiteFile(ExampleSite()), {{from, to}})).status();
+    EXPECT_THAT(status, FailsWith(kInvalid, cause));
+    EXPECT_EQ(status.ToString().find("hush"), std::string::npos);
+  }
+}
+
+TEST(SiteFiles, ArePrivateAndNeverReplaceAnotherKey) {
+  const ScratchDirectory scratch;
+  const std::string path = scratch.path + "/site.archive";
+  SiteFile site = ExampleSite();
+  EXPECT_THAT(ReadSiteFile(path).status(), FailsWith(absl::StatusCode::kNotFound, path));
+  ASSERT_EQ(WriteSiteFile(path, site), absl::OkStatus());
+  site.place.secret_access_key = "new";
+  ASSERT_EQ(WriteSiteFile(path, site), absl::OkStatus());
+  EXPECT_THAT(WriteSiteFile(path, {site.place, {}}), FailsWith(absl::StatusCode::kAlreadyExists, path));
+  EXPECT_TRUE(IsSiteFile(path) && ReadSiteFile(path).value() == site);
+  EXPECT_EQ(static_cast<int>(std::filesystem::status(path).permissions()), 0600);
+  EXPECT_EQ(std::distance(std::filesystem::directory_iterator(scratch.path), {}), 1);
+
+  std::ofstream(path) << "regent-archive-1.db";  // as a tar file begins
+  std::filesystem::resize_file(path, 1 << 30);
+  EXPECT_FALSE(IsSiteFile(path) || IsSiteFile(scratch.path));
+  EXPECT_THAT(ReadSiteFile(path).status(), FailsWith(kInvalid, "512 KiB"));
+}
+
+TEST(BucketCredentials, AreReadAsToolsWriteThem) {
+  for (const char* text :
+       {"[other]\naws_access_key_id=X\naws_secret_access_key=Y\n[default]\naws_access_key_id = "
+        "007\naws_secret_access_key = a/b=",
+        "[remote]\ntype = s3\naccess_key_id = 007\n; secret_key = old\nsecret_access_key = a/b=\n",
+        "export AWS_ACCESS_KEY_ID=\"007\" # new\nexport AWS_SECRET_ACCESS_KEY='a/b='\n",
+        "$Env:AWS_ACCESS_KEY_ID=\"007\"\r\nSET AWS_SECRET_ACCESS_KEY=a/b=", "Access Key: 007\nSecret Key: a/b=\n",
+        "\ufeffAccess key ID,Secret access key\r\n007,a/b=\r\n",
+        "sep=;\nUser name;Password;Access key ID;Secret access key\nme;\"x;\"\"\";007;\"a/b=\"\n;;;\n",
+        R"({"url":"http://console:9001","accessKey":"007","secretKey":"a\/b=","api":"s3v4"})",
+        R"({"AccessKey": {"AccessKeyId": "007", "SecretAccessKey": "a/b=", "SessionToken": null}})"}) {
+    BucketPlace place{.session_token = "former"};
+    EXPECT_EQ(ParseCredentials(text, place), absl::OkStatus()) << text;
+    EXPECT_TRUE(place == (BucketPlace{.access_key_id = "007", .secret_access_key = "a/b="})) << text;
+  }
+}
+
+TEST(BucketCredentials, FillOnlyWhatTheFlagsLeaveOpen) {
+  BucketPlace place{.region = "flag"};
+  ASSERT_EQ(ParseCredentials("access_key=a\nsecret_key=b\nAWS_SESSION_TOKEN=c\nAWS_REGION=d\nAWS_ENDPOINT_URL=http://e",
+                             place),
+            absl::OkStatus());
+  EXPECT_TRUE(place == (BucketPlace{"", "http://e", "flag", "a", "b", "c"}));
+}
+
+TEST(BucketCredentials, AreNotGuessed) {
+  for (const auto& [text, cause] : {std::pair{"", "no credentials"},
+                                    {"access_key=a", "without its secret"},
+                                    {"[a]\naccess_key=a\n[b]\naccess_key=b", "several"},
+                                    {"Access key ID,Secret access key\na,b\nc,d", "several"},
+                                    {"access_key=a\naccess_key=b", "line 2"},
+                                    {"{\"accessKey\":", "JSON"},
+                                    {"kind: Secret", "decoded"}}) {
+    BucketPlace place;
+    EXPECT_THAT(ParseCredentials(text, place), FailsWith(kInvalid, cause));
+  }
+}
+
+TEST(BucketPlaces, GetTheirDefaultsAndAddresses) {
+  for (const auto& [to, endpoint, region, expected] :
+       {std::tuple{"s3://b", "", "", "us-east-1 b.s3.us-east-1.amazonaws.com/"},
+        {"S3://b.c//p/", "", "eu-west-1", "eu-west-1 s3.eu-west-1.amazonaws.com/b.c/p/"},
+        {"s3://b/p", "s3.us-west-004.store.example:443/", "", "us-west-004 s3.us-west-004.store.example/b/p/"},
+        {"s3://b/p", "https://{bucket}.store.example", "auto", "auto b.store.example/p/"},
+        {"s3://b/p/q", "http://[::1]:9000", "", "us-east-1 [::1]:9000/b/p/q/"}}) {
+    const BucketPlace place = CompletePlace({to, endpoint, region, "id", "secret"}).value();
+    const S3Address address = AddressOf(place);
+    EXPECT_EQ(place.region + " " + address.origin.HostHeader() + address.bucket_path + "/" + address.prefix, expected);
+  }
+}
+
+TEST(BucketPlaces, MistakesAreExplained) {
+  for (const auto& [place, cause] : std::vector<std::pair<BucketPlace, std::string>>{
+           {{"backups"}, "absolute"},
+           {{"/mnt", "host"}, "needs no endpoint"},
+           {{"s3://"}, "name of a bucket"},
+           {{"s3:///p"}, "name of a bucket"},
+           {{"s3://host:9000/b"}, "--endpoint"},
+           {{"s3://b/../c"}, "segment"},
+           {{"s3://b", "https://host/b"}, "without a bucket"},
+           {{"s3://b", "host:65536"}, "endpoint"},
+           {{"s3://b", "", "EU (Paris)"}, "region"},
+           {{"s3://b"}, "--credentials"},
+           {{"s3://b", "", "", "id\r\nx: y"}, "control"},
+           {{"s3://b", "", "", "a", "b", "", "", "socks5://p:1"}, "proxy"}}) {
+    EXPECT_THAT(CompletePlace(place).status(), FailsWith(kInvalid, cause));
+  }
+}
+
+}  // namespace
+
+}  // namespace regent::server
