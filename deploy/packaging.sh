@@ -35,12 +35,12 @@ build_programs() { # architecture
 }
 
 # Copies a program of build_programs, and the licences and versions of all that it contains.
-install_program() { # program folder folder-of-documents
+install_program() { # program folder folder-of-documents [further-file-of-debian...]
   mkdir -p "$2" "$3"
   "$strip" -o "$2/regent" "$1"
   chmod 755 "$2/regent"
   install -m 644 LICENSE "$3/copyright"
-  xargs deploy/notices "$3/third-party" "$system" <"$1.archives"
+  xargs deploy/notices "$3/third-party" "$system" "${@:4}" <"$1.archives"
 }
 
 # The files of the deb and of the rpm.

@@ -6,6 +6,7 @@ Summary: Key-value server with etcd's API, for Kubernetes
 License: Apache-2.0
 AutoReqProv: no
 Requires(post): systemd
+Recommends: ca-certificates
 
 %description
 Regent stores the state of a Kubernetes cluster and serves etcd's v3 API. A
