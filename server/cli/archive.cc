@@ -2,6 +2,7 @@
 
 #include <iostream>
 
+#include "server/cli/archive_reading.h"
 #include "server/cli/archive_start.h"
 #include "server/control/operator_commands.h"
 
@@ -40,6 +41,8 @@ SubCommand ArchiveCommand() {
 int RunArchive(const std::vector<std::string>& words, const std::map<std::string, std::string>& environment) {
   const std::string name = words.empty() ? "" : words[0];
   const std::vector<std::string> rest(words.begin() + (words.empty() ? 0 : 1), words.end());
+  if (name == "list") return RunArchiveList(rest);
+  if (name == "verify") return RunArchiveVerify(rest);
   if (name == "start" || name == "prepare" || name == "stop") return RunArchiveChange(name, rest, environment);
   std::cerr << UsageErrorText("archive", "expected start, prepare, undo, stop, list or verify" +
                                              (name.empty() ? "" : ", not \"" + name + "\""));

@@ -18,6 +18,7 @@
 #include "server/cli/control_client.h"
 #include "server/cli/service.h"
 #include "server/cli/service_settings.h"
+#include "server/cli/setup_restore.h"
 #include "server/cli/start_deadline.h"
 #include "server/config/healing_defaults.h"
 #include "server/config/help.h"
@@ -27,6 +28,7 @@
 #include "server/net/own_address.h"
 #include "server/net/self_certificate.h"
 #include "server/peer/join_token.h"
+#include "server/restore/archive_target.h"
 #include "server/runtime/clock.h"
 #include "server/runtime/printable.h"
 #include "server/runtime/terminal_line.h"
@@ -49,7 +51,7 @@ const std::array<Command, 2>& SetupTable() {
         .details =
             "Writes the settings to /etc/default/regent, starts the system service, and prints the command that\n"
             "adds another machine.\n",
-        .flags = {"--name=", "--zone="},
+        .flags = {"--name=", "--zone=", "--restore=", "--time=", "--revision=", "--timeline="},
         .words = {},
         .asks_server = false},
        {.name = "join",
@@ -66,6 +68,10 @@ const std::array<Command, 2>& SetupTable() {
 constexpr auto kSetupFlags = std::to_array<FlagText>({
     {"--name=", "  --name=NAME         the name of the node; by default, that of the last call, else the host name\n"},
     {"--zone=", "  --zone=ZONE         the failure domain of this machine, such as a data center\n"},
+    {"--restore=", "  --restore=FILE      begin with the data in the archive of this site file, and archive again\n"},
+    {"--time=", "  --time=TIME         restore this second, such as 2026-01-02T03:04:05Z or \"10m ago\"\n"},
+    {"--revision=", "  --revision=N        restore this revision; by default, the newest one\n"},
+    {"--timeline=", "  --timeline=ID       restore from this timeline; regent archive list shows them\n"},
     {"--move-data-aside", "  --move-data-aside   keep the data of this machine's former cluster beside the new data\n"},
 });
 
@@ -93,6 +99,7 @@ class Setup {
   absl::Status Configure();
   absl::Status Start();
   absl::Status KeepCluster();
+  absl::Status Archive() { return site_.has_value() ? ArchiveRestoredService(*site_, settings_) : absl::OkStatus(); }
   void PrintResult();
 
  private:
@@ -118,6 +125,7 @@ class Setup {
   bool has_new_settings_ = false;
   std::string moved_to_;                     // the old data; empty: there was none
   std::optional<MemberFile> former_member_;  // of a node without data that joins
+  std::optional<SiteFile> site_;             // of --restore
 };
 
 std::string Setup::name() const { return SettingIn(settings_, "ETCD_NAME", DefaultName(ThisMachine().host_name)); }
@@ -192,6 +200,11 @@ absl::Status Setup::CheckData() {
     REGENT_RETURN_IF_ERROR(ParseJoinTarget(plan_.target).status());
   }
   const Surveyed found = Look();
+  if (!plan_.restore.empty()) {
+    const std::string node = plan_.name.empty() ? name() : plan_.name;
+    REGENT_ASSIGN_OR_RETURN(site_, RestoreForService(plan_.restore, settings_, node, found));
+    return absl::OkStatus();
+  }
   const bool is_etcds = found.contents == Contents::kEtcd || found.contents == Contents::kEtcdMovedAside;
   if (is_etcds && !joins()) return absl::OkStatus();
   if (is_etcds) {
@@ -412,9 +425,11 @@ SetupPlan PlanSetup(std::string_view name, const std::vector<std::string>& argum
     if (flag == "move-data-aside") plan.moves_data_aside = true;
     if (flag == "name") plan.name = value;
     if (flag == "zone") plan.zone = value;
-    const bool is_valid = flag == "move-data-aside" || (!value.empty() && IsPlain(value));
+    if (flag == "restore" || IsTargetOption(flag)) plan.restore[flag] = value;
+    const bool is_valid = (flag != "name" && flag != "zone") || (!value.empty() && IsPlain(value));
     if (!is_valid) plan.error = "--" + flag + " must consist of letters, digits, \".\", \"_\" and \"-\"";
   }
+  if (const auto target = TargetOfInit(plan.restore); !target.ok()) plan.error = std::string(target.status().message());
   const size_t expected = name == "join" ? 1 : 0;
   if (split.words.size() > expected) plan.error = "too many arguments";
   const bool lacks_target = split.words.size() < expected || (expected == 1 && split.words[0].empty());
@@ -445,6 +460,11 @@ int RunSetup(std::string_view name, const std::vector<std::string>& arguments) {
     std::cerr << UsageErrorText(name, plan.error);
     return kExitNoAnswer;
   }
+  if (!HasSystemd() && !plan.restore.empty()) {
+    const std::string in = std::string(" --data-dir=") + kDataDirectory;
+    return Fail(name, "this machine has no systemd. These commands do the same:\n  regent restore FILE --self-healing" +
+                          in + "\n  regent --self-healing" + in + " &\n  regent archive start FILE" + in);
+  }
   if (!HasSystemd()) {
     return Fail(name,
                 "this machine has no systemd. Start the server with a flag instead, which does the same:\n  regent " +
@@ -458,8 +478,8 @@ int RunSetup(std::string_view name, const std::vector<std::string>& arguments) {
     if (plan.target.empty()) return Fail(name, "the standard input has no address and token");
   }
   Setup setup(plan);
-  for (const auto step :
-       {&Setup::ReadSettings, &Setup::CheckData, &Setup::Configure, &Setup::Start, &Setup::KeepCluster}) {
+  for (const auto step : {&Setup::ReadSettings, &Setup::CheckData, &Setup::Configure, &Setup::Start,
+                          &Setup::KeepCluster, &Setup::Archive}) {
     if (const absl::Status done = (setup.*step)(); !done.ok()) return Fail(name, std::string(done.message()));
   }
   setup.PrintResult();

@@ -5,6 +5,7 @@
 // settings. Both commands can be repeated.
 #pragma once
 
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -26,6 +27,7 @@ struct SetupPlan {
   std::string target;  // to join: ADDRESS/TOKEN, "-" or @FILE; empty: a new cluster
   std::string name, zone;
   bool moves_data_aside = false;
+  std::map<std::string, std::string> restore;  // RestoreFlags of setup_restore.h
 };
 SetupPlan PlanSetup(std::string_view name, const std::vector<std::string>& arguments);
 

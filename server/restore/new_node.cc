@@ -130,7 +130,7 @@ absl::Status BuildNode(storage::Files& files, const NewNode& node, FillStore fil
   if (built.ok()) return built;
   absl::Status removed = node.wal_dir.empty() ? absl::OkStatus() : RemoveTree(files, node.wal_dir);
   removed.Update(RemoveTree(files, StagingOf(node)));
-  LOG_IF(WARNING, !removed.ok()) << "cannot remove what was built so far: " << removed.message();
+  LOG_IF(ERROR, !removed.ok()) << "cannot remove what was built so far: " << removed.message();
   return built;
 }
 

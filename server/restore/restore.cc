@@ -15,16 +15,21 @@
 
 #include "api/contract/status_macros.h"
 #include "glog/logging.h"
+#include "server/bucket/site_files.h"
 #include "server/config/help.h"
 #include "server/config/identity.h"
 #include "server/config/peer_names.h"
 #include "server/config/validate.h"
+#include "server/config/version.h"
+#include "server/restore/deferred_signals.h"
 #include "server/restore/new_node.h"
+#include "server/restore/site_archive.h"
 #include "server/restore/source_import.h"
 #include "server/runtime/printable.h"
 #include "server/runtime/system_error.h"
 #include "server/runtime/time_text.h"
 #include "storage/backup/backup_reader.h"
+#include "storage/disk/checked_file.h"
 #include "storage/disk/etcd_guard.h"
 #include "storage/disk/layout.h"
 #include "storage/disk/posix_files.h"
@@ -39,6 +44,8 @@ absl::Status CheckDirectories(storage::Files& files, const NewNode& node) {
       absl::IsNotFound(names.status()) ||
       (names.ok() && std::all_of(names->begin(), names->end(), [&node](const std::string& name) {
          const bool is_log = name != layout::kMember && node.data_dir + "/" + name == node.wal_dir;
+         // An interrupted restore may have stored the mode.
+         if (name == layout::kMode || name == layout::kMode + std::string(layout::kReplacementSuffix)) return true;
          // kube-apiserver may have mounted the directory of the socket. The log is checked below.
          return name == layout::kRestoring || name == layout::kLostAndFound || name == layout::kClient || is_log;
        }));
@@ -120,18 +127,18 @@ std::vector<std::string> MissingDirectories(storage::Files& files, const NewNode
   return missing;
 }
 
+using ImportStore = absl::FunctionRef<absl::StatusOr<ImportedStore>(const ImportTarget&)>;
+
 // Unpacked files are in the staging directory, so they are removed with it after an error or an interruption. The store
 // of the result is closed.
-absl::StatusOr<ImportedStore> BuildFromSource(const RestoreArguments& arguments, storage::Files& files,
-                                              const NewNode& node) {
-  REGENT_ASSIGN_OR_RETURN(const std::optional<storage::FoundBackup> found, ChooseBackup(arguments, node));
+absl::StatusOr<ImportedStore> BuildFromSource(ImportStore import, storage::Files& files, const NewNode& node) {
   ImportedStore store;
   const auto fill = [&](const std::string& directory,
                         uint64_t generation) -> absl::StatusOr<std::shared_ptr<storage::Engine>> {
     const ImportTarget target{directory, generation, layout::In(node.data_dir, layout::kRestoring) + "/unpacked"};
     REGENT_RETURN_IF_ERROR(files.CreateFolder(target.scratch));
-    REGENT_ASSIGN_OR_RETURN(store, found.has_value() ? ImportBackup(*found, arguments.bump_revision, target)
-                                                     : ImportSource(arguments, target));
+    FLAGS_minloglevel = google::GLOG_ERROR;  // RocksDB warns whenever it slows a writer, which is normal in an import
+    REGENT_ASSIGN_OR_RETURN(store, import(target));
     std::shared_ptr<storage::Engine> engine = std::move(store.engine);
     REGENT_RETURN_IF_ERROR(RemoveTree(files, target.scratch));
     return engine;
@@ -168,6 +175,13 @@ absl::Status GiveToOwner(const NewNode& node) {
   return absl::OkStatus();
 }
 
+absl::Status HandOver(const NewNode& node) {
+  storage::PosixFiles files;
+  const std::string wal_dir = node.wal_dir.empty() ? layout::DefaultLogFolder(node.data_dir) : node.wal_dir;
+  REGENT_RETURN_IF_ERROR(storage::KeepEtcdOut(files, {.data = node.data_dir, .wal = wal_dir}).status());
+  return GiveToOwner(node);
+}
+
 absl::Status List(const std::string& directory) {
   storage::ReadOnlyPosixFiles source;
   REGENT_ASSIGN_OR_RETURN(const std::vector<storage::FoundBackup> backups, storage::ListBackups(source, directory));
@@ -179,24 +193,87 @@ absl::Status List(const std::string& directory) {
   return absl::OkStatus();
 }
 
-absl::Status Restore(const RestoreArguments& arguments, uint64_t incarnation) {
-  if (arguments.list) return List(arguments.source);
-  REGENT_ASSIGN_OR_RETURN(const NewNode node, Describe(arguments.settings, incarnation));
+absl::Status CreateNode(const RestoreArguments& arguments, const NewNode& node, ImportStore import) {
   storage::PosixFiles files;
-  REGENT_RETURN_IF_ERROR(CheckDirectories(files, node));
-  REGENT_ASSIGN_OR_RETURN(const ImportedStore restored, BuildFromSource(arguments, files, node));
+  REGENT_ASSIGN_OR_RETURN(const ImportedStore restored, BuildFromSource(import, files, node));
   for (const std::string& warning : restored.warnings)
     std::cerr << "regent restore: warning: " << Printable(warning) << "\n";
-  REGENT_RETURN_IF_ERROR(PutInPlace(files, node));
+  if (!arguments.note.empty()) {
+    const std::string member = layout::MemberFolder(layout::In(node.data_dir, layout::kRestoring));
+    REGENT_RETURN_IF_ERROR(storage::ReplaceCheckedFile(files, member, kRestoreNote, arguments.note));
+  }
+  // The mode comes first: without it, a server would offer the data to every local user.
   REGENT_RETURN_IF_ERROR(storage::StoreSelfHealing(files, node.data_dir, arguments.settings.self_healing));
-  const std::string wal_dir = node.wal_dir.empty() ? layout::DefaultLogFolder(node.data_dir) : node.wal_dir;
-  REGENT_RETURN_IF_ERROR(storage::KeepEtcdOut(files, {.data = node.data_dir, .wal = wal_dir}).status());
-  REGENT_RETURN_IF_ERROR(GiveToOwner(node));
-  std::cout << "restored " << Printable(restored.summary) << " to " << node.data_dir << "\n";
+  REGENT_RETURN_IF_ERROR(PutInPlace(files, node));
+  REGENT_RETURN_IF_ERROR(HandOver(node));
+  std::cout << "restored " << Printable(restored.summary) << " to " << node.data_dir << "\n" << std::flush;
   return absl::OkStatus();
 }
 
+absl::StatusOr<NewNode> DescribeInFreePlace(const Settings& settings) {
+  REGENT_ASSIGN_OR_RETURN(NewNode node, Describe(settings, DrawIncarnation()));
+  storage::PosixFiles files;
+  REGENT_RETURN_IF_ERROR(CheckDirectories(files, node));
+  return node;
+}
+
+absl::Status Restore(const RestoreArguments& arguments) {
+  if (arguments.if_exists && access(arguments.source.c_str(), F_OK) != 0 && errno == ENOENT) {
+    std::cout << "nothing is restored, because " << Printable(arguments.source) << " does not exist\n";
+    return absl::OkStatus();
+  }
+  const bool is_site_file = IsSiteFile(arguments.source);
+  if (arguments.list && is_site_file)
+    return absl::InvalidArgumentError("for a site file, use regent archive list " + arguments.source);
+  if (arguments.list) return List(arguments.source);
+  if (is_site_file || arguments.target != storage::RestoreTarget()) {
+    const absl::StatusOr<SiteFile> site = ReadSiteFile(arguments.source);
+    if (site.ok()) return RestoreFromArchive(*site, arguments);
+    if (is_site_file) return site.status();
+    return absl::InvalidArgumentError("--time, --revision and --timeline need the site file of an archive: " +
+                                      std::string(site.status().message()));
+  }
+  REGENT_ASSIGN_OR_RETURN(const NewNode node, DescribeInFreePlace(arguments.settings));
+  REGENT_ASSIGN_OR_RETURN(const std::optional<storage::FoundBackup> found, ChooseBackup(arguments, node));
+  return CreateNode(arguments, node, [&](const ImportTarget& target) {
+    return found.has_value() ? ImportBackup(*found, arguments.bump_revision, target) : ImportSource(arguments, target);
+  });
+}
+
 }  // namespace
+
+absl::Status RestoreFromArchive(const SiteFile& site, const RestoreArguments& arguments) {
+  REGENT_ASSIGN_OR_RETURN(const NewNode node, DescribeInFreePlace(arguments.settings));
+  REGENT_ASSIGN_OR_RETURN(const SiteArchive archive, SiteArchive::Open(site));
+  REGENT_ASSIGN_OR_RETURN(const storage::RestorePlan plan,
+                          storage::PlanRestore({*archive.bucket, site.key}, archive.catalog, arguments.target));
+  if (node.members.size() > 1 && !arguments.target.revision.has_value() && !arguments.target.time.has_value()) {
+    return absl::InvalidArgumentError(
+        "all members must restore the same state, and the newest one may soon be another one. Name it on every member: "
+        "--revision " +
+        std::to_string(plan.revision));
+  }
+  const storage::ArchiveImportOptions options{
+      .bump_revision = std::max(arguments.bump_revision, storage::kArchiveRevisionBump),
+      .rounds_revision = node.members.size() > 1,
+      .version = std::string(kRegentVersion)};
+  const DeferredSignals signals([&archive] { archive.bucket->Cancel(); });
+  return CreateNode(arguments, node, [&](const ImportTarget& target) {
+    const TerminalLine line;
+    const storage::ArchiveSource shown = archive.ShowingProgress(line, "restoring", plan.DownloadBytes());
+    const auto progress = [&](uint64_t bytes) {
+      return signals.has_arrived() ? absl::CancelledError("the restore was interrupted") : shown.progress(bytes);
+    };
+    return ImportPlannedState({shown.bucket, shown.key, progress}, plan, options, target);
+  });
+}
+
+absl::Status FinishRestore(const Settings& settings) {
+  REGENT_ASSIGN_OR_RETURN(const NewNode node, Describe(settings, 0));
+  storage::PosixFiles files;
+  REGENT_RETURN_IF_ERROR(RemoveTree(files, layout::In(node.data_dir, layout::kRestoring)));
+  return HandOver(node);
+}
 
 int RunRestore(const std::vector<std::string>& words) {
   const ParsedRestore parsed = ParseRestore(words);
@@ -208,7 +285,7 @@ int RunRestore(const std::vector<std::string>& words) {
     std::cerr << UsageErrorText("restore", parsed.error);
     return 2;
   }
-  const absl::Status status = Restore(*parsed.arguments, DrawIncarnation());
+  const absl::Status status = Restore(*parsed.arguments);
   if (status.ok()) return 0;
   std::cerr << "regent restore: " << Printable(std::string(status.message())) << "\n";
   return 1;

@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <ctime>
 #include <string_view>
 #include <utility>
 #include <variant>
 
 #include "server/config/flags.h"
 #include "server/config/healing_defaults.h"
+#include "server/restore/archive_target.h"
 
 namespace regent::server {
 namespace {
@@ -16,7 +18,7 @@ namespace {
 // Flags that the server has as well. They have the same syntax and defaults there.
 constexpr std::array<std::string_view, 6> kServerFlags = {
     "data-dir", "wal-dir", "name", "initial-cluster", "initial-cluster-token", "initial-advertise-peer-urls"};
-constexpr std::array<std::string_view, 3> kSwitches = {"skip-hash-check", "mark-compacted", "list"};
+constexpr std::array<std::string_view, 4> kSwitches = {"skip-hash-check", "mark-compacted", "list", "if-exists"};
 constexpr std::array<std::string_view, 2> kNumbers = {"bump-revision", "initial-memory-map-size"};
 
 template <size_t size>
@@ -31,6 +33,15 @@ std::optional<int64_t> ParseCount(std::string_view text) {
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
   if (error != std::errc() || end != text.data() + text.size() || number < 0) return std::nullopt;
   return number;
+}
+
+absl::Status SetOwnOption(std::string_view name, const std::string& value, RestoreArguments& arguments) {
+  if (IsTargetOption(name)) return SetTargetOption(name, value, std::time(nullptr), arguments.target);
+  const std::optional<int64_t> number = ParseCount(value);
+  if (!number.has_value())
+    return absl::InvalidArgumentError("--" + std::string(name) + ": \"" + value + "\" is not a valid number");
+  if (name == "bump-revision") arguments.bump_revision = *number;
+  return absl::OkStatus();
 }
 
 absl::Status SetRestoreDefaults(ParsedFlags& flags) {
@@ -63,21 +74,21 @@ ParsedRestore ParseRestore(const std::vector<std::string>& words) {
         return RefuseRestore("--" + std::string(name) + " is true or false");
       bool& is_on = name == "mark-compacted" ? mark_compacted
                     : name == "list"         ? arguments.list
+                    : name == "if-exists"    ? arguments.if_exists
                                              : arguments.skip_hash_check;
       is_on = value != "false";
       continue;
     }
-    if (!IsIn(kServerFlags, name) && !IsIn(kNumbers, name)) return RefuseRestore("unknown flag " + words[i]);
+    if (!IsIn(kServerFlags, name) && !IsIn(kNumbers, name) && !IsTargetOption(name))
+      return RefuseRestore("unknown flag " + words[i]);
     if (!joined && i + 1 == words.size()) return RefuseRestore("--" + std::string(name) + " needs a value");
     if (!joined) value = words[++i];
     if (IsIn(kServerFlags, name)) {
       of_server.push_back("--" + std::string(name) + "=" + value);
       continue;
     }
-    const std::optional<int64_t> number = ParseCount(value);
-    if (!number.has_value())
-      return RefuseRestore("--" + std::string(name) + ": \"" + value + "\" is not a valid number");
-    if (name == "bump-revision") arguments.bump_revision = *number;
+    if (const absl::Status set = SetOwnOption(name, value, arguments); !set.ok())
+      return RefuseRestore(std::string(set.message()));
   }
   if (files.empty()) return RefuseRestore("name the snapshot file, or the directory of the backups");
   if (files.size() > 1) return RefuseRestore("unexpected argument \"" + files[1] + "\"");
@@ -106,7 +117,15 @@ std::string RestoreHelp() {
          "gzip file, such as the directory server/db of k3s, a snapshot of RKE, or the archive of k0s backup.\n"
          "The source is never changed. Read the warnings: they say if data may be missing.\n"
          "\n"
+         "If FILE is the site file of an archive, the newest state is restored, or the one that these flags choose.\n"
+         "The revision is then always increased by at least a billion.\n"
+         "\n"
+         "  --time TIME          a second, such as 2026-01-02T03:04:05Z or \"10m ago\"\n"
+         "  --revision N         a revision\n"
+         "  --timeline ID        one of several timelines; regent archive list FILE shows them\n"
+         "\n"
          "  --list               only list the backups in BACKUPS\n"
+         "  --if-exists          succeed without a restore if FILE does not exist, as in an init container\n"
          "  --data-dir DIR       the new data directory, which must be empty or missing. Default: NAME.etcd\n"
          "  --wal-dir DIR        a separate directory for the log, which must not exist\n"
          "  --self-healing       for regent init on this machine: its host name and its address are the defaults\n"
@@ -129,11 +148,11 @@ std::string RestoreHelp() {
 
 SubCommand RestoreCommand() {
   return {.name = "restore",
-          .help = "Create a data directory from a snapshot file or a backup.",
+          .help = "Create a data directory from a snapshot file, a backup or an archive.",
           .words = {},
           .flags = {"--data-dir", "--wal-dir", "--name", "--initial-cluster", "--initial-cluster-token",
                     "--initial-advertise-peer-urls", "--bump-revision", "--mark-compacted", "--skip-hash-check",
-                    "--self-healing", "--list", "--help"},
+                    "--self-healing", "--list", "--if-exists", "--time", "--revision", "--timeline", "--help"},
           .text = RestoreHelp()};
 }
 

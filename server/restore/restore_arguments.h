@@ -8,15 +8,19 @@
 
 #include "server/config/help.h"
 #include "server/config/settings.h"
+#include "storage/archive/restore_plan.h"
 
 namespace regent::server {
 
 struct RestoreArguments {
-  std::string source;  // a snapshot file, a backup, or a directory with backups
+  std::string source;  // a snapshot file, a backup, a directory with backups, or a site file
   Settings settings;   // name, directories, and the members of the new cluster
   bool skip_hash_check = false;
   int64_t bump_revision = 0;
-  bool list = false;  // only list the backups in `source`
+  bool list = false;              // only list the backups in `source`
+  bool if_exists = false;         // a missing `source` is no error
+  storage::RestoreTarget target;  // in an archive
+  std::string note;               // lines for the file kRestoreNote (restore.h); empty: none
 };
 
 struct ParsedRestore {

@@ -13,6 +13,7 @@
 #include "server/restore/take_over.h"
 #include "server/runtime/terminal_line.h"
 #include "server/runtime/time_text.h"
+#include "storage/disk/hex.h"
 #include "storage/disk/layout.h"
 #include "storage/disk/posix_files.h"
 #include "storage/engine/rocks_engine.h"
@@ -204,6 +205,23 @@ absl::StatusOr<ImportedStore> ImportBackup(const storage::FoundBackup& found, in
   REGENT_ASSIGN_OR_RETURN(const int64_t revision, storage::DetachStore(*store.engine, bump_revision));
   const std::string time = TimeText(static_cast<int64_t>(found.backup.facts.unix_seconds));
   store.summary = "revision " + std::to_string(revision) + " from the backup " + found.path + " of " + time;
+  return store;
+}
+
+absl::StatusOr<ImportedStore> ImportPlannedState(const storage::ArchiveSource& source, const storage::RestorePlan& plan,
+                                                 const storage::ArchiveImportOptions& options,
+                                                 const ImportTarget& target) {
+  storage::PosixFiles files;
+  REGENT_ASSIGN_OR_RETURN(ImportedStore store, OpenRestoredStore(target));
+  REGENT_ASSIGN_OR_RETURN(
+      const storage::ImportedArchive imported,
+      storage::ImportArchive(source, plan, {files, target.scratch + "/sorted"}, *store.engine, options));
+  store.summary = "revision " + std::to_string(plan.revision) +
+                  (plan.time == 0 ? "" : " of " + storage::SecondText(plan.time)) + " with " +
+                  std::to_string(imported.keys) + " keys from timeline " + storage::ToHex(plan.history) +
+                  " as revision " + std::to_string(imported.revision);
+  store.warnings = plan.warnings;
+  store.warnings.insert(store.warnings.end(), imported.warnings.begin(), imported.warnings.end());
   return store;
 }
 

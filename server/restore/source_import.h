@@ -8,6 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "server/restore/restore_arguments.h"
+#include "storage/archive/archive_import.h"
 #include "storage/backup/backup_reader.h"
 #include "storage/engine/engine.h"
 
@@ -28,6 +29,10 @@ struct ImportedStore {
 
 absl::StatusOr<ImportedStore> ImportBackup(const storage::FoundBackup& found, int64_t bump_revision,
                                            const ImportTarget& target);
+
+absl::StatusOr<ImportedStore> ImportPlannedState(const storage::ArchiveSource& source, const storage::RestorePlan& plan,
+                                                 const storage::ArchiveImportOptions& options,
+                                                 const ImportTarget& target);
 
 // For everything that source_file.h finds.
 absl::StatusOr<ImportedStore> ImportSource(const RestoreArguments& arguments, const ImportTarget& target);

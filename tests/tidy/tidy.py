@@ -66,7 +66,7 @@ ARROWS = {
     "server/control": ["server/archive", "server/bucket", "storage/archive",
                        "server/members", "server/peer", "server/front", "server/rpc/http", "server/config", "server/net", "server/runtime",
                        "storage/cluster", "storage/disk", "api/contract"],
-    "server/restore": ["server/members", "server/config", "server/runtime", "raft", "storage", "api/contract"],
+    "server/restore": ["server/bucket", "server/net", "server/members", "server/config", "server/runtime", "raft", "storage", "api/contract"],
     "server/start": ["server/restore", "server/peer", "server/members", "server/replica", "server/config", "server/net", "server/runtime", "raft",
                      "storage", "api/contract"],
     "server/life": ["server/archive", "server/start", "server/control", "server/spare", "server/peer", "server/node", "server/members", "server/replica",

@@ -1,0 +1,192 @@
+#include "server/cli/archive_reading.h"
+
+#include <unistd.h>
+
+#include <cstdlib>
+#include <iostream>
+
+#include "absl/strings/str_join.h"
+#include "api/contract/status_macros.h"
+#include "server/bucket/site_files.h"
+#include "server/cli/command_line.h"
+#include "server/control/describe.h"
+#include "server/restore/site_archive.h"
+#include "server/runtime/json_object.h"
+#include "storage/archive/verify.h"
+#include "storage/disk/hex.h"
+#include "storage/disk/posix_files.h"
+
+namespace regent::server {
+namespace {
+
+enum class ReportForm : uint8_t { kText, kJson };
+
+// The states between the two marks cannot be restored.
+struct ListedHole {
+  storage::Mark from;
+  storage::Mark to;
+  std::string cause;
+};
+
+std::vector<ListedHole> HolesIn(const storage::ArchiveHistory& history) {
+  std::vector<ListedHole> holes;
+  for (size_t index = 1; index < history.marks.size(); ++index) {
+    const storage::ArchivedMark& before = history.marks[index - 1];
+    if (history.marks[index].is_continued) continue;
+    if (before.is_restorable())
+      holes.push_back({before.mark(), {}, storage::MissingLogText(history, index).value_or("")});
+    if (!holes.empty()) holes.back().to = history.marks[index].mark();
+  }
+  return holes;
+}
+
+std::string ArrayOfJson(const std::vector<std::string>& elements) { return "[" + absl::StrJoin(elements, ",") + "]"; }
+
+JsonObject BetweenMarksJson(const storage::Mark& from, const storage::Mark& to) {
+  return JsonObject()
+      .Number("from_revision", from.revision)
+      .Number("from_time", from.time)
+      .Number("to_revision", to.revision)
+      .Number("to_time", to.time);
+}
+
+std::string ArchivedHistoryJson(const storage::ArchiveHistory& history) {
+  std::vector<std::string> spans, holes, bases;
+  spans.reserve(history.spans.size());
+  for (const auto& [from, to] : history.spans) spans.push_back(BetweenMarksJson(from, to).Take());
+  for (const auto& [from, to, cause] : HolesIn(history))
+    holes.push_back(BetweenMarksJson(from, to).Text("cause", cause).Take());
+  for (const storage::ArchivedMark& one : history.marks) {
+    if (!one.base.is_complete) continue;
+    bases.push_back(JsonObject()
+                        .Number("revision", one.mark().revision)
+                        .Number("time", one.mark().time)
+                        .Number("bytes", one.base.bytes)
+                        .Take());
+  }
+  return JsonObject()
+      .Text("id", storage::ToHex(history.id))
+      .Text("timeline", storage::ToHex(history.timeline))
+      .Json("spans", ArrayOfJson(spans))
+      .Json("holes", ArrayOfJson(holes))
+      .Json("bases", ArrayOfJson(bases))
+      .Take();
+}
+
+void PrintArchivedHistory(const storage::ArchiveHistory& history) {
+  std::cout << "\nTimeline " << storage::ToHex(history.id)
+            << (history.id == history.timeline ? "" : ", a branch of " + storage::ToHex(history.timeline)) << "\n";
+  if (history.spans.empty()) std::cout << "  " << storage::MissingBaseText(history) << "\n";
+  const std::vector<ListedHole> holes = HolesIn(history);  // one after each span, except perhaps the last
+  for (size_t index = 0; index < history.spans.size(); ++index) {
+    const auto& [from, to] = history.spans[index];
+    std::cout << "  restorable  " << storage::MarkText(from) << " to " << storage::MarkText(to) << "\n";
+    if (index >= holes.size()) continue;
+    std::cout << "  hole        up to " << storage::MarkText(holes[index].to) << ": " << holes[index].cause << "\n";
+  }
+  for (const storage::ArchivedMark& one : history.marks) {
+    if (one.base.is_complete)
+      std::cout << "  base        " << storage::MarkText(one.mark()) << ", " << BytesText(one.base.bytes) << "\n";
+  }
+}
+
+absl::Status ListArchive(const SiteArchive& archive, ReportForm form) {
+  const storage::Catalog& catalog = archive.catalog;
+  if (form == ReportForm::kJson) {
+    std::vector<std::string> histories;
+    histories.reserve(catalog.histories.size());
+    for (const storage::ArchiveHistory& history : catalog.histories) histories.push_back(ArchivedHistoryJson(history));
+    std::cout << JsonObject()
+                     .Text("to", archive.site.place.to)
+                     .Number("bytes", catalog.bytes)
+                     .Json("timelines", ArrayOfJson(histories))
+                     .Number("timelines_of_other_keys", catalog.foreign_timelines)
+                     .Take()
+              << "\n";
+    return absl::OkStatus();
+  }
+  std::cout << "The archive in " << Printable(archive.site.place.to) << " has " << BytesText(catalog.bytes) << ".\n";
+  for (const storage::ArchiveHistory& history : catalog.histories) PrintArchivedHistory(history);
+  if (catalog.foreign_timelines > 0)
+    std::cout << "\nTimelines of other keys, which are not shown: " << catalog.foreign_timelines << "\n";
+  return absl::OkStatus();
+}
+
+absl::Status VerifyWholeArchive(const SiteArchive& archive, ReportForm form) {
+  storage::PosixFiles files;
+  const char* const given = secure_getenv("TMPDIR");
+  const std::string folder = given == nullptr || *given == '\0' ? "/var/tmp" : given;  // /tmp is often in memory
+  const storage::ScratchFile scratch{files, folder + "/regent-verify-" + std::to_string(getpid())};
+  const TerminalLine line;
+  const storage::ArchiveSource source = archive.ShowingProgress(line, "verifying", archive.catalog.bytes);
+  REGENT_ASSIGN_OR_RETURN(const storage::ArchiveFindings findings,
+                          storage::VerifyArchive(source, archive.catalog, scratch));
+  line.Show("");
+  const bool is_intact = findings.problems.empty();
+  if (form == ReportForm::kJson) {
+    std::cout << JsonObject()
+                     .Text("to", archive.site.place.to)
+                     .Number("bytes", archive.catalog.bytes)
+                     .Flag("ok", is_intact)
+                     .Texts("problems", findings.problems)
+                     .Texts("warnings", findings.warnings)
+                     .Take()
+              << "\n";
+  } else {
+    for (const std::string& warning : findings.warnings) std::cout << "warning: " << Printable(warning) << "\n";
+    for (const std::string& problem : findings.problems) std::cout << "problem: " << Printable(problem) << "\n";
+    if (is_intact)
+      std::cout << "The archive in " << Printable(archive.site.place.to)
+                << " is intact: " << BytesText(archive.catalog.bytes) << " were verified.\n";
+  }
+  if (is_intact) return absl::OkStatus();
+  return absl::DataLossError("objects in " + archive.site.place.to +
+                             " are damaged or missing. Put them back from a copy of the bucket, if there is one. "
+                             "States from the next intact base on do not need them");
+}
+
+using ReadingAction = absl::Status (*)(const SiteArchive&, ReportForm);
+
+absl::Status WithArchiveOf(const std::string& path, ReadingAction action, ReportForm form) {
+  REGENT_ASSIGN_OR_RETURN(const SiteFile site, ReadSiteFile(path));
+  REGENT_ASSIGN_OR_RETURN(const SiteArchive archive, SiteArchive::Open(site));
+  return action(archive, form);
+}
+
+int RunReading(std::string_view name, std::string_view help, ReadingAction action,
+               const std::vector<std::string>& words) {
+  SplitArguments split = Split({.name = name, .flags = {"--json"}, .asks_server = false}, words);
+  if (split.help) {
+    std::cout << "Usage: regent " << name << " FILE [--json]\n\n"
+              << help
+              << "FILE is the site file. The command needs no server, and changes nothing.\n\n"
+                 "  --json   print the result for programs\n\nExit code: 0 success, 1 failure, 2 wrong usage.\n";
+    return 0;
+  }
+  if (split.error.empty() && split.words.size() != 1) split.error = "name one site file";
+  if (!split.error.empty()) {
+    std::cerr << UsageErrorText(name, split.error);
+    return 2;
+  }
+  absl::Status status =
+      WithArchiveOf(split.words[0], action, split.flags.empty() ? ReportForm::kText : ReportForm::kJson);
+  if (!std::cout.flush()) status.Update(absl::InternalError("cannot write to the standard output"));
+  if (status.ok()) return 0;
+  std::cerr << "regent " << name << ": " << Printable(std::string(status.message())) << "\n";
+  return 1;
+}
+
+}  // namespace
+
+int RunArchiveList(const std::vector<std::string>& words) {
+  return RunReading("archive list", "Show the revisions and times that can be restored, by the names of the objects.\n",
+                    ListArchive, words);
+}
+
+int RunArchiveVerify(const std::vector<std::string>& words) {
+  return RunReading("archive verify",
+                    "Download the whole archive, replay it, and name each object that is damaged or missing.\n",
+                    VerifyWholeArchive, words);
+}
+
+}  // namespace regent::server

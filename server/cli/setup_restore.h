@@ -1,0 +1,29 @@
+// The steps that --restore adds to `regent init`. The data is restored before any setting changes, so a failure leaves the
+// machine without data. Until the archive runs again, a note beside the data names the key and the options. The same command
+// then continues with this data, and any other one is refused.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "server/bucket/site_file.h"
+#include "server/cli/service_settings.h"
+#include "server/start/survey.h"
+#include "storage/archive/restore_plan.h"
+
+namespace regent::server {
+
+// Values of flags, by their names without dashes: "restore", and those of archive_target.h.
+using RestoreFlags = std::map<std::string, std::string>;
+
+// InvalidArgument: the flags are wrong.
+absl::StatusOr<storage::RestoreTarget> TargetOfInit(const RestoreFlags& flags);
+
+// Fills the data directory of the service for a node with this name, and returns the site file.
+absl::StatusOr<SiteFile> RestoreForService(const RestoreFlags& flags, const EnvironmentFile& settings,
+                                           const std::string& name, const Surveyed& found);
+
+// Begins a new timeline, and waits for its first base. REQUIRES: the service runs.
+absl::Status ArchiveRestoredService(const SiteFile& site, const EnvironmentFile& settings);
+
+}  // namespace regent::server
