@@ -3,3 +3,6 @@ if(REGENT_RPC AND REGENT_ROCKSDB)
 endif()
 regent_test(bucket_tests SOURCES directory_bucket_test.cc s3_bucket_test.cc site_file_test.cc DEPS regent_bucket)
 regent_test(bucket_contract_tests SOURCES bucket_contract_test.cc DEPS regent_bucket)
+regent_test(archive_restore_tests
+  SOURCES restore_choice_test.cc restore_damage_test.cc restore_property_test.cc ../storage/store_fixture.cc
+  DEPS regent_archive_objects regent_new_node regent_memory_engine regent_test_support)
