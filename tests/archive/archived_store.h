@@ -37,7 +37,8 @@ class ArchivedStore : public Store {
   // Uploads the log, or the first base.
   Mark MarkAt(int64_t time) {
     const MarkRow row{.mark = {++number_, noted_ = revision(), time}, .notes = std::exchange(notes_, {})};
-    CHECK(Apply(api::ArchiveRequest{api::ArchiveRequest::Kind::kMark, timeline, 0, EncodeMarkRow(row)}).ok());
+    const uint64_t random = machine().digest();  // so two stores are one cluster until their writes differ
+    CHECK(Apply(api::ArchiveRequest{api::ArchiveRequest::Kind::kMark, timeline, random, EncodeMarkRow(row)}).ok());
     Freeze();
     return Upload(number_ == 1 ? SeriesKind::kBase : SeriesKind::kLog);
   }

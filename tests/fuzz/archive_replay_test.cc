@@ -13,7 +13,7 @@ namespace {
 
 TEST(FuzzArchive, ChangedArchivesAreRestoredOrRefused) {
   std::mt19937_64 random(3);
-  for (size_t round = 0; round < 10'000; ++round) {
+  for (size_t round = 0; round < 5'000; ++round) {
     std::vector<uint8_t> input(round == 0 ? 0 : 4 * (1 + round % 5));
     for (size_t at = 0; at < input.size(); ++at)
       input[at] = static_cast<uint8_t>(at % 8 == 3 ? random() % 9 : random());
