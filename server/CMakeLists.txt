@@ -17,6 +17,7 @@ add_subdirectory(restore)
 add_subdirectory(start)
 add_subdirectory(archive)
 add_subdirectory(life)
+add_subdirectory(undo)
 
 # regent_program(name source...)
 function(regent_program name)

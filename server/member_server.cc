@@ -32,6 +32,7 @@
 #include "server/spare/detour.h"
 #include "server/spare/entrance.h"
 #include "server/spare_server.h"
+#include "server/undo/undo_endpoint.h"
 
 namespace regent::server {
 namespace {
@@ -101,6 +102,7 @@ class MemberServer final : public NodeServer {
   std::unique_ptr<CertificateWatch> certificates_;
   std::unique_ptr<ControlEndpoints> control_;
   std::unique_ptr<ArchiveEndpoints> archive_endpoints_;
+  std::unique_ptr<UndoEndpoint> undo_;
   std::unique_ptr<StatusMetrics> status_metrics_;
   std::unique_ptr<api::Services> services_;
   std::unique_ptr<Entrance> entrance_;
@@ -179,6 +181,7 @@ void MemberServer::BeginServing() {
 
 // For requests from the control socket, also that of a spare.
 void MemberServer::HandleControl(const HttpRequest& request, HttpDone done) {
+  if (request.path == kUndoPath) return done(undo_->Handle(request));
   if (request.path.starts_with("/archive/")) return archive_endpoints_->Handle(request, std::move(done));
   control_->Handle(request, std::move(done));
 }
@@ -253,6 +256,8 @@ absl::Status MemberServer::OpenFront(BoundAddresses addresses) {
       node().control(), calls_, UnixSeconds, [this](auto done) { life_->Recover(std::move(done)); }, backups_.get(),
       certificates_.get(), &life_->archive());
   archive_endpoints_ = std::make_unique<ArchiveEndpoints>(node().control(), life_->archive(), calls_, OpenBucket);
+  undo_ = std::make_unique<UndoEndpoint>(
+      UndoParts{node(), life_->archive(), {*storage_.files, storage_.folder->snap_path() + "/undo"}});
   status_metrics_ = std::make_unique<StatusMetrics>(node().control(), metrics_);
   metrics_.registry.BeforeScrape([this] { node().RefreshMetrics(); });
   CollectProcessMetrics(metrics_);
@@ -294,10 +299,11 @@ bool MemberServer::Stop() {
   front_->StopAccepting();
   if (parts_.control_socket != nullptr) parts_.control_socket->Stop();
   const bool have_tests_ended = archive_endpoints_->Stop(kBackupPatience);
+  const bool has_undo_ended = undo_->Stop(kBackupPatience);
   StopNode();
   life_->StopNetwork();
   front_->Shutdown();
-  return StopThreads() && have_tests_ended;
+  return StopThreads() && have_tests_ended && has_undo_ended;
 }
 
 void MemberServer::StopNode() {

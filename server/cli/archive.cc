@@ -4,6 +4,7 @@
 
 #include "server/cli/archive_reading.h"
 #include "server/cli/archive_start.h"
+#include "server/cli/archive_undo.h"
 #include "server/control/operator_commands.h"
 
 namespace regent::server {
@@ -43,6 +44,7 @@ int RunArchive(const std::vector<std::string>& words, const std::map<std::string
   const std::vector<std::string> rest(words.begin() + (words.empty() ? 0 : 1), words.end());
   if (name == "list") return RunArchiveList(rest);
   if (name == "verify") return RunArchiveVerify(rest);
+  if (name == "undo") return RunArchiveUndo(rest, environment);
   if (name == "start" || name == "prepare" || name == "stop") return RunArchiveChange(name, rest, environment);
   std::cerr << UsageErrorText("archive", "expected start, prepare, undo, stop, list or verify" +
                                              (name.empty() ? "" : ", not \"" + name + "\""));

@@ -72,7 +72,8 @@ ARROWS = {
     "server/life": ["server/archive", "server/start", "server/control", "server/spare", "server/peer", "server/node", "server/members", "server/replica",
                     "server/config", "server/net", "server/runtime", "raft", "storage/disk", "api/contract"],
     "server/linking": ["storage/disk"],
-    "server/cli": ["server/start", "server/restore", "server/control", "server/peer", "server/net", "server/runtime", "server/config", "raft",
+    "server/undo": ["server/archive", "server/bucket", "server/rpc/http", "server/runtime", "storage", "api/contract", "api/service"],
+    "server/cli": ["server/undo", "server/start", "server/restore", "server/control", "server/peer", "server/net", "server/runtime", "server/config", "raft",
                    "storage", "api/contract"],
 }
 ARROWS["server"] = list(ARROWS)

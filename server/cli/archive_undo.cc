@@ -1,0 +1,197 @@
+#include "server/cli/archive_undo.h"
+
+#include <poll.h>
+#include <unistd.h>
+
+#include <csignal>
+#include <iostream>
+#include <utility>
+
+#include "api/contract/status_macros.h"
+#include "server/cli/command_line.h"
+#include "server/cli/control.h"
+#include "server/cli/control_client.h"
+#include "server/control/operator_commands.h"
+#include "server/restore/archive_target.h"
+#include "server/runtime/clock.h"
+#include "server/runtime/terminal_line.h"
+#include "server/undo/undo_messages.h"
+
+namespace regent::server {
+namespace {
+
+constexpr timespec kUndoPollInterval{.tv_sec = 0, .tv_nsec = 100'000'000};
+constexpr std::chrono::seconds kUndoFailoverPatience{20};  // for a restart, or for a spare to find another member
+constexpr int kUndoRestartsMax = 3;
+
+Command UndoCommand() {
+  return {
+      .name = "archive undo",
+      .arguments = "",
+      .summary = "Bring back a deleted namespace, or the deleted keys under a prefix.",
+      .details =
+          "Without --yes, it only prints its plan. It changes no existing key, and skips keys that had a lease. By\n"
+          "default, it takes the keys from just before the namespace last began to terminate, or from just before\n"
+          "the last deletion under the prefix. After an interruption, the command can be repeated.\n",
+      .flags = {"--namespace=", "--prefix=", "--time=", "--revision=", "--yes"},
+      .words = {}};
+}
+
+std::vector<FlagText> UndoFlagTexts() {
+  return WithSocketFlags({
+      {"--namespace=", "  --namespace=N    the Kubernetes namespace, with all its objects\n"},
+      {"--prefix=", "  --prefix=P       instead, all keys that begin with P\n"},
+      {"--time=", "  --time=T         take the keys of this time, such as 2026-01-02T03:04:05Z or \"10m ago\"\n"},
+      {"--revision=", "  --revision=R     instead, take the keys of this revision\n"},
+      {"--yes", "  --yes            write the keys\n"},
+  });
+}
+
+// Also sets the flags for the socket in `server`.
+absl::StatusOr<UndoOrder> ParseUndoArguments(SplitArguments split, ControlRequest& server) {
+  if (!split.error.empty()) return absl::InvalidArgumentError(split.error);
+  if (!split.words.empty()) {
+    return absl::InvalidArgumentError("unexpected argument " + QuoteKey(split.words[0]) +
+                                      ": use --namespace or --prefix");
+  }
+  for (auto& [name, value] : split.flags) {
+    if (const std::string error = SetRequestFlag(name, value, server); !error.empty()) {
+      return absl::InvalidArgumentError(error);
+    }
+    if (name != "time") continue;
+    storage::RestoreTarget target;
+    REGENT_RETURN_IF_ERROR(SetTargetOption(name, value, static_cast<int64_t>(UnixSeconds()), target));
+    value = std::to_string(target.time.value_or(0));
+  }
+  return ParseUndoOrder(split.flags);
+}
+
+std::string UndoCommandLine(UndoOrder order, const ControlRequest& server) {
+  order.writes = true;
+  UndoFields flags = FieldsOfOrder(order);
+  if (!server.data_dir.empty()) flags.emplace_back("data-dir", server.data_dir);
+  if (!server.socket.empty()) flags.emplace_back("control-socket", server.socket);
+  std::string line = "regent archive undo";
+  for (const auto& [name, value] : flags) line += " --" + name + (value.empty() ? "" : " " + QuoteForShell(value));
+  return line;
+}
+
+// Follows a job to its end. SIGINT and SIGTERM cancel the job; a second signal ends the process.
+class UndoClient {
+ public:
+  UndoClient(std::string socket, UndoOrder order) : socket_(std::move(socket)), order_(std::move(order)) {}
+
+  // Returns the last report. An error: no server answers.
+  absl::StatusOr<UndoReport> Run();
+  // The order with the revision of its plan; null if there is no plan that writes a key.
+  const UndoOrder* planned() const { return is_planned_ ? &order_ : nullptr; }
+
+ private:
+  absl::StatusOr<UndoReport> Follow();
+  absl::StatusOr<UndoReport> Ask(const char* method, const UndoFields& fields);
+  void Pause();
+
+  const std::string socket_;
+  UndoOrder order_;
+  std::string job_;
+  sigset_t signals_{};
+  bool has_answer_ = false;
+  bool is_planned_ = false;
+  bool is_interrupted_ = false;
+};
+
+absl::StatusOr<UndoReport> UndoClient::Run() {
+  sigemptyset(&signals_);
+  for (const int signal : {SIGINT, SIGTERM}) sigaddset(&signals_, signal);
+  pthread_sigmask(SIG_BLOCK, &signals_, nullptr);
+  for (int restarts = 0;; ++restarts) {
+    REGENT_ASSIGN_OR_RETURN(UndoReport report, Follow());
+    if (report.state != UndoReport::State::kUnknown) return report;
+    if (is_interrupted_ || restarts == kUndoRestartsMax) {
+      return UndoReport{.state = UndoReport::State::kFailed, .note = "the job was lost with its member"};
+    }
+    std::cerr << "The job was lost with its member. Starting again with the keys that are still absent.\n";
+  }
+}
+
+absl::StatusOr<UndoReport> UndoClient::Follow() {
+  job_ = std::to_string(getpid()) + "-" + std::to_string(SteadyNow().time_since_epoch().count());
+  const TerminalLine line;
+  size_t printed = 0;
+  absl::StatusOr<UndoReport> report = Ask("POST", FieldsOfOrder(order_));
+  while (report.ok()) {
+    if (report->revision != 0) {
+      order_.revision = report->revision;
+      order_.time.reset();
+      is_planned_ = true;
+    }
+    if (report->output.size() > printed) {
+      line.Show("");
+      std::cout << report->output.substr(std::exchange(printed, report->output.size())) << std::flush;
+    }
+    if (report->state != UndoReport::State::kRunning) break;
+    line.Show(report->note);
+    Pause();
+    report = is_interrupted_ ? Ask("POST", {{"cancel", ""}}) : Ask("GET", {});
+  }
+  return report;
+}
+
+absl::StatusOr<UndoReport> UndoClient::Ask(const char* method, const UndoFields& fields) {
+  constexpr int kNotFound = 404;
+  constexpr int kTryAgain = 503;
+  ControlRequest request{.method = method, .target = std::string(kUndoPath) + "?job=" + job_};
+  for (const auto& [name, value] : fields) request.target += "&" + name + "=" + EscapeQueryValue(value);
+  for (const MonotonicTime deadline = SteadyNow() + kUndoFailoverPatience;; Pause()) {
+    const absl::StatusOr<ControlResponse> response = SendToControlSocket(socket_, request);
+    const bool may_wait = !is_interrupted_ && SteadyNow() < deadline;
+    if (!response.ok() && has_answer_ && may_wait) continue;  // a spare restarts when it replaces a member
+    REGENT_RETURN_IF_ERROR(response.status());
+    has_answer_ = true;
+    if (std::optional<UndoReport> report = DecodeUndoReport(response->body)) return *std::move(report);
+    if (response->status == kNotFound) return absl::UnimplementedError("the server has no undo: upgrade all nodes");
+    if (response->status != kTryAgain || !may_wait) {
+      return absl::UnavailableError(response->body.substr(0, response->body.find('\n')));
+    }
+  }
+}
+
+void UndoClient::Pause() {
+  if (is_interrupted_) {
+    ppoll(nullptr, 0, &kUndoPollInterval, nullptr);
+  } else if (sigtimedwait(&signals_, nullptr, &kUndoPollInterval) > 0) {
+    is_interrupted_ = true;
+    pthread_sigmask(SIG_UNBLOCK, &signals_, nullptr);
+  }
+}
+
+}  // namespace
+
+int RunArchiveUndo(const std::vector<std::string>& words, const std::map<std::string, std::string>& environment) {
+  const Command command = UndoCommand();
+  const SplitArguments split = Split(command, words);
+  if (split.help) {
+    std::cout << HelpText(command, UndoFlagTexts());
+    return kExitDone;
+  }
+  ControlRequest server;
+  const absl::StatusOr<UndoOrder> order = ParseUndoArguments(split, server);
+  if (!order.ok()) {
+    std::cerr << UsageErrorText(command.name, std::string(order.status().message()));
+    return kExitNoAnswer;
+  }
+  UndoClient client(FindControlSocket(server, environment), *order);
+  const absl::StatusOr<UndoReport> report = client.Run();
+  const std::string line = client.planned() != nullptr ? UndoCommandLine(*client.planned(), server) : "";
+  if (report.ok() && report->state == UndoReport::State::kDone) {
+    if (!order->writes && !line.empty())
+      std::cout << "\nNothing was written. To carry out this plan, run:\n  " << line << "\n";
+    return kExitDone;
+  }
+  std::cerr << "regent archive undo: " << (report.ok() ? report->note : std::string(report.status().message())) << "\n";
+  if (order->writes && !line.empty())
+    std::cerr << "The created keys stay. To create any that are missing, run:\n  " << line << "\n";
+  return report.ok() ? kExitNot : kExitNoAnswer;
+}
+
+}  // namespace regent::server

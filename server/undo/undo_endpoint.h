@@ -1,0 +1,50 @@
+// Runs a member's undo jobs, one at a time. Each has a thread of low priority, which ends with it. The archive's key stays in
+// the process.
+//
+//   POST /archive/undo?job=ID&namespace=N&revision=R&yes    starts the job, unless it has this ID; see UndoFields
+//   GET  /archive/undo?job=ID                               polls it
+//   POST /archive/undo?job=ID&cancel                        cancels it
+//
+// The client chooses the ID, so it can repeat a request whose response was lost. Each response is an UndoReport. A spare may
+// turn to another member, which reports the job as unknown.
+//
+// Threads: any.
+#pragma once
+
+#include <chrono>
+#include <memory>
+#include <string>
+#include <thread>
+#include <utility>
+
+#include "server/rpc/http/http_message.h"
+#include "server/runtime/mutex.h"
+#include "server/undo/undo_job.h"
+
+namespace regent::server {
+
+class UndoEndpoint {
+ public:
+  explicit UndoEndpoint(UndoParts parts) : parts_(std::move(parts)) {}
+
+  HttpResponse Handle(const HttpRequest& request);  // does not block
+
+  // Cancels the job, and refuses further ones. It must precede the destructor if a request was handled. False: the job hangs
+  // in a call to a disk, so neither this object nor its parts may be destroyed.
+  bool Stop(std::chrono::nanoseconds patience);
+
+ private:
+  UndoReport Report(const HttpRequest& request) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  absl::Status Start(const HttpRequest& request) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  bool Join(std::chrono::nanoseconds patience) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+
+  const UndoParts parts_;
+  Mutex mutex_;
+  bool stopped_ ABSL_GUARDED_BY(mutex_) = false;
+  // Of the last job:
+  std::string id_ ABSL_GUARDED_BY(mutex_);
+  std::shared_ptr<UndoProgress> progress_ ABSL_GUARDED_BY(mutex_);
+  std::thread thread_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace regent::server

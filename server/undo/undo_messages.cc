@@ -1,0 +1,110 @@
+#include "server/undo/undo_messages.h"
+
+#include <algorithm>
+#include <array>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/numbers.h"
+#include "api/contract/status_macros.h"
+#include "server/runtime/printable.h"
+#include "server/undo/kubernetes_keys.h"
+
+namespace regent::server {
+namespace {
+
+constexpr std::array<std::string_view, 4> kStateNames = {"running", "done", "failed", "unknown"};
+constexpr size_t kShownKeyBytesMax = 512;
+
+bool NeedsNoQuotes(char c) {
+  return absl::ascii_isalnum(static_cast<unsigned char>(c)) ||
+         std::string_view("/._-:@").find(c) != std::string_view::npos;
+}
+
+absl::Status CheckScope(const UndoScope& scope) {
+  if (scope.is_namespace && !IsNamespaceName(scope.name)) {
+    return absl::InvalidArgumentError("--namespace " + QuoteKey(scope.name) +
+                                      ": a name has 1 to 63 lower-case letters, digits and inner dashes");
+  }
+  if (scope.name.empty() || scope.name.size() > kUndoPrefixBytesMax) {
+    return absl::InvalidArgumentError("--prefix must have 1 to " + std::to_string(kUndoPrefixBytesMax) + " bytes");
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+std::string_view UndoScope::Prefix() const { return is_namespace ? kRegistryPrefix : std::string_view(name); }
+
+bool UndoScope::Contains(std::string_view key) const {
+  return is_namespace ? IsInNamespace(key, name) : key.starts_with(name);
+}
+
+std::string UndoScope::Text() const { return (is_namespace ? "the namespace " : "the prefix ") + QuoteKey(name); }
+
+absl::StatusOr<UndoOrder> ParseUndoOrder(const UndoFields& fields) {
+  UndoOrder order;
+  int scopes = 0;
+  int targets = 0;
+  for (const auto& [name, value] : fields) {
+    if (name == "namespace" || name == "prefix") {
+      order.scope = {.is_namespace = name == "namespace", .name = value};
+      ++scopes;
+    } else if (name == "revision" || name == "time") {
+      int64_t number = 0;
+      if (!absl::SimpleAtoi(value, &number) || number < 1) {
+        return absl::InvalidArgumentError("--" + name + " " + QuoteKey(value) + ": expected a number of at least 1");
+      }
+      (name == "time" ? order.time : order.revision) = number;
+      ++targets;
+    } else if (name == "yes") {
+      order.writes = true;
+    }
+  }
+  if (scopes != 1) return absl::InvalidArgumentError("name either one --namespace or one --prefix");
+  if (targets > 1) return absl::InvalidArgumentError("name at most one --time or --revision");
+  REGENT_RETURN_IF_ERROR(CheckScope(order.scope));
+  return order;
+}
+
+UndoFields FieldsOfOrder(const UndoOrder& order) {
+  UndoFields fields;
+  fields.emplace_back(order.scope.is_namespace ? "namespace" : "prefix", order.scope.name);
+  if (order.revision.has_value()) fields.emplace_back("revision", std::to_string(*order.revision));
+  if (order.time.has_value()) fields.emplace_back("time", std::to_string(*order.time));
+  if (order.writes) fields.emplace_back("yes", "");
+  return fields;
+}
+
+std::string EncodeUndoReport(const UndoReport& report) {
+  return std::string(kStateNames[static_cast<size_t>(report.state)]) + "\n" + std::to_string(report.revision) + "\n" +
+         Printable(report.note) + "\n" + report.output;
+}
+
+std::optional<UndoReport> DecodeUndoReport(std::string_view text) {
+  std::array<std::string, 3> lines;
+  for (std::string& line : lines) {
+    const size_t end = text.find('\n');
+    if (end == std::string_view::npos) return std::nullopt;
+    line = text.substr(0, end);
+    text.remove_prefix(end + 1);
+  }
+  const auto* const state = std::ranges::find(kStateNames, std::string_view(lines[0]));
+  int64_t revision = 0;
+  if (state == kStateNames.end() || !absl::SimpleAtoi(lines[1], &revision)) return std::nullopt;
+  return UndoReport{static_cast<UndoReport::State>(state - kStateNames.begin()), revision, Printable(lines[2]),
+                    std::string(text)};
+}
+
+std::string QuoteForShell(std::string_view bytes) {
+  std::string text(bytes);
+  if (!text.empty() && std::ranges::all_of(text, NeedsNoQuotes)) return text;
+  if (Printable(text) == text && text.find('\'') == std::string::npos) return "'" + text + "'";
+  return "$'" + absl::CHexEscape(text) + "'";
+}
+
+std::string QuoteKey(std::string_view key) {
+  return QuoteForShell(key.substr(0, kShownKeyBytesMax)) + (key.size() > kShownKeyBytesMax ? " (shortened)" : "");
+}
+
+}  // namespace regent::server

@@ -1,0 +1,73 @@
+#include "server/undo/undo_progress.h"
+
+namespace regent::server {
+
+UndoReport UndoProgress::Poll() {
+  const MutexLock lock(mutex_);
+  polled_ = SteadyNow();
+  return report_;
+}
+
+void UndoProgress::Cancel() {
+  std::shared_ptr<storage::Bucket> bucket;
+  {
+    const MutexLock lock(mutex_);
+    cancelled_ = absl::CancelledError("interrupted");
+    changed_.NotifyAll();
+    bucket = bucket_.lock();
+  }
+  if (bucket != nullptr) bucket->Cancel();
+}
+
+bool UndoProgress::AwaitEnd(std::chrono::nanoseconds patience) {
+  const api::MonotonicTime deadline = SteadyNow() + patience;
+  const MutexLock lock(mutex_);
+  while (report_.state == UndoReport::State::kRunning && SteadyNow() < deadline) changed_.WaitUntil(mutex_, deadline);
+  return report_.state != UndoReport::State::kRunning;
+}
+
+void UndoProgress::Show(std::string note) {
+  const MutexLock lock(mutex_);
+  report_.note = std::move(note);
+}
+
+void UndoProgress::Print(const std::string& lines) {
+  const MutexLock lock(mutex_);
+  report_.output += lines;
+}
+
+void UndoProgress::SetRevision(int64_t revision) {
+  const MutexLock lock(mutex_);
+  report_.revision = revision;
+}
+
+void UndoProgress::SetBucket(std::weak_ptr<storage::Bucket> bucket) {
+  const MutexLock lock(mutex_);
+  bucket_ = std::move(bucket);
+}
+
+void UndoProgress::End(const absl::Status& result) {
+  const MutexLock lock(mutex_);
+  report_.state = result.ok() ? UndoReport::State::kDone : UndoReport::State::kFailed;
+  report_.note = std::string((absl::IsCancelled(result) && !cancelled_.ok() ? cancelled_ : result).message());
+  changed_.NotifyAll();
+}
+
+absl::Status UndoProgress::Check() {
+  const MutexLock lock(mutex_);
+  if (SteadyNow() - polled_ > kAbandonedAfter) {
+    cancelled_.Update(absl::CancelledError("interrupted, because the command stopped asking for the progress"));
+  }
+  return cancelled_;
+}
+
+absl::Status UndoProgress::Pause(std::chrono::nanoseconds time) {
+  const api::MonotonicTime deadline = SteadyNow() + time;
+  {
+    const MutexLock lock(mutex_);
+    while (cancelled_.ok() && SteadyNow() < deadline) changed_.WaitUntil(mutex_, deadline);
+  }
+  return Check();
+}
+
+}  // namespace regent::server
