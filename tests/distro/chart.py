@@ -8,9 +8,10 @@ import threading
 import time
 
 from chart_values import released_chart
-from hosts import booted, eventually, execute, require, with_port
+from hosts import WORK, booted, eventually, execute, require, with_port
 from kubelets import NEW, blocks, import_images, init, install_kubelets
 from regent_test import Failed
+from regent_test.object_stores import MinIO
 
 PEERS = ".store-peers.default.svc.cluster.local"
 VOLUME = """apiVersion: v1
@@ -66,8 +67,8 @@ def prepare(host):
     api = str(ipaddress.ip_network(host.lan.services)[1])
     host.run(f"ip address add {api} dev lo; "
              f"systemd-run --socket-property=ListenStream={with_port(api, 443)} /lib/systemd/systemd-socket-proxyd 127.0.0.1:6443")
-    host.write("/root/volumes.yaml", "---\n".join(VOLUME.format(number) for number in range(12)))
-    host.run("install -d -o 65532 -g 65532 /srv/volume{0..11}; kubectl apply --filename volumes.yaml")
+    host.write("/root/volumes.yaml", "---\n".join(VOLUME.format(number) for number in range(16)))
+    host.run("install -d -o 65532 -g 65532 /srv/volume{0..15}; kubectl apply --filename volumes.yaml")
 
 
 def await_members(host, count):
@@ -104,6 +105,30 @@ def stop_and_resume(host):
     require((await_members(host, 3), claims()) == before, "the cluster has resumed with other members or volumes")
 
 
+def archive_and_restore(host):
+    """A new release gets the data of the archive. It archives by itself, and a pod without data then joins instead of restoring."""
+    def archived():
+        seen = json.loads(host.run("kubectl exec store-0 -- regent status --json"))["archive"]
+        revision = json.loads(etcdctl(host, "get greeting --write-out=json"))["header"]["revision"]
+        return seen and seen["restorable_revision"] == revision and seen["timeline"]
+
+    start, restore = blocks("kubernetes.md", "The chart's archive")
+    with MinIO(WORK / "chart_bucket", host=host.lan.gateway) as store:
+        host.write("/root/credentials", store.credentials.read_text())
+        host.run(start.replace("https://s3.example", store.endpoint).replace("--reuse-values", "--reuse-values --set replicas=3"))
+        host.run("kubectl exec store-0 -- regent set archive-interval=1s")
+        etcdctl(host, "put greeting archived")
+        timeline = eventually(archived, "the upload of the last change")
+        host.run("helm uninstall store --wait; kubectl delete pvc,secret --selector app.kubernetes.io/instance=store")
+        host.run(restore)
+        await_members(host, 3)
+        require(etcdctl(host, "get greeting --print-value-only") == "archived\n", "the data is not restored")
+        require(eventually(archived, "the archive of the restored cluster") != timeline, "the old timeline continues")
+        host.run("kubectl delete pvc data-store-0 --wait=false; kubectl delete pod store-0")
+        await_members(host, 3)
+        require("restored revision" not in host.run("kubectl logs store-0 --container restore"), "a pod has restored a second cluster")
+
+
 def upgrade_under_quota(host):
     """The released chart, with today's image, gets no pod under a quota. An upgrade that reuses its values helps."""
     released_chart(host.path("/root/released"))
@@ -116,7 +141,7 @@ def upgrade_under_quota(host):
 
 
 def chart(variant):
-    """It grows, loses the volume of its first pod, loses all addresses at once, shrinks, grows again, stops and resumes."""
+    """It grows, loses the volume of its first pod, loses all addresses at once, shrinks, grows again, stops, resumes and is restored."""
     with booted("chart", 1, variant=variant) as [host]:
         prepare(host)
         with cluster_dns(host):
@@ -138,4 +163,5 @@ def chart(variant):
             host.run("kubectl exec store-0 -- regent remove store-2 --yes")
             require(await_members(host, 3)[1]["store-2"] != before["store-2"], "the removed pod has its former ID")
             require(etcdctl(host, "get greeting --print-value-only") == "hello\n", "the data is lost")
+            archive_and_restore(host)
             upgrade_under_quota(host)

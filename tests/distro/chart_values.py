@@ -20,6 +20,11 @@ REFUSED = {
     "storage.storageClass=fast": ("storageClass", "'className'"),
     "storage.size=50GB": ("/storage/size", "50GB"),
     "resources.request.cpu=1": ("'request'", "'requests'"),
+    "archive.to=s3://a": ("'to'", "'secret'"),
+    "archive.restore=true": ("archive.restore needs archive.secret",),
+    "archive.restoreFlags={--revision=5}": ("needs archive.restore=true",),
+    "archive.restoreFlags={--name=a}": ("/archive/restoreFlags", "timeline"),
+    "imagePullSecrets={registry}": ("/imagePullSecrets", "want object"),
     "replicas=16": ("replicas is 16", "from 1 to 15"),
     "settings.scrub-interval=7d": ("scrub-interval", "must be a duration"),
     "settings.quota-backend-bytes=8Gi": ("quota-backend-bytes", "must be a whole number"),
@@ -160,6 +165,10 @@ def resources_reach_the_containers():
         require(settings_in(render("--set", value))["memory-bytes"] == 0, f"the request counts in spite of {value}")
 
 
+def pull_secrets_reach_the_pod():
+    require('imagePullSecrets: [{"name":"a"}]' in render("--set", "imagePullSecrets[0].name=a"), "the pod has no pull secret")
+
+
 def chart_values(_variant):
     shutil.rmtree(FOLDER, ignore_errors=True)
     wrong_values_are_refused()
@@ -169,4 +178,5 @@ def chart_values(_variant):
     released_values_work()
     it_can_be_a_subchart()
     resources_reach_the_containers()
+    pull_secrets_reach_the_pod()
     shutil.rmtree(FOLDER)

@@ -5,6 +5,8 @@ replicas: 3
 image: docker.io/library/regent:0.2.0
 # Any image with curl and the commands of BusyBox, including flock.
 keeperImage: docker.io/curlimages/curl:8.16.0
+# For a private registry, as in a pod: [{name: registry}].
+imagePullSecrets: []
 
 storage:
   size: 8Gi
@@ -14,6 +16,14 @@ storage:
 # A Secret with ca.crt, tls.crt and tls.key for the client port. Clients need a certificate from this CA. If it is empty,
 # the chart generates one, and the Secret RELEASE-client for clients. With "helm template", each rendering then has a new CA.
 tlsSecret: ""
+
+archive:
+  # A Secret whose key site.archive is the output of "regent archive prepare". The cluster archives to its bucket.
+  secret: ""
+  # A new cluster begins with the data of that archive. It has no effect on a cluster that exists.
+  restore: false
+  # Further flags of "regent restore", such as [--time=2026-01-02T03:04:05Z]. Without them, it restores the newest state.
+  restoreFlags: []
 
 # Further flags of the server, without their dashes. A duration without a unit is in nanoseconds.
 settings:

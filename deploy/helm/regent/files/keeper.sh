@@ -2,8 +2,8 @@
 # Runs beside each member, and types the commands that a person would.
 #
 #   keeper.sh prepare    writes the server's settings. Pod 0 begins the cluster; all others wait for a token
-#   keeper.sh keep       keeps the settings up to date. Beside the leader, it also renews the token, and removes members
-#                        above the number of replicas. When the StatefulSet shrinks, it removes its own member
+#   keeper.sh keep       keeps the settings up to date. Beside the leader, it also renews the token, starts the archive,
+#                        and removes members above the number of replicas. When the StatefulSet shrinks, it removes its own member
 #
 # The token is in the Secret RELEASE-join. Once it is there, a pod without data joins, and never begins another cluster.
 # Volumes outlive their pods, so both steps put the data of a removed member aside, and the pod joins again.
@@ -11,6 +11,7 @@ set -u
 volume=/var/lib/regent
 account=/var/run/secrets/kubernetes.io/serviceaccount
 secret=api/v1/namespaces/$NAMESPACE/secrets/$RELEASE-join
+site=/etc/regent/archive/site.archive
 case $KUBERNETES_SERVICE_HOST in *:*) server=[$KUBERNETES_SERVICE_HOST] ;; *) server=$KUBERNETES_SERVICE_HOST ;; esac
 
 kubernetes() { # path option...
@@ -61,6 +62,20 @@ renew_token() {
     kubernetes "$secret" -o /dev/null -X PATCH -H 'Content-Type: application/merge-patch+json' --data @- && renewed=$now
 }
 
+# After write_settings. With archive.restore, the next container restores this file if it exists.
+offer_restore() {
+  rm -f /run/regent/restore.archive
+  [ -e $site ] && [ -z "$target" ] && [ ! -e $volume/data/member ] || return 0
+  cat $site >/run/regent/restore.archive
+}
+
+# Repeating a start is harmless, and a changed Secret replaces the credentials. The server's answer goes to the log.
+start_archive() {
+  [ -e $site ] && wanted=$(cat $site) && [ "$wanted" != "$archived" ] || return 0
+  curl -sS --fail-with-body --max-time 60 --unix-socket /run/regent/control.sock --data-binary @$site http://regent/archive/start &&
+    archived=$wanted
+}
+
 # The members that are listed in the status, with the highest number first.
 members() { member GET status | sed -n "s/^  \($RELEASE-[0-9]*\) .*/\1/p" | sed 's/.*-//' | sort -rn | sed "s/^/$RELEASE-/"; }
 leads() { curl -fs --max-time 10 http://127.0.0.1:2381/metrics | grep -q '^etcd_server_is_leader 1'; }
@@ -79,16 +94,19 @@ leave() {
 if [ "$1" = prepare ]; then
   until write_settings; do sleep 1; done
   put_removed_data_aside
-  exit 0
+  offer_restore
+  exit
 fi
 
 trap leave TERM
 renewed=0
+archived=
 while true; do
   if write_settings && put_removed_data_aside && leads; then
     renew_token
     last=$(members | head -n 1)
     if [ -n "$last" ] && is_surplus "$last"; then member POST "remove?node=$last&timeout=20s&yes"; fi
+    start_archive
   fi
   sleep 5 &
   wait $!

@@ -1,6 +1,13 @@
 {{- if or (lt (int .Values.replicas) 1) (gt (int .Values.replicas) 15) }}
 {{- fail (printf "replicas is %v, but must be from 1 to 15" .Values.replicas) }}
 {{- end }}
+{{- $archive := .Values.archive | default dict }}
+{{- if and $archive.restore (not $archive.secret) }}
+{{- fail "archive.restore needs archive.secret, the name of a Secret with the key site.archive" }}
+{{- end }}
+{{- if and $archive.restoreFlags (not $archive.restore) }}
+{{- fail "archive.restoreFlags needs archive.restore=true" }}
+{{- end }}
 {{- $settings := include "regent.settings" . }}
 apiVersion: v1
 kind: ConfigMap
@@ -35,6 +42,9 @@ spec:
       terminationGracePeriodSeconds: 120
       securityContext:
         {runAsUser: 65532, runAsGroup: 65532, runAsNonRoot: true, fsGroup: 65532, fsGroupChangePolicy: OnRootMismatch, seccompProfile: {type: RuntimeDefault}}
+      {{- with .Values.imagePullSecrets }}
+      imagePullSecrets: {{ toJson . }}
+      {{- end }}
       nodeSelector: {{ toJson .Values.nodeSelector }}
       tolerations: {{ toJson .Values.tolerations }}
       topologySpreadConstraints:
@@ -49,6 +59,18 @@ spec:
         - name: prepare
           command: [sh, /etc/regent/chart/keeper.sh, prepare]
           {{- include "regent.keeper" . | nindent 10 }}
+        {{- if $archive.restore }}
+        # This image has no shell, so the step before decides: it provides the file only if this pod begins the cluster.
+        - name: restore
+          image: {{ .Values.image | quote }}
+          command: [regent, restore, /run/regent/restore.archive, --if-exists, --self-healing, --data-dir=/var/lib/regent/data]
+          {{- $url := printf "https://%s-0.%s:2380" .Release.Name (include "regent.domain" .) }}
+          {{- $member := list (printf "--name=%s-0" .Release.Name) (print "--initial-advertise-peer-urls=" $url) }}
+          args: {{ $archive.restoreFlags | default list | concat $member | toJson }}
+          securityContext: {{ include "regent.confined" . }}
+          resources: {{ toJson .Values.resources }}
+          volumeMounts: [{name: data, mountPath: /var/lib/regent}, {name: run, mountPath: /run/regent}]
+        {{- end }}
         # As a sidecar, the server stops after the keeper, which may have to remove it from the cluster.
         - name: regent
           restartPolicy: Always
@@ -70,6 +92,9 @@ spec:
             - {name: data, mountPath: /var/lib/regent}
             - {name: run, mountPath: /run/regent}
             - {name: tls, mountPath: /etc/regent/tls}
+            {{- if $archive.secret }}
+            - {name: archive, mountPath: /etc/regent/archive}  # for the commands
+            {{- end }}
       containers:
         - name: keeper
           command: [sh, /etc/regent/chart/keeper.sh, keep]
@@ -78,6 +103,9 @@ spec:
         - {name: chart, configMap: {name: {{ .Release.Name }}}}
         - {name: run, emptyDir: {medium: Memory}}
         - {name: tls, secret: {secretName: {{ .Values.tlsSecret | default (printf "%s-server" .Release.Name) }}}}
+        {{- with $archive.secret }}
+        - {name: archive, secret: {secretName: {{ quote . }}, items: [{key: site.archive, path: site.archive}]}}
+        {{- end }}
   volumeClaimTemplates:
     - metadata: {name: data}
       spec:
