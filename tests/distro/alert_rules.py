@@ -1,0 +1,61 @@
+"""Prometheus' own tool evaluates the archive's alerts for two members and a spare."""
+import json
+
+from hosts import ROOT, WORK, execute, require
+from regent_test import Failed
+
+FOLDER = WORK / "alert_rules"
+PROMTOOL = FOLDER / "usr/bin/promtool"
+SOUND = {"enabled": 1, "restorable": 1, "age_seconds": 50, "interval_seconds": 60, "holes": 1, "failing": 0, "incident": 0, "has_leader": 1}
+OFF = dict.fromkeys(SOUND, 0) | {"has_leader": 1}
+# What has changed on each member, for how many minutes, and the alert that then fires.
+CASES = [
+    ({}, {}, 90, None),
+    ({"age_seconds": 700}, {"age_seconds": 700}, 10, "Behind"),
+    ({"age_seconds": 700}, {"age_seconds": 0, "has_leader": 0}, 10, "Behind"),
+    ({}, {"age_seconds": 700, "has_leader": 0}, 10, None),
+    ({"age_seconds": 3000, "interval_seconds": 3600}, {"age_seconds": 3000, "interval_seconds": 3600}, 10, None),
+    ({"failing": 1}, {}, 5, None),
+    ({"failing": 1}, {}, 15, "Failing"),
+    ({"restorable": 0}, {"restorable": 0}, 90, "NotRestorable"),
+    ({"holes": 2}, {"holes": 2}, 10, "Hole"),
+    ({"holes": 2}, {"holes": 2}, 90, None),
+    ({"incident": 1}, {"incident": 1}, 2, "Incident"),
+    (OFF, OFF, 90, "Stopped"),
+]
+
+
+def prepare_promtool():
+    """Only unpacks the package, because installing it would start a server."""
+    if not PROMTOOL.exists():
+        FOLDER.mkdir(parents=True, exist_ok=True)
+        execute("apt-get", "download", "promtool" if execute("apt-cache", "madison", "^promtool$") else "prometheus", cwd=FOLDER)
+        execute("dpkg-deb", "--extract", next(FOLDER.glob("*.deb")), FOLDER)
+
+
+def rule_test(first, second, minutes, alert):
+    series = []
+    for node, before, changes in (("n1", SOUND, first), ("n2", SOUND, second), ("spare", OFF, {})):
+        for name, value in before.items():
+            metric = "etcd_server_has_leader" if name == "has_leader" else f"regent_archive_{name}"
+            series.append({"series": f'{metric}{{job="a",instance="{node}"}}', "values": f"{value}+0x70 {changes.get(name, value)}+0x{minutes}"})
+    wanted = [{"labels": f'{{alertname="RegentArchive{alert}"}}', "value": 1}] if alert else []
+    check = {"expr": 'count by (alertname) (ALERTS{alertstate="firing"})', "eval_time": f"{70 + minutes}m", "exp_samples": wanted}
+    return {"interval": "1m", "input_series": series, "promql_expr_test": [check]}
+
+
+def failures(rules):
+    (FOLDER / "rules.yaml").write_text(rules)
+    (FOLDER / "test.yaml").write_text(json.dumps({"rule_files": ["rules.yaml"], "tests": [rule_test(*case) for case in CASES]}))
+    try:
+        execute(PROMTOOL, "test", "rules", FOLDER / "test.yaml")
+    except Failed as failure:
+        return str(failure)
+    return ""
+
+
+def alert_rules(_variant):
+    rules = (ROOT / "deploy/alerts.yaml").read_text()
+    found = failures(rules)
+    require(not found, found)
+    require("RegentArchiveBehind" in failures(rules.replace("and regent_archive_restorable == 1", "")), "the planted bug was not found")
