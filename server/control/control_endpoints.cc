@@ -186,18 +186,25 @@ void ControlEndpoints::Await(const HttpRequest& request, HttpDone done) {
     const absl::StatusOr<const MemberStatus*> member = MemberOf(request, status);
     return member.ok() && Missing(states, status, **member, waited())->empty();
   };
-  AwaitStatus(control_, loop_, *timeout, reached,
-              [this, request, states, waited, done = std::move(done)](const ClusterStatus& status, bool holds) mutable {
-                HttpResponse response = Render(request, status);
-                const absl::StatusOr<const MemberStatus*> member = MemberOf(request, status);
-                if (!member.ok()) return done(Refuse(std::string(member.status().message())));
-                const int exit_code = holds ? kExitDone : status.quorum ? kExitNot : kExitNoQuorum;
-                response.headers.back().second = std::to_string(exit_code);
-                if (!holds && request.Query("format") != "json") {
-                  response.body += "The wait has timed out: " + *Missing(states, status, **member, waited()) + "\n";
-                }
-                done(std::move(response));
-              });
+  // A new cluster switches healing on a moment after it serves, and `regent init` should not return before that.
+  const auto is_over = [this, reached, states](const ClusterStatus& status) {
+    const bool may_be_new = !status.healing && status.members.size() == 1 && loop_.Now() < begun_ + kListenAfterStart;
+    return reached(status) && !(may_be_new && states == "settled");
+  };
+  AwaitStatus(
+      control_, loop_, *timeout, is_over,
+      [this, request, states, waited, reached, done = std::move(done)](const ClusterStatus& status, bool) mutable {
+        const bool holds = reached(status);
+        HttpResponse response = Render(request, status);
+        const absl::StatusOr<const MemberStatus*> member = MemberOf(request, status);
+        if (!member.ok()) return done(Refuse(std::string(member.status().message())));
+        const int exit_code = holds ? kExitDone : status.quorum ? kExitNot : kExitNoQuorum;
+        response.headers.back().second = std::to_string(exit_code);
+        if (!holds && request.Query("format") != "json") {
+          response.body += "The wait has timed out: " + *Missing(states, status, **member, waited()) + "\n";
+        }
+        done(std::move(response));
+      });
 }
 
 void ControlEndpoints::Change(const HttpRequest& request, HttpDone done) {

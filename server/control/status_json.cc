@@ -183,12 +183,12 @@ std::string StatusJson(const ClusterStatus& status) {
       .Json("spares", Array(status.spares, MemberJson))
       .Json("next_copy",
             JsonObject().Text("why", status.next_copy_why).Text("blocked_by", status.next_copy_blocked_by).Take());
+  object.Json("archive", status.archive == nullptr ? "null" : ArchiveJson(*status.archive));
   if (status.standbys_max.has_value()) object.Number("standbys", *status.standbys_max);
   if (!status.other_histories.empty()) object.Json("other_histories", Array(status.other_histories, OtherHistoryJson));
   if (!status.certificates.empty()) object.Json("certificates", Array(status.certificates, CertificateJson));
   if (const std::string why = WhyBackupsEnded(status); !why.empty()) object.Text("backups_ended", why);
   if (status.backup.has_value()) object.Json("backup", LastBackupJson(*status.backup));
-  object.Json("archive", status.archive == nullptr ? "null" : ArchiveJson(*status.archive));
   return object.Take() + "\n";
 }
 
