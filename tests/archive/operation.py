@@ -3,6 +3,7 @@ import base64
 import json
 import os
 import re
+import shutil
 import signal
 import time
 from pathlib import Path
@@ -25,12 +26,12 @@ def outage(stage):
     store.stop()
     for turn in range(2):
         leader = leader_of(nodes)
-        for number in range(3):
-            spooled = leader.archive()["spool_bytes"]
-            leader.put("k/large", stage.random.randbytes(10_000 * 4 ** turn))
-            states.append(leader.change(f"during{turn}{number}"))
+        for _ in range(3):
+            size = 1000 * 3 ** len(states)  # more than all earlier values together
+            leader.put("k/large", stage.random.randbytes(size))
+            states.append(leader.state())
             leader.call("kv/compaction", revision=states[-1].revision, physical=True)
-            leader.archive(lambda seen, spooled=spooled, turn=turn: seen["spool_bytes"] >= spooled + 10_000 * 4 ** turn, "a growing spool")
+            until(lambda size=size: any(node.archive()["spool_bytes"] >= size for node in nodes), "the value in a spool", pause=0.5)
         for node in nodes:
             seen = node.archive(lambda seen: seen["error"] and seen["age_seconds"] > 0, "the outage in each status")
             require(seen["restorable_revision"] == states[0].revision, f"the status calls a spooled revision restorable: {seen}")
@@ -48,6 +49,26 @@ def outage(stage):
     stage.expect_each(states)
     succeeded(stage.verify())
     return seen["error"]
+
+
+def lost_spool(stage):
+    """Changes that only a lost spool had are a hole. A restore refuses it, and names the states on both sides."""
+    store, (node,) = stage.store(MinIO), stage.cluster(1)
+    stage.begin(node, store)
+    before = node.archived(node.change("key"))
+    store.stop()
+    lost, _, after = (node.change("key") for _ in range(3))
+    node.call("kv/compaction", revision=after.revision, physical=True)
+    node.archive(lambda seen: seen["spool_bytes"], "a spool")
+    node.stop(signal.SIGTERM)
+    shutil.rmtree(Path(node.data, "member/archive"))
+    store.start()
+    node.start()
+    hole, = node.archive(lambda seen: seen["holes"], "a hole")["holes"]
+    require((hole["from_revision"], hole["to_revision"]) == (before.revision, after.revision), f"the hole is wrong: {hole}")
+    stage.expect_each([before, after])
+    stage.expect(node.archived(node.change("key")))
+    return stage.expect_no_restore([f"--revision={lost.revision}"], f"revision {before.revision}", f"revision {after.revision}").strip()
 
 
 def hanging_bucket(stage):
@@ -187,8 +208,10 @@ def require_hidden(secrets, places):
 
 
 def secrets_through_a_spare(stage):
-    """A spare starts and stops the archive. Only the site file and the members' data directories have its secrets."""
-    store, nodes = stage.store(MinIO), stage.cluster(4)
+    """A spare starts and stops the archive. Only the site file, the members' data directories and their backups have its secrets."""
+    backups = stage.folder / "backups"
+    backups.mkdir()
+    store, nodes = stage.store(MinIO), stage.cluster(4, f"--backup-dir={backups}")
     member, spare = nodes[0], nodes[3]
     until(lambda: spare.roles().get(spare.name) == "spare", "a spare")
     places = {"start": stage.begin(spare, store)}
@@ -202,12 +225,15 @@ def secrets_through_a_spare(stage):
     places |= {command: succeeded(stage.run("archive", command, stage.site)) for command in ("list", "verify")}
     snapshot = stage.folder / "snapshot.db"
     succeeded(member.etcdctl("snapshot", "save", snapshot))
+    places["backup"] = member.regent("backup")
     places["the snapshot"] = snapshot.read_bytes()
-    for source in stage.site, snapshot:
+    for source in stage.site, snapshot, backups:
         with stage.restored(source=source) as restored:
             require(restored.state().kvs == state.kvs and not restored.status()["archive"], f"{source} is not restored without an archive")
             restored.stop()
-            require_hidden(secrets, files_in(restored.data) | {"restore": restored.restore_said})
+            places[f"the restore of {source}"] = restored.restore_said + succeeded(stage.run("inspect", "store", restored.data))
+            if source != backups:  # its table files are copied, and keep deleted rows until RocksDB rewrites them
+                require_hidden(secrets, files_in(restored.data))
 
     store.stop()  # errors must not have them either
     spare.change("unsent")
@@ -229,4 +255,4 @@ def secrets_through_a_spare(stage):
     return f"{len(places)} outputs, and all logs"
 
 
-SCENARIOS = [retention, outage, hanging_bucket, secrets_through_a_spare, wrong_place, new_credentials, users_and_leases]
+SCENARIOS = [retention, outage, lost_spool, hanging_bucket, secrets_through_a_spare, wrong_place, new_credentials, users_and_leases]

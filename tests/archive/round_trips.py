@@ -1,10 +1,11 @@
 """Each kind of bucket keeps an archive that can be restored."""
 import os
 
-from members import ROOT
+from members import ROOT, Cluster
 from regent_test.clients import text
+from regent_test.healing_nodes import until
 from regent_test.object_stores import MinIO, ObjectStore, SeaweedFS
-from stage import execute, names_in, succeeded
+from stage import COMPARED, execute, names_in, require_equal, succeeded
 from unvisited import require
 
 
@@ -23,8 +24,8 @@ def fill(stage, node, store):
 
 def check_contract(store):
     variables = {"REGENT_TEST_" + name[2:].upper(): value for name, value in (flag.split("=", 1) for flag in store.flags("contract"))}
-    said = succeeded(execute(f"{ROOT}/build/release/tests/archive/bucket_contract_test", env=os.environ | variables))
-    require("SKIPPED" not in said, f"the contract was not tested: {said}")
+    said = succeeded(execute(f"{ROOT}/build/release/tests/archive/bucket_contract_tests", "--gtest_filter=Given*", env=os.environ | variables))
+    require("OK ]" in said and "SKIPPED" not in said, f"the contract was not tested: {said}")
 
 
 def round_trip(stage, store):
@@ -62,4 +63,22 @@ def seaweedfs_over_tls(stage):
     return round_trip(stage, stage.store(SeaweedFS, tls=True))
 
 
-SCENARIOS = [seaweedfs, seaweedfs_over_tls, minio, minio_over_tls, directory]
+def three_members(stage):
+    """Each member of a new cluster restores the same revision, while the archive grows. All get the same data."""
+    node, = stage.cluster(1)
+    state = fill(stage, node, stage.directory())[-1]
+    cluster = Cluster(stage.program, stage.folder / "new")
+    for member in cluster.members:
+        succeeded(stage.run("restore", stage.site, f"--revision={state.revision}", f"--name={member.name}", f"--data-dir={member.folder}/data",
+                            f"--initial-cluster={cluster.initial()}", f"--initial-advertise-peer-urls={member.peer_url}"))
+        node.archived(node.change(member.name))
+    with cluster:
+        answers = [until(lambda member=member: member.client().post("/v3/kv/range", COMPARED), "a range") for member in cluster.members]
+    for answer in answers:
+        require_equal(answer["kvs"], state.kvs, "the range of a member")
+    revisions = {answer["header"]["revision"] for answer in answers}
+    require(len(revisions) == 1, f"the members have the revisions {revisions}")
+    return f"all have revision {revisions.pop()}"
+
+
+SCENARIOS = [seaweedfs, seaweedfs_over_tls, minio, minio_over_tls, directory, three_members]

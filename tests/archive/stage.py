@@ -11,7 +11,7 @@ from typing import NamedTuple
 import certificates
 from members import ROOT, binary_of
 from regent_test import Failed, processes
-from regent_test.clients import NO_ANSWER, fetch, text
+from regent_test.clients import Connection, text
 from regent_test.healing_nodes import PATIENCE_SECONDS, HealingNode, until
 from spares import FAST_FLAGS
 from unvisited import require
@@ -90,9 +90,8 @@ class Node(HealingNode):
         return self.state()
 
     def page(self, path):
-        with contextlib.suppress(*NO_ANSWER):
-            return fetch("127.0.0.1", self.metrics_port, path, timeout=PATIENCE_SECONDS)[1]
-        return ""
+        with contextlib.closing(Connection("127.0.0.1", self.metrics_port, PATIENCE_SECONDS)) as browser:
+            return browser.request("GET", path, headers={"Accept": "text/html"})[1].decode()
 
     def status(self):
         said = self.run("status", "--json")[1]
@@ -176,10 +175,10 @@ class Stage(contextlib.ExitStack):
     def node(self, name):
         return self.enter_context(Node(self.program, self.folder, name, (*FAST_FLAGS, f"--max-request-bytes={8 << 20}")))
 
-    def cluster(self, size):
-        """All nodes after the third are spares."""
+    def cluster(self, size, *flags):
+        """All nodes after the third are spares. The flags are for the first one."""
         first, *others = nodes = [self.node(f"n{number + 1}") for number in range(size)]
-        first.start()
+        first.start(*flags)
         first.settle()
         first.regent("set", "standbys=0")
         for node in others:
