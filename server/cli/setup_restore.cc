@@ -13,6 +13,7 @@
 #include "server/config/healing_defaults.h"
 #include "server/control/control_socket.h"
 #include "server/restore/archive_target.h"
+#include "server/restore/new_node.h"
 #include "server/restore/restore.h"
 #include "server/runtime/printable.h"
 #include "server/runtime/server_log.h"
@@ -35,6 +36,7 @@ absl::StatusOr<Settings> SettingsAfterInit(const EnvironmentFile& file, const st
   variables["ETCD_NAME"] = name;
   variables["ETCD_DATA_DIR"] = DirectoryIn(file, "ETCD_DATA_DIR", kDataDirectory);
   variables["ETCD_WAL_DIR"] = DirectoryIn(file, "ETCD_WAL_DIR");
+  variables["ETCD_MEMBER_FILE_DIR"] = DirectoryIn(file, "ETCD_MEMBER_FILE_DIR", kMemberFileDirectory);
   FlagsOrError parsed = ParseFlags({}, variables);
   if (const auto* error = std::get_if<UsageError>(&parsed))
     return absl::InvalidArgumentError(std::string(kServiceSettings) + ": " + error->message);
@@ -49,6 +51,17 @@ std::string NoteOfInit(const RestoreFlags& flags, const SiteFile& site, const st
     if (IsTargetOption(flag)) note.append(flag).append(" ").append(Printable(value)).append("\n");
   }
   return note;
+}
+
+// A server that has lost its data leaves these names when it tries to start. The second member file stays for now, and has its
+// key. So the node can still return to its cluster if the restore fails.
+absl::Status RemoveRemainsOfStarts(storage::Files& files, const Settings& settings) {
+  for (const char* name : {layout::kFixtures, layout::kReturn, layout::kControlSocket}) {
+    REGENT_RETURN_IF_ERROR(RemoveTree(files, layout::In(settings.data_dir, name)));
+  }
+  REGENT_ASSIGN_OR_RETURN(const bool has_second,
+                          files.Exists(layout::In(settings.member_file_dir, layout::kMemberFiles[1])));
+  return has_second ? RemoveTree(files, layout::In(settings.data_dir, layout::kMemberFiles[0])) : absl::OkStatus();
 }
 
 }  // namespace
@@ -71,7 +84,7 @@ absl::StatusOr<SiteFile> RestoreForService(const RestoreFlags& flags, const Envi
   REGENT_ASSIGN_OR_RETURN(arguments.settings, SettingsAfterInit(settings, name));
   arguments.note = NoteOfInit(flags, site, name);
   const std::string& data_dir = arguments.settings.data_dir;
-  storage::ReadOnlyPosixFiles files;
+  storage::PosixFiles files;
   if (storage::PeekCheckedFile(files, layout::MemberFolder(data_dir), kRestoreNote).value_or(std::nullopt) ==
       arguments.note) {
     std::cout << "An earlier attempt has restored the data to " << Printable(data_dir)
@@ -79,18 +92,19 @@ absl::StatusOr<SiteFile> RestoreForService(const RestoreFlags& flags, const Envi
     REGENT_RETURN_IF_ERROR(FinishRestore(arguments.settings));
     return site;
   }
-  if (found.has_member_folder || found.is_spare) {
+  if (found.has_member_folder || found.is_spare || found.has_take_over_remains) {
     return absl::FailedPreconditionError(
         "this machine has a node already: regent status shows it. To replace it by the archive's data, stop all nodes "
         "of its cluster, move the contents of " +
-        data_dir + " and " + DirectoryIn(settings, "ETCD_MEMBER_FILE_DIR", kMemberFileDirectory) +
-        " away, and run the command again");
+        data_dir + " and " + arguments.settings.member_file_dir + " away, and run the command again");
   }
   StopService();  // systemd keeps restarting a node that has lost its data
+  REGENT_RETURN_IF_ERROR(RemoveRemainsOfStarts(files, arguments.settings));
   ServerLog::Options log_options;
   log_options.format = LogFormat::kTerminal;
   const auto log = ServerLog::Open(log_options);
   REGENT_RETURN_IF_ERROR(RestoreFromArchive(site, arguments));
+  REGENT_RETURN_IF_ERROR(RemoveMemberFile(files, arguments.settings));
   return site;
 }
 
@@ -102,7 +116,6 @@ absl::Status ArchiveRestoredService(const SiteFile& site, const EnvironmentFile&
     return {started.code(), "the data is restored and Regent is running, but new changes are not archived yet: " +
                                 std::string(started.message()) + "\nThe same command continues from here."};
   }
-  std::cout << "The archive continues in " << Printable(site.place.to) << ", on a new timeline.\n";
   return storage::PosixFiles().Remove(layout::In(layout::MemberFolder(data_dir), kRestoreNote));
 }
 
