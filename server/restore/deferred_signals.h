@@ -4,7 +4,6 @@
 // Owner: the main thread. REQUIRES: the process has no other thread yet.
 #pragma once
 
-#include <atomic>
 #include <csignal>
 #include <functional>
 #include <thread>
@@ -19,12 +18,12 @@ class DeferredSignals {
   explicit DeferredSignals(std::function<void()> on_arrival);
   ~DeferredSignals();
 
-  bool has_arrived() const { return has_arrived_; }
+  bool has_arrived() const;
 
  private:
+  sigset_t deferred_{};
   sigset_t former_mask_{};
   const OwnedFd stop_;
-  std::atomic<bool> has_arrived_ = false;
   std::thread waiter_;
 };
 
