@@ -73,7 +73,7 @@ ARROWS = {
                     "server/config", "server/net", "server/runtime", "raft", "storage/disk", "api/contract"],
     "server/linking": ["storage/disk"],
     "server/undo": ["server/archive", "server/bucket", "server/rpc/http", "server/runtime", "storage", "api/contract", "api/service"],
-    "server/cli": ["server/undo", "server/start", "server/restore", "server/control", "server/peer", "server/net", "server/runtime", "server/config", "raft",
+    "server/cli": ["server/bucket", "server/undo", "server/start", "server/restore", "server/control", "server/peer", "server/net", "server/runtime", "server/config", "raft",
                    "storage", "api/contract"],
 }
 ARROWS["server"] = list(ARROWS)
