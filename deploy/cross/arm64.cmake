@@ -13,7 +13,8 @@ set(ENV{PKG_CONFIG_SYSROOT_DIR} ${CMAKE_SYSROOT})
 set(ENV{PKG_CONFIG_LIBDIR} ${CMAKE_SYSROOT}/usr/lib/aarch64-linux-gnu/pkgconfig:${CMAKE_SYSROOT}/usr/share/pkgconfig)
 
 # The static glibc reaches only the first 4,096 entries of the global offset table, and GNU ld places some of its entries
-# beyond them. mold does not work around erratum 843419 of the Cortex-A53, which many boards have. So lld links.
+# beyond them. mold does not work around erratum 843419 of the Cortex-A53, which many boards have. So lld links,
+# and glibc-first tells it the order.
 set(MOLD OFF CACHE INTERNAL "")
 file(REAL_PATH /usr/bin/ld.lld lld)
 cmake_path(GET lld PARENT_PATH lld_folder)
