@@ -40,7 +40,8 @@ absl::StatusOr<Profiles> ProfilesOfJson(const std::string& text) {
     const std::string profile = std::to_string(profiles.size());
     for (const auto& [name, entry] : node->entries) {
       const PlaceField field = CredentialField(FoldedName(name));
-      if (field != nullptr && entry.value->kind != YamlKind::kNull) profiles[profile].*field = entry.value->text;
+      if (field != nullptr && entry.value->kind != YamlKind::kNull)
+        profiles[profile].*field = TrimBlanks(entry.value->text);
     }
   }
   return profiles;
@@ -68,7 +69,6 @@ Profiles ProfilesOfCsv(const std::vector<std::string>& lines, char separator) {
   std::vector<PlaceField> columns;
   bool has_header = false;
   for (const std::string& line : lines) {
-    if (line.starts_with('#')) continue;
     const std::vector<std::string> cells = CsvCells(line, separator);
     if (has_header) {
       BucketPlace row;
@@ -91,7 +91,7 @@ absl::StatusOr<Profiles> ProfilesOfAssignments(const std::vector<std::string>& l
   BucketPlace* profile = &profiles["default"];
   for (size_t i = 0; i < lines.size(); ++i) {
     std::string_view line = lines[i];
-    if (line.starts_with('#') || line.starts_with(';') || line.starts_with("//")) continue;
+    if (line.starts_with(';')) continue;
     if (line.starts_with('[')) profile = &profiles[FoldedName(line.substr(0, line.find(']')))];
     if (absl::StartsWithIgnoreCase(lines[i], "$env:")) line.remove_prefix(line.find(':') + 1);
     const std::optional<NamedValue> given = SplitNamedValue(line);
@@ -110,7 +110,10 @@ absl::StatusOr<Profiles> ProfilesOfAssignments(const std::vector<std::string>& l
   return profiles;
 }
 
-absl::StatusOr<Profiles> ProfilesOf(const std::vector<std::string>& lines) {
+absl::StatusOr<Profiles> ProfilesOf(std::vector<std::string> lines) {
+  for (std::string& line : lines) {
+    if (line.starts_with('#') || line.starts_with("//") || line.starts_with("```")) line.clear();
+  }
   const std::string joined = absl::StrJoin(lines, "\n");
   const size_t first = joined.find_first_not_of("[ \n");
   if (first != std::string::npos && joined[first] == '{') return ProfilesOfJson(joined);
@@ -127,7 +130,7 @@ absl::Status ParseCredentials(std::string_view text, BucketPlace& place) {
   std::erase_if(profiles, [](const auto& profile) { return profile.second.access_key_id.empty(); });
   if (profiles.empty()) {
     return absl::InvalidArgumentError(
-        "found no credentials: write the two lines AWS_ACCESS_KEY_ID=... and AWS_SECRET_ACCESS_KEY=..., or give the "
+        "found no access key ID: write the two lines AWS_ACCESS_KEY_ID=... and AWS_SECRET_ACCESS_KEY=..., or give the "
         "CSV or JSON file from the provider's console");
   }
   if (profiles.size() > 1 && !profiles.contains("default")) {

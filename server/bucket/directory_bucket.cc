@@ -46,14 +46,19 @@ class DirectoryBucket final : public storage::Bucket {
       REGENT_RETURN_IF_ERROR(directory.Delete(name));
       return std::monostate();
     };
-    return Run<std::monostate>(remove).status();
+    NextPage kept = std::move(next_);
+    const MonotonicTime start = SteadyNow();
+    REGENT_RETURN_IF_ERROR(Run<std::monostate>(remove).status());
+    next_ = std::move(kept);
+    next_.expires_at += SteadyNow() - start;
+    return absl::OkStatus();
   }
 
   std::optional<int64_t> answered_at() const override { return answered_at_; }
   void Cancel() override { waiter_->Cancel(); }
 
  private:
-  // Serves only a call that continues the last list at once.
+  // Serves only a call that continues the last list at once, or after deletions.
   struct NextPage {
     std::string prefix;
     std::string after;

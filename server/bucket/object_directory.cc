@@ -2,9 +2,11 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <mntent.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstdio>
 #include <tuple>
@@ -56,12 +58,37 @@ bool IsHiddenFromService(const std::string& root) {
   return top == "/home" || top == "/root" || top == "/tmp" || root.starts_with("/var/tmp");
 }
 
+bool SharesDeviceWithParent(const std::string& folder) {
+  struct stat own {};
+  struct stat parent {};
+  return stat(folder.c_str(), &own) == 0 && stat((folder + "..").c_str(), &parent) == 0 && own.st_dev == parent.st_dev;
+}
+
 }  // namespace
+
+absl::Status CheckMountTable(const std::string& root, const std::string& table_path) {
+  const std::unique_ptr<FILE, int (*)(FILE*)> table(setmntent(table_path.c_str(), "r"), endmntent);
+  mntent entry{};
+  std::array<char, 4096> line{};
+  while (table != nullptr && getmntent_r(table.get(), &entry, line.data(), line.size()) != nullptr) {
+    std::string point = entry.mnt_dir;
+    if (!point.ends_with('/')) point += '/';
+    const bool is_bound = hasmntopt(&entry, "bind") != nullptr || hasmntopt(&entry, "rbind") != nullptr;
+    if (point != "/" && !is_bound && (root + "/").starts_with(point) && SharesDeviceWithParent(point)) {
+      return absl::FailedPreconditionError(absl::StrCat(
+          table_path, " lists ", entry.mnt_dir, ", but nothing is mounted there: mount it, or remove that entry"));
+    }
+  }
+  return absl::OkStatus();
+}
 
 absl::StatusOr<int64_t> ObjectDirectory::Put(const std::string& name, std::string_view bytes) const {
   struct stat root {};
   if (stat(root_.c_str(), &root) != 0) return Failure("write to");
-  if (!name.starts_with(kProbePrefix)) REGENT_RETURN_IF_ERROR(CheckMounted());
+  if (absl::Status mounted = CheckMounted(); !mounted.ok()) {
+    if (!name.starts_with(kProbePrefix)) return mounted;
+    REGENT_RETURN_IF_ERROR(CheckMountTable(root_, "/etc/fstab"));
+  }
   REGENT_RETURN_IF_ERROR(MakeFolder(kStagingFolder, root));
   const std::string temporary = PathOf(kStagingFolder + UniqueSuffix());
   absl::StatusOr<int64_t> time = WriteFile(temporary, bytes, root);
@@ -143,7 +170,7 @@ absl::Status ObjectDirectory::MakeFolder(const std::string& folder, const struct
   if (mkdir(path.c_str(), (root.st_mode | S_IRWXU) & 0777) != 0)
     return errno == EEXIST ? absl::OkStatus() : Failure("write to");
   const OwnedFd made(open(path.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
-  InheritAccess(made.get(), root, 0777);
+  InheritAccess(made.get(), root, 0777 | S_ISVTX);
   return absl::OkStatus();
 }
 

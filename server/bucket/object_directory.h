@@ -23,6 +23,10 @@ namespace regent::server {
 
 inline constexpr std::string_view kProbePrefix = "probe-";
 
+// Fails if a table such as /etc/fstab expects a file system at or above `root` that is not mounted. The first probe checks this,
+// because a new share is as empty as its mount point.
+absl::Status CheckMountTable(const std::string& root, const std::string& table_path);
+
 class ObjectDirectory {
  public:
   struct Listing {

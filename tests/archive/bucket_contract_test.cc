@@ -4,6 +4,7 @@
 //   REGENT_TEST_TO, _ENDPOINT, _CREDENTIALS, _CACERT  the flags of `regent archive start`
 #include <cstdlib>
 #include <random>
+#include <thread>
 
 #include "glog/logging.h"
 #include "server/bucket/open_bucket.h"

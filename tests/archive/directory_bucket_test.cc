@@ -6,8 +6,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <array>
 #include <fstream>
+#include <thread>
 
+#include "server/bucket/object_directory.h"
 #include "server/bucket/open_bucket.h"
 #include "server/bucket/test_bucket.h"
 #include "storage/disk/hex.h"
@@ -45,6 +48,16 @@ TEST_F(DirectoryBucketTest, AMissingShareIsNeitherWrittenNorTakenForEmpty) {
   EXPECT_TRUE(fs::is_empty(root_));
   fs::create_directory(root_ + "/0123456789abcdef");  // a copy of the objects alone
   EXPECT_EQ(bucket_->Put("a/b", ""), absl::OkStatus());
+}
+
+TEST_F(DirectoryBucketTest, TheMountTableRevealsAnEmptyMountPoint) {
+  const std::string table = scratch_.path + "/fstab";
+  EXPECT_EQ(CheckMountTable(root_, table), absl::OkStatus());
+  std::ofstream(table) << "a / ext4 rw\nproc /proc proc rw\n/a " << scratch_.path << " none bind\nnas:/ " << root_
+                       << " nfs rw\n";
+  EXPECT_THAT(CheckMountTable(root_ + "/site", table), FailsWith(absl::StatusCode::kFailedPrecondition, root_));
+  EXPECT_EQ(CheckMountTable(root_ + "2", table), absl::OkStatus());
+  EXPECT_EQ(CheckMountTable("/proc/site", table), absl::OkStatus());
 }
 
 TEST_F(DirectoryBucketTest, FilesOfCrashedWritersAreHiddenAndRemovedLater) {
@@ -94,6 +107,7 @@ TEST_F(DirectoryBucketTest, ALongListDoesNotReadTheDirectoryForEachPage) {
   for (size_t listed = 1000; listed <= kNames; listed += 1000) {
     after = bucket_->List("a/", after, 1000).value().objects.back().name;
     ASSERT_EQ(after, "a/" + storage::ToHex(listed - 1));
+    ASSERT_EQ(bucket_->Delete(after), absl::OkStatus());
   }
   std::array<char, 4096> buffer{};
   const size_t openings = read(events.get(), buffer.data(), buffer.size()) / (2 * sizeof(inotify_event));

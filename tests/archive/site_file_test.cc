@@ -109,11 +109,11 @@ TEST(SiteFiles, ArePrivateAndNeverReplaceAnotherKey) {
 
 TEST(BucketCredentials, AreReadAsToolsWriteThem) {
   for (const char* text :
-       {"[other]\naws_access_key_id=X\naws_secret_access_key=Y\n[default]\naws_access_key_id = "
-        "007\naws_secret_access_key = a/b=",
+       {"[b]\naccess_key=X\nsecret_key=Y\n[default]\naws_access_key_id = 007\naws_secret_access_key = a/b=",
         "[remote]\ntype = s3\naccess_key_id = 007\n; secret_key = old\nsecret_access_key = a/b=\n",
         "export AWS_ACCESS_KEY_ID=\"007\" # new\nexport AWS_SECRET_ACCESS_KEY='a/b='\n",
-        "$Env:AWS_ACCESS_KEY_ID=\"007\"\r\nSET AWS_SECRET_ACCESS_KEY=a/b=", "Access Key: 007\nSecret Key: a/b=\n",
+        "$Env:AWS_ACCESS_KEY_ID=\"007\"\r\nSET AWS_SECRET_ACCESS_KEY=a/b=",
+        "// saved\n{\"accessKey\": \" 007 \", \"secretKey\": \"a/b=\"}", "Access Key: 007\nSecret Key: a/b=\n",
         "\ufeffAccess key ID,Secret access key\r\n007,a/b=\r\n",
         "sep=;\nUser name;Password;Access key ID;Secret access key\nme;\"x;\"\"\";007;\"a/b=\"\n;;;\n",
         R"({"url":"http://console:9001","accessKey":"007","secretKey":"a\/b=","api":"s3v4"})",
@@ -133,7 +133,7 @@ TEST(BucketCredentials, FillOnlyWhatTheFlagsLeaveOpen) {
 }
 
 TEST(BucketCredentials, AreNotGuessed) {
-  for (const auto& [text, cause] : {std::pair{"", "no credentials"},
+  for (const auto& [text, cause] : {std::pair{"", "no access key ID"},
                                     {"access_key=a", "without its secret"},
                                     {"[a]\naccess_key=a\n[b]\naccess_key=b", "several"},
                                     {"Access key ID,Secret access key\na,b\nc,d", "several"},
