@@ -1,0 +1,160 @@
+"""regent archive undo, without Kubernetes. The scenario lost_site of tests/distro has the real controllers."""
+import base64
+import os
+import signal
+import time
+
+from canaries import must_fail
+from regent_test import processes
+from regent_test.clients import text
+from regent_test.healing_nodes import PATIENCE_SECONDS, until
+from stage import COMPARED, execute, refused, succeeded
+from unvisited import require
+
+SHOP = "/registry/namespaces/shop"
+ACTIVE, TERMINATING = '{"metadata": {}}', '{"metadata": {"deletionTimestamp": "2026-01-02T03:04:05Z"}}'
+REGISTRY = {"key": text("/registry/"), "range_end": text("/registry0")}
+MANY = 6000
+
+
+class Running:
+    """An undo in the background."""
+
+    def __init__(self, stage, node, *flags):
+        self.log = stage.folder / f"undo-{time.monotonic_ns()}.log"
+        self.process = processes.start([stage.program, "archive", "undo", f"--data-dir={node.data}", "--yes", *flags], self.log)
+        stage.callback(processes.kill, self.process)
+
+    def reach(self, words):
+        until(lambda: words in self.log.read_text() or not processes.running(self.process), f"{words!r} in {self.log}")
+        return self
+
+    def end(self, how=0):
+        return processes.end(self.process, how, PATIENCE_SECONDS), self.log.read_text()
+
+
+def undo_without_check(stage, node, *flags):
+    return Running(stage, node, *flags).reach("Checking in").end(signal.SIGINT)
+
+
+def by_creation(node, keys):
+    kvs = sorted(node.call("kv/range", **keys).get("kvs", []), key=lambda kv: int(kv["create_revision"]))
+    return [(base64.b64decode(kv["key"]), kv.get("value")) for kv in kvs]
+
+
+def expect(node, keys, expected):
+    found = by_creation(node, keys)
+    require(found == expected, f"the keys, their values or their order differ: {[key for key, _ in found[:20]]}")
+
+
+def expect_words(said, *words):
+    require(all(word in said for word in words), f"the output lacks one of {words}: {said}")
+
+
+def archiving(stage, size=1):
+    """Only the undo can bring later changes into the archive."""
+    nodes = stage.cluster(size)
+    refused(nodes[-1].run("archive", "undo", "--prefix=k/"), "no archive")
+    stage.begin(nodes[0], stage.directory())
+    nodes[0].regent("set", "archive-interval=1h")
+    return nodes
+
+
+def undo_namespace(stage):
+    node, = archiving(stage)
+    owner, dependent = "/registry/z.example/widgets/shop/a", "/registry/pods/shop/a"
+    for key, value in (SHOP, ACTIVE), (owner, "old"), (dependent, ""), (owner, "new"), (SHOP, ACTIVE):
+        node.put(key, value)
+    before = by_creation(node, REGISTRY)
+    node.put("/registry/clusterroles/shop", "x")
+    node.call("kv/put", key=text("/registry/events/shop/a"), lease=node.call("lease/grant", TTL=3600)["ID"])
+    begun = node.put(SHOP, TERMINATING)
+    node.call("kv/deleterange", key=text(dependent))
+    node.put(SHOP, TERMINATING)
+    refused(node.run("archive", "undo", "--namespace=shop"), "still terminating")
+    node.call("kv/compaction", revision=node.call("kv/deleterange", **REGISTRY)["header"]["revision"], physical=True)
+    expect_words(node.regent("archive", "undo", "--namespace=shop"), f"--revision {begun - 1} --yes", f"as of revision {begun - 1} (20", "lease (1 key)")
+    refused(node.run("archive", "undo", "--namespace=shop", f"--revision={begun}", "--yes"), "already terminating")
+    refused(node.run("archive", "undo", "--namespace=shpo", "--yes"), "shpo was not deleted")
+    expect(node, REGISTRY, [])
+    running = Running(stage, node, "--namespace=shop").reach("Created 3 of 3")
+    expect(node, REGISTRY, before)
+    must_fail(lambda: expect(node, REGISTRY, sorted(before)), "order differ")
+    node.call("kv/deleterange", key=text(dependent))
+    refused(node.run("archive", "undo", "--namespace=shop"), "another undo")
+    expect_words(succeeded(running.end()), f"deleted again by a client or a controller (1 key):\n  {dependent}\n")
+    expect_words(succeeded(undo_without_check(stage, node, "--namespace=shop")), "Created 1 of 1")
+    expect(node, REGISTRY, before)
+    return f"{len(before)} keys"
+
+
+def undo_prefix(stage):
+    """The printed command works in a shell, with authentication, and leaves a key alone that was written after the plan."""
+    node, = archiving(stage)
+    prefix = b"k/'\x1b[2J\n$(false) &=+%\xffa"
+    for name in b"2", b"1", b"3":
+        node.put(prefix + name, name)
+    before = by_creation(node, COMPARED)
+    time.sleep(3)
+    second = int(time.time())
+    time.sleep(3)
+    for name in b"1", b"2", b"3":
+        node.call("kv/deleterange", key=text(prefix + name))
+    flag = "--prefix=" + os.fsdecode(prefix)
+    expect_words(node.regent("archive", "undo", flag), "To create (1 key)")
+    plan = node.regent("archive", "undo", flag, f"--time=@{second}")
+    require(plan.replace("\n", "").isprintable(), f"the plan has control characters: {plan!r}")
+    node.put(prefix + b"3", "later")
+    for words in ("user", "add", "root:word"), ("user", "grant-role", "root", "root"), ("auth", "enable"):
+        succeeded(node.etcdctl(*words))
+    said = succeeded(execute("bash", "-c", plan.splitlines()[-1].replace("regent", '"$0"', 1), stage.program))
+    expect_words(said, "Created 2 of 2", "all created keys still exist")
+    succeeded(node.etcdctl("--user=root:word", "auth", "disable"))
+    expect(node, COMPARED, [(prefix + b"3", text("later")), *before[:2]])
+    return plan.splitlines()[-1].strip()
+
+
+def undo_beyond_limits(stage):
+    node, = archiving(stage)
+
+    def restart(*flags):
+        require(node.stop(signal.SIGTERM) in (0, -signal.SIGTERM), f"the node does not stop in order: see {node.log}")
+        node.start(*flags)
+        node.settle()
+
+    node.put("k/large", bytes(2 << 20))
+    node.put("k/small", "x")
+    before = by_creation(node, COMPARED)
+    node.call("kv/deleterange", **COMPARED)
+    restart(f"--max-request-bytes={1 << 20}")
+    refused(undo_without_check(stage, node, "--prefix=k/"), "Too large to write (1 key):\n  k/large", "--max-request-bytes", "Created 1 of 2")
+    restart(f"--quota-backend-bytes={3 << 20}")
+    refused(node.run("archive", "undo", "--prefix=k/", "--yes"), "stopped at k/large", "quota", "--revision")
+    restart()
+    succeeded(node.etcdctl("alarm", "disarm"))
+    running = Running(stage, node, "--prefix=k/").reach("Created 1 of 1")
+    restart()
+    running.end(signal.SIGINT)
+    expect(node, COMPARED, before[::-1])
+    return "a large value, the quota, and a stop"
+
+
+def undo_through_spare(stage):
+    """The keys exceed the memory for sorting. First the command is interrupted, then the member that runs the job is killed."""
+    *members, spare = archiving(stage, 4)
+    for first in reversed(range(0, MANY, 100)):
+        puts = [{"key": text(f"k/{number:05}"), "value": text(stage.random.randbytes(1000))} for number in range(first, first + 100)]
+        spare.call("kv/txn", success=[{"request_put": put} for put in puts])
+    before = by_creation(spare, COMPARED)
+    spare.call("kv/deleterange", **COMPARED)
+    refused(Running(stage, spare, "--prefix=k/").reach("Plan for").end(signal.SIGINT), "interrupted", "--revision")
+    written = len(by_creation(spare, COMPARED))
+    expect(spare, COMPARED, before[:written])
+    running = Running(stage, spare, "--prefix=k/").reach("Plan for")
+    next(node for node in members if "undo" in execute("ps", "-T", "-o", "comm=", str(node.process.pid))[1].split()).stop()
+    expect_words(succeeded(running.reach("Checking in").end(signal.SIGINT)), "Starting again")
+    expect(spare, COMPARED, before)
+    return f"interrupted after {written} of {MANY} keys"
+
+
+SCENARIOS = [undo_namespace, undo_prefix, undo_beyond_limits, undo_through_spare]
