@@ -1,0 +1,137 @@
+"""docs/archive.md: a namespace is deleted and brought back. Then the only machine is destroyed, and a new one replaces it."""
+import json
+import re
+import shutil
+
+from from_kine import OBJECTS
+from hosts import WORK, booted, eventually, require
+from kubelets import NEW, blocks, install_kubelets
+from package import ETCDCTL, INSTALL, follow, status
+from regent_test.object_stores import MinIO
+
+KEPT = ("site.archive", "kubernetes-keys.tar.gz")
+DEFINITION = """apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: widgets.example.com}
+spec:
+  group: example.com
+  scope: Namespaced
+  names: {kind: Widget, plural: widgets}
+  versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]
+"""
+# The ConfigMap's key sorts before that of its owner.
+SHOP = """kubectl apply --filename=definition.yaml; kubectl wait --for=condition=Established crd/widgets.example.com
+kubectl create namespace shop; kubectl label namespace shop team=sales; kubectl create clusterrole shop --verb=get --resource=pods
+kubectl -n shop create deployment web --image=localhost/k8s/pause:3.10.1 --replicas=2; kubectl -n shop expose deployment web --port=80
+kubectl -n shop create secret generic password --from-literal=word=sesame
+uid=$(kubectl -n shop create --filename=- --output='jsonpath={.metadata.uid}' <<END
+apiVersion: example.com/v1
+kind: Widget
+metadata: {name: blue}
+spec: {size: 3}
+END
+)
+kubectl -n shop create --filename=- <<END
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: owned, ownerReferences: [{apiVersion: example.com/v1, kind: Widget, name: blue, uid: "$uid"}]}
+END
+"""
+MADE = ("Namespace /shop", "Deployment shop/web", "Service shop/web", "Secret shop/password", "Widget shop/blue", "ConfigMap shop/owned")
+# kubeadm and the controllers rewrite these for a new machine.
+REWRITTEN = re.compile(r"(Node|CSINode|Pod|Endpoints|EndpointSlice) .*|Secret kube-system/kubeadm-certs|ConfigMap kube-public/cluster-info")
+
+
+def objects(host):
+    """The UID, the labels and the content without the status, by kind and name."""
+    found = {}
+    for one in json.loads(eventually(lambda: host.run(OBJECTS), "the list of all objects"))["items"]:
+        metadata = one.pop("metadata")
+        found[f"{one['kind']} {metadata.get('namespace', '')}/{metadata['name']}"] = one | {"status": None, "uid": metadata["uid"], "labels": metadata.get("labels")}
+    return found
+
+
+def changed(host, before):
+    after = objects(host)
+    return sorted(name for name, one in before.items() if after.get(name) != one)
+
+
+def await_pods(host):
+    """A restored pod claims to be ready, so the container runtime is asked, too."""
+    pods = "kubectl -n shop get pods --output='jsonpath={range .items[*]}{.spec.nodeName}:{.status.containerStatuses[0].ready} {end}'"
+    containers = """ctr --namespace k8s.io containers list --quiet 'labels."io.kubernetes.container.name"==pause'"""
+    tasks = "ctr --namespace k8s.io tasks list --quiet"
+    eventually(lambda: host.run(pods).split() == [f"{host.name}:true"] * 2 and len(set(host.run(containers).split()) & set(host.run(tasks).split())) == 2,
+               f"two running pods on {host.name}")
+
+
+def install(host):
+    install_kubelets([host], NEW)
+    host.run(INSTALL.format("regent"))
+
+
+def build(host):
+    install(host)
+    follow([host], "\n".join(re.findall(r"^n1#.*", blocks("kubernetes.md", "From three empty machines")[0], re.M)), {})
+    host.write("/root/definition.yaml", DEFINITION)
+    host.run(SHOP)
+    await_pods(host)
+
+
+def start_archive(host, store):
+    shutil.copy(store.credentials, host.path("/root/credentials"))
+    host.run("regent archive start site.archive " + " ".join(store.flags("site")).replace(str(store.credentials), "credentials"))
+    follow([host], blocks("archive.md", "Rebuild a kubeadm site")[0], {})
+
+
+def delete_and_undo(host):
+    host.run("kubectl -n shop label secret password changed=recently")
+    everything = objects(host)
+    before = {name: everything[name] for name in (*MADE, "ClusterRole /shop")}
+    host.run("kubectl delete clusterrole shop; kubectl delete namespace shop")
+    plan = host.run(blocks("archive.md", "Undo a deletion")[0].splitlines()[0].removeprefix("n1# "))
+    require(changed(host, before) == sorted(before), "the plan has written something, or the comparison misses a deletion")
+    said = host.run(plan.splitlines()[-1])
+    require((found := changed(host, before)) == ["ClusterRole /shop"], f"after the undo, {found} differ:\n{said}")
+    await_pods(host)
+    eventually(lambda: host.run(f"kubectl get ipaddress {before['Service shop/web']['spec']['clusterIP']}"), "the address of the service")
+    return said
+
+
+def destroy(host):
+    """Returns the kept files, the objects, and a token. The archive has had its usual interval for the last change."""
+    token = host.run("kubectl -n shop create token default").strip()
+    before = {name: one for name, one in objects(host).items() if not REWRITTEN.fullmatch(name)}
+    revision = json.loads(host.run(ETCDCTL + "get none --write-out=json"))["header"]["revision"]
+    eventually(lambda: status(host)["archive"]["restorable_revision"] >= revision, "the upload of the last changes")
+    kept = {name: host.path(f"/root/{name}").read_bytes() for name in KEPT}
+    host.kill()
+    shutil.rmtree(host.root)
+    return kept, before, token
+
+
+def rebuild(host, kept):
+    install(host)
+    for name, content in kept.items():
+        host.path(f"/root/{name}").write_bytes(content)
+    follow([host], blocks("archive.md", "Rebuild a kubeadm site")[1], {})
+
+
+def check_rebuilt(host, before, token):
+    await_pods(host)
+    require(not (found := changed(host, before)) and len(before) > 150, f"of {len(before)} objects, {found} differ after the rebuild")
+    user = host.run(f"kubectl --kubeconfig=/dev/null --server=https://kubernetes.example:6443 --certificate-authority=/etc/kubernetes/pki/ca.crt --token={token} auth whoami")
+    require("system:serviceaccount:shop:default" in user, "a token of the lost cluster is not valid")
+    require(status(host)["archive"]["restorable"], "the new cluster has no archive")
+    host.run("""kubectl -n shop patch widget blue --type=merge --patch='{"spec": {"size": 4}}'""")
+    require(changed(host, before) == ["Widget shop/blue"], "the comparison misses a changed object")
+
+
+def lost_site(variant):
+    with booted("lost_site", 2, variant=variant) as [old, new], MinIO(WORK / "lost_site/bucket", host=variant.lan.gateway) as store:
+        build(old)
+        start_archive(old, store)
+        delete_and_undo(old)
+        kept, before, token = destroy(old)
+        rebuild(new, kept)
+        check_rebuilt(new, before, token)
