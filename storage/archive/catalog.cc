@@ -20,6 +20,26 @@ struct MarkNode {
 };
 using MarkTree = std::map<Mark, MarkNode>;
 
+// Keeps the spelling with the most complete series. A wrong choice does no harm, because its objects cannot be unsealed.
+void RemoveMisnamed(MarkTree& tree, std::vector<Series>& misnamed) {
+  const auto rank = [](const ArchivedMark& one) { return std::tuple(one.base.is_complete, one.log.is_complete); };
+  std::map<uint64_t, ArchivedMark*> by_id;
+  for (auto& [mark, node] : tree) {
+    ArchivedMark*& kept = by_id[mark.id];
+    if (kept == nullptr || rank(node.archived) > rank(*kept)) kept = &node.archived;
+  }
+  for (const auto& [mark, node] : tree) {
+    ArchivedMark& kept = *by_id[mark.id];
+    if (kept.mark() == mark) continue;
+    for (const auto kind : {&ArchivedMark::base, &ArchivedMark::log}) {
+      const Series& series = node.archived.*kind;
+      if (series.bytes > 0) misnamed.push_back(series);
+      if (series.has_end) (kept.*kind).has_end = true;  // so it does not pass for an unfinished upload
+    }
+  }
+  std::erase_if(tree, [&](const auto& one) { return by_id[one.first.id]->mark() != one.first; });
+}
+
 // `row`: the marks with the last number before that of `mark`. `leaves`: of the tree up to them.
 MarkNode* ParentOfMark(const Mark& mark, const std::vector<MarkNode*>& row, size_t leaves) {
   for (MarkNode* node : row) {
@@ -97,6 +117,7 @@ absl::StatusOr<Catalog> MakeCatalog(const std::vector<Series>& listed, uint32_t 
                                        ", were written with another key. Use the site file that started the archive");
   }
   for (auto& [timeline, tree] : timelines) {
+    RemoveMisnamed(tree, catalog.misnamed);
     if (!LinkMarks(tree)) {
       return absl::ResourceExhaustedError("the timeline " + ToHex(timeline) + " has more than " +
                                           std::to_string(kBranchesMax) + " branches: move it to another prefix");
@@ -128,6 +149,11 @@ std::string MarkText(const Mark& mark) {
 
 std::string MissingPartText(const Series& series) {
   return "the object " + series.Part(series.parts).Text() + (series.has_end ? "" : "*") + " is missing";
+}
+
+std::string MisnamedText(const Series& series) {
+  const std::string name = ObjectName{series.id}.Text();
+  return "the object " + name.substr(0, name.rfind('-')) + "* or another one with its mark's ID was renamed";
 }
 
 std::string MissingBaseText(const ArchiveHistory& history) {

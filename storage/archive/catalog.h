@@ -44,6 +44,8 @@ struct Catalog {
   int64_t highest_revision = 0;           // that any of them names
   uint64_t bytes = 0;
   size_t foreign_timelines = 0;  // of other keys
+  // If names with one mark ID differ in other fields, some were renamed. The histories have one spelling, and these the rest.
+  std::vector<Series> misnamed;
 };
 
 // `listed`: as from ListSeries. NotFound: there is no object. PermissionDenied: all timelines belong to other keys.
@@ -56,6 +58,7 @@ std::string SecondText(int64_t second);             // "2026-01-02T03:04:05Z", o
 std::string MarkText(const Mark& mark);             // "revision 7 (2026-01-02T03:04:05Z)"
 std::string MissingPartText(const Series& series);  // "the object NAME* is missing". REQUIRES: it is incomplete
 std::string MissingBaseText(const ArchiveHistory& history);  // REQUIRES: it has no span
+std::string MisnamedText(const Series& series);
 // The first object that the log lacks between marks[index - 1] and marks[index]; nullopt: none.
 std::optional<std::string> MissingLogText(const ArchiveHistory& history, size_t index);
 

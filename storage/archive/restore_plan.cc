@@ -67,11 +67,18 @@ absl::Status RefuseTarget(const ArchiveHistory& history, size_t passed, const Re
                                    : ". The nearest restorable states are " + before + " and " + MarkText(next->from)));
 }
 
-absl::StatusOr<RestorePlan> PlanNewest(const ArchiveHistory& history) {
+// REQUIRES: the history has a span.
+size_t NewestRestorable(const ArchiveHistory& history) {
   size_t index = history.marks.size() - 1;
+  while (!history.marks[index].is_restorable()) --index;
+  return index;
+}
+
+absl::StatusOr<RestorePlan> PlanNewest(const ArchiveHistory& history) {
+  const size_t index = NewestRestorable(history);
   bool has_later_series = false;
-  for (; !history.marks[index].is_restorable(); --index) {
-    has_later_series = has_later_series || history.marks[index].log.has_end || history.marks[index].base.has_end;
+  for (size_t later = index + 1; later < history.marks.size(); ++later) {
+    has_later_series = has_later_series || history.marks[later].log.has_end || history.marks[later].base.has_end;
   }
   RestorePlan plan = PlanUpTo(history, PointAtMark(history, index));
   if (index + 1 == history.marks.size()) return plan;
@@ -192,6 +199,8 @@ std::string ChoicesText(const Histories& histories) {
   for (const ArchiveHistory* history : histories) {
     text += (text.empty() ? "--timeline " : "; --timeline ") + ToHex(history->id) + " has " +
             MarkText(history->spans.front().from) + " to " + MarkText(history->spans.back().to);
+    const size_t next = NewestRestorable(*history) + 1;
+    if (next < history->marks.size()) text += ", after which " + MissingLogText(*history, next).value_or("");
   }
   return text;
 }
@@ -229,10 +238,8 @@ absl::StatusOr<RestorePlan> PlanAmong(const ArchiveSource& source, const Histori
   return absl::OutOfRangeError(std::string(plan.status().message()) + ". In this archive, " + ChoicesText(histories));
 }
 
-}  // namespace
-
-absl::StatusOr<RestorePlan> PlanRestore(const ArchiveSource& source, const Catalog& catalog,
-                                        const RestoreTarget& target) {
+absl::StatusOr<RestorePlan> PlanInCatalog(const ArchiveSource& source, const Catalog& catalog,
+                                          const RestoreTarget& target) {
   Histories restorable, without_base;
   for (const ArchiveHistory& history : catalog.histories) {
     if (target.timeline != 0 && !IsNamedBy(history, target.timeline)) continue;
@@ -250,6 +257,18 @@ absl::StatusOr<RestorePlan> PlanRestore(const ArchiveSource& source, const Catal
     plan.warnings.push_back(MissingBaseText(*history) + ". Its changes up to " +
                             MarkText(history->marks.back().mark()) + " are left out");
   }
+  return plan;
+}
+
+}  // namespace
+
+absl::StatusOr<RestorePlan> PlanRestore(const ArchiveSource& source, const Catalog& catalog,
+                                        const RestoreTarget& target) {
+  absl::StatusOr<RestorePlan> plan = PlanInCatalog(source, catalog, target);
+  if (catalog.misnamed.empty()) return plan;
+  const std::string renamed = MisnamedText(catalog.misnamed.back());
+  if (!plan.ok()) return absl::Status(plan.status().code(), renamed + "; " + std::string(plan.status().message()));
+  plan->warnings.push_back(renamed);
   return plan;
 }
 

@@ -98,6 +98,11 @@ class ArchiveCheck {
     return absl::OkStatus();
   }
 
+  absl::Status CheckMisnamed(const Series& series) {
+    problems_.insert(MisnamedText(series));
+    return CheckParts(series);
+  }
+
   ArchiveFindings Findings() const {
     ArchiveFindings findings{.warnings = {warnings_.begin(), warnings_.end()}};
     for (const std::string& problem : problems_) {
@@ -175,6 +180,7 @@ absl::StatusOr<ArchiveFindings> VerifyArchive(const ArchiveSource& source, const
     check.CheckNames(history, has_base);
     REGENT_RETURN_IF_ERROR(check.CheckContent(history));
   }
+  for (const Series& series : catalog.misnamed) REGENT_RETURN_IF_ERROR(check.CheckMisnamed(series));
   return check.Findings();
 }
 

@@ -1,6 +1,7 @@
 // Damaged objects, and authentic ones that a faulty writer could make.
 #include <functional>
 
+#include "storage/disk/hex.h"
 #include "tests/archive/archived_store.h"
 
 namespace regent::storage {
@@ -82,6 +83,35 @@ TEST_F(DamagedArchive, EachFlippedCutRenamedOrMissingObjectIsNamed) {
     bucket.objects.erase(name);
     ExpectNamed(name);
     another = bytes;
+  }
+}
+
+TEST_F(DamagedArchive, AnObjectWithAChangedFieldInItsNameIsNamed) {
+  for (const auto& [name, bytes] : intact) {
+    const ObjectName original = ParseObjectName(name).value_or(ObjectName());
+    const SeriesId& id = original.series;
+    std::vector<ObjectName> renamed(6, original);
+    ++renamed[0].series.mark.number;
+    ++renamed[1].series.mark.revision;
+    ++renamed[2].series.mark.time;
+    --renamed[3].series.mark.time;
+    ++renamed[4].series.mark.previous;
+    ++renamed[5].series.mark.id;
+    for (const ObjectName& other : renamed) {
+      SCOPED_TRACE(other.Text());
+      bucket.objects = intact;
+      bucket.objects.erase(name);
+      bucket.objects[other.Text()] = bytes;
+      EXPECT_THAT(Verify().problems, Contains(HasSubstr(other.Text())));
+      Store restored;
+      const absl::Status status = Restore({}, restored).status();
+      if (status.ok()) {
+        EXPECT_EQ(AllKeys(restored), AllKeys(store));
+      } else {
+        EXPECT_THAT(status.ToString(), HasSubstr(ToHex(id.mark.number) + "-"));
+        EXPECT_TRUE(absl::IsDataLoss(status) || other.series.mark.id != id.mark.id) << status;
+      }
+    }
   }
 }
 
