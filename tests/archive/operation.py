@@ -235,6 +235,9 @@ def secrets_through_a_spare(stage):
             if source != backups:  # its table files are copied, and keep deleted rows until RocksDB rewrites them
                 require_hidden(secrets, files_in(restored.data))
 
+    places["stop"] = spare.regent("archive", "stop", "--yes")
+    until(lambda: nodes[1].status()["archive"] is None, "the end of the archive")
+    places["second start"] = spare.regent("archive", "start", stage.site)
     store.stop()  # errors must not have them either
     spare.change("unsent")
     for node in nodes:
@@ -243,12 +246,11 @@ def secrets_through_a_spare(stage):
         for what, said in shown.items():
             require("archive" in said.lower() or (node, what) == (spare, "metrics"), f"the {what} of {node.name} lacks the archive")
             places[f"the {what} of {node.name}"] = said
+    spare.stop()  # it would replace the member
     member.stop(signal.SIGTERM)
     for part in "log", "store":
         places[f"inspect {part}"] = succeeded(stage.run("inspect", part, member.data))
         require('"archive' in places[f"inspect {part}"], f"regent inspect {part} lacks the archive")
-    places["stop"] = spare.regent("archive", "stop", "--yes")
-    until(lambda: nodes[1].status()["archive"] is None, "the end of the archive")
     require_hidden(secrets, places | files_in(spare.data) | {node.log: Path(node.log).read_bytes() for node in nodes})
     for secret in secrets[:2]:
         must_fail(lambda secret=secret: require_hidden([secret], files_in(member.data)), "a secret is in")
