@@ -5,7 +5,6 @@
 #pragma once
 
 #include <algorithm>
-#include <cmath>
 #include <functional>
 #include <optional>
 #include <utility>
@@ -34,11 +33,18 @@ class ArchiveClock {
     return ChooseTime(own_now, offset_.has_value() ? std::optional(uptime + *offset_) : std::nullopt, last_mark);
   }
 
-  // The bucket names whole seconds. Small differences are ignored, so that the time does not jitter.
-  void OnAnswer(int64_t bucket_seconds) {
-    const double offset = static_cast<double>(bucket_seconds) + 0.5 - Uptime();
+  // Whether the bucket has shown its time to this process.
+  bool is_confirmed() const {
     const MutexLock lock(mutex_);
-    if (!offset_.has_value() || std::abs(offset - *offset_) > 2) offset_ = offset;
+    return offset_.has_value();
+  }
+
+  // `took`: since the request began.
+  void OnAnswer(int64_t bucket_seconds, Duration took) {
+    const double own_now = own();
+    const double uptime = Uptime();
+    const MutexLock lock(mutex_);
+    offset_ = BucketTime(bucket_seconds, InSeconds(took), offset_.has_value() ? uptime + *offset_ : own_now) - uptime;
   }
 
  private:

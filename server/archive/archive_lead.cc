@@ -24,7 +24,10 @@ ArchiveLead::ArchiveLead(const ArchiveOptions& options, const KeptHistory& histo
       history_(history),
       timeline_(state.timeline),
       progress_(state.progress),
-      done_through_(std::max(progress_.restorable, progress_.checked).number) {}
+      done_through_(std::max(progress_.restorable, progress_.checked).number) {
+  if (PLANTED(options.mutants.base_at_each_term)) progress_.restorable = {};
+  if (PLANTED(options.mutants.forks_at_each_term)) is_foreign_ = progress_.base.number != 0;
+}
 
 // ---- logs and bases ------------------------------------------------------------------------------------------------
 
@@ -63,13 +66,13 @@ void ArchiveLead::OnLost(uint64_t number) {
 }
 
 // An ordinary base begins where the log has arrived, so it never overtakes the log. Retention relies on the time of a base,
-// so its mark must be recent by the bucket's clock.
+// so its mark must be recent by the bucket's clock. Later checks begin at the base, so each base needs a check before it.
 std::optional<storage::SeriesWriter> ArchiveLead::NextBase(const Moment& moment) {
   if (is_foreign_ || moment.now < next_base_) return std::nullopt;
   if (!needs_base() && (is_in_upkeep_ || moment.unix_seconds == 0 ||
                         !IsBaseDue(progress_, moment.settings, options_.log_bytes_min, moment.unix_seconds)))
     return std::nullopt;
-  if (!checked_at_.has_value() || moment.now > *checked_at_ + kRecently) {
+  if (!checked_at_.has_value() || *checked_at_ < std::max(next_base_, moment.now - kRecently)) {
     CheckSoon();
     return std::nullopt;
   }
@@ -90,6 +93,7 @@ void ArchiveLead::OnStored(const Moment& moment, const storage::Series& series) 
   const storage::Mark& mark = series.id.mark;
   if (series.id.timeline != timeline_) return;
   if (series.id.kind == SeriesKind::kLog) {
+    if (PLANTED(options_.mutants.checks_always)) progress_.verified_number = 0;
     stored_.insert_or_assign(mark.number, series);
     return AddLogs(stored_, progress_);
   }
@@ -177,15 +181,20 @@ std::optional<UpkeepJob> ArchiveLead::NextUpkeep(const Moment& moment) {
     progress_.verified_number = 0;
     verified_ = absl::OkStatus();
   }
-  const Duration pruning_pause =
+  Duration pruning_pause =
       std::clamp<Duration>(std::chrono::seconds(moment.settings.keep_seconds / 4), moment.interval(), kOneDay);
-  UpkeepJob job{.timeline = timeline_,
-                .progress = progress_,
-                .verifies = !moment.settings.metered && progress_.verified_number != progress_.base.number &&
-                            moment.now >= next_verification_,
-                .prunes = !pruned_at_.has_value() || moment.now >= *pruned_at_ + pruning_pause,
-                .keep_seconds = moment.settings.keep_seconds,
-                .now = moment.unix_seconds};
+  if (failed_prunings_ > 0) pruning_pause = std::min(pruning_pause, Doubled(moment.interval(), failed_prunings_));
+  UpkeepJob job{
+      .timeline = timeline_,
+      .progress = progress_,
+      .verifies = !moment.settings.metered && progress_.verified_number != progress_.base.number &&
+                  moment.now >= next_verification_,
+      .prunes = moment.is_time_confirmed && (!pruned_at_.has_value() || moment.now >= *pruned_at_ + pruning_pause),
+      .keep_seconds = moment.settings.keep_seconds,
+      .now = moment.unix_seconds};
+  if (PLANTED(options_.mutants.halves_keep)) job.keep_seconds /= 2;
+  if (PLANTED(options_.mutants.deletes_nothing)) job.prunes = false;
+  if (PLANTED(options_.mutants.verifies_across_holes)) job.progress.holes.clear();
   is_in_upkeep_ = job.verifies || job.prunes;
   return is_in_upkeep_ ? std::optional(std::move(job)) : std::nullopt;
 }
@@ -207,6 +216,7 @@ void ArchiveLead::OnUpkeep(const Moment& moment, const UpkeepJob& job, const Upk
   if (job.prunes) {
     pruned_ = result.pruned;
     pruned_at_ = moment.now;
+    failed_prunings_ = absl::IsUnavailable(pruned_) ? failed_prunings_ + 1 : 0;
   }
   if (result.oldest.has_value()) {
     progress_.oldest = result.oldest->time;

@@ -27,7 +27,8 @@ class ArchiveLead {
     const storage::ArchiveState& state;
     const storage::ArchiveSettings& settings;
     MonotonicTime now;
-    int64_t unix_seconds = 0;  // 0: no clock can be trusted
+    int64_t unix_seconds = 0;        // 0: no clock can be trusted
+    bool is_time_confirmed = false;  // by the bucket. A directory shows its time only when it is written
 
     Duration interval() const { return std::chrono::seconds(settings.interval_seconds); }
   };
@@ -86,6 +87,7 @@ class ArchiveLead {
   MonotonicTime next_verification_;
   int failed_verifications_ = 0;  // in a row, without a result
   std::optional<MonotonicTime> pruned_at_;
+  int failed_prunings_ = 0;  // in a row, because of an outage
   absl::Status verified_, pruned_;
 };
 

@@ -18,6 +18,17 @@ struct ArchiveMutants {
   bool trusts_own_clock = false;         // the bucket's clock is ignored
   bool hides_holes = false;              // a base after a hole does not record it
   bool forgets_compacted = false;        // nothing keeps the events that a compaction removes
+  bool rounds_time_down = false;
+  bool drops_notes = false;
+  bool halves_keep = false;
+  bool deletes_nothing = false;
+  bool follower_keeps_spool = false;
+  bool counts_spooled_as_stored = false;
+  bool checks_always = false;
+  bool base_at_each_term = false;
+  bool forks_at_each_term = false;
+  bool verifies_across_holes = false;
+  bool asks_on_raft_loop = false;
 };
 
 struct SpoolLimits {
@@ -30,9 +41,10 @@ struct ArchiveOptions {
   // For tasks that block, at a low priority. Called only once the cluster has an archive.
   std::function<std::unique_ptr<StoppableLoop>(const std::string& name)> new_loop;
 
-  size_t part_bytes = storage::kPartBytes;  // the same on all members
-  int64_t mark_bytes = 4 << 20;             // so many new bytes do not wait for the interval
-  uint64_t log_bytes_min = 16 << 20;        // a shorter log is no reason for a base
+  size_t part_bytes = storage::kPartBytes;         // the same on all members
+  int64_t mark_bytes = 4 << 20;                    // so many new bytes do not wait for the interval
+  uint64_t log_bytes_min = 16 << 20;               // a shorter log is no reason for a base
+  Duration frozen_for = std::chrono::minutes(10);  // see kept_history.h
   SpoolLimits spool;
   ArchiveMutants mutants;
 };

@@ -18,6 +18,12 @@ std::optional<double> ChooseTime(double own, std::optional<double> bucket, int64
   return std::nullopt;
 }
 
+// The servers of one bucket may differ by a second, and the time should not jitter.
+double BucketTime(int64_t shown, double took, double assumed) {
+  const double latest = static_cast<double>(shown) + 1 + took;
+  return static_cast<double>(shown) - 1 <= assumed && assumed <= latest + 1 ? assumed : latest;
+}
+
 StoredLogs CompleteLogs(const std::vector<storage::Series>& listed) {
   StoredLogs logs;
   for (const storage::Series& log : listed) {
@@ -83,6 +89,8 @@ std::optional<storage::Series> FindForeign(const std::vector<storage::Series>& l
     const storage::Mark& mark = series.id.mark;
     const storage::Mark& expected = seen.emplace(mark.number, own(mark.number).value_or(mark)).first->second;
     if (mark.number > state.newest.mark.number || mark != expected) return series;
+    if (const auto before = seen.find(mark.number - 1); before != seen.end() && !mark.Follows(before->second))
+      return series;
   }
   return std::nullopt;
 }

@@ -21,6 +21,9 @@ inline constexpr size_t kHolesMax = 16;  // then the oldest two count as one
 // The time for marks. The machine's clock is more exact than the bucket's, so it counts while the two agree. Without an answer
 // of the bucket, it counts if it fits the time of the last mark. nullopt: no clock can be trusted.
 std::optional<double> ChooseTime(double own, std::optional<double> bucket, int64_t last_mark);
+// The bucket's time after a request that has taken `took` seconds, during which its clock showed the second `shown`. It is
+// `assumed` if that fits. Otherwise it is as late as possible, because early notes would bring later writes into a restore.
+double BucketTime(int64_t shown, double took, double assumed);
 
 using StoredLogs = std::map<uint64_t, storage::Series>;  // complete ones, by number
 StoredLogs CompleteLogs(const std::vector<storage::Series>& listed);

@@ -6,6 +6,7 @@
 
 #include "glog/logging.h"
 #include "raft/planted_bug.h"
+#include "server/bucket/retrying_bucket.h"
 #include "storage/disk/hex.h"
 #include "storage/disk/layout.h"
 
@@ -94,8 +95,11 @@ void Archiver::Review() {
   if (present.bucket != bucket_options_) {
     CancelCalls();
     bucket_options_ = present.bucket;
-    for (std::shared_ptr<storage::Bucket>* bucket : {&orders_.bucket, &orders_.upkeep_bucket}) {
-      *bucket = present.timeline == 0 ? nullptr : parts_.options.open_bucket(present.bucket);
+    orders_.bucket = orders_.upkeep_bucket = nullptr;
+    if (present.timeline != 0) {
+      orders_.bucket = parts_.options.open_bucket(present.bucket);
+      // A job makes thousands of requests, so one failure must not end it. After an outage, the leader repeats the whole job.
+      orders_.upkeep_bucket = WithRetries(parts_.options.open_bucket(present.bucket), /*first_pause=*/{});
     }
   }
   orders_.timeline = present.timeline;
@@ -129,7 +133,11 @@ uint64_t Archiver::Draw() {
 void Archiver::Propose(api::ArchiveRequest request, uint64_t term, Done done) {
   if (request.kind == RequestKind::kMark) {
     request.number = Draw();
-    request.data = storage::EncodeMarkRow(marker_.Next(*history_.state()));
+    storage::MarkRow row = marker_.Next(*history_.state());
+    if (PLANTED(parts_.options.mutants.rounds_time_down) && !row.notes.empty()) --row.notes.front().second;
+    if (PLANTED(parts_.options.mutants.drops_notes)) row.notes.clear();
+    if (PLANTED(parts_.options.mutants.asks_on_raft_loop)) orders_.bucket->List("", "", 1).IgnoreError();
+    request.data = storage::EncodeMarkRow(row);
   }
   if (request.kind == RequestKind::kFork) request.number = orders_.key.NewTimeline(Draw());
   parts_.propose(std::move(request), term, std::move(done));

@@ -77,7 +77,7 @@ class Archiver final : public ArchiveControl {
 
   const Parts parts_;
   // From any thread:
-  KeptHistory history_{parts_.store, parts_.raft_loop};
+  KeptHistory history_{parts_.store, parts_.raft_loop, parts_.options.frozen_for};
   ArchiveClock clock_{parts_.raft_loop, parts_.unix_seconds};
   storage::Published<const Site> site_;  // never null
   storage::Published<const UploadState> upload_;

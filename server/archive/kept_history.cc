@@ -5,7 +5,6 @@
 namespace regent::server {
 namespace {
 
-constexpr Duration kKeptFor = std::chrono::minutes(10);
 constexpr size_t kKeptMax = 1000;
 
 }  // namespace
@@ -26,7 +25,7 @@ void KeptHistory::OnApplied(bool is_replaced) {
 }
 
 void KeptHistory::Release(uint64_t timeline, const storage::Mark& through) {
-  const MonotonicTime oldest = clock_.Now() - kKeptFor;
+  const MonotonicTime oldest = clock_.Now() - kept_for_;
   std::vector<Kept> released;  // outside the lock
   const MutexLock lock(mutex_);
   for (; timeline == state_->timeline && !kept_.empty(); kept_.pop_front()) {

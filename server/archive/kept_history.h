@@ -20,7 +20,8 @@ namespace regent::server {
 
 class KeptHistory {
  public:
-  KeptHistory(const storage::StateMachine& store, const Loop& clock) : store_(store), clock_(clock) {}
+  KeptHistory(const storage::StateMachine& store, const Loop& clock, Duration kept_for)
+      : store_(store), clock_(clock), kept_for_(kept_for) {}
 
   // As NodeOptions::on_history, on the apply loop.
   void OnApplied(bool is_replaced);
@@ -41,6 +42,7 @@ class KeptHistory {
 
   const storage::StateMachine& store_;
   const Loop& clock_;
+  const Duration kept_for_;
   int64_t compacted_ = 0;  // owned by the apply loop
   mutable Mutex mutex_;
   std::shared_ptr<const storage::ArchiveState> state_ ABSL_GUARDED_BY(mutex_) =

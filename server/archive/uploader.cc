@@ -16,6 +16,7 @@ constexpr Duration kReportPause = std::chrono::milliseconds(500);
 constexpr Duration kRetryPauseMin = std::chrono::seconds(1);
 constexpr Duration kRetryPauseMax = std::chrono::minutes(1);
 constexpr int kRefusalPauses = 10;  // a refusal lasts longer than an outage, and each attempt costs traffic
+constexpr Duration kOutageMin = std::chrono::minutes(1);  // a shorter failure is no reason to list the bucket
 constexpr Duration kStalledMax = std::chrono::hours(1);
 
 }  // namespace
@@ -78,7 +79,8 @@ void Uploader::Obey(const UploadOrders& orders, const storage::ArchiveState& sta
 }
 
 Uploader::Moment Uploader::MomentOf(const storage::ArchiveState& state) const {
-  return {state, orders_.settings, parts_.loop.Now(), static_cast<int64_t>(parts_.clock.Now(state).value_or(0))};
+  return {state, orders_.settings, parts_.loop.Now(), static_cast<int64_t>(parts_.clock.Now(state).value_or(0)),
+          parts_.clock.is_confirmed()};
 }
 
 // The spool and frozen rows both take disk space, and the store comes first.
@@ -141,12 +143,15 @@ bool Uploader::SealLog(const Moment& moment) {
     log_ = nullptr;
     return true;
   }
-  const bool must_wait = !error_.empty() || is_slow_ ||
+  // A base will overtake a log behind a hole. The spool keeps that log, because another member may still fill the hole.
+  const bool is_behind_hole = lead_->needs_base() && lead_->progress().restorable.number != 0;
+  const bool must_wait = !error_.empty() || is_slow_ || is_behind_hole ||
                          spool_.FirstAfter(orders_.timeline, lead_->progress().restorable.number).has_value();
   if (!must_wait || !spool_.Add(log_->name, log_->object)) return false;
   FreeMemory(log_->object);
   if (log_->name.is_end) {
     lead_->OnSealed(mark);
+    if (PLANTED(parts_.options.mutants.counts_spooled_as_stored)) lead_->OnStored(moment, {.id = log_->name.series});
     log_ = nullptr;
   }
   return true;
@@ -169,9 +174,11 @@ bool Uploader::SealPart(Transfer& transfer) {
 bool Uploader::Send(const Moment& moment) {
   if (moment.now < next_attempt_) return false;
   if (lead_ != nullptr && SendAsLeader(*lead_, moment)) return true;
+  if (PLANTED(parts_.options.mutants.follower_keeps_spool) && lead_ == nullptr && error_.empty()) return false;
   if (const std::optional<storage::ObjectName> name = spool_.First()) return SendSpooled(moment, *name);
   if (error_.empty() && moment.now < next_probe_) return false;
-  Answered(orders_.bucket->List(storage::SeriesFolder(orders_.timeline, storage::SeriesKind::kBase), "", 1).status());
+  const std::string folder = storage::SeriesFolder(orders_.timeline, storage::SeriesKind::kBase);
+  Ask([&] { return orders_.bucket->List(folder, "", 1).status(); });
   return true;
 }
 
@@ -180,11 +187,12 @@ bool Uploader::Send(const Moment& moment) {
 bool Uploader::SendAsLeader(ArchiveLead& lead, const Moment& moment) {
   if (base_ == nullptr && error_.empty() && !lead.IsCheckDue(moment.now)) {
     if (auto writer = lead.NextBase(moment)) base_ = std::make_unique<Transfer>(Transfer{*std::move(writer)});
+    if (base_ != nullptr) turn_ends_ = {};  // the logs up to its mark are sealed before it ends
   }
   const uint64_t reached = lead.progress().restorable.number;
   const std::optional<storage::ObjectName> spooled = spool_.FirstAfter(lead.timeline(), reached);
   if (lead.IsCheckDue(moment.now)) {
-    Answered(lead.Check(moment, *orders_.bucket));
+    Ask([&] { return lead.Check(moment, *orders_.bucket); });
   } else if (log_ != nullptr && !log_->object.empty() && (!spooled.has_value() || log_->name < *spooled)) {
     SendPart(lead, moment, log_);
   } else if (base_ != nullptr && (lead.needs_base() || !spooled.has_value())) {
@@ -233,27 +241,29 @@ bool Uploader::SendSpooled(const Moment& moment, const storage::ObjectName& name
 
 bool Uploader::Put(const storage::ObjectName& name, std::string_view object) {
   put_at_ = parts_.loop.Now();
-  if (!Answered(orders_.bucket->Put(name.Text(), object))) return false;
+  if (!Ask([&] { return orders_.bucket->Put(name.Text(), object); })) return false;
   if (!orders_.bucket->answered_at().has_value())
-    parts_.clock.OnAnswer(static_cast<int64_t>(parts_.clock.own()));  // it has no clock
+    parts_.clock.OnAnswer(static_cast<int64_t>(parts_.clock.own()), {});  // it has no clock
   parts_.metrics.regent_archive_sent_bytes_total.Increment(object.size());
   return true;
 }
 
-bool Uploader::Answered(const absl::Status& status) {
-  if (!status.ok()) {
+bool Uploader::Ask(absl::FunctionRef<absl::Status()> request) {
+  const MonotonicTime begun = parts_.loop.Now();
+  if (const absl::Status status = request(); !status.ok()) {
     Fail(status);
     return false;
   }
   if (const std::optional<int64_t> time = orders_.bucket->answered_at()) {
-    parts_.clock.OnAnswer(PLANTED(parts_.options.mutants.trusts_own_clock) ? static_cast<int64_t>(parts_.clock.own())
-                                                                           : *time);
+    parts_.clock.OnAnswer(
+        PLANTED(parts_.options.mutants.trusts_own_clock) ? static_cast<int64_t>(parts_.clock.own()) : *time,
+        parts_.loop.Now() - begun);
   }
   next_probe_ = parts_.loop.Now() + std::chrono::seconds(kDaySeconds);
   if (error_.empty()) return true;
   LOG(INFO) << "the archive's bucket works again";
   error_.clear();
-  if (lead_ != nullptr) lead_->CheckSoon();
+  if (lead_ != nullptr && begun > failing_since_ + kOutageMin) lead_->CheckSoon();
   return true;
 }
 

@@ -90,7 +90,7 @@ class Uploader {
   // These return whether they have succeeded.
   bool SealPart(Transfer& transfer);
   bool Put(const storage::ObjectName& name, std::string_view object);
-  bool Answered(const absl::Status& status);
+  bool Ask(absl::FunctionRef<absl::Status()> request);
   void Fail(const absl::Status& status);
 
   const Parts parts_;

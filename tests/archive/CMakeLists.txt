@@ -7,3 +7,4 @@ regent_test(bucket_contract_tests SOURCES bucket_contract_test.cc DEPS regent_bu
 regent_test(archive_restore_tests
   SOURCES restore_choice_test.cc restore_damage_test.cc restore_property_test.cc ../storage/store_fixture.cc
   DEPS regent_archive_objects regent_new_node regent_memory_engine regent_test_support)
+regent_test(archiver_tests SOURCES archive_rules_test.cc spool_test.cc DEPS regent_archive regent_test_support)
