@@ -11,16 +11,25 @@ target_link_libraries(regent_sim PUBLIC regent_flags regent_network regent_node 
                                         regent_test_support glog::glog)
 # Machines that run a node's whole life.
 add_library(regent_site STATIC disks.cc file_engine.cc narrator.cc wires.cc peer_port.cc simulated_host.cc process.cc installation.cc ledger.cc site_clients.cc life_checker.cc site.cc
-                               site_operator.cc site_faults.cc site_run.cc disaster_run.cc repair_run.cc spare_run.cc)
+                               site_operator.cc site_faults.cc disaster_run.cc repair_run.cc spare_run.cc)
 target_link_libraries(regent_site PUBLIC regent_flags regent_sim regent_life)
 regent_test(life_tests SOURCES endings_test.cc found_faults_test.cc site_checks_test.cc DEPS regent_site)
+# Sites with an archive.
+add_library(regent_archived_site STATIC blocking_loop.cc simulated_bucket.cc histories.cc archive_load.cc archive_checker.cc site_archive.cc
+                                        archive_faults.cc archive_run.cc site_run.cc)
+target_link_libraries(regent_archived_site PUBLIC regent_flags regent_site)
+# Not a unit test: it is too slow without optimisation, and the sanitizers cannot follow the stacks of blocking_loop.h.
+add_executable(sim_archive_cases archive_cases_test.cc)
+target_link_libraries(sim_archive_cases PRIVATE regent_archived_site GTest::gmock GTest::gtest GTest::gtest_main)
+regent_precompile(sim_archive_cases regent_test_headers)
 add_executable(sim main.cc)
 target_link_libraries(sim PRIVATE regent_sim)
 add_executable(sim_cluster cluster_main.cc)
-target_link_libraries(sim_cluster PRIVATE regent_site)
+target_link_libraries(sim_cluster PRIVATE regent_archived_site)
 if(TARGET regent_external_jemalloc)  # a fifth faster
   target_link_libraries(sim PRIVATE regent_external_jemalloc)
   target_link_libraries(sim_cluster PRIVATE regent_external_jemalloc)
+  target_link_libraries(sim_archive_cases PRIVATE regent_external_jemalloc)
 endif()
 add_test(NAME sim COMMAND sim --seeds 100 --ops 2000 --seed 1)
 add_test(NAME sim_canaries COMMAND sim --canaries)

@@ -6,8 +6,9 @@
 // sim_cluster --disasters ...                 restores and forced clusters instead of these faults (disaster_run.h)
 // sim_cluster --repairs ...                   faults that a cluster heals by itself (repair_run.h)
 // sim_cluster --spares ...                    more machines than copies (spare_run.h)
-// sim_cluster --verbose ...                   prints the log lines of --disasters, --repairs, --spares or --site
+// sim_cluster --verbose ...                   prints the log lines of --disasters, --repairs, --spares, --site or --archive
 // sim_cluster --site ...                      a random mix of all faults and of an operator's commands (site_run.h)
+// sim_cluster --archive ...                   a site with an archive, and faults of its bucket and clocks (archive_run.h)
 //
 // The last line is "sim: N passed, N failed". A failure prints the command that replays it.
 #include <algorithm>
@@ -18,6 +19,7 @@
 #include <vector>
 
 #include "glog/logging.h"
+#include "tests/sim/archive_run.h"
 #include "tests/sim/canaries.h"
 #include "tests/sim/cluster_run.h"
 #include "tests/sim/counters.h"
@@ -169,17 +171,12 @@ int SpareMain(const std::vector<std::string_view>& canaries, const Mutants& muta
 }
 
 CounterFields SiteFields(SiteCounters& c) {
-  CounterFields fields = {{"healed", &c.healed},
-                          {"mended", &c.mended},
-                          {"losses", &c.losses},
-                          {"splits", &c.splits},
-                          {"handicaps", &c.handicaps},
-                          {"writes", &c.clients.writes},
-                          {"through-spares", &c.clients.through_spares},
-                          {"reads", &c.clients.reads},
-                          {"permitted", &c.clients.permitted},
-                          {"denied", &c.clients.denied},
-                          {"virtual-seconds", &c.virtual_seconds}};
+  CounterFields fields = {{"healed", &c.healed},         {"mended", &c.mended},
+                          {"losses", &c.losses},         {"splits", &c.splits},
+                          {"handicaps", &c.handicaps},   {"archives", &c.archives},
+                          {"writes", &c.clients.writes}, {"through-spares", &c.clients.through_spares},
+                          {"reads", &c.clients.reads},   {"permitted", &c.clients.permitted},
+                          {"denied", &c.clients.denied}, {"virtual-seconds", &c.virtual_seconds}};
   for (size_t kind = 0; kind < c.faults.size(); ++kind) fields.emplace_back(SiteFaults::NameOf(kind), &c.faults[kind]);
   return fields;
 }
@@ -195,6 +192,56 @@ int SiteMain(const std::vector<std::string_view>& canaries, const Mutants& mutan
       .fields = SiteFields,
       .vacuous = [](const SiteCounters& c) { return std::string(c.clients.writes == 0 ? "no writes" : ""); },
       .replay = "sim_cluster --site"};
+  return runs.Run(seed, seeds, jobs);
+}
+
+CounterFields ArchiveFields(ArchiveCounters& c) {
+  CounterFields fields = {{"requests", &c.bucket.requests},
+                          {"puts", &c.bucket.puts},
+                          {"deletes", &c.bucket.deletes},
+                          {"listed", &c.bucket.listed},
+                          {"failures", &c.bucket.failures},
+                          {"hangs", &c.bucket.hangs},
+                          {"late-effects", &c.bucket.late_effects},
+                          {"refusals", &c.bucket.refusals},
+                          {"bases", &c.checks.bases},
+                          {"split-logs", &c.checks.split_logs},
+                          {"repeated-puts", &c.checks.repeated_puts},
+                          {"holes", &c.checks.holes},
+                          {"incidents", &c.checks.incidents},
+                          {"verifications", &c.checks.verifications},
+                          {"by-revision", &c.checks.by_revision},
+                          {"by-time", &c.checks.by_time},
+                          {"refused-restores", &c.checks.refused_restores},
+                          {"with-leases", &c.checks.with_leases},
+                          {"with-users", &c.checks.with_users},
+                          {"branches", &c.checks.branches},
+                          {"site-faults", &c.site_faults},
+                          {"orders", &c.orders},
+                          {"refused-starts", &c.refused_starts},
+                          {"parted-clones", &c.parted_clones},
+                          {"full-spools", &c.full_spools},
+                          {"snapshots", &c.snapshots},
+                          {"marks", &c.marks},
+                          {"compactions", &c.compactions},
+                          {"undisturbed-writes", &c.undisturbed_writes},
+                          {"virtual-seconds", &c.virtual_seconds}};
+  for (size_t kind = 0; kind < c.faults.size(); ++kind)
+    fields.emplace_back(ArchiveFaults::NameOf(kind), &c.faults[kind]);
+  return fields;
+}
+
+int ArchiveMain(const std::vector<std::string_view>& canaries, const Mutants& mutants, uint64_t seed, uint64_t seeds,
+                uint64_t jobs) {
+  if (!canaries.empty()) {
+    return RunCanaries(canaries, seed, kCanarySeeds,
+                       [](const Mutants& planted, uint64_t one) { return RunArchive(one, planted).broken; });
+  }
+  const SeedRuns<ArchiveResult> runs{
+      .run = [&](uint64_t one) { return RunArchive(one, mutants); },
+      .fields = ArchiveFields,
+      .vacuous = [](const ArchiveCounters& c) { return std::string(c.checks.bases == 0 ? "no base" : ""); },
+      .replay = "sim_cluster --archive"};
   return runs.Run(seed, seeds, jobs);
 }
 
@@ -226,7 +273,8 @@ int Main(int argc, char** argv) {
   FLAGS_minloglevel = google::FATAL;  // broken disks and removed members are expected
   uint64_t seeds = 100, operations = 1500, seed = 1, jobs = 1;
   size_t trace_lines = 0;
-  bool canaries = false, quick = false, disasters = false, repairs = false, spares = false, site = false;
+  bool canaries = false, quick = false, disasters = false, repairs = false, spares = false, site = false,
+       archive = false;
   Mutants mutants;
   std::vector<std::string_view> planted_names;
   for (int i = 1; i < argc; ++i) {
@@ -254,6 +302,8 @@ int Main(int argc, char** argv) {
       spares = true;
     } else if (argument == "--site") {
       site = true;
+    } else if (argument == "--archive") {
+      archive = true;
     } else if (argument == "--verbose") {
       Narrator::Enable();
     } else if (argument == "--mutant" && i + 1 < argc && Plant(argv[i + 1], &mutants)) {
@@ -261,16 +311,22 @@ int Main(int argc, char** argv) {
     } else {
       std::fprintf(stderr,
                    "usage: sim_cluster [--seeds N] [--ops N] [--seed S] [--jobs N] [--trace N] [--mutant NAME] "
-                   "[--verbose] [--canaries [--quick]] [--disasters] [--repairs] [--spares] [--site]\n");
+                   "[--verbose] [--canaries [--quick]] [--disasters] [--repairs] [--spares] [--site] [--archive]\n");
       return EXIT_FAILURE;
     }
   }
   if (disasters) return DisasterMain(canaries, mutants, seed, seeds, jobs);
-  if (repairs || spares || site) {
+  if (repairs || spares || site || archive) {
     if (planted_names.empty())
-      planted_names = site ? SiteMutantNames() : spares ? SpareMutantNames() : RepairMutantNames();
+      planted_names = archive  ? ArchiveMutantNames()
+                      : site   ? SiteMutantNames()
+                      : spares ? SpareMutantNames()
+                               : RepairMutantNames();
     if (!canaries) planted_names.clear();
-    return (site ? SiteMain : spares ? SpareMain : RepairMain)(planted_names, mutants, seed, seeds, jobs);
+    return (archive  ? ArchiveMain
+            : site   ? SiteMain
+            : spares ? SpareMain
+                     : RepairMain)(planted_names, mutants, seed, seeds, jobs);
   }
   if (canaries) {
     if (planted_names.empty()) planted_names = ClusterMutantNames();

@@ -123,6 +123,24 @@ constexpr Named kOfSites[] = {
     {"repair_without_healing", [](Mutants& mutants) -> bool& { return mutants.node.repair_without_healing; }},
 };
 
+constexpr Named kOfArchives[] = {
+    {"ignores_other_histories", [](Mutants& mutants) -> bool& { return mutants.archive.ignores_other_histories; }},
+    {"trusts_own_clock", [](Mutants& mutants) -> bool& { return mutants.archive.trusts_own_clock; }},
+    {"hides_holes", [](Mutants& mutants) -> bool& { return mutants.archive.hides_holes; }},
+    {"forgets_compacted", [](Mutants& mutants) -> bool& { return mutants.archive.forgets_compacted; }},
+    {"rounds_time_down", [](Mutants& mutants) -> bool& { return mutants.archive.rounds_time_down; }},
+    {"drops_notes", [](Mutants& mutants) -> bool& { return mutants.archive.drops_notes; }},
+    {"halves_keep", [](Mutants& mutants) -> bool& { return mutants.archive.halves_keep; }},
+    {"deletes_nothing", [](Mutants& mutants) -> bool& { return mutants.archive.deletes_nothing; }},
+    {"follower_keeps_spool", [](Mutants& mutants) -> bool& { return mutants.archive.follower_keeps_spool; }},
+    {"counts_spooled_as_stored", [](Mutants& mutants) -> bool& { return mutants.archive.counts_spooled_as_stored; }},
+    {"checks_always", [](Mutants& mutants) -> bool& { return mutants.archive.checks_always; }},
+    {"base_at_each_term", [](Mutants& mutants) -> bool& { return mutants.archive.base_at_each_term; }},
+    {"forks_at_each_term", [](Mutants& mutants) -> bool& { return mutants.archive.forks_at_each_term; }},
+    {"verifies_across_holes", [](Mutants& mutants) -> bool& { return mutants.archive.verifies_across_holes; }},
+    {"asks_on_raft_loop", [](Mutants& mutants) -> bool& { return mutants.archive.asks_on_raft_loop; }},
+};
+
 std::vector<std::string_view> NamesOf(std::span<const Named> table) {
   std::vector<std::string_view> names;
   for (const Named& mutant : table) names.push_back(mutant.name);
@@ -137,6 +155,7 @@ class SpoiledView final : public storage::View {
   const storage::View& inner() const { return *view_; }
 
   api::Revision revision() const override { return view_->revision(); }
+  std::shared_ptr<const storage::Rows> Freeze() const override { return view_->Freeze(); }
   api::Revision compacted() const override { return view_->compacted(); }
   int64_t logical_size() const override { return view_->logical_size(); }
   int64_t logical_size_in_use() const override { return view_->logical_size_in_use(); }
@@ -287,12 +306,13 @@ std::vector<std::string_view> DisasterMutantNames() { return NamesOf(kOfDisaster
 std::vector<std::string_view> RepairMutantNames() { return NamesOf(kOfRepairs); }
 std::vector<std::string_view> SpareMutantNames() { return NamesOf(kOfSpares); }
 std::vector<std::string_view> SiteMutantNames() { return NamesOf(kOfSites); }
+std::vector<std::string_view> ArchiveMutantNames() { return NamesOf(kOfArchives); }
 
 bool Plant(std::string_view name, Mutants* mutants) {
   for (const std::span<const Named> table :
        {std::span<const Named>(kOfSingleNodes), std::span<const Named>(kOfClusters),
         std::span<const Named>(kOfDisasters), std::span<const Named>(kOfRepairs), std::span<const Named>(kOfSpares),
-        std::span<const Named>(kOfSites)}) {
+        std::span<const Named>(kOfSites), std::span<const Named>(kOfArchives)}) {
     for (const Named& mutant : table) {
       if (mutant.name == name) return mutant.flag(*mutants) = true;
     }

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "server/archive/archive_options.h"
 #include "server/peer/mutants.h"
 #include "server/replica/mutants.h"
 #include "storage/state/state_machine.h"
@@ -28,6 +29,7 @@ struct Mutants {
   server::NodeMutants node;
   StoreMutants store;
   server::PeerMutants peer;
+  server::ArchiveMutants archive;
 };
 
 // The mutants for a single node, and those that need a cluster.
@@ -37,6 +39,7 @@ std::vector<std::string_view> DisasterMutantNames();  // disaster_run.h
 std::vector<std::string_view> RepairMutantNames();    // repair_run.h
 std::vector<std::string_view> SpareMutantNames();     // spare_run.h
 std::vector<std::string_view> SiteMutantNames();      // site_run.h
+std::vector<std::string_view> ArchiveMutantNames();   // archive_run.h
 // False: no mutant has this name.
 bool Plant(std::string_view name, Mutants* mutants);
 

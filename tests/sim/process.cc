@@ -43,9 +43,9 @@ server::ParsedFlags Process::Parse(const std::vector<std::string>& arguments, co
 Process::Process(Parts parts, server::Settings settings)
     : parts_(std::move(parts)),
       settings_(std::move(settings)),
-      host_(std::make_shared<SimulatedHost>(SimulatedHost::Parts{world_.scheduler, world_.wires, parts_.plug,
-                                                                 *parts_.disks, settings_, parts_.traits.command_format,
-                                                                 world_.random()})),
+      host_(std::make_shared<SimulatedHost>(SimulatedHost::Parts{
+          world_.scheduler, world_.wires, parts_.plug, *parts_.disks, settings_, parts_.traits.command_format,
+          world_.random(), [&traits = parts_.traits] { return traits.clock_offset; }})),
       lifetime_(settings_, *parts_.disks, std::bind_front(&Process::OnEnd, this), world_.mutants.node),
       starter_(std::make_unique<server::Starter>(settings_, MakeStorageParts(), *main_, world_.random(), metrics_)) {
   main_->Post([this] {
@@ -54,7 +54,10 @@ Process::Process(Parts parts, server::Settings settings)
   });
 }
 
-Process::~Process() { host_->KillLoops(); }
+Process::~Process() {
+  host_->KillLoops();
+  if (member_ != nullptr) member_->StopArchive();
+}
 
 server::StorageParts Process::MakeStorageParts() {
   const StoreMutants& mutants = world_.mutants.store;
@@ -109,13 +112,15 @@ absl::Status Process::RunMember() {
     return secret;
   };
   parts_.traits.adjust(options);
+  server::ArchiveOptions archive = parts_.traits.archive(*host_);
+  archive.mutants = world_.mutants.archive;
   const server::MemberLife::Loops loops{*loops_[0], *loops_[1], *loops_[2], *loops_[3], *loops_[4]};
   REGENT_ASSIGN_OR_RETURN(member_, server::MemberLife::Open({settings_, *storage_, lifetime_, loops, metrics_,
-                                                             world_.random(), world_.mutants.peer},
+                                                             world_.random(), world_.mutants.peer, std::move(archive)},
                                                             std::move(options), {}));
   control_ = std::make_unique<server::ControlEndpoints>(
       node()->control(), *main_, [this] { return host_->UnixSeconds(); },
-      [this](auto done) { member_->Recover(std::move(done)); }, nullptr);
+      [this](auto done) { member_->Recover(std::move(done)); }, nullptr, nullptr, &member_->archive());
   std::shared_ptr<SimulatedLoop> forwarding;
   if (storage_->was_spare && storage_->member_file.has_value()) {
     forwarding = loops_.emplace_back(host_->NewSimulatedLoop("forwarding"));

@@ -37,6 +37,10 @@ struct Traits {
   bool has_different_data = false;                          // its hashes differ from those of the other members
   std::function<server::Capacity()> capacity = [] { return server::Capacity(); };
   std::function<void(server::NodeOptions&)> adjust = [](server::NodeOptions&) {};
+  Duration clock_offset{0};  // the wall clock minus the virtual time. It may change while a process runs
+  std::function<server::ArchiveOptions(SimulatedHost&)> archive = [](SimulatedHost&) {
+    return server::ArchiveOptions();
+  };
   // Called when the start has ended. May wrap the state machine.
   std::function<void(server::NodeStorage&)> on_started = [](server::NodeStorage&) {};
 };
@@ -70,6 +74,7 @@ class Process {
   const server::Settings& settings() const { return settings_; }
   const server::NodeStorage* storage() const { return storage_.get(); }  // null: it is still starting
   server::Node* node() const { return member_ == nullptr ? nullptr : &member_->node(); }
+  server::ArchiveControl& archive() const { return member_->archive(); }  // REQUIRES: node()
   bool is_spare() const { return spare_ != nullptr; }
   // Why the start waits; empty: it does not.
   std::string obstacle() const { return storage_ == nullptr ? starter_->obstacle() : ""; }

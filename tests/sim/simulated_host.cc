@@ -88,7 +88,7 @@ std::unique_ptr<server::StoppableLoop> SimulatedHost::NewLoop(const std::string&
 }
 
 double SimulatedHost::UnixSeconds() {
-  return std::chrono::duration<double>(parts_.scheduler.now().time_since_epoch()).count();
+  return std::chrono::duration<double>(parts_.scheduler.now().time_since_epoch() + parts_.clock_offset()).count();
 }
 
 absl::StatusOr<std::unique_ptr<server::TcpTransport>> SimulatedHost::OpenTransport(server::TransportOptions options,

@@ -25,6 +25,7 @@ class SimulatedHost final : public server::Host, private server::OwnKey, private
     server::Settings settings;
     uint8_t command_format = 0;  // the newest that the program reads
     uint64_t seed = 0;
+    std::function<Duration()> clock_offset = [] { return Duration(); };  // the wall clock minus the virtual time
   };
 
   explicit SimulatedHost(Parts parts) : parts_(std::move(parts)), random_(parts_.seed) {}

@@ -179,8 +179,8 @@ std::string Site::FindLooseEnd() {
 }
 
 bool Site::IsRepairPaused() {
-  const int64_t unix_seconds = now().time_since_epoch() / seconds(1);
-  return std::ranges::any_of(all_, [unix_seconds](Installation* machine) {
+  return std::ranges::any_of(all_, [this](Installation* machine) {
+    const int64_t unix_seconds = (now().time_since_epoch() + machine->traits().clock_offset) / seconds(1);
     if (machine->process() == nullptr || machine->process()->obstacle().empty()) return false;
     const std::optional<server::MemberFile> file = machine->Look().member_file.value_or(std::nullopt);
     return file.has_value() && server::RepairDelay(*file, unix_seconds).count() > 0;

@@ -22,7 +22,9 @@ class Site {
   using Machines = std::vector<Installation*>;
 
   Site(uint64_t seed, const Mutants& mutants);
-  ~Site() { owned_.clear(); }
+  ~Site() { Close(); }
+  // Destroys all machines. No time may pass afterwards.
+  void Close() { owned_.clear(); }
 
   // ---- machines ----
   // It is off. `name`: empty for the next of m1, m2, …
@@ -64,6 +66,8 @@ class Site {
   std::string FindContradiction();
   // The leader's history is the only one from now on. REQUIRES: the site is whole.
   void AcceptHistory();
+  // Members that start from now on may apply different entries.
+  void ExpectHistories() { has_one_history_ = false; }
   // Checks that each acknowledged write is on some disk.
   void CheckCopies();
   // Runs a fault that destroys data of this machine.

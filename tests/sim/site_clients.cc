@@ -18,6 +18,11 @@ void SiteClients::EnableUsers() {
   if (!users_.has_value()) users_.emplace(world_.random(), counters_.permitted, counters_.denied);
 }
 
+bool SiteClients::SetPaused(bool is_paused) {
+  if (!is_paused && !std::exchange(is_acting_, true)) loop_->Post([this] { Act(); });
+  return std::exchange(is_paused_, is_paused);
+}
+
 void SiteClients::OnJoined(Installation& machine) {
   for (const int delay : {2, 20, 60, 120}) {
     loop_->PostAfter(milliseconds(delay), [this, &machine] {
@@ -36,6 +41,8 @@ SiteClientCounters SiteClients::counters() const {
 }
 
 void SiteClients::Act() {
+  is_acting_ = !is_paused_;
+  if (is_paused_) return;
   loop_->PostAfter(milliseconds(50 + world_.random() % 300), [this] { Act(); });
   std::vector<Installation*> running;
   for (Installation* machine : machines_) {

@@ -27,6 +27,7 @@ class SiteClients {
   ~SiteClients() { loop_->Kill(); }
 
   void EnableUsers();
+  bool SetPaused(bool is_paused);  // returns the value before
   // Reads from the node in the first moments of its life.
   void OnJoined(Installation& machine);      // from now on, they also keep changing them
   std::string Write(Installation& machine);  // returns the key
@@ -60,6 +61,8 @@ class SiteClients {
   Ledger ledger_;
   SiteClientCounters counters_;
   uint64_t turns_ = 0;
+  bool is_paused_ = false;
+  bool is_acting_ = true;  // a call of Act is due
   std::optional<UserClient> users_;
   std::map<const Installation*, Memory> memory_;  // never iterated: its order differs between runs
   // By origin and member: a revision that the cluster had reached before it admitted the member.

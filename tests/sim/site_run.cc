@@ -8,6 +8,7 @@
 #include "glog/logging.h"
 #include "server/peer/peer_urls.h"
 #include "storage/disk/formats.h"
+#include "tests/sim/site_archive.h"
 
 namespace regent::sim {
 namespace {
@@ -26,7 +27,7 @@ bool KnowsKey(const Installation& member, const Installation& other, bool of_spa
 
 class BadDays {
  public:
-  BadDays(uint64_t seed, const Mutants& mutants) : site_(seed, mutants) {}
+  BadDays(uint64_t seed, const Mutants& mutants) : seed_(seed), site_(seed, mutants) {}
 
   bool Draws(std::string_view kind) const { return kind.empty() || faults_.MayInject(kind); }
 
@@ -55,6 +56,7 @@ class BadDays {
 
  private:
   static constexpr uint64_t kRounds = 3;
+  static constexpr uint64_t kArchiveOneIn = 5;
   static constexpr int kMendsMax = 4;
   static constexpr Duration kPatience = minutes(3);
   static constexpr Duration kUnfinishedJoin = minutes(10);  // until the cluster gives up waiting for it
@@ -73,6 +75,10 @@ class BadDays {
       if (ending.kind == server::Ending::Kind::kLeave && person_.Welcomes(machine))
         Broken(machine.name() + " is removed without an order");
     };
+    if (seed_ % kArchiveOneIn == 0 && format >= storage::kArchiveFormat) {
+      archive_ = std::make_unique<SiteArchive>(site_, ArchiveSetup{.seed = seed_, .pause = seconds(1)});
+      archive_->causes().late_notes = true;
+    }
     Installation& first = site_.Init();
     site_.Command(first, absl::StrCat("/set?standbys=", site_.OneIn(2) ? 0 : site_.Draw(3)));
     const std::string token = site_.IssueToken(first);
@@ -83,6 +89,7 @@ class BadDays {
     }
     is_built_ = true;
     if (const std::string flaw = AwaitWhole(kPatience); !flaw.empty()) Broken("after the first joins, " + flaw);
+    CheckArchive(/*has_orders=*/false);
   }
 
   Duration Patience() const { return faults_.harm().disturbed_join ? kPatience + kUnfinishedJoin : kPatience; }
@@ -115,6 +122,14 @@ class BadDays {
     if (!flaw.empty()) return Broken("although the operator follows the manual, " + flaw);
     has_orders = person_.TakeOrders() || has_orders;
     CheckHistory(has_orders, has_orders || harm.MayLoseWrites());
+    CheckArchive(has_orders);
+  }
+
+  void CheckArchive(bool has_orders) {
+    if (archive_ == nullptr || broken()) return;
+    archive_->Resume(faults_.harm(), has_orders);
+    archive_->AwaitComplete();
+    ++counters_.archives;
   }
 
   void CheckHistory(bool has_orders, bool may_lose_writes) {
@@ -237,9 +252,11 @@ class BadDays {
   bool broken() { return site_.verdict().broken(); }
   void Broken(const std::string& what) { site_.verdict().Broken(what); }
 
+  const uint64_t seed_;
   SiteCounters counters_;
   bool is_built_ = false;
   Site site_;
+  std::unique_ptr<SiteArchive> archive_;
   SiteOperator person_{site_};
   SiteFaults faults_{site_, person_};
 };

@@ -4,7 +4,7 @@
 //   * the acknowledged writes form one history, but for the exceptions in docs/recovery.md, and that the status reports two
 //     histories as soon as their sides can meet;
 //   * no node deletes the last copy of an acknowledged write;
-//   * what site_clients.h and life_checker.h check holds.
+//   * what site_clients.h and life_checker.h check holds, and site_archive.h in the runs that have an archive.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,7 @@ namespace regent::sim {
 struct SiteCounters {
   SiteFaults::Counts faults{};
   SiteClientCounters clients;
-  uint64_t healed = 0, mended = 0, losses = 0, splits = 0, handicaps = 0, virtual_seconds = 0;
+  uint64_t healed = 0, mended = 0, losses = 0, splits = 0, handicaps = 0, archives = 0, virtual_seconds = 0;
 };
 
 struct SiteResult {

@@ -95,19 +95,11 @@ class Truth {
   std::set<std::string> failed_values_;
 };
 
-// The node's state machine; reports what it applies to the Truth.
-class WatchedStateMachine final : public storage::StateMachine {
+// The node's state machine, for classes that watch it.
+class WrappedStateMachine : public storage::StateMachine {
  public:
-  WatchedStateMachine(std::unique_ptr<storage::StateMachine> real, Truth& truth, const Scheduler& clock)
-      : real_(std::move(real)), truth_(truth), clock_(clock) {}
+  explicit WrappedStateMachine(std::unique_ptr<storage::StateMachine> real) : real_(std::move(real)) {}
 
-  storage::ApplyOutcome Apply(std::span<const raft::Entry> turn, const storage::WantsPrevious& wants) override {
-    truth_.OnApply(turn, clock_.now());
-    storage::ApplyOutcome outcome = real_->Apply(turn, wants);
-    truth_.OnDecided(turn, outcome.answers);
-    truth_.OnApplied(*real_);
-    return outcome;
-  }
   raft::Index applied() const override { return real_->applied(); }
   raft::Term applied_term() const override { return real_->applied_term(); }
   std::shared_ptr<const storage::View> view() const override { return real_->view(); }
@@ -126,10 +118,6 @@ class WatchedStateMachine final : public storage::StateMachine {
   absl::StatusOr<storage::SnapshotFacts> Checkpoint(const std::string& folder) override {
     return real_->Checkpoint(folder);
   }
-  void Replace(std::shared_ptr<storage::Engine> engine) override {
-    real_->Replace(std::move(engine));
-    truth_.OnApplied(*real_);
-  }
   std::optional<storage::PurgePlan> PlanPurge(const storage::View& view, size_t events_max) const override {
     return real_->PlanPurge(view, events_max);
   }
@@ -141,8 +129,29 @@ class WatchedStateMachine final : public storage::StateMachine {
   uint64_t digest() const override { return real_->digest(); }
   std::shared_ptr<const api::AuthState> auth() const override { return real_->auth(); }
 
- private:
+ protected:
   const std::unique_ptr<storage::StateMachine> real_;
+};
+
+// The node's state machine; reports what it applies to the Truth.
+class WatchedStateMachine final : public WrappedStateMachine {
+ public:
+  WatchedStateMachine(std::unique_ptr<storage::StateMachine> real, Truth& truth, const Scheduler& clock)
+      : WrappedStateMachine(std::move(real)), truth_(truth), clock_(clock) {}
+
+  storage::ApplyOutcome Apply(std::span<const raft::Entry> turn, const storage::WantsPrevious& wants) override {
+    truth_.OnApply(turn, clock_.now());
+    storage::ApplyOutcome outcome = real_->Apply(turn, wants);
+    truth_.OnDecided(turn, outcome.answers);
+    truth_.OnApplied(*real_);
+    return outcome;
+  }
+  void Replace(std::shared_ptr<storage::Engine> engine) override {
+    real_->Replace(std::move(engine));
+    truth_.OnApplied(*real_);
+  }
+
+ private:
   Truth& truth_;
   const Scheduler& clock_;
 };

@@ -27,7 +27,7 @@ void Wires::Heal() {
 
 bool Wires::Passes(const Plug& from, const Plug& to) const {
   return from.has_power && to.has_power && !from.is_isolated && !to.is_isolated && !to.accepts_no_connections &&
-         !cut_.contains({&from, &to});
+         from.is_elsewhere == to.is_elsewhere && !cut_.contains({&from, &to});
 }
 
 Duration Wires::Delay() {

@@ -26,6 +26,7 @@ struct Plug {
   PeerPort* port = nullptr;       // that accepts connections
   uint64_t bytes_per_second = 0;  // 0: no limit
   bool is_isolated = false;
+  bool is_elsewhere = false;  // in another network, also after Heal
   bool accepts_no_connections = false;
   std::weak_ptr<std::deque<server::BroadcastSocket::Datagram>> broadcasts = {};
 };

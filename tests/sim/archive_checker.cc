@@ -1,0 +1,279 @@
+#include "tests/sim/archive_checker.h"
+
+#include <algorithm>
+#include <tuple>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "api/contract/status_macros.h"
+#include "glog/logging.h"
+#include "storage/archive/archive_import.h"
+#include "tests/sim/archive_load.h"
+#include "tests/sim/disks.h"
+
+namespace regent::sim {
+namespace {
+
+using std::chrono::seconds;
+
+// The bucket names whole seconds, and its answers take time. That counts only while a machine's clock is wrong.
+constexpr Duration kBucketClockError = seconds(3);
+constexpr Duration kNoteDelayMax = seconds(2);
+
+const storage::ArchiveHistory* FindRestorable(const storage::Catalog& catalog, const storage::Mark& mark) {
+  const auto found = std::ranges::find_if(catalog.histories, [&mark](const storage::ArchiveHistory& history) {
+    const auto archived = std::ranges::find(history.marks, mark, &storage::ArchivedMark::mark);
+    return archived != history.marks.end() && archived->is_restorable();
+  });
+  return found == catalog.histories.end() ? nullptr : &*found;
+}
+
+bool HasWholeBaseBefore(storage::Bucket& bucket, uint64_t timeline, uint64_t number) {
+  return std::ranges::any_of(storage::ListSeries(bucket, timeline, storage::SeriesKind::kBase, 0, number - 1).value(),
+                             &storage::Series::is_complete);
+}
+
+bool IsInSpan(const storage::RestoreTarget& target, const storage::RestorableSpan& span) {
+  if (target.revision.has_value()) return span.from.revision <= target.revision && target.revision <= span.to.revision;
+  return span.from.time != 0 && span.from.time <= target.time && target.time < span.to.time;
+}
+
+}  // namespace
+
+ArchiveChecker::ArchiveChecker(Parts parts) : parts_(std::move(parts)) {
+  parts_.bucket.on_put = std::bind_front(&ArchiveChecker::OnPut, this);
+  parts_.bucket.on_delete = std::bind_front(&ArchiveChecker::OnDelete, this);
+  parts_.histories.on_archive = std::bind_front(&ArchiveChecker::OnState, this);
+}
+
+// ---- objects -------------------------------------------------------------------------------------------------------
+
+void ArchiveChecker::OnPut(const std::string& text, const std::string& bytes) {
+  const std::optional<storage::ObjectName> name = storage::ParseObjectName(text);
+  const absl::StatusOr<std::string> records = storage::Unseal(parts_.site.key, text, bytes);
+  if (!name.has_value() || !records.ok() || absl::StrContains(bytes, ArchiveLoad::kPlainText))
+    return Broken(text + " is not sealed");
+  if (absl::StrContains(*records, parts_.site.place.secret_access_key)) Broken(text + " has the credentials");
+  const storage::SeriesId& series = name->series;
+  if (!parts_.histories.marks().contains({series.timeline, series.mark})) Broken(text + " has no committed mark");
+  std::string changes;
+  const absl::Status read =
+      storage::VisitRecords(text, *records, [&](const storage::ArchiveRecord& record, std::string_view encoded) {
+        const auto* const change = std::get_if<storage::ChangeRecord>(&record);
+        if (change != nullptr || std::holds_alternative<storage::TimeNote>(record)) changes += encoded;
+        if (change != nullptr && !parts_.histories.HasChange(change->position.revision, change->key, change->rest))
+          Broken(text + " has a change that was never committed");
+        return absl::OkStatus();
+      });
+  if (!read.ok()) Broken(read.ToString());
+  const size_t hash = std::hash<std::string>()(changes);
+  const auto [first, is_new] = changes_.emplace(text, hash);
+  if (first->second != hash) Broken(text + " is written again with other changes");
+  counters_.repeated_puts += is_new ? 0 : 1;
+  if (!name->is_end) return;
+  if (series.kind == storage::SeriesKind::kBase) bases_[series.timeline].insert(series.mark);
+  if (series.kind == storage::SeriesKind::kLog && name->part > 0) ++counters_.split_logs;
+}
+
+void ArchiveChecker::OnDelete(const std::string& text) {
+  const storage::SeriesId series = storage::ParseObjectName(text).value_or(storage::ObjectName()).series;
+  const bool is_base = series.kind == storage::SeriesKind::kBase;
+  std::set<storage::Mark>& bases = bases_[series.timeline];
+  if (is_base) bases.erase(series.mark);
+  const auto kept = bases.lower_bound({.number = series.mark.number + (is_base ? 1 : 0)});
+  // Without a base before it, the object cannot be restored anyway.
+  if (kept != bases.end() && !HasWholeBaseBefore(*bucket_, series.timeline, kept->number)) return;
+  if (std::distance(kept, bases.end()) < 2) return Broken(text + " is deleted, although no two bases follow it");
+  const MonotonicTime oldest = parts_.clock.Now() - seconds(parts_.settings.keep_seconds) + kBucketClockError;
+  const auto is_old = [&](const storage::Mark& base) { return parts_.histories.ReachedAt(base.revision) <= oldest; };
+  if (std::none_of(kept, bases.end(), is_old)) Broken(text + " is deleted within archive-keep");
+}
+
+// ---- the progress --------------------------------------------------------------------------------------------------
+
+void ArchiveChecker::OnState(const storage::ArchiveState& state) {
+  if (state.timeline == 0) return;
+  const storage::ArchiveProgress& progress = state.progress;
+  if (!state.incident.empty() && incidents_.insert(state.incident).second) ++counters_.incidents;
+  for (const storage::ArchiveHole& hole : progress.holes) {
+    if (hole_ends_.insert(hole.to).second) effects_.holes.insert(hole.from.revision);
+  }
+  counters_.holes = hole_ends_.size();
+  storage::ArchiveProgress& before = progress_[state.timeline];
+  if (std::tie(progress.base, progress.restorable) <= std::tie(before.base, before.restorable)) return;
+  LOG(INFO) << "== restorable: mark " << progress.restorable.number << " of " << state.newest.mark.number << ", base "
+            << progress.base.number << ", holes: " << progress.holes.size();
+  if (progress.base != before.base) OnNewBase(state, before);
+  counters_.verifications += progress.verified_number > before.verified_number ? 1 : 0;
+  before = progress;
+  if (!effects_.unrestorable.empty() || progress.restorable.number == 0) return;
+  const auto list = [&](storage::SeriesKind kind) {
+    return storage::ListSeries(*bucket_, state.timeline, kind, progress.base.number).value();
+  };
+  std::vector<storage::Series> listed = list(storage::SeriesKind::kBase);
+  std::ranges::copy(list(storage::SeriesKind::kLog), std::back_inserter(listed));
+  const auto catalog = storage::MakeCatalog(listed, parts_.site.key.Fingerprint());
+  if (!catalog.ok() || FindRestorable(*catalog, progress.restorable) == nullptr)
+    effects_.unrestorable = absl::StrCat("mark ", progress.restorable.number, " is called restorable, but is not");
+}
+
+void ArchiveChecker::OnNewBase(const storage::ArchiveState& state, const storage::ArchiveProgress& before) {
+  ++counters_.bases;
+  if (before.base.number == 0) return;
+  const int64_t age = parts_.bucket.UnixSeconds() - before.base.time + kBucketClockError / seconds(1);
+  if (age < 10 * parts_.settings.interval_seconds)
+    effects_.early_bases.emplace(before.restorable.revision, state.progress.base.number);
+}
+
+void ArchiveChecker::CheckCauses() {
+  const BucketCounters& bucket = parts_.bucket.counters();
+  // An object is written, read by two verifications, and deleted. Each failure may cost a check and a verification.
+  if (bucket.requests > 200 + 6 * changes_.size() + 10 * bucket.failures + 4 * bucket.refusals)
+    Broken(absl::StrCat(bucket.requests, " requests for ", changes_.size(), " objects"));
+  if (causes_.second_history) return;
+  if (progress_.size() > causes_.starts) Broken("a timeline begins without a cause");
+  if (causes_.damage) return;
+  if (!incidents_.empty()) Broken("an incident without a cause: " + *incidents_.begin());
+  if (!effects_.unrestorable.empty()) Broken(effects_.unrestorable);
+  if (causes_.dropped_history) return;
+  if (const auto hole = effects_.holes.lower_bound(causes_.lacked_revision); hole != effects_.holes.end())
+    Broken(absl::StrCat("a hole without a cause after revision ", *hole));
+  if (causes_.wrong_times || causes_.unseen_base) return;
+  if (const auto base = effects_.early_bases.lower_bound(causes_.lacked_revision); base != effects_.early_bases.end())
+    Broken(absl::StrCat("a base without a cause at mark ", base->second));
+}
+
+// ---- restores ------------------------------------------------------------------------------------------------------
+
+storage::Catalog ArchiveChecker::ReadCatalog() {
+  absl::StatusOr<storage::Catalog> catalog = storage::ReadCatalog(*bucket_, parts_.site.key);
+  if (!catalog.ok() && !absl::IsNotFound(catalog.status())) Broken(catalog.status().ToString());
+  return std::move(catalog).value_or(storage::Catalog());
+}
+
+void ArchiveChecker::CheckRestores(int count) {
+  const storage::Catalog catalog = ReadCatalog();
+  for (; count > 0 && !catalog.histories.empty(); --count) {
+    const storage::ArchiveHistory& history = catalog.histories[random_() % catalog.histories.size()];
+    counters_.branches += history.id == history.timeline ? 0 : 1;
+    const storage::Mark& mark = history.marks[random_() % history.marks.size()].mark();
+    storage::RestoreTarget target{.timeline = random_() % 4 == 0 ? 0 : history.id};
+    if (random_() % 2 == 0) {
+      target.revision = std::max<int64_t>(mark.revision - static_cast<int64_t>(random_() % 8), 1);
+    } else {
+      const MonotonicTime applied = parts_.histories.marks().at({history.timeline, mark});
+      target.time = (applied.time_since_epoch() + SimulatedBucket::kEpoch) / seconds(1) -
+                    static_cast<int64_t>(random_() % static_cast<uint64_t>(parts_.settings.interval_seconds + 1));
+    }
+    CheckRestore(catalog, history, target);
+  }
+}
+
+void ArchiveChecker::CheckRestore(const storage::Catalog& catalog, const storage::ArchiveHistory& history,
+                                  const storage::RestoreTarget& target) {
+  const std::string what = target.time.has_value()
+                               ? absl::StrCat("a restore to second ", *target.time)
+                               : absl::StrCat("a restore to revision ", target.revision.value_or(0));
+  const absl::StatusOr<Restored> restored = Restore(catalog, target);
+  if (!restored.ok()) {
+    ++counters_.refused_restores;
+    const bool is_ambiguous = target.timeline == 0 && catalog.histories.size() > 1;
+    const bool may_fail = causes_.damage || is_ambiguous || (target.time.has_value() && causes_.wrong_clock);
+    if (!may_fail && std::ranges::any_of(history.spans, std::bind_front(IsInSpan, target)))
+      Broken(what + " fails: " + restored.status().ToString());
+    return;
+  }
+  const Histories::State* const state =
+      parts_.histories.Find(restored->keys, target.revision.value_or(restored->revision));
+  if (state == nullptr) return Broken(what + " yields a state that never existed");
+  ++(target.time.has_value() ? counters_.by_time : counters_.by_revision);
+  if (!target.time.has_value() || causes_.wrong_times) return;
+  const MonotonicTime second(seconds(*target.time) - SimulatedBucket::kEpoch);
+  if (state->began > second + (causes_.wrong_clock ? kBucketClockError : Duration()))
+    Broken(absl::StrCat(what, " has the later revision ", restored->revision));
+  const bool is_exact = !causes_.late_notes && !causes_.wrong_clock && catalog.histories.size() == 1 &&
+                        std::ranges::any_of(history.spans, std::bind_front(IsInSpan, target));
+  if (is_exact && state->ended < second - kNoteDelayMax)
+    Broken(absl::StrCat(what, " has only revision ", restored->revision));
+}
+
+absl::StatusOr<ArchiveChecker::Restored> ArchiveChecker::Restore(const storage::Catalog& catalog,
+                                                                 const storage::RestoreTarget& target) {
+  const storage::ArchiveSource source{*bucket_, parts_.site.key};
+  REGENT_ASSIGN_OR_RETURN(const storage::RestorePlan plan, storage::PlanRestore(source, catalog, target));
+  Disks disks;
+  const auto engine = std::make_shared<storage::MemoryEngine>(std::make_shared<storage::MemoryDisk>());
+  REGENT_RETURN_IF_ERROR(
+      storage::ImportArchive(source, plan, {disks, absl::StrCat(kDataDir, "/sorted")}, *engine, {.version = "1.0.0"})
+          .status());
+  const std::unique_ptr<storage::StateMachine> store = storage::StateMachine::Open(engine, {}).value();
+  if (store->view()->revision().value <= catalog.highest_revision) Broken("a restore uses revisions again");
+  if (!parts_.histories.HasUsers(*store->auth())) Broken("a restore yields users that never existed");
+  counters_.with_users += store->auth()->users.empty() ? 0 : 1;
+  Restored restored{plan.revision, Histories::KeysOf(*store->view()), Histories::UsersOf(*store->auth())};
+  CheckLeases(restored.keys, *store);
+  return restored;
+}
+
+void ArchiveChecker::CheckLeases(const Histories::Keys& keys, const storage::StateMachine& store) {
+  for (const auto& [key, rest] : keys) {
+    const api::LeaseId lease = api::DecodeKeyValueRest(rest).value().lease;
+    if (lease.value == 0) continue;
+    const int64_t ttl = store.FindLease(lease).value_or(storage::LeaseInfo()).ttl;
+    const bool is_granted = ttl == parts_.histories.TtlOf(lease);
+    counters_.with_leases += is_granted ? 1 : 0;
+    if ((!is_granted && ttl != storage::kLostLeaseSeconds) || std::ranges::count(store.LeaseKeys(lease), key) != 1)
+      Broken("a restore loses the lease of " + key);
+  }
+}
+
+// ---- a settled archive ---------------------------------------------------------------------------------------------
+
+std::string ArchiveChecker::FindFlaw(const storage::StateMachine& store) {
+  const storage::ArchiveState state = storage::LoadArchive(*store.view()->Freeze());
+  const storage::Catalog catalog = ReadCatalog();
+  const storage::ArchiveHistory* const history = FindRestorable(catalog, state.newest.mark);
+  if (history == nullptr) return "the newest mark is not restorable";
+  // An incident reports damage.
+  if (const std::string hole = FindHiddenHole(*history, state.progress); !hole.empty() && !causes_.damage) Broken(hole);
+  if (std::string old = FindOldObject(*history); !old.empty()) return old;
+  // Without --timeline, a restore may ask for it. It must not choose another history, unless that one went on for longer.
+  for (const uint64_t timeline : {history->id, uint64_t{0}}) {
+    const absl::StatusOr<Restored> restored = Restore(catalog, {.timeline = timeline});
+    if (timeline == 0 && absl::IsFailedPrecondition(restored.status())) break;
+    if (!restored.ok()) return "a restore fails: " + restored.status().ToString();
+    if (restored->keys != Histories::KeysOf(*store.view())) return "a restore lacks the newest keys";
+    if (restored->users != Histories::UsersOf(*store.auth())) return "a restore lacks the newest users";
+    if (catalog.histories.size() == 1 || causes_.second_history) break;
+  }
+  return "";
+}
+
+std::string ArchiveChecker::FindHiddenHole(const storage::ArchiveHistory& history,
+                                           const storage::ArchiveProgress& progress) const {
+  for (size_t i = 1; i < history.spans.size(); ++i) {
+    const storage::Mark &from = history.spans[i - 1].to, &to = history.spans[i].from;
+    const auto covers = [&](const storage::ArchiveHole& hole) { return hole.from <= from && to <= hole.to; };
+    const auto is_oldest = [&](const storage::ArchivedMark& one) {
+      return one.mark() >= to && one.base.is_complete && one.mark().time == progress.oldest;
+    };
+    if (std::ranges::none_of(progress.holes, covers) && std::ranges::none_of(history.marks, is_oldest))
+      return absl::StrCat("the status hides the hole between the marks ", from.number, " and ", to.number);
+  }
+  return "";
+}
+
+// Retention runs four times in archive-keep.
+std::string ArchiveChecker::FindOldObject(const storage::ArchiveHistory& history) const {
+  const MonotonicTime oldest = parts_.clock.Now() - seconds(parts_.settings.keep_seconds * 3 / 2);
+  int bases = 0;
+  for (size_t i = history.marks.size() - 1; i > 0; --i) {
+    const storage::ArchivedMark& one = history.marks[i];
+    if (one.base.is_complete && ++bases >= 2 && parts_.histories.marks().at({history.timeline, one.mark()}) < oldest)
+      return absl::StrCat("the objects before mark ", one.mark().number, " are not deleted");
+  }
+  return "";
+}
+
+}  // namespace regent::sim

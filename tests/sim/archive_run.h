@@ -1,0 +1,30 @@
+// A site with an archive: a random mix of archive_faults.h, in some runs also of site_faults.h, in several rounds. Beside the
+// checks of site_archive.h, it checks that no fault of the bucket delays a write, that a clone and its original part, and that a
+// member of an older version prevents the start.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "tests/sim/archive_faults.h"
+#include "tests/sim/mutants.h"
+
+namespace regent::sim {
+
+struct ArchiveCounters {
+  ArchiveFaults::Counts faults{};
+  BucketCounters bucket;
+  ArchiveCheckCounters checks;
+  uint64_t site_faults = 0, orders = 0, refused_starts = 0, parted_clones = 0, full_spools = 0, snapshots = 0;
+  uint64_t marks = 0, compactions = 0, undisturbed_writes = 0, virtual_seconds = 0;
+};
+
+struct ArchiveResult {
+  std::string broken;  // the first broken guarantee; empty: none
+  uint64_t trace_hash = 0;
+  ArchiveCounters counters;
+};
+
+ArchiveResult RunArchive(uint64_t seed, const Mutants& mutants);
+
+}  // namespace regent::sim
