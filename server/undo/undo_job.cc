@@ -145,6 +145,10 @@ absl::StatusOr<storage::Catalog> UndoJob::ListOwnHistory(const storage::Mark& ne
 
 absl::StatusOr<storage::RestorePlan> UndoJob::ChooseTarget() {
   REGENT_ASSIGN_OR_RETURN(const storage::Mark newest, ArchiveLatestChanges());
+  if (order_.revision.value_or(0) > newest.revision || (newest.time != 0 && order_.time.value_or(0) > newest.time)) {
+    return absl::OutOfRangeError("the target is after the last change, which is " + storage::MarkText(newest) +
+                                 ". Name a moment before the deletion");
+  }
   REGENT_ASSIGN_OR_RETURN(const storage::Catalog catalog, ListOwnHistory(newest));
   storage::RestoreTarget target{.revision = order_.revision, .time = order_.time};
   if (!target.revision.has_value() && !target.time.has_value()) {

@@ -75,6 +75,7 @@ def undo_namespace(stage):
     node.call("kv/compaction", revision=node.call("kv/deleterange", **REGISTRY)["header"]["revision"], physical=True)
     expect_words(node.regent("archive", "undo", "--namespace=shop"), f"--revision {begun - 1} --yes", f"as of revision {begun - 1} (20", "lease (1 key)")
     refused(node.run("archive", "undo", "--namespace=shop", f"--revision={begun}", "--yes"), "already terminating")
+    refused(node.run("archive", "undo", "--namespace=shop", f"--revision={begun + 100}"), "a moment before the deletion")
     refused(node.run("archive", "undo", "--namespace=shpo", "--yes"), "shpo was not deleted")
     expect(node, REGISTRY, [])
     running = Running(stage, node, "--namespace=shop").reach("Created 3 of 3")
