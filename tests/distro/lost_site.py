@@ -4,7 +4,7 @@ import re
 import shutil
 
 from from_kine import OBJECTS
-from hosts import WORK, booted, eventually, require
+from hosts import ROOT, WORK, booted, eventually, execute, require
 from kubelets import NEW, blocks, install_kubelets
 from package import ETCDCTL, INSTALL, follow, status
 from regent_test.object_stores import MinIO
@@ -135,3 +135,19 @@ def lost_site(variant):
         kept, before, token = destroy(old)
         rebuild(new, kept)
         check_rebuilt(new, before, token)
+
+
+def repeated_restore(variant):
+    """regent init --restore fails before and after the restore, and the same command then completes it."""
+    init = "regent init --restore site.archive --revision 22 --name rebuilt"
+    with booted("repeated_restore", 1, variant=variant) as [host]:
+        host.run(INSTALL.format("regent"))
+        execute("tar", "-xf", ROOT / "tests/formats/fixtures/objects1-archive.tar.xz", "-C", host.path("/root"))
+        host.run("mv bucket /var/backups/regent; sed -i s,/bucket,/var/backups/regent, site.archive")
+        for command, words in ((init.replace("22", "2"), "before the oldest"), (init, "not archived yet"), (init.replace("22", "23"), "has a node already")):
+            require(words in (said := host.run(f"! {command} 2>&1")), said)
+        require("regent join" in (said := host.run(f"chown -R regent /var/backups/regent; {init}")), said)
+        require(status(host)["archive"]["restorable_revision"] > 10**9, "the restored data is not archived")
+        require("has a node already" in (said := host.run(f"! {init} 2>&1")), said)
+        host.run("systemctl stop regent; rm -r /var/lib/regent/*; systemctl start regent || true; regent init --restore site.archive")
+        require(status(host)["archive"]["restorable_revision"] > 2 * 10**9, "the node that has lost its disk is not restored")
