@@ -14,7 +14,8 @@ absl::Status IgnoreChange(const ArchivedChange&) { return absl::OkStatus(); }
 // Replays the base of the first mark and the logs of the others. If the last mark has a base, its index must agree.
 absl::Status VerifyChain(const ArchiveSource& source, std::vector<ArchivedMark> marks, const ScratchFile& scratch) {
   const Series newer = marks.size() > 1 ? std::exchange(marks.back().base, {}) : Series();
-  const RestorePlan plan{.revision = marks.back().mark().revision, .marks = std::move(marks)};
+  const int64_t revision = marks.back().mark().revision;
+  const RestorePlan plan{.revision = revision, .marks = std::move(marks)};
   REGENT_ASSIGN_OR_RETURN(const ReplayedState state,
                           ReplayArchive(source, plan, scratch, {.needs_values = false}, IgnoreChange));
   if (!newer.is_complete) return absl::OkStatus();
