@@ -103,7 +103,7 @@ bool IsBaseDue(const storage::ArchiveProgress& progress, const storage::ArchiveS
          progress.log_bytes > std::max(progress.base_bytes, log_bytes_min);
 }
 
-storage::Mark FirstKept(const std::vector<storage::Mark>& bases, int64_t keep_seconds, int64_t now) {
+std::optional<storage::Mark> FirstKept(const std::vector<storage::Mark>& bases, int64_t keep_seconds, int64_t now) {
   int64_t age = 0;
   int64_t later = now;
   for (auto base = bases.rbegin(); base != bases.rend(); ++base) {
@@ -111,7 +111,7 @@ storage::Mark FirstKept(const std::vector<storage::Mark>& bases, int64_t keep_se
     later = base->time;
     if (base != bases.rbegin() && std::min(age, now - base->time) > keep_seconds) return *base;
   }
-  return bases.front();
+  return std::nullopt;
 }
 
 }  // namespace regent::server

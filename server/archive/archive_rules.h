@@ -49,7 +49,7 @@ bool IsBaseDue(const storage::ArchiveProgress& progress, const storage::ArchiveS
                uint64_t log_bytes_min, int64_t now);
 
 // The oldest base that retention keeps: the newest one that is older than `keep_seconds`, but never the last. A step above
-// kTimeStepMax adds nothing to the age of the bases before it. REQUIRES: `bases` ascend, and there is one.
-storage::Mark FirstKept(const std::vector<storage::Mark>& bases, int64_t keep_seconds, int64_t now);
+// kTimeStepMax adds nothing to the age of the bases before it. Nullopt: nothing may be deleted. REQUIRES: `bases` ascend.
+std::optional<storage::Mark> FirstKept(const std::vector<storage::Mark>& bases, int64_t keep_seconds, int64_t now);
 
 }  // namespace regent::server

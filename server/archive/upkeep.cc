@@ -56,7 +56,10 @@ absl::Status Prune(const UpkeepJob& job, storage::Bucket& bucket, std::optional<
   REGENT_ASSIGN_OR_RETURN(const std::vector<storage::Mark> bases,
                           ListBases(bucket, job.timeline, 0, job.progress.base.number));
   if (bases.empty()) return absl::OkStatus();
-  storage::Mark kept = FirstKept(bases, job.keep_seconds, job.now);
+  oldest = bases.front();
+  const std::optional<storage::Mark> expired = FirstKept(bases, job.keep_seconds, job.now);
+  if (!expired.has_value()) return absl::OkStatus();
+  storage::Mark kept = *expired;
   for (const storage::Mark& base : bases) {
     if (base.number == job.progress.verified_number) kept = std::min(kept, base);
   }

@@ -152,7 +152,14 @@ uint64_t KeptOf(const std::vector<int64_t>& times, int64_t now) {
   std::vector<Mark> bases;
   bases.reserve(times.size());
   for (const int64_t time : times) bases.push_back({.number = bases.size(), .time = kToday + time * kDaySeconds});
-  return FirstKept(bases, 30 * kDaySeconds, kToday + now * kDaySeconds).number;
+  return FirstKept(bases, 30 * kDaySeconds, kToday + now * kDaySeconds).value_or(bases.front()).number;
+}
+
+// What precedes the first complete base may belong to a damaged one, which the bucket's versions can bring back.
+TEST(FirstKept, AllowsNoDeletionBeforeAYoungBase) {
+  const std::vector<Mark> bases = {{.number = 5, .time = kToday}, {.number = 9, .time = kToday + 50}};
+  EXPECT_EQ(FirstKept(bases, 100, kToday + 100), std::nullopt);
+  EXPECT_EQ(FirstKept(bases, 100, kToday + 101), bases.front());
 }
 
 TEST(FirstKept, IsTheNewestOldBaseButNeverTheLast) {

@@ -128,7 +128,10 @@ void ArchiveFaults::CutLeaderOff() {
 void ArchiveFaults::FailLeaderAtStep() { Leader().FailPowerAfter(1 + site_.Draw(60), milliseconds(site_.Draw(3000))); }
 
 void ArchiveFaults::RestartAll() {
-  for (Installation* machine : site_.all()) machine->SwitchOff();
+  for (Installation* machine : site_.all()) {
+    site_.lives().OnChanged(*machine);
+    machine->SwitchOff();
+  }
   for (Installation* machine : site_.all()) machine->SwitchOn();
 }
 
