@@ -1,5 +1,6 @@
 #include "server/bucket/bucket_tls.h"
 
+#include <openssl/err.h>
 #include <openssl/x509v3.h>
 
 #include "absl/strings/match.h"
@@ -10,6 +11,12 @@
 #include "server/runtime/time_text.h"
 
 namespace regent::server {
+namespace {
+
+// The images keep the public CAs here. As the system's CAs, they could also vouch for clients and peers.
+constexpr const char* kBucketCasOfImages = "/usr/share/regent/bucket-ca-certificates.crt";
+
+}  // namespace
 
 absl::StatusOr<SslHandle> BucketTls::NewConnection() {
   if (context_ == nullptr) REGENT_RETURN_IF_ERROR(MakeContext());
@@ -71,6 +78,7 @@ absl::Status BucketTls::MakeContext() {
   SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
   if (ca_certificates_.empty()) {
     SSL_CTX_set_default_verify_paths(context.get());
+    if (SSL_CTX_load_verify_file(context.get(), kBucketCasOfImages) != 1) ERR_clear_error();
   } else {
     REGENT_ASSIGN_OR_RETURN(const auto certificates, ParseCaCertificates(ca_certificates_));
     X509_STORE* const store = SSL_CTX_get_cert_store(context.get());

@@ -37,5 +37,9 @@ def archive_is_restored(program, work, logs):
             await_result(lambda: client.keys("key") == {"key"}, "the restored key")
         finally:
             processes.kill(server)
-        bundle.unlink()
+        of_images = root / "usr/share/regent/bucket-ca-certificates.crt"
+        of_images.parent.mkdir(parents=True)
+        bundle.rename(of_images)
+        regent("archive", "list", "/site.archive")
+        of_images.unlink()
         require("--cacert" in regent("archive", "list", "/site.archive", code=1), "the missing CA is not named")
