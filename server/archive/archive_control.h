@@ -30,8 +30,9 @@ class ArchiveControl {
   virtual std::shared_ptr<const ArchiveStatus> status() const = 0;
   virtual std::optional<Access> access() const = 0;
 
-  // If the archive runs with this key and BucketPlace::to, the rest of the site file is replaced. Otherwise a new timeline
-  // begins. It does not test the bucket. FailedPrecondition: the cluster's command format is too old.
+  // If the archive runs with this key and BucketPlace::to, the rest of the site file is replaced. Without an archive, a new
+  // timeline begins. It does not test the bucket. AlreadyExists: another archive runs. FailedPrecondition: the cluster's command
+  // format is too old.
   virtual void Begin(const SiteFile& site, Done done) = 0;
   // The cluster forgets the site file, and all members drop their spools. The bucket keeps its objects.
   virtual void End(Done done) = 0;

@@ -123,6 +123,7 @@ void ArchiveEndpoints::Begin(const SiteFile& site, const std::string& text, Mono
   if (const absl::Status same = CheckSameArchive(site); !same.ok()) return done(RefuseStart(same));
   archive_.Begin(site, [this, site, text, deadline, done = std::move(done)](const absl::Status& begun) mutable {
     if (begun.ok()) return done(Answer({kExitDone, text}));
+    if (absl::IsAlreadyExists(begun)) return done(RefuseStart(begun));
     if (!absl::IsFailedPrecondition(begun))
       return done(Answer({kExitNot, "the archive may not have started: " + CauseOf(begun)}));
     if (loop_.Now() >= deadline) return done(RefuseStart(begun));

@@ -195,8 +195,11 @@ absl::Status ApplyArchiveRequest(const api::ArchiveRequest& request, uint64_t us
   switch (request.kind) {
     case Kind::kStart:
       if (request.data.empty()) break;
-      SetTimeline(request.number != 0 && request.number == state.timeline ? state.timeline : request.timeline,
-                  request.data, state, mvcc);
+      // Of two operators who start at once, the second must not make the first one's site file useless.
+      if (state.timeline != 0 && request.number != state.timeline && request.data != state.site) {
+        return absl::AlreadyExistsError("another archive has started meanwhile: see regent status");
+      }
+      SetTimeline(state.timeline != 0 ? state.timeline : request.timeline, request.data, state, mvcc);
       return absl::OkStatus();
     case Kind::kStop:
       SetTimeline(0, "", state, mvcc);

@@ -1,7 +1,8 @@
 // The replicated state of the archive, from command format 7 on, and how an api::ArchiveRequest changes it.
 //
 //   kind       effect
-//   kStart     `data` is the site file. Unless `number` names the present timeline, `timeline` begins, without marks
+//   kStart     `data` is the site file. `timeline` begins if there is none. Otherwise `number` must name the present
+//              one, unless the file is the same
 //   kStop      removes all rows
 //   kMark      `data` is a mark with its number, revision, time and notes; apply adds the rest. `number` is random
 //   kProgress  `data` is the progress

@@ -81,8 +81,17 @@ TEST(ArchiveRows, OnlyThePresentTimelineGoesOn) {
   EXPECT_EQ(store.State().newest, MarkRow());
   EXPECT_FALSE(store.TakesMark(1, 1));
   EXPECT_FALSE(store.Takes({ArchiveKind::kStop, 7}));
-  ASSERT_TRUE(store.Takes({ArchiveKind::kStart, 10, 7, "late"}));
+  ASSERT_TRUE(store.Takes({ArchiveKind::kStop, 9}));
+  ASSERT_TRUE(store.Takes({ArchiveKind::kStart, 10, 9, "late"}));
   EXPECT_EQ(store.State().timeline, 10u);
+}
+
+TEST(ArchiveRows, TheFirstOfTwoStartsWins) {
+  ArchivingStore store;
+  EXPECT_FALSE(store.Takes({ArchiveKind::kStart, 8, 0, "another key"}));
+  EXPECT_TRUE(store.Takes({ArchiveKind::kStart, 9, 0, "secret"}));
+  EXPECT_EQ(store.State().timeline, 7u);
+  EXPECT_EQ(store.State().site, "secret");
 }
 
 TEST(ArchiveRows, AProgressIsStoredWholeOrRefused) {
