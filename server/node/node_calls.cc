@@ -15,6 +15,21 @@ namespace regent::server {
 
 using storage::kEmptyStoreBytes;
 
+namespace {
+
+void SetStoreGauges(const storage::View& view, Metrics& metrics) {
+  metrics.mvcc_db_total_size_in_bytes.Set(static_cast<double>(kEmptyStoreBytes + view.logical_size()));
+  metrics.mvcc_db_total_size_in_use_in_bytes.Set(static_cast<double>(kEmptyStoreBytes + view.logical_size_in_use()));
+  metrics.debugging_mvcc_current_revision.Set(static_cast<double>(view.revision().value));
+  metrics.debugging_mvcc_compact_revision.Set(
+      view.compacted().value == 0 ? -1.0 : static_cast<double>(view.compacted().value));
+  const absl::StatusOr<api::RangeResult> all =
+      view.Range({.key = std::string(1, '\0'), .range_end = std::string(1, '\0'), .count_only = true});
+  if (all.ok()) metrics.debugging_mvcc_keys_total.Set(static_cast<double>(all->count));
+}
+
+}  // namespace
+
 // ---- writes --------------------------------------------------------------------------------------------------------
 
 void Node::ProposeAs(api::Identity caller, api::WriteRequest request, api::MonotonicTime deadline,
@@ -312,17 +327,8 @@ void Node::HashKv(int64_t revision, api::Done<api::HashKvResult> done) {
 }
 
 void Node::RefreshMetrics() {
-  const std::shared_ptr<const storage::View> view = seams_.state_machine.view();
-  Metrics& metrics = seams_.metrics;
-  metrics.mvcc_db_total_size_in_bytes.Set(static_cast<double>(kEmptyStoreBytes + view->logical_size()));
-  metrics.mvcc_db_total_size_in_use_in_bytes.Set(static_cast<double>(kEmptyStoreBytes + view->logical_size_in_use()));
-  metrics.debugging_auth_revision.Set(static_cast<double>(auth()->revision));
-  metrics.debugging_mvcc_current_revision.Set(static_cast<double>(view->revision().value));
-  metrics.debugging_mvcc_compact_revision.Set(
-      view->compacted().value == 0 ? -1.0 : static_cast<double>(view->compacted().value));
-  const absl::StatusOr<api::RangeResult> all =
-      view->Range({.key = std::string(1, '\0'), .range_end = std::string(1, '\0'), .count_only = true});
-  if (all.ok()) metrics.debugging_mvcc_keys_total.Set(static_cast<double>(all->count));
+  SetStoreGauges(*seams_.state_machine.view(), seams_.metrics);
+  seams_.metrics.debugging_auth_revision.Set(static_cast<double>(auth()->revision));
 }
 
 }  // namespace regent::server

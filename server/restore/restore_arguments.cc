@@ -148,7 +148,7 @@ std::string RestoreHelp() {
 
 SubCommand RestoreCommand() {
   return {.name = "restore",
-          .help = "Create a data directory from a snapshot file, a backup or an archive.",
+          .help = "Create a data directory from a snapshot, backup or archive.",
           .words = {},
           .flags = {"--data-dir", "--wal-dir", "--name", "--initial-cluster", "--initial-cluster-token",
                     "--initial-advertise-peer-urls", "--bump-revision", "--mark-compacted", "--skip-hash-check",
