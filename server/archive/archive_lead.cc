@@ -174,8 +174,10 @@ void ArchiveLead::OnDamage(const Moment& moment, const std::string& what) {
 
 // ---- upkeep --------------------------------------------------------------------------------------------------------
 
-std::optional<UpkeepJob> ArchiveLead::NextUpkeep(const Moment& moment) {
-  if (is_foreign_ || is_in_upkeep_ || !checked_at_.has_value() || needs_base() || moment.unix_seconds == 0)
+// Retention goes on while uploads fail, because the bucket may be full. After damage, it waits for a new base.
+std::optional<UpkeepJob> ArchiveLead::NextUpkeep(const Moment& moment, bool uploads_fail) {
+  const bool awaits_base = uploads_fail ? progress_.restorable.number == 0 : needs_base();
+  if (is_foreign_ || is_in_upkeep_ || !checked_at_.has_value() || awaits_base || moment.unix_seconds == 0)
     return std::nullopt;
   if (moment.settings.metered) {
     progress_.verified_number = 0;
@@ -187,7 +189,7 @@ std::optional<UpkeepJob> ArchiveLead::NextUpkeep(const Moment& moment) {
   UpkeepJob job{
       .timeline = timeline_,
       .progress = progress_,
-      .verifies = !moment.settings.metered && progress_.verified_number != progress_.base.number &&
+      .verifies = !uploads_fail && !moment.settings.metered && progress_.verified_number != progress_.base.number &&
                   moment.now >= next_verification_,
       .prunes = moment.is_time_confirmed && (!pruned_at_.has_value() || moment.now >= *pruned_at_ + pruning_pause),
       .keep_seconds = moment.settings.keep_seconds,
@@ -215,8 +217,9 @@ void ArchiveLead::OnUpkeep(const Moment& moment, const UpkeepJob& job, const Upk
   }
   if (job.prunes) {
     pruned_ = result.pruned;
+    const bool is_outage = absl::IsUnavailable(pruned_) || (!pruned_.ok() && !progress_.error.empty());
     pruned_at_ = moment.now;
-    failed_prunings_ = absl::IsUnavailable(pruned_) ? failed_prunings_ + 1 : 0;
+    failed_prunings_ = is_outage ? failed_prunings_ + 1 : 0;
   }
   if (result.oldest.has_value()) {
     progress_.oldest = result.oldest->time;

@@ -55,7 +55,7 @@ class ArchiveLead {
   absl::Status Check(const Moment& moment, storage::Bucket& bucket);
 
   // Each job needs an OnUpkeep. The caller adds the key.
-  std::optional<UpkeepJob> NextUpkeep(const Moment& moment);
+  std::optional<UpkeepJob> NextUpkeep(const Moment& moment, bool uploads_fail);
   void OnUpkeep(const Moment& moment, const UpkeepJob& job, const UpkeepResult& result);
 
   // The commands that the cluster has not applied yet. The caller completes those of the kinds kMark and kFork.

@@ -118,9 +118,9 @@ void Archiver::CreateUploader() {
   const auto propose = [this](api::ArchiveRequest request, uint64_t term) {
     parts_.raft_loop.Post([this, request = std::move(request), term] { ProposeAsLeader(request, term); });
   };
-  uploader_ =
-      std::make_unique<Uploader>(Uploader::Parts{parts_.options, *loop_, *upkeep_loop_, parts_.store, parts_.files,
-                                                 parts_.data_dir, history_, clock_, parts_.metrics, upload_, propose});
+  uploader_ = std::make_unique<Uploader>(Uploader::Parts{parts_.options, *loop_, *upkeep_loop_, parts_.store,
+                                                         parts_.files, parts_.data_dir, history_, clock_,
+                                                         parts_.metrics, upload_, propose, parts_.defragment});
 }
 
 // ---- commands ------------------------------------------------------------------------------------------------------

@@ -37,6 +37,7 @@ class Archiver final : public ArchiveControl {
     std::function<storage::ArchiveSettings()> settings;  // likewise
     std::function<uint64_t()> led_term;                  // as in Node
     std::function<void(api::ArchiveRequest request, uint64_t term, Done done)> propose;
+    std::function<void()> defragment;  // from any thread
   };
 
   // Reads the store, so create it before the apply loop runs.

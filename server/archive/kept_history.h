@@ -2,7 +2,7 @@
 //
 // Compactions never wait for the archive. Instead, each member freezes its rows at each compaction and each mark, and releases
 // them when the archive has passed them. So a new leader has the events, too. Frozen rows keep disk space, so they last at
-// most ten minutes, and they do not survive a restart. Events that are gone by then become a hole.
+// most ten minutes, and survive neither a full disk nor a restart. Events that are gone by then become a hole.
 //
 // Threads: any, except where a function says otherwise.
 #pragma once

@@ -18,6 +18,9 @@ constexpr Duration kRetryPauseMax = std::chrono::minutes(1);
 constexpr int kRefusalPauses = 10;  // a refusal lasts longer than an outage, and each attempt costs traffic
 constexpr Duration kOutageMin = std::chrono::minutes(1);  // a shorter failure is no reason to list the bucket
 constexpr Duration kStalledMax = std::chrono::hours(1);
+constexpr Duration kMeasurementPause = std::chrono::milliseconds(500);
+constexpr Duration kFullDiskPatience =
+    std::chrono::seconds(5);  // a working bucket gets the compacted changes in this time
 
 }  // namespace
 
@@ -85,23 +88,41 @@ Uploader::Moment Uploader::MomentOf(const storage::ArchiveState& state) const {
 
 // The spool and frozen rows both take disk space, and the store comes first.
 void Uploader::Tidy(const Moment& moment) {
-  const bool is_failing = !error_.empty();
-  const std::shared_ptr<storage::EngineSpace> space =
-      is_failing || is_slow_ || spool_.bytes() > 0 ? parts_.store.space() : nullptr;
-  const bool store_needs_space = space != nullptr && space->Measure().spare_bytes < 0;
+  bool store_needs_space = false;
+  if (const std::shared_ptr<storage::EngineSpace> space = parts_.store.space();
+      space != nullptr && moment.now >= next_measurement_) {
+    next_measurement_ = moment.now + kMeasurementPause;
+    store_needs_space = space->Measure().spare_bytes < 0;
+    store_needs_space ? GiveUpFrozenRows(moment.now) : in_the_way_since_.reset();
+  }
   if (const size_t dropped = spool_.Trim(store_needs_space); dropped > 0) {
     LOG(WARNING) << "the disk is nearly full: dropped " << dropped << " objects that waited for the archive";
     log_ = nullptr;
   }
-  if (is_failing && (store_needs_space || moment.now > failing_since_ + kStalledMax)) base_ = nullptr;
-  if (is_failing && store_needs_space && log_ != nullptr)
-    lead_->OnLost(std::exchange(log_, nullptr)->writer.id().mark.number);
+  if (!error_.empty() && moment.now > failing_since_ + kStalledMax) base_ = nullptr;
+}
+
+// They keep only what a purge has deleted, so this happens once for each compaction. The store's own defragmentation may have
+// run in vain meanwhile.
+void Uploader::GiveUpFrozenRows(MonotonicTime now) {
+  const std::shared_ptr<const storage::View> view = parts_.store.view();
+  const int64_t compacted = view->compacted().value;
+  if (compacted <= freed_through_) return;
+  if (!in_the_way_since_.has_value()) in_the_way_since_ = now;
+  if (now < *in_the_way_since_ + kFullDiskPatience || storage::FrozenStore::Of(view->Freeze()).first < compacted)
+    return;
+  LOG(WARNING) << "the disk is nearly full: the archive keeps no compacted changes up to revision " << compacted;
+  freed_through_ = compacted;
+  in_the_way_since_.reset();
+  log_ = nullptr;
+  base_ = nullptr;
+  parts_.history.Release(orders_.timeline, {UINT64_MAX, compacted});
+  parts_.defragment();
 }
 
 void Uploader::Report(ArchiveLead& lead, const Moment& moment) {
   parts_.history.Release(lead.timeline(), lead.sealed());
-  if (std::optional<UpkeepJob> job = error_.empty() ? lead.NextUpkeep(moment) : std::nullopt)
-    BeginUpkeep(*std::move(job));
+  if (std::optional<UpkeepJob> job = lead.NextUpkeep(moment, !error_.empty())) BeginUpkeep(*std::move(job));
   if (parts_.loop.Now() < next_report_) return;
   for (api::ArchiveRequest& request : lead.Requests(moment.state, error_)) {
     parts_.propose(std::move(request), orders_.term);
@@ -191,9 +212,12 @@ bool Uploader::SendAsLeader(ArchiveLead& lead, const Moment& moment) {
   }
   const uint64_t reached = lead.progress().restorable.number;
   const std::optional<storage::ObjectName> spooled = spool_.FirstAfter(lead.timeline(), reached);
+  // Logs that the spool has refused cannot wait for the whole base, but they are useless without it.
+  const bool is_turn_of_base = base_ != nullptr && lead.needs_base() && is_slow_ && was_log_;
   if (lead.IsCheckDue(moment.now)) {
     Ask([&] { return lead.Check(moment, *orders_.bucket); });
-  } else if (log_ != nullptr && !log_->object.empty() && (!spooled.has_value() || log_->name < *spooled)) {
+  } else if (!is_turn_of_base && log_ != nullptr && !log_->object.empty() &&
+             (!spooled.has_value() || log_->name < *spooled)) {
     SendPart(lead, moment, log_);
   } else if (base_ != nullptr && (lead.needs_base() || !spooled.has_value())) {
     SendPart(lead, moment, base_);
@@ -241,6 +265,7 @@ bool Uploader::SendSpooled(const Moment& moment, const storage::ObjectName& name
 
 bool Uploader::Put(const storage::ObjectName& name, std::string_view object) {
   put_at_ = parts_.loop.Now();
+  was_log_ = name.series.kind == storage::SeriesKind::kLog;
   if (!Ask([&] { return orders_.bucket->Put(name.Text(), object); })) return false;
   if (!orders_.bucket->answered_at().has_value())
     parts_.clock.OnAnswer(static_cast<int64_t>(parts_.clock.own()), {});  // it has no clock

@@ -55,6 +55,7 @@ class Uploader {
     Metrics& metrics;
     storage::Published<const UploadState>& shown;
     std::function<void(api::ArchiveRequest request, uint64_t term)> propose;
+    std::function<void()> defragment;
   };
 
   explicit Uploader(Parts parts);
@@ -77,6 +78,7 @@ class Uploader {
   void Obey(const UploadOrders& orders, const storage::ArchiveState& state);
   Moment MomentOf(const storage::ArchiveState& state) const;
   void Tidy(const Moment& moment);
+  void GiveUpFrozenRows(MonotonicTime now);
   void BeginUpkeep(UpkeepJob job);
   void Report(ArchiveLead& lead, const Moment& moment);
 
@@ -110,6 +112,11 @@ class Uploader {
   MonotonicTime turn_ends_;
   std::optional<MonotonicTime> put_at_;  // of the last step, if it has sent an object
   bool is_slow_ = false;                 // the last object took longer than a turn
+  bool was_log_ = false;                 // that object belonged to a log
+
+  MonotonicTime next_measurement_;
+  std::optional<MonotonicTime> in_the_way_since_;  // frozen rows may keep space that the store needs
+  int64_t freed_through_ = 0;                      // none are older than the purge of this revision
 
   std::string error_;
   MonotonicTime failing_since_;

@@ -74,7 +74,8 @@ void MemberLife::CreateArchiver(uint64_t seed) {
                       .unix_seconds = [this] { return host_.UnixSeconds(); },
                       .settings = [this] { return node_->directory().view()->settings.archive; },
                       .led_term = [this] { return node_->led_term(); },
-                      .propose = std::bind_front(&Node::ProposeOwn, node_.get())});
+                      .propose = std::bind_front(&Node::ProposeOwn, node_.get()),
+                      .defragment = [this] { node_->Defragment([](const absl::StatusOr<std::monostate>&) {}); }});
 }
 
 ArchiveControl& MemberLife::archive() { return *archiver_; }

@@ -140,6 +140,29 @@ TEST_F(ArchivedSite, AFormerLeadersSpoolClosesAHoleAfterTheNextBase) {
   EXPECT_THAT(status().progress.holes, IsEmpty());
 }
 
+TEST_F(ArchivedSite, LogsThatTheSpoolRefusesDoNotStarveTheFirstBase) {
+  Build({.limits = {.part_bytes = 500, .spool = {.objects_max = 0}}, .pause = std::chrono::milliseconds(100)}, 1);
+  site_.RunFor(seconds(20));
+  ASSERT_EQ(archive_->Stop(), absl::OkStatus());
+  faults().bytes_per_second = 200;
+  ASSERT_EQ(archive_->Start(), absl::OkStatus());
+  site_.RunFor(minutes(3));
+  EXPECT_NE(status().progress.base.number, 0U);
+  faults() = {};
+  archive_->AwaitComplete();
+}
+
+TEST_F(ArchivedSite, RetentionFreesAFullBucket) {
+  Build({}, 1);
+  site_.RunFor(seconds(35));
+  ASSERT_EQ(bucket().deletes, 0U);
+  faults().refuses_puts = true;
+  site_.RunFor(minutes(1));
+  EXPECT_GT(bucket().deletes, 0U);
+  faults() = {};
+  archive_->AwaitComplete();
+}
+
 TEST_F(ArchivedSite, ADayOfAQuietClusterTakesOneRequestForEachMark) {
   Build(WithDefaults(minutes(5)), 1);
   site_.RunFor(hours(25));
@@ -173,7 +196,7 @@ TEST_F(ArchivedSite, RetentionIsRepeatedSoonAfterAnOutage) {
   const uint64_t requests = bucket().requests;
   const MonotonicTime until = site_.now() + minutes(5);
   // The new leader checks the bucket, and then begins with the retention.
-  while (bucket().requests < requests + 4 && site_.now() < until) site_.RunFor(std::chrono::milliseconds(1));
+  while (bucket().requests < requests + 3 && site_.now() < until) site_.RunFor(std::chrono::milliseconds(1));
   faults().is_down = true;
   site_.RunFor(seconds(5));
   ASSERT_THAT(status().progress.warning, HasSubstr("cannot delete"));
