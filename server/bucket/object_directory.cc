@@ -264,6 +264,10 @@ absl::Status ObjectDirectory::Failure(const char* action) const {
           "\"; if the user's ID differs between nodes, make the directory writable for a group that they share",
           hidden));
     case EROFS:
+      if (PathOf("").starts_with("/var/backups/regent/")) {
+        return absl::FailedPreconditionError(
+            cause + ": mount it for writing, and restart the service if it is older than the directory");
+      }
       return absl::FailedPreconditionError(cause +
                                            ": mount it for writing; under systemd, run \"systemctl edit regent\" on "
                                            "every node, add the lines [Service] and ReadWritePaths=\"-" +

@@ -107,6 +107,10 @@ absl::StatusOr<BucketPlace> CompleteDirectory(BucketPlace place) {
         " needs no endpoint, region, credentials, CA certificate or proxy: remove them, or use s3://BUCKET/PREFIX");
   }
   while (place.to.size() > 1 && place.to.ends_with('/')) place.to.pop_back();
+  // The systemd service has its own, which each stop empties. It does not see directories in the real ones.
+  if (place.to == "/tmp" || place.to == "/var/tmp") {
+    return absl::InvalidArgumentError("the directory " + place.to + " is temporary: use a bucket or a network mount");
+  }
   return place;
 }
 

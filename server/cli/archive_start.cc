@@ -1,7 +1,11 @@
 #include "server/cli/archive_start.h"
 
+#include <linux/magic.h>
 #include <poll.h>
+#include <sys/vfs.h>
 
+#include <algorithm>
+#include <array>
 #include <filesystem>
 #include <iostream>
 #include <system_error>
@@ -126,6 +130,15 @@ absl::Status AwaitFirstBase(const std::string& socket, const SiteFile& site, Dur
   }
 }
 
+std::string WarnOfLocalDisk(const std::string& to) {
+  constexpr auto kLocalTypes = std::to_array<uint32_t>(
+      {EXT4_SUPER_MAGIC, XFS_SUPER_MAGIC, BTRFS_SUPER_MAGIC, F2FS_SUPER_MAGIC, TMPFS_MAGIC, OVERLAYFS_SUPER_MAGIC});
+  struct statfs system {};
+  if (!to.starts_with('/') || statfs(to.c_str(), &system) != 0) return "";
+  if (std::ranges::count(kLocalTypes, static_cast<uint32_t>(system.f_type)) == 0) return "";
+  return "Warning: " + Printable(to) + " is not a network mount, so the archive is lost with this machine.\n";
+}
+
 absl::Status PrintNewSite(const ArchiveFlags& flags) {
   SiteFile site{.key = storage::ArchiveKey::Generate()};
   REGENT_ASSIGN_OR_RETURN(site.place, PlaceWithFlags({}, flags));
@@ -167,9 +180,9 @@ absl::Status StartFromFile(const std::string& path, const ArchiveFlags& flags, c
     return {begun.status().code(), std::string(begun.status().message()) + "\nKeep " + Printable(path) +
                                        ", which has been written, and run the command again."};
   }
-  std::cout << *begun << (stored.ok() ? "Updated " : "Wrote ") << Printable(path)
+  std::cout << *begun << WarnOfLocalDisk(site.place.to) << (stored.ok() ? "Updated " : "Wrote ") << Printable(path)
             << ". It has the key and the credentials, and nothing can be restored without it.\n"
-               "Keep a copy in a safe place at another site. For Kubernetes, also keep /etc/kubernetes/pki and the\n"
+               "Keep a copy in a safe place at another site. For Kubernetes, also keep its CAs, sa.key and the\n"
                "encryption configuration there: the archive does not contain them.\n"
             << std::flush;
   return AwaitFirstBase(socket, site, timeout);
@@ -220,7 +233,7 @@ int RunArchiveChange(const std::string& name, const std::vector<std::string>& wo
 
 absl::Status StartArchive(const std::string& socket, const SiteFile& site, std::chrono::seconds timeout) {
   REGENT_ASSIGN_OR_RETURN(const std::string begun, PostSite(socket, "/archive/start", site));
-  std::cout << begun << std::flush;
+  std::cout << begun << WarnOfLocalDisk(site.place.to) << std::flush;
   return AwaitFirstBase(socket, site, timeout);
 }
 

@@ -113,9 +113,9 @@ absl::Status ArchiveEndpoints::CheckSameArchive(const SiteFile& site) const {
   if (!running.has_value()) return absl::OkStatus();
   const bool has_key = running->key == site.key;
   if (has_key && running->bucket.place.to == site.place.to) return absl::OkStatus();
-  return absl::AlreadyExistsError("the cluster archives to " + running->bucket.place.to + " already" +
-                                  (has_key ? "" : ", with another key") +
-                                  ". Use the site file of that archive, or run regent archive stop first");
+  return absl::AlreadyExistsError(
+      "the cluster archives to " + running->bucket.place.to + " already" + (has_key ? "" : ", with another key") +
+      ". Use the site file of that archive, or run regent archive stop first, which makes the cluster forget its key");
 }
 
 void ArchiveEndpoints::Begin(const SiteFile& site, const std::string& text, MonotonicTime deadline, HttpDone done) {

@@ -368,8 +368,7 @@ std::vector<std::string> WarningTexts(const ClusterStatus& status) {
                     ". Give --backup-dir to all nodes, or run regent set expect-backups=off");
   }
   if (status.archive != nullptr) {
-    for (std::string& text : ArchiveWarnings(*status.archive, NameOf(status, status.member_id)))
-      texts.push_back(std::move(text));
+    for (std::string& text : ArchiveWarnings(status)) texts.push_back(std::move(text));
   }
   std::vector<std::string> names;
   for (const uint64_t id : status.format_held_by) names.push_back(NameOf(status, id));

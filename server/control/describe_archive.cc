@@ -39,11 +39,12 @@ const std::string& ArchiveError(const ArchiveStatus& archive) {
   return archive.progress.error.empty() ? archive.error : archive.progress.error;
 }
 
-std::string RestorableText(const ArchiveStatus& archive) {
+std::string RestorableText(const ArchiveStatus& archive, bool has_quorum) {
   if (!IsRestorable(archive)) {
     return "the first base is not complete yet" +
            (archive.base_sent_bytes == 0 ? "" : " (" + BytesText(archive.base_sent_bytes) + " sent)");
   }
+  if (!has_quorum) return "restorable at least up to revision " + std::to_string(archive.progress.restorable.revision);
   return "restorable up to " + (archive.age_seconds == 0 ? "now" : SecondsText(archive.age_seconds) + " ago") +
          " (revision " + std::to_string(archive.progress.restorable.revision) + ")";
 }
@@ -68,10 +69,14 @@ std::vector<std::pair<std::string, std::string>> ArchiveFacts(const ArchiveStatu
   return facts;
 }
 
-std::vector<std::string> ArchiveWarnings(const ArchiveStatus& archive, const std::string& member) {
+std::vector<std::string> ArchiveWarnings(const ClusterStatus& status) {
+  const ArchiveStatus& archive = *status.archive;
+  const std::string member = NameOf(status, status.member_id);
   const storage::ArchiveProgress& progress = archive.progress;
   std::vector<std::string> texts;
-  if (!progress.error.empty()) texts.push_back("Uploads to the archive fail: " + Printable(progress.error));
+  const std::string uploader = status.leader == 0 ? "" : " on the leader " + NameOf(status, status.leader);
+  if (!progress.error.empty())
+    texts.push_back("Uploads to the archive fail" + uploader + ": " + Printable(progress.error));
   if (!archive.error.empty() && archive.error != progress.error)
     texts.push_back(member + " cannot use the archive: " + Printable(archive.error));
   if (texts.empty() && archive.age_seconds > archive.settings.interval_seconds + kArchiveLateSeconds) {

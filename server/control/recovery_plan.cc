@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "server/control/describe.h"
+#include "server/members/archive_status.h"
 #include "server/runtime/printable.h"
 
 namespace regent::server {
@@ -55,6 +56,13 @@ std::string WarnOfLaterHistory(const ClusterStatus& status) {
          ". Switch its members off first, or both sides accept writes.\n";
 }
 
+std::string WarnOfArchive(const ClusterStatus& status) {
+  if (status.archive == nullptr) return "";
+  return "The archive may be newer than this node, which knows it up to revision " +
+         std::to_string(status.archive->newest.revision) +
+         ". If regent archive list shows a later one, a restore may lose less.\n";
+}
+
 }  // namespace
 
 bool MajorityResponds(const ClusterStatus& status) {
@@ -82,8 +90,8 @@ RecoveryPlan PlanRecovery(const ClusterStatus& status, OperatorCommands::Confirm
     if (!Answers(status, member)) missing.push_back(NameOf(status, member.id));
   }
   const std::string gone = missing.empty() ? "none" : ListText(missing, "and");
-  const std::string list =
-      "The quorum is lost. " + ListMembers(status, *best) + "No response: " + gone + ".\n" + WarnOfLaterHistory(status);
+  const std::string list = "The quorum is lost. " + ListMembers(status, *best) + "No response: " + gone + ".\n" +
+                           WarnOfLaterHistory(status) + WarnOfArchive(status);
   if (best->id != status.member_id) {
     return {.answer = {kExitNot, list + "Recover the cluster on " + best_name +
                                      ", which has the most up-to-date log: regent recover --yes"}};

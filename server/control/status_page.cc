@@ -228,13 +228,13 @@ std::string ArchiveSection(const ClusterStatus& status) {
   if (status.archive == nullptr) return "";
   const ArchiveStatus& archive = *status.archive;
   const std::string member = NameOf(status, status.member_id);
-  Level level = IsRestorable(archive) && ArchiveWarnings(archive, member).empty() ? Level::kGood : Level::kWarning;
+  Level level = IsRestorable(archive) && ArchiveWarnings(status).empty() ? Level::kGood : Level::kWarning;
   if (!ArchiveError(archive).empty()) level = Level::kBad;
   std::string facts;
   for (const auto& [label, value] : ArchiveFacts(archive, member))
     facts += "<dt>" + label + "</dt><dd>" + Escape(value) + "</dd>";
-  return "<section><h2>Archive</h2><ul><li>" + Mark(level, Capitalized(RestorableText(archive))) + "</li></ul><dl>" +
-         facts + "</dl></section>";
+  return "<section><h2>Archive</h2><ul><li>" + Mark(level, Capitalized(RestorableText(archive, status.quorum))) +
+         "</li></ul><dl>" + facts + "</dl></section>";
 }
 
 std::string_view TitleOf(const ClusterStatus& status) {

@@ -95,7 +95,7 @@ std::string LastBackup(const BackupStatus& backup, int64_t now) {
 
 std::string ArchiveLines(const ClusterStatus& status) {
   if (status.archive == nullptr) return "";
-  std::string text = "Archive: " + RestorableText(*status.archive) + "\n";
+  std::string text = "Archive: " + RestorableText(*status.archive, status.quorum) + "\n";
   for (const auto& [label, value] : ArchiveFacts(*status.archive, NameOf(status, status.member_id)))
     text += "  " + label + ": " + value + "\n";
   return text;

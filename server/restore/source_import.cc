@@ -13,6 +13,7 @@
 #include "server/restore/take_over.h"
 #include "server/runtime/terminal_line.h"
 #include "server/runtime/time_text.h"
+#include "storage/cluster/archive_rows.h"
 #include "storage/disk/hex.h"
 #include "storage/disk/layout.h"
 #include "storage/disk/posix_files.h"
@@ -59,7 +60,7 @@ absl::Status CheckSnapshotHash(storage::File& file, const RestoreArguments& argu
   if (size % 512 != storage::bolt::kSnapshotHashBytes) {
     return absl::DataLossError(
         "snapshot missing hash but --skip-hash-check=false: the file is incomplete, or it is a copy of etcd's "
-        "member/snap/db, for which --skip-hash-check is needed");
+        "member/snap/db, for which --skip-hash-check is needed. It is not the site file of an archive, either");
   }
   const Progress progress(size);
   storage::Sha256 hash;
@@ -202,6 +203,11 @@ absl::StatusOr<ImportedStore> ImportBackup(const storage::FoundBackup& found, in
                                             [&](uint64_t bytes) { progress.Show("restoring", bytes); }));
   REGENT_RETURN_IF_ERROR(CheckStore(target.directory, found));
   REGENT_ASSIGN_OR_RETURN(ImportedStore store, OpenRestoredStore(target));
+  if (storage::LoadArchive(*store.engine).timeline != 0) {
+    store.warnings.emplace_back(
+        "the former cluster had an archive, which may be newer than this backup. The restored one has none until you "
+        "run regent archive start with its site file");
+  }
   REGENT_ASSIGN_OR_RETURN(const int64_t revision, storage::DetachStore(*store.engine, bump_revision));
   const std::string time = TimeText(static_cast<int64_t>(found.backup.facts.unix_seconds));
   store.summary = "revision " + std::to_string(revision) + " from the backup " + found.path + " of " + time;

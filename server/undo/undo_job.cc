@@ -162,7 +162,10 @@ absl::StatusOr<storage::RestorePlan> UndoJob::ChooseTarget() {
                     ". For an earlier target, use --time.\n");
     target.revision = deletion - 1;
   }
-  return PlanRestore(source_, catalog, target);
+  absl::StatusOr<storage::RestorePlan> plan = PlanRestore(source_, catalog, target);
+  if (!absl::IsOutOfRange(plan.status())) return plan;
+  return absl::OutOfRangeError(std::string(plan.status().message()) +
+                               ". Undo reads only the current timeline; regent archive list shows all");
 }
 
 absl::Status UndoJob::MakePlan() {

@@ -11,6 +11,7 @@
 #include "server/control/archive_endpoints.h"
 #include "server/control/control_endpoints.h"
 #include "server/control/control_socket.h"
+#include "server/control/recovery_plan.h"
 #include "server/control/status_json.h"
 #include "server/control/status_metrics.h"
 #include "server/control/status_page.h"
@@ -300,8 +301,8 @@ TEST(ArchiveStatusTest, TextAndPageShowEachTrouble) {
   const ClusterStatus status = With(TroubledArchive());
   for (const std::string& shown : {StatusText(status, kNow), StatusPage(status)}) {
     for (const char* part :
-         {"up to 12s ago", "Uploads to the archive fail", "n1 cannot use", "needs attention", "regent confirm",
-          "n1 is 2h behind", "2.0 KiB on n1", "from revision 5 to 2026", "and 2 before"})
+         {"up to 12s ago", "Uploads to the archive fail on the leader n", "n1 cannot use", "needs attention",
+          "regent confirm", "n1 is 2h behind", "2.0 KiB on n1", "from revision 5 to 2026", "and 2 before"})
       EXPECT_THAT(shown, HasSubstr(part));
     EXPECT_THAT(shown, Not(HasSubstr("\x1b")));
   }
@@ -309,6 +310,19 @@ TEST(ArchiveStatusTest, TextAndPageShowEachTrouble) {
   EXPECT_THAT(StatusJson(status),
               AllOf(HasSubstr(R"("highly_available":true)"), HasSubstr(R"("age_seconds":12,)"),
                     HasSubstr(R"("clock_error_seconds":-7200,)"), HasSubstr(R"("holes":[{"from_revision":1,)")));
+}
+
+TEST(ArchiveStatusTest, WithoutAQuorumTheArchiveMayBeNewer) {
+  ClusterStatus status = With(SoundArchive());
+  status.quorum = false;
+  status.leader = 0;
+  for (MemberStatus& member : status.members) {
+    member.log = {{1}, {1}};
+    if (member.id != status.member_id) member.state = MemberState::kUnreachable;
+  }
+  EXPECT_THAT(StatusText(status, kNow), HasSubstr("Archive: restorable at least up to revision 70"));
+  EXPECT_THAT(PlanRecovery(status, OperatorCommands::Confirmed::kNo).answer.text,
+              HasSubstr("The archive may be newer"));
 }
 
 TEST(ArchiveStatusTest, ADelayIsMeasuredFromTheInterval) {

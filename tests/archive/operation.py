@@ -230,6 +230,7 @@ def secrets_through_a_spare(stage):
     for source in stage.site, snapshot, backups:
         with stage.restored(source=source) as restored:
             require(restored.state().kvs == state.kvs and not restored.status()["archive"], f"{source} is not restored without an archive")
+            require(source != backups or "had an archive" in restored.restore_said, "the end of the archive is not mentioned")
             restored.stop()
             places[f"the restore of {source}"] = restored.restore_said + succeeded(stage.run("inspect", "store", restored.data))
             if source != backups:  # its table files are copied, and keep deleted rows until RocksDB rewrites them

@@ -161,6 +161,7 @@ TEST(BucketPlaces, GetTheirDefaultsAndAddresses) {
 TEST(BucketPlaces, MistakesAreExplained) {
   for (const auto& [place, cause] : std::vector<std::pair<BucketPlace, std::string>>{
            {{"backups"}, "absolute"},
+           {{"/var/tmp/"}, "is temporary"},
            {{"/mnt", "host"}, "needs no endpoint"},
            {{"s3://"}, "name of a bucket"},
            {{"s3:///p"}, "name of a bucket"},
