@@ -16,6 +16,7 @@ add_subdirectory(control)
 add_subdirectory(restore)
 add_subdirectory(start)
 add_subdirectory(archive)
+add_subdirectory(move)
 add_subdirectory(life)
 add_subdirectory(undo)
 

@@ -57,6 +57,7 @@ ARROWS = {
     "server/node": ["server/members", "server/replica", "server/watch", "server/runtime", "raft", "storage", "api/contract",
                     "api/service", "server/voters"],
     "server/archive": ["server/bucket", "server/members", "server/runtime", "raft", "storage", "api/contract"],
+    "server/move": ["raft", "storage"],
     "server/rpc/http": ["server/net", "server/runtime", "api/contract"],
     "server/rpc/grpc": ["server/rpc/http", "server/net", "server/runtime", "api/contract", "api/service"],
     "server/rpc/json": ["server/rpc/grpc", "server/rpc/http", "server/runtime", "api/contract", "api/service"],

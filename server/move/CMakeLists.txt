@@ -1,0 +1,1 @@
+regent_library(regent_move)

@@ -1,0 +1,31 @@
+// Which side answers a call during a live move, as pure functions.
+//
+// A member's state may be outdated: it may lag, have restarted, or have been replaced while it was cut off. That is harmless for
+// writes, because the wrong side refuses them without effect, so they can be routed again. But a fenced source still answers
+// reads and renewals, with old data. So each of those needs a witness that is asked after the call has begun:
+//
+//   * the cluster, by a linearizable read of the state (MayAnswer), or
+//   * the source, by a list of its alarms (MayReadFromSource). So the source stays usable while the cluster has no quorum.
+#pragma once
+
+#include <cstdint>
+#include <set>
+
+#include "server/move/move_mutants.h"
+#include "storage/cluster/move_state.h"
+
+namespace regent::server {
+
+enum class MoveRoute : uint8_t { kStore, kSource, kWait, kUnavailable };
+
+MoveRoute RouteOfRead(const storage::MoveState& state);
+MoveRoute RouteOfWrite(const storage::MoveState& state);
+
+// Whether a read that was routed by the state `routed` may be answered. If not, it is routed again. The store must be read after
+// the state is confirmed; the source may be read at the same time.
+bool MayAnswer(const storage::MoveState& routed, const storage::MoveState& confirmed, const MoveMutants& mutants = {});
+
+// The read must be sent after the fences were listed, to the same member of the source.
+bool MayReadFromSource(const std::set<uint32_t>& fences, const MoveMutants& mutants = {});
+
+}  // namespace regent::server

@@ -1,0 +1,72 @@
+#include "server/move/move_steps.h"
+
+#include "raft/planted_bug.h"
+
+namespace regent::server {
+namespace {
+
+using storage::MovePhase;
+
+MoveStep ProposePhase(MovePhase to) { return {.kind = MoveStep::Kind::kPropose, .to = to}; }
+
+bool ShowsFence(const MoveFacts& facts, const MoveMutants& mutants) {
+  if (!facts.survey.has_value()) return false;
+  if (PLANTED(mutants.trusts_any_fence)) return !facts.survey->fences.empty();
+  return facts.survey->fences.contains(facts.state.fence);
+}
+
+MoveStep StepWhileHolding(const MoveFacts& facts, const MoveMutants& mutants) {
+  if (!ShowsFence(facts, mutants)) {
+    if (facts.is_late) return ProposePhase(MovePhase::kFollowing);
+    return facts.members_hold ? MoveStep{MoveStep::Kind::kRaise, facts.state.fence} : MoveStep();
+  }
+  StoreContents source = facts.survey->contents;
+  if (PLANTED(mutants.serves_behind)) source.revision = facts.store.revision;
+  if (PLANTED(mutants.forgets_leases)) source.leases = facts.store.leases;
+  if (PLANTED(mutants.forgets_users)) source.users = facts.store.users;
+  if (PLANTED(mutants.lifts_while_holding) && facts.is_late) return {MoveStep::Kind::kLift, facts.state.fence};
+  if (source == facts.store) return ProposePhase(MovePhase::kServing);
+  if (facts.is_late || source.users != facts.store.users) return ProposePhase(MovePhase::kFollowing);
+  // At an earlier revision, a lease that has ended may still have keys.
+  return source.revision == facts.store.revision ? MoveStep{MoveStep::Kind::kCopyLeases} : MoveStep();
+}
+
+// Equal contents alone prove no restore: the former data has them, too, if nothing was written since the switch.
+MoveStep StepWhileLeaving(const MoveFacts& facts, const MoveMutants& mutants) {
+  const bool is_restored = ShowsFence(facts, mutants) && facts.survey->contents == facts.store &&
+                           (facts.survey->is_unanimous || PLANTED(mutants.returns_to_one_member));
+  return is_restored ? ProposePhase(MovePhase::kFollowing) : MoveStep();
+}
+
+// A later fence means that `facts.state` is outdated.
+MoveStep StepWhileForwarding(const MoveFacts& facts, const MoveMutants& mutants) {
+  if (!facts.survey.has_value()) return {};
+  for (const uint32_t fence : facts.survey->fences) {
+    if (PLANTED(mutants.lifts_only_newest) && fence < facts.state.fence) continue;
+    if (fence <= facts.state.fence || PLANTED(mutants.lifts_later_fences)) return {MoveStep::Kind::kLift, fence};
+  }
+  return {};
+}
+
+}  // namespace
+
+MoveStep NextMoveStep(const MoveFacts& facts, const MoveMutants& mutants) {
+  switch (facts.state.phase) {
+    case MovePhase::kNone:
+      break;
+    case MovePhase::kFirstCopy:
+    case MovePhase::kFollowing:
+    case MovePhase::kCopying:
+    case MovePhase::kDiffers:
+      return StepWhileForwarding(facts, mutants);
+    case MovePhase::kHolding:
+      return StepWhileHolding(facts, mutants);
+    case MovePhase::kServing:
+      return ShowsFence(facts, mutants) ? MoveStep() : MoveStep{MoveStep::Kind::kRaise, facts.state.fence};
+    case MovePhase::kLeaving:
+      return StepWhileLeaving(facts, mutants);
+  }
+  return {};
+}
+
+}  // namespace regent::server

@@ -1,0 +1,66 @@
+// The leader's next step in a live move (storage/cluster/move_state.h), as a pure function. Copying the source's revisions goes
+// on beside these steps.
+//
+//   phase       the survey shows                                 step
+//   holding     this fence, and the store's contents             propose serving
+//               anything else after the time limit               propose following
+//               not this fence                                   raise it, once the members hold their calls
+//               this fence, and other users                      propose following: only a snapshot has the passwords
+//               this fence, the store's revision, other leases   copy the leases
+//   serving     not this fence, as after `etcdctl alarm disarm`  raise it
+//   leaving     this fence and the store's contents everywhere   propose following
+//   the others  a fence up to this one                           lift it
+//
+// At most one side accepts writes, even if the state and the survey are outdated, a former leader still acts, and steps take
+// effect late or twice. Two facts ensure that: a fence is lifted only after the log has given it up, and the cluster serves
+// only behind a fence that the log has not given up. So a new leader simply goes on.
+//
+// No rule can stop an operator from starting etcd with older data: a backup, or the file of a way back that was completed before.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+
+#include "server/move/move_mutants.h"
+#include "storage/cluster/move_state.h"
+
+namespace regent::server {
+
+struct StoreContents {
+  int64_t revision = 0;
+  uint64_t leases = 0;  // a digest of their IDs and granted times
+  uint64_t users = 0;   // changes with the users, the roles and the switch for authentication
+  bool operator==(const StoreContents&) const = default;
+};
+
+struct SourceSurvey {
+  std::set<uint32_t> fences;
+  // Read linearizably from the same member, and after the fences. So a fence in the survey has frozen these keys and leases.
+  StoreContents contents;
+  // Only for leaving: all members of the source show these fences, and the store's hash. Members that were not restored may
+  // form a cluster of their own, whose fence must stay.
+  bool is_unanimous = false;
+};
+
+struct MoveFacts {
+  storage::MoveState state;
+  StoreContents store;                 // at the same entry as `state`
+  std::optional<SourceSurvey> survey;  // the last one
+  // Only for holding. Neither matters for safety.
+  bool members_hold = false;
+  bool is_late = false;
+};
+
+struct MoveStep {
+  enum class Kind : uint8_t { kNothing, kRaise, kLift, kCopyLeases, kPropose };
+  Kind kind = Kind::kNothing;
+  uint32_t fence = 0;                                 // kRaise and kLift
+  storage::MovePhase to = storage::MovePhase::kNone;  // kPropose
+  bool operator==(const MoveStep&) const = default;
+};
+
+// The commands of kCopyLeases and kPropose must apply only in `facts.state`.
+MoveStep NextMoveStep(const MoveFacts& facts, const MoveMutants& mutants = {});
+
+}  // namespace regent::server
