@@ -6,12 +6,12 @@
 #include <string_view>
 #include <utility>
 
-#include "api/contract/limits.h"
 #include "api/contract/status_macros.h"
 #include "api/contract/wire.h"
 #include "raft/planted_bug.h"
 #include "storage/cluster/format_row.h"
 #include "storage/disk/formats.h"
+#include "storage/etcd_file/etcd_contents.h"
 #include "storage/etcd_file/etcd_rows.h"
 #include "storage/etcd_file/etcd_users.h"
 #include "storage/mvcc/compaction.h"
@@ -23,25 +23,6 @@ namespace regent::storage {
 namespace {
 
 constexpr uint64_t kVersionsInTurn = 10'000;
-constexpr size_t kRevisionKeyBytes = 17;
-
-absl::Status Malformed(std::string_view what) {
-  return absl::DataLossError("the database file is damaged: " + std::string(what) + " is malformed");
-}
-
-struct EtcdKeyValue {
-  std::string_view key;
-  std::string_view rest;  // as the store keeps it
-};
-
-// An encoded mvccpb.KeyValue that begins with the key.
-std::optional<EtcdKeyValue> ParseKeyValue(std::string_view bytes) {
-  api::WireReader reader(bytes);
-  const std::optional<api::WireField> field = reader.Next();
-  if (!field.has_value() || field->tag != api::BytesTag(1) || field->bytes.empty()) return std::nullopt;
-  return EtcdKeyValue{.key = field->bytes,
-                      .rest = bytes.substr(static_cast<size_t>(field->bytes.end() - bytes.begin()))};
-}
 
 class Importer {
  public:
@@ -53,10 +34,9 @@ class Importer {
     REGENT_RETURN_IF_ERROR(ImportLeases());
     REGENT_RETURN_IF_ERROR(ImportAlarms());
     REGENT_RETURN_IF_ERROR(ImportUsers());
-    REGENT_RETURN_IF_ERROR(file_.ForEach(
-        NameOf(EtcdBucket::kKey), [this](std::string_view key, std::string_view value) { return Import(key, value); }));
+    REGENT_ASSIGN_OR_RETURN(const int64_t last, VisitEtcdVersions(file_, std::bind_front(&Importer::Import, this)));
     writer_.NextTurn();
-    REGENT_RETURN_IF_ERROR(ImportCompaction());
+    REGENT_RETURN_IF_ERROR(ImportCompaction(last));
     writer_.Finish();
     result_.revision = mvcc_.revision();
     result_.compacted = std::max<int64_t>(mvcc_.counters().compacted, 0);
@@ -81,18 +61,10 @@ class Importer {
   }
 
   absl::Status ImportLeases() {
-    return file_.ForEach(NameOf(EtcdBucket::kLease), [this](std::string_view, std::string_view value) -> absl::Status {
-      api::WireReader reader(value);
-      int64_t id = 0, ttl = 0;
-      while (const std::optional<api::WireField> field = reader.Next()) {
-        if (field->tag == api::VarintTag(1)) id = field->int64();
-        if (field->tag == api::VarintTag(2)) ttl = field->int64();
-      }
-      if (reader.malformed() || id == 0 || ttl < 0 || ttl > api::kLeaseTtlSecondsMax) return Malformed("a lease");
+    return VisitEtcdLeases(file_, [this](int64_t id, int64_t ttl) {
       mvcc_.leases().Grant(id, ttl);
       mvcc_.Digest(static_cast<uint64_t>(DigestKind::kGrant), {}, static_cast<uint64_t>(id));
       mvcc_.Digest(static_cast<uint64_t>(DigestKind::kGrant), {}, static_cast<uint64_t>(ttl));
-      return absl::OkStatus();
     });
   }
 
@@ -106,7 +78,7 @@ class Importer {
       }
       const bool known = alarm == static_cast<uint64_t>(api::AlarmType::kNoSpace) ||
                          alarm == static_cast<uint64_t>(api::AlarmType::kCorrupt);
-      if (reader.malformed() || !known) return Malformed("an alarm");
+      if (reader.malformed() || !known) return MalformedInEtcdFile("an alarm");
       mvcc_.batch().Put(AlarmRow(member, static_cast<uint8_t>(alarm)), "");
       mvcc_.Digest(static_cast<uint64_t>(DigestKind::kAlarmOn), {}, member);
       mvcc_.Digest(static_cast<uint64_t>(DigestKind::kAlarmOn), {}, alarm);
@@ -122,28 +94,12 @@ class Importer {
     return absl::OkStatus();
   }
 
-  absl::Status Import(std::string_view row, std::string_view value) {
-    const std::optional<EtcdRevision> revision = ParseEtcdRevision(row);
-    if (!revision.has_value()) return Malformed("a revision");
-    const Position position = revision->position;
-    if (position <= last_) return Malformed("the order of revision " + std::to_string(position.revision));
-    last_ = position;
-    if (value.empty()) return absl::OkStatus();  // left by a restore that increased the revision
-    const std::optional<EtcdKeyValue> kv = ParseKeyValue(value);
-    if (!kv.has_value()) return Malformed("the key of revision " + std::to_string(position.revision));
-    const bool tombstone = revision->kind == VersionKind::kTombstone;
-    if (!tombstone) {
-      const absl::StatusOr<api::KeyValueRest> rest = api::DecodeKeyValueRest(kv->rest);
-      if (!rest.ok() || rest->mod_revision.value != position.revision || rest->create_revision.value <= 0 ||
-          rest->create_revision.value > position.revision || rest->version <= 0 || rest->version > kRevisionMax) {
-        return Malformed("the value of revision " + std::to_string(position.revision));
-      }
-    }
-    if (versions_in_turn_ >= kVersionsInTurn && position.sub == 0) NextTurn();
-    mvcc_.Restore(position, kv->key, tombstone ? std::string_view() : kv->rest);
+  absl::Status Import(const EtcdVersion& version) {
+    if (versions_in_turn_ >= kVersionsInTurn && version.position.sub == 0) NextTurn();
+    mvcc_.Restore(version.position, version.key, version.rest);
     ++versions_in_turn_;
     ++result_.versions;
-    bytes_ += row.size() + value.size();
+    bytes_ += kEtcdRevisionBytes + version.key.size() + version.rest.size();
     return absl::OkStatus();
   }
 
@@ -154,19 +110,9 @@ class Importer {
   }
 
   // etcd completes a scheduled compaction when it starts, and so does the purge of the new store.
-  absl::Status ImportCompaction() {
-    int64_t compacted = -1;  // never; etcd accepts a compaction at revision 0, which no row can have
-    REGENT_RETURN_IF_ERROR(
-        file_.ForEach(NameOf(EtcdBucket::kMeta), [&](std::string_view key, std::string_view value) -> absl::Status {
-          if (key != "scheduledCompactRev" && key != "finishedCompactRev") return absl::OkStatus();
-          const EtcdRevision zero{.position = {0, 0}};
-          const std::string_view row = value.substr(0, kRevisionKeyBytes);
-          const std::optional<EtcdRevision> revision = row == EncodeEtcdRevision(zero) ? zero : ParseEtcdRevision(row);
-          if (!revision.has_value()) return Malformed("the compacted revision");
-          compacted = std::max(compacted, revision->position.revision);
-          return absl::OkStatus();
-        }));
-    mvcc_.SkipTo(std::max({mvcc_.revision(), last_.revision, compacted}));
+  absl::Status ImportCompaction(int64_t last) {
+    REGENT_ASSIGN_OR_RETURN(const int64_t compacted, ReadEtcdCompaction(file_));
+    mvcc_.SkipTo(std::max({mvcc_.revision(), last, compacted}));
     if (options_.bump_revision > 0 && !PLANTED(options_.mutant_keeps_revision)) {
       return RaiseRevision(options_.bump_revision, mvcc_);
     }
@@ -180,7 +126,6 @@ class Importer {
   ImportWriter writer_;
   Mvcc& mvcc_ = writer_.mvcc();
   EtcdImportResult result_;
-  Position last_ = Through(1);  // of the last row; the history begins at revision 2
   uint64_t versions_in_turn_ = 0;
   uint64_t bytes_ = 0;
 };
