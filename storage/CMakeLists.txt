@@ -13,6 +13,7 @@ regent_library(regent_storage FOLDERS engine mvcc cluster state backup EXCLUDE e
 regent_library(regent_memory_engine DEPS regent_storage SOURCES engine/memory_engine.cc)
 add_subdirectory(etcd_file)
 add_subdirectory(archive)
+add_subdirectory(follow)
 if(REGENT_ROCKSDB)
   regent_library(regent_rocks_engine DEPS regent_storage regent_external_rocksdb SOURCES ${rocks_sources})
 endif()

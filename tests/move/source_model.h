@@ -1,4 +1,4 @@
-// What a live move relies on in etcd. real_source.py compares it with the real one.
+// What a live move relies on in etcd. real_fence.py compares it with the real one.
 #pragma once
 
 #include <cstdint>

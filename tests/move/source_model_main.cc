@@ -1,4 +1,4 @@
-// Runs the model of the source for real_source.py. Each input line is "KIND NUMBER". Each output line is
+// Runs the model of the source for real_fence.py. Each input line is "KIND NUMBER". Each output line is
 // "SUCCEEDED REVISION LEASES USERS FENCE...".
 #include <iostream>
 #include <string>

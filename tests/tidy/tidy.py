@@ -45,6 +45,7 @@ ARROWS = {
     "storage/etcd_file": ["storage/state", "storage/cluster", "storage/mvcc", "storage/engine", "storage/disk", "api/contract", "raft"],
     "storage/archive": ["storage/etcd_file", "storage/state", "storage/cluster", "storage/mvcc", "storage/engine", "storage/disk",
                         "api/contract"],
+    "storage/follow": ["storage/etcd_file", "storage/mvcc", "storage/engine", "storage/disk", "api/contract"],
     "server/runtime": [],
     "server/net": ["server/runtime", "api/contract"],
     "server/config": ["server/net", "server/runtime", "storage/disk", "api/contract"],

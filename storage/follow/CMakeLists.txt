@@ -1,0 +1,1 @@
+regent_library(regent_follow DEPS regent_etcd_file regent_storage)

@@ -1,0 +1,34 @@
+// Brings the keys of a store up to a snapshot of its source. It serves the first copy, an interrupted one, and a store that a
+// compaction of the source has overtaken.
+//
+// A compaction also removes tombstones. So each live key that has no row up to the file's compacted revision is deleted, at an
+// invented position before that revision. Until the store has reached it, its states are not those of the source.
+//
+// Memory: one batch, and that of `scratch`. Threads: one at a time.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/statusor.h"
+#include "storage/engine/engine.h"
+#include "storage/etcd_file/bolt_reader.h"
+#include "storage/etcd_file/sorted_rows.h"
+#include "storage/follow/source_revisions.h"
+
+namespace regent::storage {
+
+struct SnapshotCopy {
+  // It must not be older than the store, nor than the file of an interrupted copy.
+  BoltReader& file;
+  const Rows& store;             // frozen
+  SortedRows& scratch;           // empty
+  size_t batch_bytes = 1 << 20;  // a batch ends with the revision that exceeds this
+};
+
+// Passes the missing revisions to `send`, in order, until it fails. Returns the file's compacted revision, at which the caller
+// must then compact the store; -1: none. DataLoss: the file is damaged. FailedPrecondition: it is older than the store.
+absl::StatusOr<int64_t> CopySnapshot(const SnapshotCopy& copy, absl::FunctionRef<absl::Status(SourceRevisions)> send);
+
+}  // namespace regent::storage
