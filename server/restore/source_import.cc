@@ -99,9 +99,9 @@ absl::Status CheckStore(const std::string& directory, const storage::FoundBackup
                              std::string(status.message()) + "): restore an older backup, or one of another member");
 }
 
-absl::StatusOr<ImportedStore> OpenRestoredStore(const ImportTarget& target) {
+absl::StatusOr<ImportedStore> OpenRestoredStore(const ImportTarget& target, const storage::RocksOptions& options = {}) {
   ImportedStore store;
-  REGENT_ASSIGN_OR_RETURN(store.engine, storage::OpenRocksEngine(target.directory, target.generation, {}));
+  REGENT_ASSIGN_OR_RETURN(store.engine, storage::OpenRocksEngine(target.directory, target.generation, options));
   return store;
 }
 
@@ -218,7 +218,7 @@ absl::StatusOr<ImportedStore> ImportPlannedState(const storage::ArchiveSource& s
                                                  const storage::ArchiveImportOptions& options,
                                                  const ImportTarget& target) {
   storage::PosixFiles files;
-  REGENT_ASSIGN_OR_RETURN(ImportedStore store, OpenRestoredStore(target));
+  REGENT_ASSIGN_OR_RETURN(ImportedStore store, OpenRestoredStore(target, {.is_filled_in_order = true}));
   REGENT_ASSIGN_OR_RETURN(
       const storage::ImportedArchive imported,
       storage::ImportArchive(source, plan, {files, target.scratch + "/sorted"}, *store.engine, options));

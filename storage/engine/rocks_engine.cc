@@ -353,7 +353,8 @@ rocksdb::BlockBasedTableOptions TableOptions(std::shared_ptr<rocksdb::Cache> cac
 
 rocksdb::Options MakeOptions(const RocksOptions& options) {
   const uint64_t memtable_bytes = std::clamp<uint64_t>(options.memory_bytes / 8, 64 << 10, 64 << 20);
-  const std::shared_ptr<rocksdb::Cache> cache = rocksdb::NewLRUCache(options.memory_bytes, /*num_shard_bits=*/4);
+  const std::shared_ptr<rocksdb::Cache> cache =
+      rocksdb::NewLRUCache(options.is_filled_in_order ? memtable_bytes : options.memory_bytes, /*num_shard_bits=*/4);
   rocksdb::Options result;
   result.env = options.unsafe_no_sync ? NoSyncEnvironment() : SyncingEnvironment();
   if (options.environment != nullptr) result.env = options.environment;
