@@ -23,7 +23,18 @@ Site::Site(uint64_t seed, const Mutants& mutants) : seed_(seed), world_{schedule
 
 void Site::RunFor(Duration duration) {
   const MonotonicTime until = now() + duration;
-  while (!verdict_.broken() && now() < until) scheduler_.RunFor(std::min<Duration>(until - now(), seconds(1)));
+  while (!verdict_.broken() && now() < until) {
+    scheduler_.RunFor(std::min<Duration>(until - now(), seconds(1)));
+    NoteLeaders();
+  }
+}
+
+void Site::NoteLeaders() {
+  for (Installation* machine : all_) {
+    if (machine->node() == nullptr || machine->node()->led_term() == 0) continue;
+    const std::pair term(machine->process()->storage()->facts.origin, machine->node()->led_term());
+    had_two_leaders_ |= leaders_.try_emplace(term, starts_[machine]).first->second != starts_[machine];
+  }
 }
 
 // ---- machines ------------------------------------------------------------------------------------------------------
@@ -35,6 +46,7 @@ Installation& Site::Add(const std::string& name) {
     if (!storage.is_spare && has_one_history_)
       storage.state_machine =
           std::make_unique<WatchedStateMachine>(std::move(storage.state_machine), truth_, scheduler_);
+    starts_[&machine] = ++last_start_;
     lives_.OnStarted(machine, storage);
     if (!storage.joining.empty()) clients_.OnJoined(machine);
     on_started(machine, storage);

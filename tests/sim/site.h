@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <random>
@@ -68,6 +69,8 @@ class Site {
   void AcceptHistory();
   // Members that start from now on may apply different entries.
   void ExpectHistories() { has_one_history_ = false; }
+  // Whether two processes were seen to lead the same term, as disks that forget their votes allow.
+  bool had_two_leaders() const { return had_two_leaders_; }
   // Checks that each acknowledged write is on some disk.
   void CheckCopies();
   // Runs a fault that destroys data of this machine.
@@ -96,6 +99,7 @@ class Site {
   std::string FindFlawOf(Installation& machine, std::optional<server::ClusterStatus>& status);
   std::string NoteRoles(const server::ClusterStatus& status);
   bool IsRepairPaused();
+  void NoteLeaders();
   void LogState();
   Ledger::Numbers FindWrites();
 
@@ -108,6 +112,10 @@ class Site {
   Verdict verdict_;
   Verdict entries_;  // that the members apply. It can follow only one history
   bool has_one_history_ = true;
+  uint64_t last_start_ = 0;
+  std::map<const Installation*, uint64_t> starts_;             // of the machine's last process
+  std::map<std::pair<uint64_t, uint64_t>, uint64_t> leaders_;  // their starts, by origin and term
+  bool had_two_leaders_ = false;
   Truth truth_{entries_};
   LifeChecker lives_{verdict_};
   Machines all_, followers_, standbys_, spares_;

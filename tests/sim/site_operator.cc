@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "api/contract/hexadecimal.h"
 #include "glog/logging.h"
+#include "tests/sim/histories.h"
 
 namespace regent::sim {
 namespace {
@@ -219,9 +220,36 @@ void SiteOperator::Mend() {
   const std::string token = site_.IssueToken(*serving);
   for (Installation* machine : outside) token.empty() ? machine->Enable() : JoinAgain(*machine, token);
   site_.Command(*serving, "/confirm");
-  for (const api::AlarmMember& alarm : wanted->alarms) {
-    if (alarm.alarm != api::AlarmType::kNoSpace || serving->node() == nullptr) continue;
-    serving->node()->Propose(
+  Disarm(*serving, *wanted, api::AlarmType::kNoSpace);
+}
+
+// The alarm has stopped all writes, so the members are at the same entry.
+bool SiteOperator::MendDifference() {
+  Installation* const serving = FindServing();
+  const std::optional<server::ClusterStatus> status = serving == nullptr ? std::nullopt : site_.StatusOf(*serving);
+  if (!status.has_value() || status->failure_tolerance < 1 ||
+      std::ranges::count(status->alarms, api::AlarmType::kCorrupt, &api::AlarmMember::alarm) == 0)
+    return false;
+  std::map<Histories::Keys, Site::Machines> groups;
+  for (Installation* machine : site_.InOrder()) {
+    if (!IsOnSideOf(*machine, *status) || machine->node() == nullptr) continue;
+    groups[Histories::KeysOf(*machine->process()->storage()->state_machine->view())].push_back(machine);
+  }
+  if (groups.size() < 2) {
+    Disarm(*serving, *status, api::AlarmType::kCorrupt);
+    return true;
+  }
+  const auto smallest = std::ranges::min_element(groups, {}, [](const auto& group) { return group.second.size(); });
+  smallest->second.front()->Disable();
+  site_.RunFor(seconds(15));
+  Mend();
+  return true;
+}
+
+void SiteOperator::Disarm(Installation& serving, const server::ClusterStatus& status, api::AlarmType type) {
+  for (const api::AlarmMember& alarm : status.alarms) {
+    if (alarm.alarm != type || serving.node() == nullptr) continue;
+    serving.node()->Propose(
         api::AlarmRequest{.action = api::AlarmAction::kDeactivate, .member_id = alarm.member_id, .alarm = alarm.alarm},
         site_.now() + seconds(5), [](const absl::StatusOr<api::WriteResult>&) {});
   }

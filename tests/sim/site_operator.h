@@ -35,6 +35,8 @@ class SiteOperator {
   std::string EndMaintenance();
   // One attempt at what needs a person: continues or restores the cluster, and lets all nodes outside it join again.
   void Mend();
+  // One attempt at the alarm CORRUPT: replaces a member whose keys differ from most, or else disarms it. False: there is none.
+  bool MendDifference();
   // Whether any order has been given since the last call.
   bool TakeOrders() { return std::exchange(has_ordered_, false); }
   // Counts the orders and the nodes that it has joined again. An image from before one of them has no place in the cluster.
@@ -49,6 +51,7 @@ class SiteOperator {
   bool Order(Installation& machine);
   bool IsOnSideOf(Installation& machine, const server::ClusterStatus& wanted);
   void RemoveLostNodes(Installation& serving);
+  void Disarm(Installation& serving, const server::ClusterStatus& status, api::AlarmType type);
 
   Site& site_;
   std::optional<storage::MemoryDisk> backup_;

@@ -102,8 +102,12 @@ class BadDays {
     return site_.Await(find, patience);
   }
 
+  // The only cause of different data that docs/limits.md admits. After any other, the alarm stays and fails the run.
+  bool MayDiffer() const { return had_old_images_ && site_.had_two_leaders(); }
+
   void Settle() {
     const Harm& harm = faults_.harm();
+    had_old_images_ |= harm.old_images > 0;
     bool has_orders = person_.TakeOrders() || harm.undoes_order;
     const bool may_need_person = has_orders || harm.MayNeedPerson();
     if (!may_need_person && harm.MustBearHandicap()) CheckHandicap();
@@ -116,7 +120,7 @@ class BadDays {
     if (!flaw.empty()) CheckSides(has_orders);
     for (int i = 0; i < kMendsMax && !flaw.empty() && !broken(); ++i) {
       LOG(INFO) << "== a person is needed: " << flaw;
-      person_.Mend();
+      if (!MayDiffer() || !person_.MendDifference()) person_.Mend();
       flaw = AwaitWhole(seconds(50));
     }
     if (!flaw.empty()) return Broken("although the operator follows the manual, " + flaw);
@@ -255,6 +259,7 @@ class BadDays {
   const uint64_t seed_;
   SiteCounters counters_;
   bool is_built_ = false;
+  bool had_old_images_ = false;
   Site site_;
   std::unique_ptr<SiteArchive> archive_;
   SiteOperator person_{site_};
