@@ -19,6 +19,8 @@
 #include "server/life/member_life.h"
 #include "server/life/member_options.h"
 #include "server/life/spare_life.h"
+#include "server/move/grpc_source.h"
+#include "server/move/mover.h"
 #include "server/net/socket.h"
 #include "server/node/directory_backups.h"
 #include "server/part_options.h"
@@ -96,6 +98,7 @@ class MemberServer final : public NodeServer {
   Pool calls_{"calls", kCallThreads};
   Pool disk_reads_{"reads", kDiskReadThreads};
   Pool passwords_{"passwords", kPasswordThreads, kPasswordNiceness};
+  GrpcSource source_{parts_.response_memory};
   std::unique_ptr<MemberLife> life_;
   std::unique_ptr<Logins> logins_;
   std::unique_ptr<DirectoryBackups> backups_;  // null: without --backup-dir
@@ -145,6 +148,7 @@ absl::Status MemberServer::OpenLife(int64_t quota_bytes, std::vector<PeerUrl> pe
   };
   const MemberLife::Loops loops{raft_loop_, log_loop_, apply_loop_, watch_loop_, background_, &calls_, &disk_reads_};
   MemberLife::Parts parts{settings_, storage_, parts_.lifetime, loops, metrics_, parts_.seed};
+  parts.move = source_.Options();
   parts.archive.open_bucket = OpenBucket;
   parts.archive.new_loop = [](const std::string& name) { return std::make_unique<Pool>(name, 1, kArchiveNiceness); };
   REGENT_ASSIGN_OR_RETURN(life_, MemberLife::Open(parts, std::move(options), std::move(peer_addresses)));
@@ -183,6 +187,7 @@ void MemberServer::BeginServing() {
 void MemberServer::HandleControl(const HttpRequest& request, HttpDone done) {
   if (request.path == kUndoPath) return done(undo_->Handle(request));
   if (request.path.starts_with("/archive/")) return archive_endpoints_->Handle(request, std::move(done));
+  if (request.path.starts_with("/move/")) return life_->mover().Handle(request, std::move(done));
   control_->Handle(request, std::move(done));
 }
 
@@ -249,7 +254,7 @@ absl::Status MemberServer::OpenFront(BoundAddresses addresses) {
   service_options.now = SteadyNow;
   service_options.credentials = logins_.get();
   service_options.is_peer_url = [](const std::string& text) { return ParseUrl(text).ok(); };
-  services_ = std::make_unique<api::Services>(node(), service_options);
+  services_ = std::make_unique<api::Services>(life_->mover().backend(), service_options);
   OpenBackups();
   certificates_ = std::make_unique<CertificateWatch>(settings_, background_, UnixSeconds, metrics_);
   control_ = std::make_unique<ControlEndpoints>(
@@ -315,6 +320,8 @@ void MemberServer::StopNode() {
   std::promise<void> stopped;
   node().Stop([&stopped] { stopped.set_value(); });
   stopped.get_future().wait();
+  life_->mover().Stop();
+  source_.Stop();
 }
 
 bool MemberServer::StopThreads() {

@@ -25,7 +25,9 @@ set_target_properties(regent_proto PROPERTIES UNITY_BUILD_BATCH_SIZE 7 UNITY_BUI
 #undef file_default_instances]])
 target_include_directories(regent_proto PUBLIC ${CMAKE_BINARY_DIR})
 
-regent_library(regent_contract DEPS absl::function_ref absl::status absl::statusor absl::strings EXCLUDE message_json.cc)
-# Only the JSON conversion needs the protobuf library.
+regent_library(regent_contract DEPS absl::function_ref absl::status absl::statusor absl::strings EXCLUDE message_json.cc request_messages.cc)
+# Only these conversions need the protobuf library.
+add_library(regent_request_messages STATIC request_messages.cc)
+target_link_libraries(regent_request_messages PUBLIC regent_flags regent_proto)
 add_library(regent_message_json STATIC message_json.cc)
 target_link_libraries(regent_message_json PUBLIC regent_flags absl::status absl::statusor PRIVATE regent_proto)

@@ -180,6 +180,9 @@ struct BodyText {
     return std::string(AuthRequestName(auth.kind)) + ":{" +
            Fields(Form::kPlain).Bytes("user", auth.user).Bytes("role", auth.role).Take() + "}";
   }
+  std::string operator()(const MoveRequest& move) const {
+    return std::string(MoveRequestName(move.kind)) + ":{number:" + std::to_string(move.number) + "}";
+  }
   std::string operator()(const ArchiveRequest& archive) const {
     return std::string(ArchiveRequestName(archive.kind)) + ":{timeline:" + Hexadecimal(archive.timeline) + "}";
   }

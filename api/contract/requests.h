@@ -321,12 +321,40 @@ inline const char* ArchiveRequestName(ArchiveRequest::Kind kind) {
   return kNames[static_cast<uint8_t>(kind)];
 }
 
+// A step of a live move from etcd. Clients never send it. storage/state/move_commands.h says what each kind does.
+struct MoveRequest {
+  // The log stores these numbers.
+  enum class Kind : uint8_t {
+    kSource = 0,
+    kTransition = 1,
+    kRevisions = 2,
+    kCompaction = 3,
+    kLeases = 4,
+    kUsers = 5,
+    kEvidence = 6,
+    kReport = 7,
+    kCheck = 8,
+  };
+  Kind kind = Kind::kSource;
+  uint8_t phase = 0;
+  uint64_t fence = 0;
+  int64_t number = 0;
+  std::string data{};  // may have secrets, and is never printed
+  bool operator==(const MoveRequest&) const = default;
+};
+inline const char* MoveRequestName(MoveRequest::Kind kind) {
+  constexpr const char* kNames[] = {"move_source",     "move_transition", "move_revisions",
+                                    "move_compaction", "move_leases",     "move_users",
+                                    "move_evidence",   "move_report",     "move_check"};
+  return kNames[static_cast<uint8_t>(kind)];
+}
+
 // Every request that goes through the log, from clients or from the members themselves.
 using WriteRequest =
     std::variant<PutRequest, DeleteRangeRequest, TxnRequest, CompactionRequest, LeaseGrantRequest, LeaseRevokeRequest,
                  AlarmRequest, LeaseExpiryRequest, MemberAddRequest, MemberRemoveRequest, MemberPromoteRequest,
                  MemberUpdateRequest, MemberPublishRequest, MemberBootstrapRequest, FormatRaiseRequest, VotersRequest,
                  SettingRequest, MemberJoinRequest, TokenCreateRequest, TokensRevokeRequest, RecoveryRequest,
-                 IncidentRequest, AuthRequest, ArchiveRequest>;
+                 IncidentRequest, AuthRequest, ArchiveRequest, MoveRequest>;
 
 }  // namespace regent::api

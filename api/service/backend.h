@@ -72,6 +72,7 @@ struct StatusResult {
   bool is_learner = false;
   std::vector<AlarmMember> alarms;
   bool is_downgraded = false;
+  std::string version{};  // of the server that answers for this one; empty: kServerVersion
 };
 
 struct WatchCreate {

@@ -294,7 +294,7 @@ std::string Encode(const Header& header, const HashKvResult& result) {
 
 std::string Encode(const Header& header, const StatusResult& result) {
   std::string out = EncodeHeaderOnly(header);
-  AppendBytes(out, 2, kServerVersion);
+  AppendBytes(out, 2, result.version.empty() ? std::string_view(kServerVersion) : result.version);
   AppendInt64(out, 3, result.db_size);
   AppendUint64(out, 4, result.leader);
   AppendUint64(out, 5, result.raft_index);

@@ -40,13 +40,6 @@ absl::StatusOr<std::string> ReadBeginning(const std::string& path, size_t count)
   return bytes;
 }
 
-absl::StatusOr<std::string> ReadLimited(const std::string& path, size_t bytes_max) {
-  REGENT_ASSIGN_OR_RETURN(std::string bytes, ReadBeginning(path, bytes_max + 1));
-  if (bytes.size() <= bytes_max) return bytes;
-  return absl::InvalidArgumentError(absl::StrCat(Printable(path), " exceeds the limit of ", bytes_max >> 10,
-                                                 " KiB: check that it is the right file"));
-}
-
 bool IsRegularFile(const std::string& path) {
   std::error_code error;
   return std::filesystem::is_regular_file(path, error);
@@ -69,6 +62,13 @@ absl::Status WriteSecretFile(const std::string& path, const std::string& text, u
 }
 
 }  // namespace
+
+absl::StatusOr<std::string> ReadLimited(const std::string& path, size_t bytes_max) {
+  REGENT_ASSIGN_OR_RETURN(std::string bytes, ReadBeginning(path, bytes_max + 1));
+  if (bytes.size() <= bytes_max) return bytes;
+  return absl::InvalidArgumentError(absl::StrCat(Printable(path), " exceeds the limit of ", bytes_max >> 10,
+                                                 " KiB: check that it is the right file"));
+}
 
 absl::StatusOr<SiteFile> ReadSiteFile(const std::string& path) {
   REGENT_ASSIGN_OR_RETURN(const std::string text, ReadLimited(path, kSiteFileBytesMax));

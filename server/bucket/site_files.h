@@ -9,6 +9,9 @@
 
 namespace regent::server {
 
+// Any file, or a pipe. InvalidArgument if it is larger.
+absl::StatusOr<std::string> ReadLimited(const std::string& path, size_t bytes_max);
+
 // NotFound if there is no such file. The path may be a pipe.
 absl::StatusOr<SiteFile> ReadSiteFile(const std::string& path);
 // Whether this is a regular file that begins like a site file, of any version. Reads only its beginning.

@@ -11,6 +11,7 @@
 #include "server/cli/inspect.h"
 #include "server/cli/inspect_arguments.h"
 #include "server/cli/kubeadm_config.h"
+#include "server/cli/move.h"
 #include "server/cli/setup.h"
 #include "server/config/flags.h"
 #include "server/config/version.h"
@@ -115,6 +116,7 @@ std::vector<OwnCommand> MakeCommands() {
     commands.push_back({std::move(command), run});
   }
   commands.push_back({ArchiveCommand(), RunArchive});
+  commands.push_back({MoveSubCommand(), RunMove});
   commands.push_back(
       {KubeadmConfigCommand(), [](const Words& words, const Environment&) { return RunKubeadmConfig(words); }});
   commands.push_back(

@@ -3,7 +3,7 @@
 #include "api/contract/auth_wire.h"
 #include "api/contract/proto/lease.pb.h"
 #include "api/contract/proto/maintenance.pb.h"
-#include "api/contract/proto/range.pb.h"
+#include "api/contract/request_messages.h"
 #include "api/contract/status_macros.h"
 #include "raft/configuration.h"
 #include "server/cli/row_json.h"
@@ -14,74 +14,6 @@ namespace regent::server {
 namespace {
 
 namespace pb = etcdserverpb;
-
-void Fill(const api::PutRequest& put, pb::PutRequest* message) {
-  message->set_key(put.key);
-  message->set_value(put.value);
-  message->set_lease(put.lease.value);
-  message->set_prev_kv(put.prev_kv);
-  message->set_ignore_value(put.ignore_value);
-  message->set_ignore_lease(put.ignore_lease);
-}
-
-void Fill(const api::DeleteRangeRequest& range, pb::DeleteRangeRequest* message) {
-  message->set_key(range.key);
-  message->set_range_end(range.range_end);
-  message->set_prev_kv(range.prev_kv);
-}
-
-void Fill(const api::RangeRequest& range, pb::RangeRequest* message) {
-  message->set_key(range.key);
-  message->set_range_end(range.range_end);
-  message->set_limit(range.limit);
-  message->set_revision(range.revision.value);
-  message->set_sort_order(static_cast<pb::RangeRequest::SortOrder>(range.sort_order));
-  message->set_sort_target(static_cast<pb::RangeRequest::SortTarget>(range.sort_target));
-  message->set_serializable(range.serializable);
-  message->set_keys_only(range.keys_only);
-  message->set_count_only(range.count_only);
-  message->set_min_mod_revision(range.min_mod_revision.value);
-  message->set_max_mod_revision(range.max_mod_revision.value);
-  message->set_min_create_revision(range.min_create_revision.value);
-  message->set_max_create_revision(range.max_create_revision.value);
-}
-
-void Fill(const api::Compare& compare, pb::Compare* message) {
-  message->set_result(static_cast<pb::Compare::CompareResult>(compare.result));
-  message->set_target(static_cast<pb::Compare::CompareTarget>(compare.target));
-  message->set_key(compare.key);
-  message->set_range_end(compare.range_end);
-  switch (compare.target) {
-    case api::Compare::Target::kVersion:
-      return message->set_version(compare.number);
-    case api::Compare::Target::kCreate:
-      return message->set_create_revision(compare.number);
-    case api::Compare::Target::kMod:
-      return message->set_mod_revision(compare.number);
-    case api::Compare::Target::kValue:
-      return message->set_value(compare.value);
-    case api::Compare::Target::kLease:
-      return message->set_lease(compare.number);
-  }
-}
-
-void Fill(const api::TxnRequest& txn, pb::TxnRequest* message);
-
-struct FillOperation {
-  pb::RequestOp* message;
-  void operator()(const api::RangeRequest& range) const { Fill(range, message->mutable_request_range()); }
-  void operator()(const api::PutRequest& put) const { Fill(put, message->mutable_request_put()); }
-  void operator()(const api::DeleteRangeRequest& range) const { Fill(range, message->mutable_request_delete_range()); }
-  void operator()(const std::shared_ptr<const api::TxnRequest>& txn) const {
-    Fill(*txn, message->mutable_request_txn());
-  }
-};
-
-void Fill(const api::TxnRequest& txn, pb::TxnRequest* message) {
-  for (const api::Compare& compare : txn.compare) Fill(compare, message->add_compare());
-  for (const api::RequestOp& operation : txn.success) std::visit(FillOperation{message->add_success()}, operation);
-  for (const api::RequestOp& operation : txn.failure) std::visit(FillOperation{message->add_failure()}, operation);
-}
 
 // Formats a command's body as its name and the JSON of its message.
 class CommandPrinter {
@@ -187,6 +119,10 @@ class CommandPrinter {
     return JsonObject().Json("incident", body.Take()).Take();
   }
   // Without the data, which may be the key and the credentials.
+  absl::StatusOr<std::string> operator()(const api::MoveRequest& move) const {
+    const std::string body = JsonObject().Text("number", std::to_string(move.number)).Take();
+    return JsonObject().Json(api::MoveRequestName(move.kind), body).Take();
+  }
   absl::StatusOr<std::string> operator()(const api::ArchiveRequest& archive) const {
     const std::string body = JsonObject().Text("timeline", storage::ToHex(archive.timeline)).Take();
     return JsonObject().Json(api::ArchiveRequestName(archive.kind), body).Take();

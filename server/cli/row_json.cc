@@ -120,6 +120,9 @@ class RowPrinter {
   absl::StatusOr<std::string> operator()(const storage::StoredAuth& auth) const {
     return Begin("auth").Flag("enabled", auth.enabled).Number("revision", auth.revision).Take();
   }
+  absl::StatusOr<std::string> operator()(const storage::StoredMove& row) const {
+    return Begin("move").Text("part", row.part).Take();
+  }
   absl::StatusOr<std::string> operator()(const storage::StoredArchive& row) const {
     return Begin("archive").Text("part", row.part).Take();
   }

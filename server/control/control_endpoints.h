@@ -16,6 +16,7 @@
 //   POST /confirm    removes the records of all incidents
 //   POST /set        ?voters=5, ?healing=on, or ?node=NAME&zone=b
 //   /archive/...     see archive_endpoints.h
+//   /move/...        see server/move/move_endpoints.h
 //
 // NAME is a member's name or its ID in hexadecimal. Without it, the node that is asked is meant: a spare passes requests on
 // to a member, and names itself in the header kAskedNode. Only the control socket

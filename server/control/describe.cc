@@ -9,6 +9,7 @@
 #include "api/contract/hexadecimal.h"
 #include "api/contract/request_text.h"
 #include "server/control/describe_archive.h"
+#include "server/control/describe_move.h"
 #include "server/runtime/printable.h"
 #include "server/runtime/time_text.h"
 #include "storage/disk/hex.h"
@@ -366,6 +367,9 @@ std::vector<std::string> WarningTexts(const ClusterStatus& status) {
   if (const std::string why = WhyBackupsEnded(status); !why.empty()) {
     texts.push_back("Backups have ended: " + why +
                     ". Give --backup-dir to all nodes, or run regent set expect-backups=off");
+  }
+  if (status.move != nullptr) {
+    for (std::string& text : MoveWarnings(*status.move, KeyNames::kHidden)) texts.push_back(std::move(text));
   }
   if (status.archive != nullptr) {
     for (std::string& text : ArchiveWarnings(status)) texts.push_back(std::move(text));

@@ -6,6 +6,7 @@
 #include "api/contract/request_text.h"
 #include "server/control/describe.h"
 #include "server/control/describe_archive.h"
+#include "server/control/describe_move.h"
 #include "server/runtime/json_log.h"
 #include "server/runtime/json_object.h"
 #include "server/runtime/metrics_registry.h"
@@ -183,6 +184,7 @@ std::string StatusJson(const ClusterStatus& status) {
       .Json("spares", Array(status.spares, MemberJson))
       .Json("next_copy",
             JsonObject().Text("why", status.next_copy_why).Text("blocked_by", status.next_copy_blocked_by).Take());
+  object.Json("move", status.move == nullptr ? "null" : MoveJson(*status.move, KeyNames::kHidden));
   object.Json("archive", status.archive == nullptr ? "null" : ArchiveJson(*status.archive));
   if (status.standbys_max.has_value()) object.Number("standbys", *status.standbys_max);
   if (!status.other_histories.empty()) object.Json("other_histories", Array(status.other_histories, OtherHistoryJson));

@@ -9,10 +9,18 @@
 
 #include "server/control/describe.h"
 #include "server/control/describe_archive.h"
+#include "server/control/describe_move.h"
 #include "server/control/status_json.h"
 
 namespace regent::server {
 namespace {
+
+void SetMoveGauges(const storage::MoveRecord& move, Metrics& metrics) {
+  metrics.regent_move_following.Set(move.state.TakesWrites() || move.state.phase == storage::MovePhase::kLeaving ? 0
+                                                                                                                 : 1);
+  metrics.regent_move_lag_seconds.Set(move.state.TakesCopies() ? static_cast<double>(move.evidence.lag_ms) / 1000 : 0);
+  metrics.regent_move_differs.Set(MoveDiffers(move) ? 1 : 0);
+}
 
 void SetArchiveGauges(const ArchiveStatus& archive, Metrics& metrics) {
   const bool is_enabled = archive.timeline != 0;
@@ -64,6 +72,7 @@ void StatusMetrics::Update(const ClusterStatus& status) {
   metrics_.regent_member_step_seconds.SetAll(steps);
   metrics_.regent_member_repairs.SetAll(repairs);
   metrics_.regent_incidents.SetAll(incidents);
+  SetMoveGauges(status.move != nullptr ? *status.move : storage::MoveRecord(), metrics_);
   SetArchiveGauges(status.archive != nullptr ? *status.archive : ArchiveStatus(), metrics_);
   CountChanges(status.changes);
 }

@@ -6,6 +6,7 @@
 #include "api/contract/hexadecimal.h"
 #include "server/control/describe.h"
 #include "server/control/describe_archive.h"
+#include "server/control/describe_move.h"
 #include "server/runtime/json_log.h"
 #include "server/runtime/printable.h"
 #include "server/runtime/time_text.h"
@@ -224,6 +225,17 @@ std::string Backup(const ClusterStatus& status) {
          (failure.empty() ? "" : "<li>" + Escape("The last attempt failed: " + failure) + "</li>") + "</ul></section>";
 }
 
+std::string MoveSection(const ClusterStatus& status) {
+  if (status.move == nullptr) return "";
+  Level level = MoveWarnings(*status.move, KeyNames::kHidden).empty() ? Level::kGood : Level::kWarning;
+  if (MoveDiffers(*status.move)) level = Level::kBad;
+  std::string facts;
+  for (const auto& [label, value] : MoveFactTexts(*status.move, KeyNames::kHidden))
+    facts += "<dt>" + label + "</dt><dd>" + Escape(value) + "</dd>";
+  return "<section><h2>Move from etcd</h2><ul><li>" + Mark(level, Capitalized(MovePhaseText(*status.move))) +
+         "</li></ul><dl>" + facts + "</dl></section>";
+}
+
 std::string ArchiveSection(const ClusterStatus& status) {
   if (status.archive == nullptr) return "";
   const ArchiveStatus& archive = *status.archive;
@@ -253,9 +265,9 @@ std::string StatusPage(const ClusterStatus& status) {
          Banner(status) + Alarms(status) + "<div class=columns><div>" +
          Members(status, MemberRole::kVoter, "Voters", "A majority of them must confirm each write.") +
          Members(status, MemberRole::kStandby, "Standbys", "They hold all data and can replace a lost voter.") +
-         Spares(status) + "</div><div>" + Failures(status) + ArchiveSection(status) + Changes(status) + Backup(status) +
-         "</div></div><footer>Cluster " + Hexadecimal(status.cluster_id) + ", as seen by " +
-         Escape(NameOf(status, status.member_id)) +
+         Spares(status) + "</div><div>" + Failures(status) + MoveSection(status) + ArchiveSection(status) +
+         Changes(status) + Backup(status) + "</div></div><footer>Cluster " + Hexadecimal(status.cluster_id) +
+         ", as seen by " + Escape(NameOf(status, status.member_id)) +
          ". <a href=\"/status?format=json\">JSON</a> <a href=\"/metrics\">Metrics</a></footer></main><script>" +
          std::string(StatusPageScript()) + "</script></body></html>\n";
 }

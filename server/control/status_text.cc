@@ -10,6 +10,7 @@
 #include "api/contract/hexadecimal.h"
 #include "server/control/describe.h"
 #include "server/control/describe_archive.h"
+#include "server/control/describe_move.h"
 #include "server/runtime/json_log.h"
 #include "server/runtime/printable.h"
 
@@ -135,6 +136,7 @@ std::string StatusText(const ClusterStatus& status, int64_t now) {
   for (const std::string& warning : WarningTexts(status)) text += "Warning: " + warning + "\n";
   if (!status.healing) text += "Healing: off (regent set healing=on lets the cluster replace lost voters)\n";
   text += "Next change: " + NextChangeText(status) + "\n" + ArchiveLines(status);
+  if (status.move != nullptr) text += MoveLines(*status.move, KeyNames::kHidden);
   return status.backup.has_value() ? text + "Last backup: " + Printable(LastBackup(*status.backup, now)) + "\n" : text;
 }
 

@@ -7,6 +7,7 @@
 #include "server/archive/archiver.h"
 #include "server/control/describe.h"
 #include "server/members/find_member.h"
+#include "server/move/mover.h"
 #include "server/peer/peer_urls.h"
 #include "server/runtime/random.h"
 
@@ -40,6 +41,7 @@ absl::StatusOr<std::unique_ptr<MemberLife>> MemberLife::Open(const Parts& parts,
   options.on_event = std::bind_front(&MemberLife::OnNodeEvent, &life);
   options.on_fatal = [&life](const std::string& why) { life.parts_.lifetime.Report(Failed{why}); };
   options.on_history = [&life](bool is_replaced) { life.archiver_->OnHistory(is_replaced); };
+  options.on_move = [&life](std::vector<int64_t> puts) { life.mover_->OnApplied(std::move(puts)); };
   options.archive_status = [&life] { return life.archiver_->status(); };
   const NodeSeams seams{.raft_loop = loops.raft,
                         .log_loop = loops.log,
@@ -57,6 +59,7 @@ absl::StatusOr<std::unique_ptr<MemberLife>> MemberLife::Open(const Parts& parts,
                         .disk_reads = loops.disk_reads};
   REGENT_ASSIGN_OR_RETURN(life.node_, Node::Open(seams, std::move(options), storage.recovered));
   life.CreateArchiver(random.Next());
+  life.CreateMover(random.Next());
   return opened;
 }
 
@@ -76,6 +79,24 @@ void MemberLife::CreateArchiver(uint64_t seed) {
                       .led_term = [this] { return node_->led_term(); },
                       .propose = std::bind_front(&Node::ProposeOwn, node_.get()),
                       .defragment = [this] { node_->Defragment([](const absl::StatusOr<std::monostate>&) {}); }});
+}
+
+void MemberLife::CreateMover(uint64_t seed) {
+  mover_ = std::make_unique<Mover>(
+      MoveParts{.options = parts_.move,
+                .node = *node_,
+                .control = node_->control(),
+                .store = *parts_.storage.state_machine,
+                .raft_loop = parts_.loops.raft,
+                .loop = parts_.loops.watch,
+                .background = parts_.loops.background,
+                .files = *parts_.storage.files,
+                .folder = parts_.storage.folder->snap_path(),
+                .request_timeout = api::kRequestTimeoutBase + 2 * parts_.settings.election_timeout,
+                .seed = seed,
+                .unix_seconds = [this] { return host_.UnixSeconds(); },
+                .led_term = [this] { return node_->led_term(); },
+                .propose = std::bind_front(&Node::ProposeOwn, node_.get())});
 }
 
 ArchiveControl& MemberLife::archive() { return *archiver_; }
@@ -99,6 +120,7 @@ void MemberLife::Start(Events events) {
     events_.on_ready();
   });
   archiver_->Start();
+  mover_->OnApplied({});
   if (!starts_alone) StartNetwork();
 }
 

@@ -1,5 +1,5 @@
 // A member from the end of its start to the end of its process, without its clients: the node, its network, its member file,
-// its archiver, and the events that end it. The server and the simulation both run it.
+// its archiver, its mover, and the events that end it. The server and the simulation both run it.
 //
 // Threads: any. Stop the loops, and drain the host's questions, before it is destroyed.
 #pragma once
@@ -12,6 +12,7 @@
 #include "server/archive/archive_control.h"
 #include "server/archive/archive_options.h"
 #include "server/life/peer_network.h"
+#include "server/move/move_options.h"
 #include "server/node/node.h"
 #include "server/start/applicant.h"
 #include "server/start/ending.h"
@@ -20,6 +21,7 @@
 namespace regent::server {
 
 class Archiver;
+class Mover;
 
 class MemberLife {
  public:
@@ -38,6 +40,7 @@ class MemberLife {
     uint64_t seed = 0;  // must be random
     PeerMutants mutants = {};
     ArchiveOptions archive = {};
+    MoveOptions move = {};
   };
   struct Events {
     std::function<void()> on_ready;                                    // on the apply loop
@@ -51,6 +54,7 @@ class MemberLife {
 
   Node& node() { return *node_; }
   ArchiveControl& archive();
+  Mover& mover() { return *mover_; }  // clients use its backend
   void Start(Events events);
   // For ControlEndpoints::Recover: the next process carries out the request.
   void Recover(absl::AnyInvocable<void(absl::Status)> done);
@@ -63,6 +67,7 @@ class MemberLife {
   explicit MemberLife(const Parts& parts);
 
   void CreateArchiver(uint64_t seed);
+  void CreateMover(uint64_t seed);
   void StartNetwork();
   void OnNodeEvent(NodeEvent event);
   void OnRefused(Refused refused);
@@ -78,6 +83,7 @@ class MemberLife {
   std::unique_ptr<PeerNetwork> network_;
   std::unique_ptr<Node> node_;
   std::unique_ptr<Archiver> archiver_;
+  std::unique_ptr<Mover> mover_;
   std::optional<MemberFileKeeper> member_file_;  // only for a node that repairs itself
   Applicant applicant_{{parts_.settings, *parts_.storage.files, host_, parts_.loops.background}};
   Mutex mutex_;

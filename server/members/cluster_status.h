@@ -18,6 +18,10 @@
 #include "server/members/backup_control.h"
 #include "server/voters/capacity.h"
 
+namespace regent::storage {
+struct MoveRecord;  // storage/cluster/move_rows.h
+}  // namespace regent::storage
+
 namespace regent::server {
 
 struct ArchiveStatus;  // archive_status.h
@@ -128,7 +132,8 @@ struct ClusterStatus {
   bool is_held_back = false;      // by a later history
   bool is_told_by_spare = false;  // `continued_by` is a spare, so the recovered cluster may be lost
   bool expects_backups = false;   // a member has had --backup-dir, and no operator has waived the backups since
-  std::shared_ptr<const ArchiveStatus> archive;  // null: the cluster has no archive
+  std::shared_ptr<const ArchiveStatus> archive;     // null: the cluster has no archive
+  std::shared_ptr<const storage::MoveRecord> move;  // without credentials; null: there is no live move
 };
 
 struct TokenTerms {

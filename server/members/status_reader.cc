@@ -11,6 +11,7 @@
 #include "server/members/find_member.h"
 #include "server/voters/availability.h"
 #include "server/voters/choose.h"
+#include "storage/cluster/move_rows.h"
 
 namespace regent::server {
 namespace {
@@ -62,6 +63,11 @@ ClusterStatus StatusReader::Read() const {
   status.lacks_writes = status.lacks_writes || parts_.history.is_overtaken();
   AddBackups(cluster->settings, status);
   if (parts_.replica.options.archive_status) status.archive = parts_.replica.options.archive_status();
+  if (const auto record = parts_.replica.seams.state_machine.move_record()) {
+    storage::MoveRecord shown = *record;
+    shown.source.key = shown.source.password = "";
+    status.move = std::make_shared<const storage::MoveRecord>(std::move(shown));
+  }
   return status;
 }
 

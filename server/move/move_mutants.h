@@ -15,6 +15,8 @@ struct MoveMutants {
   bool answers_unconfirmed = false;
   bool confirms_by_phase = false;
   bool reads_past_fence = false;
+  bool forwards_unchecked = false;
+  bool fences_with_nospace = false;
 };
 
 }  // namespace regent::server

@@ -18,7 +18,7 @@ bool ShowsFence(const MoveFacts& facts, const MoveMutants& mutants) {
 MoveStep StepWhileHolding(const MoveFacts& facts, const MoveMutants& mutants) {
   if (!ShowsFence(facts, mutants)) {
     if (facts.is_late) return ProposePhase(MovePhase::kFollowing);
-    return facts.members_hold ? MoveStep{MoveStep::Kind::kRaise, facts.state.fence} : MoveStep();
+    return {MoveStep::Kind::kRaise, facts.state.fence};
   }
   StoreContents source = facts.survey->contents;
   if (PLANTED(mutants.serves_behind)) source.revision = facts.store.revision;

@@ -4,7 +4,7 @@
 //   phase       the survey shows                                 step
 //   holding     this fence, and the store's contents             propose serving
 //               anything else after the time limit               propose following
-//               not this fence                                   raise it, once the members hold their calls
+//               not this fence                                   raise it. Writes that it refuses are routed again
 //               this fence, and other users                      propose following: only a snapshot has the passwords
 //               this fence, the store's revision, other leases   copy the leases
 //   serving     not this fence, as after `etcdctl alarm disarm`  raise it
@@ -47,9 +47,7 @@ struct MoveFacts {
   storage::MoveState state;
   StoreContents store;                 // at the same entry as `state`
   std::optional<SourceSurvey> survey;  // the last one
-  // Only for holding. Neither matters for safety.
-  bool members_hold = false;
-  bool is_late = false;
+  bool is_late = false;                // only for holding; it does not matter for safety
 };
 
 struct MoveStep {

@@ -6,6 +6,7 @@
 
 #include "api/contract/errors.h"
 #include "raft/planted_bug.h"
+#include "storage/cluster/move_rows.h"
 
 namespace regent::server {
 namespace {
@@ -29,6 +30,13 @@ LeaseCalls::LeaseCalls(Replica& replica, Proposer& proposer)
                 proposer.ProposeOwn(api::LeaseExpiryRequest{.ids = std::move(ids)}, leads_in, std::move(done));
               }),
       questions_(replica.seams.raft_loop, replica.seams.transport, proposer.random().Next()) {}
+
+void LeaseCalls::ReviewMove() {
+  const std::shared_ptr<const storage::MoveRecord> move = replica_.seams.state_machine.move_record();
+  const bool are_frozen = move != nullptr && !move->state.TakesWrites();
+  if (are_frozen_.exchange(are_frozen) != are_frozen)
+    replica_.seams.raft_loop.Post([this, are_frozen] { keeper_.SetFrozen(are_frozen); });
+}
 
 void LeaseCalls::Tick() {
   questions_.Tick();

@@ -33,6 +33,10 @@ class LeaseCalls {
   // Fails the calls that wait. REQUIRES: Replica::stopping.
   void Stop();
 
+  // On the apply loop. A live move can keep the store from changing by itself.
+  void ReviewMove();
+  bool are_frozen() const { return are_frozen_.load(); }  // from any thread
+
   LeaseKeeper& keeper() { return keeper_; }
 
  private:
@@ -54,6 +58,7 @@ class LeaseCalls {
   LeaseKeeper keeper_;
   LeaderQuestions questions_;
   std::vector<Loop::Task> to_repeat_;
+  std::atomic<bool> are_frozen_{false};
 };
 
 }  // namespace regent::server

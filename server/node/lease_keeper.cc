@@ -54,6 +54,13 @@ void LeaseKeeper::Follow() {
   FailWaiters(api::ErrLeaderChanged());
 }
 
+void LeaseKeeper::SetFrozen(bool is_frozen) {
+  is_frozen_ = is_frozen;
+  if (!leading_.has_value()) return;
+  Lead(*leading_);
+  FailWaiters(api::ErrLeaderChanged());
+}
+
 void LeaseKeeper::Replace(const std::vector<storage::LeaseInfo>& leases) {
   CHECK(!leading_.has_value() || PLANTED(mutants_.expire_when_deposed)) << "the leader's store was replaced";
   leases_.clear();
@@ -129,6 +136,7 @@ Duration LeaseKeeper::TimeToLive(int64_t ttl) const {
 
 // A deadline from before this leadership was counted from an earlier time, so it cannot be later than the new one.
 MonotonicTime LeaseKeeper::DeadlineOf(const Lease& lease) const {
+  if (is_frozen_) return loop_.Now() + TimeToLive(lease.ttl);
   if (lease.leadership == leadership_) return lease.deadline;
   return leading_since_ + TimeToLive(lease.ttl) + options_.election_timeout;
 }

@@ -55,6 +55,8 @@ class LeaseKeeper {
   // This node does not lead any more. No lease expires here, and callers that wait for a revocation get
   // ErrLeaderChanged.
   void Follow();
+  // While frozen, no lease expires. Afterwards, each has its full TTL, as under a new leader.
+  void SetFrozen(bool is_frozen);
 
   void OnChanges(const std::vector<storage::LeaseChange>& changes);
   // A snapshot replaced the store. This never happens on a leader.
@@ -110,6 +112,7 @@ class LeaseKeeper {
   uint32_t leadership_ = 0;            // how often this node has become the leader
   MonotonicTime leading_since_;
   bool stopped_ = false;
+  bool is_frozen_ = false;
   std::map<api::LeaseId, Lease> leases_;
   std::set<api::LeaseId> awaited_;                              // leases with waiters
   std::set<std::pair<MonotonicTime, api::LeaseId>> deadlines_;  // of leases that have not expired

@@ -29,7 +29,7 @@ Node::Node(NodeSeams seams, NodeOptions options, NodeStart start)
       backups_(replica_, reads_),
       leases_(replica_, proposer_),
       compactor_(seams_.raft_loop, seams_.state_machine, options_.compaction,
-                 {.leads = [this] { return leadership_.leads(); },
+                 {.leads = [this] { return leadership_.leads() && !leases_.are_frozen(); },
                   .compact =
                       [this](api::Revision at, auto done) {
                         proposer_.ProposeOwn(api::CompactionRequest{.revision = at}, 0, std::move(done));
@@ -74,6 +74,7 @@ Replica::Events Node::MakeEvents() {
               [this] {
                 membership_.directory.OnApplied();
                 arrival_.Review();
+                leases_.ReviewMove();
               },
           .on_room_changed = [this] { space_alarm_.OnRoomChanged(); },
           .on_leases = [this](const auto& changes) { leases_.keeper().OnChanges(changes); },
@@ -107,6 +108,7 @@ void Node::Start(Loop::Task ready) {
   leases_.keeper().Start(seams_.state_machine.Leases());
   space_alarm_.OnAlarms();
   membership_.directory.OnApplied();
+  leases_.ReviewMove();
   arrival_.Start();
   replica_.log.WatchSpace();
   seams_.apply_loop.Post([this] {

@@ -31,6 +31,7 @@ constexpr auto kKinds = std::to_array<std::string_view>({"Put",
                                                          "Incident",
                                                          "Auth",
                                                          "Archive",
+                                                         "Move",
                                                          /*reads*/ "Range",
                                                          "ReadonlyTxn"});
 static_assert(kKinds.size() == kReadTxnKind + 1);

@@ -118,6 +118,13 @@ struct Metrics {
   Single<Gauge> regent_backup_size_bytes{registry, "regent_backup_size_bytes",
                                          "Size of the last backup, including the files that it shares with others."};
 
+  // ---- a live move from etcd (storage/cluster/move_rows.h) ------------------------------------------------------------------
+  Single<Gauge> regent_move_following{registry, "regent_move_following",
+                                      "1 while etcd answers this cluster's clients."};
+  Single<Gauge> regent_move_lag_seconds{registry, "regent_move_lag_seconds", "How far the copy is behind etcd."};
+  Single<Gauge> regent_move_differs{registry, "regent_move_differs",
+                                    "1 if a hash or a compared read differed from etcd's."};
+
   // ---- the archive (server/members/archive_status.h) -------------------------------------------------------------------
   Single<Gauge> regent_archive_enabled{registry, "regent_archive_enabled", "1 if the cluster has an archive."};
   Single<Gauge> regent_archive_restorable{registry, "regent_archive_restorable",

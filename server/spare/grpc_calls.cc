@@ -61,7 +61,7 @@ class CallToMember : public Forwarded, public std::enable_shared_from_this<CallT
           context_.set_deadline(
               gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC), gpr_time_from_nanos(left.count(), GPR_TIMESPAN)));
         }
-        context_.AddMetadata(kCallerKey, EncodeCaller(*call_));
+        AddCaller();
         grpc::GenericStub stub(channel_->get());
         return Open(stub);
       }
@@ -83,6 +83,14 @@ class CallToMember : public Forwarded, public std::enable_shared_from_this<CallT
   virtual void Open(grpc::GenericStub& stub) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) = 0;
   virtual void OnAborted() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {}
 
+  void AddCaller() {
+    if (!channel_->leads_to_etcd()) return context_.AddMetadata(kCallerKey, EncodeCaller(*call_));
+    for (const char* key : {"token", "hasleader"}) {
+      if (const std::optional<std::string_view> value = call_->Metadata(key))
+        context_.AddMetadata(key, std::string(*value));
+    }
+  }
+
   // The call lives until the operation is complete.
   template <typename Self>
   void* TagFor(void (Self::*complete)(bool ok)) {
@@ -101,7 +109,8 @@ class CallToMember : public Forwarded, public std::enable_shared_from_this<CallT
       channel_->OnMessage();
       call_->Send(TakeMessage(*response));
     }
-    call_->Finish(StatusForClient({static_cast<absl::StatusCode>(status_.error_code()), status_.error_message()}));
+    const absl::Status received(static_cast<absl::StatusCode>(status_.error_code()), status_.error_message());
+    call_->Finish(channel_->leads_to_etcd() ? received : StatusForClient(received));
   }
 
   GrpcClient& client_;

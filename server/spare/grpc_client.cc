@@ -54,6 +54,23 @@ std::string TargetOf(const SocketAddress& address) {
   return (!IsIpAddress(address.host) ? "dns:///" : is_ipv6 ? "ipv6:" : "ipv4:") + ToText(address);
 }
 
+grpc::ChannelArguments ArgumentsOfChannel(Duration patience) {
+  grpc::ChannelArguments arguments;
+  for (const char* off :
+       {GRPC_ARG_ENABLE_RETRIES, GRPC_ARG_ENABLE_HTTP_PROXY, GRPC_ARG_ENABLE_CHANNELZ, GRPC_ARG_HTTP2_BDP_PROBE})
+    arguments.SetInt(off, 0);
+  arguments.SetInt(GRPC_ARG_MINIMAL_STACK, 1);
+  arguments.SetInt(GRPC_ARG_ENABLE_DEADLINE_CHECKS, 1);  // which the minimal stack lacks
+  arguments.SetInt(GRPC_ARG_SERVICE_CONFIG_DISABLE_RESOLUTION, 1);
+  arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
+  arguments.SetInt(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, kUnreadBytesMax);
+  arguments.SetInt(GRPC_ARG_MAX_METADATA_SIZE, kTrailerBytesMax);
+  arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS,
+                   static_cast<int>(patience / std::chrono::milliseconds(1)));  // also the timeout of an attempt
+  arguments.SetMaxReceiveMessageSize(-1);
+  return arguments;
+}
+
 }  // namespace
 
 bool GrpcChannel::is_connected() const { return channel_->GetState(/*try_to_connect=*/false) == GRPC_CHANNEL_READY; }
@@ -84,21 +101,22 @@ std::shared_ptr<GrpcChannel> GrpcClient::Open(const SocketAddress& address, cons
   options.set_check_call_host(false);
   options.set_certificate_verifier(tls::ExternalCertificateVerifier::Create<KeyVerifier>(key));
 
-  grpc::ChannelArguments arguments;
-  for (const char* off :
-       {GRPC_ARG_ENABLE_RETRIES, GRPC_ARG_ENABLE_HTTP_PROXY, GRPC_ARG_ENABLE_CHANNELZ, GRPC_ARG_HTTP2_BDP_PROBE})
-    arguments.SetInt(off, 0);
-  arguments.SetInt(GRPC_ARG_MINIMAL_STACK, 1);
-  arguments.SetInt(GRPC_ARG_ENABLE_DEADLINE_CHECKS, 1);  // which the minimal stack lacks
-  arguments.SetInt(GRPC_ARG_SERVICE_CONFIG_DISABLE_RESOLUTION, 1);
-  arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
-  arguments.SetInt(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, kUnreadBytesMax);
-  arguments.SetInt(GRPC_ARG_MAX_METADATA_SIZE, kTrailerBytesMax);
-  arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS,
-                   static_cast<int>(patience / std::chrono::milliseconds(1)));  // also the timeout of an attempt
-  arguments.SetMaxReceiveMessageSize(-1);
   return std::make_shared<GrpcChannel>(
-      grpc::CreateCustomChannel(TargetOf(address), tls::TlsCredentials(options), arguments));
+      grpc::CreateCustomChannel(TargetOf(address), tls::TlsCredentials(options), ArgumentsOfChannel(patience)));
+}
+
+// Pings end the connection to a machine that has lost its power. etcd tolerates one in five seconds.
+std::shared_ptr<GrpcChannel> GrpcClient::OpenEtcd(const SocketAddress& address, const EtcdTls* tls) {
+  grpc::ChannelArguments arguments = ArgumentsOfChannel(std::chrono::seconds(3));
+  arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, 100);
+  arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 250);
+  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, 30'000);
+  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, 10'000);
+  const auto credentials = tls == nullptr
+                               ? grpc::InsecureChannelCredentials()
+                               : grpc::SslCredentials({tls->authorities, tls->private_key, tls->certificate});
+  return std::make_shared<GrpcChannel>(grpc::CreateCustomChannel(TargetOf(address), credentials, arguments),
+                                       GrpcChannel::To::kEtcd);
 }
 
 void GrpcClient::Abort(absl::FunctionRef<bool(const GrpcChannel&, const Forwarded&)> selects, const absl::Status& why) {

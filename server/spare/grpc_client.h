@@ -1,4 +1,4 @@
-// The connections from a spare to members, with the generic client of gRPC C++. It repeats no call.
+// The connections from a spare to members, or from a member to etcd, with the generic client of gRPC C++. It repeats no call.
 //
 // Threads: any. One thread of the client completes all operations.
 #pragma once
@@ -27,15 +27,21 @@ namespace regent::server {
 // The connection to one member. It is made by the first call, and only if the member proves to have the expected key.
 class GrpcChannel final : public MemberChannel {
  public:
-  explicit GrpcChannel(std::shared_ptr<grpc::Channel> channel) : channel_(std::move(channel)) {}
+  // A member is told who the caller is (spare_wire.h). etcd gets the call's token, and its status stays as it is.
+  enum class To : uint8_t { kMember, kEtcd };
+
+  explicit GrpcChannel(std::shared_ptr<grpc::Channel> channel, To to = To::kMember)
+      : channel_(std::move(channel)), to_(to) {}
 
   const std::shared_ptr<grpc::Channel>& get() const { return channel_; }
+  bool leads_to_etcd() const { return to_ == To::kEtcd; }
   bool is_connected() const override;
   MonotonicTime heard() const override { return heard_.load(std::memory_order_relaxed); }
   void OnMessage();
 
  private:
   const std::shared_ptr<grpc::Channel> channel_;
+  const To to_;
   std::atomic<MonotonicTime> heard_{};
 };
 
@@ -58,6 +64,11 @@ class GrpcClient {
 
   // `key`: as api::Member::key. `patience`: for making the connection.
   std::shared_ptr<GrpcChannel> Open(const SocketAddress& address, const std::string& key, Duration patience) const;
+  struct EtcdTls {
+    std::string authorities, certificate, private_key;  // PEM; the last two may be empty
+  };
+  // `tls` may be null. The channel connects again by itself.
+  static std::shared_ptr<GrpcChannel> OpenEtcd(const SocketAddress& address, const EtcdTls* tls);
   // Aborts the running calls that `selects` picks.
   void Abort(absl::FunctionRef<bool(const GrpcChannel&, const Forwarded&)> selects, const absl::Status& why);
   // Aborts all calls and waits for their end.

@@ -10,6 +10,7 @@
 
 namespace regent::storage {
 
+// The store keeps these numbers.
 enum class MovePhase : uint8_t {
   kNone,
   kFirstCopy,  // the source's users are not known yet, so no call can be authorized

@@ -15,6 +15,7 @@
 //             'm' 'g' name, 'm' 'h' index:8               -> settings and voter changes, see cluster_rows.h
 //             'm' 'x', 'm' 'u' name, 'm' 'o' name         -> authentication, users and roles, see auth_rows.h
 //             'm' 'z' ...                                 -> the archive, see archive_rows.h
+//             'm' 'v' ...                                 -> a live move, see move_rows.h
 //
 // escaped(key) inserts FF after every 00 byte. The terminator 00 01 sorts before any continuation of the key, so
 // versions are in the order of their keys. The complements (~) sort the newest version of a key first.
@@ -52,6 +53,7 @@ inline constexpr std::string_view kAuthRow = "mx";
 inline constexpr std::string_view kUserRows = "mu";
 inline constexpr std::string_view kRoleRows = "mo";
 inline constexpr std::string_view kArchiveRows = "mz";
+inline constexpr std::string_view kMoveRows = "mv";
 
 inline constexpr size_t kPositionBytes = 12;
 inline constexpr uint32_t kLastSub = std::numeric_limits<uint32_t>::max();

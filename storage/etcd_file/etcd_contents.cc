@@ -8,6 +8,7 @@
 #include "api/contract/status_macros.h"
 #include "api/contract/wire.h"
 #include "storage/etcd_file/etcd_rows.h"
+#include "storage/mvcc/source_revisions.h"
 
 namespace regent::storage {
 namespace {
@@ -30,12 +31,6 @@ std::optional<EtcdKeyValue> ParseKeyValue(std::string_view bytes) {
 
 absl::Status MalformedInEtcdFile(std::string_view what) {
   return absl::DataLossError("the database file is damaged: " + std::string(what) + " is malformed");
-}
-
-bool IsVersionAt(int64_t revision, std::string_view rest) {
-  const absl::StatusOr<api::KeyValueRest> kv = api::DecodeKeyValueRest(rest);
-  return kv.ok() && kv->mod_revision.value == revision && kv->create_revision.value > 0 &&
-         kv->create_revision.value <= revision && kv->version > 0 && kv->version <= kRevisionMax;
 }
 
 absl::StatusOr<int64_t> VisitEtcdVersions(BoltReader& file, absl::FunctionRef<absl::Status(const EtcdVersion&)> visit) {

@@ -20,9 +20,6 @@ struct EtcdVersion {
   std::string_view rest;  // as the store keeps it; empty: a tombstone
 };
 
-// Whether `rest` can be the version of a key at this revision.
-bool IsVersionAt(int64_t revision, std::string_view rest);
-
 // Positions ascend. Returns the revision of the last row, which may be above that of the last version.
 absl::StatusOr<int64_t> VisitEtcdVersions(BoltReader& file, absl::FunctionRef<absl::Status(const EtcdVersion&)> visit);
 absl::Status VisitEtcdLeases(BoltReader& file, absl::FunctionRef<void(int64_t id, int64_t ttl)> visit);

@@ -13,6 +13,7 @@
 #include "raft/configuration.h"
 #include "storage/cluster/configuration_row.h"
 #include "storage/cluster/members.h"
+#include "storage/cluster/move_rows.h"
 #include "storage/engine/keys.h"
 #include "storage/mvcc/event_row.h"
 #include "storage/mvcc/leases.h"
@@ -135,10 +136,20 @@ absl::Status EtcdSnapshot::CollectClusterVersion() {
     is_downgraded = true;
     return absl::OkStatus();
   }));
-  REGENT_RETURN_IF_ERROR(
-      Add(EtcdBucket::kMeta, "storageVersion", is_downgraded ? api::kDowngradeVersion : api::kStorageVersion));
-  REGENT_RETURN_IF_ERROR(
-      Add(EtcdBucket::kCluster, "clusterVersion", is_downgraded ? api::kDowngradeVersion : api::kClusterVersion));
+  MoveRecord move;
+  REGENT_RETURN_IF_ERROR(ForEach(kMoveRows, [&](std::string_view part, std::string_view value) {
+    CHECK(ParseMoveRow(std::string(kMoveRows).append(part), value, move)) << "a row of the move is malformed";
+    return absl::OkStatus();
+  }));
+  std::string version = is_downgraded ? api::kDowngradeVersion : api::kClusterVersion;
+  // On the way back, the file is for the source, which must not accept writes before the cluster follows it.
+  if (move.state.phase == MovePhase::kLeaving) {
+    version = move.source.version.substr(0, move.source.version.find('.', 2)) + ".0";
+    const api::AlarmMember fence{move.FenceId(move.state.fence), api::AlarmType::kCorrupt};
+    REGENT_RETURN_IF_ERROR(Add(EtcdBucket::kAlarm, EncodeEtcdAlarm(fence), ""));
+  }
+  if (version >= "3.6") REGENT_RETURN_IF_ERROR(Add(EtcdBucket::kMeta, "storageVersion", version));
+  REGENT_RETURN_IF_ERROR(Add(EtcdBucket::kCluster, "clusterVersion", version));
   return Add(EtcdBucket::kCluster, "downgrade", R"({"target-version":"","enabled":false})");
 }
 

@@ -15,7 +15,7 @@
 #include "storage/engine/engine.h"
 #include "storage/etcd_file/bolt_reader.h"
 #include "storage/etcd_file/sorted_rows.h"
-#include "storage/follow/source_revisions.h"
+#include "storage/mvcc/source_revisions.h"
 
 namespace regent::storage {
 

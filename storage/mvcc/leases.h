@@ -34,7 +34,7 @@ class Leases {
   const std::map<int64_t, int64_t>& ttls() const { return ttls_; }
 
   void Grant(int64_t id, int64_t ttl);
-  // REQUIRES: no key is attached to the lease.
+  // REQUIRES: no key is attached to the lease, or it is granted again at once.
   void Remove(int64_t id);
 
   void Attach(int64_t id, std::string_view key);

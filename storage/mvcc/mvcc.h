@@ -65,6 +65,7 @@ enum class DigestKind : uint64_t {
   kAdmissionsRevoked = 30,
   kAuth = 31,
   kArchive = 32,
+  kMove = 33,
 };
 
 // Whether the size of an entry's rows is bounded by the size of its request.

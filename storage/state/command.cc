@@ -33,6 +33,7 @@
 //     join as spare  = 27  as join                                                        (format 5)
 //     become spare   = 28  id:v                                                           (format 5)
 //     archive        = 29  kind:1 timeline:v number:v value                               (format 7)
+//     move           = 30  kind:1 phase:1 fence:v number:s value                          (format 8)
 //   member    = id:v name urls urls flags:1 [incarnation:v]     (peer URLs, client URLs; flags: 1 learner,
 //                                                                2 incarnation follows)
 //   urls      = count:v url*
@@ -238,6 +239,10 @@ class Writer {
   void Body(const api::ArchiveRequest& archive) {
     EnumByte(Kind::kArchive);
     EnumByte(archive.kind), Varint(archive.timeline), Varint(archive.number), Bytes(archive.data);
+  }
+  void Body(const api::MoveRequest& move) {
+    EnumByte(Kind::kMove);
+    EnumByte(move.kind), Byte(move.phase), Varint(move.fence), Signed(move.number), Bytes(move.data);
   }
 
   std::string Take() && { return std::move(out_); }

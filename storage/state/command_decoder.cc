@@ -126,6 +126,8 @@ class CommandReader {
         return api::MemberRemoveRequest{.id = Varint(), .becomes_spare = true};
       case Kind::kArchive:
         return api::ArchiveRequest{EnumByte(api::ArchiveRequest::Kind::kFork), Varint(), Varint(), Bytes()};
+      case Kind::kMove:
+        return api::MoveRequest{EnumByte(api::MoveRequest::Kind::kCheck), Byte(), Varint(), Signed(), Bytes()};
       case Kind::kTokenCreate:
         return TokenCreate();
       case Kind::kTokensRevoke:

@@ -44,6 +44,7 @@ enum class CommandKind : uint8_t {
   kSpareJoin = 27,
   kMemberToSpare = 28,
   kArchive = 29,
+  kMove = 30,
 };
 
 template <typename... Requests>
@@ -77,6 +78,7 @@ inline uint8_t NeededFormat(const Command& command) {
   if (const auto* setting = std::get_if<api::SettingRequest>(&body)) {
     return std::max<uint8_t>(FormatOfSetting(setting->name), command.caller.revision != 0 ? kAuthFormat : 0);
   }
+  if (std::holds_alternative<api::MoveRequest>(body)) return kMoveFormat;
   if (std::holds_alternative<api::ArchiveRequest>(body)) return kArchiveFormat;
   if (NeedsSparesFormat(body)) return kSparesFormat;
   if (command.caller.revision != 0 || NeedsAuthFormat(body)) return kAuthFormat;

@@ -14,9 +14,9 @@
 namespace regent::storage {
 namespace {
 
-constexpr std::array<std::string_view, 8> kClusterRows = {kConfigurationRow,  kMemberRows,    kMemberKeyRows,
+constexpr std::array<std::string_view, 9> kClusterRows = {kConfigurationRow,  kMemberRows,    kMemberKeyRows,
                                                           kRemovedMemberRows, kAdmissionRows, kSettingRows,
-                                                          kVoterChangeRows,   kArchiveRows};
+                                                          kVoterChangeRows,   kArchiveRows,   kMoveRows};
 
 void RemoveClusterRows(Engine& engine) {
   Batch batch;

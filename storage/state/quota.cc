@@ -40,6 +40,8 @@ int64_t QuotaOf(int64_t own_bytes, bool is_default, const SettingMap& settings) 
 int64_t QuotaCost(const api::WriteRequest& request) {
   if (const auto* put = std::get_if<api::PutRequest>(&request)) return PutCost(*put);
   if (const auto* txn = std::get_if<api::TxnRequest>(&request)) return TxnCost(*txn);
+  if (const auto* move = std::get_if<api::MoveRequest>(&request))
+    return move->kind == api::MoveRequest::Kind::kRevisions ? static_cast<int64_t>(move->data.size()) : 0;
   return std::holds_alternative<api::LeaseGrantRequest>(request) ? kLeaseBytes : 0;
 }
 

@@ -22,6 +22,7 @@
 #include "storage/mvcc/store_view.h"
 #include "storage/mvcc/txn_work.h"
 #include "storage/state/meta_rows.h"
+#include "storage/state/moving_store.h"
 #include "storage/state/quota.h"
 #include "storage/state/users.h"
 
@@ -52,6 +53,7 @@ class Machine final : public StateMachine {
   raft::Term applied_term() const override { return {mvcc_->counters().applied_term}; }
   std::shared_ptr<const View> view() const override { return view_.Load(); }
   std::shared_ptr<const api::AuthState> auth() const override { return users_.published(); }
+  std::shared_ptr<const MoveRecord> move_record() const override { return move_.published(); }
 
   std::vector<LeaseInfo> Leases() const override;
   std::optional<LeaseInfo> FindLease(api::LeaseId id) const override;
@@ -118,6 +120,12 @@ class Machine final : public StateMachine {
     outcome.archive_changed = true;
     return api::MembersResult{.revision = {mvcc_->revision()}};
   }
+  Result Execute(const api::MoveRequest& request, ApplyOutcome& outcome) {
+    REGENT_ASSIGN_OR_RETURN(const int64_t skipped,
+                            move_.Execute(request, {*mvcc_, users_, outcome, archive_.timeline != 0}));
+    if (skipped > 0) SkipRevisions(skipped, outcome);
+    return api::MembersResult{.revision = {mvcc_->revision()}};
+  }
   template <typename ClusterRequest>  // all others
   Result Execute(const ClusterRequest& request, ApplyOutcome& outcome);
   Result ShowMembers() const { return api::MembersResult{.revision = {mvcc_->revision()}, .members = Members()}; }
@@ -142,6 +150,7 @@ class Machine final : public StateMachine {
   ClusterFormat format_;
   Users users_;
   ArchiveState archive_;
+  MovingStore move_;
   int64_t quota_bytes_ = 0;
   raft::Term term_;  // of the entry that is being applied
   std::shared_ptr<SharedState> shared_;
@@ -225,6 +234,8 @@ void Machine::ApplyConfiguration(const raft::Entry& entry, ApplyOutcome& outcome
 Machine::Result Machine::ApplyCommand(const Command& command, raft::Term term, ApplyOutcome& outcome) {
   if (absl::Status refused = RefusedByAlarm(command.body); !refused.ok()) return refused;
   if (command.leader_term != 0 && command.leader_term != term.value) return api::ErrLeaderChanged();
+  if (!move_.state().TakesWrites() && ChangesKeysOrLeases(command.body)) return ErrMoving();
+  REGENT_RETURN_IF_ERROR(move_.Admit(command.body));
   const auto keys_of = [this](api::LeaseId id, api::VisitKey visit) { VisitLeaseKeys(id, visit); };
   REGENT_RETURN_IF_ERROR(api::AuthorizeWrite(users_.state(), command.caller, command.body, keys_of));
   const auto* publish = std::get_if<api::MemberPublishRequest>(&command.body);
@@ -375,6 +386,7 @@ Machine::Result Machine::Execute(const api::IncidentRequest& request, ApplyOutco
 }
 
 void Machine::SkipRevisions(int64_t count, ApplyOutcome& outcome) {
+  if (move_.Owe(count, {*mvcc_, users_, outcome})) return;
   mvcc_->SkipRevisions(count);
   const int64_t from = mvcc_->counters().compacted;
   const int64_t to = mvcc_->revision();
@@ -416,6 +428,7 @@ void Machine::Digest(DigestKind kind, uint64_t first, uint64_t second) {
 // Publishes the view before the compacted revision. Otherwise a reader of the current revision could get a view that is
 // older than the compaction and fail with ErrCompacted.
 void Machine::Publish() {
+  move_.Publish();
   view_.Store(std::make_shared<const StoreView>(engine_.Load(), shared_, mvcc_->counts().Publish(), mvcc_->counters(),
                                                 LogicalBytes()));
   shared_->compacted = mvcc_->counters().compacted;
@@ -475,6 +488,7 @@ void Machine::Load(std::shared_ptr<Engine> engine) {
   mvcc_->MarkUnfinishedWith(std::move(mark));
   users_.Load(*engine, options_);
   archive_ = LoadArchive(*engine);
+  move_.Load(*engine);
   AdoptQuota();
   const absl::Status readable = CheckReadable(format_, options_.command_format_max);
   CHECK(readable.ok()) << readable.message();

@@ -32,6 +32,8 @@
 
 namespace regent::storage {
 
+struct MoveRecord;  // storage/cluster/move_rows.h
+
 // The result of one applied command, for the caller that proposed it.
 struct Answer {
   RequestId request;
@@ -62,8 +64,10 @@ struct ApplyOutcome {
   OperationCounts operations;
   size_t result_bytes = 0;  // of the key-values in `answers`
   bool alarms_changed = false;
-  bool archive_changed = false;  // the rows of storage/cluster/archive_rows.h
-  // The list of members, which of them vote, the settings, or the command format that the members must read.
+  bool archive_changed = false;         // the rows of storage/cluster/archive_rows.h
+  bool move_changed = false;            // the rows of storage/cluster/move_rows.h
+  std::vector<int64_t> forwarded_puts;  // as MoveReport::puts
+  // The list of members, which of them vote, the settings, the phase of a move, or the command format that the members must read.
   bool members_changed = false;
   // A request exceeded this member's quota (quota.h). It was applied as on every member, but its answer here is
   // ErrNoSpace. The caller raises the alarm NOSPACE before it returns the answer.
@@ -96,6 +100,8 @@ class StateMachine {
 
   // Users and roles, at least as new as any view that was returned before. Never null. From any thread.
   virtual std::shared_ptr<const api::AuthState> auth() const = 0;
+  // Likewise, the live move. Null: there is none.
+  virtual std::shared_ptr<const MoveRecord> move_record() const { return nullptr; }
 
   virtual std::vector<LeaseInfo> Leases() const = 0;  // by id
   virtual std::optional<LeaseInfo> FindLease(api::LeaseId id) const = 0;

@@ -7,6 +7,7 @@
 #include "storage/cluster/cluster_rows.h"
 #include "storage/cluster/configuration_row.h"
 #include "storage/cluster/members.h"
+#include "storage/cluster/move_rows.h"
 #include "storage/mvcc/leases.h"
 
 namespace regent::storage {
@@ -110,6 +111,10 @@ absl::StatusOr<StoredRow> ParseMeta(std::string_view row, std::string_view value
     const std::string_view part = ArchiveRowName(row, value);
     return OrMalformed(part.empty() ? std::nullopt : std::optional(StoredArchive{part}), "the archive");
   }
+  if (MoveRecord record; row.starts_with(kMoveRows)) {
+    if (!ParseMoveRow(row, value, record)) return Malformed("the move");
+    return StoredMove{row == kMoveStateRow ? "state" : row == kMoveSourceRow ? "source" : "evidence"};
+  }
   if (rest.size() < 8) return Malformed("a lease");
   const api::LeaseId id{static_cast<int64_t>(ReadBigEndian64(rest))};
   if (row.starts_with(kLeaseKeyRows)) return StoredLeaseKey{.id = id, .key = rest.substr(8)};
@@ -128,9 +133,10 @@ absl::StatusOr<StoredRow> ParseStoredRow(std::string_view row, std::string_view 
     if (!bucket) return Malformed("a count");
     return StoredCount{.separator = row.substr(1), .bucket = *bucket};
   }
-  for (const std::string_view meta : {kCountersRow, kPurgeRow, kConfigurationRow, kFormatRow, kLeaseRows, kLeaseKeyRows,
-                                      kAlarmRows, kMemberRows, kRemovedMemberRows, kSettingRows, kVoterChangeRows,
-                                      kMemberKeyRows, kAdmissionRows, kAuthRow, kUserRows, kRoleRows, kArchiveRows}) {
+  for (const std::string_view meta :
+       {kCountersRow, kPurgeRow, kConfigurationRow, kFormatRow, kLeaseRows, kLeaseKeyRows, kAlarmRows, kMemberRows,
+        kRemovedMemberRows, kSettingRows, kVoterChangeRows, kMemberKeyRows, kAdmissionRows, kAuthRow, kUserRows,
+        kRoleRows, kArchiveRows, kMoveRows}) {
     if (row.starts_with(meta)) return ParseMeta(row, value);
   }
   return absl::DataLossError("a row of an unknown kind");

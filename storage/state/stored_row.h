@@ -67,15 +67,18 @@ struct StoredRole {
   api::Role role;
 };
 
-// Without its value, which may be a secret.
+// Without their values, which may be secrets.
 struct StoredArchive {
   std::string_view part;  // as ArchiveRowName
+};
+struct StoredMove {
+  std::string_view part;
 };
 
 using StoredRow =
     std::variant<StoredVersion, StoredEvent, StoredCount, Counters, PurgeProgress, raft::Entry, StoredLease,
                  StoredLeaseKey, api::AlarmMember, StoredMember, ClusterFormat, api::SettingRequest, StoredVoterChange,
-                 StoredMemberKey, api::Admission, StoredAuth, StoredUser, StoredRole, StoredArchive>;
+                 StoredMemberKey, api::Admission, StoredAuth, StoredUser, StoredRole, StoredArchive, StoredMove>;
 
 // Views in the result point into `row` and `value`. DataLoss if the store would not write such a row.
 absl::StatusOr<StoredRow> ParseStoredRow(std::string_view row, std::string_view value);

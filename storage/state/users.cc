@@ -29,6 +29,11 @@ absl::StatusOr<api::WriteResult> Users::Execute(const api::AuthRequest& request,
   return api::AuthResult{.revision = {mvcc.revision()}, .index = index};
 }
 
+void Users::Replace(api::AuthState after, Mvcc& mvcc) {
+  WriteAuth(*state_, after, mvcc);
+  Set(std::move(after));
+}
+
 void Users::Set(api::AuthState state) {
   state_ = std::make_shared<const api::AuthState>(std::move(state));
   published_.Store(state_);

@@ -24,6 +24,8 @@ class Users {
   // Executes the request as the current entry of `mvcc`. A login only goes to `logins`.
   absl::StatusOr<api::WriteResult> Execute(const api::AuthRequest& request, Mvcc& mvcc,
                                            std::vector<api::Login>& logins);
+  // Likewise, with the users of another store.
+  void Replace(api::AuthState after, Mvcc& mvcc);
 
   const api::AuthState& state() const { return *state_; }
   // A change is published before the view of its turn, so that no reader sees keys together with older permissions.

@@ -53,8 +53,7 @@ TEST(MoveWalk, FindsThePlantedBugs) {
 TEST(MoveSteps, NothingChangesTheSourceBeforeASwitch) {
   for (const MovePhase phase :
        {MovePhase::kFirstCopy, MovePhase::kFollowing, MovePhase::kCopying, MovePhase::kDiffers}) {
-    EXPECT_EQ(NextMoveStep({.state = {phase}, .survey = SourceSurvey{.fences = {1}}, .members_hold = true}),
-              MoveStep());
+    EXPECT_EQ(NextMoveStep({.state = {phase}, .survey = SourceSurvey{.fences = {1}}}), MoveStep());
   }
 }
 

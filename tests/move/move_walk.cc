@@ -113,7 +113,7 @@ class Walk {
     if (is_calm_ || OneIn(which == 0 ? 2 : 30)) leader.applied = log_.size() - 1;
     if (OneIn(100)) leader = {.applied = Draw(log_.size())};  // a restart
     const Entry seen = log_[leader.applied];
-    const MoveStep step = NextMoveStep({seen.state, seen.store, leader.survey, !OneIn(3), OneIn(15)}, mutants_);
+    const MoveStep step = NextMoveStep({seen.state, seen.store, leader.survey, OneIn(15)}, mutants_);
     if (step.kind == MoveStep::Kind::kPropose) Propose(seen.state, step.to);
     if (step.kind == MoveStep::Kind::kCopyLeases)
       ProposeCopy(seen.state,

@@ -1,4 +1,4 @@
-#include "storage/follow/source_revisions.h"
+#include "storage/mvcc/source_revisions.h"
 
 #include <memory>
 

@@ -6,9 +6,10 @@
 // sim_cluster --disasters ...                 restores and forced clusters instead of these faults (disaster_run.h)
 // sim_cluster --repairs ...                   faults that a cluster heals by itself (repair_run.h)
 // sim_cluster --spares ...                    more machines than copies (spare_run.h)
-// sim_cluster --verbose ...                   prints the log lines of --disasters, --repairs, --spares, --site or --archive
+// sim_cluster --verbose ...                   prints the log lines of --disasters, --repairs, --spares, --site, --archive or --move
 // sim_cluster --site ...                      a random mix of all faults and of an operator's commands (site_run.h)
 // sim_cluster --archive ...                   a site with an archive, and faults of its bucket and clocks (archive_run.h)
+// sim_cluster --move ...                      a live move from etcd, with faults at each step (move_run.h)
 //
 // The last line is "sim: N passed, N failed". A failure prints the command that replays it.
 #include <algorithm>
@@ -24,6 +25,7 @@
 #include "tests/sim/cluster_run.h"
 #include "tests/sim/counters.h"
 #include "tests/sim/disaster_run.h"
+#include "tests/sim/move_run.h"
 #include "tests/sim/narrator.h"
 #include "tests/sim/repair_run.h"
 #include "tests/sim/seeds.h"
@@ -245,6 +247,56 @@ int ArchiveMain(const std::vector<std::string_view>& canaries, const Mutants& mu
   return runs.Run(seed, seeds, jobs);
 }
 
+CounterFields MoveFields(MoveCounters& c) {
+  return {{"writes", &c.clients.writes},
+          {"direct", &c.clients.direct},
+          {"fenced", &c.clients.fenced},
+          {"reads", &c.clients.reads},
+          {"events", &c.clients.events},
+          {"renewals", &c.clients.renewals},
+          {"denied", &c.clients.denied},
+          {"compactions", &c.clients.compactions},
+          {"site-faults", &c.site_faults},
+          {"source-faults", &c.source_faults},
+          {"late-alarms", &c.late_alarms},
+          {"switches", &c.switches},
+          {"abandoned", &c.abandoned},
+          {"returns", &c.returns},
+          {"cancels", &c.cancels},
+          {"second-copies", &c.second_copies},
+          {"finished", &c.finished},
+          {"equal-hashes", &c.equal_hashes},
+          {"compared-reads", &c.compared_reads},
+          {"losses-survived", &c.losses_survived},
+          {"ended-by-loss", &c.ended_by_loss},
+          {"virtual-seconds", &c.virtual_seconds}};
+}
+
+int MoveMain(const std::vector<std::string_view>& canaries, const Mutants& mutants, uint64_t seed, uint64_t seeds,
+             uint64_t jobs) {
+  if (!canaries.empty()) {
+    return RunCanaries(canaries, seed, kCanarySeeds,
+                       [](const Mutants& planted, uint64_t one) { return RunMove(one, planted).broken; });
+  }
+  const SeedRuns<MoveResult> runs{
+      .run = [&](uint64_t one) { return RunMove(one, mutants); },
+      .fields = MoveFields,
+      .vacuous = [](const MoveCounters& c) { return std::string(c.clients.direct == 0 ? "no writes" : ""); },
+      .replay = "sim_cluster --move"};
+  return runs.Run(seed, seeds, jobs);
+}
+
+struct SiteKind {
+  std::string_view flag;
+  decltype(&SiteMain) run;
+  decltype(&SiteMutantNames) mutants;
+};
+constexpr SiteKind kSiteKinds[] = {{"--repairs", RepairMain, RepairMutantNames},
+                                   {"--spares", SpareMain, SpareMutantNames},
+                                   {"--site", SiteMain, SiteMutantNames},
+                                   {"--archive", ArchiveMain, ArchiveMutantNames},
+                                   {"--move", MoveMain, MoveMutantNames}};
+
 int ClusterMain(const ClusterRunOptions& options, uint64_t seeds, uint64_t jobs) {
   const SeedRuns<ClusterResult> runs{
       .run =
@@ -273,8 +325,8 @@ int Main(int argc, char** argv) {
   FLAGS_minloglevel = google::FATAL;  // broken disks and removed members are expected
   uint64_t seeds = 100, operations = 1500, seed = 1, jobs = 1;
   size_t trace_lines = 0;
-  bool canaries = false, quick = false, disasters = false, repairs = false, spares = false, site = false,
-       archive = false;
+  bool canaries = false, quick = false, disasters = false;
+  const SiteKind* kind = nullptr;
   Mutants mutants;
   std::vector<std::string_view> planted_names;
   for (int i = 1; i < argc; ++i) {
@@ -296,37 +348,26 @@ int Main(int argc, char** argv) {
       quick = true;
     } else if (argument == "--disasters") {
       disasters = true;
-    } else if (argument == "--repairs") {
-      repairs = true;
-    } else if (argument == "--spares") {
-      spares = true;
-    } else if (argument == "--site") {
-      site = true;
-    } else if (argument == "--archive") {
-      archive = true;
+    } else if (const auto* named = std::ranges::find(kSiteKinds, argument, &SiteKind::flag);
+               named != std::end(kSiteKinds)) {
+      kind = named;
     } else if (argument == "--verbose") {
       Narrator::Enable();
     } else if (argument == "--mutant" && i + 1 < argc && Plant(argv[i + 1], &mutants)) {
       planted_names.push_back(argv[++i]);
     } else {
-      std::fprintf(stderr,
-                   "usage: sim_cluster [--seeds N] [--ops N] [--seed S] [--jobs N] [--trace N] [--mutant NAME] "
-                   "[--verbose] [--canaries [--quick]] [--disasters] [--repairs] [--spares] [--site] [--archive]\n");
+      std::fprintf(
+          stderr,
+          "usage: sim_cluster [--seeds N] [--ops N] [--seed S] [--jobs N] [--trace N] [--mutant NAME] "
+          "[--verbose] [--canaries [--quick]] [--disasters] [--repairs] [--spares] [--site] [--archive] [--move]\n");
       return EXIT_FAILURE;
     }
   }
   if (disasters) return DisasterMain(canaries, mutants, seed, seeds, jobs);
-  if (repairs || spares || site || archive) {
-    if (planted_names.empty())
-      planted_names = archive  ? ArchiveMutantNames()
-                      : site   ? SiteMutantNames()
-                      : spares ? SpareMutantNames()
-                               : RepairMutantNames();
+  if (kind != nullptr) {
+    if (planted_names.empty()) planted_names = kind->mutants();
     if (!canaries) planted_names.clear();
-    return (archive  ? ArchiveMain
-            : site   ? SiteMain
-            : spares ? SpareMain
-                     : RepairMain)(planted_names, mutants, seed, seeds, jobs);
+    return kind->run(planted_names, mutants, seed, seeds, jobs);
   }
   if (canaries) {
     if (planted_names.empty()) planted_names = ClusterMutantNames();

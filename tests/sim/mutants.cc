@@ -141,6 +141,17 @@ constexpr Named kOfArchives[] = {
     {"asks_on_raft_loop", [](Mutants& mutants) -> bool& { return mutants.archive.asks_on_raft_loop; }},
 };
 
+// tests/move/move_steps_test.cc finds the others, which need rarer orders of events.
+constexpr Named kOfMoves[] = {
+    {"fences_with_nospace", [](Mutants& mutants) -> bool& { return mutants.move.fences_with_nospace; }},
+    {"forwards_unchecked", [](Mutants& mutants) -> bool& { return mutants.move.forwards_unchecked; }},
+    {"lifts_while_holding", [](Mutants& mutants) -> bool& { return mutants.move.lifts_while_holding; }},
+    {"serves_behind", [](Mutants& mutants) -> bool& { return mutants.move.serves_behind; }},
+    {"forgets_leases", [](Mutants& mutants) -> bool& { return mutants.move.forgets_leases; }},
+    {"forgets_users", [](Mutants& mutants) -> bool& { return mutants.move.forgets_users; }},
+    {"reads_past_fence", [](Mutants& mutants) -> bool& { return mutants.move.reads_past_fence; }},
+};
+
 std::vector<std::string_view> NamesOf(std::span<const Named> table) {
   std::vector<std::string_view> names;
   for (const Named& mutant : table) names.push_back(mutant.name);
@@ -253,6 +264,7 @@ class SpoiledStateMachine final : public storage::StateMachine {
   absl::StatusOr<raft::Index> PersistedApplied() const override { return machine_->PersistedApplied(); }
   uint64_t digest() const override { return machine_->digest(); }
   std::shared_ptr<const api::AuthState> auth() const override { return machine_->auth(); }
+  std::shared_ptr<const storage::MoveRecord> move_record() const override { return machine_->move_record(); }
 
  private:
   static void SkipRanges(raft::Entry& entry) {
@@ -307,12 +319,13 @@ std::vector<std::string_view> RepairMutantNames() { return NamesOf(kOfRepairs); 
 std::vector<std::string_view> SpareMutantNames() { return NamesOf(kOfSpares); }
 std::vector<std::string_view> SiteMutantNames() { return NamesOf(kOfSites); }
 std::vector<std::string_view> ArchiveMutantNames() { return NamesOf(kOfArchives); }
+std::vector<std::string_view> MoveMutantNames() { return NamesOf(kOfMoves); }
 
 bool Plant(std::string_view name, Mutants* mutants) {
   for (const std::span<const Named> table :
        {std::span<const Named>(kOfSingleNodes), std::span<const Named>(kOfClusters),
         std::span<const Named>(kOfDisasters), std::span<const Named>(kOfRepairs), std::span<const Named>(kOfSpares),
-        std::span<const Named>(kOfSites), std::span<const Named>(kOfArchives)}) {
+        std::span<const Named>(kOfSites), std::span<const Named>(kOfArchives), std::span<const Named>(kOfMoves)}) {
     for (const Named& mutant : table) {
       if (mutant.name == name) return mutant.flag(*mutants) = true;
     }

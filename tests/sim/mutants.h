@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "server/archive/archive_options.h"
+#include "server/move/move_mutants.h"
 #include "server/peer/mutants.h"
 #include "server/replica/mutants.h"
 #include "storage/state/state_machine.h"
@@ -30,6 +31,7 @@ struct Mutants {
   StoreMutants store;
   server::PeerMutants peer;
   server::ArchiveMutants archive;
+  server::MoveMutants move;
 };
 
 // The mutants for a single node, and those that need a cluster.
@@ -40,6 +42,7 @@ std::vector<std::string_view> RepairMutantNames();    // repair_run.h
 std::vector<std::string_view> SpareMutantNames();     // spare_run.h
 std::vector<std::string_view> SiteMutantNames();      // site_run.h
 std::vector<std::string_view> ArchiveMutantNames();   // archive_run.h
+std::vector<std::string_view> MoveMutantNames();      // move_run.h
 // False: no mutant has this name.
 bool Plant(std::string_view name, Mutants* mutants);
 

@@ -115,9 +115,10 @@ absl::Status Process::RunMember() {
   server::ArchiveOptions archive = parts_.traits.archive(*host_);
   archive.mutants = world_.mutants.archive;
   const server::MemberLife::Loops loops{*loops_[0], *loops_[1], *loops_[2], *loops_[3], *loops_[4]};
-  REGENT_ASSIGN_OR_RETURN(member_, server::MemberLife::Open({settings_, *storage_, lifetime_, loops, metrics_,
-                                                             world_.random(), world_.mutants.peer, std::move(archive)},
-                                                            std::move(options), {}));
+  REGENT_ASSIGN_OR_RETURN(
+      member_, server::MemberLife::Open({settings_, *storage_, lifetime_, loops, metrics_, world_.random(),
+                                         world_.mutants.peer, std::move(archive), parts_.traits.move(*host_)},
+                                        std::move(options), {}));
   control_ = std::make_unique<server::ControlEndpoints>(
       node()->control(), *main_, [this] { return host_->UnixSeconds(); },
       [this](auto done) { member_->Recover(std::move(done)); }, nullptr, nullptr, &member_->archive());

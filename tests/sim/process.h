@@ -41,6 +41,7 @@ struct Traits {
   std::function<server::ArchiveOptions(SimulatedHost&)> archive = [](SimulatedHost&) {
     return server::ArchiveOptions();
   };
+  std::function<server::MoveOptions(SimulatedHost&)> move = [](SimulatedHost&) { return server::MoveOptions(); };
   // Called when the start has ended. May wrap the state machine.
   std::function<void(server::NodeStorage&)> on_started = [](server::NodeStorage&) {};
 };
@@ -75,6 +76,7 @@ class Process {
   const server::NodeStorage* storage() const { return storage_.get(); }  // null: it is still starting
   server::Node* node() const { return member_ == nullptr ? nullptr : &member_->node(); }
   server::ArchiveControl& archive() const { return member_->archive(); }  // REQUIRES: node()
+  server::Mover& mover() const { return member_->mover(); }               // likewise
   bool is_spare() const { return spare_ != nullptr; }
   // Why the start waits; empty: it does not.
   std::string obstacle() const { return storage_ == nullptr ? starter_->obstacle() : ""; }

@@ -88,6 +88,7 @@ class Site {
   // The next draws depend only on the seed and `step`. So a seed keeps its faults when the server's timing changes.
   void BeginStep(uint64_t step) { choices_.seed(seed_ * 1000 + step); }
   bool OneIn(uint64_t times) { return Draw(times) == 0; }
+  World& world() { return world_; }
   Wires& wires() { return wires_; }
   Loop& loop() { return wires_.loop(); }
   SiteClients& clients() { return clients_; }

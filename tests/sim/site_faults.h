@@ -51,6 +51,7 @@ class SiteFaults {
   void InjectOne();
   // A person has acted, or writes may be lost. The machines that are absent may have no place afterwards.
   void NoteBreak() { absent_missed_break_ |= !absent_.empty(); }
+  void NoteOutage() { harm_.had_outage = true; }  // for a fault of the caller
   void EndAbsences();
   // The power returns, and disks and links work again. `keep_handicap`: all but Harm::handicapped.
   void End(bool keep_handicap);

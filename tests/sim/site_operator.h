@@ -37,6 +37,8 @@ class SiteOperator {
   void Mend();
   // One attempt at the alarm CORRUPT: replaces a member whose keys differ from most, or else disarms it. False: there is none.
   bool MendDifference();
+  void RemoveLostNodes(Installation& serving);
+  int64_t restores() const { return restores_; }
   // Whether any order has been given since the last call.
   bool TakeOrders() { return std::exchange(has_ordered_, false); }
   // Counts the orders and the nodes that it has joined again. An image from before one of them has no place in the cluster.
@@ -50,7 +52,6 @@ class SiteOperator {
   void Revive();
   bool Order(Installation& machine);
   bool IsOnSideOf(Installation& machine, const server::ClusterStatus& wanted);
-  void RemoveLostNodes(Installation& serving);
   void Disarm(Installation& serving, const server::ClusterStatus& status, api::AlarmType type);
 
   Site& site_;

@@ -128,6 +128,7 @@ class WrappedStateMachine : public storage::StateMachine {
   absl::StatusOr<raft::Index> PersistedApplied() const override { return real_->PersistedApplied(); }
   uint64_t digest() const override { return real_->digest(); }
   std::shared_ptr<const api::AuthState> auth() const override { return real_->auth(); }
+  std::shared_ptr<const storage::MoveRecord> move_record() const override { return real_->move_record(); }
 
  protected:
   const std::unique_ptr<storage::StateMachine> real_;

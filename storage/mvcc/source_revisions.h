@@ -29,6 +29,9 @@ struct SourceRevisions {
   std::vector<SourceChange> changes;  // by position
 };
 
+// Whether `rest` can be the version of a key at this revision.
+bool IsVersionAt(int64_t revision, std::string_view rest);
+
 // Adds them to the current entry of `mvcc`, and returns the leases that it has created for their keys. After an error, nothing
 // has changed. Aborted: the store is not at `after`, as when they arrive twice or an earlier batch was lost. InvalidArgument:
 // they are malformed.

@@ -1,8 +1,7 @@
-#include "storage/follow/source_revisions.h"
+#include "storage/mvcc/source_revisions.h"
 
 #include "absl/strings/str_cat.h"
 #include "api/contract/wire.h"
-#include "storage/etcd_file/etcd_contents.h"
 #include "storage/mvcc/mvcc.h"
 
 namespace regent::storage {
@@ -20,6 +19,12 @@ bool AreWellFormed(const SourceRevisions& revisions) {
 }
 
 }  // namespace
+
+bool IsVersionAt(int64_t revision, std::string_view rest) {
+  const absl::StatusOr<api::KeyValueRest> kv = api::DecodeKeyValueRest(rest);
+  return kv.ok() && kv->mod_revision.value == revision && kv->create_revision.value > 0 &&
+         kv->create_revision.value <= revision && kv->version > 0 && kv->version <= kRevisionMax;
+}
 
 absl::StatusOr<std::vector<int64_t>> ApplySourceRevisions(const SourceRevisions& revisions, Mvcc& mvcc) {
   if (revisions.after != mvcc.revision()) {

@@ -1,0 +1,271 @@
+#include "server/cli/move.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <iostream>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "api/contract/status_macros.h"
+#include "server/bucket/descriptor_io.h"
+#include "server/cli/control.h"
+#include "server/cli/control_client.h"
+#include "server/cli/move_source.h"
+#include "server/config/duration.h"
+#include "server/control/describe.h"
+#include "server/control/operator_commands.h"
+#include "server/net/socket.h"
+#include "server/runtime/clock.h"
+#include "server/runtime/system_error.h"
+#include "server/runtime/terminal_line.h"
+#include "storage/disk/files.h"
+
+namespace regent::server {
+namespace {
+
+constexpr char kMoveHelp[] = R"(Usage: regent move COMMAND [ARGUMENT...]
+
+Move a running etcd cluster into this one, which must be new, without stopping its clients.
+
+  start --from=URL,...   copy etcd and follow it; etcd also answers this cluster's clients
+  status                 show the lag, what was compared, and who still writes to etcd directly
+  switch                 stop etcd's writes, and answer all calls here
+  back FILE              return to etcd, with the writes since the switch
+  finish                 forget etcd
+
+Nothing changes etcd before the switch. regent move COMMAND --help explains a command.
+)";
+
+std::vector<Command> MoveCommandTable() {
+  return {{"move start",
+           "",
+           "Copy a running etcd cluster, and follow it.",
+           "The command waits for the first copy. Run it again to replace the URLs and the credentials.\n",
+           {"--from=", "--cacert=", "--cert=", "--key=", "--user=", "--password-file=", "--timeout="},
+           {}},
+          {"move status",
+           "",
+           "Show the state of the move, and the evidence for a switch.",
+           "The exit code is 1 if there is a warning.\n",
+           {"--json"},
+           {}},
+          {"move switch",
+           "",
+           "Stop etcd's writes, and answer all calls in this cluster.",
+           "It first checks that the hashes are equal, and that no client writes to etcd directly.\n",
+           {"--dry-run", "--quiet-time=", "--source-is-gone", "--timeout="},
+           {}},
+          {"move back",
+           "[FILE]",
+           "Stop all writes, and save a snapshot from which you restore etcd.",
+           "Writes resume, on etcd, as soon as all its members run with that data.\n",
+           {"--wait", "--cancel", "--timeout="},
+           {}},
+          {"move finish",
+           "",
+           "End the move after the switch, and forget etcd's credentials.",
+           "Afterwards, regent move back is not possible.\n",
+           {},
+           {}}};
+}
+
+std::vector<FlagText> MoveFlagTexts() {
+  return WithSocketFlags(
+      {{"--from=", "  --from=URL,...         the client URLs of all members of etcd. Every node must reach them\n"},
+       {"--cacert=", "  --cacert=FILE          the authority of etcd's certificates\n"},
+       {"--cert=", "  --cert=FILE            a client certificate for etcd\n"},
+       {"--key=", "  --key=FILE             its key\n"},
+       {"--user=", "  --user=NAME            a user of etcd with the role root, unless the certificate names one\n"},
+       {"--password-file=", "  --password-file=FILE   its password; /dev/stdin reads it from a pipe\n"},
+       {"--json", "  --json                 print JSON\n"},
+       {"--dry-run", "  --dry-run              only check, and say what the switch would do\n"},
+       {"--quiet-time=",
+        "  --quiet-time=TIME      for how long no client may have written to etcd directly (default 30s)\n"},
+       {"--source-is-gone",
+        "  --source-is-gone       etcd is lost for good: serve the copy, which may lack its last writes\n"},
+       {"--wait", "  --wait                 wait until the restored etcd accepts writes\n"},
+       {"--cancel", "  --cancel               accept writes in this cluster again\n"},
+       {"--timeout=", "  --timeout=TIME         how long the command waits (default 1h)\n"}});
+}
+
+// InvalidArgument: the arguments are wrong. Aborted: the command has failed. Otherwise, no server answers.
+class MoveClient {
+ public:
+  MoveClient(std::string socket, Duration timeout, const SplitArguments& arguments)
+      : socket_(std::move(socket)), timeout_(timeout), words_(arguments.words) {
+    for (const auto& [name, value] : arguments.flags) flags_[name] = value;
+  }
+
+  absl::StatusOr<int> Run(const std::string& name) {
+    if (name != "back" && !words_.empty())
+      return absl::InvalidArgumentError("unexpected argument \"" + words_[0] + "\"");
+    if (name == "status") return Status();
+    REGENT_RETURN_IF_ERROR(name == "start"    ? Start()
+                           : name == "switch" ? Switch()
+                           : name == "back"   ? Back()
+                                              : Order("finish"));
+    return kExitDone;
+  }
+
+ private:
+  static constexpr int kInProgress = 202;
+  static constexpr int kPollMilliseconds = 200;
+
+  absl::StatusOr<int> Status() {
+    const char* const target = flags_.contains("json") ? "/move/status?format=json" : "/move/status";
+    REGENT_ASSIGN_OR_RETURN(const ControlResponse response,
+                            SendToControlSocket(socket_, {.method = "GET", .target = target}));
+    std::cout << response.body;
+    return response.exit_code;
+  }
+
+  absl::Status Start() {
+    const absl::StatusOr<storage::MoveSource> source = ReadMoveSource(flags_);
+    if (!source.ok()) return absl::InvalidArgumentError(source.status().message());
+    REGENT_ASSIGN_OR_RETURN(const ControlResponse started, Send("POST", "start", storage::EncodeMoveSource(*source)));
+    std::cout << started.body << std::flush;
+    return started.status == kInProgress ? Await("following") : absl::OkStatus();
+  }
+
+  absl::Status Switch() {
+    if (flags_.contains("source-is-gone")) {
+      return flags_.contains("dry-run") ? absl::InvalidArgumentError("--source-is-gone has no --dry-run")
+                                        : Order("switch?source-is-gone");
+    }
+    const absl::StatusOr<std::chrono::nanoseconds> quiet =
+        ParseDuration(flags_.try_emplace("quiet-time", "30s").first->second);
+    if (!quiet.ok()) return absl::InvalidArgumentError(absl::StrCat("--quiet-time: ", quiet.status().message()));
+    REGENT_ASSIGN_OR_RETURN(
+        const ControlResponse number,
+        Send("POST", absl::StrCat("check?quiet=", std::chrono::ceil<std::chrono::seconds>(*quiet).count())));
+    const std::string check = absl::StrCat("?check=", absl::StripAsciiWhitespace(number.body));
+    REGENT_RETURN_IF_ERROR(Await("verdict" + check));
+    if (!flags_.contains("dry-run")) return Order("switch" + check);
+    std::cout << "Nothing was changed.\n";
+    return absl::OkStatus();
+  }
+
+  // The file is created first, so that a wrong path stops no writes.
+  absl::Status Back() {
+    if (words_.size() + flags_.count("cancel") + flags_.count("wait") != 1)
+      return absl::InvalidArgumentError("expected one of FILE, --wait and --cancel");
+    if (words_.empty()) return flags_.contains("cancel") ? Order("cancel") : Await("following");
+    const std::string &path = words_[0], partial = path + ".part";
+    if (path.empty() || access(path.c_str(), F_OK) == 0)
+      return absl::InvalidArgumentError("\"" + path + "\" is not the name of a new file: choose another");
+    unlink(partial.c_str());
+    const OwnedFd file(open(partial.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+    if (file.get() < 0) return WriteFailure();
+    absl::Status saved = Save(file.get());
+    if (saved.ok() && (rename(partial.c_str(), path.c_str()) != 0 || !SyncDirectoryAt(storage::ParentOf(path))))
+      saved = WriteFailure();
+    unlink(partial.c_str());
+    REGENT_RETURN_IF_ERROR(saved);
+    std::cout
+        << "Saved " << Printable(path)
+        << ". Stop all members of etcd, restore this file on each with etcdutl snapshot restore, and start them.\n"
+           "Writes then resume by themselves, on etcd. To wait for that, run: regent move back --wait\n";
+    return absl::OkStatus();
+  }
+
+  absl::Status Save(int file) {
+    REGENT_RETURN_IF_ERROR(Order("back"));
+    const TerminalLine line;
+    for (uint64_t bytes = 0;;) {
+      line.Show("saved " + BytesText(bytes));
+      REGENT_ASSIGN_OR_RETURN(const ControlResponse piece, Send("POST", absl::StrCat("piece?offset=", bytes)));
+      if (!WriteToFile(file, piece.body)) return WriteFailure();
+      bytes += piece.body.size();
+      if (piece.status != kInProgress) return fsync(file) == 0 ? absl::OkStatus() : WriteFailure();
+    }
+  }
+
+  absl::Status WriteFailure() const {
+    return absl::AbortedError(absl::StrCat("cannot write ", Printable(words_[0]), ": ", SystemError(errno),
+                                           ". Run the command with another file"));
+  }
+
+  absl::Status Order(const std::string& target) {
+    REGENT_ASSIGN_OR_RETURN(const ControlResponse response, Send("POST", target));
+    std::cout << response.body << std::flush;
+    return absl::OkStatus();
+  }
+
+  absl::Status Await(const std::string& target) {
+    const TerminalLine line;
+    for (const MonotonicTime begun = SteadyNow();; poll(nullptr, 0, kPollMilliseconds)) {
+      REGENT_ASSIGN_OR_RETURN(const ControlResponse response, Send("GET", target));
+      const std::string progress(absl::StripAsciiWhitespace(response.body));
+      line.Show(response.status == kInProgress ? progress.substr(0, 79) : "");
+      if (response.status != kInProgress) {
+        std::cout << response.body << std::flush;
+        return absl::OkStatus();
+      }
+      if (SteadyNow() - begun > timeout_)
+        return absl::AbortedError("it takes longer than --timeout: " + progress + ". See regent move status");
+    }
+  }
+
+  absl::StatusOr<ControlResponse> Send(const char* method, const std::string& target, std::string body = "") {
+    const ControlRequest request{
+        .method = method, .target = "/move/" + target, .timeout = timeout_, .body = std::move(body)};
+    REGENT_ASSIGN_OR_RETURN(ControlResponse response, SendToControlSocket(socket_, request));
+    if (response.status == 404)
+      return absl::AbortedError("the server runs an older version: upgrade and restart all nodes");
+    if (response.exit_code != kExitDone) return absl::AbortedError(absl::StripAsciiWhitespace(response.body));
+    return response;
+  }
+
+  const std::string socket_;
+  const Duration timeout_;
+  const std::vector<std::string> words_;
+  std::map<std::string, std::string> flags_;
+};
+
+absl::StatusOr<int> RunMoveCommand(const Command& command, const std::vector<std::string>& words,
+                                   const std::map<std::string, std::string>& environment) {
+  SplitArguments split = Split(command, {words.begin() + 1, words.end()});
+  if (split.help) {
+    std::cout << HelpText(command, MoveFlagTexts());
+    return kExitDone;
+  }
+  ControlRequest server{.timeout = std::chrono::hours(1)};
+  for (const auto& [flag, value] : split.flags) {
+    if (split.error.empty()) split.error = SetRequestFlag(flag, value, server);
+  }
+  if (!split.error.empty()) return absl::InvalidArgumentError(split.error);
+  return MoveClient(FindControlSocket(server, environment), server.timeout, split).Run(words[0]);
+}
+
+}  // namespace
+
+SubCommand MoveSubCommand() {
+  return {.name = "move",
+          .help = "Move a running etcd cluster into this one, without stopping its clients.",
+          .words = {"start", "status", "switch", "back", "finish"},
+          .flags = {"--from", "--cacert", "--cert", "--key", "--user", "--password-file", "--json", "--dry-run",
+                    "--quiet-time", "--source-is-gone", "--wait", "--cancel", "--timeout", "--data-dir",
+                    "--control-socket", "--help"},
+          .text = kMoveHelp};
+}
+
+int RunMove(const std::vector<std::string>& words, const std::map<std::string, std::string>& environment) {
+  for (const Command& command : MoveCommandTable()) {
+    if (words.empty() || command.name != "move " + words[0]) continue;
+    const absl::StatusOr<int> exit_code = RunMoveCommand(command, words, environment);
+    if (exit_code.ok()) return *exit_code;
+    const std::string why(exit_code.status().message());
+    std::cerr << (absl::IsInvalidArgument(exit_code.status())
+                      ? UsageErrorText(command.name, why)
+                      : "regent " + std::string(command.name) + ": " + why + "\n");
+    return absl::IsAborted(exit_code.status()) ? kExitNot : kExitNoAnswer;
+  }
+  std::cerr << UsageErrorText(
+      "move", "expected start, status, switch, back or finish" + (words.empty() ? "" : ", not \"" + words[0] + "\""));
+  return kExitNoAnswer;
+}
+
+}  // namespace regent::server

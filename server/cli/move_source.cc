@@ -1,0 +1,88 @@
+#include "server/cli/move_source.h"
+
+#include <openssl/pem.h>
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "api/contract/status_macros.h"
+#include "server/bucket/ca_certificates.h"
+#include "server/bucket/saved_text.h"
+#include "server/bucket/site_files.h"
+#include "server/config/url.h"
+#include "server/runtime/printable.h"
+
+namespace regent::server {
+namespace {
+
+constexpr size_t kSecretFileBytesMax = 64 << 10;
+
+absl::StatusOr<std::string> ReadPemCertificates(const std::string& path) {
+  BucketPlace place;
+  REGENT_RETURN_IF_ERROR(ReadCaCertificates(path, place));
+  return place.ca_certificates;
+}
+
+absl::StatusOr<std::vector<std::string>> ReadFilledLines(const std::string& path) {
+  REGENT_ASSIGN_OR_RETURN(const std::string bytes, ReadLimited(path, kSecretFileBytesMax));
+  std::vector<std::string> lines = SavedLines(bytes);
+  std::erase(lines, "");
+  return lines;
+}
+
+absl::StatusOr<std::string> ReadKeyOf(const std::string& certificate, const std::string& path) {
+  REGENT_ASSIGN_OR_RETURN(const std::vector<std::string> lines, ReadFilledLines(path));
+  REGENT_ASSIGN_OR_RETURN(const std::vector<CertificateHandle> chain, ParseCaCertificates(certificate));
+  std::string pem = absl::StrJoin(lines, "\n") + "\n";
+  const BioHandle input(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
+  const auto no_passphrase = [](char*, int, int, void*) { return -1; };
+  const KeyHandle key(PEM_read_bio_PrivateKey(input.get(), nullptr, no_passphrase, nullptr));
+  if (key == nullptr)
+    return absl::InvalidArgumentError(Printable(path) + ": expected a private key in PEM, without a passphrase");
+  if (X509_check_private_key(chain[0].get(), key.get()) != 1)
+    return absl::InvalidArgumentError(Printable(path) + " is not the key of --cert: give the two files of one client");
+  return pem;
+}
+
+absl::StatusOr<std::string> ReadPassword(const std::string& path) {
+  REGENT_ASSIGN_OR_RETURN(const std::vector<std::string> lines, ReadFilledLines(path));
+  if (lines.size() != 1) return absl::InvalidArgumentError(Printable(path) + ": expected one line with the password");
+  return lines[0];
+}
+
+}  // namespace
+
+absl::StatusOr<storage::MoveSource> ReadMoveSource(std::map<std::string, std::string> flags) {
+  if (flags["from"].empty())
+    return absl::InvalidArgumentError("--from is missing: give the client URLs of all members of etcd");
+  const absl::StatusOr<std::vector<Url>> urls = ParseUrls(flags["from"]);
+  if (!urls.ok())
+    return absl::InvalidArgumentError(
+        absl::StrCat("--from: ", urls.status().message(), ". Write it like https://10.0.0.1:2379"));
+  const bool has_tls = std::ranges::any_of(*urls, &Url::is_secure);
+  if (has_tls && flags["cacert"].empty())
+    return absl::InvalidArgumentError("https:// needs --cacert, the authority of etcd's certificates");
+  if (!has_tls && !(flags["cacert"] + flags["cert"]).empty())
+    return absl::InvalidArgumentError("--cacert and --cert need URLs with https://");
+  if (flags["cert"].empty() != flags["key"].empty())
+    return absl::InvalidArgumentError("give --cert and --key together");
+  if (flags["user"].empty() != flags["password-file"].empty())
+    return absl::InvalidArgumentError(
+        "give --user=NAME and --password-file together, so that no password is on the command line");
+  storage::MoveSource source{.user = flags["user"]};
+  for (const Url& url : *urls) source.urls.push_back(url.text);
+  if (has_tls) {
+    REGENT_ASSIGN_OR_RETURN(source.authorities, ReadPemCertificates(flags["cacert"]));
+  }
+  if (!flags["cert"].empty()) {
+    REGENT_ASSIGN_OR_RETURN(source.certificate, ReadPemCertificates(flags["cert"]));
+    REGENT_ASSIGN_OR_RETURN(source.key, ReadKeyOf(source.certificate, flags["key"]));
+  }
+  if (!source.user.empty()) {
+    REGENT_ASSIGN_OR_RETURN(source.password, ReadPassword(flags["password-file"]));
+  }
+  return source;
+}
+
+}  // namespace regent::server

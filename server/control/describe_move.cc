@@ -1,0 +1,136 @@
+#include "server/control/describe_move.h"
+
+#include <array>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "server/control/describe.h"
+#include "server/runtime/json_object.h"
+#include "server/runtime/printable.h"
+#include "server/runtime/time_text.h"
+
+namespace regent::server {
+namespace {
+
+struct PhaseWords {
+  const char* name;
+  const char* text;
+  const char* advice;
+};
+
+// By storage::MovePhase.
+constexpr auto kPhaseWords = std::to_array<PhaseWords>({
+    {"none", "there is no move", "To begin one on an empty cluster, run: regent move start --from=URL"},
+    {"first_copy", "the cluster copies etcd's data", "Leave the clients on etcd until the copy is complete."},
+    {"following", "the cluster follows etcd, which answers all calls",
+     "Point all clients at this cluster, one at a time. Then run: regent move switch"},
+    {"copying", "the cluster has fallen behind etcd's compaction, and copies its data again",
+     "Wait for the copy. etcd answers all calls meanwhile."},
+    {"differs", "the copy differs from etcd, which still answers all calls",
+     "Point the clients at etcd, compare its members with etcdctl endpoint hashkv, and begin again with a new "
+     "cluster."},
+    {"holding", "calls wait for the switch", "It ends within seconds, if this cluster has a quorum."},
+    {"serving", "the cluster has switched, and answers all calls itself",
+     "To keep it so, run regent move finish, and stop etcd. To return, run: regent move back FILE"},
+    {"leaving", "writes are refused until etcd is restored",
+     "Restore the saved file on every member of etcd, or run: regent move back --cancel"},
+});
+
+const PhaseWords& WordsOf(const storage::MoveRecord& move) {
+  return kPhaseWords.at(static_cast<size_t>(move.state.phase));
+}
+
+std::string DirectWritesText(const storage::MoveEvidence& evidence, KeyNames names) {
+  if (evidence.direct_writes.empty())
+    return evidence.watched_since == 0 ? "not watched now" : "none since " + TimeText(evidence.watched_since);
+  const auto ago = [&evidence](const storage::DirectWrite& write) {
+    return DurationText(std::chrono::seconds(std::max<int64_t>(evidence.at - write.at, 0))) + " ago";
+  };
+  std::string text = "the last one " + ago(evidence.direct_writes[0]);
+  if (names == KeyNames::kHidden) return text + "; regent move status names the keys";
+  for (const storage::DirectWrite& write : evidence.direct_writes)
+    absl::StrAppend(&text, "\n    ", Printable(write.key), " (", ago(write), ")");
+  return text;
+}
+
+}  // namespace
+
+std::string MovePhaseText(const storage::MoveRecord& move) {
+  const bool copies =
+      move.state.phase == storage::MovePhase::kFirstCopy || move.state.phase == storage::MovePhase::kCopying;
+  return WordsOf(move).text + (copies && !move.evidence.copy.empty() ? ": " + move.evidence.copy : "");
+}
+
+std::string MoveAdvice(const storage::MoveRecord& move) { return WordsOf(move).advice; }
+
+bool MoveDiffers(const storage::MoveRecord& move) {
+  return move.state.phase == storage::MovePhase::kDiffers || !move.evidence.difference.empty() || move.different > 0;
+}
+
+std::vector<std::pair<std::string, std::string>> MoveFactTexts(const storage::MoveRecord& move, KeyNames names) {
+  if (move.state.phase == storage::MovePhase::kNone) return {};
+  const storage::MoveEvidence& evidence = move.evidence;
+  const auto count = [](int64_t number) { return CountText(static_cast<uint64_t>(number)); };
+  std::vector<std::pair<std::string, std::string>> facts{
+      {"Source", Printable(absl::StrCat("etcd ", move.source.version, " at ", absl::StrJoin(move.source.urls, ", ")))}};
+  if (move.state.phase == storage::MovePhase::kFirstCopy) return facts;
+  if (move.state.TakesCopies() && evidence.at != 0) {
+    facts.emplace_back("Lag", absl::StrCat(count(evidence.lag_ms), " ms for revision ", evidence.source_revision,
+                                           ", at ", TimeText(evidence.at)));
+  }
+  facts.emplace_back("Equal hashes",
+                     evidence.equal_hashes == 0
+                         ? "none compared yet"
+                         : absl::StrCat(count(evidence.equal_hashes), ", the last for revision ",
+                                        evidence.hashed_revision, ", at ", TimeText(evidence.hashed_at)));
+  facts.emplace_back("Compared reads", absl::StrCat(count(move.compared - move.different), " equal, ",
+                                                    count(move.different), " different"));
+  if (move.state.TakesCopies()) facts.emplace_back("Direct writes to etcd", DirectWritesText(evidence, names));
+  return facts;
+}
+
+std::vector<std::string> MoveWarnings(const storage::MoveRecord& move, KeyNames names) {
+  std::vector<std::string> warnings;
+  const storage::MoveEvidence& evidence = move.evidence;
+  if (move.state.phase == storage::MovePhase::kDiffers || !evidence.difference.empty()) {
+    warnings.push_back("The data differs from etcd's" +
+                       (evidence.difference.empty() ? "" : ": " + Printable(evidence.difference)) +
+                       ". Keep the data of both sides, and find the cause.");
+  }
+  if (move.different > 0) {
+    warnings.push_back("This cluster would have answered a read differently from etcd" +
+                       (names == KeyNames::kShown ? ", for " + Printable(move.different_key) : "") +
+                       ". Find the cause before you switch.");
+  }
+  if (move.state.phase == storage::MovePhase::kLeaving)
+    warnings.emplace_back("Writes are refused, because of regent move back.");
+  if (!evidence.problem.empty()) warnings.push_back("The move from etcd waits: " + Printable(evidence.problem));
+  return warnings;
+}
+
+std::string MoveLines(const storage::MoveRecord& move, KeyNames names) {
+  std::string text = "Move: " + MovePhaseText(move) + "\n";
+  for (const auto& [label, value] : MoveFactTexts(move, names)) absl::StrAppend(&text, "  ", label, ": ", value, "\n");
+  return text;
+}
+
+std::string MoveJson(const storage::MoveRecord& move, KeyNames names) {
+  const storage::MoveEvidence& evidence = move.evidence;
+  std::vector<std::string> writes;
+  for (const storage::DirectWrite& write : evidence.direct_writes) {
+    JsonObject one;
+    if (names == KeyNames::kShown) one.Text("key", Printable(write.key));
+    writes.push_back(one.Number("at", write.at).Take());
+  }
+  JsonObject object;
+  object.Text("phase", WordsOf(move).name).Texts("from", move.source.urls).Text("version", move.source.version);
+  object.Number("at", evidence.at)
+      .Number("source_revision", evidence.source_revision)
+      .Number("lag_ms", evidence.lag_ms);
+  object.Number("equal_hashes", evidence.equal_hashes).Number("hashed_revision", evidence.hashed_revision);
+  object.Number("compared_reads", move.compared).Number("different_reads", move.different);
+  object.Json("direct_writes", "[" + absl::StrJoin(writes, ",") + "]");
+  return object.Text("difference", Printable(evidence.difference)).Text("problem", Printable(evidence.problem)).Take();
+}
+
+}  // namespace regent::server

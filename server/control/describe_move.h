@@ -1,0 +1,23 @@
+// The facts and sentences about a live move that the status, its page and `regent move` share. All functions are pure.
+#pragma once
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "storage/cluster/move_rows.h"
+
+namespace regent::server {
+
+// The cluster's status needs no login, so it names no keys.
+enum class KeyNames : uint8_t { kHidden, kShown };
+
+std::string MovePhaseText(const storage::MoveRecord& move);  // "the cluster follows etcd, which answers all calls"
+std::string MoveAdvice(const storage::MoveRecord& move);     // the operator's next step, in sentences
+std::vector<std::pair<std::string, std::string>> MoveFactTexts(const storage::MoveRecord& move, KeyNames names);
+std::vector<std::string> MoveWarnings(const storage::MoveRecord& move, KeyNames names);
+std::string MoveLines(const storage::MoveRecord& move, KeyNames names);  // the phase and the facts
+std::string MoveJson(const storage::MoveRecord& move, KeyNames names);
+bool MoveDiffers(const storage::MoveRecord& move);
+
+}  // namespace regent::server

@@ -1,0 +1,41 @@
+// Tells the cluster what this member has forwarded (storage::MoveReport): the revisions of its puts, and whether its own store
+// gives the same answer to one range in a hundred.
+//
+// Threads: any.
+#pragma once
+
+#include <atomic>
+#include <vector>
+
+#include "server/move/move_context.h"
+
+namespace regent::server {
+
+class ForwardingReports {
+ public:
+  explicit ForwardingReports(MoveContext& context) : context_(context) {}
+
+  // With the source's results.
+  void OnWrite(const api::WriteResult& result);
+  void OnRange(const api::RangeRequest& request, const api::RangeResult& result);
+  // Call it twice a second.
+  void Tick();
+
+ private:
+  struct Sample {
+    api::RangeRequest request;  // with its revision
+    uint32_t digest = 0;
+  };
+
+  void Compare(const std::vector<Sample>& samples);
+  void Report();
+
+  MoveContext& context_;
+  std::atomic<uint64_t> ranges_{0};
+  std::atomic<bool> is_comparing_{false}, is_reporting_{false};
+  Mutex mutex_;
+  storage::MoveReport report_ ABSL_GUARDED_BY(mutex_);
+  std::vector<Sample> samples_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace regent::server

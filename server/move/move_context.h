@@ -1,0 +1,88 @@
+// What all parts of a live move share on one member. Threads: any.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "api/service/backend.h"
+#include "server/members/cluster_status.h"
+#include "server/move/source_link.h"
+#include "storage/disk/files.h"
+#include "storage/mvcc/published.h"
+#include "storage/state/move_commands.h"
+#include "storage/state/state_machine.h"
+
+namespace regent::server {
+
+// The references must outlive the mover.
+struct MoveParts {
+  MoveOptions options;
+  api::Backend& node;
+  ClusterControl& control;
+  const storage::StateMachine& store;
+  Loop &raft_loop, &loop, &background;
+  storage::Files& files;
+  std::string folder;  // for temporary files
+  Duration request_timeout{0};
+  uint64_t seed = 0;
+  std::function<double()> unix_seconds;
+  // On the raft loop, as in Node:
+  std::function<uint64_t()> led_term;
+  std::function<void(api::WriteRequest, uint64_t term, api::StatusDone)> propose;
+};
+
+struct MoveContext : MoveParts {
+  explicit MoveContext(MoveParts parts) : MoveParts(std::move(parts)) {}
+
+  // Never null.
+  std::shared_ptr<const storage::MoveRecord> record() const {
+    std::shared_ptr<const storage::MoveRecord> found = store.move_record();
+    return found != nullptr ? found : none;
+  }
+  storage::MoveState state() const { return record()->state; }
+  int64_t revision() const { return store.view()->revision().value; }
+  int64_t Seconds() const { return static_cast<int64_t>(unix_seconds()); }
+
+  // `term`: the only one in which the command may take effect; 0: any.
+  void Propose(api::MoveRequest command, uint64_t term, api::StatusDone done) {
+    raft_loop.Post([this, command = std::move(command), term, done = std::move(done)]() mutable {
+      propose(std::move(command), term, std::move(done));
+    });
+  }
+
+  const std::shared_ptr<const storage::MoveRecord> none = std::make_shared<storage::MoveRecord>();
+  storage::Published<SourceLink> link;  // null: there is no move, or it has just begun
+  std::atomic<bool> is_stopped{false};
+};
+
+// One member of the source.
+struct SourceMember {
+  std::shared_ptr<SourceLink> link;
+  size_t index = 0;
+
+  const std::string& url() const { return link->source().urls[index]; }
+};
+
+// As SourceLink::Choose.
+inline absl::StatusOr<SourceMember> ChooseSourceMember(const MoveContext& context) {
+  std::shared_ptr<SourceLink> link = context.link.Load();
+  const absl::StatusOr<size_t> index =
+      link != nullptr ? link->Choose() : absl::UnavailableError("not connected to etcd yet");
+  if (!index.ok()) return index.status();
+  return SourceMember{std::move(link), *index};
+}
+
+// The numbers of this move's fences among the source's alarms.
+inline std::set<uint32_t> FencesIn(const api::AlarmResult& list, const storage::MoveRecord& record) {
+  std::set<uint32_t> fences;
+  for (const api::AlarmMember& alarm : list.alarms) {
+    const auto number = static_cast<uint32_t>(alarm.member_id);
+    if (alarm.alarm == api::AlarmType::kCorrupt && alarm.member_id == record.FenceId(number)) fences.insert(number);
+  }
+  return fences;
+}
+
+}  // namespace regent::server

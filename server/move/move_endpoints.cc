@@ -1,0 +1,238 @@
+#include "server/move/move_endpoints.h"
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "api/contract/status_macros.h"
+#include "server/control/control_endpoints.h"
+#include "server/control/describe.h"
+#include "server/control/describe_move.h"
+#include "server/move/source_checks.h"
+#include "server/runtime/printable.h"
+#include "server/runtime/random.h"
+
+namespace regent::server {
+namespace {
+
+using storage::MovePhase;
+
+constexpr int kInProgress = 202;
+constexpr int64_t kQuietSecondsMax = int64_t{7} * 24 * 3600;
+
+HttpResponse MoveDone(const std::string& text) { return Answer({kExitDone, text}); }
+
+HttpResponse MoveInProgress(const std::string& text) {
+  HttpResponse response = MoveDone(Printable(text));
+  response.status = kInProgress;
+  return response;
+}
+
+// -1: it is missing or no number.
+int64_t NumberInQuery(const HttpRequest& request, const char* name) {
+  int64_t number = 0;
+  return absl::SimpleAtoi(std::string(request.Query(name)), &number) ? number : -1;
+}
+
+}  // namespace
+
+HttpResponse MoveEndpoints::Handle(const HttpRequest& request) {
+  if (context_.state() != snapshot_state_) snapshot_.reset();
+  const Result result = Dispatch(request);
+  return result.ok() ? *result : Answer({kExitNot, Printable(std::string(result.status().message()))});
+}
+
+MoveEndpoints::Result MoveEndpoints::Dispatch(const HttpRequest& request) {
+  const std::string route = request.method + " " + request.path;
+  const absl::Status read = job_.AwaitStatus([&](api::StatusDone done) {
+    const Duration patience = route == "GET /move/status" ? std::chrono::seconds(1) : MoveJob::kPatience;
+    context_.node.AwaitState(api::Freshness::kLinearizable, job_.Now() + patience, std::move(done));
+  });
+  record_ = context_.record();
+  if (route == "GET /move/status") return Status(request);
+  if (!read.ok() && request.method == "GET") return MoveInProgress("waiting for this cluster's quorum");
+  if (!read.ok()) return absl::UnavailableError("this node has no quorum, or is catching up: see regent status");
+  if (route == "POST /move/start") return Start(request);
+  if (route == "GET /move/following") return Following();
+  if (route == "POST /move/check") return Check(request);
+  if (route == "GET /move/verdict") return Verdict(request);
+  if (route == "POST /move/switch") return request.HasQuery("source-is-gone") ? SwitchWithoutSource() : Switch(request);
+  if (route == "POST /move/back") return Back();
+  if (route == "POST /move/piece") return Piece(request);
+  if (route == "POST /move/cancel")
+    return Change(MovePhase::kLeaving, MovePhase::kServing,
+                  "This cluster accepts writes again. Delete the saved file.");
+  if (route != "POST /move/finish") return HttpResponse::Text(404, "there is no " + Printable(route));
+  return Change(MovePhase::kServing, MovePhase::kNone,
+                "The move is finished, and this cluster has forgotten etcd's credentials.\n"
+                "Stop etcd now: it still answers reads, with old data.");
+}
+
+absl::Status MoveEndpoints::Require(MovePhase phase) const {
+  if (record_->state.phase == phase) return absl::OkStatus();
+  return absl::FailedPreconditionError(MovePhaseText(*record_) + ". " + MoveAdvice(*record_));
+}
+
+absl::StatusOr<ClusterStatus> MoveEndpoints::ReadStatus() {
+  return job_.Await<ClusterStatus>(
+      [this](api::Done<ClusterStatus> done) { context_.control.ReadStatus(std::move(done)); });
+}
+
+MoveEndpoints::Result MoveEndpoints::Status(const HttpRequest& request) {
+  std::vector<std::string> warnings = MoveWarnings(*record_, KeyNames::kShown);
+  if (!context_.node.HasLeader()) warnings.emplace_back("This node has no leader, so all of this may be outdated.");
+  if (const std::shared_ptr<SourceLink> link = context_.link.Load(); link != nullptr && record_->state.TakesCopies()) {
+    for (const std::string& failure : link->Failures())
+      warnings.push_back("This node cannot use " + Printable(failure));
+  }
+  const int exit_code = warnings.empty() ? kExitDone : kExitNot;
+  if (request.Query("format") == "json") return Answer({exit_code, MoveJson(*record_, KeyNames::kShown)});
+  std::string text = MoveLines(*record_, KeyNames::kShown);
+  for (const std::string& warning : warnings) text += "Warning: " + warning + "\n";
+  return Answer({exit_code, text + MoveAdvice(*record_)});
+}
+
+MoveEndpoints::Result MoveEndpoints::Start(const HttpRequest& request) {
+  storage::MoveRecord given;
+  if (!storage::ParseMoveRow(storage::kMoveSourceRow, request.body, given))
+    return absl::InvalidArgumentError("the request is malformed: use the same version of Regent on all nodes");
+  REGENT_ASSIGN_OR_RETURN(const ClusterStatus cluster, ReadStatus());
+  REGENT_ASSIGN_OR_RETURN(const storage::MoveSource source, CheckSource(job_, given.source, cluster.quota_bytes));
+  const auto salt = static_cast<int64_t>(Random(context_.seed + context_.node.applied_index()).Next() >> 32 | 1);
+  const api::MoveRequest start =
+      storage::MoveCommand(storage::MoveKind::kSource, record_->state, salt, storage::EncodeMoveSource(source));
+  absl::Status status = job_.Propose(start);
+  // A new cluster needs a moment to raise its command format.
+  for (int left = 10; left > 0 && absl::IsFailedPrecondition(status) && context_.revision() == 1; --left) {
+    job_.Sleep(std::chrono::milliseconds(300));
+    status = job_.Propose(start);
+  }
+  REGENT_RETURN_IF_ERROR(status);
+  if (record_->state.phase != MovePhase::kNone)
+    return MoveDone("The cluster uses these URLs and credentials from now on.");
+  return MoveInProgress("The cluster copies etcd " + source.version +
+                        ". That changes nothing there, and goes on without this command.");
+}
+
+MoveEndpoints::Result MoveEndpoints::Following() {
+  const MovePhase phase = record_->state.phase;
+  if (phase == MovePhase::kFirstCopy || phase == MovePhase::kCopying || phase == MovePhase::kLeaving)
+    return MoveInProgress(record_->evidence.problem.empty() ? MovePhaseText(*record_) : record_->evidence.problem);
+  REGENT_RETURN_IF_ERROR(Require(MovePhase::kFollowing));
+  const absl::StatusOr<SourceMember> member = ChooseSourceMember(context_);
+  const absl::StatusOr<api::AlarmResult> list = member.ok() ? job_.Ask(*member, AlarmOnSource({})) : member.status();
+  if (!list.ok()) return MoveInProgress(std::string(list.status().message()));
+  if (!FencesIn(*list, *record_).empty()) return MoveInProgress("lifting etcd's alarm");
+  return MoveDone("The cluster follows etcd, and forwards its own clients' calls there.\n" + MoveAdvice(*record_));
+}
+
+// A member that does not respond would keep its clients on etcd's old data, as far as they do not ask for the newest.
+absl::Status MoveEndpoints::CheckCluster() {
+  REGENT_RETURN_IF_ERROR(Require(MovePhase::kFollowing));
+  REGENT_ASSIGN_OR_RETURN(const ClusterStatus cluster, ReadStatus());
+  if (!cluster.alarms.empty()) return absl::FailedPreconditionError("this cluster has an alarm: see regent status");
+  for (const MemberStatus& member : cluster.members) {
+    if (!Responds(member))
+      return absl::UnavailableError(NameOf(cluster, member.id) + " does not respond: start it, or run regent remove");
+  }
+  return absl::OkStatus();
+}
+
+MoveEndpoints::Result MoveEndpoints::Check(const HttpRequest& request) {
+  const int64_t quiet = NumberInQuery(request, "quiet");
+  if (quiet < 0 || quiet > kQuietSecondsMax)
+    return absl::InvalidArgumentError("--quiet-time must be between 0s and 168h");
+  REGENT_RETURN_IF_ERROR(CheckCluster());
+  REGENT_RETURN_IF_ERROR(job_.Propose(storage::MoveCommand(storage::MoveKind::kCheck, record_->state, quiet)));
+  return MoveDone(std::to_string(context_.record()->check));
+}
+
+MoveEndpoints::Result MoveEndpoints::Verdict(const HttpRequest& request) {
+  REGENT_RETURN_IF_ERROR(CheckCluster());
+  if (NumberInQuery(request, "check") != record_->check)
+    return absl::AbortedError("another switch was ordered: see regent move status");
+  if (record_->evidence.checked != record_->check)
+    return MoveInProgress("watching for direct writes, and comparing the hashes");
+  if (!record_->evidence.refusal.empty()) return absl::FailedPreconditionError(record_->evidence.refusal);
+  return MoveDone(
+      absl::StrCat("The hashes are equal at revision ", record_->evidence.hashed_revision,
+                   ", and no client has written to etcd directly for ", record_->quiet_seconds,
+                   " seconds.\nThe switch raises the alarm CORRUPT on etcd, for the invented member ",
+                   record_->FenceId(record_->state.fence + 1),
+                   ". That damages nothing,\nbut etcd then refuses all writes and reports itself as unhealthy.\n"
+                   "To return with all writes, run: regent move back FILE\n"
+                   "To undo it by hand, and lose the writes since the switch, stop all nodes of Regent and run on "
+                   "etcd: etcdctl alarm disarm"));
+}
+
+MoveEndpoints::Result MoveEndpoints::Switch(const HttpRequest& request) {
+  REGENT_ASSIGN_OR_RETURN(const HttpResponse verdict, Verdict(request));
+  if (verdict.status == kInProgress) return absl::FailedPreconditionError("the check is not complete");
+  const MonotonicTime begun = job_.Now();
+  absl::Status status = job_.Propose(storage::TransitionCommand(record_->state, MovePhase::kHolding));
+  status.Update(
+      job_.WaitUntil([this] { return context_.state().phase != MovePhase::kHolding; }, 3 * MoveJob::kPatience));
+  if (!status.ok())
+    return absl::UnknownError(absl::StrCat("the outcome is unknown (", status.message(), "): see regent move status"));
+  if (context_.state().phase == MovePhase::kServing) {
+    return MoveDone(absl::StrCat("Switched in ", (job_.Now() - begun) / std::chrono::milliseconds(1),
+                                 " ms. This cluster answers all calls itself.\n", MoveAdvice(*context_.record())));
+  }
+  job_.Sleep(std::chrono::seconds(1));  // for the leader's evidence
+  const std::string why = context_.record()->evidence.abandoned;
+  return absl::AbortedError("the switch was given up, and etcd keeps serving" + (why.empty() ? "" : ": " + why) +
+                            ". Try again");
+}
+
+MoveEndpoints::Result MoveEndpoints::SwitchWithoutSource() {
+  REGENT_RETURN_IF_ERROR(Require(MovePhase::kFollowing));
+  const auto link = std::make_shared<SourceLink>(record_->source, context_.options, context_.loop);
+  for (SourceMember member{link, 0}; member.index < link->size(); ++member.index) {
+    const absl::Status answer = job_.Ask(member, StatusOnSource()).status();
+    if (!absl::IsUnavailable(answer) && !absl::IsDeadlineExceeded(answer))
+      return absl::FailedPreconditionError(member.url() +
+                                           " still answers: stop it for good, or switch without --source-is-gone");
+  }
+  return Change(MovePhase::kFollowing, MovePhase::kServing,
+                absl::StrCat("This cluster serves its copy of revision ", context_.revision(),
+                             ". Any later writes of etcd are lost.\n"
+                             "The revision has jumped, so that clients read everything again. Never start etcd again, "
+                             "and run: regent move finish"));
+}
+
+MoveEndpoints::Result MoveEndpoints::Back() {
+  if (record_->state.phase != MovePhase::kLeaving) {
+    REGENT_ASSIGN_OR_RETURN(const ClusterStatus cluster, ReadStatus());
+    if (!cluster.alarms.empty())
+      return absl::FailedPreconditionError("this cluster has an alarm, which etcd would get: see regent status");
+    REGENT_RETURN_IF_ERROR(Change(MovePhase::kServing, MovePhase::kLeaving, "").status());
+  }
+  snapshot_ = context_.node.OpenSnapshot();
+  snapshot_state_ = context_.state();
+  snapshot_offset_ = 0;
+  return MoveDone("Writes are refused from now on. To accept them here again, run: regent move back --cancel");
+}
+
+MoveEndpoints::Result MoveEndpoints::Piece(const HttpRequest& request) {
+  constexpr size_t kPieceBytes = 1 << 20;
+  REGENT_RETURN_IF_ERROR(Require(MovePhase::kLeaving));
+  if (snapshot_ == nullptr || NumberInQuery(request, "offset") != static_cast<int64_t>(snapshot_offset_))
+    return absl::AbortedError("the snapshot was interrupted: run the command again");
+  std::unique_ptr<api::SnapshotStream> snapshot = std::move(snapshot_);
+  REGENT_ASSIGN_OR_RETURN(api::SnapshotPiece piece, job_.Await<api::SnapshotPiece>([&](auto done) {
+    snapshot->Next(kPieceBytes, std::move(done));
+  }));
+  if (context_.state() != snapshot_state_) return absl::AbortedError("the way back was cancelled");
+  if (!piece.is_hash) snapshot_ = std::move(snapshot);
+  snapshot_offset_ += piece.bytes.size();
+  HttpResponse response = piece.is_hash ? MoveDone("") : MoveInProgress("");
+  response.body = std::move(piece.bytes);
+  return response;
+}
+
+MoveEndpoints::Result MoveEndpoints::Change(MovePhase from, MovePhase to, const std::string& text) {
+  REGENT_RETURN_IF_ERROR(Require(from));
+  REGENT_RETURN_IF_ERROR(job_.Propose(storage::TransitionCommand(record_->state, to)));
+  snapshot_.reset();
+  return MoveDone(text);
+}
+
+}  // namespace regent::server

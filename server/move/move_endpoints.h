@@ -1,0 +1,59 @@
+// The paths of the control socket for `regent move`. Responses are as in server/control/control_endpoints.h. The HTTP status 202
+// says how far something is, and asks for the same request again.
+//
+//   GET  /move/status     ?format=json
+//   POST /move/start      the body is a storage::MoveSource
+//   GET  /move/following  succeeds when the cluster follows the source, and that takes writes
+//   POST /move/check      ?quiet=SECONDS   asks the leader whether the cluster may switch; answers with the number of this check
+//   GET  /move/verdict    ?check=NUMBER    says what the switch will do, or why it is refused
+//   POST /move/switch     ?check=NUMBER, or ?source-is-gone
+//   POST /move/back       stops the writes, and begins a snapshot
+//   POST /move/piece      ?offset=BYTES    the next bytes of it; the last ones have the status 200
+//   POST /move/cancel     of the way back
+//   POST /move/finish
+//
+// Owner: one worker.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "server/move/move_job.h"
+#include "server/rpc/http/http_message.h"
+
+namespace regent::server {
+
+class MoveEndpoints {
+ public:
+  MoveEndpoints(MoveContext& context, std::shared_ptr<MoveWorker> worker)
+      : context_(context), job_(context, std::move(worker), context.is_stopped, 0) {}
+
+  HttpResponse Handle(const HttpRequest& request);
+
+ private:
+  using Result = absl::StatusOr<HttpResponse>;
+
+  Result Dispatch(const HttpRequest& request);
+  Result Status(const HttpRequest& request);
+  Result Start(const HttpRequest& request);
+  Result Following();
+  Result Check(const HttpRequest& request);
+  Result Verdict(const HttpRequest& request);
+  Result Switch(const HttpRequest& request);
+  Result SwitchWithoutSource();
+  Result Back();
+  Result Piece(const HttpRequest& request);
+  Result Change(storage::MovePhase from, storage::MovePhase to, const std::string& text);
+  absl::Status Require(storage::MovePhase phase) const;
+  absl::Status CheckCluster();
+  absl::StatusOr<ClusterStatus> ReadStatus();
+
+  MoveContext& context_;
+  MoveJob job_;
+  std::shared_ptr<const storage::MoveRecord> record_;  // when the request began
+  std::unique_ptr<api::SnapshotStream> snapshot_;      // of the way back
+  storage::MoveState snapshot_state_;
+  uint64_t snapshot_offset_ = 0;
+};
+
+}  // namespace regent::server

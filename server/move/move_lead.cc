@@ -1,0 +1,51 @@
+#include "server/move/move_lead.h"
+
+#include <cmath>
+
+#include "api/contract/status_macros.h"
+#include "glog/logging.h"
+
+namespace regent::server {
+
+MoveLead::MoveLead(uint64_t led_term, const storage::MoveRecord& record)
+    : term(led_term), notes_{.evidence = record.evidence} {
+  notes_.evidence.copy.clear();
+}
+
+bool MoveLead::Note(MoveDuty duty, const absl::Status& status) {
+  constexpr size_t kProblemBytesMax = 1000;
+  const bool has_failed = !status.ok() && !absl::IsAborted(status) && !is_ended.load();
+  const MutexLock lock(mutex_);
+  std::string& problem = notes_.problems[static_cast<size_t>(duty)];
+  LOG_IF(WARNING, has_failed && problem.empty()) << "the move from etcd waits: " << status.message();
+  problem = has_failed ? std::string(status.message().substr(0, kProblemBytesMax)) : "";
+  return has_failed;
+}
+
+absl::Status MoveLead::ReportDifference(MoveJob& job, const storage::MoveState& state, const std::string& difference) {
+  REGENT_RETURN_IF_ERROR(job.Propose(storage::TransitionCommand(state, storage::MovePhase::kDiffers)));
+  LOG(ERROR) << "the copy differs from etcd: " << difference;
+  With([&](MoveNotes& notes) { notes.evidence.difference = difference; });
+  return absl::OkStatus();
+}
+
+storage::MoveEvidence MoveLead::Evidence(const MoveContext& context) {
+  const MonotonicTime now = context.loop.Now();
+  const auto seconds_of = [now, seconds = context.unix_seconds()](MonotonicTime time) {
+    return std::llround(seconds - std::chrono::duration<double>(now - time).count());
+  };
+  const MutexLock lock(mutex_);
+  storage::MoveEvidence evidence = notes_.evidence;
+  evidence.problem.clear();
+  for (const std::string& problem : notes_.problems) {
+    if (evidence.problem.empty()) evidence.problem = problem;
+  }
+  const std::optional<MonotonicTime> since = notes_.writers.watched_since();
+  evidence.watched_since = since.has_value() ? seconds_of(*since) : 0;
+  evidence.direct_writes.clear();
+  for (const DirectWriters::Put& put : notes_.writers.Judge(now))
+    evidence.direct_writes.push_back({put.key, seconds_of(put.at)});
+  return evidence;
+}
+
+}  // namespace regent::server

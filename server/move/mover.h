@@ -1,0 +1,60 @@
+// One member's part in a live move from etcd (docs/live-move.md). It keeps the link to the source, routes the clients' calls, and
+// runs the leader's duties while this member leads. Without a move, it has no thread and no timer.
+//
+// Threads: any. Its own work runs on MoveParts::loop.
+#pragma once
+
+#include <array>
+#include <memory>
+#include <vector>
+
+#include "server/move/moving_backend.h"
+#include "server/rpc/http/http_message.h"
+
+namespace regent::server {
+
+class MoveEndpoints;
+class MoveLead;
+class MoveWorker;
+
+class Mover {
+ public:
+  explicit Mover(MoveParts parts);
+  ~Mover();  // REQUIRES: the loops have ended
+
+  api::Backend& backend() { return backend_; }
+  // Call it at the start, and as NodeOptions::on_move.
+  void OnApplied(std::vector<int64_t> forwarded_puts);
+  // For the paths of move_endpoints.h.
+  void Handle(const HttpRequest& request, HttpDone done);
+  // Ends the watches and the workers. Calls on the source are ended by the owner of the channels.
+  void Stop();
+
+ private:
+  static constexpr size_t kDuties = 3;
+
+  void Tick();
+  void Review();
+  void ReviewLink(const storage::MoveRecord& record);
+  void ReviewLead(uint64_t term);
+  void PublishEvidence(MoveLead& lead);
+  void WakeWorkers();
+  std::shared_ptr<MoveLead> lead();
+
+  MoveContext context_;
+  ForwardingReports reports_{context_};
+  MovingBackend backend_{context_, reports_};
+  std::atomic<bool> has_moved_{false}, is_publishing_{false};
+
+  Mutex mutex_;
+  std::array<std::shared_ptr<MoveWorker>, kDuties + 1> workers_ ABSL_GUARDED_BY(mutex_);  // the last one for commands
+  std::shared_ptr<MoveLead> lead_ ABSL_GUARDED_BY(mutex_);
+  std::unique_ptr<MoveEndpoints> endpoints_ ABSL_GUARDED_BY(mutex_);
+
+  // Owned by the loop:
+  storage::MoveState state_;
+  bool is_ticking_ = false;
+  uint64_t ticks_ = 0;
+};
+
+}  // namespace regent::server

@@ -1,0 +1,219 @@
+// The prover of move_lead.h. A hash depends on the compacted revision, so the same duty compacts and hashes.
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "api/contract/status_macros.h"
+#include "glog/logging.h"
+#include "server/move/move_lead.h"
+#include "server/move/source_checks.h"
+#include "server/move/source_version.h"
+
+namespace regent::server {
+namespace {
+
+using std::chrono::seconds;
+using storage::MovePhase;
+
+class Prover {
+ public:
+  Prover(MoveJob& job, MoveLead& lead) : job_(job), lead_(lead) {}
+
+  void Run() {
+    while (!job_.is_ended()) {
+      record_ = context_.record();
+      job_.Expect(record_->state);
+      lead_.Note(MoveDuty::kProver, Step());
+      const Duration pause = record_->state.phase == MovePhase::kLeaving ? kLookEvery : seconds(5);
+      job_.WaitUntil([this] { return context_.record()->check != record_->check; }, pause).IgnoreError();
+    }
+  }
+
+ private:
+  static constexpr Duration kLookEvery = std::chrono::milliseconds(100);
+  static constexpr int64_t kLagMillisecondsMax = 1000;
+
+  absl::Status Step() {
+    const storage::MoveEvidence known = lead_.With([](const MoveNotes& notes) { return notes.evidence; });
+    const MovePhase phase = record_->state.phase;
+    if (phase == MovePhase::kLeaving) return FindRestore();
+    if (phase == MovePhase::kServing && known.hashed_fence != record_->state.fence) CompareAfterSwitch();
+    if (phase != MovePhase::kFollowing) return absl::OkStatus();
+    if (record_->check > known.checked) {
+      const absl::Status verdict = CheckSwitch();
+      lead_.With([&](MoveNotes& notes) {
+        notes.evidence.checked = record_->check;
+        notes.evidence.refusal = std::string(verdict.message());
+      });
+      return absl::OkStatus();
+    }
+    REGENT_ASSIGN_OR_RETURN(const SourceMember member, ChooseSourceMember(context_));
+    REGENT_RETURN_IF_ERROR(CopyCompaction(member));
+    const bool is_due = std::abs(context_.Seconds() - known.hashed_at) >= context_.options.hash_seconds;
+    return is_due && known.lag_ms < kLagMillisecondsMax ? Compare(member) : absl::OkStatus();
+  }
+
+  // A read below the compacted revision fails, so bisection finds it. A watch from revision 1 would name it at once, but makes a
+  // source that has never compacted load its whole history.
+  absl::Status CopyCompaction(const SourceMember& member) {
+    int64_t low = std::max<int64_t>(context_.store.view()->compacted().value, 1);
+    REGENT_ASSIGN_OR_RETURN(int64_t high, job_.ReadRevision(member));
+    for (int64_t tried = low; low < high; tried = low + (high - low) / 2) {
+      absl::Status read = job_.Ask(member, NoKeyOnSource(tried)).status();
+      if (!read.ok() && !absl::IsOutOfRange(read)) return read;
+      read.ok() ? high = tried : low = tried + 1;
+    }
+    return low > 1 ? CompactAt(std::min(low, context_.revision())) : absl::OkStatus();
+  }
+
+  absl::Status CompactAt(int64_t revision) {
+    if (revision <= context_.store.view()->compacted().value) return absl::OkStatus();
+    return job_.Propose(storage::MoveCommand(storage::MoveKind::kCompaction, record_->state, revision));
+  }
+
+  // etcd's hash of a store without live keys changes while it purges, so only a repeated difference counts.
+  absl::Status Compare(const SourceMember& member) {
+    for (int attempt = 1;; ++attempt) {
+      REGENT_RETURN_IF_ERROR(job_.ReadRevision(member).status());
+      REGENT_ASSIGN_OR_RETURN(const api::HashKvResult theirs, job_.Ask(member, HashOnSource(), MoveJob::kLongPatience));
+      REGENT_RETURN_IF_ERROR(job_.AwaitRevision(theirs.hash_revision, seconds(30)));
+      REGENT_RETURN_IF_ERROR(CompactAt(theirs.compact_revision));
+      REGENT_ASSIGN_OR_RETURN(const std::string difference, DifferenceFrom(member, theirs));
+      if (difference.empty()) return absl::OkStatus();
+      if (attempt == 3) {
+        REGENT_RETURN_IF_ERROR(lead_.ReportDifference(job_, record_->state, difference));
+        return absl::DataLossError(difference);
+      }
+      job_.Sleep(seconds(attempt * attempt));
+    }
+  }
+
+  // Empty: there is none, which is counted.
+  absl::StatusOr<std::string> DifferenceFrom(const SourceMember& member, const api::HashKvResult& theirs) {
+    const std::shared_ptr<const storage::View> view = context_.store.view();
+    const int64_t at = theirs.hash_revision;
+    const auto is_comparable = [&](int64_t compacted) {
+      return std::max<int64_t>(compacted, 0) == std::max<int64_t>(theirs.compact_revision, 0);
+    };
+    absl::Status incomparable = absl::UnavailableError("a compaction has prevented the comparison of the hashes");
+    if (!is_comparable(view->compacted().value)) return incomparable;
+    REGENT_ASSIGN_OR_RETURN(const api::HashKvResult own,
+                            view->HashKv(at == view->revision().value ? 0 : at, lead_.is_ended));
+    if (!is_comparable(own.compact_revision)) return incomparable;
+    if (own.hash != theirs.hash)
+      return absl::StrCat("at revision ", at, ", ", member.url(), " has the hash ", theirs.hash, ", and the copy ",
+                          own.hash);
+    lead_.With([&](MoveNotes& notes) {
+      ++notes.evidence.equal_hashes;
+      notes.evidence.hashed_revision = at;
+      notes.evidence.hashed_at = context_.Seconds();
+    });
+    return "";
+  }
+
+  // Hashing is too slow for the pause of the switch.
+  void CompareAfterSwitch() {
+    const absl::StatusOr<SourceMember> member = ChooseSourceMember(context_);
+    if (!member.ok() || !job_.ReadRevision(*member).ok()) return;
+    const absl::StatusOr<api::HashKvResult> theirs = job_.Ask(*member, HashOnSource(), MoveJob::kLongPatience);
+    if (!theirs.ok()) return;
+    const std::string difference = DifferenceFrom(*member, *theirs).value_or("");
+    LOG_IF(ERROR, !difference.empty()) << "the data differed from etcd's at the switch: " << difference;
+    lead_.With([&](MoveNotes& notes) {
+      notes.evidence.hashed_fence = record_->state.fence;
+      if (!difference.empty()) notes.evidence.difference = difference;
+    });
+  }
+
+  // The slow parts come first, so that the verdict is fresh.
+  absl::Status CheckSwitch() {
+    REGENT_ASSIGN_OR_RETURN(const SourceMember member, ChooseSourceMember(context_));
+    const Duration quiet = seconds(record_->quiet_seconds);
+    REGENT_RETURN_IF_ERROR(AwaitNotes([&](const MoveNotes& notes) {
+      const std::optional<MonotonicTime> since = notes.writers.watched_since();
+      return notes.surveyed_check >= record_->check && since.has_value() &&
+             job_.Now() - *since >= quiet + DirectWriters::kGrace;
+    }));
+    REGENT_RETURN_IF_ERROR(Compare(member));
+    if (!SourceVersion::Of(record_->source.version).HasAuthStatus()) REGENT_RETURN_IF_ERROR(WantUsersOf(member));
+    REGENT_RETURN_IF_ERROR(AwaitNotes(
+        [](const MoveNotes& notes) { return notes.has_same_users && notes.copies_done == notes.copies_wanted; }));
+    REGENT_ASSIGN_OR_RETURN(const int64_t newest, job_.ReadRevision(member));
+    const absl::Status lag = job_.AwaitRevision(newest, std::chrono::milliseconds(kLagMillisecondsMax));
+    return absl::IsDeadlineExceeded(lag)
+               ? absl::UnavailableError(absl::StrCat(lag.message(), ": wait until it has caught up"))
+               : lag;
+  }
+
+  absl::Status WantUsersOf(const SourceMember& member) {
+    REGENT_ASSIGN_OR_RETURN(const bool has_users, job_.Ask(member, HasUsersOnSource()));
+    REGENT_ASSIGN_OR_RETURN(const bool has_roles, job_.Ask(member, HasRolesOnSource()));
+    if (has_users || has_roles || context_.store.auth()->DiffersFrom({}))
+      lead_.With([](MoveNotes& notes) { ++notes.copies_wanted; });
+    return absl::OkStatus();
+  }
+
+  // Fails as soon as there is a reason to refuse the switch.
+  absl::Status AwaitNotes(absl::FunctionRef<bool(const MoveNotes&)> holds) {
+    for (const MonotonicTime begun = job_.Now();;) {
+      const std::string refusal = lead_.With([&](MoveNotes& notes) { return FindRefusal(notes, job_.Now() - begun); });
+      if (!refusal.empty()) return absl::FailedPreconditionError(refusal);
+      if (lead_.With(holds)) return absl::OkStatus();
+      absl::Status waited = job_.WaitUntil([this] { return context_.record()->check != record_->check; }, kLookEvery);
+      if (!absl::IsDeadlineExceeded(waited))
+        return waited.ok() ? absl::AbortedError("another switch was ordered") : waited;
+    }
+  }
+
+  std::string FindRefusal(MoveNotes& notes, Duration waited) const {
+    std::string keys;
+    for (const DirectWriters::Put& put : notes.writers.Judge(job_.Now())) {
+      if (job_.Now() - put.at < seconds(record_->quiet_seconds) + DirectWriters::kGrace)
+        absl::StrAppend(&keys, keys.empty() ? "" : ", ", put.key);
+    }
+    if (!keys.empty()) {
+      return absl::StrCat("a client has written to etcd directly within the last ", record_->quiet_seconds,
+                          " seconds: ", keys, ". Point it at this cluster, and try again after that time");
+    }
+    if (notes.surveyed_check >= record_->check && notes.has_other_alarm) return kSourceHasAlarm;
+    if (waited < MoveJob::kPatience) return "";
+    const std::string& of_copier = notes.problems[static_cast<size_t>(MoveDuty::kCopier)];
+    return of_copier.empty() ? notes.problems[static_cast<size_t>(MoveDuty::kStepper)] : of_copier;
+  }
+
+  absl::Status FindRestore() {
+    const uint32_t fence = record_->state.fence;
+    const std::shared_ptr<SourceLink> link = context_.link.Load();
+    if (link == nullptr || lead_.With([fence](const MoveNotes& notes) { return notes.restored_fence == fence; }))
+      return absl::OkStatus();
+    for (SourceMember member{link, 0}; member.index < link->size(); ++member.index) {
+      REGENT_ASSIGN_OR_RETURN(const api::AlarmResult alarms, job_.Ask(member, AlarmOnSource({})));
+      if (!FencesIn(alarms, *record_).contains(fence))
+        return absl::UnavailableError(member.url() + " is not restored from the last file yet");
+    }
+    REGENT_ASSIGN_OR_RETURN(const IdentifiedSource found, IdentifySource(job_, link));
+    for (SourceMember member{link, 0}; member.index < link->size(); ++member.index) {
+      REGENT_ASSIGN_OR_RETURN(const api::HashKvResult theirs, job_.Ask(member, HashOnSource(), MoveJob::kLongPatience));
+      if (theirs.hash_revision == context_.revision() && DifferenceFrom(member, theirs).value_or("unknown").empty())
+        continue;
+      job_.Sleep(seconds(5));
+      return absl::DataLossError(member.url() +
+                                 " has other data: run regent move back again, and restore without --bump-revision");
+    }
+    lead_.With([&](MoveNotes& notes) {
+      notes.restored_fence = fence;
+      notes.restored = found.source;
+    });
+    return absl::OkStatus();
+  }
+
+  MoveJob& job_;
+  MoveLead& lead_;
+  MoveContext& context_ = job_.context();
+  std::shared_ptr<const storage::MoveRecord> record_;  // when the step began
+};
+
+}  // namespace
+
+void RunProver(MoveJob& job, MoveLead& lead) { Prover(job, lead).Run(); }
+
+}  // namespace regent::server

@@ -1,0 +1,109 @@
+#include "server/move/routed_call.h"
+
+#include <algorithm>
+
+#include "absl/strings/match.h"
+#include "api/contract/errors.h"
+#include "server/move/move_routes.h"
+
+namespace regent::server {
+namespace {
+
+constexpr Duration kRoutePauseMax = std::chrono::milliseconds(50);
+constexpr Duration kWitnessPatience = std::chrono::milliseconds(250);  // then the source is the witness
+
+// gRPC's own errors would name the source's addresses, and etcd's clients do not know them.
+absl::Status ErrorForClient(const absl::Status& status) {
+  if (absl::IsDeadlineExceeded(status)) return api::ErrTimeout();
+  const bool is_of_connection = absl::IsUnavailable(status) || absl::IsCancelled(status) || absl::IsInternal(status);
+  return is_of_connection && !absl::StartsWith(status.message(), "etcdserver: ") ? api::ErrTimeoutDueToConnectionLost()
+                                                                                 : status;
+}
+
+}  // namespace
+
+RoutedCall::RoutedCall(MoveContext& context, Kind kind, MonotonicTime deadline)
+    : context_(context), kind_(kind), deadline_(std::min(deadline, context.loop.Now() + context.request_timeout)) {}
+
+void RoutedCall::Route() {
+  if (context_.is_stopped.load()) return Finish(api::ErrStopped());
+  const storage::MoveState state = context_.state();
+  switch (kind_ == Kind::kWrite ? RouteOfWrite(state) : RouteOfRead(state)) {
+    case MoveRoute::kStore:
+      return UseStore(state);
+    case MoveRoute::kSource:
+      return UseSource(state);
+    case MoveRoute::kWait:
+      return RouteLater(storage::ErrMoving());
+    case MoveRoute::kUnavailable:
+      return Finish(storage::ErrMoving());
+  }
+}
+
+// A linearizable read brings the state up to date. If that is still the same afterwards, the store had the newest data.
+void RoutedCall::UseStore(const storage::MoveState& routed) {
+  AskStore([self = shared_from_this(), routed](const absl::Status& status) {
+    const bool is_wrong =
+        self->kind_ == Kind::kWrite ? !status.ok() && status == storage::ErrMoving() : self->context_.state() != routed;
+    is_wrong ? self->RouteLater(storage::ErrMoving()) : self->Finish(status);
+  });
+}
+
+void RoutedCall::UseSource(const storage::MoveState& routed) {
+  const absl::StatusOr<SourceMember> member = ChooseSourceMember(context_);
+  if (!member.ok()) return RouteLater(api::ErrTimeoutDueToConnectionLost());
+  if (kind_ != Kind::kRead) return AskSource(*member, std::bind_front(&RoutedCall::OnSourceAnswer, shared_from_this()));
+  const bool asks_cluster = !std::exchange(cluster_is_slow_, false) && context_.node.HasLeader();
+  asks_cluster ? ReadWithCluster(*member, routed) : ReadAfterFences(*member);
+}
+
+void RoutedCall::ReadWithCluster(const SourceMember& member, const storage::MoveState& routed) {
+  struct Both {
+    std::atomic<int> missing{2};
+    absl::Status read;
+    bool is_confirmed = false;
+  };
+  const auto both = std::make_shared<Both>();
+  const auto join = [self = shared_from_this(), both] {
+    if (--both->missing > 0) return;
+    both->is_confirmed ? self->OnSourceAnswer(both->read) : self->RouteLater(api::ErrTimeout());
+  };
+  AskSource(member, [both, join](absl::Status status) {
+    both->read = std::move(status);
+    join();
+  });
+  context_.node.AwaitState(api::Freshness::kLinearizable, context_.loop.Now() + kWitnessPatience,
+                           [this, both, join, routed](const absl::Status& status) {
+                             cluster_is_slow_ = !status.ok();
+                             both->is_confirmed =
+                                 status.ok() && MayAnswer(routed, context_.state(), context_.options.mutants);
+                             join();
+                           });
+}
+
+void RoutedCall::ReadAfterFences(const SourceMember& member) {
+  auto read = [self = shared_from_this(), member,
+               record = context_.record()](const absl::StatusOr<api::AlarmResult>& alarms) {
+    if (!alarms.ok()) return self->OnSourceAnswer(alarms.status());
+    if (record->salt == 0 || !MayReadFromSource(FencesIn(*alarms, *record), self->context_.options.mutants))
+      return self->RouteLater(storage::ErrMoving());
+    self->AskSource(member, std::bind_front(&RoutedCall::OnSourceAnswer, self));
+  };
+  member.link->Ask(member.index, AlarmOnSource({}), deadline_, std::move(read));
+}
+
+void RoutedCall::OnSourceAnswer(const absl::Status& status) {
+  if (status.ok()) return Finish(status);
+  if (status == api::ErrCorrupt()) return RouteLater(storage::ErrMoving());
+  const absl::Status error = ErrorForClient(status);
+  kind_ != Kind::kWrite&& absl::IsUnavailable(error) ? RouteLater(error) : Finish(error);
+}
+
+void RoutedCall::RouteLater(const absl::Status& otherwise) {
+  if (context_.is_stopped.load()) return Finish(api::ErrStopped());
+  pause_ = std::min(2 * pause_, kRoutePauseMax);
+  if (context_.loop.Now() + pause_ >= deadline_) return Finish(otherwise);
+  context_.loop.PostAfter(pause_, [self = shared_from_this()] { self->Route(); });
+}
+
+}  // namespace regent::server

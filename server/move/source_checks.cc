@@ -1,0 +1,98 @@
+#include "server/move/source_checks.h"
+
+#include <algorithm>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "api/contract/hexadecimal.h"
+#include "api/contract/status_macros.h"
+#include "server/config/url.h"
+#include "server/control/describe.h"
+#include "server/move/source_version.h"
+
+namespace regent::server {
+namespace {
+
+constexpr size_t kSourceUrlsMax = 15;
+
+absl::Status WithSourceAdvice(const absl::Status& status, const SourceMember& member) {
+  if (status.ok() || absl::IsAborted(status)) return status;
+  const auto mentions = [&status](const char* text) { return absl::StrContains(status.message(), text); };
+  const char* advice = member.url().starts_with("http:")
+                           ? "Check that a voter of etcd serves clients there, and without TLS"
+                           : "Check that a voter of etcd serves clients there, that --cacert has signed its "
+                             "certificate for this address, and that it accepts --cert";
+  if (mentions("authentication failed")) advice = "Check --user and the password";
+  if (mentions("permission denied") || mentions("user name"))
+    advice = "A move needs the role root: give --user, or the certificate of a user who has it";
+  return {status.code(), absl::StrCat(status.message(), ". ", advice)};
+}
+
+absl::Status CheckSourceUrls(const std::vector<std::string>& urls) {
+  if (urls.empty() || urls.size() > kSourceUrlsMax)
+    return absl::InvalidArgumentError(absl::StrCat("--from takes 1 to ", kSourceUrlsMax, " URLs"));
+  for (const std::string& text : urls) {
+    REGENT_ASSIGN_OR_RETURN(const Url url, ParseUrl(text));
+    if (url.is_unix() || url.host.empty() || url.port == 0 || url.port > UINT16_MAX)
+      return absl::InvalidArgumentError(text +
+                                        ": expected a URL that all nodes can reach, such as https://10.0.0.1:2379");
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<IdentifiedSource> IdentifySource(MoveJob& job, const std::shared_ptr<SourceLink>& link) {
+  IdentifiedSource found{.source = link->source()};
+  for (SourceMember member{link, 0}; member.index < link->size(); ++member.index) {
+    REGENT_RETURN_IF_ERROR(WithSourceAdvice(job.Ask(member, HasUsersOnSource()).status(), member));
+    REGENT_ASSIGN_OR_RETURN(const SourceStatus status, job.Ask(member, StatusOnSource()));
+    const SourceVersion version = SourceVersion::Of(status.version);
+    if (status.cluster_id == job.context().node.CurrentHeader().cluster_id)
+      return absl::InvalidArgumentError(member.url() + " is this cluster itself: give the URLs of etcd");
+    if (member.index > 0 && status.cluster_id != found.source.cluster_id) {
+      return absl::InvalidArgumentError(absl::StrCat(member.url(), " and ", found.source.urls[0],
+                                                     " belong to different clusters: give the members of one"));
+    }
+    if (!version.CanBeFenced()) {
+      return absl::FailedPreconditionError(absl::StrCat(
+          member.url(), " runs version ", status.version,
+          ". A live move needs etcd 3.4.23, 3.5.5 or a later one up to 3.7: upgrade it, or move with regent restore"));
+    }
+    if (member.index == 0 || version < SourceVersion::Of(found.source.version)) found.source.version = status.version;
+    found.source.cluster_id = status.cluster_id;
+    found.used_bytes = std::max(found.used_bytes, status.used_bytes);
+  }
+  return found;
+}
+
+absl::StatusOr<storage::MoveSource> CheckSource(MoveJob& job, storage::MoveSource given, int64_t quota_bytes) {
+  REGENT_RETURN_IF_ERROR(CheckSourceUrls(given.urls));
+  given.cluster_id = 0;
+  const auto link = std::make_shared<SourceLink>(std::move(given), job.context().options, job.context().loop);
+  REGENT_ASSIGN_OR_RETURN(const IdentifiedSource found, IdentifySource(job, link));
+  const std::shared_ptr<const storage::MoveRecord> record = job.context().record();
+  if (record->state.phase == storage::MovePhase::kLeaving) {
+    // A cancelled way back fences the source, so a wrong URL must not make another cluster the source.
+    storage::MoveSource restored = found.source;
+    restored.cluster_id = record->source.cluster_id;
+    return restored;
+  }
+  if (record->state.phase != storage::MovePhase::kNone) {
+    if (found.source.cluster_id == record->source.cluster_id) return found.source;
+    return absl::FailedPreconditionError(
+        absl::StrCat("this cluster has copied the etcd cluster ", Hexadecimal(record->source.cluster_id),
+                     ", but these URLs belong to ", Hexadecimal(found.source.cluster_id),
+                     ": use a new Regent cluster for that one"));
+  }
+  REGENT_ASSIGN_OR_RETURN(const api::AlarmResult list, job.Ask({link, 0}, AlarmOnSource({})));
+  if (!list.alarms.empty()) return absl::FailedPreconditionError(kSourceHasAlarm);
+  if (quota_bytes > 0 && found.used_bytes >= quota_bytes) {
+    return absl::ResourceExhaustedError(absl::StrCat(
+        "etcd has ", BytesText(static_cast<uint64_t>(found.used_bytes)), " of data, but this cluster's quota is ",
+        BytesText(static_cast<uint64_t>(quota_bytes)), ": raise --quota-backend-bytes, or compact etcd"));
+  }
+  return found.source;
+}
+
+}  // namespace regent::server

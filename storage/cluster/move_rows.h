@@ -1,0 +1,90 @@
+// What the cluster replicates about a live move from etcd (move_state.h). The rows exist from command format 8 on, from the start
+// of a move to its end. A store that is restored as a new cluster has none.
+//
+//   row 'm' 'v' 's'  -> phase:1 fence:v salt:v owed:v check:v quiet:v compared:v different:v key:t
+//   row 'm' 'v' 'o'  -> MoveSource
+//   row 'm' 'v' 'e'  -> MoveEvidence
+//
+// A struct is its fields in order. v, and any number: a varint. t, and any text: its length and its bytes. A list begins with its
+// length. Times are Unix seconds by the leader's clock. All functions are pure.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "storage/cluster/move_state.h"
+
+namespace regent::storage {
+
+inline constexpr std::string_view kMoveStateRow = "mvs", kMoveSourceRow = "mvo", kMoveEvidenceRow = "mve";
+
+// How to reach the source. `key` and `password` are never printed.
+struct MoveSource {
+  std::vector<std::string> urls;
+  std::string authorities, certificate, key;  // PEM
+  std::string user, password;
+  uint64_t cluster_id = 0;
+  std::string version;  // the oldest among its members, such as "3.5.21"
+  bool operator==(const MoveSource&) const = default;
+};
+
+// A put that no member has forwarded.
+struct DirectWrite {
+  std::string key;
+  int64_t at = 0;
+  bool operator==(const DirectWrite&) const = default;
+};
+
+// What the leader has found out.
+struct MoveEvidence {
+  int64_t at = 0;
+  int64_t source_revision = 0;
+  int64_t lag_ms = 0;  // how long the store took to reach that revision, or has taken so far
+  int64_t equal_hashes = 0, hashed_revision = 0, hashed_at = 0;
+  int64_t watched_since = 0;               // for direct writes; 0: not now
+  std::vector<DirectWrite> direct_writes;  // the last one of some keys, newest first
+  std::string copy;                        // how far a copy of a snapshot is; empty: none runs
+  std::string problem;                     // that keeps the leader from going on
+  std::string difference;                  // between the source and the store
+  int64_t hashed_fence = 0;                // of the last switch after which the hashes were compared
+  int64_t checked = 0;                     // the last MoveRecord::check that has its verdict
+  std::string refusal;                     // that verdict; empty: the cluster may switch
+  std::string abandoned;                   // why the last switch was given up
+  bool operator==(const MoveEvidence&) const = default;
+};
+
+// What one member has forwarded since its last report.
+struct MoveReport {
+  std::vector<int64_t> puts;            // the revisions of writes that put a key
+  int64_t compared = 0, different = 0;  // reads that it has repeated on its own store
+  std::string different_key;
+};
+
+struct MoveRecord {
+  MoveState state;
+  uint32_t salt = 0;  // random, and not 0. So two clusters that follow one source never share a fence
+  // A recovery cannot skip revisions while the source chooses them. The switch does it instead.
+  int64_t owed_revisions = 0;
+  int64_t check = 0, quiet_seconds = 0;  // the last request to check whether the cluster may switch
+  int64_t compared = 0, different = 0;   // the sums of all reports
+  std::string different_key;             // the last one
+  MoveSource source;
+  MoveEvidence evidence;
+
+  // The invented member for which a fence's alarm is raised.
+  uint64_t FenceId(uint32_t fence) const { return uint64_t{salt} << 32 | fence; }
+};
+
+std::string EncodeMoveState(const MoveRecord& record);
+std::string EncodeMoveSource(const MoveSource& source);
+std::string EncodeMoveEvidence(const MoveEvidence& evidence);
+std::string EncodeMoveReport(const MoveReport& report);
+
+// Sets the part of `record` that the row has. False: it is malformed.
+bool ParseMoveRow(std::string_view row, std::string_view value, MoveRecord& record);
+std::optional<MoveReport> ParseMoveReport(std::string_view bytes);
+
+}  // namespace regent::storage

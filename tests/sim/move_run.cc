@@ -1,0 +1,280 @@
+#include "tests/sim/move_run.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "server/control/describe_move.h"
+#include "server/move/mover.h"
+#include "tests/sim/site_faults.h"
+
+namespace regent::sim {
+namespace {
+
+using std::chrono::microseconds;
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+using storage::MovePhase;
+
+class MovingDays {
+ public:
+  MovingDays(uint64_t seed, const Mutants& mutants) : site_(seed, mutants) {}
+  ~MovingDays() { site_.Close(); }
+
+  MoveResult Run() {
+    const MonotonicTime begun = site_.now();
+    Build();
+    for (uint64_t round = 1; round <= 3 && GoesOn(); ++round) {
+      site_.BeginStep(10 * round);
+      faults_.Begin();
+      for (uint64_t left = 1 + site_.Draw(4); left > 0 && GoesOn(); --left) {
+        site_.BeginStep(10 * round + left);
+        Operate();
+        site_.RunFor(microseconds(site_.Draw(site_.OneIn(4) ? 300'000 : 30'000)));
+        if (!site_.OneIn(4)) Strike();
+        site_.RunFor(milliseconds(site_.Draw(6000)));
+      }
+      Settle();
+    }
+    if (GoesOn()) Finish();
+    counters_.clients = clients_.counters();
+    counters_.late_alarms = etcd_.late_alarms();
+    counters_.virtual_seconds = static_cast<uint64_t>((site_.now() - begun) / seconds(1));
+    return {site_.verdict().what(), site_.trace_hash(), counters_};
+  }
+
+ private:
+  void Build() {
+    site_.clients().SetPaused(true);
+    site_.prepare = [this](Installation& machine) {
+      machine.flags()["scrub-interval"] = "10s";
+      machine.traits().move = [this, &machine](SimulatedHost& host) { return etcd_.OptionsFor(machine, host); };
+    };
+    Installation& first = site_.Init();
+    if (site_.OneIn(2)) clients_.EnableUsers();
+    site_.Command(first, absl::StrCat("/set?standbys=", site_.Draw(2)));
+    const std::string token = site_.IssueToken(first);
+    for (uint64_t more = 2 + site_.Draw(2); more > 0; --more) site_.Join(site_.Add(), token);
+    Require(AwaitWhole(seconds(180)));
+    person_.BackUp();
+    if (Ask("POST /move/start", storage::EncodeMoveSource(SimulatedEtcd::Source())).status != 202)
+      Require("the move does not start");
+    clients_.UseCluster();
+    Observe();
+  }
+
+  // Counts the transitions that last long enough to be seen.
+  void Observe() {
+    site_.loop().PostAfter(milliseconds(20), [this] { Observe(); });
+    const Installation* const leader = FindLeader();
+    if (leader == nullptr) return;
+    const storage::MoveState before = std::exchange(seen_, RecordOf(*leader)->state);
+    if (before == seen_) return;
+    const bool has_left = before.phase == MovePhase::kLeaving;
+    if (seen_.phase == MovePhase::kServing) ++(has_left ? counters_.cancels : counters_.switches);
+    if (seen_.phase == MovePhase::kFollowing && has_left) ++counters_.returns;
+    if (seen_.phase == MovePhase::kFollowing && before.phase == MovePhase::kHolding) ++counters_.abandoned;
+    if (seen_.phase == MovePhase::kCopying) ++counters_.second_copies;
+  }
+
+  static std::shared_ptr<const storage::MoveRecord> RecordOf(const Installation& machine) {
+    auto record = machine.node() == nullptr ? nullptr : machine.process()->storage()->state_machine->move_record();
+    return record != nullptr ? record : std::make_shared<storage::MoveRecord>();
+  }
+
+  Installation* FindLeader() {
+    Installation* leader = nullptr;
+    for (Installation* machine : site_.all()) {
+      if (machine->node() != nullptr &&
+          machine->node()->led_term() > (leader == nullptr ? 0 : leader->node()->led_term()))
+        leader = machine;
+    }
+    return leader;
+  }
+
+  // ---- the operator ----
+
+  // Status 0: no answer in time.
+  server::HttpResponse Ask(const std::string& route, const std::string& body = "", Duration patience = seconds(10)) {
+    const auto response = std::make_shared<server::HttpResponse>(server::HttpResponse::Text(0, ""));
+    if (asked_ == nullptr || asked_->node() == nullptr) asked_ = person_.FindServing();
+    if (asked_ == nullptr || asked_->node() == nullptr) return *response;
+    server::HttpRequest request{.method = route.substr(0, route.find(' ')), .body = body};
+    CHECK(server::ParseHttpTarget(route.substr(route.find(' ') + 1), request));
+    asked_->process()->mover().Handle(request, [response, route](const server::HttpResponse& answer) {
+      LOG_IF(INFO, answer.status != 202 && !route.starts_with("POST /move/piece"))
+          << "== " << route << ": " << answer.body.substr(0, 150);
+      *response = answer;
+    });
+    for (const MonotonicTime until = site_.now() + patience; response->status == 0 && site_.now() < until && GoesOn();)
+      site_.RunFor(milliseconds(5));
+    return *response;
+  }
+
+  // Returns when the decisive step is on its way.
+  void Operate() {
+    asked_ = nullptr;
+    if (seen_.phase == MovePhase::kFollowing && !site_.OneIn(4)) return Switch(/*is_calm=*/false);
+    if (seen_.phase == MovePhase::kServing && !site_.OneIn(4)) return GoBack();
+    if (seen_.phase == MovePhase::kLeaving) site_.OneIn(2) ? GoBack() : void(Ask("POST /move/cancel"));
+  }
+
+  // Without a quiet time, so that the fence must stop the direct writers.
+  void Switch(bool is_calm) {
+    const server::HttpResponse number = Ask("POST /move/check?quiet=0");
+    if (number.status != 200) return;
+    const std::string check = absl::StrCat("?check=", std::stoi(number.body));
+    for (int left = 30; left > 0 && Ask("GET /move/verdict" + check).status == 202; --left)
+      site_.RunFor(milliseconds(300));
+    has_switched_ = true;
+    if (!is_calm && site_.OneIn(3)) site_.OneIn(3) ? clients_.AddRole() : void(etcd_.faults().delays_alarms = true);
+    clients_.Hurry();
+    Ask("POST /move/switch" + check, "", seconds(is_calm ? 10 : 0));
+  }
+
+  // Each file is restored at most once, as the manual demands.
+  void GoBack() {
+    if (Ask("POST /move/back").status != 200 || site_.OneIn(5)) return;
+    const uint32_t fence = RecordOf(*asked_)->state.fence;
+    std::string file;
+    for (int status = 202; status != 200;) {
+      const server::HttpResponse piece = Ask(absl::StrCat("POST /move/piece?offset=", file.size()));
+      status = piece.status;
+      if (status / 100 != 2) return;
+      file += piece.body;
+    }
+    if (fence <= restored_fence_) return;
+    restored_fence_ = fence;
+    if (const absl::Status restored = etcd_.Restore(file); !restored.ok())
+      Require("the file cannot be restored: " + restored.ToString());
+    site_.RunFor(milliseconds(site_.Draw(1000)));
+    if (site_.OneIn(6)) Ask("POST /move/cancel", "", seconds(0));
+  }
+
+  // ---- faults ----
+
+  void Strike() {
+    const uint64_t kind = site_.Draw(16);
+    LOG(INFO) << "== strike " << kind;
+    ++(kind < 6 ? counters_.source_faults : counters_.site_faults);
+    if (kind < 6) return StrikeSource(kind);
+    if (kind >= 11) return faults_.InjectOne();
+    faults_.NoteOutage();
+    for (Installation* machine : kind == 6 ? site_.all() : Site::Machines{kind < 9 ? FindLeader() : site_.all()[0]}) {
+      if (machine != nullptr) kind % 2 == 0 ? machine->Kill() : void(machine->plug().is_isolated = true);
+    }
+  }
+
+  void StrikeSource(uint64_t kind) {
+    SimulatedEtcd::Faults& faults = etcd_.faults();
+    if (kind == 0) etcd_.SwitchOff();
+    if (kind == 0 && site_.OneIn(2)) etcd_.SwitchOn();
+    if (kind == 1) faults.is_silent[site_.Draw(2)] = true;
+    if (kind == 2) faults.cut_off = FindLeader();
+    if (kind == 3) faults.loses_responses = true;
+    if (kind == 4) clients_.AddRole();
+    if (kind != 5) return;
+    faults.stalls_watches = true;
+    site_.RunFor(seconds(4));
+    if (etcd_.node() != nullptr) clients_.Compact(*etcd_.node(), 1);
+    site_.RunFor(milliseconds(50));
+    faults.stalls_watches = false;
+    for (int left = 100; left > 0 && seen_.phase != MovePhase::kCopying; --left) site_.RunFor(milliseconds(5));
+    Strike();
+  }
+
+  // ---- afterwards ----
+
+  std::string AwaitWhole(Duration patience) {
+    const auto find = [this] {
+      const std::string left = person_.EndMaintenance();
+      return left.empty() ? site_.FindFlaw() : left;
+    };
+    return site_.Await(find, patience);
+  }
+
+  void Settle() {
+    LOG(INFO) << "== the faults end";
+    etcd_.faults() = {};
+    etcd_.SwitchOn();
+    faults_.End(/*keep_handicap=*/false);
+    std::string flaw = AwaitWhole(seconds(50));
+    for (int left = 4; left > 0 && !flaw.empty() && GoesOn(); --left) {
+      person_.Mend();
+      flaw = AwaitWhole(seconds(50));
+    }
+    const Harm& harm = faults_.harm();
+    if (person_.TakeOrders() || harm.MayLoseWrites() || harm.undoes_order) {
+      const bool may_lack_move = person_.restores() > 0 || harm.old_images > 0 || seen_.phase == MovePhase::kNone;
+      ++(has_switched_ || may_lack_move ? counters_.ended_by_loss : counters_.losses_survived);
+    }
+    Require(clients_.violation());
+    Require(flaw);
+    asked_ = nullptr;
+    if (seen_.phase == MovePhase::kLeaving && seen_.fence != restored_fence_) Ask("POST /move/cancel");
+    if (GoesOn()) Require(site_.Await([this] { return FindUnrest(); }, seconds(90)));
+    if (GoesOn()) CheckData();
+  }
+
+  std::string FindUnrest() {
+    if (etcd_.node() == nullptr || FindLeader() == nullptr) return "a side does not serve";
+    const auto record = RecordOf(*FindLeader());
+    if (server::MoveDiffers(*record)) return "the copy differs: " + record->evidence.difference + record->different_key;
+    if (seen_.phase == MovePhase::kServing) return etcd_.store().Alarms().empty() ? "both sides take writes" : "";
+    if (seen_.phase != MovePhase::kFollowing || !record->evidence.problem.empty())
+      return "the move is stuck: " + server::MovePhaseText(*record) + ". " + record->evidence.problem;
+    return etcd_.store().Alarms().empty() ? "" : "a fence is left";
+  }
+
+  void CheckData() {
+    const uint64_t writes = clients_.counters().writes;
+    for (int left = 200; left > 0 && clients_.counters().writes == writes; --left) site_.RunFor(milliseconds(200));
+    Require(clients_.counters().writes == writes ? "no write succeeds" : clients_.violation());
+    // The leader may apply a moment after the member that has answered.
+    std::string loss = "there is no leader";
+    for (int left = 100; left > 0 && !loss.empty(); --left) {
+      site_.RunFor(milliseconds(30));
+      if (const Installation* const leader = FindLeader())
+        loss = clients_.FindLoss(seen_.TakesWrites() ? *leader->process()->storage()->state_machine : etcd_.store());
+    }
+    Require(loss);
+  }
+
+  void Finish() {
+    for (int left = 3; left > 0 && seen_.phase != MovePhase::kServing; --left) {
+      person_.RemoveLostNodes(site_.leader());
+      asked_ = nullptr;
+      Switch(/*is_calm=*/true);
+      site_.RunFor(seconds(2));
+    }
+    Require(site_.Await([this] { return FindUnrest(); }, seconds(30)));
+    const auto record = RecordOf(site_.leader());
+    counters_.equal_hashes = static_cast<uint64_t>(record->evidence.equal_hashes);
+    counters_.compared_reads = static_cast<uint64_t>(record->compared);
+    const server::HttpResponse finished = Ask("POST /move/finish");
+    Require(finished.status == 200 ? "" : "the move cannot be finished: " + finished.body);
+    if (GoesOn()) CheckData();
+    ++counters_.finished;
+  }
+
+  bool GoesOn() { return !site_.verdict().broken() && counters_.ended_by_loss == 0; }
+  void Require(const std::string& flaw) {
+    if (!flaw.empty() && GoesOn()) site_.verdict().Broken(flaw);
+  }
+
+  MoveCounters counters_;
+  Site site_;
+  SimulatedEtcd etcd_{site_};
+  MoveClients clients_{site_, etcd_};
+  SiteOperator person_{site_};
+  SiteFaults faults_{site_, person_};
+  Installation* asked_ = nullptr;
+  storage::MoveState seen_;  // on the leader
+  bool has_switched_ = false;
+  uint32_t restored_fence_ = 0;
+};
+
+}  // namespace
+
+MoveResult RunMove(uint64_t seed, const Mutants& mutants) { return MovingDays(seed, mutants).Run(); }
+
+}  // namespace regent::sim

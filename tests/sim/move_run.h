@@ -1,0 +1,33 @@
+// A live move at a simulated site. The operator starts it, switches and goes back several times, while the faults of site_faults.h,
+// of the source and of its network strike at each step. move_clients.h says what must hold throughout. After the faults:
+//   * one side takes writes, and it has all acknowledged ones; no fence of an abandoned switch is left;
+//   * no hash and no compared read has differed;
+//   * the move can be switched and finished.
+//
+// Old images and the operator's orders may lose writes (docs/recovery.md), and with them a switch. They end the run, unless the
+// cluster has only followed so far: then the source has everything, and the move must go on.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "tests/sim/move_clients.h"
+
+namespace regent::sim {
+
+struct MoveCounters {
+  MoveClientCounters clients;
+  uint64_t site_faults = 0, source_faults = 0, late_alarms = 0;
+  uint64_t switches = 0, abandoned = 0, returns = 0, cancels = 0, second_copies = 0, finished = 0;
+  uint64_t equal_hashes = 0, compared_reads = 0, losses_survived = 0, ended_by_loss = 0, virtual_seconds = 0;
+};
+
+struct MoveResult {
+  std::string broken;  // empty: all holds
+  uint64_t trace_hash = 0;
+  MoveCounters counters;
+};
+
+MoveResult RunMove(uint64_t seed, const Mutants& mutants);
+
+}  // namespace regent::sim

@@ -1,0 +1,248 @@
+#include "tests/sim/simulated_etcd.h"
+
+#include <algorithm>
+
+#include "api/contract/status_macros.h"
+#include "storage/etcd_file/etcd_import.h"
+#include "tests/sim/blocking_loop.h"
+
+namespace regent::sim {
+namespace {
+
+class OnlyCertificates final : public api::Credentials {
+ public:
+  void Hash(std::string, MonotonicTime, api::Done<std::string> done) override { done(api::ErrStopped()); }
+  void LogIn(std::shared_ptr<const api::AuthState>, std::string, std::string, MonotonicTime,
+             api::Done<std::string> done) override {
+    done(api::ErrStopped());
+  }
+  uint64_t IndexOf(std::string_view) const override { return 0; }
+  std::optional<api::Identity> Identify(std::string_view, const api::AuthState&) override { return std::nullopt; }
+};
+
+class SimulatedWorker final : public server::MoveWorker {
+ public:
+  explicit SimulatedWorker(std::unique_ptr<server::StoppableLoop> loop) : loop_(std::move(loop), running_) {}
+
+  void Post(Loop::Task task) override { loop_.Post(std::move(task)); }
+  void Block(Duration duration) override { loop_.Block(duration); }
+  void Wake() override { loop_.Wake(); }
+  void Stop() override { loop_.Stop(); }
+
+ private:
+  BlockingLoop* running_ = nullptr;
+  BlockingLoop loop_;
+};
+
+struct Connection {
+  const Installation* machine = nullptr;
+  size_t address = 0;
+  std::weak_ptr<void> running;
+};
+
+absl::Status ConnectionLost() { return absl::UnavailableError("the connection is lost"); }
+
+}  // namespace
+
+// One call: the client's stream on one side, and the source's call on the other. Messages keep their order.
+class SimulatedEtcd::Exchange final : public api::Call, public std::enable_shared_from_this<Exchange> {
+ public:
+  Exchange(SimulatedEtcd& etcd, std::shared_ptr<const Connection> on, std::string path,
+           std::shared_ptr<api::Call> client)
+      : etcd_(etcd),
+        on_(std::move(on)),
+        path_(std::move(path)),
+        client_(std::move(client)),
+        until_(client_->deadline()) {}
+
+  bool is_over() const { return is_closed_ && client_ == nullptr; }
+  bool IsOn(const Connection& connection, bool only_streams) const {
+    return on_.get() == &connection && (!only_streams || until_ == MonotonicTime::max());
+  }
+
+  void Begin() {
+    if (until_ == MonotonicTime::max()) return;
+    etcd_.wire_->PostAfter(until_ - etcd_.wire_->Now(), [weak = weak_from_this()] {
+      if (const auto self = weak.lock()) self->End(absl::DeadlineExceededError("Deadline Exceeded"));
+    });
+  }
+  void Break() {
+    Close();
+    etcd_.wire_->Post([self = shared_from_this()] { self->End(ConnectionLost()); });
+  }
+
+  // The client's side:
+  void OnMessage(std::string_view bytes) {
+    if (etcd_.faults_.delays_alarms && path_.ends_with("/Alarm") && !bytes.empty() && etcd_.random_() % 4 != 0) {
+      ++etcd_.late_alarms_;
+      arrives_at_ = etcd_.wire_->Now() + std::chrono::milliseconds(etcd_.random_() % 10'000);
+    }
+    Travel([this, message = std::string(bytes)] {
+      const api::Method* const method = etcd_.FindMethod(path_);
+      if (method == nullptr) return Finish(ConnectionLost());
+      if (method->unary != nullptr) return method->unary(shared_from_this(), message);
+      if (is_closed_) return;
+      if (handler_ == nullptr) handler_ = method->stream(shared_from_this());
+      handler_->OnMessage(message);
+      if (until_ != MonotonicTime::max()) handler_->OnHalfClose();
+    });
+  }
+  void OnHalfClose() {
+    Travel([this] {
+      if (handler_ != nullptr) handler_->OnHalfClose();
+    });
+  }
+  void OnSent() {}
+  void OnDone() { Break(); }
+
+  // The source's side:
+  std::optional<std::string_view> Metadata(std::string_view) const override { return std::nullopt; }
+  MonotonicTime deadline() const override { return MonotonicTime::max(); }
+  std::string_view certificate_name() const override { return api::kRootName; }
+  size_t unsent_bytes() const override { return 0; }
+  void Send(api::WireMessage message) override {
+    Travel([this, message = std::move(message)] {
+      const bool is_lost = (etcd_.faults_.loses_responses && etcd_.random_() % 8 == 0) ||
+                           (etcd_.faults_.stalls_watches && path_.ends_with("/Watch"));
+      if (is_lost || on_->running.expired()) return End(ConnectionLost());
+      if (const std::shared_ptr<api::Call> client = client_) client->Send(message);
+    });
+  }
+  void Finish(absl::Status status) override {
+    Travel([this, status] { End(status); });
+  }
+
+ private:
+  // A stream breaks where a unary call would time out.
+  void Travel(std::function<void()> arrive) {
+    if (etcd_.faults_.is_silent[on_->address] || etcd_.faults_.cut_off == on_->machine) {
+      is_cut_ = true;
+      if (until_ == MonotonicTime::max())
+        etcd_.wire_->PostAfter(std::chrono::seconds(5), [self = shared_from_this()] { self->End(ConnectionLost()); });
+    }
+    if (is_cut_) return;
+    const MonotonicTime now = etcd_.wire_->Now();
+    arrives_at_ = std::max(arrives_at_ + Duration(1), now + etcd_.site_.wires().Delay());
+    etcd_.wire_->PostAfter(arrives_at_ - now, [self = shared_from_this(), arrive = std::move(arrive)] { arrive(); });
+  }
+  void End(const absl::Status& status) {
+    Close();
+    const std::shared_ptr<api::Call> client = std::move(client_);
+    if (client != nullptr && !on_->running.expired()) client->Finish(status);
+  }
+  void Close() {
+    is_closed_ = true;
+    if (handler_ != nullptr) std::exchange(handler_, nullptr)->OnDone();
+  }
+
+  SimulatedEtcd& etcd_;
+  const std::shared_ptr<const Connection> on_;
+  const std::string path_;
+  std::shared_ptr<api::Call> client_;  // null: it has its status
+  const MonotonicTime until_;
+  std::unique_ptr<api::StreamHandler> handler_;
+  MonotonicTime arrives_at_;
+  bool is_cut_ = false, is_closed_ = false;
+};
+
+class SimulatedEtcd::Channel final : public server::SourceChannel {
+ public:
+  Channel(SimulatedEtcd& etcd, Connection connection)
+      : etcd_(etcd), connection_(std::make_shared<Connection>(std::move(connection))) {}
+
+  bool is_connected() const override { return etcd_.node() != nullptr; }
+  void Unary(const char* path, std::shared_ptr<api::Call> call, std::string_view request) override {
+    Begin(path, std::move(call))->OnMessage(request);
+  }
+  std::unique_ptr<api::StreamHandler> Stream(const char* path, std::shared_ptr<api::Call> call) override {
+    return std::make_unique<api::SharedHandler<Exchange>>(Begin(path, std::move(call)));
+  }
+  void Abort(Calls which) override {
+    for (const auto& exchange : etcd_.running_) {
+      if (exchange->IsOn(*connection_, which == Calls::kStreams)) exchange->Break();
+    }
+  }
+
+ private:
+  std::shared_ptr<Exchange> Begin(const char* path, std::shared_ptr<api::Call> call) {
+    std::erase_if(etcd_.running_, [](const auto& exchange) { return exchange->is_over(); });
+    etcd_.running_.emplace_back(std::make_shared<Exchange>(etcd_, connection_, path, std::move(call)))->Begin();
+    return etcd_.running_.back();
+  }
+
+  SimulatedEtcd& etcd_;
+  const std::shared_ptr<const Connection> connection_;
+};
+
+SimulatedEtcd::SimulatedEtcd(Site& site)
+    : site_(site),
+      random_(site.world().random()),
+      credentials_(std::make_unique<OnlyCertificates>()),
+      machine_(site.world(), "etcd"),
+      wire_(site.world().scheduler.NewLoop("etcd's wire")) {
+  machine_.plug().is_elsewhere = true;
+  machine_.flags()["self-healing"] = "true";
+  machine_.SwitchOn();
+}
+
+SimulatedEtcd::~SimulatedEtcd() {
+  SwitchOff();
+  wire_->Kill();
+}
+
+storage::MoveSource SimulatedEtcd::Source() {
+  return {.urls = {"http://etcd:2370", "http://etcd:2371", "http://etcd:2372"}};
+}
+
+server::MoveOptions SimulatedEtcd::OptionsFor(const Installation& machine, SimulatedHost& host) {
+  const auto open = [this, &machine, running = host.running()](const std::string& url, const storage::MoveSource&) {
+    return std::make_shared<Channel>(*this, Connection{&machine, static_cast<size_t>(url.back() - '0'), running});
+  };
+  return {
+      .open_channel = open,
+      .new_worker = [&host](const std::string& name) { return std::make_shared<SimulatedWorker>(host.NewLoop(name)); },
+      .batch_bytes = 500,
+      .free_bytes_min = 0,
+      .hash_seconds = 20,
+      .mutants = site_.world().mutants.move};
+}
+
+server::Node* SimulatedEtcd::node() const {
+  return machine_.node() != nullptr && machine_.node()->ready() ? machine_.node() : nullptr;
+}
+
+const api::Method* SimulatedEtcd::FindMethod(const std::string& path) {
+  if (node() == nullptr) return nullptr;
+  if (methods_.empty()) {
+    const api::ServiceOptions options{.now = [this] { return site_.now(); }, .credentials = credentials_.get()};
+    for (const api::Method& method :
+         services_.emplace_back(std::make_unique<api::Services>(*node(), options))->Methods())
+      methods_[method.path] = method;
+  }
+  return &methods_.at(path);
+}
+
+void SimulatedEtcd::SwitchOff() {
+  for (const auto& exchange : std::exchange(running_, {})) exchange->Break();
+  methods_.clear();
+  machine_.SwitchOff();
+}
+
+absl::Status SimulatedEtcd::Restore(const std::string& file) {
+  Disks scratch;
+  REGENT_ASSIGN_OR_RETURN(const auto saved,
+                          scratch.Open(storage::ParentOf(kDataDir) + "/saved", storage::OpenMode::kCreateNew));
+  REGENT_RETURN_IF_ERROR(saved->WriteAt(0, file));
+  REGENT_ASSIGN_OR_RETURN(const auto reader, storage::BoltReader::Open(*saved));
+  const auto rows = std::make_shared<storage::MemoryDisk>();
+  storage::MemoryEngine engine(rows);
+  REGENT_RETURN_IF_ERROR(storage::ImportEtcdFile(*reader, engine, {}).status());
+  REGENT_RETURN_IF_ERROR(engine.Flush());
+  SwitchOff();
+  REGENT_RETURN_IF_ERROR(machine_.Restore(*rows, 0));
+  machine_.SwitchOn();
+  machine_.Enable();
+  return absl::OkStatus();
+}
+
+}  // namespace regent::sim
