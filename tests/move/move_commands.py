@@ -1,0 +1,134 @@
+"""The commands of the manual, and their refusals."""
+import os
+import time
+
+from load import Load
+from regent_test.healing_nodes import until
+from regent_test.ports import free_ports
+from sides import QUIET, Etcd, Regent
+from stage import refused, succeeded
+from unvisited import require
+
+
+def whole_move(site):
+    etcd, regent = Etcd(site), Regent(site)
+    etcd.first.change("before")
+    regent.follow(etcd)
+    require(regent.first.change("trial") == etcd.first.state(), "a write of the trial has not reached etcd")
+    require("Nothing was changed" in succeeded(regent.move("switch", QUIET, "--dry-run")) and not etcd.alarms(), "a dry run has fenced etcd")
+    require("regent_move_following 1" in regent.first.client().request("GET", "/metrics")[1].decode(), "no metric shows the trial")
+    regent.switch_and_compare(etcd)
+    etcd.do("alarm disarm")
+    until(etcd.alarms, "the return of a disarmed fence")
+    succeeded(regent.move("back", site.folder / "cancelled.db"))
+    refused(regent.first.etcdctl("put", "k/leaving", "value"), "being moved")
+    succeeded(regent.move("back", "--cancel"))
+    state = regent.first.change("switched")
+    regent.go_back(etcd, lambda: require(regent.first.state() == state, "a read on the way back is wrong"))
+    require(etcd.first.state() == state, "the way back has lost a write")
+    state = regent.first.change("second trial")
+    said = regent.switch_and_compare(etcd)
+    succeeded(regent.move("finish"))
+    etcd.kill()
+    regent.kill()
+    regent.start()
+    require(regent.first.state() == state and regent.first.put("after", "") == state.revision + 1, "the finished move has other data")
+    refused(regent.move("back", site.folder / "late.db"), "there is no move")
+    return said
+
+
+def through_a_spare(site):
+    etcd, regent = Etcd(site), Regent(site, 4, healing=True)
+    require(regent.first.roles()[regent.last.name] == "spare", "the last node is no spare")
+    for number in range(3):  # the file of the way back has several pieces
+        etcd.first.put(f"large/{number}", os.urandom(1 << 20))
+    regent.follow(etcd)
+    with Load(regent, pause=0.05) as load:
+        require(regent.last.change("trial").kvs == etcd.first.state().kvs, "the spare's write has not reached etcd")
+        regent.switch()
+        load.await_write_after(time.monotonic())
+        regent.go_back(etcd)
+    said = regent.switch_and_compare(etcd)
+    succeeded(regent.move("finish"))
+    return f"{said}; {load}"
+
+
+def refused_starts(site):
+    etcd, other, regent = Etcd(site), Etcd(site, name="other"), Regent(site, flags=[f"--quota-backend-bytes={4 << 20}"])
+    for command in "switch", "finish":
+        refused(regent.move(command), "there is no move", "regent move start")
+    closed = f"http://127.0.0.1:{free_ports(1)[0]}"
+    refused(regent.move("start", "--from=" + closed), closed, "Check that")
+    refused(regent.move("start", "--from=" + regent.urls), "this cluster itself")
+    refused(regent.move("start", f"--from={etcd.urls},{other.urls}"), "different clusters")
+    etcd.first.call("maintenance/alarm", action="ACTIVATE", memberID=7, alarm="NOSPACE")
+    refused(regent.move("start", "--from=" + etcd.urls), "alarm")
+    etcd.do("alarm disarm")
+    for number in range(6):
+        other.first.put(f"large/{number}", os.urandom(1 << 20))
+    other.do("defrag")  # commits, so that it reports this size
+    refused(regent.move("start", "--from=" + other.urls), "--quota-backend-bytes")
+    for name, command in ("keys", "put key value"), ("users", "user add alice:secret"):
+        used = Regent(site, name=name)
+        succeeded(used.first.etcdctl(*command.split()))
+        refused(used.move("start", "--from=" + etcd.urls), name)
+    regent.follow(etcd)
+    refused(regent.move("start", "--from=" + other.urls), "use a new Regent cluster")
+    require(etcd.first.revision() == 1, "a start has written to etcd")
+    return "each refusal names its cause"
+
+
+def refused_switches(site):
+    etcd, regent = Etcd(site), Regent(site, 3)
+    regent.follow(etcd)
+    refused(regent.move("finish"), "regent move switch")
+    refused(regent.move("back", site.folder / "back.db"), "regent move switch")
+    for side in etcd, regent:
+        side.first.call("maintenance/alarm", action="ACTIVATE", memberID=7, alarm="NOSPACE")
+        refused(regent.move("switch", QUIET), "alarm")
+        succeeded(side.first.etcdctl("alarm", "disarm"))
+    etcd.first.put("forgotten\x1b[2J", "value")
+    require("\x1b" not in refused(regent.move("switch", "--quiet-time=1h"), "directly", "forgotten"), "a key controls the terminal")
+    require("forgotten" not in regent.first.run("status")[1] + str(regent.first.status()), "regent status shows a key")
+    regent.first.stop()
+    until(lambda: (roles := regent.last.roles()) and regent.first.name not in roles, "the report of the stopped member")
+    refused(regent.move("switch", QUIET), regent.first.name, "does not respond")
+    require(not etcd.alarms(), "a refused switch has fenced etcd")
+    regent.start()
+    until(lambda: regent.first.name in regent.last.roles(), "the return of the member")
+    return regent.switch_and_compare(etcd)
+
+
+def source_is_gone(site):
+    etcd, regent = Etcd(site), Regent(site)
+    regent.follow(etcd)
+    copied = regent.first.change("copied")
+    regent.await_copy(etcd)
+    refused(regent.move("switch", "--source-is-gone"), "still answers")
+    regent.kill()
+    lost = etcd.first.change("lost")
+    etcd.kill()
+    regent.start()
+    regent.evidence(lambda seen: seen["problem"], "the report of the loss")
+    refused(regent.move("status"), "Warning", etcd.urls)
+    succeeded(regent.move("switch", "--source-is-gone"))
+    found = regent.first.state()
+    require(found.kvs == copied.kvs and found.revision > lost.revision, f"the cluster serves {found}")
+    refused(regent.first.etcdctl("get", "k/lost", f"--rev={lost.revision}"), "compacted")
+    succeeded(regent.move("finish"))
+    return f"revision {lost.revision} is followed by {regent.first.put('after', '')}"
+
+
+def trial_without_quorum(site):
+    etcd, regent = Etcd(site), Regent(site, 3)
+    regent.follow(etcd)
+    for member in regent.members[:2]:
+        member.stop()
+    until(lambda: "no leader" in regent.move("status")[1], "the loss of the quorum")
+    require(regent.last.change("alone") == etcd.first.state(), "the calls do not reach etcd")
+    regent.start()
+    until(lambda: len(regent.last.roles()) == 3, "the return of the members")
+    return regent.switch_and_compare(etcd)
+
+
+SCENARIOS = [whole_move, through_a_spare, refused_starts, refused_switches, source_is_gone, trial_without_quorum]

@@ -1,0 +1,220 @@
+"""The two sides of a move: an etcd cluster, and the Regent cluster that follows it."""
+import contextlib
+import json
+import random
+import re
+import shutil
+from pathlib import Path
+
+import certificates
+from members import ROOT, binary_of
+from regent_test import Failed, processes
+from regent_test.clients import Client
+from regent_test.healing_nodes import PATIENCE_SECONDS, until
+from stage import Node, execute, refused, succeeded
+from unvisited import require
+
+TOOLS = Path(ROOT, "out/tools")
+NEWEST = "3.7"
+ALL_KEYS = {"key": "AA==", "range_end": "AA=="}
+PASSWORD = "correct-horse-battery"  # of all users
+QUIET = "--quiet-time=1s"
+
+
+class Server(Node):
+    """A member of either side. With TLS, only etcdctl reaches it, because the JSON API refuses certificates of users."""
+
+    def __init__(self, site, program, name, flags):
+        super().__init__(program, site.folder, name, (*site.server_flags, *flags))
+        self.site, self.host = site, site.network.address(name) if site.network else "127.0.0.1"
+        self.client_url = f"{'https' if site.server_flags else 'http'}://{self.host}:{self.client_port}"
+        self.peer_url = f"http://{self.host}:{self.peer_port}"
+        self.identity = []  # the flags that a restore needs, too; none for a self-healing node
+
+    def start(self, *flags):
+        if not self.identity:
+            super().start(*flags)
+            return
+        inside = ["ip", "netns", "exec", self.name] if self.site.network else []
+        self.process = processes.start([
+            *inside, self.program, *self.identity, f"--listen-peer-urls={self.peer_url}", f"--listen-client-urls={self.client_url}",
+            f"--advertise-client-urls={self.client_url}", *self.flags, *flags], self.log)
+
+    def client(self, timeout=PATIENCE_SECONDS):
+        return Client(self.host, self.client_port, timeout)
+
+    def etcdctl(self, *words, user="root"):
+        return super().etcdctl(f"--dial-timeout={PATIENCE_SECONDS}s", *self.site.credentials(user), *words)
+
+    def ask(self, *words):
+        return json.loads(succeeded(self.etcdctl(*words, "--write-out=json")).splitlines()[-1])
+
+    def revision(self):
+        return self.ask("get", "nothing")["header"]["revision"]
+
+    def require_running(self):
+        require(self.running(), f"{self.name} has ended with {self.process.returncode}: see {self.log}")
+
+
+class Side:
+    def __init__(self, site, program, names, flags):
+        self.site, self.members = site, [site.enter_context(Server(site, program, name, flags)) for name in names]
+        self.first, self.urls = self.members[0], ",".join(member.client_url for member in self.members)
+
+    def start_with_flags(self):
+        peers = ",".join(f"{member.name}={member.peer_url}" for member in self.members)
+        for member in self.members:
+            member.identity = [f"--name={member.name}", f"--data-dir={member.data}", f"--initial-cluster={peers}",
+                               f"--initial-advertise-peer-urls={member.peer_url}"]
+        self.start()
+
+    def start(self):
+        """Starts the members that do not run, and waits until all have a quorum."""
+        for member in self.members:
+            if not member.running():
+                member.start()
+        for member in self.members:
+            until(lambda one=member: one.require_running() or one.etcdctl("alarm", "list", "--command-timeout=3s")[0] == 0, f"the start of {member.name}")
+
+    def kill(self):
+        for member in self.members:
+            member.stop()
+
+
+class Etcd(Side):
+    def __init__(self, site, size=1, version=NEWEST, flags=(), name="e"):
+        self.suffix = "" if version == NEWEST else "-" + version
+        super().__init__(site, TOOLS / f"etcd{self.suffix}", [f"{name}{number + 1}" for number in range(size)], ("--bcrypt-cost=4", *flags))
+        self.start_with_flags()
+
+    def do(self, *commands):
+        for command in commands:
+            succeeded(self.first.etcdctl(*command.split()))
+
+    def enable_users(self):
+        """Alice may use the keys below alice/, and Bob none."""
+        self.do(*(f"user add {name}:{PASSWORD}" for name in ("root", "alice", "bob")), "role add root", "user grant-role root root",
+                "role add own", "role grant-permission own readwrite alice/ --prefix", "user grant-role alice own", "auth enable")
+        self.site.has_users = True
+
+    def alarms(self):
+        return self.first.ask("alarm", "list").get("alarms", [])
+
+    def require_fence(self):
+        for member in self.members:
+            refused(member.etcdctl("put", "stray", "value"), "corrupt cluster")
+
+    def restore(self, file):
+        self.kill()
+        for member in self.members:
+            shutil.rmtree(member.data)
+            succeeded(execute(TOOLS / f"etcdutl{self.suffix}", "snapshot", "restore", file, *member.identity))
+        self.start()
+
+
+class Regent(Side):
+    """With `healing`, all nodes after the third are spares. Commands run on the last node."""
+
+    def __init__(self, site, size=1, healing=False, flags=(), name="r"):
+        super().__init__(site, binary_of("regent"), [f"{name}{number + 1}" for number in range(size)], flags)
+        self.last = self.members[-1]
+        if not healing:
+            self.start_with_flags()
+            return
+        self.first.start()
+        self.first.settle()
+        self.first.regent("set", "standbys=0")
+        for member in self.members[1:]:
+            member.start("--join=" + self.first.token())
+            member.settle()
+        until(lambda: list(self.first.roles().values()).count("voter") == min(size, 3), "all voters")
+
+    def move(self, command, *words):
+        """Returns the exit code and what the command printed."""
+        return self.last.run("move", command, *words, *([] if command in ("status", "finish") else [f"--timeout={PATIENCE_SECONDS}s"]))
+
+    def follow(self, etcd, *flags):
+        return succeeded(self.move("start", "--from=" + etcd.urls, *(flags or self.site.credentials("root"))))
+
+    def evidence(self, holds=bool, what="the status of the move"):
+        """Waits until the status meets the condition, and returns it."""
+        def attempt():
+            self.last.require_running()
+            said = self.move("status", "--json")[1]
+            return said.startswith("{") and holds(seen := json.loads(said)) and seen
+        try:
+            return until(attempt, what, pause=0.3)
+        except Failed as failure:
+            raise Failed(f"{failure}: {self.move('status')[1]}") from None
+
+    def await_phase(self, *phases):
+        return self.evidence(lambda seen: seen["phase"] in phases, " or ".join(phases))["phase"]
+
+    def await_copy(self, etcd):
+        revision = etcd.first.revision()
+        until(lambda: self.copied_revision() >= revision, f"the copy of revision {revision}")
+        self.await_phase("following")
+
+    def copied_revision(self):
+        return self.first.ask("endpoint", "status")[0]["Status"]["header"]["revision"]
+
+    def switch(self):
+        """Returns the milliseconds that it reports. Repeats the command after the refusals that depend on time."""
+        def attempt():
+            result = self.move("switch", QUIET)
+            return not re.search("has written to etcd directly within|until it has caught up|was given up", result[1]) and succeeded(result)
+        return int(re.search(r"Switched in (\d+) ms", until(attempt, "the switch", pause=1))[1])
+
+    def go_back(self, etcd, meanwhile=lambda: None):
+        file = self.site.folder / "back.db"
+        succeeded(self.move("back", file))
+        meanwhile()
+        etcd.restore(file)
+        file.unlink()
+        succeeded(self.move("back", "--wait"))
+        require(not etcd.alarms(), "the way back has left a fence")
+
+    def switch_and_compare(self, etcd):
+        """Without any load, both sides must then have the same keys, history and leases."""
+        self.switch()
+        etcd.require_fence()
+        expected = contents_of(etcd.first)
+        for member in self.members:
+            require((found := contents_of(member)) == expected, f"{member.name} has {found}, but etcd {expected}")
+        return f"equal hashes at revision {expected['revision']}"
+
+
+def contents_of(member):
+    counted = member.ask("get", "", "--prefix", "--limit=1", "--keys-only")
+    leases = {lease["id"]: member.ask("lease", "timetolive", f"{lease['id']:x}", "--keys") for lease in member.ask("lease", "list")["leases"]}
+    return {"revision": counted["header"]["revision"], "count": counted["count"], "hash": member.ask("endpoint", "hashkv")[0]["HashKV"]["hash"],
+            "leases": {lease: (found["granted-ttl"], sorted(found["keys"] or [])) for lease, found in leases.items()}}
+
+
+class Site(contextlib.ExitStack):
+    """What both sides of a scenario share. All processes end with the `with` block."""
+
+    def __init__(self, name, seed):
+        super().__init__()
+        self.folder, self.random = Path(ROOT, "out/move", name), random.Random(seed)
+        self.network, self.server_flags, self.has_users = None, [], False
+        shutil.rmtree(self.folder, ignore_errors=True)
+        self.folder.mkdir(parents=True)
+
+    def use_tls(self):
+        certificates.make_authority(self.folder)
+        for name in "server", "root", "alice", "bob", "unknown":
+            certificates.issue(self.folder, name, ["127.0.0.1"])
+        self.server_flags = [f"--cert-file={self.folder}/server.crt", f"--key-file={self.folder}/server.key",
+                             f"--trusted-ca-file={self.folder}/ca.crt", "--client-cert-auth"]
+
+    def credentials(self, user):
+        """For etcdctl. Without TLS, the user "unknown" does not log in."""
+        if self.server_flags:
+            return [f"--cacert={self.folder}/ca.crt", f"--cert={self.folder}/{user}.crt", f"--key={self.folder}/{user}.key"]
+        return [f"--user={user}:{PASSWORD}"] if self.has_users and user != "unknown" else []
+
+    def login(self, user, password=PASSWORD):
+        """For regent move start."""
+        (self.folder / "password").write_text(password + "\n")
+        return [f"--user={user}", f"--password-file={self.folder}/password"]
