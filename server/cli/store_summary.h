@@ -41,6 +41,7 @@ class StoreSummary {
   void Count(const storage::StoredUser&) {}
   void Count(const storage::StoredRole&) {}
   void Count(const storage::StoredArchive&) {}
+  void Count(const storage::StoredMove&) {}
 
   std::optional<storage::Counters> counters_;
   storage::PurgeProgress purge_;

@@ -78,7 +78,7 @@ class CommandReader {
   }
 
   api::WriteRequest Body() {
-    switch (EnumByte(Kind::kArchive)) {
+    switch (EnumByte(Kind::kMove)) {
       case Kind::kRange:
       case Kind::kCaller:
         return Fail(), api::PutRequest{};
