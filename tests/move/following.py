@@ -77,6 +77,22 @@ def many_deletes(site):
     return said
 
 
+def bumped_source(site):
+    """A restore with --bump-revision leaves a row without a key in etcd, which its hash includes from then on."""
+    etcd, regent = Etcd(site), Regent(site)
+    etcd.do("put k/first 1", f"snapshot save {site.folder}/early.db")
+    etcd.restore(site.folder / "early.db", "--bump-revision=1000", "--mark-compacted")
+    etcd.do("put k/later 1", "put k/later 2")
+    compact(etcd)
+    regent.follow(etcd)
+    regent.switch()
+    state = regent.first.change("switched")
+    regent.go_back(etcd)
+    require(etcd.first.state() == state and len(state.kvs) == 3, "the move has lost a key")
+    regent.switch()
+    return f"switched twice at revision {state.revision}"
+
+
 def rewritten_source(site, keys):
     """Regent copies a revision that puts k/a. While it is stopped, etcd loses that revision, and puts `keys` instead."""
     etcd, regent = Etcd(site), Regent(site)
@@ -112,4 +128,4 @@ def source_lost_writes(site):
     return require_difference(*rewritten_source(site, []), "has lost data")
 
 
-SCENARIOS = [overtaken_by_3_4, overtaken_by_3_7, killed_while_copying, many_deletes, dropped_event, source_lost_writes]
+SCENARIOS = [overtaken_by_3_4, overtaken_by_3_7, killed_while_copying, many_deletes, bumped_source, dropped_event, source_lost_writes]

@@ -1,11 +1,14 @@
 """The commands of the manual, and their refusals."""
+import contextlib
 import os
+import re
 import time
 
 from load import Load
+from regent_test import processes
 from regent_test.healing_nodes import until
 from regent_test.ports import free_ports
-from sides import QUIET, Etcd, Regent
+from sides import QUIET, TOOLS, Etcd, Regent
 from stage import refused, succeeded
 from unvisited import require
 
@@ -37,13 +40,28 @@ def whole_move(site):
     return said
 
 
+@contextlib.contextmanager
+def unbroken_watch(member):
+    """A watch of etcd's own client must get each revision once, and in order. Each must have one event."""
+    log = member.site.folder / f"watch-{member.name}.log"
+    watch = processes.start([TOOLS / "etcdctl", "--endpoints=" + member.client_url, "watch", "", "--prefix", "--rev=2", "--write-out=json"], log)
+    member.site.callback(processes.kill, watch)
+
+    def revisions():
+        return [int(number) for number in re.findall(r'"mod_revision":(\d+),', log.read_text())]
+    yield
+    last = member.revision()
+    until(lambda: last in revisions() or not processes.running(watch), "the last event")
+    require(revisions() == list(range(2, last + 1)), f"the watch has not got the revisions up to {last}: see {log}")
+
+
 def through_a_spare(site):
     etcd, regent = Etcd(site), Regent(site, 4, healing=True)
     require(regent.first.roles()[regent.last.name] == "spare", "the last node is no spare")
     for number in range(3):  # the file of the way back has several pieces
         etcd.first.put(f"large/{number}", os.urandom(1 << 20))
     regent.follow(etcd)
-    with Load(regent, pause=0.05) as load:
+    with unbroken_watch(regent.first), unbroken_watch(regent.last), Load(regent, pause=0.05) as load:
         require(regent.last.change("trial").kvs == etcd.first.state().kvs, "the spare's write has not reached etcd")
         regent.switch()
         load.await_write_after(time.monotonic())
@@ -120,15 +138,22 @@ def source_is_gone(site):
 
 
 def trial_without_quorum(site):
-    etcd, regent = Etcd(site), Regent(site, 3)
+    """After the recovery, the revision jumps only at the switch."""
+    etcd, regent = Etcd(site), Regent(site, 3, healing=True)
     regent.follow(etcd)
     for member in regent.members[:2]:
         member.stop()
     until(lambda: "no leader" in regent.move("status")[1], "the loss of the quorum")
     require(regent.last.change("alone") == etcd.first.state(), "the calls do not reach etcd")
-    regent.start()
-    until(lambda: len(regent.last.roles()) == 3, "the return of the members")
-    return regent.switch_and_compare(etcd)
+    until(lambda: regent.last.run("recover", "--yes")[0] == 0, "the recovery", pause=1)
+    regent.last.settle()
+    require((state := regent.last.change("recovered")) == etcd.first.state(), "the recovery has ended the trial")
+    regent.switch()
+    found = regent.last.state()
+    require(found.kvs == state.kvs and found.revision > state.revision, f"the cluster serves {found} after {state}")
+    regent.go_back(etcd)
+    require(etcd.first.state() == found, "the way back has lost the jump")
+    return f"revision {state.revision} is followed by {found.revision}"
 
 
 SCENARIOS = [whole_move, through_a_spare, refused_starts, refused_switches, source_is_gone, trial_without_quorum]

@@ -20,7 +20,7 @@ def require_denial(member, user, command, lines=""):
     words = [TOOLS / "etcdctl", "--endpoints=" + member.client_url, f"--command-timeout={PATIENCE_SECONDS}s",
              f"--dial-timeout={PATIENCE_SECONDS}s", *member.site.credentials(user), *command.split()]
     done = subprocess.run(words, input=lines, capture_output=True, text=True, timeout=PATIENCE_SECONDS, check=False)
-    is_denied = done.returncode != 0 and any(text in done.stderr for text in ("permission denied", "user name is empty"))
+    is_denied = done.returncode != 0 and any(text in done.stderr for text in ("permission denied", "user name is empty", "user name not found"))
     require(is_denied and PRIVATE not in done.stdout, f"{member.name} does not deny {user} {command} {lines!r}: {done.stdout}{done.stderr}")
 
 

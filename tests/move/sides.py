@@ -104,11 +104,11 @@ class Etcd(Side):
         for member in self.members:
             refused(member.etcdctl("put", "stray", "value"), "corrupt cluster")
 
-    def restore(self, file):
+    def restore(self, file, *flags):
         self.kill()
         for member in self.members:
             shutil.rmtree(member.data)
-            succeeded(execute(TOOLS / f"etcdutl{self.suffix}", "snapshot", "restore", file, *member.identity))
+            succeeded(execute(TOOLS / f"etcdutl{self.suffix}", "snapshot", "restore", file, *member.identity, *flags))
         self.start()
 
 

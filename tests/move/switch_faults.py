@@ -54,7 +54,7 @@ def begin_switch(regent):
 def interrupt_switch(regent, victims, fault):
     """The victims freeze when the switch is ordered, when the leader raises the fence, or a little later."""
     chance = regent.site.random
-    awaits_fence, delay = chance.random() < 0.7, chance.choice([0, 0.002, 0.005, 0.02])
+    awaits_fence, delay = chance.random() < 0.6, chance.choice([0, 0, 0.001, 0.005])
     with open(leader_of(regent.members).log, encoding="utf-8") as log:
         log.seek(0, os.SEEK_END)
         command = until(lambda: begin_switch(regent), "a switch that passes its checks", pause=0.5)
