@@ -43,7 +43,7 @@ std::vector<Command> MoveCommandTable() {
   return {{"move start",
            "",
            "Copy a running etcd cluster, and follow it.",
-           "The command waits for the first copy. Run it again to replace the URLs and the credentials.\n",
+           "It needs --from, and waits for the first copy. Run it again to replace the URLs and the credentials.\n",
            {"--from=", "--cacert=", "--cert=", "--key=", "--user=", "--password-file=", "--timeout="},
            {}},
           {"move status",
@@ -113,11 +113,13 @@ class MoveClient {
  private:
   static constexpr int kInProgress = 202;
   static constexpr int kPollMilliseconds = 200;
+  static constexpr char kOlderServer[] = "the server runs an older version: upgrade and restart all nodes";
 
   absl::StatusOr<int> Status() {
     const char* const target = flags_.contains("json") ? "/move/status?format=json" : "/move/status";
     REGENT_ASSIGN_OR_RETURN(const ControlResponse response,
                             SendToControlSocket(socket_, {.method = "GET", .target = target}));
+    if (response.status == 404) return absl::AbortedError(kOlderServer);
     std::cout << response.body;
     return response.exit_code;
   }
@@ -213,8 +215,7 @@ class MoveClient {
     const ControlRequest request{
         .method = method, .target = "/move/" + target, .timeout = timeout_, .body = std::move(body)};
     REGENT_ASSIGN_OR_RETURN(ControlResponse response, SendToControlSocket(socket_, request));
-    if (response.status == 404)
-      return absl::AbortedError("the server runs an older version: upgrade and restart all nodes");
+    if (response.status == 404) return absl::AbortedError(kOlderServer);
     if (response.exit_code != kExitDone) return absl::AbortedError(absl::StripAsciiWhitespace(response.body));
     return response;
   }

@@ -18,12 +18,6 @@ namespace {
 
 constexpr size_t kSecretFileBytesMax = 64 << 10;
 
-absl::StatusOr<std::string> ReadPemCertificates(const std::string& path) {
-  BucketPlace place;
-  REGENT_RETURN_IF_ERROR(ReadCaCertificates(path, place));
-  return place.ca_certificates;
-}
-
 absl::StatusOr<std::vector<std::string>> ReadFilledLines(const std::string& path) {
   REGENT_ASSIGN_OR_RETURN(const std::string bytes, ReadLimited(path, kSecretFileBytesMax));
   std::vector<std::string> lines = SavedLines(bytes);
@@ -73,10 +67,15 @@ absl::StatusOr<storage::MoveSource> ReadMoveSource(std::map<std::string, std::st
   storage::MoveSource source{.user = flags["user"]};
   for (const Url& url : *urls) source.urls.push_back(url.text);
   if (has_tls) {
-    REGENT_ASSIGN_OR_RETURN(source.authorities, ReadPemCertificates(flags["cacert"]));
+    BucketPlace read;
+    REGENT_RETURN_IF_ERROR(ReadCaCertificates(flags["cacert"], read));
+    source.authorities = read.ca_certificates;
   }
   if (!flags["cert"].empty()) {
-    REGENT_ASSIGN_OR_RETURN(source.certificate, ReadPemCertificates(flags["cert"]));
+    REGENT_ASSIGN_OR_RETURN(const std::string bytes, ReadLimited(flags["cert"], kSecretFileBytesMax));
+    source.certificate = NormalCaCertificates(bytes).value_or("");
+    if (source.certificate.empty())
+      return absl::InvalidArgumentError(Printable(flags["cert"]) + ": --cert expects a certificate in PEM or DER");
     REGENT_ASSIGN_OR_RETURN(source.key, ReadKeyOf(source.certificate, flags["key"]));
   }
   if (!source.user.empty()) {

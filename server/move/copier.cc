@@ -37,6 +37,7 @@ class Copier {
   static constexpr Duration kPause = std::chrono::milliseconds(200);
   static constexpr Duration kSilenceMax = std::chrono::minutes(2);  // of a snapshot
   static constexpr size_t kWriteBytes = 4 << 20;
+  static constexpr int64_t kBacklogRevisions = 100;
 
   absl::Status Step() {
     if (!state_.TakesCopies()) {
@@ -44,7 +45,7 @@ class Copier {
       job_.WaitUntil([this] { return context_.state() != state_; }, MoveJob::kPatience).IgnoreError();
       return absl::OkStatus();
     }
-    REGENT_ASSIGN_OR_RETURN(const SourceMember member, ChooseSourceMember(context_));
+    REGENT_ASSIGN_OR_RETURN(const SourceMember member, job_.ChooseMember());
     // Afterwards, this member of the source has all that the store has.
     const int64_t own = context_.revision();
     REGENT_ASSIGN_OR_RETURN(const int64_t newest, job_.ReadRevision(member));
@@ -57,7 +58,8 @@ class Copier {
     if (state_.phase == MovePhase::kFirstCopy || state_.phase == MovePhase::kCopying || LacksUsers())
       return Copy(member, newest);
     lead_.With([&](MoveNotes& notes) { notes.writers.Watch(newest, job_.Now()); });
-    absl::Status followed = Follow(member, own);
+    absl::Status followed = Follow(member, own, newest);
+    if (member.link != context_.link.Load()) return absl::OkStatus();
     if (!absl::IsOutOfRange(followed)) return followed;
     LOG(WARNING) << followed.message() << ": copying a snapshot";
     return job_.Propose(storage::TransitionCommand(context_.state(), MovePhase::kCopying));
@@ -69,12 +71,16 @@ class Copier {
   }
 
   // One command takes all that has arrived while the last one was committed.
-  absl::Status Follow(const SourceMember& member, int64_t from) {
+  //
+  // etcd sends a backlog in responses of up to 1,000 revisions, unless it may split them. But the time for that grows with the
+  // square of the number of events, to minutes for a large delete. So fragments are only for catching up.
+  absl::Status Follow(const SourceMember& member, int64_t from, int64_t newest) {
+    const bool is_behind = newest - from > kBacklogRevisions;
     const std::string all(1, '\0');
-    const api::WatchCreate watch{.key = all, .range_end = all, .start_revision = {from}, .fragment = true};
+    const api::WatchCreate watch{.key = all, .range_end = all, .start_revision = {from}, .fragment = is_behind};
     SourceResponses responses(job_, member, kSourceWatch, EncodeWatchRequest(watch));
     WatchedRevisions revisions(from);
-    while (context_.state().TakesCopies() && !LacksUsers()) {
+    while (context_.state().TakesCopies() && !LacksUsers() && !(is_behind && context_.revision() >= newest)) {
       const auto response = responses.Next(revisions.bytes() > 0 ? Duration::zero() : kPause);
       const bool is_idle = absl::IsDeadlineExceeded(response.status());
       if (!is_idle) {
@@ -133,6 +139,7 @@ class Copier {
 
   absl::Status CopyKeys(storage::BoltReader& reader, int64_t newest) {
     lead_.With([](MoveNotes& notes) { notes.writers.Pause(); });
+    REGENT_ASSIGN_OR_RETURN(const int64_t empty_row, storage::FindEtcdEmptyRow(reader));
     const std::shared_ptr<const storage::Rows> rows = context_.store.view()->Freeze();
     storage::SortedRows scratch(context_.files, context_.folder + "/move-keys",
                                 {.free_bytes_min = context_.options.free_bytes_min});
@@ -145,7 +152,10 @@ class Copier {
                             storage::CopySnapshot({reader, *rows, scratch, context_.options.batch_bytes}, send));
     if (compacted > context_.store.view()->compacted().value)
       REGENT_RETURN_IF_ERROR(job_.Propose(storage::MoveCommand(storage::MoveKind::kCompaction, state_, compacted)));
-    return job_.Propose(storage::TransitionCommand(state_, MovePhase::kFollowing));
+    api::MoveRequest follow = storage::TransitionCommand(state_, MovePhase::kFollowing);
+    storage::MoveSource source = context_.record()->source;
+    if (std::exchange(source.empty_row, empty_row) != empty_row) follow.data = storage::EncodeMoveSource(source);
+    return job_.Propose(std::move(follow));
   }
 
   // The file has no name, so a crash frees its space. The last response is the hash of all before it.

@@ -101,7 +101,7 @@ MoveEndpoints::Result MoveEndpoints::Start(const HttpRequest& request) {
       storage::MoveCommand(storage::MoveKind::kSource, record_->state, salt, storage::EncodeMoveSource(source));
   absl::Status status = job_.Propose(start);
   // A new cluster needs a moment to raise its command format.
-  for (int left = 10; left > 0 && absl::IsFailedPrecondition(status) && context_.revision() == 1; --left) {
+  for (int left = 10; left > 0 && absl::IsFailedPrecondition(status); --left) {
     job_.Sleep(std::chrono::milliseconds(300));
     status = job_.Propose(start);
   }
@@ -121,6 +121,11 @@ MoveEndpoints::Result MoveEndpoints::Following() {
   const absl::StatusOr<api::AlarmResult> list = member.ok() ? job_.Ask(*member, AlarmOnSource({})) : member.status();
   if (!list.ok()) return MoveInProgress(std::string(list.status().message()));
   if (!FencesIn(*list, *record_).empty()) return MoveInProgress("lifting etcd's alarm");
+  if (record_->returned_fence != 0) {
+    return MoveDone(
+        "etcd accepts writes again, and this cluster follows it. Delete the saved file.\n"
+        "Point the clients at etcd to end the trial, or switch again.");
+  }
   return MoveDone("The cluster follows etcd, and forwards its own clients' calls there.\n" + MoveAdvice(*record_));
 }
 

@@ -24,8 +24,8 @@ absl::Status MoveJob::AwaitRevision(int64_t revision, Duration patience) {
     absl::Status waited = WaitUntil([&] { return context_.revision() >= revision; }, kLookEvery);
     if (!absl::IsDeadlineExceeded(waited)) return waited;
   }
-  return absl::DeadlineExceededError(
-      absl::StrCat("the copy is at revision ", context_.revision(), ", and etcd at ", revision));
+  return absl::DeadlineExceededError(absl::StrCat("the copy is at revision ", context_.revision(), ", and etcd at ",
+                                                  revision, ": wait until it has caught up"));
 }
 
 absl::Status MoveJob::AwaitStatus(absl::FunctionRef<void(api::StatusDone)> start) {
@@ -41,6 +41,11 @@ absl::Status MoveJob::Propose(api::MoveRequest command) {
       AwaitStatus([&](api::StatusDone done) { context_.Propose(std::move(command), term_, std::move(done)); });
   expected_ = expected;
   return status;
+}
+
+absl::StatusOr<SourceMember> MoveJob::ChooseMember() {
+  for (int left = 25; left > 0 && !ChooseSourceMember(context_).ok(); --left) Sleep(std::chrono::milliseconds(20));
+  return ChooseSourceMember(context_);
 }
 
 absl::StatusOr<int64_t> MoveJob::ReadRevision(const SourceMember& member, Duration patience) {

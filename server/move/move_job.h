@@ -66,6 +66,8 @@ class MoveJob {
   }
   absl::Status AwaitStatus(absl::FunctionRef<void(api::StatusDone)> start);
 
+  // Waits a moment, as a new link needs it.
+  absl::StatusOr<SourceMember> ChooseMember();
   // An error of the source names the member.
   template <typename Result>
   absl::StatusOr<Result> Ask(const SourceMember& member, SourceRequest<Result> request, Duration patience = kPatience) {

@@ -4,6 +4,7 @@
 
 #include "api/contract/status_macros.h"
 #include "glog/logging.h"
+#include "server/move/source_checks.h"
 
 namespace regent::server {
 
@@ -40,6 +41,8 @@ storage::MoveEvidence MoveLead::Evidence(const MoveContext& context) {
   for (const std::string& problem : notes_.problems) {
     if (evidence.problem.empty()) evidence.problem = problem;
   }
+  if (evidence.problem.empty() && notes_.has_other_alarm && context.state().TakesCopies())
+    evidence.problem = kSourceHasAlarm;
   const std::optional<MonotonicTime> since = notes_.writers.watched_since();
   evidence.watched_since = since.has_value() ? seconds_of(*since) : 0;
   evidence.direct_writes.clear();

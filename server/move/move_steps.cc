@@ -31,9 +31,11 @@ MoveStep StepWhileHolding(const MoveFacts& facts, const MoveMutants& mutants) {
   return source.revision == facts.store.revision ? MoveStep{MoveStep::Kind::kCopyLeases} : MoveStep();
 }
 
-// Equal contents alone prove no restore: the former data has them, too, if nothing was written since the switch.
+// Equal contents alone prove no restore: the former data has them, too, if nothing was written since the switch. The users may
+// have changed since the restore, and are copied afterwards.
 MoveStep StepWhileLeaving(const MoveFacts& facts, const MoveMutants& mutants) {
-  const bool is_restored = ShowsFence(facts, mutants) && facts.survey->contents == facts.store &&
+  const bool is_restored = ShowsFence(facts, mutants) && facts.survey->contents.revision == facts.store.revision &&
+                           facts.survey->contents.leases == facts.store.leases &&
                            (facts.survey->is_unanimous || PLANTED(mutants.returns_to_one_member));
   return is_restored ? ProposePhase(MovePhase::kFollowing) : MoveStep();
 }

@@ -8,7 +8,7 @@
 //               this fence, and other users                      propose following: only a snapshot has the passwords
 //               this fence, the store's revision, other leases   copy the leases
 //   serving     not this fence, as after `etcdctl alarm disarm`  raise it
-//   leaving     this fence and the store's contents everywhere   propose following
+//   leaving     this fence and the store's keys everywhere       propose following
 //   the others  a fence up to this one                           lift it
 //
 // At most one side accepts writes, even if the state and the survey are outdated, a former leader still acts, and steps take

@@ -86,9 +86,6 @@ void Mover::ReviewLead(uint64_t term) {
       if (workers_[i] == nullptr) workers_[i] = context_.options.new_worker(kAll[i].name);
       workers_[i]->Post([this, worker = std::weak_ptr(workers_[i]), leading = lead_, run = kAll[i].run] {
         MoveJob job(context_, worker.lock(), leading->is_ended, leading->term);
-        // The first probe is on its way.
-        for (int left = 20; left > 0 && !ChooseSourceMember(context_).ok(); --left)
-          job.Sleep(std::chrono::milliseconds(25));
         run(job, *leading);
       });
     }

@@ -57,6 +57,11 @@ auto Asking(SourceRequest<Result> request) {
 
 CallKind KindOfRead(bool is_serializable) { return is_serializable ? CallKind::kSerializableRead : CallKind::kRead; }
 
+// The request timeout limits only the wait for a leader, not the transfer of a large list.
+MonotonicTime DeadlineOfRange(const api::RangeRequest& range, MonotonicTime until) {
+  return range.range_end.empty() ? until : until + std::chrono::minutes(1);
+}
+
 // Only etcd 3.7 has RangeStream.
 class WholeRange final : public api::SlicedRange {
  public:
@@ -133,7 +138,7 @@ void MovingBackend::Range(api::RangeRequest request, MonotonicTime deadline, api
       if (result.ok()) reports_.OnRange(request, *result);
       answer(std::move(result));
     };
-    member.link->Ask(member.index, RangeOnSource(request), until, std::move(noted));
+    member.link->Ask(member.index, RangeOnSource(request), DeadlineOfRange(request, until), std::move(noted));
   };
   RouteCall<api::RangeResult>(context_, KindOfRead(request.serializable), deadline, std::move(done), {store, source});
 }
@@ -147,7 +152,7 @@ void MovingBackend::OpenRange(api::RangeRequest request, MonotonicTime deadline,
     auto whole = [answer = std::move(answer)](absl::StatusOr<api::RangeResult> result) mutable {
       result.ok() ? answer(Slices(std::make_unique<WholeRange>(*std::move(result)))) : answer(result.status());
     };
-    member.link->Ask(member.index, RangeOnSource(request), until, std::move(whole));
+    member.link->Ask(member.index, RangeOnSource(request), DeadlineOfRange(request, until), std::move(whole));
   };
   RouteCall<Slices>(context_, KindOfRead(request.serializable), deadline, std::move(done), {store, source});
 }

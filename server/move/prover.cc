@@ -7,6 +7,8 @@
 #include "server/move/move_lead.h"
 #include "server/move/source_checks.h"
 #include "server/move/source_version.h"
+#include "storage/mvcc/counters.h"
+#include "storage/mvcc/hash_kv.h"
 
 namespace regent::server {
 namespace {
@@ -46,10 +48,10 @@ class Prover {
       });
       return absl::OkStatus();
     }
-    REGENT_ASSIGN_OR_RETURN(const SourceMember member, ChooseSourceMember(context_));
+    REGENT_ASSIGN_OR_RETURN(const SourceMember member, job_.ChooseMember());
     REGENT_RETURN_IF_ERROR(CopyCompaction(member));
-    const bool is_due = std::abs(context_.Seconds() - known.hashed_at) >= context_.options.hash_seconds;
-    return is_due && known.lag_ms < kLagMillisecondsMax ? Compare(member) : absl::OkStatus();
+    const bool is_due = std::abs(context_.Seconds() - known.hashed_at) >= intervals_ * context_.options.hash_seconds;
+    return is_due && known.lag_ms < kLagMillisecondsMax ? Compare(ChooseIdleMember(member)) : absl::OkStatus();
   }
 
   // A read below the compacted revision fails, so bisection finds it. A watch from revision 1 would name it at once, but makes a
@@ -73,8 +75,7 @@ class Prover {
   // etcd's hash of a store without live keys changes while it purges, so only a repeated difference counts.
   absl::Status Compare(const SourceMember& member) {
     for (int attempt = 1;; ++attempt) {
-      REGENT_RETURN_IF_ERROR(job_.ReadRevision(member).status());
-      REGENT_ASSIGN_OR_RETURN(const api::HashKvResult theirs, job_.Ask(member, HashOnSource(), MoveJob::kLongPatience));
+      REGENT_ASSIGN_OR_RETURN(const api::HashKvResult theirs, AskForHash(member));
       REGENT_RETURN_IF_ERROR(job_.AwaitRevision(theirs.hash_revision, seconds(30)));
       REGENT_RETURN_IF_ERROR(CompactAt(theirs.compact_revision));
       REGENT_ASSIGN_OR_RETURN(const std::string difference, DifferenceFrom(member, theirs));
@@ -87,18 +88,44 @@ class Prover {
     }
   }
 
-  // Empty: there is none, which is counted.
+  // A member of etcd applies nothing while it hashes. So this is one that gets no forwarded calls, if there is one.
+  SourceMember ChooseIdleMember(const SourceMember& busy) {
+    for (SourceMember other{busy.link, busy.link->size()}; other.index-- > 0;) {
+      if (other.index != busy.index && job_.ReadRevision(other, seconds(1)).ok()) return other;
+    }
+    return busy;
+  }
+
+  // On a link without probes, which would take that member for hung.
+  absl::StatusOr<api::HashKvResult> AskForHash(const SourceMember& member) {
+    const SourceMember apart{std::make_shared<SourceLink>(member.link->source(), context_.options, context_.loop),
+                             member.index};
+    REGENT_RETURN_IF_ERROR(job_.ReadRevision(apart).status());
+    const MonotonicTime begun = job_.Now();
+    absl::StatusOr<api::HashKvResult> hash = job_.Ask(apart, HashOnSource(), MoveJob::kLongPatience);
+    if (hash.ok()) intervals_ = std::clamp<int64_t>((job_.Now() - begun) / seconds(1), 1, 24);
+    return hash;
+  }
+
+  // Empty: there is none, which is counted. A restore from this cluster's file has its own empty row, or none.
   absl::StatusOr<std::string> DifferenceFrom(const SourceMember& member, const api::HashKvResult& theirs) {
-    const std::shared_ptr<const storage::View> view = context_.store.view();
+    const std::shared_ptr<const storage::Rows> rows = context_.store.view()->Freeze();
+    std::string row;
+    const storage::Counters counters =
+        rows->Get(storage::kCountersRow, &row) ? storage::DecodeCounters(row) : storage::Counters();
+    const std::atomic<int64_t> compacted = std::max<int64_t>(counters.compacted, 0);
     const int64_t at = theirs.hash_revision;
-    const auto is_comparable = [&](int64_t compacted) {
-      return std::max<int64_t>(compacted, 0) == std::max<int64_t>(theirs.compact_revision, 0);
-    };
-    absl::Status incomparable = absl::UnavailableError("a compaction has prevented the comparison of the hashes");
-    if (!is_comparable(view->compacted().value)) return incomparable;
-    REGENT_ASSIGN_OR_RETURN(const api::HashKvResult own,
-                            view->HashKv(at == view->revision().value ? 0 : at, lead_.is_ended));
-    if (!is_comparable(own.compact_revision)) return incomparable;
+    if (compacted != std::max<int64_t>(theirs.compact_revision, 0) || at > counters.revision)
+      return absl::UnavailableError("a compaction has prevented the comparison of the hashes: try again");
+    std::set<int64_t> empty_rows{record_->source.empty_row};
+    if (record_->state.phase != MovePhase::kFollowing) empty_rows.insert({0, at});
+    api::HashKvResult own;
+    for (const int64_t tried : empty_rows) {
+      empty_row_ = tried;
+      REGENT_ASSIGN_OR_RETURN(own,
+                              storage::HashKeyValues(*rows, compacted, {.at = at, .empty_row = tried}, lead_.is_ended));
+      if (own.hash == theirs.hash) break;
+    }
     if (own.hash != theirs.hash)
       return absl::StrCat("at revision ", at, ", ", member.url(), " has the hash ", theirs.hash, ", and the copy ",
                           own.hash);
@@ -112,9 +139,9 @@ class Prover {
 
   // Hashing is too slow for the pause of the switch.
   void CompareAfterSwitch() {
-    const absl::StatusOr<SourceMember> member = ChooseSourceMember(context_);
-    if (!member.ok() || !job_.ReadRevision(*member).ok()) return;
-    const absl::StatusOr<api::HashKvResult> theirs = job_.Ask(*member, HashOnSource(), MoveJob::kLongPatience);
+    const absl::StatusOr<SourceMember> member = job_.ChooseMember();
+    if (!member.ok()) return;
+    const absl::StatusOr<api::HashKvResult> theirs = AskForHash(*member);
     if (!theirs.ok()) return;
     const std::string difference = DifferenceFrom(*member, *theirs).value_or("");
     LOG_IF(ERROR, !difference.empty()) << "the data differed from etcd's at the switch: " << difference;
@@ -126,22 +153,19 @@ class Prover {
 
   // The slow parts come first, so that the verdict is fresh.
   absl::Status CheckSwitch() {
-    REGENT_ASSIGN_OR_RETURN(const SourceMember member, ChooseSourceMember(context_));
+    REGENT_ASSIGN_OR_RETURN(const SourceMember member, job_.ChooseMember());
     const Duration quiet = seconds(record_->quiet_seconds);
     REGENT_RETURN_IF_ERROR(AwaitNotes([&](const MoveNotes& notes) {
       const std::optional<MonotonicTime> since = notes.writers.watched_since();
       return notes.surveyed_check >= record_->check && since.has_value() &&
              job_.Now() - *since >= quiet + DirectWriters::kGrace;
     }));
-    REGENT_RETURN_IF_ERROR(Compare(member));
+    REGENT_RETURN_IF_ERROR(Compare(ChooseIdleMember(member)));
     if (!SourceVersion::Of(record_->source.version).HasAuthStatus()) REGENT_RETURN_IF_ERROR(WantUsersOf(member));
     REGENT_RETURN_IF_ERROR(AwaitNotes(
         [](const MoveNotes& notes) { return notes.has_same_users && notes.copies_done == notes.copies_wanted; }));
     REGENT_ASSIGN_OR_RETURN(const int64_t newest, job_.ReadRevision(member));
-    const absl::Status lag = job_.AwaitRevision(newest, std::chrono::milliseconds(kLagMillisecondsMax));
-    return absl::IsDeadlineExceeded(lag)
-               ? absl::UnavailableError(absl::StrCat(lag.message(), ": wait until it has caught up"))
-               : lag;
+    return job_.AwaitRevision(newest, std::chrono::milliseconds(kLagMillisecondsMax));
   }
 
   absl::Status WantUsersOf(const SourceMember& member) {
@@ -192,7 +216,7 @@ class Prover {
     }
     REGENT_ASSIGN_OR_RETURN(const IdentifiedSource found, IdentifySource(job_, link));
     for (SourceMember member{link, 0}; member.index < link->size(); ++member.index) {
-      REGENT_ASSIGN_OR_RETURN(const api::HashKvResult theirs, job_.Ask(member, HashOnSource(), MoveJob::kLongPatience));
+      REGENT_ASSIGN_OR_RETURN(const api::HashKvResult theirs, AskForHash(member));
       if (theirs.hash_revision == context_.revision() && DifferenceFrom(member, theirs).value_or("unknown").empty())
         continue;
       job_.Sleep(seconds(5));
@@ -202,6 +226,7 @@ class Prover {
     lead_.With([&](MoveNotes& notes) {
       notes.restored_fence = fence;
       notes.restored = found.source;
+      notes.restored.empty_row = empty_row_;
     });
     return absl::OkStatus();
   }
@@ -210,6 +235,8 @@ class Prover {
   MoveLead& lead_;
   MoveContext& context_ = job_.context();
   std::shared_ptr<const storage::MoveRecord> record_;  // when the step began
+  int64_t intervals_ = 1;  // until the next hash: one for each second that the last one took
+  int64_t empty_row_ = 0;  // of the last hash
 };
 
 }  // namespace

@@ -24,7 +24,8 @@ absl::Status WithSourceAdvice(const absl::Status& status, const SourceMember& me
                              "certificate for this address, and that it accepts --cert";
   if (mentions("authentication failed")) advice = "Check --user and the password";
   if (mentions("permission denied") || mentions("user name"))
-    advice = "A move needs the role root: give --user, or the certificate of a user who has it";
+    advice =
+        "A move needs the role root: give --user, or such a user's certificate if etcd runs with --client-cert-auth";
   return {status.code(), absl::StrCat(status.message(), ". ", advice)};
 }
 
@@ -69,6 +70,7 @@ absl::StatusOr<IdentifiedSource> IdentifySource(MoveJob& job, const std::shared_
 absl::StatusOr<storage::MoveSource> CheckSource(MoveJob& job, storage::MoveSource given, int64_t quota_bytes) {
   REGENT_RETURN_IF_ERROR(CheckSourceUrls(given.urls));
   given.cluster_id = 0;
+  given.empty_row = job.context().record()->source.empty_row;
   const auto link = std::make_shared<SourceLink>(std::move(given), job.context().options, job.context().loop);
   REGENT_ASSIGN_OR_RETURN(const IdentifiedSource found, IdentifySource(job, link));
   const std::shared_ptr<const storage::MoveRecord> record = job.context().record();

@@ -83,6 +83,8 @@ void SourceLink::OnProbed(size_t member, const absl::Status& status) {
               .failures = status.ok() ? 0 : std::min(health.failures + 1, kFailuresOfHang),
               .is_ours = status.ok() || (health.is_ours && is_slow && channels_[member]->is_connected()),
               .probe_at = clock_.Now() + (status.ok() || !is_slow ? kProbeEvery : Duration::zero())};
+    // A token names a log index. A restored member does not refuse it, but waits for that index.
+    if (is_slow && !source_.user.empty()) tokens_[member].reset();
     hangs = health.failures == kFailuresOfHang &&
             std::ranges::any_of(health_, [](const Health& one) { return one.last.ok(); });
   }

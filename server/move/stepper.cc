@@ -48,7 +48,10 @@ class Stepper {
       const std::shared_ptr<const storage::MoveRecord> before = std::exchange(record_, context_.record());
       job_.Expect(record_->state);
       const bool is_new = before->state != record_->state;
-      if (is_new) since_ = job_.Now();
+      if (is_new) {
+        since_ = job_.Now();
+        renewed_.clear();
+      }
       // A lease may have been granted again with another TTL.
       if (before->check != record_->check || (is_new && Is(MovePhase::kLeaving))) ttls_.clear();
       const absl::StatusOr<bool> has_acted = Step(is_new);
@@ -74,7 +77,7 @@ class Stepper {
 
   // Clients wait from the start of the holding, so the fence comes before the first survey.
   absl::StatusOr<bool> Step(bool is_new) {
-    const absl::StatusOr<SourceMember> member = ChooseSourceMember(context_);
+    const absl::StatusOr<SourceMember> member = job_.ChooseMember();
     MoveFacts facts{.state = record_->state};
     absl::Status status = member.status();
     if (member.ok() && !(is_new && Is(MovePhase::kHolding))) {
@@ -92,6 +95,8 @@ class Stepper {
       return true;
     }
     REGENT_RETURN_IF_ERROR(status);
+    if (step.kind == MoveStep::Kind::kLift && step.fence == record_->returned_fence)
+      REGENT_RETURN_IF_ERROR(HonourRenewals(*member, own));
     if (step.kind == MoveStep::Kind::kRaise || step.kind == MoveStep::Kind::kLift) {
       REGENT_RETURN_IF_ERROR(SetFence(*member, step));
     } else if (step.kind == MoveStep::Kind::kCopyLeases || Is(MovePhase::kFollowing)) {
@@ -149,9 +154,7 @@ class Stepper {
   absl::Status ReadLeases(const SourceMember& member) {
     REGENT_ASSIGN_OR_RETURN(api::LeaseLeasesResult list, job_.Ask(member, LeasesOnSource(), Patience()));
     std::ranges::sort(list.leases);
-    if (Is(MovePhase::kLeaving))
-      REGENT_RETURN_IF_ERROR(AskEach<api::LeaseKeepAliveResult>(
-          member, list.leases, RenewalOnSource, [](api::LeaseId, const auto&) { return absl::OkStatus(); }));
+    if (Is(MovePhase::kLeaving)) REGENT_RETURN_IF_ERROR(Renew(member, list.leases));
     std::erase_if(ttls_,
                   [&](const auto& one) { return !std::ranges::binary_search(list.leases, api::LeaseId{one.first}); });
     std::erase_if(list.leases, [this](api::LeaseId id) { return ttls_.contains(id.value); });
@@ -163,6 +166,30 @@ class Stepper {
     };
     return AskEach<api::LeaseTimeToLiveResult>(
         member, list.leases, [](api::LeaseId id) { return TimeToLiveOnSource(id, false); }, keep);
+  }
+
+  absl::Status Renew(const SourceMember& member, const std::vector<api::LeaseId>& leases) {
+    return AskEach<api::LeaseKeepAliveResult>(member, leases, RenewalOnSource,
+                                              [this](api::LeaseId id, const auto& renewal) {
+                                                if (renewal.ok()) renewed_.insert(id.value);
+                                                return absl::OkStatus();
+                                              });
+  }
+
+  // Until the end of the way back, the cluster has acknowledged renewals. A lease that has run out on the source cannot be
+  // renewed there, so the fence must keep it for its TTL.
+  absl::Status HonourRenewals(const SourceMember& member, const LeaseTtls& own) {
+    const auto find_owed = [&] {
+      std::vector<api::LeaseId> owed;
+      for (const auto& [id, ttl] : own) {
+        if (!renewed_.contains(id) && (job_.Now() - since_) / std::chrono::seconds(1) < ttl) owed.push_back({id});
+      }
+      return owed;
+    };
+    REGENT_RETURN_IF_ERROR(Renew(member, find_owed()));
+    if (find_owed().empty()) return absl::OkStatus();
+    return absl::UnavailableError(
+        "a lease has run out on etcd, so writes wait for its TTL. A restart of etcd's leader renews it");
   }
 
   template <typename Result, typename Make, typename Take>
@@ -222,6 +249,7 @@ class Stepper {
   std::shared_ptr<const storage::MoveRecord> record_ = context_.none;  // when the step began
   MonotonicTime since_;                                                // it has this state
   LeaseTtls ttls_;                                                     // of the source
+  std::set<int64_t> renewed_;                                          // there, in this state
   int64_t awaited_revision_ = 0;
   MonotonicTime awaited_since_;
 };

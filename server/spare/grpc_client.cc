@@ -82,7 +82,11 @@ GrpcClient::GrpcClient(std::string certificate, std::string private_key)
       private_key_(std::move(private_key)),
       queue_(std::make_unique<grpc::CompletionQueue>()) {
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);  // on in Debian's build, and costly
-  gpr_set_log_function([](gpr_log_func_args* line) { LOG_EVERY_N(WARNING, 100) << "gRPC: " << line->message; });
+  gpr_set_log_function([](gpr_log_func_args* line) {
+    if (std::string_view(line->message) == "Corruption detected.")
+      return;  // any alert of TLS, which the next line names
+    LOG_EVERY_N(WARNING, 100) << "gRPC: " << line->message;
+  });
   thread_ = std::thread([this] { Run(); });
   pthread_setname_np(thread_.native_handle(), "forward");
 }

@@ -13,10 +13,11 @@ template <typename Struct, typename Visit>
 void VisitMoveFields(Struct& of, Visit visit) {
   using Plain = std::remove_const_t<Struct>;
   if constexpr (std::is_same_v<Plain, MoveRecord>) {
-    visit(of.state.phase, of.state.fence, of.salt, of.owed_revisions, of.check, of.quiet_seconds, of.compared,
-          of.different, of.different_key);
+    visit(of.state.phase, of.state.fence, of.salt, of.returned_fence, of.owed_revisions, of.check, of.quiet_seconds,
+          of.compared, of.different, of.different_key);
   } else if constexpr (std::is_same_v<Plain, MoveSource>) {
-    visit(of.urls, of.authorities, of.certificate, of.key, of.user, of.password, of.cluster_id, of.version);
+    visit(of.urls, of.authorities, of.certificate, of.key, of.user, of.password, of.cluster_id, of.version,
+          of.empty_row);
   } else if constexpr (std::is_same_v<Plain, MoveEvidence>) {
     visit(of.at, of.source_revision, of.lag_ms, of.equal_hashes, of.hashed_revision, of.hashed_at, of.watched_since,
           of.direct_writes, of.copy, of.problem, of.difference, of.hashed_fence, of.checked, of.refusal, of.abandoned);

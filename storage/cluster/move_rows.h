@@ -1,7 +1,7 @@
 // What the cluster replicates about a live move from etcd (move_state.h). The rows exist from command format 8 on, from the start
 // of a move to its end. A store that is restored as a new cluster has none.
 //
-//   row 'm' 'v' 's'  -> phase:1 fence:v salt:v owed:v check:v quiet:v compared:v different:v key:t
+//   row 'm' 'v' 's'  -> phase:1 fence:v salt:v returned:v owed:v check:v quiet:v compared:v different:v key:t
 //   row 'm' 'v' 'o'  -> MoveSource
 //   row 'm' 'v' 'e'  -> MoveEvidence
 //
@@ -27,7 +27,8 @@ struct MoveSource {
   std::string authorities, certificate, key;  // PEM
   std::string user, password;
   uint64_t cluster_id = 0;
-  std::string version;  // the oldest among its members, such as "3.5.21"
+  std::string version;    // the oldest among its members, such as "3.5.21"
+  int64_t empty_row = 0;  // see storage/mvcc/hash_kv.h
   bool operator==(const MoveSource&) const = default;
 };
 
@@ -65,7 +66,8 @@ struct MoveReport {
 
 struct MoveRecord {
   MoveState state;
-  uint32_t salt = 0;  // random, and not 0. So two clusters that follow one source never share a fence
+  uint32_t salt = 0;            // random, and not 0. So two clusters that follow one source never share a fence
+  uint32_t returned_fence = 0;  // of the last way back that was completed
   // A recovery cannot skip revisions while the source chooses them. The switch does it instead.
   int64_t owed_revisions = 0;
   int64_t check = 0, quiet_seconds = 0;  // the last request to check whether the cluster may switch

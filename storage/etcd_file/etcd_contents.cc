@@ -53,6 +53,15 @@ absl::StatusOr<int64_t> VisitEtcdVersions(BoltReader& file, absl::FunctionRef<ab
   return last.revision;
 }
 
+absl::StatusOr<int64_t> FindEtcdEmptyRow(BoltReader& file) {
+  int64_t last = 0;
+  REGENT_RETURN_IF_ERROR(file.ForEach(NameOf(EtcdBucket::kKey), [&last](std::string_view row, std::string_view value) {
+    if (value.empty()) last = ParseEtcdRevision(row).value_or(EtcdRevision()).position.revision;
+    return absl::OkStatus();
+  }));
+  return last;
+}
+
 absl::Status VisitEtcdLeases(BoltReader& file, absl::FunctionRef<void(int64_t id, int64_t ttl)> visit) {
   return file.ForEach(NameOf(EtcdBucket::kLease), [visit](std::string_view, std::string_view value) -> absl::Status {
     api::WireReader reader(value);

@@ -23,6 +23,8 @@ struct EtcdVersion {
 // Positions ascend. Returns the revision of the last row, which may be above that of the last version.
 absl::StatusOr<int64_t> VisitEtcdVersions(BoltReader& file, absl::FunctionRef<absl::Status(const EtcdVersion&)> visit);
 absl::Status VisitEtcdLeases(BoltReader& file, absl::FunctionRef<void(int64_t id, int64_t ttl)> visit);
+// The revision of the last row that is no version, as HashKvRequest::empty_row.
+absl::StatusOr<int64_t> FindEtcdEmptyRow(BoltReader& file);
 // -1: never. A scheduled compaction counts, because etcd completes it when it starts.
 absl::StatusOr<int64_t> ReadEtcdCompaction(BoltReader& file);
 

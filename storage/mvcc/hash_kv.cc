@@ -31,6 +31,7 @@ Piece PieceOf(Position position, std::string_view key, std::string_view rest) {
   AppendBigEndian64(head, static_cast<uint64_t>(position.revision));
   head.push_back('_');
   AppendBigEndian64(head, position.sub);
+  if (key.empty()) return {position, Crc32c(head), static_cast<uint32_t>(head.size())};
   if (rest.empty()) head.push_back('t');
   api::AppendMessage(head, 1, key);
   return {position, ExtendCrc32c(Crc32c(head), rest), static_cast<uint32_t>(head.size() + rest.size())};
@@ -76,6 +77,7 @@ class Hasher {
 
   absl::StatusOr<uint32_t> Hash() {
     REGENT_RETURN_IF_ERROR(FindLiveKey());
+    some_key_lives_ |= request_.empty_row != 0;
     uint32_t crc = Crc32c("key");
     Position after;
     for (bool more = true; more;) {
@@ -136,6 +138,7 @@ class Hasher {
   }
 
   absl::Status Collect(EarliestPieces& earliest) {
+    if (const Position empty{request_.empty_row, 0}; earliest.Wants(empty)) earliest.Add(PieceOf(empty, {}, {}));
     return ForEach([&](const Row& row) {
       if (earliest.Wants(row.position) && Counts(row)) {
         earliest.Add(PieceOf(row.position, KeyOfPrefix(row.prefix), rows_->value()));
@@ -153,7 +156,7 @@ class Hasher {
 
 }  // namespace
 
-absl::StatusOr<api::HashKvResult> HashKeyValues(const Engine& engine, const std::atomic<int64_t>& compacted,
+absl::StatusOr<api::HashKvResult> HashKeyValues(const Rows& engine, const std::atomic<int64_t>& compacted,
                                                 const HashKvRequest& request, const std::atomic<bool>& stop) {
   // Create the iterator before reading the compacted revision: if the purge deleted rows before the iterator existed,
   // the compacted revision read afterwards covers them (row_source.h).

@@ -34,11 +34,13 @@ struct HashKvRequest {
   int64_t at = 0;                         // the revision to hash; the history begins at revision 2
   int64_t current = 0;                    // the store's revision, reported in the answer
   size_t versions_in_memory = 2'000'000;  // per pass, 24 bytes each; at least 2
+  // The revision of a row without a key, which a restore that raised the revision has left in etcd. It counts as live. 0: none.
+  int64_t empty_row = 0;
 };
 
 // From any thread. It reads through one iterator, so concurrent writes do not change the result; the rows that it sees
 // stay on disk until it finishes. Errors: ErrCompacted; ErrStopped soon after `stop` is set.
-absl::StatusOr<api::HashKvResult> HashKeyValues(const Engine& engine, const std::atomic<int64_t>& compacted,
+absl::StatusOr<api::HashKvResult> HashKeyValues(const Rows& engine, const std::atomic<int64_t>& compacted,
                                                 const HashKvRequest& request, const std::atomic<bool>& stop);
 
 }  // namespace regent::storage

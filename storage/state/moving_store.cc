@@ -163,6 +163,7 @@ absl::StatusOr<int64_t> MovingStore::ChangePhase(const api::MoveRequest& command
     return 0;
   }
   record_.state = *after;
+  if (from == MovePhase::kLeaving && to == MovePhase::kFollowing) record_.returned_fence = after->fence;
   int64_t skipped = 0;
   if (to == MovePhase::kServing)
     skipped = std::exchange(record_.owed_revisions, 0) + (from == MovePhase::kFollowing ? kRevisionsOfLostSource : 0);

@@ -123,7 +123,7 @@ TEST(StatusJsonTest, HasTheStableFields) {
       R"j("next":{"voters":["1001","1003","1004"],"why":"n4 replaces n2 (lost)",)j"
       R"("blocked_by":"healing is off"},"changes":[{"at":"2026-01-01T12:04:54Z","voters":["1001"],)"
       R"("why":"it \"grows\""}],"alarms":[],"quota_bytes":0,"incidents":[],"retired":[],"format_held_by":[],)"
-      R"("spares":[],"next_copy":{"why":"","blocked_by":""},"archive":null})"
+      R"("spares":[],"next_copy":{"why":"","blocked_by":""},"move":null,"archive":null})"
       "\n");
 }
 

@@ -113,12 +113,11 @@ class SimulatedEtcd::Exchange final : public api::Call, public std::enable_share
   }
 
  private:
-  // A stream breaks where a unary call would time out.
+  // Pings end a connection that carries nothing.
   void Travel(std::function<void()> arrive) {
     if (etcd_.faults_.is_silent[on_->address] || etcd_.faults_.cut_off == on_->machine) {
       is_cut_ = true;
-      if (until_ == MonotonicTime::max())
-        etcd_.wire_->PostAfter(std::chrono::seconds(5), [self = shared_from_this()] { self->End(ConnectionLost()); });
+      etcd_.wire_->PostAfter(std::chrono::seconds(5), [self = shared_from_this()] { self->End(ConnectionLost()); });
     }
     if (is_cut_) return;
     const MonotonicTime now = etcd_.wire_->Now();

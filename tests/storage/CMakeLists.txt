@@ -7,7 +7,7 @@ regent_test(data_folder_tests SOURCES data_folder_test.cc etcd_guard_test.cc DEP
 regent_test(store_tests
   SOURCES store_cluster_test.cc store_compaction_test.cc store_counts_test.cc store_crash_test.cc store_engine_test.cc store_fixture.cc store_format_test.cc store_hash_test.cc store_members_test.cc
           store_kv_test.cc store_range_test.cc store_rows_test.cc store_txn_test.cc stored_row_test.cc store_limits_test.cc store_scan_test.cc store_cold_test.cc cluster_settings_test.cc
-          store_rows_of_archive_test.cc
+          store_rows_of_archive_test.cc store_rows_of_move_test.cc
   DEPS regent_storage regent_memory_engine)
 regent_test(etcd_file_tests SOURCES etcd_file_test.cc store_fixture.cc
   DEPS regent_etcd_file regent_storage regent_memory_engine regent_test_support)

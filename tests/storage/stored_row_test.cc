@@ -48,7 +48,7 @@ std::vector<Row> RowOfEachKind() {
       {std::string(kUserRows) + "ann", api::EncodeUser("ann", {})},
       {std::string(kRoleRows) + "reader", api::EncodeRole("reader", {})},
       {std::string(kArchiveRows) + "n", "\1\2\3\4\5"},
-      {std::string(kMoveRows) + "s", std::string(9, '\0')},
+      {std::string(kMoveRows) + "s", std::string(10, '\0')},
   };
 }
 
