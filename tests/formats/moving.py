@@ -1,0 +1,69 @@
+"""A node that crashed on the way back of a live move. Its store has the move's rows, and its log all kinds of the move's commands.
+A later program must read the data without etcd's help, and then use the stored password and fence to return to etcd."""
+
+import shutil
+
+from contents import add_user, differences, put, read_state, write_round
+from nodes import ETCDCTL, PASSWORD, PATIENCE_SECONDS, Node, execute
+from regent_test import Failed
+
+FILE = "back.db"
+KINDS = ["source", "transition", "revisions", "compaction", "leases", "users", "evidence", "report", "check"]
+TIMEOUT = f"--timeout={PATIENCE_SECONDS}s"
+
+
+def source_in(folder):
+    return Node(ETCDCTL.with_name("etcd"), folder, 2)
+
+
+def return_and_switch(node, folder):
+    with source_in(folder) as etcd:
+        shutil.rmtree(etcd.data, ignore_errors=True)
+        execute(ETCDCTL.with_name("etcdutl"), "snapshot", "restore", folder / FILE, *etcd.membership())
+        (folder / FILE).unlink()
+        etcd.start()
+        node.control("move", "back", "--wait", TIMEOUT)
+        node.control("move", "switch", "--quiet-time=0s", TIMEOUT)
+
+
+def move_and_leave(node, folder):
+    """Leaves the node running."""
+    (folder / "password").write_text(PASSWORD)
+    with source_in(folder) as etcd:
+        start = ["move", "start", f"--from={etcd.client_url}", "--user=root", f"--password-file={folder / 'password'}"]
+        etcd.start()
+        add_user(etcd, "root")
+        etcd.call("auth/enable")
+        write_round(etcd, 1)
+        node.start()
+        node.control(*start)
+        node.stop()  # flushes the store
+        node.start()
+        node.control(*start)
+        write_round(node, 2)
+        add_user(etcd, "in the log")
+        node.control("move", "switch", "--quiet-time=0s")
+    put(node, "switched", "only in the log")
+    node.control("move", "back", folder / FILE)
+    return_and_switch(node, folder)
+    node.control("move", "back", folder / FILE)
+
+
+def require_all_commands(node):
+    """The second start of the move follows the flush."""
+    log = execute(node.program, "inspect", "log", node.data)
+    replayed = log[log.rindex('"move_source"'):]
+    if missing := [kind for kind in KINDS if f'"move_{kind}"' not in replayed]:
+        raise Failed(f"the log lacks the commands {missing}")
+
+
+def check_move(check_data, program, folder, states):
+    """Finishes the move, and then runs `check_data`."""
+    with Node(program, folder) as node:
+        require_all_commands(node)
+        node.start()
+        if lines := differences(states[node.name], read_state(node)):
+            raise Failed(f"the data differs on the way back: {lines[:10]}")
+        return_and_switch(node, folder)
+        node.control("move", "finish")
+    check_data(program, folder, states)
