@@ -145,9 +145,14 @@ class MoveClient {
         Send("POST", absl::StrCat("check?quiet=", std::chrono::ceil<std::chrono::seconds>(*quiet).count())));
     const std::string check = absl::StrCat("?check=", absl::StripAsciiWhitespace(number.body));
     REGENT_RETURN_IF_ERROR(Await("verdict" + check));
-    if (!flags_.contains("dry-run")) return Order("switch" + check);
-    std::cout << "Nothing was changed.\n";
-    return absl::OkStatus();
+    if (flags_.contains("dry-run")) {
+      std::cout << "Nothing was changed.\n";
+      return absl::OkStatus();
+    }
+    absl::Status status = Order("switch" + check);
+    if (!absl::IsUnavailable(status)) return status;
+    return absl::UnavailableError(
+        absl::StrCat(status.message(), "\nThe switch may still take place: see regent move status."));
   }
 
   // The file is created first, so that a wrong path stops no writes.

@@ -8,6 +8,7 @@
 #include "glog/logging.h"
 #include "server/control/describe.h"
 #include "server/move/move_lead.h"
+#include "server/move/move_routes.h"
 #include "server/move/watched_revisions.h"
 #include "storage/etcd_file/etcd_contents.h"
 #include "storage/etcd_file/etcd_users.h"
@@ -40,23 +41,22 @@ class Copier {
   static constexpr int64_t kBacklogRevisions = 100;
 
   absl::Status Step() {
-    if (!state_.TakesCopies()) {
+    if (!state_.TakesCopies() && !LacksUsers()) {
       lead_.With([](MoveNotes& notes) { notes.writers.Pause(); });
-      job_.WaitUntil([this] { return context_.state() != state_; }, MoveJob::kPatience).IgnoreError();
+      job_.WaitUntil([this] { return context_.state() != state_ || LacksUsers(); }, MoveJob::kPatience).IgnoreError();
       return absl::OkStatus();
     }
     REGENT_ASSIGN_OR_RETURN(const SourceMember member, job_.ChooseMember());
     // Afterwards, this member of the source has all that the store has.
     const int64_t own = context_.revision();
     REGENT_ASSIGN_OR_RETURN(const int64_t newest, job_.ReadRevision(member));
-    if (newest < own) {
+    if (newest < own && state_.phase != MovePhase::kDiffers) {
       const std::string loss =
           absl::StrCat("etcd is at revision ", newest, ", but had ", own, " before: it has lost data, or was restored");
       return state_.phase == MovePhase::kFollowing ? lead_.ReportDifference(job_, state_, loss)
                                                    : absl::DataLossError(loss);
     }
-    if (state_.phase == MovePhase::kFirstCopy || state_.phase == MovePhase::kCopying || LacksUsers())
-      return Copy(member, newest);
+    if (LacksKeys() || LacksUsers()) return Copy(member, newest);
     lead_.With([&](MoveNotes& notes) { notes.writers.Watch(newest, job_.Now()); });
     absl::Status followed = Follow(member, own, newest);
     if (member.link != context_.link.Load()) return absl::OkStatus();
@@ -65,8 +65,10 @@ class Copier {
     return job_.Propose(storage::TransitionCommand(context_.state(), MovePhase::kCopying));
   }
 
+  bool LacksKeys() const { return state_.phase == MovePhase::kFirstCopy || state_.phase == MovePhase::kCopying; }
+
   bool LacksUsers() {
-    return context_.state().phase == MovePhase::kFollowing &&
+    return RouteOfRead(context_.state()) == MoveRoute::kSource &&
            lead_.With([](const MoveNotes& notes) { return notes.copies_done < notes.copies_wanted; });
   }
 
@@ -113,7 +115,9 @@ class Copier {
       absl::Status status = job_.Propose(command);
       if (context_.revision() == revisions.through) return absl::OkStatus();
       if (status == api::ErrNoSpace()) {
-        status = absl::ResourceExhaustedError("this cluster has no space for the copy: see regent status");
+        status = absl::ResourceExhaustedError(
+            "this cluster has no space for the copy: free disk space, or raise --quota-backend-bytes on all nodes. "
+            "Deleting keys does not help");
       } else if (!absl::IsUnavailable(status)) {
         return status;
       }
@@ -131,7 +135,7 @@ class Copier {
     REGENT_ASSIGN_OR_RETURN(const api::AuthState users, storage::ReadEtcdUsers(*reader));
     if (users.DiffersFrom(*context_.store.auth()))
       REGENT_RETURN_IF_ERROR(job_.Propose(storage::UsersCommand(state_, users)));
-    if (state_.phase != MovePhase::kFollowing) REGENT_RETURN_IF_ERROR(CopyKeys(*reader, newest));
+    if (LacksKeys()) REGENT_RETURN_IF_ERROR(CopyKeys(*reader, newest));
     lead_.With([wanted](MoveNotes& notes) { notes.copies_done = wanted; });
     pause_ = copy_pause_ = kPause;
     return absl::OkStatus();
@@ -166,7 +170,8 @@ class Copier {
     REGENT_ASSIGN_OR_RETURN(std::unique_ptr<storage::File> file,
                             context_.files.Open(path, storage::OpenMode::kCreateNew));
     REGENT_RETURN_IF_ERROR(context_.files.Remove(path));
-    SourceResponses responses(job_, member, kSourceSnapshot, "");
+    REGENT_ASSIGN_OR_RETURN(const SourceMember apart, job_.ConnectApart(member));
+    SourceResponses responses(job_, apart, kSourceSnapshot, "");
     storage::Sha256 hash;
     std::string unwritten;
     for (uint64_t written = 0, left = 1; left > 0;) {

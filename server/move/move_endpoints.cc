@@ -129,13 +129,13 @@ MoveEndpoints::Result MoveEndpoints::Following() {
   return MoveDone("The cluster follows etcd, and forwards its own clients' calls there.\n" + MoveAdvice(*record_));
 }
 
-// A member that does not respond would keep its clients on etcd's old data, as far as they do not ask for the newest.
-absl::Status MoveEndpoints::CheckCluster() {
-  REGENT_RETURN_IF_ERROR(Require(MovePhase::kFollowing));
+// A member that does not respond would keep its watchers on the wrong side, and a recovery from it would lose the step.
+absl::Status MoveEndpoints::CheckCluster(MovePhase phase) {
+  REGENT_RETURN_IF_ERROR(Require(phase));
   REGENT_ASSIGN_OR_RETURN(const ClusterStatus cluster, ReadStatus());
   if (!cluster.alarms.empty()) return absl::FailedPreconditionError("this cluster has an alarm: see regent status");
   for (const MemberStatus& member : cluster.members) {
-    if (!Responds(member))
+    if (!Responds(member) && member.id != cluster.member_id)
       return absl::UnavailableError(NameOf(cluster, member.id) + " does not respond: start it, or run regent remove");
   }
   return absl::OkStatus();
@@ -145,27 +145,27 @@ MoveEndpoints::Result MoveEndpoints::Check(const HttpRequest& request) {
   const int64_t quiet = NumberInQuery(request, "quiet");
   if (quiet < 0 || quiet > kQuietSecondsMax)
     return absl::InvalidArgumentError("--quiet-time must be between 0s and 168h");
-  REGENT_RETURN_IF_ERROR(CheckCluster());
+  REGENT_RETURN_IF_ERROR(CheckCluster(MovePhase::kFollowing));
   REGENT_RETURN_IF_ERROR(job_.Propose(storage::MoveCommand(storage::MoveKind::kCheck, record_->state, quiet)));
   return MoveDone(std::to_string(context_.record()->check));
 }
 
 MoveEndpoints::Result MoveEndpoints::Verdict(const HttpRequest& request) {
-  REGENT_RETURN_IF_ERROR(CheckCluster());
+  REGENT_RETURN_IF_ERROR(CheckCluster(MovePhase::kFollowing));
   if (NumberInQuery(request, "check") != record_->check)
     return absl::AbortedError("another switch was ordered: see regent move status");
   if (record_->evidence.checked != record_->check)
     return MoveInProgress("watching for direct writes, and comparing the hashes");
   if (!record_->evidence.refusal.empty()) return absl::FailedPreconditionError(record_->evidence.refusal);
-  return MoveDone(
-      absl::StrCat("The hashes are equal at revision ", record_->evidence.hashed_revision,
-                   ", and no client has written to etcd directly for ", record_->quiet_seconds,
-                   " seconds.\nThe switch raises the alarm CORRUPT on etcd, for the invented member ",
-                   record_->FenceId(record_->state.fence + 1),
-                   ". That damages nothing,\nbut etcd then refuses all writes and reports itself as unhealthy.\n"
-                   "To return with all writes, run: regent move back FILE\n"
-                   "To undo it by hand, and lose the writes since the switch, stop all nodes of Regent and run on "
-                   "etcd: etcdctl alarm disarm"));
+  return MoveDone(absl::StrCat(
+      "The hashes are equal at revision ", record_->evidence.hashed_revision,
+      ", and no client has written to etcd directly for ", record_->quiet_seconds,
+      " seconds.\nThe switch raises the alarm CORRUPT on etcd, for the invented member ",
+      record_->FenceId(record_->state.fence + 1),
+      ". That damages nothing,\nbut etcd then refuses all writes and reports itself as unhealthy.\n"
+      "To return with all writes, run: regent move back FILE\n"
+      "To undo it by hand, and lose the writes since the switch, stop all nodes of Regent for good, and run on "
+      "etcd: etcdctl alarm disarm"));
 }
 
 MoveEndpoints::Result MoveEndpoints::Switch(const HttpRequest& request) {
@@ -205,9 +205,7 @@ MoveEndpoints::Result MoveEndpoints::SwitchWithoutSource() {
 
 MoveEndpoints::Result MoveEndpoints::Back() {
   if (record_->state.phase != MovePhase::kLeaving) {
-    REGENT_ASSIGN_OR_RETURN(const ClusterStatus cluster, ReadStatus());
-    if (!cluster.alarms.empty())
-      return absl::FailedPreconditionError("this cluster has an alarm, which etcd would get: see regent status");
+    REGENT_RETURN_IF_ERROR(CheckCluster(MovePhase::kServing));
     REGENT_RETURN_IF_ERROR(Change(MovePhase::kServing, MovePhase::kLeaving, "").status());
   }
   snapshot_ = context_.node.OpenSnapshot();

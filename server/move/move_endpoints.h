@@ -45,7 +45,7 @@ class MoveEndpoints {
   Result Piece(const HttpRequest& request);
   Result Change(storage::MovePhase from, storage::MovePhase to, const std::string& text);
   absl::Status Require(storage::MovePhase phase) const;
-  absl::Status CheckCluster();
+  absl::Status CheckCluster(storage::MovePhase phase);
   absl::StatusOr<ClusterStatus> ReadStatus();
 
   MoveContext& context_;

@@ -48,6 +48,13 @@ absl::StatusOr<SourceMember> MoveJob::ChooseMember() {
   return ChooseSourceMember(context_);
 }
 
+absl::StatusOr<SourceMember> MoveJob::ConnectApart(const SourceMember& member) {
+  SourceMember apart{std::make_shared<SourceLink>(member.link->source(), context_.options, context_.loop),
+                     member.index};
+  REGENT_RETURN_IF_ERROR(ReadRevision(apart).status());
+  return apart;
+}
+
 absl::StatusOr<int64_t> MoveJob::ReadRevision(const SourceMember& member, Duration patience) {
   REGENT_ASSIGN_OR_RETURN(const api::RangeResult read, Ask(member, NoKeyOnSource(), patience));
   return read.revision.value;

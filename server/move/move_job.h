@@ -68,6 +68,8 @@ class MoveJob {
 
   // Waits a moment, as a new link needs it.
   absl::StatusOr<SourceMember> ChooseMember();
+  // For a long call: a link without probes, which would take the member for hung. It has read linearizably.
+  absl::StatusOr<SourceMember> ConnectApart(const SourceMember& member);
   // An error of the source names the member.
   template <typename Result>
   absl::StatusOr<Result> Ask(const SourceMember& member, SourceRequest<Result> request, Duration patience = kPatience) {

@@ -43,6 +43,8 @@ storage::MoveEvidence MoveLead::Evidence(const MoveContext& context) {
   }
   if (evidence.problem.empty() && notes_.has_other_alarm && context.state().TakesCopies())
     evidence.problem = kSourceHasAlarm;
+  if (notes_.newest_fence > context.state().fence && context.state().TakesCopies())
+    evidence.problem = "writes fail, because a recovery has lost the switch that fenced etcd: run regent move switch";
   const std::optional<MonotonicTime> since = notes_.writers.watched_since();
   evidence.watched_since = since.has_value() ? seconds_of(*since) : 0;
   evidence.direct_writes.clear();

@@ -29,6 +29,7 @@ struct MoveNotes {
   // Of the last survey:
   int64_t surveyed_check = 0;  // MoveRecord::check when it began
   bool has_other_alarm = false;
+  uint32_t newest_fence = 0;
   bool has_same_users = false;
   // All members of the source have been restored with this fence, and are now as described.
   uint32_t restored_fence = 0;

@@ -57,11 +57,6 @@ auto Asking(SourceRequest<Result> request) {
 
 CallKind KindOfRead(bool is_serializable) { return is_serializable ? CallKind::kSerializableRead : CallKind::kRead; }
 
-// The request timeout limits only the wait for a leader, not the transfer of a large list.
-MonotonicTime DeadlineOfRange(const api::RangeRequest& range, MonotonicTime until) {
-  return range.range_end.empty() ? until : until + std::chrono::minutes(1);
-}
-
 // Only etcd 3.7 has RangeStream.
 class WholeRange final : public api::SlicedRange {
  public:
@@ -107,27 +102,66 @@ void MovingBackend::ProposeAs(api::Identity caller, api::WriteRequest request, M
       if (result.ok()) reports_.OnWrite(*result);
       answer(std::move(result));
     };
-    Authorize(caller, write, [member, write, until, noted = std::move(noted)](const absl::Status& permitted) mutable {
-      if (!permitted.ok()) return noted(permitted);
-      member.link->Ask(member.index, WriteOnSource(*write), until, std::move(noted));
-    });
+    Authorize(member, caller, write,
+              [member, write, until, noted = std::move(noted)](const absl::Status& permitted) mutable {
+                if (!permitted.ok()) return noted(permitted);
+                member.link->Ask(member.index, WriteOnSource(*write), until, std::move(noted));
+              });
   };
   RouteCall<api::WriteResult>(context_, CallKind::kWrite, deadline, std::move(done), {store, source});
 }
 
 // The rule of the method is checked again, because the source's users may have arrived since.
-void MovingBackend::Authorize(const api::Identity& caller, std::shared_ptr<const api::WriteRequest> write,
-                              api::StatusDone done) {
+void MovingBackend::Authorize(const SourceMember& member, const api::Identity& caller,
+                              std::shared_ptr<const api::WriteRequest> write, api::StatusDone done) {
   std::shared_ptr<const api::AuthState> users = auth();
   if (!users->enabled || PLANTED(context_.options.mutants.forwards_unchecked)) return done(absl::OkStatus());
   const bool is_root = api::Authorize(*users, caller, api::Need::kRoot).ok();
+  const auto* const revoke = std::get_if<api::LeaseRevokeRequest>(write.get());
   auto check = [users = std::move(users), caller, write = std::move(write)](api::KeysOfLease keys_of) -> absl::Status {
     const bool compacts = std::holds_alternative<api::CompactionRequest>(*write);
     REGENT_RETURN_IF_ERROR(api::Authorize(*users, caller, compacts ? api::Need::kRoot : api::Need::kUser));
     return api::AuthorizeWrite(*users, caller, *write, keys_of);
   };
   if (is_root) return done(check([](api::LeaseId, api::VisitKey) {}));  // the keys of leases do not matter
-  node_.CheckLeases(std::move(check), std::move(done));
+  if (revoke == nullptr) return node_.CheckLeases(std::move(check), std::move(done));
+  // It deletes the keys that the lease has on the source, and the copy may lack some.
+  auto with_keys = [check, done = std::move(done)](const absl::StatusOr<api::LeaseTimeToLiveResult>& lease) mutable {
+    if (!lease.ok()) return done(lease.status());
+    done(check([&lease](api::LeaseId, api::VisitKey visit) {
+      for (const std::string& key : lease->keys) {
+        if (!visit(key)) return;
+      }
+    }));
+  };
+  member.link->Ask(member.index, TimeToLiveOnSource(revoke->id, true), context_.loop.Now() + context_.request_timeout,
+                   std::move(with_keys));
+}
+
+// Each response is held as a whole, so lists take turns. The request timeout is too short for the transfer of a large one.
+void MovingBackend::AskForRange(const SourceMember& member, const api::RangeRequest& range, MonotonicTime until,
+                                api::Done<api::RangeResult> done) {
+  constexpr size_t kListsAtOnce = 2;
+  constexpr int64_t kKeysOfSmallRange = 10;
+  if (range.range_end.empty() || range.count_only || (range.limit > 0 && range.limit <= kKeysOfSmallRange))
+    return member.link->Ask(member.index, RangeOnSource(range), until, std::move(done));
+  auto ended = [this, done = std::move(done)](absl::StatusOr<api::RangeResult> result) mutable {
+    done(std::move(result));
+    EndList();
+  };
+  Loop::Task ask = [member, request = RangeOnSource(range), until, ended = std::move(ended)]() mutable {
+    member.link->Ask(member.index, std::move(request), until + std::chrono::minutes(1), std::move(ended));
+  };
+  if (const MutexLock lock(mutex_); ++lists_ > kListsAtOnce) return waiting_lists_.push_back(std::move(ask));
+  ask();
+}
+
+void MovingBackend::EndList() {
+  const MutexLock lock(mutex_);
+  --lists_;
+  if (waiting_lists_.empty()) return;
+  context_.loop.Post(std::move(waiting_lists_.front()));
+  waiting_lists_.pop_front();
 }
 
 void MovingBackend::Range(api::RangeRequest request, MonotonicTime deadline, api::Done<api::RangeResult> done) {
@@ -138,7 +172,7 @@ void MovingBackend::Range(api::RangeRequest request, MonotonicTime deadline, api
       if (result.ok()) reports_.OnRange(request, *result);
       answer(std::move(result));
     };
-    member.link->Ask(member.index, RangeOnSource(request), DeadlineOfRange(request, until), std::move(noted));
+    AskForRange(member, request, until, std::move(noted));
   };
   RouteCall<api::RangeResult>(context_, KindOfRead(request.serializable), deadline, std::move(done), {store, source});
 }
@@ -148,11 +182,11 @@ void MovingBackend::OpenRange(api::RangeRequest request, MonotonicTime deadline,
   using Slices = std::unique_ptr<api::SlicedRange>;
   if (IsSettled()) return node_.OpenRange(std::move(request), deadline, std::move(done));
   const auto store = [=, this](auto answer) { node_.OpenRange(request, deadline, std::move(answer)); };
-  const auto source = [request](const SourceMember& member, MonotonicTime until, api::Done<Slices> answer) {
+  const auto source = [this, request](const SourceMember& member, MonotonicTime until, api::Done<Slices> answer) {
     auto whole = [answer = std::move(answer)](absl::StatusOr<api::RangeResult> result) mutable {
       result.ok() ? answer(Slices(std::make_unique<WholeRange>(*std::move(result)))) : answer(result.status());
     };
-    member.link->Ask(member.index, RangeOnSource(request), DeadlineOfRange(request, until), std::move(whole));
+    AskForRange(member, request, until, std::move(whole));
   };
   RouteCall<Slices>(context_, KindOfRead(request.serializable), deadline, std::move(done), {store, source});
 }

@@ -10,6 +10,7 @@
 #pragma once
 
 #include <atomic>
+#include <deque>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -71,7 +72,11 @@ class MovingBackend final : public api::Backend {
 
  private:
   bool IsSettled();
-  void Authorize(const api::Identity& caller, std::shared_ptr<const api::WriteRequest> write, api::StatusDone done);
+  void AskForRange(const SourceMember& member, const api::RangeRequest& range, MonotonicTime until,
+                   api::Done<api::RangeResult> done);
+  void EndList();
+  void Authorize(const SourceMember& member, const api::Identity& caller,
+                 std::shared_ptr<const api::WriteRequest> write, api::StatusDone done);
 
   MoveContext& context_;
   ForwardingReports& reports_;
@@ -79,6 +84,8 @@ class MovingBackend final : public api::Backend {
   std::atomic<bool> is_settled_{false};
   Mutex mutex_;
   std::vector<std::weak_ptr<RoutedWatch>> watches_ ABSL_GUARDED_BY(mutex_);  // some have ended
+  size_t lists_ ABSL_GUARDED_BY(mutex_) = 0;                                 // on the source, or waiting for their turn
+  std::deque<Loop::Task> waiting_lists_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace regent::server

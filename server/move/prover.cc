@@ -96,11 +96,8 @@ class Prover {
     return busy;
   }
 
-  // On a link without probes, which would take that member for hung.
   absl::StatusOr<api::HashKvResult> AskForHash(const SourceMember& member) {
-    const SourceMember apart{std::make_shared<SourceLink>(member.link->source(), context_.options, context_.loop),
-                             member.index};
-    REGENT_RETURN_IF_ERROR(job_.ReadRevision(apart).status());
+    REGENT_ASSIGN_OR_RETURN(const SourceMember apart, job_.ConnectApart(member));
     const MonotonicTime begun = job_.Now();
     absl::StatusOr<api::HashKvResult> hash = job_.Ask(apart, HashOnSource(), MoveJob::kLongPatience);
     if (hash.ok()) intervals_ = std::clamp<int64_t>((job_.Now() - begun) / seconds(1), 1, 24);
@@ -196,7 +193,8 @@ class Prover {
     }
     if (!keys.empty()) {
       return absl::StrCat("a client has written to etcd directly within the last ", record_->quiet_seconds,
-                          " seconds: ", keys, ". Point it at this cluster, and try again after that time");
+                          " seconds: ", keys,
+                          ". Point it at this cluster, and try again after that time. regent move status shows more");
     }
     if (notes.surveyed_check >= record_->check && notes.has_other_alarm) return kSourceHasAlarm;
     if (waited < MoveJob::kPatience) return "";

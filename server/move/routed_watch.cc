@@ -66,14 +66,24 @@ void RoutedWatch::Review() {
     const MoveRoute route = RouteOfRead(context_.state());
     if (route == MoveRoute::kUnavailable) return End(storage::ErrMoving());
     if (store_ == nullptr && source_ == nullptr) return Connect();
-    if ((store_ != nullptr) != (route == MoveRoute::kStore)) Leave();
+    if (store_ != nullptr ? IsStoreSuperseded() : route == MoveRoute::kStore) Leave();
   });
+}
+
+// Revisions that the store copies after a way back can lack the events that the source has compacted.
+bool RoutedWatch::IsStoreSuperseded() {
+  const int64_t revision = context_.revision();  // first, because the move is published before it
+  const std::shared_ptr<const storage::MoveRecord> record = context_.record();
+  if (RouteOfRead(record->state) != MoveRoute::kStore || record->returned_fence > returned_fence_) return true;
+  own_revision_ = revision;
+  return false;
 }
 
 void RoutedWatch::Connect() {
   const MoveRoute route = RouteOfRead(context_.state());
   const std::shared_ptr<RoutedWatch> self = shared_from_this();
   if (route == MoveRoute::kStore) {
+    returned_fence_ = context_.record()->returned_fence;
     store_ = context_.node.OpenWatch(self);
   } else {
     const absl::StatusOr<SourceMember> member = ChooseSourceMember(context_);
@@ -135,6 +145,8 @@ void RoutedWatch::Send(api::WatchMessage message) {
 }
 
 void RoutedWatch::Deliver(api::WatchMessage message) {
+  if (store_ != nullptr && message.revision.value > own_revision_ && IsStoreSuperseded())
+    return End(storage::ErrMoving());
   const bool is_progress = message.watch_id == kNoWatchId && !message.created && !message.canceled;
   client_->Send(std::move(message));
   if (is_progress && is_leaving_) End(storage::ErrMoving());

@@ -38,6 +38,7 @@ class RoutedWatch final : public api::WatchSink, public std::enable_shared_from_
   void Run(Task task);
   // In tasks of serial_:
   void Connect();
+  bool IsStoreSuperseded();
   void Pass(api::WatchRequest request);
   void OnSourceMessage(const std::string& bytes);
   void SendRefusals();
@@ -52,6 +53,8 @@ class RoutedWatch final : public api::WatchSink, public std::enable_shared_from_
   std::unique_ptr<api::WatchStream> store_;  // at most one of the two is set
   std::unique_ptr<api::StreamHandler> source_;
   bool has_ordered_progress_ = true;
+  uint32_t returned_fence_ = 0;            // when it began on the store
+  int64_t own_revision_ = 0;               // up to here, the store has all events
   std::vector<api::WatchRequest> held_;    // while there is no side
   std::deque<api::WatchCreate> creating_;  // on the source; responses keep this order, also refusals
   std::set<int64_t> with_fragments_;

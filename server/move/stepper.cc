@@ -99,6 +99,7 @@ class Stepper {
       REGENT_RETURN_IF_ERROR(HonourRenewals(*member, own));
     if (step.kind == MoveStep::Kind::kRaise || step.kind == MoveStep::Kind::kLift) {
       REGENT_RETURN_IF_ERROR(SetFence(*member, step));
+      if (Is(MovePhase::kServing)) REGENT_RETURN_IF_ERROR(LookForLaterWrites(*member));
     } else if (step.kind == MoveStep::Kind::kCopyLeases || Is(MovePhase::kFollowing)) {
       REGENT_RETURN_IF_ERROR(CopyLeases(own));
     }
@@ -126,10 +127,12 @@ class Stepper {
     }
     lead_.With([&](MoveNotes& notes) {
       notes.surveyed_check = record_->check;
+      notes.newest_fence = survey.fences.empty() ? 0 : *survey.fences.rbegin();
       notes.has_other_alarm = alarms.alarms.size() > survey.fences.size();
       notes.has_same_users =
           survey.contents.users == storage::UsersVersion(*context_.store.auth()) || survey.contents.users == own_users;
-      if (!notes.has_same_users && Is(MovePhase::kFollowing) && notes.copies_wanted == notes.copies_done)
+      if (!notes.has_same_users && (Is(MovePhase::kFollowing) || Is(MovePhase::kDiffers)) &&
+          notes.copies_wanted == notes.copies_done)
         ++notes.copies_wanted;
       survey.is_unanimous = notes.restored_fence == record_->state.fence;
     });
@@ -227,6 +230,19 @@ class Stepper {
     if (PLANTED(context_.options.mutants.fences_with_nospace)) alarm.alarm = api::AlarmType::kNoSpace;
     LOG(INFO) << (raises ? "raising" : "lifting") << " fence " << step.fence << " on etcd";
     return job_.Ask(member, AlarmOnSource(alarm), Patience()).status();
+  }
+
+  // Somebody has disarmed the fence, or a recovery has lost the way back.
+  absl::Status LookForLaterWrites(const SourceMember& member) {
+    REGENT_ASSIGN_OR_RETURN(const int64_t revision, job_.ReadRevision(member));
+    lead_.With([&](MoveNotes& notes) {
+      storage::MoveEvidence& known = notes.evidence;
+      if (known.hashed_fence != record_->state.fence ||
+          revision <= std::max(known.hashed_revision, known.source_revision))
+        return;
+      known.difference = absl::StrCat("etcd ran without its fence, and has taken writes up to revision ", revision);
+    });
+    return absl::OkStatus();
   }
 
   absl::Status ChangePhase(MovePhase to, const MoveFacts& facts, const absl::Status& surveyed) {

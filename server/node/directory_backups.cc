@@ -13,6 +13,8 @@
 #include "storage/backup/backup_writer.h"
 #include "storage/state/snapshot.h"
 
+#include "storage/cluster/move_rows.h"
+
 namespace regent::server {
 namespace {
 
@@ -141,6 +143,11 @@ absl::StatusOr<MadeBackup> DirectoryBackups::MakeOne() {
   }
   if (!options_.is_admitted()) {
     return absl::FailedPreconditionError("this member is still copying the data: back up another one, or wait");
+  }
+  if (const auto move = state_machine_.move_record();
+      move != nullptr &&
+      (move->state.phase == storage::MovePhase::kFirstCopy || move->state.phase == storage::MovePhase::kCopying)) {
+    return absl::FailedPreconditionError("the copy of etcd is incomplete: wait for it, and see regent move status");
   }
   REGENT_RETURN_IF_ERROR(RefuseDifferentData());
   const storage::BackupFacts facts{.cluster_id = options_.cluster_id,

@@ -114,7 +114,7 @@ std::shared_ptr<GrpcChannel> GrpcClient::OpenEtcd(const SocketAddress& address, 
   grpc::ChannelArguments arguments = ArgumentsOfChannel(std::chrono::seconds(3));
   arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, 100);
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 250);
-  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, 30'000);
+  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, 10'000);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, 10'000);
   const auto credentials = tls == nullptr
                                ? grpc::InsecureChannelCredentials()

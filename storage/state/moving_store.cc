@@ -128,7 +128,10 @@ absl::StatusOr<int64_t> MovingStore::Execute(const api::MoveRequest& command, co
       WriteState(entry);
       break;
     default:
-      REGENT_RETURN_IF_ERROR(state().TakesCopies() ? CopyFromSource(command, entry) : MoveWentOn());
+      // A cluster whose copy differs still forwards, so it needs the source's permissions.
+      if (!state().TakesCopies() && (kind != MoveKind::kUsers || state().phase != MovePhase::kDiffers))
+        return MoveWentOn();
+      REGENT_RETURN_IF_ERROR(CopyFromSource(command, entry));
   }
   return 0;
 }
