@@ -55,6 +55,17 @@ auto Asking(SourceRequest<Result> request) {
   };
 }
 
+// The leader answers for leases, so only a read tells this member whether the source has them.
+template <typename Ask>
+auto AfterRead(api::Backend& node, Ask ask) {
+  return [&node, ask](auto done) {
+    node.AwaitState(api::Freshness::kLinearizable, MonotonicTime::max(),
+                    [ask, done = std::move(done)](const absl::Status& read) mutable {
+                      read.ok() ? ask(std::move(done)) : done(read);
+                    });
+  };
+}
+
 CallKind KindOfRead(bool is_serializable) { return is_serializable ? CallKind::kSerializableRead : CallKind::kRead; }
 
 // Only etcd 3.7 has RangeStream.
@@ -74,7 +85,9 @@ class CompleteSnapshot final : public api::SnapshotStream {
   void Next(size_t bytes, api::Done<api::SnapshotPiece> done) override {
     const storage::MovePhase phase = context_.state().phase;
     const bool is_incomplete = phase == storage::MovePhase::kFirstCopy || phase == storage::MovePhase::kCopying;
-    is_incomplete ? done(storage::ErrMoving()) : stream_->Next(bytes, std::move(done));
+    if (is_incomplete)
+      return done(absl::FailedPreconditionError("the copy of etcd is incomplete: see regent move status"));
+    stream_->Next(bytes, std::move(done));
   }
 
  private:
@@ -200,21 +213,14 @@ void MovingBackend::ReadTxn(api::TxnRequest request, MonotonicTime deadline, api
 
 void MovingBackend::LeaseKeepAlive(api::LeaseId id, api::Done<api::LeaseKeepAliveResult> done) {
   if (IsSettled()) return node_.LeaseKeepAlive(id, std::move(done));
-  // The leader renews, so only a read tells this member whether the source has the leases again.
-  const auto store = [=, this](api::Done<api::LeaseKeepAliveResult> answer) {
-    if (context_.store.move_record() == nullptr) return node_.LeaseKeepAlive(id, std::move(answer));
-    AwaitState(api::Freshness::kLinearizable, MonotonicTime::max(),
-               [this, id, answer = std::move(answer)](const absl::Status& read) mutable {
-                 read.ok() ? node_.LeaseKeepAlive(id, std::move(answer)) : answer(read);
-               });
-  };
+  const auto store = AfterRead(node_, [=, this](auto answer) { node_.LeaseKeepAlive(id, std::move(answer)); });
   RouteCall<api::LeaseKeepAliveResult>(context_, CallKind::kRead, MonotonicTime::max(), std::move(done),
                                        {store, Asking(RenewalOnSource(id))});
 }
 
 void MovingBackend::LeaseTimeToLive(api::LeaseId id, bool keys, api::Done<api::LeaseTimeToLiveResult> done) {
   if (IsSettled()) return node_.LeaseTimeToLive(id, keys, std::move(done));
-  const auto store = [=, this](auto answer) { node_.LeaseTimeToLive(id, keys, std::move(answer)); };
+  const auto store = AfterRead(node_, [=, this](auto answer) { node_.LeaseTimeToLive(id, keys, std::move(answer)); });
   RouteCall<api::LeaseTimeToLiveResult>(context_, CallKind::kRead, MonotonicTime::max(), std::move(done),
                                         {store, Asking(TimeToLiveOnSource(id, keys))});
 }

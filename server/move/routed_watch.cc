@@ -24,7 +24,7 @@ bool RefusesOurLogin(const api::WatchMessage& message) {
 
 template <typename Task>
 void RoutedWatch::Run(Task task) {
-  const std::shared_ptr<RoutedWatch> alive = shared_from_this();
+  const std::shared_ptr<RoutedWatch> alive = weak_from_this().lock();
   alive->serial_.Run([this, task = std::move(task)]() mutable {
     if (!is_closed_) task(*this);
   });

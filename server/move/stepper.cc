@@ -99,7 +99,8 @@ class Stepper {
       REGENT_RETURN_IF_ERROR(HonourRenewals(*member, own));
     if (step.kind == MoveStep::Kind::kRaise || step.kind == MoveStep::Kind::kLift) {
       REGENT_RETURN_IF_ERROR(SetFence(*member, step));
-      if (Is(MovePhase::kServing)) REGENT_RETURN_IF_ERROR(LookForLaterWrites(*member));
+      if (Is(MovePhase::kServing) && facts.survey.has_value() && facts.survey->fences.empty())
+        REGENT_RETURN_IF_ERROR(LookForLaterWrites(*member));
     } else if (step.kind == MoveStep::Kind::kCopyLeases || Is(MovePhase::kFollowing)) {
       REGENT_RETURN_IF_ERROR(CopyLeases(own));
     }

@@ -5,6 +5,7 @@ import shutil
 from regent_test.healing_nodes import until
 from sides import Etcd, Regent
 from stage import refused, succeeded
+from unvisited import require
 
 
 def rights_while_differing(site):
@@ -37,6 +38,7 @@ def returns_after_undo(site):
 
 def forgotten_switch(site):
     etcd, regent = Etcd(site), Regent(site)
+    etcd.do("put a 1")
     regent.follow(etcd)
     regent.kill()
     shutil.copytree(regent.first.data, site.folder / "image", ignore=shutil.ignore_patterns("*.sock"))
@@ -62,7 +64,8 @@ def no_backup_of_half_a_copy(site):
     regent.start()
     regent.evidence(lambda seen: "--quota-backend-bytes" in seen["problem"], "advice on the quota")
     refused(regent.first.run("backup"), "is incomplete")
-    refused(regent.first.etcdctl("snapshot", "save", site.folder / "half.db"), "being moved")
+    code, said = regent.first.etcdctl("snapshot", "save", site.folder / "half.db")
+    require(code != 0 and "is incomplete" in said, f"a snapshot was not refused: {said}")
     return f"etcd still took a write at revision {regent.first.put('later', '1')}"
 
 

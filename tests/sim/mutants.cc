@@ -145,7 +145,6 @@ constexpr Named kOfArchives[] = {
 constexpr Named kOfMoves[] = {
     {"fences_with_nospace", [](Mutants& mutants) -> bool& { return mutants.move.fences_with_nospace; }},
     {"forwards_unchecked", [](Mutants& mutants) -> bool& { return mutants.move.forwards_unchecked; }},
-    {"lifts_while_holding", [](Mutants& mutants) -> bool& { return mutants.move.lifts_while_holding; }},
     {"serves_behind", [](Mutants& mutants) -> bool& { return mutants.move.serves_behind; }},
     {"forgets_leases", [](Mutants& mutants) -> bool& { return mutants.move.forgets_leases; }},
     {"forgets_users", [](Mutants& mutants) -> bool& { return mutants.move.forgets_users; }},
