@@ -250,7 +250,7 @@ absl::StatusOr<int> RunMoveCommand(const Command& command, const std::vector<std
 
 SubCommand MoveSubCommand() {
   return {.name = "move",
-          .help = "Move a running etcd cluster into this one, without stopping its clients.",
+          .help = "Move a running etcd cluster into this one.",
           .words = {"start", "status", "switch", "back", "finish"},
           .flags = {"--from", "--cacert", "--cert", "--key", "--user", "--password-file", "--json", "--dry-run",
                     "--quiet-time", "--source-is-gone", "--wait", "--cancel", "--timeout", "--data-dir",
