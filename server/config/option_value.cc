@@ -35,12 +35,23 @@ std::vector<std::string> SplitUnique(std::string_view text) {
   return parts;
 }
 
+// As etcd spells an origin.
+std::string EscapeNonAscii(std::string_view text) {
+  constexpr char kDigits[] = "0123456789ABCDEF";
+  std::string escaped;
+  for (const char c : text) {
+    const auto byte = static_cast<unsigned char>(c);
+    escaped += byte < 0x80 ? std::string{c} : std::string{'%', kDigits[byte >> 4], kDigits[byte & 15]};
+  }
+  return escaped;
+}
+
 // Parses the value of --cors: "*" alone, or a list of URLs.
 absl::StatusOr<std::vector<std::string>> ReadOrigins(std::string_view text) {
   if (text == "*") return std::vector<std::string>{"*"};
   REGENT_ASSIGN_OR_RETURN(const std::vector<Url> urls, ParseUrls(text));
   std::vector<std::string> origins;
-  for (const Url& url : urls) origins.push_back(url.text);
+  for (const Url& url : urls) origins.push_back(EscapeNonAscii(url.text));
   return origins;
 }
 

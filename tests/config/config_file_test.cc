@@ -54,6 +54,10 @@ TEST(ConfigFileTest, UnknownKeysAreIgnored) {
   EXPECT_TRUE(ValidateSettings(flags).ok());
 }
 
+TEST(ConfigFileTest, AnOriginIsEscapedAsInEtcd) {
+  EXPECT_THAT(File("cors: http://b\xc3\xbcro:1").cors, ElementsAre("http://b%C3%BCro:1"));
+}
+
 TEST(ConfigFileTest, AnEmptyFileAndEmptyValuesMeanTheDefaults) {
   for (const char* text : {"", "null", "# nothing",
                            "name:\nelection-timeout: ~\ninitial-cluster-state: ''\ncors: ''\n"
