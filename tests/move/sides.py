@@ -162,12 +162,13 @@ class Regent(Side):
         """Returns the milliseconds that it reports. Repeats the command after the refusals that depend on time."""
         def attempt():
             result = self.move("switch", QUIET)
-            return not re.search("has written to etcd directly within|until it has caught up|was given up", result[1]) and succeeded(result)
+            return not re.search("has written to etcd directly within|until it has caught up|was given up|does not respond", result[1]) and succeeded(result)
         return int(re.search(r"Switched in (\d+) ms", until(attempt, "the switch", pause=1))[1])
 
     def go_back(self, etcd, meanwhile=lambda: None):
         file = self.site.folder / "back.db"
-        succeeded(self.move("back", file))
+        # A member that has just started counts once its first report has arrived.
+        until(lambda: "does not respond" not in (result := self.move("back", file))[1] and succeeded(result), "the way back", pause=0.5)
         meanwhile()
         etcd.restore(file)
         file.unlink()
