@@ -1,5 +1,5 @@
-// The source of a simulated move. A member of Regent stands in for etcd, behind its real services: the conformance suite and
-// tests/move/real_fence.py compare both with each other. It has three addresses, whose calls the network delays and loses.
+// The source of a simulated move. A member of Regent stands in for etcd, behind its real services: the conformance suite
+// compares the two. It has three addresses, whose calls the network delays and loses.
 #pragma once
 
 #include <array>
