@@ -1,6 +1,7 @@
 #include "server/config/option_value.h"
 
 #include <algorithm>
+#include <charconv>
 #include <cstdlib>
 #include <optional>
 #include <utility>
@@ -46,10 +47,21 @@ std::string EscapeNonAscii(std::string_view text) {
   return escaped;
 }
 
+std::string UnescapeNonAscii(std::string_view text) {
+  std::string plain;
+  while (!text.empty()) {
+    uint8_t byte = 0;
+    if (text.size() >= 3 && text[0] == '%') std::from_chars(text.data() + 1, text.data() + 3, byte, 16);
+    plain += byte < 0x80 ? text[0] : static_cast<char>(byte);
+    text.remove_prefix(byte < 0x80 ? 1 : 3);
+  }
+  return plain;
+}
+
 // Parses the value of --cors: "*" alone, or a list of URLs.
 absl::StatusOr<std::vector<std::string>> ReadOrigins(std::string_view text) {
   if (text == "*") return std::vector<std::string>{"*"};
-  REGENT_ASSIGN_OR_RETURN(const std::vector<Url> urls, ParseUrls(text));
+  REGENT_ASSIGN_OR_RETURN(const std::vector<Url> urls, ParseUrls(UnescapeNonAscii(text)));
   std::vector<std::string> origins;
   for (const Url& url : urls) origins.push_back(EscapeNonAscii(url.text));
   return origins;

@@ -56,6 +56,7 @@ TEST(ConfigFileTest, UnknownKeysAreIgnored) {
 
 TEST(ConfigFileTest, AnOriginIsEscapedAsInEtcd) {
   EXPECT_THAT(File("cors: http://b\xc3\xbcro:1").cors, ElementsAre("http://b%C3%BCro:1"));
+  EXPECT_THAT(File("cors: http://b%C3%BCro:1").cors, ElementsAre("http://b%C3%BCro:1"));
 }
 
 TEST(ConfigFileTest, AnEmptyFileAndEmptyValuesMeanTheDefaults) {
