@@ -1,5 +1,5 @@
 // The damage matrices. Each one damages every place of its files in turn, checks how a start reacts, and compares the
-// outcomes of each region with docs/damage.md. They return true if no damage went unnoticed, the page is up to date,
+// outcomes of each region with outcomes.md. They return true if no damage went unnoticed, the page is up to date,
 // and the planted bugs were detected.
 #pragma once
 
@@ -11,7 +11,7 @@
 namespace regent::testing {
 
 struct MatrixOptions {
-  std::string page = "docs/damage.md";
+  std::string page = "tests/corrupt/outcomes.md";
   OutcomeTable::Page page_use = OutcomeTable::Page::kCompare;
   std::string folder;   // for the files of real stores; its content is deleted
   int patterns = 4;     // how many ways to change a byte are tried

@@ -1,4 +1,4 @@
-// The outcomes of damaging each region, collected over all of its places. docs/damage.md contains the same table; the
+// The outcomes of damaging each region, collected over all of its places. outcomes.md contains the same table; the
 // comparison ensures that the page is up to date.
 //
 // On the page, the table is between "<!-- <name> -->" and "<!-- end -->".
