@@ -306,17 +306,19 @@ def lose_majority(machines):
 
 def documented_cluster(options):
     """Runs all commands of docs/self-healing.md. The page's token stands for the one that was printed last."""
-    commands, target = commands_of("docs/self-healing.md"), ""
+    commands, target, switched_off = commands_of("docs/self-healing.md"), "", set()
     with Machines(options, "documented_cluster", sorted({name for name, _ in commands})) as all_machines:
         machines = {machine.name: machine for machine in all_machines}
         for number, (name, command) in enumerate(commands):
             if commands[number:number + 2] == [["n1", "regent status"], ["n1", "regent recover"]]:
                 lose_majority(machines)
             machine, words = machines[name], command.split()
+            if name in switched_off:  # the page's text tells the reader to switch it on
+                switched_off.remove(name)
+                machine.start()
             if command == "poweroff":
                 machine.kill()
-            elif command == "poweron":
-                machine.start()
+                switched_off.add(name)
             elif words[:2] == ["regent", "join"]:
                 machine.join(target)
             elif words[0] == "etcdctl":
