@@ -84,25 +84,17 @@ def table(lines):
     return "\n".join(text)
 
 
-def goal(line):
-    """The goal of a line, and whether it is reached. "bold" means that the second, more ambitious goal is reached."""
-    if line["must"] is None:
-        return ""
-    return f"{limit_text(line, line['must'])}: {verdict(line)}"
-
-
 def markdown(lines):
     """The table as Markdown, for docs/performance.md."""
-    text = ["| Row | Metric | kine | etcd | Regent | Ratio (range); goal |", "|---|---|---|---|---|---|"]
+    text = ["| Workload | Metric | kine | etcd | Regent | Ratio (range) |", "|---|---|---|---|---|---|"]
     previous = None
     for line in lines:
         at_least = "≥ " if line["loader_full"] and line["better"] == "higher" else ""
         ratio = "" if line["ratio"] is None else (
             f"**{at_least}{number(line['ratio'])}** ({number(line['ratio_min'])}–{number(line['ratio_max'])})")
-        work = "" if line["row"] == previous else f"{line['row']}: {line['work']}"
+        work = "" if line["row"] == previous else line["work"]
         previous = line["row"]
-        cells = [work, f"{line['metric']}, {line['unit']}", *(number(line[side]) for side in ("kine", "etcd", "regent")),
-                 "; ".join(filter(None, [ratio, goal(line)]))]
+        cells = [work, f"{line['metric']}, {line['unit']}", *(number(line[side]) for side in ("kine", "etcd", "regent")), ratio]
         text.append(f"| {' | '.join(cells)} |")
     return "\n".join(text)
 
@@ -115,5 +107,4 @@ def write(folder, lines, description):
     with open(os.path.join(folder, "results.md"), "w") as file:
         file.write(markdown(lines) + "\n")
     with open(os.path.join(folder, "results.svg"), "w") as file:
-        file.write(plot(lines, f"{description['regent']} against {description['etcd']}, {description['pairs']} pairs",
-                        reaches, number) + "\n")
+        file.write(plot(lines, f"{description['regent']} against {description['etcd']}, {description['pairs']} pairs", number) + "\n")
