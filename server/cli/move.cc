@@ -29,6 +29,7 @@ namespace {
 constexpr char kMoveHelp[] = R"(Usage: regent move COMMAND [ARGUMENT...]
 
 Move a running etcd cluster into this one, which must be new, without stopping its clients.
+The source can also be kine or k8s-dqlite, to which there is no way back.
 
   start --from=URL,...   copy etcd and follow it; etcd also answers this cluster's clients
   status                 show the lag, what was compared, and who still writes to etcd directly
@@ -56,7 +57,7 @@ std::vector<Command> MoveCommandTable() {
            "",
            "Stop etcd's writes, and answer all calls in this cluster.",
            "It first checks that the hashes are equal, and that no client writes to etcd directly.\n",
-           {"--dry-run", "--quiet-time=", "--source-is-gone", "--timeout="},
+           {"--dry-run", "--quiet-time=", "--no-fence", "--source-is-gone", "--timeout="},
            {}},
           {"move back",
            "[FILE]",
@@ -84,6 +85,7 @@ std::vector<FlagText> MoveFlagTexts() {
        {"--dry-run", "  --dry-run              only check, and say what the switch would do\n"},
        {"--quiet-time=",
         "  --quiet-time=TIME      for how long no client may have written to etcd directly (default 30s)\n"},
+       {"--no-fence", "  --no-fence             needed for kine: accept that nothing stops its writes\n"},
        {"--source-is-gone",
         "  --source-is-gone       etcd is lost for good: serve the copy, which may lack its last writes\n"},
        {"--wait", "  --wait                 wait until the restored etcd accepts writes\n"},
@@ -140,16 +142,20 @@ class MoveClient {
     const absl::StatusOr<std::chrono::nanoseconds> quiet =
         ParseDuration(flags_.try_emplace("quiet-time", "30s").first->second);
     if (!quiet.ok()) return absl::InvalidArgumentError(absl::StrCat("--quiet-time: ", quiet.status().message()));
+    std::string choices;
+    for (const char* name : {"no-fence", "dry-run"}) {
+      if (flags_.contains(name)) absl::StrAppend(&choices, "&", name);
+    }
     REGENT_ASSIGN_OR_RETURN(
         const ControlResponse number,
-        Send("POST", absl::StrCat("check?quiet=", std::chrono::ceil<std::chrono::seconds>(*quiet).count())));
+        Send("POST", absl::StrCat("check?quiet=", std::chrono::ceil<std::chrono::seconds>(*quiet).count(), choices)));
     const std::string check = absl::StrCat("?check=", absl::StripAsciiWhitespace(number.body));
     REGENT_RETURN_IF_ERROR(Await("verdict" + check));
     if (flags_.contains("dry-run")) {
       std::cout << "Nothing was changed.\n";
       return absl::OkStatus();
     }
-    absl::Status status = Order("switch" + check);
+    absl::Status status = Order("switch" + check + choices);
     if (!absl::IsUnavailable(status)) return status;
     return absl::UnavailableError(
         absl::StrCat(status.message(), "\nThe switch may still take place: see regent move status."));
@@ -249,13 +255,13 @@ absl::StatusOr<int> RunMoveCommand(const Command& command, const std::vector<std
 }  // namespace
 
 SubCommand MoveSubCommand() {
-  return {.name = "move",
-          .help = "Move a running etcd cluster into this one.",
-          .words = {"start", "status", "switch", "back", "finish"},
-          .flags = {"--from", "--cacert", "--cert", "--key", "--user", "--password-file", "--json", "--dry-run",
-                    "--quiet-time", "--source-is-gone", "--wait", "--cancel", "--timeout", "--data-dir",
-                    "--control-socket", "--help"},
-          .text = kMoveHelp};
+  SubCommand command{.name = "move",
+                     .help = "Move a running etcd or kine into this cluster.",
+                     .words = {},
+                     .flags = {},
+                     .text = kMoveHelp};
+  for (const Command& part : MoveCommandTable()) command.parts.push_back(DescribeCommand(part, MoveFlagTexts()));
+  return command;
 }
 
 int RunMove(const std::vector<std::string>& words, const std::map<std::string, std::string>& environment) {

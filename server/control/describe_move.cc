@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "server/control/describe.h"
 #include "server/runtime/json_object.h"
 #include "server/runtime/printable.h"
@@ -16,6 +17,7 @@ struct PhaseWords {
   const char* name;
   const char* text;
   const char* advice;
+  const char* kine_advice = nullptr;  // if it differs in more than the name
 };
 
 // By storage::MovePhase.
@@ -23,15 +25,19 @@ constexpr auto kPhaseWords = std::to_array<PhaseWords>({
     {"none", "there is no move", "To begin one on an empty cluster, run: regent move start --from=URL"},
     {"first_copy", "the cluster copies etcd's data", "Leave the clients on etcd until the copy is complete."},
     {"following", "the cluster follows etcd, which answers all calls",
-     "Point all clients at this cluster, one at a time. Then run: regent move switch"},
+     "Point all clients at this cluster, one at a time. Then run: regent move switch",
+     "Point all clients at this cluster, one at a time. Then run: regent move switch --no-fence"},
     {"copying", "the cluster has fallen behind etcd's compaction, and copies its data again",
-     "Wait for the copy. etcd answers all calls meanwhile."},
+     "Wait for the copy. etcd answers all calls meanwhile.",
+     "Wait for the copy. kine answers reads and writes meanwhile, but watches fail."},
     {"differs", "the copy differs from etcd, which still answers all calls",
      "Point the clients at etcd, compare its members with etcdctl endpoint hashkv, and begin again with a new "
-     "cluster."},
+     "cluster.",
+     "Point the clients at kine, and begin again with a new cluster."},
     {"holding", "calls wait for the switch", "It ends within seconds, if this cluster has a quorum."},
     {"serving", "the cluster has switched, and answers all calls itself",
-     "To keep it so, run regent move finish, and stop etcd. To return, run: regent move back FILE"},
+     "To keep it so, run regent move finish, and stop etcd. To return, run: regent move back FILE",
+     "Stop kine, which still accepts writes. Then run: regent move finish"},
     {"leaving", "writes are refused until etcd is restored",
      "Restore the saved file on every member of etcd, or run: regent move back --cancel"},
 });
@@ -55,13 +61,26 @@ std::string DirectWritesText(const storage::MoveEvidence& evidence, KeyNames nam
 
 }  // namespace
 
-std::string MovePhaseText(const storage::MoveRecord& move) {
-  const bool copies =
-      move.state.phase == storage::MovePhase::kFirstCopy || move.state.phase == storage::MovePhase::kCopying;
-  return WordsOf(move).text + (copies && !move.evidence.copy.empty() ? ": " + move.evidence.copy : "");
+std::string AboutSource(const storage::MoveRecord& move, const std::string& sentence) {
+  return absl::StrReplaceAll(sentence, {{"etcd", move.source.name()}});
 }
 
-std::string MoveAdvice(const storage::MoveRecord& move) { return WordsOf(move).advice; }
+// kine's version is that of the etcd which it imitates.
+std::string SourceText(const storage::MoveSource& source) {
+  return source.is_kine ? "kine or k8s-dqlite" : "etcd " + source.version;
+}
+
+std::string MovePhaseText(const storage::MoveRecord& move) {
+  if (move.source.is_kine && move.state.phase == storage::MovePhase::kFollowing)
+    return "the cluster follows kine, which answers all reads and writes";
+  return AboutSource(move, WordsOf(move).text) +
+         (move.state.IsIncomplete() && !move.evidence.copy.empty() ? ": " + move.evidence.copy : "");
+}
+
+std::string MoveAdvice(const storage::MoveRecord& move) {
+  const PhaseWords& words = WordsOf(move);
+  return move.source.is_kine && words.kine_advice != nullptr ? words.kine_advice : AboutSource(move, words.advice);
+}
 
 bool MoveDiffers(const storage::MoveRecord& move) {
   return move.state.phase == storage::MovePhase::kDiffers || !move.evidence.difference.empty() || move.different > 0;
@@ -72,7 +91,7 @@ std::vector<std::pair<std::string, std::string>> MoveFactTexts(const storage::Mo
   const storage::MoveEvidence& evidence = move.evidence;
   const auto count = [](int64_t number) { return CountText(static_cast<uint64_t>(number)); };
   std::vector<std::pair<std::string, std::string>> facts{
-      {"Source", Printable(absl::StrCat("etcd ", move.source.version, " at ", absl::StrJoin(move.source.urls, ", ")))}};
+      {"Source", Printable(absl::StrCat(SourceText(move.source), " at ", absl::StrJoin(move.source.urls, ", ")))}};
   if (move.state.phase == storage::MovePhase::kFirstCopy) return facts;
   if (move.state.TakesCopies() && evidence.at != 0) {
     facts.emplace_back("Lag", absl::StrCat(count(evidence.lag_ms), " ms for revision ", evidence.source_revision,
@@ -85,7 +104,8 @@ std::vector<std::pair<std::string, std::string>> MoveFactTexts(const storage::Mo
                                         evidence.hashed_revision, ", at ", TimeText(evidence.hashed_at)));
   facts.emplace_back("Compared reads", absl::StrCat(count(move.compared - move.different), " equal, ",
                                                     count(move.different), " different"));
-  if (move.state.TakesCopies()) facts.emplace_back("Direct writes to etcd", DirectWritesText(evidence, names));
+  if (move.state.TakesCopies() || move.source.is_kine)
+    facts.emplace_back(AboutSource(move, "Direct writes to etcd"), DirectWritesText(evidence, names));
   return facts;
 }
 
@@ -93,18 +113,19 @@ std::vector<std::string> MoveWarnings(const storage::MoveRecord& move, KeyNames 
   std::vector<std::string> warnings;
   const storage::MoveEvidence& evidence = move.evidence;
   if (move.state.phase == storage::MovePhase::kDiffers || !evidence.difference.empty()) {
-    warnings.push_back("The data differs from etcd's" +
+    warnings.push_back(AboutSource(move, "The data differs from etcd's") +
                        (evidence.difference.empty() ? "" : ": " + Printable(evidence.difference)) +
                        ". Keep the data of both sides, and find the cause.");
   }
   if (move.different > 0) {
-    warnings.push_back("This cluster would have answered a read differently from etcd" +
+    warnings.push_back(AboutSource(move, "This cluster would have answered a read differently from etcd") +
                        (names == KeyNames::kShown ? ", for " + Printable(move.different_key) : "") +
                        ". Find the cause before you switch.");
   }
   if (move.state.phase == storage::MovePhase::kLeaving)
     warnings.emplace_back("Writes are refused, because of regent move back.");
-  if (!evidence.problem.empty()) warnings.push_back("The move from etcd waits: " + Printable(evidence.problem));
+  if (!evidence.problem.empty())
+    warnings.push_back(AboutSource(move, "The move from etcd waits: ") + Printable(evidence.problem));
   return warnings;
 }
 
@@ -124,6 +145,7 @@ std::string MoveJson(const storage::MoveRecord& move, KeyNames names) {
   }
   JsonObject object;
   object.Text("phase", WordsOf(move).name).Texts("from", move.source.urls).Text("version", move.source.version);
+  object.Text("source", move.state.phase == storage::MovePhase::kNone ? "" : move.source.name());
   object.Number("at", evidence.at)
       .Number("source_revision", evidence.source_revision)
       .Number("lag_ms", evidence.lag_ms);

@@ -12,6 +12,9 @@ namespace regent::server {
 // The cluster's status needs no login, so it names no keys.
 enum class KeyNames : uint8_t { kHidden, kShown };
 
+// A fixed sentence about etcd, with the name of this move's source in its place.
+std::string AboutSource(const storage::MoveRecord& move, const std::string& sentence);
+std::string SourceText(const storage::MoveSource& source);   // "etcd 3.5.21"
 std::string MovePhaseText(const storage::MoveRecord& move);  // "the cluster follows etcd, which answers all calls"
 std::string MoveAdvice(const storage::MoveRecord& move);     // the operator's next step, in sentences
 std::vector<std::pair<std::string, std::string>> MoveFactTexts(const storage::MoveRecord& move, KeyNames names);

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "server/move/direct_writers.h"
+#include "server/move/kine_keys.h"
 #include "storage/disk/crc32c.h"
 
 namespace regent::server {
@@ -21,13 +22,14 @@ bool HasPut(const api::TxnResult& txn) {
   });
 }
 
-uint32_t DigestOfRange(const api::RangeResult& result) {
+}  // namespace
+
+uint64_t ForwardingReports::DigestOf(const api::RangeRequest& request, const api::RangeResult& result) const {
+  if (context_.record()->source.is_kine) return DigestOfKineRange(request, result);
   uint32_t digest = storage::Crc32c(absl::StrCat(result.count, result.more ? "+" : "."));
   for (const std::string& chunk : result.kvs.chunks()) digest = storage::ExtendCrc32c(digest, chunk);
   return digest;
 }
-
-}  // namespace
 
 void ForwardingReports::OnWrite(const api::WriteResult& result) {
   const auto* put = std::get_if<api::PutResult>(&result);
@@ -42,8 +44,10 @@ void ForwardingReports::OnWrite(const api::WriteResult& result) {
 void ForwardingReports::OnRange(const api::RangeRequest& request, const api::RangeResult& result) {
   if (request.sort_target != api::SortTarget::kKey || request.keys_only || result.kvs.size_bytes() > kSampleBytesMax)
     return;
+  // k8s-dqlite answers for a future revision with its newest one.
+  if (context_.record()->source.is_kine && (!IsRangeOfKineData(request) || request.revision > result.revision)) return;
   if (ranges_++ % kComparedOneIn != 0) return;
-  Sample sample{request, DigestOfRange(result)};
+  Sample sample{request, DigestOf(request, result)};
   if (request.revision.value <= 0) sample.request.revision = result.revision;
   const MutexLock lock(mutex_);
   if (samples_.size() < kSamplesMax) samples_.push_back(std::move(sample));
@@ -69,7 +73,7 @@ void ForwardingReports::Compare(const std::vector<Sample>& samples) {
     if (sample.request.revision > view->revision() && samples_.size() < kSamplesMax) samples_.push_back(sample);
     if (!own.ok()) continue;
     ++report_.compared;
-    if (DigestOfRange(*own) == sample.digest) continue;
+    if (DigestOf(sample.request, *own) == sample.digest) continue;
     ++report_.different;
     report_.different_key = sample.request.key.substr(0, kShownKeyBytes);
   }

@@ -24,9 +24,10 @@ class ForwardingReports {
  private:
   struct Sample {
     api::RangeRequest request;  // with its revision
-    uint32_t digest = 0;
+    uint64_t digest = 0;
   };
 
+  uint64_t DigestOf(const api::RangeRequest& request, const api::RangeResult& result) const;
   void Compare(const std::vector<Sample>& samples);
   void Report();
 

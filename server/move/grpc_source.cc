@@ -66,7 +66,7 @@ MoveOptions GrpcSource::Options() {
     const Url url = ParseUrl(text).value();
     const GrpcClient::EtcdTls tls{source.authorities, source.certificate, source.key};
     GrpcClient& calls = client();
-    const SocketAddress address{.host = url.host, .port = static_cast<uint16_t>(url.port)};
+    const SocketAddress address{.is_unix = url.is_unix(), .host = url.host, .port = static_cast<uint16_t>(url.port)};
     return std::make_shared<ChannelToEtcd>(calls, GrpcClient::OpenEtcd(address, url.is_secure() ? &tls : nullptr),
                                            *memory_);
   };

@@ -64,13 +64,14 @@ struct SourceMember {
   size_t index = 0;
 
   const std::string& url() const { return link->source().urls[index]; }
+  bool is_kine() const { return link->source().is_kine; }
 };
 
 // As SourceLink::Choose.
 inline absl::StatusOr<SourceMember> ChooseSourceMember(const MoveContext& context) {
   std::shared_ptr<SourceLink> link = context.link.Load();
   const absl::StatusOr<size_t> index =
-      link != nullptr ? link->Choose() : absl::UnavailableError("not connected to etcd yet");
+      link != nullptr ? link->Choose() : absl::UnavailableError("not connected to the source yet");
   if (!index.ok()) return index.status();
   return SourceMember{std::move(link), *index};
 }

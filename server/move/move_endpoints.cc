@@ -61,6 +61,10 @@ MoveEndpoints::Result MoveEndpoints::Dispatch(const HttpRequest& request) {
     return Change(MovePhase::kLeaving, MovePhase::kServing,
                   "This cluster accepts writes again. Delete the saved file.");
   if (route != "POST /move/finish") return HttpResponse::Text(404, "there is no " + Printable(route));
+  if (record_->source.is_kine)
+    return Change(
+        MovePhase::kServing, MovePhase::kNone,
+        "The move is finished. Stop kine now: it still accepts reads and writes, and nothing watches it any more.");
   return Change(MovePhase::kServing, MovePhase::kNone,
                 "The move is finished, and this cluster has forgotten etcd's credentials.\n"
                 "Stop etcd now: it still answers reads, with old data.");
@@ -70,6 +74,16 @@ absl::Status MoveEndpoints::Require(MovePhase phase) const {
   if (record_->state.phase == phase) return absl::OkStatus();
   return absl::FailedPreconditionError(MovePhaseText(*record_) + ". " + MoveAdvice(*record_));
 }
+
+absl::Status MoveEndpoints::CheckConsent(const HttpRequest& request) const {
+  if (request.HasQuery("no-fence") == record_->source.is_kine) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      record_->source.is_kine ? "nothing can stop kine's writes, so a client that still uses it would lose them, and "
+                                "there is no way back. Make sure that all clients use this cluster, and add --no-fence"
+                              : "--no-fence is only for kine, and etcd is always fenced: leave it out");
+}
+
+std::string MoveEndpoints::Named(const std::string& text) const { return AboutSource(*record_, text); }
 
 absl::StatusOr<ClusterStatus> MoveEndpoints::ReadStatus() {
   return job_.Await<ClusterStatus>(
@@ -108,17 +122,18 @@ MoveEndpoints::Result MoveEndpoints::Start(const HttpRequest& request) {
   REGENT_RETURN_IF_ERROR(status);
   if (record_->state.phase != MovePhase::kNone)
     return MoveDone("The cluster uses these URLs and credentials from now on.");
-  return MoveInProgress("The cluster copies etcd " + source.version +
+  return MoveInProgress("The cluster copies " + SourceText(source) +
                         ". That changes nothing there, and goes on without this command.");
 }
 
 MoveEndpoints::Result MoveEndpoints::Following() {
-  const MovePhase phase = record_->state.phase;
-  if (phase == MovePhase::kFirstCopy || phase == MovePhase::kCopying || phase == MovePhase::kLeaving)
+  if (record_->state.IsIncomplete() || record_->state.phase == MovePhase::kLeaving)
     return MoveInProgress(record_->evidence.problem.empty() ? MovePhaseText(*record_) : record_->evidence.problem);
   REGENT_RETURN_IF_ERROR(Require(MovePhase::kFollowing));
   const absl::StatusOr<SourceMember> member = ChooseSourceMember(context_);
-  const absl::StatusOr<api::AlarmResult> list = member.ok() ? job_.Ask(*member, AlarmOnSource({})) : member.status();
+  if (!member.ok()) return MoveInProgress(std::string(member.status().message()));
+  const absl::StatusOr<api::AlarmResult> list =
+      member->is_kine() ? api::AlarmResult() : job_.Ask(*member, AlarmOnSource({}));
   if (!list.ok()) return MoveInProgress(std::string(list.status().message()));
   if (!FencesIn(*list, *record_).empty()) return MoveInProgress("lifting etcd's alarm");
   if (record_->returned_fence != 0) {
@@ -126,7 +141,8 @@ MoveEndpoints::Result MoveEndpoints::Following() {
         "etcd accepts writes again, and this cluster follows it. Delete the saved file.\n"
         "Point the clients at etcd to end the trial, or switch again.");
   }
-  return MoveDone("The cluster follows etcd, and forwards its own clients' calls there.\n" + MoveAdvice(*record_));
+  return MoveDone(Named("The cluster follows etcd, and forwards its own clients' calls there.\n") +
+                  MoveAdvice(*record_));
 }
 
 // A member that does not respond would keep its watchers on the wrong side, and a recovery from it would lose the step.
@@ -146,6 +162,7 @@ MoveEndpoints::Result MoveEndpoints::Check(const HttpRequest& request) {
   if (quiet < 0 || quiet > kQuietSecondsMax)
     return absl::InvalidArgumentError("--quiet-time must be between 0s and 168h");
   REGENT_RETURN_IF_ERROR(CheckCluster(MovePhase::kFollowing));
+  if (!request.HasQuery("dry-run")) REGENT_RETURN_IF_ERROR(CheckConsent(request));
   REGENT_RETURN_IF_ERROR(job_.Propose(storage::MoveCommand(storage::MoveKind::kCheck, record_->state, quiet)));
   return MoveDone(std::to_string(context_.record()->check));
 }
@@ -157,10 +174,18 @@ MoveEndpoints::Result MoveEndpoints::Verdict(const HttpRequest& request) {
   if (record_->evidence.checked != record_->check)
     return MoveInProgress("watching for direct writes, and comparing the hashes");
   if (!record_->evidence.refusal.empty()) return absl::FailedPreconditionError(record_->evidence.refusal);
+  const std::string proof =
+      absl::StrCat("The hashes are equal at revision ", record_->evidence.hashed_revision,
+                   Named(", and no client has written to etcd directly for "), record_->quiet_seconds, " seconds.\n");
+  if (record_->source.is_kine) {
+    return MoveDone(
+        proof +
+        "The switch changes nothing in kine, and takes over only the keys below /. Later writes to kine are lost.\n"
+        "To undo it by hand, and lose the writes since the switch, stop all nodes of Regent for good, and restart the "
+        "clients on kine.");
+  }
   return MoveDone(absl::StrCat(
-      "The hashes are equal at revision ", record_->evidence.hashed_revision,
-      ", and no client has written to etcd directly for ", record_->quiet_seconds,
-      " seconds.\nThe switch raises the alarm CORRUPT on etcd, for the invented member ",
+      proof, "The switch raises the alarm CORRUPT on etcd, for the invented member ",
       record_->FenceId(record_->state.fence + 1),
       ". That damages nothing,\nbut etcd then refuses all writes and reports itself as unhealthy.\n"
       "To return with all writes, run: regent move back FILE\n"
@@ -171,6 +196,7 @@ MoveEndpoints::Result MoveEndpoints::Verdict(const HttpRequest& request) {
 MoveEndpoints::Result MoveEndpoints::Switch(const HttpRequest& request) {
   REGENT_ASSIGN_OR_RETURN(const HttpResponse verdict, Verdict(request));
   if (verdict.status == kInProgress) return absl::FailedPreconditionError("the check is not complete");
+  REGENT_RETURN_IF_ERROR(CheckConsent(request));
   const MonotonicTime begun = job_.Now();
   absl::Status status = job_.Propose(storage::TransitionCommand(record_->state, MovePhase::kHolding));
   status.Update(
@@ -183,7 +209,7 @@ MoveEndpoints::Result MoveEndpoints::Switch(const HttpRequest& request) {
   }
   job_.Sleep(std::chrono::seconds(1));  // for the leader's evidence
   const std::string why = context_.record()->evidence.abandoned;
-  return absl::AbortedError("the switch was given up, and etcd keeps serving" + (why.empty() ? "" : ": " + why) +
+  return absl::AbortedError(Named("the switch was given up, and etcd keeps serving") + (why.empty() ? "" : ": " + why) +
                             ". Try again");
 }
 
@@ -196,11 +222,12 @@ MoveEndpoints::Result MoveEndpoints::SwitchWithoutSource() {
       return absl::FailedPreconditionError(member.url() +
                                            " still answers: stop it for good, or switch without --source-is-gone");
   }
-  return Change(MovePhase::kFollowing, MovePhase::kServing,
-                absl::StrCat("This cluster serves its copy of revision ", context_.revision(),
-                             ". Any later writes of etcd are lost.\n"
-                             "The revision has jumped, so that clients read everything again. Never start etcd again, "
-                             "and run: regent move finish"));
+  return Change(
+      MovePhase::kFollowing, MovePhase::kServing,
+      absl::StrCat("This cluster serves its copy of revision ", context_.revision(),
+                   Named(". Any later writes of etcd are lost.\n"
+                         "The revision has jumped, so that clients read everything again. Never start etcd again, "
+                         "and run: regent move finish")));
 }
 
 MoveEndpoints::Result MoveEndpoints::Back() {

@@ -12,6 +12,8 @@
 //   POST /move/cancel     of the way back
 //   POST /move/finish
 //
+// With kine, a check needs &no-fence or &dry-run, and its switch needs &no-fence.
+//
 // Owner: one worker.
 #pragma once
 
@@ -45,6 +47,8 @@ class MoveEndpoints {
   Result Piece(const HttpRequest& request);
   Result Change(storage::MovePhase from, storage::MovePhase to, const std::string& text);
   absl::Status Require(storage::MovePhase phase) const;
+  absl::Status CheckConsent(const HttpRequest& request) const;
+  std::string Named(const std::string& text) const;  // as AboutSource
   absl::Status CheckCluster(storage::MovePhase phase);
   absl::StatusOr<ClusterStatus> ReadStatus();
 

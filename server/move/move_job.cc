@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "api/contract/status_macros.h"
+#include "server/move/kine_keys.h"
 
 namespace regent::server {
 
@@ -24,8 +25,9 @@ absl::Status MoveJob::AwaitRevision(int64_t revision, Duration patience) {
     absl::Status waited = WaitUntil([&] { return context_.revision() >= revision; }, kLookEvery);
     if (!absl::IsDeadlineExceeded(waited)) return waited;
   }
-  return absl::DeadlineExceededError(absl::StrCat("the copy is at revision ", context_.revision(), ", and etcd at ",
-                                                  revision, ": wait until it has caught up"));
+  return absl::DeadlineExceededError(absl::StrCat("the copy is at revision ", context_.revision(), ", and ",
+                                                  context_.record()->source.name(), " at ", revision,
+                                                  ": wait until it has caught up"));
 }
 
 absl::Status MoveJob::AwaitStatus(absl::FunctionRef<void(api::StatusDone)> start) {
@@ -56,7 +58,9 @@ absl::StatusOr<SourceMember> MoveJob::ConnectApart(const SourceMember& member) {
 }
 
 absl::StatusOr<int64_t> MoveJob::ReadRevision(const SourceMember& member, Duration patience) {
-  REGENT_ASSIGN_OR_RETURN(const api::RangeResult read, Ask(member, NoKeyOnSource(), patience));
+  // With a key that exists, kine cannot take the revision from a cache.
+  const auto request = member.is_kine() ? RangeOnSource({.key = kKineHealthKey}) : NoKeyOnSource();
+  REGENT_ASSIGN_OR_RETURN(const api::RangeResult read, Ask(member, request, patience));
   return read.revision.value;
 }
 

@@ -18,14 +18,14 @@ bool MoveLead::Note(MoveDuty duty, const absl::Status& status) {
   const bool has_failed = !status.ok() && !absl::IsAborted(status) && !is_ended.load();
   const MutexLock lock(mutex_);
   std::string& problem = notes_.problems[static_cast<size_t>(duty)];
-  LOG_IF(WARNING, has_failed && problem.empty()) << "the move from etcd waits: " << status.message();
+  LOG_IF(WARNING, has_failed && problem.empty()) << "the move waits: " << status.message();
   problem = has_failed ? std::string(status.message().substr(0, kProblemBytesMax)) : "";
   return has_failed;
 }
 
 absl::Status MoveLead::ReportDifference(MoveJob& job, const storage::MoveState& state, const std::string& difference) {
   REGENT_RETURN_IF_ERROR(job.Propose(storage::TransitionCommand(state, storage::MovePhase::kDiffers)));
-  LOG(ERROR) << "the copy differs from etcd: " << difference;
+  LOG(ERROR) << "the copy differs from the source: " << difference;
   With([&](MoveNotes& notes) { notes.evidence.difference = difference; });
   return absl::OkStatus();
 }
@@ -48,8 +48,12 @@ storage::MoveEvidence MoveLead::Evidence(const MoveContext& context) {
   const std::optional<MonotonicTime> since = notes_.writers.watched_since();
   evidence.watched_since = since.has_value() ? seconds_of(*since) : 0;
   evidence.direct_writes.clear();
-  for (const DirectWriters::Put& put : notes_.writers.Judge(now))
+  const int64_t switched = context.record()->switched_revision;
+  for (const DirectWriters::Put& put : notes_.writers.Judge(now)) {
     evidence.direct_writes.push_back({put.key, seconds_of(put.at)});
+    if (switched != 0 && put.revision > switched && evidence.difference.empty())
+      evidence.difference = "a client has written to kine after the switch, and this cluster lacks those writes";
+  }
   return evidence;
 }
 

@@ -17,6 +17,11 @@ struct MoveMutants {
   bool reads_past_fence = false;
   bool forwards_unchecked = false;
   bool fences_with_nospace = false;
+  // With kine:
+  bool answers_while_holding = false;
+  bool keeps_late_writes = false;
+  bool repeats_copied_writes = false;
+  bool watches_across_copy = false;
 };
 
 }  // namespace regent::server

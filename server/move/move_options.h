@@ -44,6 +44,7 @@ struct MoveOptions {
   std::function<std::shared_ptr<MoveWorker>(const std::string& name)> new_worker;
 
   size_t batch_bytes = 1 << 20;         // of a command with revisions
+  int64_t page_keys = 500;              // of a list of kine
   uint64_t free_bytes_min = 512 << 20;  // on the disk, beside the source's snapshot
   int64_t hash_seconds = 3600;          // between two comparisons
   MoveMutants mutants;

@@ -6,13 +6,17 @@
 //
 //   * the cluster, by a linearizable read of the state (MayAnswer), or
 //   * the source, by a list of its alarms (MayReadFromSource). So the source stays usable while the cluster has no quorum.
+//
+// kine has no fence: it goes on taking writes and expiring keys, at revisions that the cluster uses again. So the cluster is the
+// witness of every call, and is asked after kine has answered. If it does not hold the calls yet, a later switch will read kine's
+// revision after that answer, and copy all that the answer shows. Watches use the store, which has no revision that a switch drops.
 #pragma once
 
 #include <cstdint>
 #include <set>
 
 #include "server/move/move_mutants.h"
-#include "storage/cluster/move_state.h"
+#include "storage/cluster/move_rows.h"
 
 namespace regent::server {
 
@@ -20,6 +24,7 @@ enum class MoveRoute : uint8_t { kStore, kSource, kWait, kUnavailable };
 
 MoveRoute RouteOfRead(const storage::MoveState& state);
 MoveRoute RouteOfWrite(const storage::MoveState& state);
+MoveRoute RouteOfWatch(const storage::MoveRecord& record, const MoveMutants& mutants = {});
 
 // Whether a read that was routed by the state `routed` may be answered. If not, it is routed again. The store must be read after
 // the state is confirmed; the source may be read at the same time.
@@ -27,5 +32,10 @@ bool MayAnswer(const storage::MoveState& routed, const storage::MoveState& confi
 
 // The read must be sent after the fences were listed, to the same member of the source.
 bool MayReadFromSource(const std::set<uint32_t>& fences, const MoveMutants& mutants = {});
+
+enum class KineAnswer : uint8_t { kValid, kUndecided, kVoid, kUnknown };  // a void call is routed again
+
+// `written`: as RevisionOfKineWrite. `confirmed`: read linearizably, after kine has answered.
+KineAnswer JudgeKineAnswer(int64_t written, const storage::MoveRecord& confirmed, const MoveMutants& mutants = {});
 
 }  // namespace regent::server

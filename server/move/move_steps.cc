@@ -50,9 +50,17 @@ MoveStep StepWhileForwarding(const MoveFacts& facts, const MoveMutants& mutants)
   return {};
 }
 
+MoveStep StepWithKine(const MoveFacts& facts, const MoveMutants& mutants) {
+  if (facts.state.phase != MovePhase::kHolding) return {};
+  const bool has_all = facts.survey.has_value() && facts.store.revision >= facts.survey->contents.revision;
+  if (has_all || PLANTED(mutants.serves_behind)) return ProposePhase(MovePhase::kServing);
+  return facts.is_late ? ProposePhase(MovePhase::kFollowing) : MoveStep();
+}
+
 }  // namespace
 
 MoveStep NextMoveStep(const MoveFacts& facts, const MoveMutants& mutants) {
+  if (facts.is_kine) return StepWithKine(facts, mutants);
   switch (facts.state.phase) {
     case MovePhase::kNone:
       break;

@@ -15,6 +15,9 @@
 // effect late or twice. Two facts ensure that: a fence is lifted only after the log has given it up, and the cluster serves
 // only behind a fence that the log has not given up. So a new leader simply goes on.
 //
+// kine has no fence, and its leases need no copy. The only step ends the holding: by serving once the store has reached the
+// revision of a survey that began in this state, or by following after the time limit. move_routes.h says why that is enough.
+//
 // No rule can stop an operator from starting etcd with older data: a backup, or the file of a way back that was completed before.
 #pragma once
 
@@ -48,6 +51,7 @@ struct MoveFacts {
   StoreContents store;                 // at the same entry as `state`
   std::optional<SourceSurvey> survey;  // the last one
   bool is_late = false;                // only for holding; it does not matter for safety
+  bool is_kine = false;
 };
 
 struct MoveStep {

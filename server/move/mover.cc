@@ -36,7 +36,7 @@ void Mover::Review() {
   const std::shared_ptr<const storage::MoveRecord> record = context_.record();
   WakeWorkers();
   if (std::exchange(state_, record->state) != record->state) {
-    LOG(INFO) << "move from etcd: " << MovePhaseText(*record);
+    LOG(INFO) << "move from " << record->source.name() << ": " << MovePhaseText(*record);
     backend_.ReviewWatches();
   }
   ReviewLink(*record);

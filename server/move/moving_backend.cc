@@ -1,8 +1,11 @@
 #include "server/move/moving_backend.h"
 
+#include "api/contract/errors.h"
+#include "api/contract/limits.h"
 #include "api/contract/status_macros.h"
 #include "api/contract/validate.h"
 #include "raft/planted_bug.h"
+#include "server/move/kine_keys.h"
 #include "server/move/routed_call.h"
 #include "server/move/routed_watch.h"
 
@@ -28,6 +31,10 @@ class CallWithResult final : public RoutedCall {
     sides_.source(member, deadline(), Keeping(std::move(done)));
   }
   void Finish(const absl::Status& status) override { status.ok() ? done_(std::move(result_)) : done_(status); }
+  int64_t WrittenRevision() const override {
+    if constexpr (std::is_same_v<Result, api::WriteResult>) return result_.ok() ? RevisionOfKineWrite(*result_) : 0;
+    return 0;
+  }
 
   // `done` keeps this object alive.
   api::Done<Result> Keeping(api::StatusDone done) {
@@ -83,9 +90,7 @@ class CompleteSnapshot final : public api::SnapshotStream {
   explicit CompleteSnapshot(MoveContext& context) : context_(context), stream_(context.node.OpenSnapshot()) {}
 
   void Next(size_t bytes, api::Done<api::SnapshotPiece> done) override {
-    const storage::MovePhase phase = context_.state().phase;
-    const bool is_incomplete = phase == storage::MovePhase::kFirstCopy || phase == storage::MovePhase::kCopying;
-    if (is_incomplete)
+    if (context_.state().IsIncomplete())
       return done(absl::FailedPreconditionError("the copy of etcd is incomplete: see regent move status"));
     stream_->Next(bytes, std::move(done));
   }
@@ -115,13 +120,26 @@ void MovingBackend::ProposeAs(api::Identity caller, api::WriteRequest request, M
       if (result.ok()) reports_.OnWrite(*result);
       answer(std::move(result));
     };
-    Authorize(member, caller, write,
-              [member, write, until, noted = std::move(noted)](const absl::Status& permitted) mutable {
-                if (!permitted.ok()) return noted(permitted);
-                member.link->Ask(member.index, WriteOnSource(*write), until, std::move(noted));
-              });
+    auto send = [member, write, until, noted = std::move(noted)](const absl::Status& permitted) mutable {
+      if (!permitted.ok()) return noted(permitted);
+      member.link->Ask(member.index, WriteOnSource(*write), until, std::move(noted));
+    };
+    member.is_kine() ? PrepareForKine(*write, std::move(send)) : Authorize(member, caller, write, std::move(send));
   };
   RouteCall<api::WriteResult>(context_, CallKind::kWrite, deadline, std::move(done), {store, source});
+}
+
+// kine keeps no record of a grant, but the client may use the lease after the switch.
+void MovingBackend::PrepareForKine(const api::WriteRequest& write, api::StatusDone done) {
+  const auto* const grant = std::get_if<api::LeaseGrantRequest>(&write);
+  const storage::MoveState state = context_.state();
+  if (grant == nullptr || grant->ttl <= 0 || !state.TakesCopies() || PLANTED(context_.options.mutants.forgets_leases))
+    return done(CheckWriteToKine(write));
+  if (grant->ttl > api::kLeaseTtlSecondsMax) return done(api::ErrLeaseTtlTooLarge());
+  context_.Propose(storage::LeasesCommand(state, {{grant->ttl, grant->ttl}}), 0,
+                   [done = std::move(done)](const absl::Status& status) mutable {
+                     done(absl::IsAborted(status) ? storage::ErrMoving() : status);
+                   });
 }
 
 // The rule of the method is checked again, because the source's users may have arrived since.
@@ -154,6 +172,7 @@ void MovingBackend::Authorize(const SourceMember& member, const api::Identity& c
 // Each response is held as a whole, so lists take turns. The request timeout is too short for the transfer of a large one.
 void MovingBackend::AskForRange(const SourceMember& member, const api::RangeRequest& range, MonotonicTime until,
                                 api::Done<api::RangeResult> done) {
+  static constexpr Duration kTransferTime = std::chrono::minutes(1);
   constexpr size_t kListsAtOnce = 2;
   constexpr int64_t kKeysOfSmallRange = 10;
   if (range.range_end.empty() || range.count_only || (range.limit > 0 && range.limit <= kKeysOfSmallRange))
@@ -162,8 +181,10 @@ void MovingBackend::AskForRange(const SourceMember& member, const api::RangeRequ
     done(std::move(result));
     EndList();
   };
-  Loop::Task ask = [member, request = RangeOnSource(range), until, ended = std::move(ended)]() mutable {
-    member.link->Ask(member.index, std::move(request), until + std::chrono::minutes(1), std::move(ended));
+  // A list that has waited until its deadline does not load the source. That also bounds the queue.
+  Loop::Task ask = [this, member, request = RangeOnSource(range), until, ended = std::move(ended)]() mutable {
+    if (context_.loop.Now() >= until + kTransferTime) return ended(api::ErrTimeout());
+    member.link->Ask(member.index, std::move(request), until + kTransferTime, std::move(ended));
   };
   if (const MutexLock lock(mutex_); ++lists_ > kListsAtOnce) return waiting_lists_.push_back(std::move(ask));
   ask();

@@ -75,6 +75,7 @@ class MovingBackend final : public api::Backend {
   void AskForRange(const SourceMember& member, const api::RangeRequest& range, MonotonicTime until,
                    api::Done<api::RangeResult> done);
   void EndList();
+  void PrepareForKine(const api::WriteRequest& write, api::StatusDone done);
   void Authorize(const SourceMember& member, const api::Identity& caller,
                  std::shared_ptr<const api::WriteRequest> write, api::StatusDone done);
 

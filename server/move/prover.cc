@@ -4,6 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "api/contract/status_macros.h"
 #include "glog/logging.h"
+#include "server/move/kine_lists.h"
 #include "server/move/move_lead.h"
 #include "server/move/source_checks.h"
 #include "server/move/source_version.h"
@@ -32,6 +33,7 @@ class Prover {
 
  private:
   static constexpr Duration kLookEvery = std::chrono::milliseconds(100);
+  static constexpr Duration kCatchUpPatience = seconds(30);
   static constexpr int64_t kLagMillisecondsMax = 1000;
 
   absl::Status Step() {
@@ -75,10 +77,7 @@ class Prover {
   // etcd's hash of a store without live keys changes while it purges, so only a repeated difference counts.
   absl::Status Compare(const SourceMember& member) {
     for (int attempt = 1;; ++attempt) {
-      REGENT_ASSIGN_OR_RETURN(const api::HashKvResult theirs, AskForHash(member));
-      REGENT_RETURN_IF_ERROR(job_.AwaitRevision(theirs.hash_revision, seconds(30)));
-      REGENT_RETURN_IF_ERROR(CompactAt(theirs.compact_revision));
-      REGENT_ASSIGN_OR_RETURN(const std::string difference, DifferenceFrom(member, theirs));
+      REGENT_ASSIGN_OR_RETURN(const std::string difference, FindDifference(member));
       if (difference.empty()) return absl::OkStatus();
       if (attempt == 3) {
         REGENT_RETURN_IF_ERROR(lead_.ReportDifference(job_, record_->state, difference));
@@ -86,6 +85,25 @@ class Prover {
       }
       job_.Sleep(seconds(attempt * attempt));
     }
+  }
+
+  // At the source's newest revision. Empty: there is none.
+  absl::StatusOr<std::string> FindDifference(const SourceMember& member) {
+    if (member.is_kine()) {
+      REGENT_ASSIGN_OR_RETURN(const int64_t newest, job_.ReadRevision(member));
+      REGENT_RETURN_IF_ERROR(job_.AwaitRevision(newest, kCatchUpPatience));
+      return DifferenceFromKine(member, newest);
+    }
+    REGENT_ASSIGN_OR_RETURN(const api::HashKvResult theirs, AskForHash(member));
+    REGENT_RETURN_IF_ERROR(job_.AwaitRevision(theirs.hash_revision, kCatchUpPatience));
+    REGENT_RETURN_IF_ERROR(CompactAt(theirs.compact_revision));
+    return DifferenceFrom(member, theirs);
+  }
+
+  absl::StatusOr<std::string> DifferenceFromKine(const SourceMember& member, int64_t at) {
+    REGENT_ASSIGN_OR_RETURN(const uint64_t theirs, HashKine(job_, member, at));
+    REGENT_ASSIGN_OR_RETURN(const uint64_t own, HashCopyOfKine(job_, at));
+    return CompareHashes(member, at, theirs, own);
   }
 
   // A member of etcd applies nothing while it hashes. So this is one that gets no forwarded calls, if there is one.
@@ -104,7 +122,7 @@ class Prover {
     return hash;
   }
 
-  // Empty: there is none, which is counted. A restore from this cluster's file has its own empty row, or none.
+  // A restore from this cluster's file has its own empty row, or none.
   absl::StatusOr<std::string> DifferenceFrom(const SourceMember& member, const api::HashKvResult& theirs) {
     const std::shared_ptr<const storage::Rows> rows = context_.store.view()->Freeze();
     std::string row;
@@ -123,9 +141,13 @@ class Prover {
                               storage::HashKeyValues(*rows, compacted, {.at = at, .empty_row = tried}, lead_.is_ended));
       if (own.hash == theirs.hash) break;
     }
-    if (own.hash != theirs.hash)
-      return absl::StrCat("at revision ", at, ", ", member.url(), " has the hash ", theirs.hash, ", and the copy ",
-                          own.hash);
+    return CompareHashes(member, at, theirs.hash, own.hash);
+  }
+
+  // Returns the difference, or counts that there is none.
+  std::string CompareHashes(const SourceMember& member, int64_t at, uint64_t theirs, uint64_t own) {
+    if (own != theirs)
+      return absl::StrCat("at revision ", at, ", ", member.url(), " has the hash ", theirs, ", and the copy ", own);
     lead_.With([&](MoveNotes& notes) {
       ++notes.evidence.equal_hashes;
       notes.evidence.hashed_revision = at;
@@ -138,10 +160,17 @@ class Prover {
   void CompareAfterSwitch() {
     const absl::StatusOr<SourceMember> member = job_.ChooseMember();
     if (!member.ok()) return;
-    const absl::StatusOr<api::HashKvResult> theirs = AskForHash(*member);
-    if (!theirs.ok()) return;
-    const std::string difference = DifferenceFrom(*member, *theirs).value_or("");
-    LOG_IF(ERROR, !difference.empty()) << "the data differed from etcd's at the switch: " << difference;
+    std::string difference;
+    if (member->is_kine()) {
+      const absl::StatusOr<std::string> found = DifferenceFromKine(*member, record_->switched_revision);
+      if (!found.ok() && !absl::IsOutOfRange(found.status())) return;
+      difference = found.value_or("");
+    } else {
+      const absl::StatusOr<api::HashKvResult> theirs = AskForHash(*member);
+      if (!theirs.ok()) return;
+      difference = DifferenceFrom(*member, *theirs).value_or("");
+    }
+    LOG_IF(ERROR, !difference.empty()) << "the data differed from the source's at the switch: " << difference;
     lead_.With([&](MoveNotes& notes) {
       notes.evidence.hashed_fence = record_->state.fence;
       if (!difference.empty()) notes.evidence.difference = difference;
@@ -158,7 +187,8 @@ class Prover {
              job_.Now() - *since >= quiet + DirectWriters::kGrace;
     }));
     REGENT_RETURN_IF_ERROR(Compare(ChooseIdleMember(member)));
-    if (!SourceVersion::Of(record_->source.version).HasAuthStatus()) REGENT_RETURN_IF_ERROR(WantUsersOf(member));
+    if (!member.is_kine() && !SourceVersion::Of(record_->source.version).HasAuthStatus())
+      REGENT_RETURN_IF_ERROR(WantUsersOf(member));
     REGENT_RETURN_IF_ERROR(AwaitNotes(
         [](const MoveNotes& notes) { return notes.has_same_users && notes.copies_done == notes.copies_wanted; }));
     REGENT_ASSIGN_OR_RETURN(const int64_t newest, job_.ReadRevision(member));
@@ -192,8 +222,8 @@ class Prover {
         absl::StrAppend(&keys, keys.empty() ? "" : ", ", put.key);
     }
     if (!keys.empty()) {
-      return absl::StrCat("a client has written to etcd directly within the last ", record_->quiet_seconds,
-                          " seconds: ", keys,
+      return absl::StrCat("a client has written to ", record_->source.name(), " directly within the last ",
+                          record_->quiet_seconds, " seconds: ", keys,
                           ". Point it at this cluster, and try again after that time. regent move status shows more");
     }
     if (notes.surveyed_check >= record_->check && notes.has_other_alarm) return kSourceHasAlarm;
@@ -213,10 +243,13 @@ class Prover {
         return absl::UnavailableError(member.url() + " is not restored from the last file yet");
     }
     REGENT_ASSIGN_OR_RETURN(const IdentifiedSource found, IdentifySource(job_, link));
+    std::optional<uint32_t> verified;  // writes wait, so the store is hashed only once
     for (SourceMember member{link, 0}; member.index < link->size(); ++member.index) {
       REGENT_ASSIGN_OR_RETURN(const api::HashKvResult theirs, AskForHash(member));
-      if (theirs.hash_revision == context_.revision() && DifferenceFrom(member, theirs).value_or("unknown").empty())
-        continue;
+      const bool is_equal = theirs.hash_revision == context_.revision() &&
+                            (verified == theirs.hash || DifferenceFrom(member, theirs).value_or("unknown").empty());
+      verified = theirs.hash;
+      if (is_equal) continue;
       job_.Sleep(seconds(5));
       return absl::DataLossError(member.url() +
                                  " has other data: run regent move back again, and restore without --bump-revision");

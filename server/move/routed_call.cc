@@ -52,6 +52,7 @@ void RoutedCall::UseStore(const storage::MoveState& routed) {
 void RoutedCall::UseSource(const storage::MoveState& routed) {
   const absl::StatusOr<SourceMember> member = ChooseSourceMember(context_);
   if (!member.ok()) return RouteLater(api::ErrTimeoutDueToConnectionLost());
+  if (member->is_kine()) return AskSource(*member, std::bind_front(&RoutedCall::ConfirmKineAnswer, shared_from_this()));
   if (kind_ != Kind::kRead) return AskSource(*member, std::bind_front(&RoutedCall::OnSourceAnswer, shared_from_this()));
   const bool asks_cluster = !std::exchange(cluster_is_slow_, false) && context_.node.HasLeader();
   asks_cluster ? ReadWithCluster(*member, routed) : ReadAfterFences(*member);
@@ -92,18 +93,45 @@ void RoutedCall::ReadAfterFences(const SourceMember& member) {
   member.link->Ask(member.index, AlarmOnSource({}), deadline_, std::move(read));
 }
 
+// Among the errors, only those about revisions say something about the data.
+void RoutedCall::ConfirmKineAnswer(const absl::Status& answer) {
+  if (!answer.ok() && !absl::IsOutOfRange(answer)) return OnSourceAnswer(answer);
+  auto judge = [self = shared_from_this(), answer](const absl::Status& read) {
+    const MoveContext& context = self->context_;
+    switch (read.ok() ? JudgeKineAnswer(self->WrittenRevision(), *context.record(), context.options.mutants)
+                      : KineAnswer::kUndecided) {
+      case KineAnswer::kValid:
+        return self->Finish(answer);
+      case KineAnswer::kUndecided:
+        return self->RunLater([self, answer] { self->ConfirmKineAnswer(answer); }, api::ErrTimeout());
+      case KineAnswer::kVoid:
+        return self->RouteLater(storage::ErrMoving());
+      case KineAnswer::kUnknown:
+        return self->Finish(api::ErrTimeout());
+    }
+  };
+  // A large list may have taken longer than the deadline.
+  context_.node.AwaitState(api::Freshness::kLinearizable, std::max(deadline_, context_.loop.Now() + kWitnessPatience),
+                           std::move(judge));
+}
+
 void RoutedCall::OnSourceAnswer(const absl::Status& status) {
   if (status.ok()) return Finish(status);
-  if (status == api::ErrCorrupt()) return RouteLater(storage::ErrMoving());
+  if (status == api::ErrCorrupt() || status == storage::ErrMoving()) return RouteLater(storage::ErrMoving());
   const absl::Status error = ErrorForClient(status);
-  kind_ != Kind::kWrite&& absl::IsUnavailable(error) ? RouteLater(error) : Finish(error);
+  const bool may_repeat = kind_ != Kind::kWrite && absl::IsUnavailable(error);
+  may_repeat ? RouteLater(error) : Finish(error);
 }
 
 void RoutedCall::RouteLater(const absl::Status& otherwise) {
+  RunLater([self = shared_from_this()] { self->Route(); }, otherwise);
+}
+
+void RoutedCall::RunLater(Loop::Task task, const absl::Status& otherwise) {
   if (context_.is_stopped.load()) return Finish(api::ErrStopped());
   pause_ = std::min(2 * pause_, kRoutePauseMax);
   if (context_.loop.Now() + pause_ >= deadline_) return Finish(otherwise);
-  context_.loop.PostAfter(pause_, [self = shared_from_this()] { self->Route(); });
+  context_.loop.PostAfter(pause_, std::move(task));
 }
 
 }  // namespace regent::server

@@ -1,5 +1,5 @@
 // A client's call during a live move. It goes to the side that move_routes.h names, and is routed again until its deadline if that
-// side had to refuse it, or if a read may be stale. A write that may have had an effect is never repeated.
+// side had to refuse it, or if a read may be stale. A write whose effect may be in the cluster's data is never repeated.
 //
 // Threads: any, one step at a time.
 #pragma once
@@ -24,6 +24,7 @@ class RoutedCall : public std::enable_shared_from_this<RoutedCall> {
   virtual void AskStore(api::StatusDone done) = 0;
   virtual void AskSource(const SourceMember& member, api::StatusDone done) = 0;
   virtual void Finish(const absl::Status& status) = 0;
+  virtual int64_t WrittenRevision() const = 0;  // of the kept result, as RevisionOfKineWrite
 
   MonotonicTime deadline() const { return deadline_; }
 
@@ -32,8 +33,10 @@ class RoutedCall : public std::enable_shared_from_this<RoutedCall> {
   void UseSource(const storage::MoveState& routed);
   void ReadWithCluster(const SourceMember& member, const storage::MoveState& routed);
   void ReadAfterFences(const SourceMember& member);
+  void ConfirmKineAnswer(const absl::Status& answer);
   void OnSourceAnswer(const absl::Status& status);
   void RouteLater(const absl::Status& otherwise);
+  void RunLater(Loop::Task task, const absl::Status& otherwise);
 
   MoveContext& context_;
   const Kind kind_;

@@ -63,27 +63,31 @@ std::unique_ptr<api::WatchStream> RoutedWatch::Open() {
 void RoutedWatch::Review() {
   Run([this](RoutedWatch&) {
     if (context_.is_stopped.load()) return End(api::ErrStopped());
-    const MoveRoute route = RouteOfRead(context_.state());
+    const MoveRoute route = RouteOfWatch(*context_.record(), context_.options.mutants);
     if (route == MoveRoute::kUnavailable) return End(storage::ErrMoving());
     if (store_ == nullptr && source_ == nullptr) return Connect();
     if (store_ != nullptr ? IsStoreSuperseded() : route == MoveRoute::kStore) Leave();
   });
 }
 
-// Revisions that the store copies after a way back can lack the events that the source has compacted.
+// Revisions that the store copies after a way back, or from a list of kine, can lack events.
 bool RoutedWatch::IsStoreSuperseded() {
   const int64_t revision = context_.revision();  // first, because the move is published before it
   const std::shared_ptr<const storage::MoveRecord> record = context_.record();
-  if (RouteOfRead(record->state) != MoveRoute::kStore || record->returned_fence > returned_fence_) return true;
+  if (RouteOfWatch(*record, context_.options.mutants) != MoveRoute::kStore ||
+      record->returned_fence > returned_fence_ || record->copied_revision > copied_revision_)
+    return true;
   own_revision_ = revision;
   return false;
 }
 
 void RoutedWatch::Connect() {
-  const MoveRoute route = RouteOfRead(context_.state());
+  const std::shared_ptr<const storage::MoveRecord> record = context_.record();
+  const MoveRoute route = RouteOfWatch(*record, context_.options.mutants);
   const std::shared_ptr<RoutedWatch> self = shared_from_this();
   if (route == MoveRoute::kStore) {
-    returned_fence_ = context_.record()->returned_fence;
+    returned_fence_ = record->returned_fence;
+    copied_revision_ = record->copied_revision;
     store_ = context_.node.OpenWatch(self);
   } else {
     const absl::StatusOr<SourceMember> member = ChooseSourceMember(context_);
@@ -105,6 +109,9 @@ void RoutedWatch::Pass(api::WatchRequest request) {
   if (held_.size() + creating_.size() >= kWatchRequestsMax) return End(api::ErrTooManyRequests());
   auto* const create = std::get_if<api::WatchCreate>(&request);
   if (store_ != nullptr) {
+    // A list does not show a delete at its own revision, so that one counts as compacted, too.
+    if (create != nullptr && copied_revision_ > 1 && create->start_revision.value == copied_revision_)
+      --create->start_revision.value;
     if (create != nullptr) return store_->Create(std::move(*create));
     const auto* cancel = std::get_if<api::WatchCancel>(&request);
     return cancel != nullptr ? store_->Cancel(cancel->watch_id) : store_->RequestProgress();

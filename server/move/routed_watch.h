@@ -1,6 +1,6 @@
 // A client's watch stream during a live move. It stays on the side where it began, also while calls are held. When the other side
 // takes over, the stream gets a last progress notification and ends with Unavailable. So etcd's clients resume at a revision that
-// is not compacted, and list nothing again.
+// is not compacted, and list nothing again. With kine, it is on the store from the start (move_routes.h).
 //
 // Threads: any.
 #pragma once
@@ -54,6 +54,7 @@ class RoutedWatch final : public api::WatchSink, public std::enable_shared_from_
   std::unique_ptr<api::StreamHandler> source_;
   bool has_ordered_progress_ = true;
   uint32_t returned_fence_ = 0;            // when it began on the store
+  int64_t copied_revision_ = 0;            // likewise
   int64_t own_revision_ = 0;               // up to here, the store has all events
   std::vector<api::WatchRequest> held_;    // while there is no side
   std::deque<api::WatchCreate> creating_;  // on the source; responses keep this order, also refusals

@@ -8,6 +8,7 @@
 #include "api/contract/status_macros.h"
 #include "server/config/url.h"
 #include "server/control/describe.h"
+#include "server/move/kine_lists.h"
 #include "server/move/source_version.h"
 
 namespace regent::server {
@@ -22,6 +23,9 @@ absl::Status WithSourceAdvice(const absl::Status& status, const SourceMember& me
                            ? "Check that a voter of etcd serves clients there, and without TLS"
                            : "Check that a voter of etcd serves clients there, that --cacert has signed its "
                              "certificate for this address, and that it accepts --cert";
+  if (member.url().starts_with("unix:"))
+    advice = "Check that the socket exists on every node, and that Regent's user may use it";
+  if (absl::IsUnimplemented(status)) advice = "Check that etcd or kine serves there. kine takes no --user";
   if (mentions("authentication failed")) advice = "Check --user and the password";
   if (mentions("permission denied") || mentions("user name"))
     advice =
@@ -29,14 +33,41 @@ absl::Status WithSourceAdvice(const absl::Status& status, const SourceMember& me
   return {status.code(), absl::StrCat(status.message(), ". ", advice)};
 }
 
+absl::Status OfDifferentSources(const SourceMember& member) {
+  return absl::InvalidArgumentError(absl::StrCat(member.url(), " and ", member.link->source().urls[0],
+                                                 " belong to different clusters: give the members of one"));
+}
+
 absl::Status CheckSourceUrls(const std::vector<std::string>& urls) {
   if (urls.empty() || urls.size() > kSourceUrlsMax)
     return absl::InvalidArgumentError(absl::StrCat("--from takes 1 to ", kSourceUrlsMax, " URLs"));
   for (const std::string& text : urls) {
     REGENT_ASSIGN_OR_RETURN(const Url url, ParseUrl(text));
+    if (url.scheme == "unix" && url.host.starts_with('/')) continue;
     if (url.is_unix() || url.host.empty() || url.port == 0 || url.port > UINT16_MAX)
-      return absl::InvalidArgumentError(text +
-                                        ": expected a URL that all nodes can reach, such as https://10.0.0.1:2379");
+      return absl::InvalidArgumentError(
+          text + ": expected a URL that all nodes can reach, such as https://10.0.0.1:2379 or unix:///run/kine.sock");
+  }
+  return absl::OkStatus();
+}
+
+// kine has no cluster ID, so only its keys show whether all URLs lead to one database, and to that of the copy. The first list
+// also refuses a version that cannot be copied.
+absl::Status CheckKine(MoveJob& job, const storage::MoveSource& source) {
+  const auto link = std::make_shared<SourceLink>(source, job.context().options, job.context().loop);
+  const int64_t own = job.context().revision();
+  REGENT_ASSIGN_OR_RETURN(const int64_t newest, job.ReadRevision({link, 0}));
+  if (job.context().state().phase == storage::MovePhase::kFollowing) {
+    const absl::StatusOr<uint64_t> copied = HashCopyOfKine(job, own), theirs = HashKine(job, {link, 0}, own);
+    if (newest < own || (copied.ok() && theirs.ok() && *copied != *theirs))
+      return absl::FailedPreconditionError(
+          source.urls[0] + " has other data than this cluster has copied: use a new Regent cluster for it");
+  }
+  REGENT_ASSIGN_OR_RETURN(const uint64_t first, HashKine(job, {link, 0}, newest));
+  for (SourceMember member{link, 1}; member.index < link->size(); ++member.index) {
+    const absl::StatusOr<uint64_t> hash = HashKine(job, member, newest);
+    if (!hash.ok() && !absl::IsOutOfRange(hash.status())) return hash.status();
+    if (!hash.ok() || *hash != first) return OfDifferentSources(member);
   }
   return absl::OkStatus();
 }
@@ -46,16 +77,18 @@ absl::Status CheckSourceUrls(const std::vector<std::string>& urls) {
 absl::StatusOr<IdentifiedSource> IdentifySource(MoveJob& job, const std::shared_ptr<SourceLink>& link) {
   IdentifiedSource found{.source = link->source()};
   for (SourceMember member{link, 0}; member.index < link->size(); ++member.index) {
-    REGENT_RETURN_IF_ERROR(WithSourceAdvice(job.Ask(member, HasUsersOnSource()).status(), member));
-    REGENT_ASSIGN_OR_RETURN(const SourceStatus status, job.Ask(member, StatusOnSource()));
+    const absl::Status of_users = job.Ask(member, HasUsersOnSource()).status();
+    const absl::StatusOr<SourceStatus> asked =
+        of_users.ok() || absl::IsUnimplemented(of_users) ? job.Ask(member, StatusOnSource()) : of_users;
+    REGENT_RETURN_IF_ERROR(WithSourceAdvice(asked.status(), member));
+    const SourceStatus& status = *asked;
+    found.source.is_kine = !of_users.ok() && status.cluster_id == 0;
+    if (!found.source.is_kine) REGENT_RETURN_IF_ERROR(WithSourceAdvice(of_users, member));
     const SourceVersion version = SourceVersion::Of(status.version);
     if (status.cluster_id == job.context().node.CurrentHeader().cluster_id)
       return absl::InvalidArgumentError(member.url() + " is this cluster itself: give the URLs of etcd");
-    if (member.index > 0 && status.cluster_id != found.source.cluster_id) {
-      return absl::InvalidArgumentError(absl::StrCat(member.url(), " and ", found.source.urls[0],
-                                                     " belong to different clusters: give the members of one"));
-    }
-    if (!version.CanBeFenced()) {
+    if (member.index > 0 && status.cluster_id != found.source.cluster_id) return OfDifferentSources(member);
+    if (!found.source.is_kine && !version.CanBeFenced()) {
       return absl::FailedPreconditionError(absl::StrCat(
           member.url(), " runs version ", status.version,
           ". A live move needs etcd 3.4.23, 3.5.5 or a later one up to 3.7: upgrade it, or move with regent restore"));
@@ -74,6 +107,15 @@ absl::StatusOr<storage::MoveSource> CheckSource(MoveJob& job, storage::MoveSourc
   const auto link = std::make_shared<SourceLink>(std::move(given), job.context().options, job.context().loop);
   REGENT_ASSIGN_OR_RETURN(const IdentifiedSource found, IdentifySource(job, link));
   const std::shared_ptr<const storage::MoveRecord> record = job.context().record();
+  if (record->state.phase != storage::MovePhase::kNone && found.source.is_kine != record->source.is_kine) {
+    return absl::FailedPreconditionError(absl::StrCat("this cluster has copied ", record->source.name(),
+                                                      ", but these URLs belong to ", found.source.name(),
+                                                      ": use a new Regent cluster for that"));
+  }
+  if (found.source.is_kine) {
+    REGENT_RETURN_IF_ERROR(CheckKine(job, found.source));
+    return found.source;
+  }
   if (record->state.phase == storage::MovePhase::kLeaving) {
     // A cancelled way back fences the source, so a wrong URL must not make another cluster the source.
     storage::MoveSource restored = found.source;

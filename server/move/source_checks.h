@@ -1,4 +1,4 @@
-// Decides whether an etcd cluster can be the source of a move. The functions block, and change nothing there. An error tells the
+// Decides whether etcd or kine can be the source of a move. The functions block, and change nothing there. An error tells the
 // operator what to do.
 #pragma once
 
@@ -15,7 +15,7 @@ struct IdentifiedSource {
   int64_t used_bytes = 0;
 };
 
-// All URLs must lead to voters of one cluster that is not this one, and that grants root's rights.
+// All URLs must lead to voters of one cluster that is not this one, and that grants root's rights. Or all lead to kine.
 absl::StatusOr<IdentifiedSource> IdentifySource(MoveJob& job, const std::shared_ptr<SourceLink>& link);
 
 // For `regent move start`, also a repeated one. Returns `given` with its cluster ID and version.

@@ -101,7 +101,8 @@ absl::StatusOr<size_t> SourceLink::Choose() {
         return chosen_ = member;
     }
   }
-  return absl::UnavailableError("no member of etcd answers: " + absl::StrJoin(Failures(), "; "));
+  return absl::UnavailableError(
+      absl::StrCat("no member of ", source_.name(), " answers: ", absl::StrJoin(Failures(), "; ")));
 }
 
 std::vector<std::string> SourceLink::Failures() {

@@ -245,6 +245,18 @@ uint64_t ClusterIdIn(std::string_view response) {
                                                              : 0;
 }
 
+std::vector<storage::SourceChange> KeysIn(const api::KeyValueList& list) {
+  std::vector<storage::SourceChange> keys;
+  bool is_malformed = false;
+  for (const std::string& chunk : list.chunks()) {
+    for (const std::string_view bytes : ResponseFields(chunk, is_malformed).All(list.field_number())) {
+      const ResponseFields kv(bytes, is_malformed);
+      keys.push_back({{kv.Number(3), 0}, std::string(kv.Bytes(1)), kv.Rest()});
+    }
+  }
+  return keys;
+}
+
 std::string EncodeWatchRequest(const api::WatchRequest& request) {
   std::string inner, message;
   if (const auto* create = std::get_if<api::WatchCreate>(&request)) {

@@ -44,7 +44,8 @@ SourceRequest<uint64_t> UsersVersionOnSource();  // as storage::UsersVersion; et
 SourceRequest<bool> HasUsersOnSource();          // needs root's rights
 SourceRequest<bool> HasRolesOnSource();          // likewise
 
-uint64_t ClusterIdIn(std::string_view response);  // 0: it has no header
+uint64_t ClusterIdIn(std::string_view response);                           // 0: it has no header
+std::vector<storage::SourceChange> KeysIn(const api::KeyValueList& list);  // each at its last change, with the sub 0
 
 std::string EncodeWatchRequest(const api::WatchRequest& request);
 // `fragment` says that the next response continues this one.

@@ -78,15 +78,15 @@ class Stepper {
   // Clients wait from the start of the holding, so the fence comes before the first survey.
   absl::StatusOr<bool> Step(bool is_new) {
     const absl::StatusOr<SourceMember> member = job_.ChooseMember();
-    MoveFacts facts{.state = record_->state};
+    MoveFacts facts{.state = record_->state, .is_kine = record_->source.is_kine};
     absl::Status status = member.status();
     if (member.ok() && !(is_new && Is(MovePhase::kHolding))) {
-      const absl::StatusOr<SourceSurvey> survey = Survey(*member);
+      const absl::StatusOr<SourceSurvey> survey = facts.is_kine ? SurveyKine(*member) : Survey(*member);
       if (survey.ok()) facts.survey = *survey;
       status = survey.status();
     }
     const std::shared_ptr<const storage::View> view = context_.store.view();
-    const LeaseTtls own = Is(MovePhase::kServing) ? LeaseTtls() : LeasesOfStore(*view);
+    const LeaseTtls own = Is(MovePhase::kServing) || facts.is_kine ? LeaseTtls() : LeasesOfStore(*view);
     facts.store = {view->revision().value, DigestOfLeases(own), storage::UsersVersion(*context_.store.auth())};
     facts.is_late = IsLate();
     const MoveStep step = NextMoveStep(facts, context_.options.mutants);
@@ -136,6 +136,17 @@ class Stepper {
           notes.copies_wanted == notes.copies_done)
         ++notes.copies_wanted;
       survey.is_unanimous = notes.restored_fence == record_->state.fence;
+    });
+    return survey;
+  }
+
+  absl::StatusOr<SourceSurvey> SurveyKine(const SourceMember& member) {
+    SourceSurvey survey{.contents = {.users = storage::UsersVersion(*context_.store.auth())}};
+    REGENT_ASSIGN_OR_RETURN(survey.contents.revision, job_.ReadRevision(member, Patience()));
+    MeasureLag(survey.contents.revision);
+    lead_.With([this](MoveNotes& notes) {
+      notes.surveyed_check = record_->check;
+      notes.has_same_users = true;
     });
     return survey;
   }
@@ -248,8 +259,9 @@ class Stepper {
 
   absl::Status ChangePhase(MovePhase to, const MoveFacts& facts, const absl::Status& surveyed) {
     api::MoveRequest command = storage::TransitionCommand(facts.state, to);
-    std::string why =
-        surveyed.ok() ? "etcd was not fenced and copied within three seconds" : std::string(surveyed.message());
+    std::string why = facts.is_kine ? "kine's last writes were not copied within three seconds"
+                                    : "etcd was not fenced and copied within three seconds";
+    if (!surveyed.ok()) why = std::string(surveyed.message());
     if (facts.survey.has_value() && facts.survey->contents.users != facts.store.users)
       why = "etcd's users have just changed";
     lead_.With([&](MoveNotes& notes) {

@@ -4,29 +4,34 @@
 // deletes at a compacted revision.
 #pragma once
 
-#include <utility>
-
 #include "server/move/source_wire.h"
 
 namespace regent::server {
 
 class WatchedRevisions {
  public:
-  explicit WatchedRevisions(int64_t revision) : start_(revision), whole_{.after = revision, .through = revision} {}
+  enum class Of : uint8_t { kEtcd, kKine };  // see kine_keys.h
+  static constexpr size_t kTakenBytes = 16 << 20;
+
+  explicit WatchedRevisions(int64_t revision, Of source = Of::kEtcd)
+      : start_(revision), source_(source), whole_{.after = revision, .through = revision} {}
 
   // OutOfRange: revisions are compacted or missing, so only a snapshot helps. Unavailable: the watch has ended otherwise.
   absl::Status Add(std::string_view response);
 
-  size_t bytes() const { return bytes_; }  // of the whole revisions; 0: there are none
-  storage::SourceRevisions Take() {
-    bytes_ = 0;
-    return std::exchange(whole_, {.after = whole_.through, .through = whole_.through});
-  }
+  // About the whole revisions:
+  bool empty() const { return whole_.through == whole_.after; }
+  size_t bytes() const { return bytes_; }
+  // Up to the revision that exceeds kTakenBytes. One response can have far more than a command may.
+  storage::SourceRevisions Take();
 
  private:
+  absl::Status AddOfEtcd(storage::SourceChange change);
+  absl::Status AddOfKine(storage::SourceChange change);
   void EndRevision();
 
   const int64_t start_;
+  const Of source_;
   storage::SourceRevisions whole_;
   size_t bytes_ = 0;
   std::vector<storage::SourceChange> open_;  // of the next revision

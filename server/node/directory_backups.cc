@@ -144,9 +144,7 @@ absl::StatusOr<MadeBackup> DirectoryBackups::MakeOne() {
   if (!options_.is_admitted()) {
     return absl::FailedPreconditionError("this member is still copying the data: back up another one, or wait");
   }
-  if (const auto move = state_machine_.move_record();
-      move != nullptr &&
-      (move->state.phase == storage::MovePhase::kFirstCopy || move->state.phase == storage::MovePhase::kCopying)) {
+  if (const auto move = state_machine_.move_record(); move != nullptr && move->state.IsIncomplete()) {
     return absl::FailedPreconditionError("the copy of etcd is incomplete: wait for it, and see regent move status");
   }
   REGENT_RETURN_IF_ERROR(RefuseDifferentData());

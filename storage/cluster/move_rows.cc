@@ -8,16 +8,18 @@
 namespace regent::storage {
 namespace {
 
-// Calls `visit` with the stored fields, in order.
-template <typename Struct, typename Visit>
-void VisitMoveFields(Struct& of, Visit visit) {
+// Calls `visit` with the stored fields, in order. `has_more` gets the first of the fields that may be left out.
+template <typename Struct, typename Visit, typename HasMore>
+void VisitMoveFields(Struct& of, Visit visit, [[maybe_unused]] HasMore has_more) {
   using Plain = std::remove_const_t<Struct>;
   if constexpr (std::is_same_v<Plain, MoveRecord>) {
     visit(of.state.phase, of.state.fence, of.salt, of.returned_fence, of.owed_revisions, of.check, of.quiet_seconds,
           of.compared, of.different, of.different_key);
+    if (has_more(of.copied_revision)) visit(of.copied_revision, of.switched_revision);
   } else if constexpr (std::is_same_v<Plain, MoveSource>) {
     visit(of.urls, of.authorities, of.certificate, of.key, of.user, of.password, of.cluster_id, of.version,
           of.empty_row);
+    if (has_more(of.is_kine)) visit(of.is_kine);
   } else if constexpr (std::is_same_v<Plain, MoveEvidence>) {
     visit(of.at, of.source_revision, of.lag_ms, of.equal_hashes, of.hashed_revision, of.hashed_at, of.watched_since,
           of.direct_writes, of.copy, of.problem, of.difference, of.hashed_fence, of.checked, of.refusal, of.abandoned);
@@ -38,7 +40,9 @@ void WriteMoveValue(std::string& out, const Value& value) {
     api::AppendVarint(out, value.size());
     for (const auto& element : value) WriteMoveValue(out, element);
   } else {
-    VisitMoveFields(value, [&out](const auto&... fields) { (WriteMoveValue(out, fields), ...); });
+    VisitMoveFields(
+        value, [&out](const auto&... fields) { (WriteMoveValue(out, fields), ...); },
+        [](int64_t first) { return first != 0; });
   }
 }
 
@@ -53,7 +57,9 @@ void ReadMoveValue(RowReader& reader, Value& value) {
     for (uint64_t left = reader.Varint(); left > 0 && !reader.malformed(); --left)
       ReadMoveValue(reader, value.emplace_back());
   } else {
-    VisitMoveFields(value, [&reader](auto&... fields) { (ReadMoveValue(reader, fields), ...); });
+    VisitMoveFields(
+        value, [&reader](auto&... fields) { (ReadMoveValue(reader, fields), ...); },
+        [&reader](int64_t) { return !reader.rest().empty(); });
   }
 }
 

@@ -1,12 +1,13 @@
 // What the cluster replicates about a live move from etcd (move_state.h). The rows exist from command format 8 on, from the start
 // of a move to its end. A store that is restored as a new cluster has none.
 //
-//   row 'm' 'v' 's'  -> phase:1 fence:v salt:v returned:v owed:v check:v quiet:v compared:v different:v key:t
+//   row 'm' 'v' 's'  -> phase:1 fence:v salt:v returned:v owed:v check:v quiet:v compared:v different:v key:t (copied:v switched:v)?
 //   row 'm' 'v' 'o'  -> MoveSource
 //   row 'm' 'v' 'e'  -> MoveEvidence
 //
 // A struct is its fields in order. v, and any number: a varint. t, and any text: its length and its bytes. A list begins with its
-// length. Times are Unix seconds by the leader's clock. All functions are pure.
+// length. Times are Unix seconds by the leader's clock. The fields about kine belong to command format 9, and are left out while the
+// first of them is 0. All functions are pure.
 #pragma once
 
 #include <cstdint>
@@ -29,6 +30,9 @@ struct MoveSource {
   uint64_t cluster_id = 0;
   std::string version;    // the oldest among its members, such as "3.5.21"
   int64_t empty_row = 0;  // see storage/mvcc/hash_kv.h
+  bool is_kine = false;   // or k8s-dqlite, which descends from it. Neither has a cluster ID
+
+  const char* name() const { return is_kine ? "kine" : "etcd"; }
   bool operator==(const MoveSource&) const = default;
 };
 
@@ -73,6 +77,8 @@ struct MoveRecord {
   int64_t check = 0, quiet_seconds = 0;  // the last request to check whether the cluster may switch
   int64_t compared = 0, different = 0;   // the sums of all reports
   std::string different_key;             // the last one
+  // Only with kine. The last copy has no history up to the first revision, and the switch has taken over the second.
+  int64_t copied_revision = 0, switched_revision = 0;
   MoveSource source;
   MoveEvidence evidence;
 

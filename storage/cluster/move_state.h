@@ -2,6 +2,7 @@
 //
 // A *fence* is an alarm CORRUPT on the source, which stops all changes of keys and leases there. Fences are numbered, and each
 // number has its own alarm. A call that lifts one may arrive at any later time, so a number is never used again.
+// kine cannot be fenced. With it, the numbers only count the attempts to switch.
 #pragma once
 
 #include <array>
@@ -30,6 +31,8 @@ struct MoveState {
   bool TakesWrites() const { return phase == MovePhase::kNone || phase == MovePhase::kServing; }
   // Whether the source's revisions, leases and users may change it.
   bool TakesCopies() const { return !TakesWrites() && phase != MovePhase::kLeaving && phase != MovePhase::kDiffers; }
+  // Whether the store passes through states that the source never had.
+  bool IsIncomplete() const { return phase == MovePhase::kFirstCopy || phase == MovePhase::kCopying; }
   bool operator==(const MoveState&) const = default;
 };
 

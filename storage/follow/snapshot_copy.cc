@@ -45,16 +45,19 @@ class VanishedKeys {
   bool has_kept_ = true;
 };
 
+using VisitVersion = absl::FunctionRef<absl::Status(const EtcdVersion&)>;
+// Visits the snapshot's versions by position, and returns its last revision.
+using ReadVersions = absl::FunctionRef<absl::StatusOr<int64_t>(VisitVersion)>;
+
 class SnapshotCopier {
  public:
-  SnapshotCopier(const SnapshotCopy& copy, absl::FunctionRef<absl::Status(SourceRevisions)> send)
-      : copy_(copy), send_(send) {}
+  SnapshotCopier(ReadVersions read, int64_t compacted, const SnapshotCopy& copy, SendRevisions send)
+      : read_(read), compacted_(compacted), copy_(copy), send_(send) {}
 
   absl::StatusOr<int64_t> Run() {
     std::string row;
     const int64_t revision = (copy_.store.Get(kCountersRow, &row) ? DecodeCounters(row) : Counters()).revision;
     batch_ = {.after = revision, .through = revision};
-    REGENT_ASSIGN_OR_RETURN(compacted_, ReadEtcdCompaction(copy_.file));
     if (revision > 1 && compacted_ > revision) REGENT_RETURN_IF_ERROR(FindVanished(revision));
     const auto add = [this, revision](const EtcdVersion& version) -> absl::Status {
       if (version.position.revision <= revision) return absl::OkStatus();
@@ -62,7 +65,7 @@ class SnapshotCopier {
       Add(version);
       return absl::OkStatus();
     };
-    REGENT_ASSIGN_OR_RETURN(int64_t last, VisitEtcdVersions(copy_.file, add));
+    REGENT_ASSIGN_OR_RETURN(int64_t last, read_(add));
     last = std::max(last, compacted_);
     if (last < revision) {
       return absl::FailedPreconditionError(absl::StrCat("the source is at revision ", last, ", but had ", revision,
@@ -80,13 +83,13 @@ class SnapshotCopier {
       return version.position.revision > compacted_ ? absl::OkStatus()
                                                     : copy_.scratch.Add(VersionRow(version.key, version.position), "");
     };
-    REGENT_RETURN_IF_ERROR(VisitEtcdVersions(copy_.file, keep).status());
+    REGENT_RETURN_IF_ERROR(read_(keep).status());
     REGENT_RETURN_IF_ERROR(copy_.scratch.Finish());
     vanished_ = std::make_unique<VanishedKeys>(copy_.store, revision, copy_.scratch);
     return absl::OkStatus();
   }
 
-  // The file has no further rows up to `revision`.
+  // The snapshot has no further rows up to `revision`.
   absl::Status Complete(int64_t revision) {
     while (batch_.through < revision) {
       batch_.through = vanished_ != nullptr ? batch_.through + 1 : revision;
@@ -117,9 +120,10 @@ class SnapshotCopier {
     return send_(std::exchange(batch_, {.after = batch_.through, .through = batch_.through}));
   }
 
+  const ReadVersions read_;
+  const int64_t compacted_;
   const SnapshotCopy& copy_;
-  const absl::FunctionRef<absl::Status(SourceRevisions)> send_;
-  int64_t compacted_ = -1;
+  const SendRevisions send_;
   std::unique_ptr<VanishedKeys> vanished_;  // null: none are left
   SourceRevisions batch_;
   size_t bytes_ = 0;  // of batch_
@@ -127,8 +131,28 @@ class SnapshotCopier {
 
 }  // namespace
 
-absl::StatusOr<int64_t> CopySnapshot(const SnapshotCopy& copy, absl::FunctionRef<absl::Status(SourceRevisions)> send) {
-  return SnapshotCopier(copy, send).Run();
+absl::StatusOr<int64_t> CopySnapshot(BoltReader& file, const SnapshotCopy& copy, SendRevisions send) {
+  REGENT_ASSIGN_OR_RETURN(const int64_t compacted, ReadEtcdCompaction(file));
+  const auto read = [&file](VisitVersion visit) { return VisitEtcdVersions(file, visit); };
+  return SnapshotCopier(read, compacted, copy, send).Run();
+}
+
+absl::Status AddToKeyList(const SourceChange& key, SortedRows& list) {
+  std::string row;
+  AppendBigEndian64(row, static_cast<uint64_t>(key.position.revision));
+  return list.Add(row + key.key, key.rest);
+}
+
+absl::Status CopyKeyList(const SortedRows& list, int64_t revision, const SnapshotCopy& copy, SendRevisions send) {
+  const auto read = [&](VisitVersion visit) -> absl::StatusOr<int64_t> {
+    for (const std::unique_ptr<RowCursor> row = list.Read(RowCursor::Values::kWhole);;) {
+      REGENT_ASSIGN_OR_RETURN(const bool has_row, row->Next());
+      if (!has_row) return revision;
+      const auto changed = static_cast<int64_t>(ReadBigEndian64(row->key()));
+      REGENT_RETURN_IF_ERROR(visit({{changed, 0}, row->key().substr(sizeof changed), row->value()}));
+    }
+  };
+  return SnapshotCopier(read, revision, copy, send).Run().status();
 }
 
 }  // namespace regent::storage

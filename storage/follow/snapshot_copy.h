@@ -1,7 +1,7 @@
-// Brings the keys of a store up to a snapshot of its source. It serves the first copy, an interrupted one, and a store that a
-// compaction of the source has overtaken.
+// Brings the keys of a store up to a snapshot of its source: etcd's file, or kine's list of live keys. It serves the first copy,
+// an interrupted one, and a store that a compaction of the source has overtaken.
 //
-// A compaction also removes tombstones. So each live key that has no row up to the file's compacted revision is deleted, at an
+// A compaction also removes tombstones. So each live key that has no row up to the compacted revision is deleted, at an
 // invented position before that revision. Until the store has reached it, its states are not those of the source.
 //
 // Memory: one batch, and that of `scratch`. Threads: one at a time.
@@ -19,16 +19,21 @@
 
 namespace regent::storage {
 
+// The snapshot must not be older than the store, nor than that of an interrupted copy.
 struct SnapshotCopy {
-  // It must not be older than the store, nor than the file of an interrupted copy.
-  BoltReader& file;
   const Rows& store;             // frozen
   SortedRows& scratch;           // empty
   size_t batch_bytes = 1 << 20;  // a batch ends with the revision that exceeds this
 };
+using SendRevisions = absl::FunctionRef<absl::Status(SourceRevisions)>;
 
 // Passes the missing revisions to `send`, in order, until it fails. Returns the file's compacted revision, at which the caller
 // must then compact the store; -1: none. DataLoss: the file is damaged. FailedPrecondition: it is older than the store.
-absl::StatusOr<int64_t> CopySnapshot(const SnapshotCopy& copy, absl::FunctionRef<absl::Status(SourceRevisions)> send);
+absl::StatusOr<int64_t> CopySnapshot(BoltReader& file, const SnapshotCopy& copy, SendRevisions send);
+
+// Adds a live key to `list`. No two keys may have the same revision.
+absl::Status AddToKeyList(const SourceChange& key, SortedRows& list);
+// As CopySnapshot, for the finished list of all live keys at `revision`. That is the compacted revision.
+absl::Status CopyKeyList(const SortedRows& list, int64_t revision, const SnapshotCopy& copy, SendRevisions send);
 
 }  // namespace regent::storage

@@ -10,6 +10,7 @@
 #include "storage/cluster/cluster_settings.h"
 #include "storage/disk/formats.h"
 #include "storage/state/command.h"
+#include "storage/state/move_commands.h"
 
 namespace regent::storage {
 
@@ -78,7 +79,7 @@ inline uint8_t NeededFormat(const Command& command) {
   if (const auto* setting = std::get_if<api::SettingRequest>(&body)) {
     return std::max<uint8_t>(FormatOfSetting(setting->name), command.caller.revision != 0 ? kAuthFormat : 0);
   }
-  if (std::holds_alternative<api::MoveRequest>(body)) return kMoveFormat;
+  if (const auto* move = std::get_if<api::MoveRequest>(&body)) return NamesKine(*move) ? kKineFormat : kMoveFormat;
   if (std::holds_alternative<api::ArchiveRequest>(body)) return kArchiveFormat;
   if (NeedsSparesFormat(body)) return kSparesFormat;
   if (command.caller.revision != 0 || NeedsAuthFormat(body)) return kAuthFormat;

@@ -17,6 +17,12 @@ api::MoveRequest TransitionCommand(const MoveState& seen, MovePhase to) {
   return MoveCommand(MoveKind::kTransition, seen, static_cast<int64_t>(to));
 }
 
+bool NamesKine(const api::MoveRequest& command) {
+  if (command.kind != MoveKind::kSource) return false;
+  MoveRecord record;
+  return ParseMoveRow(kMoveSourceRow, command.data, record) && record.source.is_kine;
+}
+
 api::MoveRequest RevisionsCommand(const SourceRevisions& revisions) {
   std::string data;
   api::AppendVarint(data, static_cast<uint64_t>(revisions.through));

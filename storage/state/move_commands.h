@@ -39,6 +39,9 @@ api::MoveRequest RevisionsCommand(const SourceRevisions& revisions);
 api::MoveRequest LeasesCommand(const MoveState& seen, const LeaseTtls& changes);
 api::MoveRequest UsersCommand(const MoveState& seen, const api::AuthState& users);
 
+// Whether it makes kine the source. All later commands of that move can rely on kKineFormat.
+bool NamesKine(const api::MoveRequest& command);
+
 // nullopt: malformed.
 std::optional<SourceRevisions> RevisionsIn(const api::MoveRequest& command);
 std::optional<LeaseTtls> LeasesIn(const api::MoveRequest& command);

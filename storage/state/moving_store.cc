@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
+#include "api/contract/limits.h"
 #include "api/contract/status_macros.h"
 #include "glog/logging.h"
 #include "storage/mvcc/compaction.h"
@@ -19,11 +21,19 @@ absl::Status ArchiveRuns() {
   return absl::FailedPreconditionError("the cluster has an archive, which cannot follow etcd: run regent archive stop");
 }
 
-absl::Status CopyRevisions(const api::MoveRequest& command, const MovingStore::Entry& entry) {
+absl::Status CopyRevisions(const api::MoveRequest& command, const MoveSource& source, const MovingStore::Entry& entry) {
   const std::optional<SourceRevisions> revisions = RevisionsIn(command);
   if (!revisions.has_value()) return MalformedMove();
   REGENT_ASSIGN_OR_RETURN(const std::vector<int64_t> leases, ApplySourceRevisions(*revisions, entry.mvcc));
-  for (const int64_t id : leases) entry.outcome.leases.push_back({LeaseChange::Kind::kGranted, {id}, kUnknownLeaseTtl});
+  for (const int64_t id : leases) {
+    int64_t ttl = kUnknownLeaseTtl;
+    if (source.is_kine) {  // the ID of a lease is its TTL
+      ttl = std::clamp<int64_t>(id, 1, api::kLeaseTtlSecondsMax);
+      entry.mvcc.leases().Remove(id);
+      entry.mvcc.leases().Grant(id, ttl);
+    }
+    entry.outcome.leases.push_back({LeaseChange::Kind::kGranted, {id}, ttl});
+  }
   return absl::OkStatus();
 }
 
@@ -66,8 +76,9 @@ absl::Status CopyUsers(const api::MoveRequest& command, const MovingStore::Entry
   return absl::OkStatus();
 }
 
-absl::Status CopyFromSource(const api::MoveRequest& command, const MovingStore::Entry& entry) {
-  if (command.kind == MoveKind::kRevisions) return CopyRevisions(command, entry);
+absl::Status CopyFromSource(const api::MoveRequest& command, const MoveSource& source,
+                            const MovingStore::Entry& entry) {
+  if (command.kind == MoveKind::kRevisions) return CopyRevisions(command, source, entry);
   if (command.kind == MoveKind::kCompaction) return CopyCompaction(command.number, entry);
   return command.kind == MoveKind::kLeases ? CopyLeases(command, entry) : CopyUsers(command, entry);
 }
@@ -91,9 +102,12 @@ void MovingStore::Publish() {
 absl::Status MovingStore::Admit(const api::WriteRequest& request) const {
   if (state().TakesWrites()) return absl::OkStatus();
   if (std::holds_alternative<api::ArchiveRequest>(request))
-    return absl::FailedPreconditionError("the cluster follows etcd: start the archive after regent move switch");
+    return absl::FailedPreconditionError(
+        absl::StrCat("the cluster follows ", record_.source.name(), ": start the archive after regent move switch"));
   const auto* change = std::get_if<api::AuthRequest>(&request);
   if (change == nullptr || change->kind == api::AuthRequest::Kind::kLogin) return absl::OkStatus();
+  if (record_.source.is_kine)
+    return absl::FailedPreconditionError("etcdserver: the cluster follows kine: add users after regent move switch");
   return absl::FailedPreconditionError("etcdserver: the cluster follows etcd: change users and roles there");
 }
 
@@ -131,7 +145,7 @@ absl::StatusOr<int64_t> MovingStore::Execute(const api::MoveRequest& command, co
       // A cluster whose copy differs still forwards, so it needs the source's permissions.
       if (!state().TakesCopies() && (kind != MoveKind::kUsers || state().phase != MovePhase::kDiffers))
         return MoveWentOn();
-      REGENT_RETURN_IF_ERROR(CopyFromSource(command, entry));
+      REGENT_RETURN_IF_ERROR(CopyFromSource(command, record_.source, entry));
   }
   return 0;
 }
@@ -157,6 +171,9 @@ absl::StatusOr<int64_t> MovingStore::ChangePhase(const api::MoveRequest& command
   const MovePhase from = state().phase, to = static_cast<MovePhase>(static_cast<uint8_t>(command.number));
   const std::optional<MoveState> after = AfterTransition(state(), {state(), to});
   if (!after.has_value()) return MoveWentOn();
+  if (to == MovePhase::kLeaving && record_.source.is_kine)
+    return absl::FailedPreconditionError(
+        "there is no way back to kine, which cannot restore a snapshot: run regent move finish");
   if (to == MovePhase::kLeaving && entry.has_archive) return ArchiveRuns();
   if (!command.data.empty()) REGENT_RETURN_IF_ERROR(SetRow(kMoveSourceRow, command.data, entry));
   entry.outcome.members_changed = true;
@@ -165,6 +182,8 @@ absl::StatusOr<int64_t> MovingStore::ChangePhase(const api::MoveRequest& command
     for (const std::string_view row : {kMoveStateRow, kMoveSourceRow, kMoveEvidenceRow}) WriteRow(row, "", entry);
     return 0;
   }
+  if (record_.source.is_kine && state().IsIncomplete()) record_.copied_revision = entry.mvcc.revision();
+  if (record_.source.is_kine && to == MovePhase::kServing) record_.switched_revision = entry.mvcc.revision();
   record_.state = *after;
   if (from == MovePhase::kLeaving && to == MovePhase::kFollowing) record_.returned_fence = after->fence;
   int64_t skipped = 0;

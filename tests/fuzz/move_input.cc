@@ -17,6 +17,12 @@ void ReadAsResponse(std::string_view input) {
   decode(server::TxnOnSource({}), server::NoKeyOnSource(), server::LeasesOnSource(), server::AlarmOnSource({}),
          server::TimeToLiveOnSource({}, true), server::StatusOnSource(), server::HashOnSource());
   if (server::SourceVersion::Of(input).CanBeFenced() && input.find('3') == std::string_view::npos) std::abort();
+  if (const auto range = server::NoKeyOnSource().decode(input);
+      range.ok() && std::ssize(server::KeysIn(range->kvs)) != range->kvs.count())
+    std::abort();
+  if (server::WatchedRevisions kine(1, server::WatchedRevisions::Of::kKine);
+      kine.Add(input).ok() && kine.Take().through < 1)
+    std::abort();
   server::WatchedRevisions watched(1);
   if (!watched.Add(input).ok()) return;
   const storage::SourceRevisions revisions = watched.Take();

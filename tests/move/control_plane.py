@@ -54,10 +54,11 @@ class Requests(Objects):
         until(lambda: len(self.acknowledged) >= count or self.failures, "more objects")
 
 
-def api_server(site, side, number):
+def api_server(site, side, number, *flags):
     server = ApiServer(site.folder / f"api{number}-on-{side.first.name}", side.urls, free_ports(1)[0])
-    server.command += [f"--advertise-address=10.10.10.{number}", f"--etcd-cafile={site.folder}/ca.crt",
-                       f"--etcd-certfile={site.folder}/root.crt", f"--etcd-keyfile={site.folder}/root.key"]
+    server.command += [f"--advertise-address=10.10.10.{number}", *flags]
+    if site.server_flags:
+        server.command += [f"--etcd-cafile={site.folder}/ca.crt", f"--etcd-certfile={site.folder}/root.crt", f"--etcd-keyfile={site.folder}/root.key"]
     return server
 
 

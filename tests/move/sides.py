@@ -158,11 +158,11 @@ class Regent(Side):
     def copied_revision(self):
         return self.first.ask("endpoint", "status")[0]["Status"]["header"]["revision"]
 
-    def switch(self):
+    def switch(self, *flags):
         """Returns the milliseconds that it reports. Repeats the command after the refusals that depend on time."""
         def attempt():
-            result = self.move("switch", QUIET)
-            return not re.search("has written to etcd directly within|until it has caught up|was given up|does not respond", result[1]) and succeeded(result)
+            result = self.move("switch", QUIET, *flags)
+            return not re.search("directly within|until it has caught up|was given up|does not respond", result[1]) and succeeded(result)
         return int(re.search(r"Switched in (\d+) ms", until(attempt, "the switch", pause=1))[1])
 
     def go_back(self, etcd, meanwhile=lambda: None):

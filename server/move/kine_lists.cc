@@ -1,0 +1,66 @@
+#include "server/move/kine_lists.h"
+
+#include "absl/strings/str_cat.h"
+#include "api/contract/errors.h"
+#include "api/contract/status_macros.h"
+#include "server/move/kine_keys.h"
+#include "storage/mvcc/versions.h"
+
+namespace regent::server {
+
+// k8s-dqlite reports success for a page that a failure of the database has cut short, so the count is a call of its own.
+absl::Status ListKine(MoveJob& job, const SourceMember& member, int64_t revision,
+                      absl::FunctionRef<absl::Status(const storage::SourceChange& key, int64_t count)> visit) {
+  constexpr Duration kPagePatience = std::chrono::minutes(2);
+  REGENT_ASSIGN_OR_RETURN(const SourceMember apart, job.ConnectApart(member));
+  api::RangeRequest next{.key = kKineKeys, .range_end = kKineKeysEnd, .revision = {revision}, .count_only = true};
+  REGENT_ASSIGN_OR_RETURN(const api::RangeResult counted, job.Ask(apart, RangeOnSource(next), kPagePatience));
+  next.count_only = false;
+  next.limit = job.context().options.page_keys;
+  int64_t listed = 0;
+  // Returns whether there are more.
+  const auto read_page = [&]() -> absl::StatusOr<bool> {
+    REGENT_ASSIGN_OR_RETURN(const api::RangeResult page, job.Ask(apart, RangeOnSource(next), kPagePatience));
+    for (storage::SourceChange& key : KeysIn(page.kvs)) {
+      if (key.key < next.key || key.position.revision > revision)
+        return absl::DataLossError(member.url() +
+                                   " does not list keys as etcd does: upgrade it, or move with regent restore");
+      ++listed;
+      next.key = key.key + '\0';
+      if (const auto copy = CopyOfKineChange(std::move(key))) REGENT_RETURN_IF_ERROR(visit(*copy, counted.count));
+    }
+    return page.more && page.kvs.count() > 0;
+  };
+  for (bool has_more = true; has_more;) {
+    REGENT_ASSIGN_OR_RETURN(has_more, read_page());
+  }
+  if (listed != counted.count)
+    return absl::DataLossError(absl::StrCat(member.url(), " counts ", counted.count, " keys, but has listed ", listed));
+  next = {.key = kCompactionKey, .revision = {revision}};
+  return read_page().status();
+}
+
+absl::StatusOr<uint64_t> HashKine(MoveJob& job, const SourceMember& member, int64_t revision) {
+  uint64_t hash = 0;
+  REGENT_RETURN_IF_ERROR(ListKine(job, member, revision, [&hash](const storage::SourceChange& key, int64_t) {
+    if (IsDataOfKine(key.key)) hash += DigestOfKineKey(key.key, key.rest);
+    return absl::OkStatus();
+  }));
+  return hash;
+}
+
+absl::StatusOr<uint64_t> HashCopyOfKine(const MoveJob& job, int64_t revision) {
+  const std::shared_ptr<const storage::View> view = job.context().store.view();
+  const std::shared_ptr<const storage::Rows> rows = view->Freeze();
+  if (view->compacted().value > revision) return api::ErrCompacted();
+  storage::VersionCursor key(rows->Iterate(storage::KeyPrefix(kKineKeysEnd), storage::Scope::kAll),
+                             storage::KeyPrefix(kKineKeys), storage::Through(revision));
+  uint64_t hash = 0;
+  while (key.Next()) {
+    if (job.is_ended()) return absl::CancelledError("the member stops");
+    if (key.live()) hash += DigestOfKineKey(key.key(), key.rest());
+  }
+  return hash;
+}
+
+}  // namespace regent::server
