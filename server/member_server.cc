@@ -35,6 +35,8 @@
 #include "server/spare/entrance.h"
 #include "server/spare_server.h"
 #include "server/undo/undo_endpoint.h"
+#include "server/usage/usage_endpoint.h"
+#include "server/usage/usage_monitor.h"
 
 namespace regent::server {
 namespace {
@@ -46,6 +48,7 @@ constexpr int kDiskReadThreads = 4;  // apart from those, so that a slow disk do
 constexpr int kPasswordThreads = 2;
 constexpr int kPasswordNiceness = 10;
 constexpr int kArchiveNiceness = 10;
+constexpr int kUsageNiceness = 10;
 constexpr uint64_t kLinksOfBackups = UINT64_MAX;    // a number that no snapshot gets
 constexpr std::chrono::seconds kBackupPatience{5};  // for the disk call that a backup has begun
 
@@ -76,6 +79,8 @@ class MemberServer final : public NodeServer {
   absl::Status OpenDetour();
   void OpenBackups();
   void HandleControl(const HttpRequest& request, HttpDone done);
+  void HandleUsage(const HttpRequest& request, HttpDone done);
+  void RefreshMetrics(absl::AnyInvocable<void()> done);
   void ServeAlone();
   void ServeClients();
   void BeginServing();
@@ -83,6 +88,7 @@ class MemberServer final : public NodeServer {
   void StopNode();
   bool StopThreads();
   Node& node() { return life_->node(); }
+  int64_t QuotaBytes() { return node().directory().quota_bytes(); }
   bool WasSpare() const { return storage_.was_spare && storage_.member_file.has_value(); }
 
   const Parts parts_;
@@ -98,11 +104,16 @@ class MemberServer final : public NodeServer {
   Pool calls_{"calls", kCallThreads};
   Pool disk_reads_{"reads", kDiskReadThreads};
   Pool passwords_{"passwords", kPasswordThreads, kPasswordNiceness};
+  Pool usage_loop_{"usage", 1, kUsageNiceness};
   GrpcSource source_{parts_.response_memory};
   std::unique_ptr<MemberLife> life_;
   std::unique_ptr<Logins> logins_;
   std::unique_ptr<DirectoryBackups> backups_;  // null: without --backup-dir
   std::unique_ptr<CertificateWatch> certificates_;
+  UsageScanner scanner_{*storage_.state_machine, usage_loop_};
+  UsageEndpoint usage_endpoint_{scanner_, usage_loop_, [this] { return QuotaBytes(); }};
+  UsageMonitor usage_monitor_{
+      {*storage_.state_machine, scanner_, usage_loop_, metrics_, [this] { return QuotaBytes(); }}};
   std::unique_ptr<ControlEndpoints> control_;
   std::unique_ptr<ArchiveEndpoints> archive_endpoints_;
   std::unique_ptr<UndoEndpoint> undo_;
@@ -178,6 +189,7 @@ void MemberServer::BeginServing() {
   if (detour_ != nullptr) detour_->OnReady();
   if (!std::exchange(serves_clients_, true)) front_->ServeClients();
   if (backups_ != nullptr) backups_->Start();
+  usage_monitor_.Start();
   LOG(INFO) << "ready to serve client requests" << Field("member-id", Hexadecimal(storage_.facts.identity.node_id))
             << Field("cluster-id", Hexadecimal(storage_.facts.identity.cluster_id));
   parts_.events.on_serving(LocalClientUrls(front_->client_addresses()));
@@ -185,10 +197,26 @@ void MemberServer::BeginServing() {
 
 // For requests from the control socket, also that of a spare.
 void MemberServer::HandleControl(const HttpRequest& request, HttpDone done) {
+  if (request.path == "/metrics") {
+    return RefreshMetrics(
+        [this, done = std::move(done)]() mutable { done(HttpResponse::Text(200, metrics_.registry.Text())); });
+  }
+  if (request.path == kUsagePath) return HandleUsage(request, std::move(done));
   if (request.path == kUndoPath) return done(undo_->Handle(request));
   if (request.path.starts_with("/archive/")) return archive_endpoints_->Handle(request, std::move(done));
   if (request.path.starts_with("/move/")) return life_->mover().Handle(request, std::move(done));
   control_->Handle(request, std::move(done));
+}
+
+void MemberServer::HandleUsage(const HttpRequest& request, HttpDone done) {
+  if (!node().ShowsState())
+    return done(HttpResponse::Text(503, "this member has not caught up yet: try again, or ask another node"));
+  usage_loop_.Post([this, request, done = std::move(done)]() mutable { done(usage_endpoint_.Handle(request)); });
+}
+
+// Writing the page takes milliseconds, which the raft loop must not wait for.
+void MemberServer::RefreshMetrics(absl::AnyInvocable<void()> done) {
+  status_metrics_->Refresh([this, done = std::move(done)]() mutable { calls_.Post(std::move(done)); });
 }
 
 void MemberServer::OpenEntrance() {
@@ -259,7 +287,7 @@ absl::Status MemberServer::OpenFront(BoundAddresses addresses) {
   certificates_ = std::make_unique<CertificateWatch>(settings_, background_, UnixSeconds, metrics_);
   control_ = std::make_unique<ControlEndpoints>(
       node().control(), calls_, UnixSeconds, [this](auto done) { life_->Recover(std::move(done)); }, backups_.get(),
-      certificates_.get(), &life_->archive());
+      certificates_.get(), &life_->archive(), std::bind_front(&UsageMonitor::Read, &usage_monitor_));
   archive_endpoints_ = std::make_unique<ArchiveEndpoints>(node().control(), life_->archive(), calls_, OpenBucket);
   undo_ = std::make_unique<UndoEndpoint>(
       UndoParts{node(), life_->archive(), {*storage_.files, storage_.folder->snap_path() + "/undo"}});
@@ -276,10 +304,7 @@ absl::Status MemberServer::OpenFront(BoundAddresses addresses) {
                      .response_memory = parts_.response_memory,
                      .request_memory = parts_.request_memory};
   parts.status = [this](const HttpRequest& request, HttpDone done) { control_->HandleRead(request, std::move(done)); };
-  // Writing the page takes milliseconds, which the raft loop must not wait for.
-  parts.refresh_metrics = [this](absl::AnyInvocable<void()> done) {
-    status_metrics_->Refresh([this, done = std::move(done)]() mutable { calls_.Post(std::move(done)); });
-  };
+  parts.refresh_metrics = std::bind_front(&MemberServer::RefreshMetrics, this);
   REGENT_ASSIGN_OR_RETURN(front_, Front::Open(settings_, std::move(parts), metrics_));
   PublishMember(storage_, metrics_);
   return absl::OkStatus();
@@ -329,7 +354,7 @@ bool MemberServer::StopThreads() {
   life_->StopArchive();
   const bool is_complete = backups_ == nullptr || backups_->Stop(kBackupPatience);
   LOG_IF(WARNING, !is_complete) << "the disk of --backup-dir does not respond: stopping without waiting for it";
-  for (Pool* pool : {&passwords_, &disk_reads_, &calls_, &background_}) pool->Stop();
+  for (Pool* pool : {&usage_loop_, &passwords_, &disk_reads_, &calls_, &background_}) pool->Stop();
   storage_.host->questions().Drain();
   return is_complete;
 }

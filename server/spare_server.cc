@@ -108,6 +108,7 @@ void SpareServer::StopThreads() {
 }
 
 void SpareServer::HandleControl(const HttpRequest& request, bool only_reads, HttpDone done) {
+  if (request.path == "/metrics") return done(HttpResponse::Text(200, metrics_.registry.Text()));
   if (request.path == "/recover" || request.path == "/backup") {
     return done(Answer({kExitNot, "this node is a spare, which has no data: run the command on a voter or a standby"}));
   }

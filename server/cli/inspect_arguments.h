@@ -6,16 +6,18 @@
 #include <vector>
 
 #include "server/config/help.h"
+#include "server/usage/usage_query.h"
 
 namespace regent::server {
 
 struct InspectArguments {
-  enum class Subject { kLog, kStore };
+  enum class Subject { kLog, kStore, kUsage };
   Subject subject = Subject::kLog;
   std::string data_dir;
   std::string wal_dir;  // empty: inside the data directory
   bool summary = false;
   bool json = false;
+  UsageQuery query;  // for kUsage
 };
 
 struct ParsedInspect {

@@ -9,6 +9,8 @@
 #include "server/cli/row_json.h"
 #include "server/cli/store_summary.h"
 #include "server/cli/summary.h"
+#include "server/usage/usage_counter.h"
+#include "server/usage/usage_output.h"
 #include "storage/engine/rocks_manifest.h"
 #include "storage/engine/rocks_reader.h"
 #include "storage/mvcc/key_tally.h"
@@ -43,6 +45,8 @@ absl::Status InspectStore(const InspectArguments& arguments, storage::Files& fil
 
   const api::MessageJson printer;
   StoreSummary counted;
+  const bool is_usage = arguments.subject == InspectArguments::Subject::kUsage;
+  UsageCounter usage(arguments.query);
   const absl::Status read =
       storage::ForEachTallied(store, [&](std::string_view row, std::string_view value) -> absl::Status {
         const absl::StatusOr<storage::StoredRow> parsed = storage::ParseStoredRow(row, value);
@@ -52,7 +56,8 @@ absl::Status InspectStore(const InspectArguments& arguments, storage::Files& fil
           return absl::OkStatus();
         }
         counted.Add(*parsed);
-        if (arguments.summary) return absl::OkStatus();
+        if (is_usage) usage.Add(row, value);
+        if (arguments.summary || is_usage) return absl::OkStatus();
         REGENT_ASSIGN_OR_RETURN(const std::string line, RowJson(printer, *parsed));
         return output.Write(line + "\n");
       });
@@ -61,6 +66,9 @@ absl::Status InspectStore(const InspectArguments& arguments, storage::Files& fil
     counted.Judge(path, findings);
     REGENT_RETURN_IF_ERROR(NoteDamage(store.VerifyChecksums(), findings));
   }
+  if (is_usage && read.ok())
+    return output.Write(
+        (arguments.json ? StoreUsageJson : StoreUsageText)(arguments.query, usage.Finish(), /*quota_bytes=*/0));
   if (!arguments.summary) return absl::OkStatus();
   Summary summary;
   DescribeOwner(arguments, folder, summary);

@@ -1,5 +1,5 @@
 // `regent inspect store`: prints every row of the store in the format of row_json.h, or a summary. Reads all blocks of
-// all files and verifies their checksums.
+// all files and verifies their checksums. So does `regent inspect usage`, which prints the usage instead.
 #pragma once
 
 #include "absl/status/status.h"

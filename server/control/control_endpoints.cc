@@ -24,22 +24,7 @@ constexpr std::chrono::seconds kTimeoutDefault{60};
 constexpr std::chrono::seconds kListenAfterStart{3};
 constexpr std::chrono::seconds kListenBeforeRecovery{5};  // after a start, other members need a moment to report
 
-HttpResponse WithExit(int exit_code, std::string type, std::string body) {
-  return {200,
-          {{"Content-Type", std::move(type)},
-           {"X-Content-Type-Options", "nosniff"},
-           {"Cache-Control", "no-store"},
-           {"Regent-Exit", std::to_string(exit_code)}},
-          std::move(body)};
-}
-
 HttpResponse Refuse(std::string why) { return Answer({kExitNoAnswer, std::move(why)}); }
-
-HttpResponse RefuseMethod(std::string allowed) {
-  HttpResponse response = HttpResponse::Text(405, "use the method " + allowed);
-  response.headers.emplace_back("Allow", std::move(allowed));
-  return response;
-}
 
 int ExitCodeOf(const ClusterStatus& status) {
   if (!status.quorum) return kExitNoQuorum;
@@ -104,6 +89,21 @@ std::optional<std::string> Missing(std::string_view states, const ClusterStatus&
 
 }  // namespace
 
+HttpResponse WithExit(int exit_code, std::string type, std::string body) {
+  return {200,
+          {{"Content-Type", std::move(type)},
+           {"X-Content-Type-Options", "nosniff"},
+           {"Cache-Control", "no-store"},
+           {"Regent-Exit", std::to_string(exit_code)}},
+          std::move(body)};
+}
+
+HttpResponse RefuseMethod(std::string allowed) {
+  HttpResponse response = HttpResponse::Text(405, "use the method " + allowed);
+  response.headers.emplace_back("Allow", std::move(allowed));
+  return response;
+}
+
 HttpResponse Answer(const CommandAnswer& answer) {
   // A refusal is a single line, and usually quotes the request.
   const std::string text = answer.exit_code == kExitNoAnswer ? Printable(answer.text) : answer.text;
@@ -132,7 +132,7 @@ void ControlEndpoints::Handle(const HttpRequest& request, HttpDone done) {
   }
   done(HttpResponse::Text(404, "there is no " + Printable(path) +
                                    "; the paths are /status, /drain, /undrain, /remove, /set, /token, /token/revoke, "
-                                   "/archive/start, /archive/stop, /backup, /confirm and /recover"));
+                                   "/archive/start, /archive/stop, /backup, /usage, /metrics, /confirm and /recover"));
 }
 
 void ControlEndpoints::Status(const HttpRequest& request, HttpDone done) {
@@ -156,6 +156,10 @@ HttpResponse ControlEndpoints::Render(const HttpRequest& request, ClusterStatus 
   if (request.Header(kAskedNode).has_value()) {  // both concern only the member that answers
     status.backup.reset();
     status.certificates.clear();
+  }
+  if (read_usage_ != nullptr) {
+    const UsageReader reader = request.path == "/" ? UsageReader::kPage : UsageReader::kStatus;
+    status.usage = std::make_shared<const UsageStatus>(read_usage_(reader));
   }
   const int exit_code = ExitCodeOf(status);
   if (request.path == "/") return WithExit(exit_code, "text/html; charset=utf-8", StatusPage(status));

@@ -15,6 +15,8 @@
 //   POST /token/revoke   revokes all join tokens
 //   POST /confirm    removes the records of all incidents
 //   POST /set        ?voters=5, ?healing=on, or ?node=NAME&zone=b
+//   GET  /metrics    those of the node that is asked, also on a spare
+//   GET  /usage      see server/usage/usage_endpoint.h
 //   /archive/...     see archive_endpoints.h
 //   /move/...        see server/move/move_endpoints.h
 //
@@ -27,6 +29,7 @@
 
 #include "server/control/certificate_watch.h"
 #include "server/control/operator_commands.h"
+#include "server/control/usage_status.h"
 #include "server/members/backup_control.h"
 #include "server/members/cluster_status.h"
 #include "server/rpc/http/http_message.h"
@@ -38,6 +41,8 @@ inline constexpr char kAskedNode[] = "regent-asked-node";
 
 // The response of a command.
 HttpResponse Answer(const CommandAnswer& answer);
+HttpResponse WithExit(int exit_code, std::string type, std::string body);  // `type` is the content type
+HttpResponse RefuseMethod(std::string allowed);
 
 class ControlEndpoints {
  public:
@@ -49,13 +54,14 @@ class ControlEndpoints {
   // the wall clock. `backups` is null if this member makes none.
   ControlEndpoints(ClusterControl& control, Loop& loop, std::function<double()> unix_seconds, Recover recover,
                    BackupControl* backups, const CertificateWatch* certificates = nullptr,
-                   ArchiveControl* archive = nullptr)
+                   ArchiveControl* archive = nullptr, ReadUsage read_usage = nullptr)
       : control_(control),
         loop_(loop),
         unix_seconds_(std::move(unix_seconds)),
         recover_(std::move(recover)),
         backups_(backups),
         certificates_(certificates),
+        read_usage_(std::move(read_usage)),
         commands_(control, loop, archive),
         begun_(loop.Now()) {}
 
@@ -80,6 +86,7 @@ class ControlEndpoints {
   const Recover recover_;
   BackupControl* const backups_;
   const CertificateWatch* const certificates_;
+  const ReadUsage read_usage_;
   OperatorCommands commands_;
   const MonotonicTime begun_;
 };

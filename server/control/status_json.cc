@@ -7,6 +7,7 @@
 #include "server/control/describe.h"
 #include "server/control/describe_archive.h"
 #include "server/control/describe_move.h"
+#include "server/control/describe_usage.h"
 #include "server/runtime/json_log.h"
 #include "server/runtime/json_object.h"
 #include "server/runtime/metrics_registry.h"
@@ -93,6 +94,20 @@ std::string PressureJson(const Capacity& capacity) {
       .Take();
 }
 
+std::string CopyJson(const CopyProgress& copy) {
+  return JsonObject()
+      .Text("from", Id(copy.from))
+      .Number("bytes", copy.bytes)
+      .Number("total_bytes", copy.total_bytes)
+      .Number("bytes_per_second", copy.bytes_per_second)
+      .Flag("repair", copy.is_repair)
+      .Take();
+}
+
+std::string EventGuardJson(const EventGuardStatus& guard) {
+  return JsonObject().Flag("on", guard.on).Flag("refusing", guard.refuses).Number("refused", guard.refused).Take();
+}
+
 std::string ZonesJson(const std::vector<ZoneStatus>& zones) {
   std::string fields;
   for (const ZoneStatus& zone : zones) {
@@ -156,6 +171,7 @@ std::string MemberJson(const MemberStatus& member) {
       .Flag("busy", member.busy)
       .Flag("strained", member.strained)
       .Flag("has_room", member.has_room)
+      .Json("copy", member.copy.has_value() ? CopyJson(*member.copy) : "null")
       .Take();
 }
 
@@ -186,6 +202,8 @@ std::string StatusJson(const ClusterStatus& status) {
             JsonObject().Text("why", status.next_copy_why).Text("blocked_by", status.next_copy_blocked_by).Take());
   object.Json("move", status.move == nullptr ? "null" : MoveJson(*status.move, KeyNames::kHidden));
   object.Json("archive", status.archive == nullptr ? "null" : ArchiveJson(*status.archive));
+  object.Json("event_guard", EventGuardJson(status.event_guard));
+  if (status.usage != nullptr) object.Json("usage", UsageStatusJson(*status.usage));
   if (status.standbys_max.has_value()) object.Number("standbys", *status.standbys_max);
   if (!status.other_histories.empty()) object.Json("other_histories", Array(status.other_histories, OtherHistoryJson));
   if (!status.certificates.empty()) object.Json("certificates", Array(status.certificates, CertificateJson));

@@ -7,6 +7,8 @@
 #include "server/control/describe.h"
 #include "server/control/describe_archive.h"
 #include "server/control/describe_move.h"
+#include "server/control/describe_usage.h"
+#include "server/control/status_page_charts.h"
 #include "server/runtime/json_log.h"
 #include "server/runtime/printable.h"
 #include "server/runtime/time_text.h"
@@ -106,6 +108,10 @@ std::string Alarms(const ClusterStatus& status) {
   for (const std::string& alarm : AlarmTexts(status)) {
     html += "<header class=bad><h1>Alarm</h1><p>" + Escape(alarm) + ".</p></header>";
   }
+  if (status.usage != nullptr && status.usage->is_nearly_full) {
+    html += "<header class=warning><h1>Nearly full</h1><p>" + Escape(Capitalized(NearlyFullWarning(status))) +
+            ".</p></header>";
+  }
   for (const std::string& warning : WarningTexts(status)) {
     html += "<header class=warning><h1>Warning</h1><p>" + Escape(warning) + ".</p></header>";
   }
@@ -126,6 +132,7 @@ std::string Row(const ClusterStatus& status, const MemberStatus& member) {
   if (member.free_bytes > 0)
     data = BytesText(member.data_bytes) + "<small>" + BytesText(member.free_bytes) + " free</small>";
   std::vector<std::string> notes = RepairNotes(member);
+  if (member.copy.has_value()) notes.push_back(CopyNote(status, member));
   for (std::string& note : CapacityNotes(member)) notes.push_back(std::move(note));
   if (member.slow) notes.emplace_back("slow disk");
   if (member.drained) notes.emplace_back("drained");
@@ -249,6 +256,39 @@ std::string ArchiveSection(const ClusterStatus& status) {
          "</li></ul><dl>" + facts + "</dl></section>";
 }
 
+// A full bar stands for `scale_bytes`.
+std::string UsageBar(const std::string& label, const UsageAmounts& amounts, uint64_t scale_bytes) {
+  const auto part = [scale_bytes](const std::string& kind, uint64_t bytes) {
+    return "<i class=" + kind + " title=\"" + kind + ": " + BytesText(bytes) +
+           "\" style=\"width:" + std::to_string(100 * bytes / scale_bytes) + "%\"></i>";
+  };
+  const auto counted = [](uint64_t count, const std::string& noun) {
+    return CountText(count) + noun + (count == 1 ? "" : "s");
+  };
+  return "<li><span>" + Escape(label) + "</span><b>" + BytesText(amounts.bytes()) + "</b><div class=bar>" +
+         part("live", amounts.live_bytes) + part("history", amounts.history_bytes) + "</div><small>" +
+         counted(amounts.keys, " key") + ", " + counted(amounts.writes, " write") + "</small></li>";
+}
+
+std::string UsageSection(const ClusterStatus& status) {
+  if (status.usage == nullptr) return "";
+  const UsageStatus& usage = *status.usage;
+  std::string html = "<section id=usage><h2>Usage</h2><p>" + FillText(usage.used_bytes, status.quota_bytes) + "</p>";
+  if (usage.has_failed) return html + "<p class=none>The store cannot be read. The log says why.</p></section>";
+  if (usage.resources == nullptr) return html + "<p class=none>The keys are being counted.</p></section>";
+  const StoreUsage& resources = *usage.resources;
+  const std::string age = usage.age.count() == 0 ? "" : " Counted " + DurationText(usage.age) + " ago.";
+  if (resources.groups.empty()) return html + "<p class=none>No keys." + age + "</p></section>";
+  const uint64_t scale = std::max(resources.groups[0].amounts.bytes(), resources.rest.bytes());
+  html += "<ul>";
+  for (const NamedUsage& group : resources.groups) html += UsageBar(ResourceLabel(group), group.amounts, scale);
+  if (resources.rest != UsageAmounts()) html += UsageBar("(the rest)", resources.rest, scale);
+  return html +
+         "</ul><small class=legend><i class=live></i>live <i class=history></i>history</small>"
+         "<small>History and writes are those since the last compaction." +
+         age + "</small></section>";
+}
+
 std::string_view TitleOf(const ClusterStatus& status) {
   if (!status.quorum) return "No quorum";
   return IsHighlyAvailable(status) ? "Highly available" : "Not highly available";
@@ -265,9 +305,10 @@ std::string StatusPage(const ClusterStatus& status) {
          Banner(status) + Alarms(status) + "<div class=columns><div>" +
          Members(status, MemberRole::kVoter, "Voters", "A majority of them must confirm each write.") +
          Members(status, MemberRole::kStandby, "Standbys", "They hold all data and can replace a lost voter.") +
-         Spares(status) + "</div><div>" + Failures(status) + MoveSection(status) + ArchiveSection(status) +
-         Changes(status) + Backup(status) + "</div></div><footer>Cluster " + Hexadecimal(status.cluster_id) +
-         ", as seen by " + Escape(NameOf(status, status.member_id)) +
+         Spares(status) + (status.usage == nullptr ? "" : ActivitySection(status.usage->activity)) + "</div><div>" +
+         Failures(status) + UsageSection(status) + MoveSection(status) + ArchiveSection(status) + Changes(status) +
+         Backup(status) + "</div></div><footer>Cluster " + Hexadecimal(status.cluster_id) + ", as seen by " +
+         Escape(NameOf(status, status.member_id)) +
          ". <a href=\"/status?format=json\">JSON</a> <a href=\"/metrics\">Metrics</a></footer></main><script>" +
          std::string(StatusPageScript()) + "</script></body></html>\n";
 }

@@ -7,11 +7,11 @@ std::string_view StatusPageStyle() {
 :root { color-scheme: light dark;
   --page: #f4f5f7; --card: #fff; --line: #e3e6ea; --text: #1c2530; --soft: #59636f;
   --good: #17703f; --warning: #8a5200; --bad: #b3261e; --neutral: #59636f;
-  --good-card: #e9f5ee; --warning-card: #fdf3e1; --bad-card: #fdecea; }
+  --good-card: #e9f5ee; --warning-card: #fdf3e1; --bad-card: #fdecea; --live: #2563b8; --history: #9dbfee; }
 @media (prefers-color-scheme: dark) { :root {
   --page: #12161c; --card: #1a2029; --line: #2c343f; --text: #e6eaef; --soft: #a3adb9;
   --good: #6fd39b; --warning: #efb65f; --bad: #ff9d94; --neutral: #a3adb9;
-  --good-card: #16291f; --warning-card: #2d2414; --bad-card: #341c1b; } }
+  --good-card: #16291f; --warning-card: #2d2414; --bad-card: #341c1b; --live: #7db1f7; --history: #3d6394; } }
 * { box-sizing: border-box; margin: 0; }
 body { background: var(--page); color: var(--text); font: 16px/1.5 system-ui, sans-serif; padding: 16px; }
 main { max-width: 1180px; margin: 0 auto; display: grid; gap: 16px; }
@@ -43,6 +43,20 @@ ol li { border-top: 1px solid var(--line); padding-top: 8px; }
 dl { display: grid; grid-template-columns: auto 1fr; gap: 4px 16px; margin-top: 12px; }
 dt, time { color: var(--soft); }
 time { display: block; font-size: 14px; }
+#usage li { display: grid; grid-template-columns: 1fr auto; gap: 2px 12px; }
+#usage li small, .bar { grid-column: 1 / -1; }
+b { font-weight: 600; white-space: nowrap; }
+.bar { display: flex; height: 8px; border-radius: 4px; overflow: hidden; background: var(--page); }
+.live { background: var(--live); } .history { background: var(--history); }
+.legend { margin-top: 12px; }
+.legend i { display: inline-block; width: 10px; height: 10px; border-radius: 2px; margin-right: 6px; }
+.legend i + i { margin-left: 12px; }
+.charts { display: grid; grid-template-columns: 1fr 1fr; gap: 16px 32px; margin-top: 12px; }
+figcaption, .axis { display: flex; flex-wrap: wrap; gap: 0 8px; align-items: baseline; }
+figcaption small, .axis span + span { margin-left: auto; }
+svg { display: block; width: 100%; height: 72px; margin-top: 4px; overflow: visible; border-bottom: 1px solid var(--line); }
+.area { fill: var(--live); opacity: .15; }
+.line { fill: none; stroke: var(--live); stroke-width: 1.5; vector-effect: non-scaling-stroke; }
 footer { color: var(--soft); font-size: 14px; padding: 0 8px; }
 a { color: inherit; margin-left: 8px; }
 #silent { max-width: 1180px; margin: 0 auto 16px; padding: 12px 24px; border-radius: 12px;
@@ -53,6 +67,7 @@ a { color: inherit; margin-left: 8px; }
   body { padding: 8px; } main, .columns, .columns > div { gap: 8px; }
   header, section { padding: 16px; }
   h1 { font-size: 24px; }
+  .charts { grid-template-columns: 1fr; }
   thead { position: absolute; clip-path: inset(50%); width: 1px; height: 1px; overflow: hidden; }
   table, tbody, tr, th, td { display: block; }
   tbody tr { display: grid; grid-template-columns: repeat(3, 1fr); gap: 4px 8px; padding: 10px 0;

@@ -11,6 +11,7 @@
 #include "server/control/describe.h"
 #include "server/control/describe_archive.h"
 #include "server/control/describe_move.h"
+#include "server/control/describe_usage.h"
 #include "server/runtime/json_log.h"
 #include "server/runtime/printable.h"
 
@@ -69,6 +70,7 @@ std::string Notes(const ClusterStatus& status, const MemberStatus& member, int64
   std::vector<std::string> notes;
   if (member.role != MemberRole::kVoter || !IsAble(member)) notes.push_back(StateText(member));
   if (member.state == MemberState::kCatchingUp) notes.push_back(CountText(member.behind) + " entries behind");
+  if (member.copy.has_value()) notes.push_back(CopyNote(status, member));
   if (member.slow) notes.push_back("slow disk: " + StepText(member.step) + " per write");
   if (member.drained) notes.emplace_back("drained");
   for (std::string& note : CapacityNotes(member)) notes.push_back(std::move(note));
@@ -133,6 +135,7 @@ std::string StatusText(const ClusterStatus& status, int64_t now) {
   for (const FormerMember& member : status.retired)
     retired.push_back(Printable(member.name) + " (" + Hexadecimal(member.id) + ")");
   if (!retired.empty()) text += "Retired, and may return: " + ListText(retired, "") + "\n";
+  if (status.usage != nullptr && status.usage->is_nearly_full) text += "Warning: " + NearlyFullWarning(status) + "\n";
   for (const std::string& warning : WarningTexts(status)) text += "Warning: " + warning + "\n";
   if (!status.healing) text += "Healing: off (regent set healing=on lets the cluster replace lost voters)\n";
   text += "Next change: " + NextChangeText(status) + "\n" + ArchiveLines(status);
@@ -158,6 +161,7 @@ std::string MemberText(const ClusterStatus& status, const MemberStatus& member) 
       {"Pressure", has_capacity ? PressureText(member.capacity) : ""},
       {"Capacity", ListText(CapacityNotes(member), "")},
       {"Repairs", ListText(RepairNotes(member), "")},
+      {"Copy", CopyNote(status, member)},
       {"Entries behind", is_spare ? "" : CountText(member.behind)},
       {"Time per write", StepText(member.step)},
       {"Drained", YesOrNo(member.drained)},

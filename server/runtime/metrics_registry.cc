@@ -136,6 +136,16 @@ T& Family<T>::With(std::initializer_list<std::string_view> values) {
 }
 
 template <typename T>
+const T* Family<T>::Find(std::initializer_list<std::string_view> values) const {
+  const MutexLock lock(mutex_);
+  for (const Member& member : members_) {
+    if (std::equal(values.begin(), values.end(), member.values.begin(), member.values.end()))
+      return member.metric.get();
+  }
+  return nullptr;
+}
+
+template <typename T>
 void Family<T>::SetAll(const std::map<std::vector<std::string>, double>& gauges) requires std::same_as<T, Gauge> {
   std::deque<Member> members;
   for (const auto& [values, value] : gauges) {

@@ -137,6 +137,8 @@ class Family final : public NamedMetric {
 
   // The metric with these label values, one per label. The first call creates it. The reference stays valid.
   T& With(std::initializer_list<std::string_view> values);
+  // The same, but null if With has not created it.
+  const T* Find(std::initializer_list<std::string_view> values) const;
 
   // For gauges whose labels come and go: the family has exactly these values afterwards, by label values. REQUIRES: the
   // caller keeps no reference from With.

@@ -9,6 +9,7 @@ namespace regent::server {
 namespace {
 
 constexpr size_t kNamespaceBytesMax = 63;
+constexpr size_t kGroupBytesMax = 253;
 constexpr std::string_view kProtobufMagic("k8s\0", 4);
 constexpr int kRawField = 2;                // of runtime.Unknown
 constexpr int kMetadataField = 1;           // of Namespace
@@ -42,6 +43,16 @@ NamespacePhase PhaseInJson(std::string_view text) {
 
 }  // namespace
 
+bool IsResourceName(std::string_view name) {
+  const size_t slash = name.find('/');
+  if (slash == std::string_view::npos) return IsNamespaceName(name);  // both are DNS labels
+  const std::string_view group = name.substr(0, slash);
+  const std::string_view plural = name.substr(slash + 1);
+  if (group == "services") return plural == "specs" || plural == "endpoints";
+  return group.size() <= kGroupBytesMax && IsNamespaceName(plural) &&
+         group.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-.") == std::string_view::npos;
+}
+
 bool IsNamespaceName(std::string_view name) {
   return !name.empty() && name.size() <= kNamespaceBytesMax && name.front() != '-' && name.back() != '-' &&
          name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == std::string_view::npos;
@@ -63,13 +74,16 @@ std::string_view ResourceOfKey(std::string_view key) {
   return end == std::string_view::npos ? std::string_view() : key.substr(0, end);
 }
 
-bool IsInNamespace(std::string_view key, std::string_view name) {
+std::string_view NamespaceOfKey(std::string_view key) {
   const std::string_view resource = ResourceOfKey(key);
-  if (resource.empty()) return false;
+  if (resource.empty()) return {};
   key.remove_prefix(kRegistryPrefix.size() + resource.size() + 1);
-  if (resource == "namespaces") return key == name;
-  return key.starts_with(name) && key.substr(name.size()).starts_with('/');
+  if (resource == "namespaces") return key;
+  const size_t end = key.find('/');
+  return end == std::string_view::npos ? std::string_view() : key.substr(0, end);
 }
+
+bool IsInNamespace(std::string_view key, std::string_view name) { return !name.empty() && NamespaceOfKey(key) == name; }
 
 NamespacePhase PhaseOfNamespace(std::string_view value) {
   return value.starts_with(kProtobufMagic) ? PhaseInProtobuf(value.substr(kProtobufMagic.size())) : PhaseInJson(value);

@@ -75,6 +75,9 @@ class RowIterator {
   // REQUIRES: Valid(). The views are valid until the iterator moves.
   virtual std::string_view row() const = 0;
   virtual std::string_view value() const = 0;
+  // For reads that the node can do without: from now on, a failed move sets `error` and leaves the iterator without a
+  // position, instead of ending the process.
+  virtual void ReportErrorTo(absl::Status& /*error*/) {}
 };
 
 // How an iterator will be used. With kOneKey, the engine can consult its bloom filters.

@@ -76,8 +76,9 @@ ARROWS = {
                     "server/config", "server/net", "server/runtime", "raft", "storage/disk", "api/contract"],
     "server/linking": ["storage/disk"],
     "server/undo": ["server/archive", "server/bucket", "server/rpc/http", "server/runtime", "storage", "api/contract", "api/service"],
+    "server/usage": ["server/undo", "server/control", "server/members", "server/rpc/http", "server/runtime", "storage", "api/contract"],
     "server/cli": ["server/bucket", "server/undo", "server/start", "server/restore", "server/control", "server/peer", "server/net", "server/runtime", "server/config", "raft",
-                   "storage", "api/contract"],
+                   "server/usage", "server/front", "server/rpc/http", "storage", "api/contract"],
 }
 ARROWS["server"] = list(ARROWS)
 
@@ -92,7 +93,8 @@ BANNED = {
     r"<boost/": ["server/rpc/http/web_socket.cc", "server/bucket/response_parser.cc"],
     r"\bgrpcpp/": ["server/rpc/grpc/grpc_", "server/spare/grpc_", "tests/"],
     # A process ends in main.cc, or on the fatal path. A running node leaves messages for the next one only through ending.cc.
-    r"\b(_?exit|_Exit|quick_exit|execv\w*|raise)\(": ["server/main.cc", "server/fatal.cc", "storage/engine/rocks_engine.cc", "tests/"],
+    r"\b(_?exit|_Exit|quick_exit|execv\w*|raise)\(": ["server/main.cc", "server/fatal.cc", "storage/engine/rocks_engine.cc",
+                                                     "server/cli/child_process.cc", "tests/"],
     r"\bEndProcess\(": ["server/fatal.", "server/server.cc"],
     r"\b(WriteDamageRecord|WriteReturnRequest|RequestRecovery|RecordRemoval)\(": [
         "server/start/ending.cc", "server/start/join_steps.cc", "server/start/repair", "server/start/returning.",
