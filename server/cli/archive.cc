@@ -33,10 +33,11 @@ regent set changes its settings. regent init --restore FILE rebuilds a lost clus
 SubCommand ArchiveCommand() {
   return {.name = "archive",
           .help = "Back up continuously to object storage, or undo deletions.",
-          .words = {"start", "prepare", "undo", "stop", "list", "verify"},
-          .flags = {"--to", "--endpoint", "--region", "--credentials", "--cacert", "--proxy", "--namespace", "--prefix",
-                    "--time", "--revision", "--yes", "--json", "--timeout", "--data-dir", "--control-socket", "--help"},
-          .text = kArchiveHelp};
+          .words = {},
+          .flags = {},
+          .text = kArchiveHelp,
+          .parts = {DescribeArchiveChange("start"), DescribeArchiveChange("prepare"), DescribeArchiveUndo(),
+                    DescribeArchiveChange("stop"), DescribeArchiveList(), DescribeArchiveVerify()}};
 }
 
 int RunArchive(const std::vector<std::string>& words, const std::map<std::string, std::string>& environment) {

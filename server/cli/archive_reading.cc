@@ -153,14 +153,20 @@ absl::Status WithArchiveOf(const std::string& path, ReadingAction action, Report
   return action(archive, form);
 }
 
-int RunReading(std::string_view name, std::string_view help, ReadingAction action,
-               const std::vector<std::string>& words) {
-  SplitArguments split = Split({.name = name, .flags = {"--json"}, .asks_server = false}, words);
+SubCommand DescribeReading(std::string_view name, std::string_view help) {
+  return {.name = name,
+          .help = help,
+          .flags = {"--json"},
+          .text = "Usage: regent " + std::string(name) + " FILE [--json]\n\n" + std::string(help) +
+                  "\nFILE is the site file. The command needs no server, and changes nothing.\n\n"
+                  "  --json   print the result for programs\n\nExit code: 0 success, 1 failure, 2 wrong usage.\n"};
+}
+
+int RunReading(const SubCommand& command, ReadingAction action, const std::vector<std::string>& words) {
+  const std::string_view name = command.name;
+  SplitArguments split = Split({.name = name, .flags = command.flags, .asks_server = false}, words);
   if (split.help) {
-    std::cout << "Usage: regent " << name << " FILE [--json]\n\n"
-              << help
-              << "FILE is the site file. The command needs no server, and changes nothing.\n\n"
-                 "  --json   print the result for programs\n\nExit code: 0 success, 1 failure, 2 wrong usage.\n";
+    std::cout << command.text;
     return 0;
   }
   if (split.error.empty() && split.words.size() != 1) split.error = "name one site file";
@@ -179,14 +185,21 @@ int RunReading(std::string_view name, std::string_view help, ReadingAction actio
 }  // namespace
 
 int RunArchiveList(const std::vector<std::string>& words) {
-  return RunReading("archive list", "Show the revisions and times that can be restored, by the names of the objects.\n",
-                    ListArchive, words);
+  return RunReading(DescribeArchiveList(), ListArchive, words);
 }
 
 int RunArchiveVerify(const std::vector<std::string>& words) {
-  return RunReading("archive verify",
-                    "Download the whole archive, replay it, and name each object that is damaged or missing.\n",
-                    VerifyWholeArchive, words);
+  return RunReading(DescribeArchiveVerify(), VerifyWholeArchive, words);
+}
+
+SubCommand DescribeArchiveList() {
+  return DescribeReading("archive list",
+                         "Show the revisions and times that can be restored, by the names of the objects.");
+}
+
+SubCommand DescribeArchiveVerify() {
+  return DescribeReading("archive verify",
+                         "Download the whole archive, replay it, and name each object that is damaged or missing.");
 }
 
 }  // namespace regent::server

@@ -3,11 +3,15 @@
 
 #include <string>
 #include <vector>
+#include "server/config/help.h"
 
 namespace regent::server {
 
 // `words`: the arguments after "list" or "verify", which are FILE, --json or --help. Both return the exit code.
 int RunArchiveList(const std::vector<std::string>& words);
 int RunArchiveVerify(const std::vector<std::string>& words);
+
+SubCommand DescribeArchiveList();
+SubCommand DescribeArchiveVerify();
 
 }  // namespace regent::server

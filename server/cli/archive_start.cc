@@ -237,4 +237,8 @@ absl::Status StartArchive(const std::string& socket, const SiteFile& site, std::
   return AwaitFirstBase(socket, site, timeout);
 }
 
+SubCommand DescribeArchiveChange(const std::string& name) {
+  return DescribeCommand(ArchiveChangeCommand(name), ArchiveChangeFlags(name));
+}
+
 }  // namespace regent::server

@@ -11,6 +11,7 @@
 
 #include "absl/status/status.h"
 #include "server/bucket/site_file.h"
+#include "server/config/help.h"
 
 namespace regent::server {
 
@@ -21,5 +22,7 @@ int RunArchiveChange(const std::string& name, const std::vector<std::string>& wo
 // Starts the archive of a site file that is stored already, through the control socket `socket`. Waits for the first base for
 // at most `timeout`, and prints its progress. DeadlineExceeded: the archive runs, but cannot be restored yet.
 absl::Status StartArchive(const std::string& socket, const SiteFile& site, std::chrono::seconds timeout);
+
+SubCommand DescribeArchiveChange(const std::string& name);
 
 }  // namespace regent::server

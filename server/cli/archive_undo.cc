@@ -194,4 +194,6 @@ int RunArchiveUndo(const std::vector<std::string>& words, const std::map<std::st
   return report.ok() ? kExitNot : kExitNoAnswer;
 }
 
+SubCommand DescribeArchiveUndo() { return DescribeCommand(UndoCommand(), UndoFlagTexts()); }
+
 }  // namespace regent::server

@@ -138,6 +138,29 @@ std::string Escaped(std::string_view text) {
 // Text whose line breaks and columns stay as they are.
 std::string Literal(std::string_view text) { return ".nf\n" + Escaped(text) + ".fi\n"; }
 
+// The help of a command is wider than a terminal, so man fills it again. An indented line begins an item, whose text follows
+// two spaces and continues on lines that are indented further.
+std::string ManualSection(const SubCommand& command) {
+  constexpr size_t kItemIndentMax = 4;
+  std::string section = ".SS regent " + Escaped(command.name) + "\n";
+  std::istringstream lines(command.text);
+  bool is_new_paragraph = false;
+  for (std::string line; std::getline(lines, line);) {
+    const size_t indent = line.find_first_not_of(' ');
+    line.erase(0, indent);
+    if (indent > 0 && indent <= kItemIndentMax) {
+      const size_t gap = line.find("  ");
+      section += ".TP\n" + Escaped(line.substr(0, gap)) + "\n";
+      line.erase(0, line.find_first_not_of(' ', gap));
+    } else if (indent == 0 && is_new_paragraph) {
+      section += ".PP\n";
+    }
+    if (!line.empty()) section += Escaped(line) + "\n";
+    is_new_paragraph = indent > 0;
+  }
+  return section;
+}
+
 // Escapes text for a zsh argument specification within single quotes.
 std::string Quoted(std::string_view text) {
   std::string quoted;
@@ -167,62 +190,101 @@ std::string CommandNames(const std::vector<SubCommand>& commands) {
   return Joined(names);
 }
 
-std::string BashScript(const std::vector<SubCommand>& commands) {
-  std::string script =
-      "# Completion for bash: regent completion bash >/etc/bash_completion.d/regent\n"
-      "_regent() {\n"
-      "  local word=${COMP_WORDS[COMP_CWORD]} before=${COMP_WORDS[COMP_CWORD-1]} words='' flags=''\n"
-      "  ((COMP_CWORD > 1)) && case ${COMP_WORDS[1]} in\n";
-  for (const SubCommand& command : commands) {
-    script += "    " + std::string(command.name) + ") words='" + Joined(command.words) + "' flags='" +
-              Joined(command.flags) + "' ;;\n";
-  }
-  script +=
-      "  esac\n"
-      "  if [[ $flags ]]; then\n"
-      "    if [[ $word == -* ]]; then\n      COMPREPLY=($(compgen -W \"$flags\" -- \"$word\"))\n"
-      "    elif [[ $words ]] && ((COMP_CWORD == 2)); then\n"
-      "      COMPREPLY=($(compgen -W \"$words\" -- \"$word\"))\n"
-      "    else\n      COMPREPLY=($(compgen -d -- \"$word\"))\n    fi\n    return\n  fi\n  case $before in\n";
-  for (const Option& option : Options()) {
-    if (option.choices.empty()) continue;
-    script += "    --" + std::string(option.name) + ") COMPREPLY=($(compgen -W '" + Spaced(option.choices) +
-              "' -- \"$word\")); return ;;\n";
-  }
-  return script +
-         "    --*-dir | --*-file | --log-outputs) COMPREPLY=($(compgen -f -- \"$word\")); return ;;\n"
-         "  esac\n"
-         "  COMPREPLY=($(compgen -W '" +
-         Names(' ') + " --help " + CommandNames(commands) +
-         "' -- \"$word\"))\n"
-         "}\n"
-         "complete -F _regent regent\n";
+// "start" for "archive start".
+std::string_view PartName(const SubCommand& part) { return part.name.substr(part.name.find(' ') + 1); }
+
+std::string FirstWords(const SubCommand& command, const std::vector<SubCommand>& commands) {
+  if (command.name == "help") return CommandNames(commands);
+  std::vector<std::string_view> words = command.words;
+  for (const SubCommand& part : command.parts) words.push_back(PartName(part));
+  return Joined(words);
 }
 
-std::string ZshScript(const std::vector<SubCommand>& commands) {
-  std::string script =
-      "#compdef regent\n# Completion for zsh: regent completion zsh >\"${fpath[1]}/_regent\"\n"
-      "local words_of='' flags_of=''\n((CURRENT > 2)) && case $words[2] in\n";
+std::vector<std::string_view> FlagsWithHelp(const SubCommand& command) {
+  std::vector<std::string_view> flags = command.flags;
+  if (std::ranges::count(flags, "--help") == 0) flags.emplace_back("--help");
+  return flags;
+}
+
+// Code for bash and zsh. From $first and $second, the complete arguments, it sets $flags and the variable named `words`.
+std::string CommandCases(const std::vector<SubCommand>& commands, const std::string& words) {
+  std::string cases, parts;
   for (const SubCommand& command : commands) {
-    script += "  " + std::string(command.name) + ") words_of='" + Joined(command.words) + "' flags_of='" +
-              Joined(command.flags) + "' ;;\n";
+    cases += "    " + std::string(command.name) + ") " + words + "='" + FirstWords(command, commands) + "' flags='" +
+             Joined(FlagsWithHelp(command)) + "' ;;\n";
+    for (const SubCommand& part : command.parts)
+      parts += "    '" + std::string(part.name) + "') flags='" + Joined(FlagsWithHelp(part)) + "' ;;\n";
   }
-  script +=
-      "esac\nif [[ -n $flags_of ]]; then\n"
-      "  if [[ $words[CURRENT] == -* ]]; then\n    compadd -- ${=flags_of}\n"
-      "  elif [[ -n $words_of ]] && ((CURRENT == 3)); then\n    compadd ${=words_of}\n"
-      "  else\n    _files -/\n  fi\n  return\nfi\n_arguments \\\n  '1:command:(" +
-      CommandNames(commands) + ")' \\\n";
+  return "  case $first in\n" + cases + "  esac\n  case \"$first $second\" in\n" + parts + "  esac\n";
+}
+
+// Bash splits words at "=", so the script splits the line itself. Without a match, bash completes names of files.
+std::string BashScript(const std::vector<SubCommand>& commands) {
+  std::string script = R"sh(# Completion for bash: regent completion bash >/etc/bash_completion.d/regent
+_regent() {
+  local IFS=$' \t\n' line=${COMP_LINE:0:COMP_POINT} typed words='' flags=''
+  local word=${line##*[[:space:]]}
+  read -ra typed <<<"${line%"$word"}"
+  local first=${typed[1]-} second=${typed[2]-} before=${typed[-1]}
+)sh" + CommandCases(commands, "words") +
+                       R"sh(  [[ $second ]] && words=''
+  [[ $word == -*=* ]] && before=${word%%=*} word=${word#*=} words=''
+  case $before in
+)sh";
   for (const Option& option : Options()) {
-    script += "  '--" + std::string(option.name) + "[" + Quoted(Brief(option.help)) + "]";
+    if (!option.choices.empty())
+      script += "    --" + std::string(option.name) + ") words='" + Spaced(option.choices) + "' ;;\n";
+  }
+  return script + "  esac\n  [[ $first || $before == -* ]] || words='" + CommandNames(commands) +
+         "'\n  [[ $flags ]] || flags='" + Names(' ') + R"sh( --help'
+  [[ $word == -* ]] && words=$flags
+  COMPREPLY=($(compgen -W "$words" -- "$word"))
+  [[ ${COMPREPLY[*]} == *= ]] && compopt -o nospace
+  [[ $word == *=* && $COMP_WORDBREAKS == *=* ]] && COMPREPLY=("${COMPREPLY[@]#*=}")
+  return 0
+}
+complete -o default -F _regent regent
+)sh";
+}
+
+// The script works both as a file in $fpath and with `source`.
+std::string ZshScript(const std::vector<SubCommand>& commands) {
+  std::string script = R"sh(#compdef regent
+# Completion for zsh: regent completion zsh >"${fpath[1]}/_regent"
+_regent() {
+  local first='' second='' choices='' flags=''
+  ((CURRENT > 2)) && first=$words[2]
+  ((CURRENT > 3)) && second=$words[3]
+)sh" + CommandCases(commands, "choices") +
+                       R"sh(  if [[ -n $flags ]]; then
+    if compset -P 1 '-*='; then
+      _files
+    elif [[ $PREFIX == -* ]]; then
+      compadd -- ${=flags}
+    else
+      [[ -n $second ]] && choices=''
+      compadd -- ${${=choices}:#*=}
+      compadd -S '' -- ${(M)${=choices}:#*=}
+      ((compstate[nmatches])) || _files
+    fi
+    return
+  fi
+  _arguments '1:command:()sh" +
+                       CommandNames(commands) + ")' \\\n";
+  for (const Option& option : Options()) {
+    script += "  '--" + std::string(option.name) + (IsSwitch(option) ? "[" : "=[") + Quoted(Brief(option.help)) + "]";
     if (!IsSwitch(option)) {
-      const bool is_path = option.name.ends_with("-file") || option.name.ends_with("-dir");
+      const bool is_path = option.name.ends_with("-file") || option.name.ends_with("-dir") ||
+                           option.name.ends_with("-socket") || option.name == "log-outputs";
       script += ":value:" +
                 (option.choices.empty() ? std::string(is_path ? "_files" : "") : "(" + Spaced(option.choices) + ")");
     }
     script += "' \\\n";
   }
-  return script + "  '--help[Print the options.]'\n";
+  return script +
+         "  '--help[Print the options.]'\n}\n"
+         "if [[ $funcstack[1] == _regent && $zsh_eval_context[-1] != file ]]; then _regent; else compdef _regent "
+         "regent; fi\n";
 }
 
 std::string FishScript(const std::vector<SubCommand>& commands) {
@@ -239,8 +301,14 @@ std::string FishScript(const std::vector<SubCommand>& commands) {
     const std::string name(command.name);
     const std::string within = "complete -c regent -n '__fish_seen_subcommand_from " + name + "'";
     script += "complete -c regent -n __fish_use_subcommand -f -a " + name + " -d '" + std::string(command.help) + "'\n";
-    if (!command.words.empty()) script += within + " -a '" + Joined(command.words) + "'\n";
+    if (const std::string words = FirstWords(command, commands); !words.empty())
+      script += within + " -a '" + words + "'\n";
     for (const std::string_view flag : command.flags) script += within + " -l " + std::string(flag.substr(2)) + "\n";
+    for (const SubCommand& part : command.parts) {
+      const std::string condition = within.substr(0, within.size() - 1) + "; and __fish_seen_subcommand_from " +
+                                    std::string(PartName(part)) + "'";
+      for (const std::string_view flag : part.flags) script += condition + " -l " + std::string(flag.substr(2)) + "\n";
+    }
   }
   return script + "complete -c regent -l help -d 'Print the options.'\n";
 }
@@ -320,10 +388,13 @@ std::string MarkdownPage() {
 
 std::string ManualPage(const std::vector<SubCommand>& commands, std::string_view version) {
   std::string page = ".TH REGENT 1 \"\" \"regent " + std::string(version) +
-                     "\"\n.SH NAME\nregent \\- key\\-value server with etcd's API\n.SH SYNOPSIS\n.nf\n"
+                     "\"\n.nh\n.ad l\n.SH NAME\nregent \\- key\\-value server with etcd's API\n.SH SYNOPSIS\n.nf\n"
                      "regent [flag...]\nregent command [argument...]\n.fi\n.SH DESCRIPTION\n" +
-                     Literal(Introduction(commands)) + ".SH COMMANDS\n";
-  for (const SubCommand& command : commands) page += Literal(command.text) + ".PP\n";
+                     ".in 0\n" + Literal(Introduction(commands)) + ".SH COMMANDS\n";
+  for (const SubCommand& command : commands) {
+    page += ManualSection(command);
+    for (const SubCommand& part : command.parts) page += ManualSection(part);
+  }
   for (const std::string_view group : Groups()) {
     page += ".SH FLAGS: " + Escaped(group) + "\n";
     for (const Option& option : Options()) {

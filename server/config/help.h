@@ -15,6 +15,7 @@ struct SubCommand {
   std::vector<std::string_view> words;  // choices for the first argument
   std::vector<std::string_view> flags;  // flags that may follow, beside a directory
   std::string text;                     // what --help prints
+  std::vector<SubCommand> parts = {};   // its own commands, with names such as "archive start"
 };
 
 // What a command prints if its arguments are wrong. The whole help would push the error off the screen.
