@@ -26,8 +26,9 @@ absl::Status NoAnswer(const std::string& socket, std::string_view why, std::stri
                                 std::string(advice));
 }
 
-absl::StatusOr<OwnedFd> Connect(const std::string& socket, std::chrono::nanoseconds patience) {
-  absl::StatusOr<OwnedFd> fd = BeginConnect({.is_unix = true, .host = socket});
+absl::StatusOr<OwnedFd> Connect(const SocketAddress& address, std::chrono::nanoseconds patience) {
+  const std::string socket = ToText(address);
+  absl::StatusOr<OwnedFd> fd = BeginConnect(address);
   if (!fd.ok()) {
     const std::string_view message(fd.status().message().data(), fd.status().message().size());
     const std::string_view why = message.substr(message.rfind(": ") + 2);  // the rest repeats the path
@@ -51,14 +52,27 @@ int NumberAfter(std::string_view head, std::string_view name, int otherwise) {
   return at == std::string_view::npos ? otherwise : std::atoi(std::string(head.substr(at + name.size(), 8)).c_str());
 }
 
+std::string ContentTypeIn(std::string_view head) {
+  constexpr std::string_view kName = "\r\nContent-Type: ";
+  const size_t at = head.find(kName);
+  if (at == std::string_view::npos) return "";
+  head.remove_prefix(at + kName.size());
+  return std::string(head.substr(0, head.find('\r')));
+}
+
 }  // namespace
 
 absl::StatusOr<ControlResponse> SendToControlSocket(const std::string& socket, const ControlRequest& request) {
-  REGENT_ASSIGN_OR_RETURN(const OwnedFd fd, Connect(socket, request.timeout + kGrace));
+  return SendToServer({.is_unix = true, .host = socket}, request, request.timeout + kGrace);
+}
+
+absl::StatusOr<ControlResponse> SendToServer(const SocketAddress& address, const ControlRequest& request,
+                                             std::chrono::nanoseconds patience, const std::string& headers) {
+  REGENT_ASSIGN_OR_RETURN(const OwnedFd fd, Connect(address, patience));
   const std::string text =
       request.method + " " + request.target +
       " HTTP/1.1\r\nHost: regent\r\nConnection: close\r\nContent-Length: " + std::to_string(request.body.size()) +
-      "\r\n\r\n" + request.body;
+      "\r\n" + headers + "\r\n" + request.body;
   std::string received;
   bool sent = send(fd.get(), text.data(), text.size(), MSG_NOSIGNAL) == static_cast<ssize_t>(text.size());
   std::array<char, 16 * 1024> buffer;
@@ -69,13 +83,14 @@ absl::StatusOr<ControlResponse> SendToControlSocket(const std::string& socket, c
   const size_t end = received.find("\r\n\r\n");
   if (!sent || size < 0 || end == std::string::npos) {
     const std::string why = !sent || size < 0 ? SystemError(errno) : "it has closed the connection";
-    return NoAnswer(socket, why, "The server may have stopped or may be overloaded: look into its log.");
+    return NoAnswer(ToText(address), why, "The server may have stopped or may be overloaded: look into its log.");
   }
   const std::string_view head = std::string_view(received).substr(0, end);
   return ControlResponse{.status = NumberAfter(head, "HTTP/1.1 ", 0),
                          // An older server does not know the path and answers 404 without this header.
                          .exit_code = NumberAfter(head, "\r\nRegent-Exit: ", 3),
-                         .body = received.substr(end + 4)};
+                         .body = received.substr(end + 4),
+                         .content_type = ContentTypeIn(head)};
 }
 
 }  // namespace regent::server

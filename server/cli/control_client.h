@@ -6,6 +6,7 @@
 
 #include "absl/status/statusor.h"
 #include "server/cli/control_arguments.h"
+#include "server/net/socket.h"
 
 namespace regent::server {
 
@@ -13,10 +14,16 @@ struct ControlResponse {
   int status = 0;     // of HTTP
   int exit_code = 0;  // the header Regent-Exit
   std::string body;
+  std::string content_type = {};
 };
 
 // Blocks. An error says why there is no response, and what to do; it is Unavailable if the server may just not run yet.
 // `socket` is the path of the control socket.
 absl::StatusOr<ControlResponse> SendToControlSocket(const std::string& socket, const ControlRequest& request);
+
+// The same for any address at which a node serves plain HTTP. It gives up when the server is silent for `patience`, which
+// must be at least a second. `headers` are whole lines.
+absl::StatusOr<ControlResponse> SendToServer(const SocketAddress& address, const ControlRequest& request,
+                                             std::chrono::nanoseconds patience, const std::string& headers = "");
 
 }  // namespace regent::server

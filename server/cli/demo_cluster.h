@@ -1,0 +1,57 @@
+// The five nodes of `regent demo` with their load, and the commands that a user types. It prints what happens on stdout.
+//
+// Owner: the main thread.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+#include "absl/status/status.h"
+#include "server/cli/demo_news.h"
+#include "server/cli/demo_node.h"
+#include "server/cli/demo_page.h"
+
+namespace regent::server {
+
+inline constexpr char kDemoCommands[] =
+    "  kill [NODE]    crash the leader, or NODE; it restarts, as under systemd\n"
+    "  stop [NODE]    switch it off, so that a standby takes its vote\n"
+    "  start [NODE]   switch all nodes on again, or NODE\n"
+    "  damage [NODE]  overwrite a part of a data file of the leader, or of NODE\n"
+    "  check          compare the data of all nodes, and count the writes\n"
+    "  status         print the state of the cluster\n"
+    "  nodes          list the endpoints, processes and directories\n"
+    "  quit           end the demo and delete its files, as Ctrl-C does\n";
+
+class DemoCluster {
+ public:
+  explicit DemoCluster(DemoPage& page) : page_(page) {}
+
+  // Returns when the cluster is highly available and has its data. `pause` waits a moment; after false, the result is Cancelled.
+  absl::Status Form(const std::string& directory, const std::function<bool()>& pause);
+
+  // Supervises the nodes, reports changes, and writes one key. To be called several times a second.
+  void Tick();
+
+  // Carries out one of kDemoCommands other than quit. REQUIRES: `words` is not empty.
+  void Execute(const std::vector<std::string>& words);
+
+ private:
+  void Supervise();
+  DemoView Observe();
+  void Harm(const std::string& command, DemoNode& node);
+  void SwitchOn(const std::string& name);
+  void Check() const;
+  void ListNodes() const;
+
+  DemoPage& page_;
+  std::vector<DemoNode> nodes_;
+  size_t source_ = 0;  // the node that provides the status and the page, and gets the writes
+  DemoView told_;
+  MonotonicTime quorum_seen_at_;
+  uint64_t acknowledged_count_ = 0, failed_count_ = 0;
+};
+
+}  // namespace regent::server
