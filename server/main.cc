@@ -209,6 +209,7 @@ int Run(const ParsedFlags& flags, ServiceNotices& notices, const std::vector<std
   events.sleep = [&](Duration time) {
     if (number == 0) ReceiveWithin(time, signals, &number);
   };
+  events.recent_log = [&log] { return log.RecentText(); };
   bool has_announced = false;  // the signal
   events.on_stopping = [&](const Ending& ending) {
     has_announced = number != 0;

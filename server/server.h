@@ -13,7 +13,7 @@
 
 namespace regent::server {
 
-// What the server needs from its process. All but `node` are called on the thread of RunServer.
+// What the server needs from its process. All but `node` and `recent_log` are called on the thread of RunServer.
 struct ServerEvents {
   NodeServer::Events node;
   // Repeatedly, while the start waits for the given reason. False: the process is to end.
@@ -22,6 +22,8 @@ struct ServerEvents {
   std::function<void(Duration)> sleep;
   // The server begins to stop. kGoOn: because `node.await` has said so.
   std::function<void(const Ending&)> on_stopping;
+  // The end of this process's log.
+  std::function<std::string()> recent_log;
 };
 
 // Returns the ending when the server has stopped. An error says why it could not start and what to

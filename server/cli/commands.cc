@@ -8,11 +8,14 @@
 #include "server/cli/archive.h"
 #include "server/cli/control.h"
 #include "server/cli/control_arguments.h"
+#include "server/cli/demo.h"
 #include "server/cli/inspect.h"
 #include "server/cli/inspect_arguments.h"
 #include "server/cli/kubeadm_config.h"
 #include "server/cli/move.h"
+#include "server/cli/report.h"
 #include "server/cli/setup.h"
+#include "server/cli/usage.h"
 #include "server/config/flags.h"
 #include "server/config/version.h"
 #include "server/control/describe.h"
@@ -51,7 +54,8 @@ int PrintHelp(const Words& words, const Environment&) {
   const auto found = std::find_if(commands.begin(), commands.end(),
                                   [&words](const SubCommand& command) { return command.name == words[0]; });
   if (found != commands.end()) {
-    std::cout << found->text;
+    const auto part = std::ranges::find(found->parts, words[0] + " " + words.back(), &SubCommand::name);
+    std::cout << (part == found->parts.end() ? found->text : part->text);
     return EXIT_SUCCESS;
   }
   std::cerr << "regent help: there is no command \"" << Printable(words[0]) << "\". " << ListCommands();
@@ -115,6 +119,8 @@ std::vector<OwnCommand> MakeCommands() {
     };
     commands.push_back({std::move(command), run});
   }
+  commands.push_back({UsageCommand(), RunUsage});
+  commands.push_back({ReportCommand(), RunReport});
   commands.push_back({ArchiveCommand(), RunArchive});
   commands.push_back({MoveSubCommand(), RunMove});
   commands.push_back(
@@ -123,6 +129,7 @@ std::vector<OwnCommand> MakeCommands() {
       {RestoreCommand(), [](const Words& words, const Environment&) { return RunWithLog(RunRestore, words); }});
   commands.push_back(
       {InspectCommand(), [](const Words& words, const Environment&) { return RunWithLog(RunInspect, words); }});
+  commands.push_back({DemoCommand(), [](const Words& words, const Environment&) { return RunDemo(words); }});
   for (OwnCommand& command : CommandsOnTheProgram()) commands.push_back(std::move(command));
   return commands;
 }

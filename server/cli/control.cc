@@ -28,17 +28,6 @@ std::string Find(const std::map<std::string, std::string>& environment, const st
   return found == environment.end() ? "" : found->second;
 }
 
-// The data directory that a server has with the same environment. Without one, that of the service or the images.
-std::string FindDataDirectory(const std::map<std::string, std::string>& environment) {
-  if (std::string named = Find(environment, "ETCD_DATA_DIR"); !named.empty()) return named;
-  const std::string name = Find(environment, "ETCD_NAME");
-  const std::string in_current = (name.empty() ? "default" : name) + ".etcd";
-  struct stat entry {};
-  if (stat(in_current.c_str(), &entry) == 0) return in_current;
-  const absl::StatusOr<EnvironmentFile> service = ReadServiceSettings(kServiceSettings);
-  return service.ok() ? DirectoryIn(*service, "ETCD_DATA_DIR", kDataDirectory) : kDataDirectory;
-}
-
 // With --wait, the server may still be starting, or restarting.
 absl::StatusOr<ControlResponse> Send(const std::string& socket, const ControlRequest& request) {
   const MonotonicTime deadline = SteadyNow() + request.timeout;
@@ -63,6 +52,16 @@ int AwaitRecovery(const std::string& socket) {
 }
 
 }  // namespace
+
+std::string FindDataDirectory(const std::map<std::string, std::string>& environment) {
+  if (std::string named = Find(environment, "ETCD_DATA_DIR"); !named.empty()) return named;
+  const std::string name = Find(environment, "ETCD_NAME");
+  const std::string in_current = (name.empty() ? "default" : name) + ".etcd";
+  struct stat entry {};
+  if (stat(in_current.c_str(), &entry) == 0) return in_current;
+  const absl::StatusOr<EnvironmentFile> service = ReadServiceSettings(kServiceSettings);
+  return service.ok() ? DirectoryIn(*service, "ETCD_DATA_DIR", kDataDirectory) : kDataDirectory;
+}
 
 // A server that has its socket elsewhere leaves none in its data directory.
 std::string FindControlSocket(const ControlRequest& request, const std::map<std::string, std::string>& environment) {

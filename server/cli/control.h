@@ -16,6 +16,9 @@ namespace regent::server {
 int RunControl(std::string_view name, const std::vector<std::string>& words,
                const std::map<std::string, std::string>& environment);
 
+// The data directory that a server has with the same environment. Without one, that of the service or the images.
+std::string FindDataDirectory(const std::map<std::string, std::string>& environment);
+
 // The socket that the request's flags name, or else the environment or the settings of the service.
 std::string FindControlSocket(const ControlRequest& request, const std::map<std::string, std::string>& environment);
 

@@ -19,8 +19,8 @@ std::string ControlSocketPath(const std::string& data_dir, const std::string& gi
 }
 
 absl::StatusOr<std::unique_ptr<ControlSocket>> ControlSocket::Open(const std::string& data_dir, Metrics& metrics,
-                                                                   const std::string& given) {
-  std::unique_ptr<ControlSocket> socket(new ControlSocket(data_dir));
+                                                                   const std::string& given, Texts texts) {
+  std::unique_ptr<ControlSocket> socket(new ControlSocket(data_dir, std::move(texts)));
   ListenAddress address{{.is_unix = true, .host = ControlSocketPath(data_dir, given)}};
   if (!given.empty()) {
     std::error_code ignored;  // binding reports it
@@ -57,6 +57,8 @@ void ControlSocket::SetObstacle(const std::string& why) {
 void ControlSocket::Stop() { listener_->Stop(); }
 
 void ControlSocket::Handle(const HttpRequest& request, HttpDone done) {
+  if (const auto text = texts_.find(request.path); text != texts_.end())
+    return done({200, {{"Content-Type", "text/plain; charset=utf-8"}}, text->second()});
   std::shared_ptr<const HttpHandler> handle;
   std::string obstacle;
   {

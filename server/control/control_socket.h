@@ -2,9 +2,11 @@
 // that only the owner of the process can open.
 //
 // The socket opens before the node does, so that operators can always ask what the process is doing. Until the node is
-// open, every request gets the status 503 and a text that says what the process waits for.
+// open, every request for it gets the status 503 and a text that says what the process waits for.
 #pragma once
 
+#include <functional>
+#include <map>
 #include <memory>
 #include <string>
 
@@ -20,10 +22,13 @@ std::string ControlSocketPath(const std::string& data_dir, const std::string& gi
 
 class ControlSocket {
  public:
+  // Texts about the process, by path. The socket's own thread provides them, also while the node starts or hangs.
+  using Texts = std::map<std::string, std::function<std::string()>>;
+
   // Replaces the socket of an earlier process. REQUIRES: this process holds the lock of the data directory.
   // `given`: --control-socket.
   static absl::StatusOr<std::unique_ptr<ControlSocket>> Open(const std::string& data_dir, Metrics& metrics,
-                                                             const std::string& given = "");
+                                                             const std::string& given = "", Texts texts = {});
 
   // `handle` answers all later requests. Thread-safe.
   void Serve(HttpHandler handle);
@@ -35,10 +40,11 @@ class ControlSocket {
   void Stop();
 
  private:
-  explicit ControlSocket(std::string data_dir) : data_dir_(std::move(data_dir)) {}
+  ControlSocket(std::string data_dir, Texts texts) : data_dir_(std::move(data_dir)), texts_(std::move(texts)) {}
   void Handle(const HttpRequest& request, HttpDone done);
 
   const std::string data_dir_;
+  const Texts texts_;
   Mutex mutex_;
   std::shared_ptr<const HttpHandler> handle_ ABSL_GUARDED_BY(mutex_);  // null until the node is open
   std::string obstacle_ ABSL_GUARDED_BY(mutex_);

@@ -103,9 +103,12 @@ void ServerLog::send(google::LogSeverity severity, const char* full_filename, co
                       .caller = std::string(Caller(full_filename)) + ":" + std::to_string(line),
                       .message = std::string_view(message, message_length),
                       .fields_max = field_count};
-  for (const Stream& stream : streams_) WriteLine(stream.descriptor, FormatLogLine(parts, stream.format));
+  const std::string json = FormatLogLine(parts, LogFormat::kJson);
+  const auto in = [&](LogFormat format) { return format == LogFormat::kJson ? json : FormatLogLine(parts, format); };
+  recent_.Add(json);
+  for (const Stream& stream : streams_) WriteLine(stream.descriptor, in(stream.format));
   if (files_.empty()) return;
-  const std::string text = FormatLogLine(parts, file_format_);
+  const std::string text = in(file_format_);
   for (const auto& file : files_) file->Write(text);
 }
 

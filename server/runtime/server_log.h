@@ -13,6 +13,7 @@
 #include "absl/status/statusor.h"
 #include "server/runtime/log_file.h"
 #include "server/runtime/log_line.h"
+#include "server/runtime/recent_lines.h"
 
 namespace regent::server {
 
@@ -40,6 +41,9 @@ class ServerLog final : public google::LogSink {
   // programs read the log lines. May be called from any thread.
   void ShowHint(const std::string& text) const;
 
+  // The last 256 KiB of the log as JSON lines, whatever the outputs are. May be called from any thread.
+  std::string RecentText() const { return recent_.Text(); }
+
  private:
   struct Stream {
     int descriptor;  // stderr or stdout
@@ -50,6 +54,7 @@ class ServerLog final : public google::LogSink {
 
   const google::LogSeverity least_;
   const LogFormat file_format_;
+  RecentLines recent_{256 << 10};
   std::vector<Stream> streams_;
   std::vector<std::unique_ptr<LogFile>> files_;  // both are empty if /dev/null is among the outputs
 };
