@@ -9,10 +9,18 @@
 #include <system_error>
 #include <utility>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+
 namespace regent::storage {
 namespace {
 
 thread_local bool* cache_missed = nullptr;  // RocksDB passes nothing from an iterator to its blob files
+thread_local std::string last_blob_file;
+
+void NoteUseOf(const std::string& path) {
+  if (path.ends_with(".blob")) last_blob_file = path;
+}
 
 rocksdb::IOStatus ReportMiss() {
   *cache_missed = true;
@@ -34,6 +42,7 @@ class CachedReadsFile final : public rocksdb::FSRandomAccessFile {
 
   rocksdb::IOStatus Read(uint64_t offset, size_t size, const rocksdb::IOOptions& /*options*/, rocksdb::Slice* result,
                          char* buffer, rocksdb::IODebugContext* /*context*/) const override {
+    NoteUseOf(path_);
     *result = rocksdb::Slice();
     size_t done = 0;
     if (cache_missed != nullptr) {
@@ -87,6 +96,7 @@ class CachedReadsFileSystem final : public rocksdb::FileSystemWrapper {
   // RocksDB asks for the size of a blob file before it opens it.
   rocksdb::IOStatus GetFileSize(const std::string& path, const rocksdb::IOOptions& options, uint64_t* size,
                                 rocksdb::IODebugContext* context) override {
+    NoteUseOf(path);
     return cache_missed != nullptr ? ReportMiss() : target()->GetFileSize(path, options, size, context);
   }
 };
@@ -94,6 +104,19 @@ class CachedReadsFileSystem final : public rocksdb::FileSystemWrapper {
 }  // namespace
 
 std::shared_ptr<rocksdb::FileSystem> MakeCachedReadsFileSystem() { return std::make_shared<CachedReadsFileSystem>(); }
+
+rocksdb::Env* CachedReadsEnvironment() {
+  static rocksdb::Env* const environment = rocksdb::NewCompositeEnv(MakeCachedReadsFileSystem()).release();
+  return environment;
+}
+
+std::string RocksErrorText(const rocksdb::Status& error) {
+  const std::string text = error.ToString(), lower = absl::AsciiStrToLower(text);
+  const bool is_of_blob = absl::StrContains(lower, "blob") || absl::StrContains(lower, "column family id mismatch");
+  const bool has_path = absl::StrContains(text, '/');
+  return error.IsCorruption() && is_of_blob && !has_path && !last_blob_file.empty() ? text + " in " + last_blob_file
+                                                                                    : text;
+}
 
 CachedReadsOnly::CachedReadsOnly(bool* missed) { cache_missed = missed; }
 CachedReadsOnly::~CachedReadsOnly() { cache_missed = nullptr; }

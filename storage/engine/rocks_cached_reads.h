@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <string>
 
 #include "rocksdb/file_system.h"
 
@@ -10,6 +11,12 @@ namespace regent::storage {
 
 // The operating system's files, whose reads obey CachedReadsOnly.
 std::shared_ptr<rocksdb::FileSystem> MakeCachedReadsFileSystem();
+// An environment with these files. Never destroyed, because the background work of a store may outlive any owner.
+rocksdb::Env* CachedReadsEnvironment();
+
+// The text of an error. RocksDB names a damaged table, but not a damaged blob file, so this adds the one that the calling
+// thread has used last. REQUIRES: this thread has just met the error, in a store with these files.
+std::string RocksErrorText(const rocksdb::Status& error);
 
 // While it exists, a read of the calling thread that might wait for the disk fails and sets `*missed`. So does every read on a
 // file system without RWF_NOWAIT, such as FUSE. With a null `missed`, it does nothing.

@@ -7,6 +7,7 @@
 #include "rocksdb/db.h"
 #include "rocksdb/env.h"
 #include "rocksdb/table.h"
+#include "storage/engine/rocks_cached_reads.h"
 #include "storage/engine/rocks_damage.h"
 #include "storage/engine/rocks_file_sums.h"
 #include "storage/engine/rocks_log.h"
@@ -31,7 +32,7 @@ class StoreCheck final : public FileCheck {
     const rocksdb::Status status = db_ == nullptr ? Open() : ReadRows();
     if (status.ok()) return rows_ == nullptr || rows_->Valid();
     return absl::Status(DamageListener::IsDamage(status) ? absl::StatusCode::kDataLoss : absl::StatusCode::kUnavailable,
-                        status.ToString());
+                        RocksErrorText(status));
   }
 
  private:
@@ -41,6 +42,7 @@ class StoreCheck final : public FileCheck {
     table.no_block_cache = true;
     rocksdb::Options options;
     options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
+    options.env = CachedReadsEnvironment();
     options.paranoid_checks = true;
     options.info_log = MakeRocksLog(rocksdb::FATAL_LEVEL);
     options.max_open_files = 100;

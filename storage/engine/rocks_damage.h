@@ -6,6 +6,7 @@
 #include <system_error>
 
 #include "rocksdb/listener.h"
+#include "storage/engine/rocks_cached_reads.h"
 #include "storage/engine/rocks_engine.h"
 
 namespace regent::storage {
@@ -16,8 +17,9 @@ class DamageListener final : public rocksdb::EventListener {
 
   // Returns the text of the error.
   std::string Report(const rocksdb::Status& error) const {
-    if (on_damage_ && IsDamage(error)) on_damage_(error.ToString());
-    return error.ToString();
+    std::string text = RocksErrorText(error);
+    if (on_damage_ && IsDamage(error)) on_damage_(text);
+    return text;
   }
   void OnBackgroundError(rocksdb::BackgroundErrorReason, rocksdb::Status* error) override { Report(*error); }
 

@@ -85,6 +85,7 @@ class RocksIterator final : public RowIterator {
     if (skips_values_) return HasValue(*iterator_) ? "?" : "";
     return iterator_->value().ToStringView();
   }
+  void ReportErrorTo(absl::Status& error) override { error_ = &error; }
 
  private:
   bool has_missed() const { return missed_ != nullptr && *missed_; }
@@ -95,8 +96,9 @@ class RocksIterator final : public RowIterator {
     const CachedReadsOnly cached(missed_);
     const SkippingValues skipping(skips_values_);
     step();
-    if (!has_missed() && !iterator_->Valid())
-      CHECK(iterator_->status().ok()) << "the store cannot be read: " << damage_.Report(iterator_->status());
+    if (has_missed() || iterator_->Valid() || iterator_->status().ok()) return;
+    CHECK(error_ != nullptr) << "the store cannot be read: " << damage_.Report(iterator_->status());
+    *error_ = absl::DataLossError("the store cannot be read: " + RocksErrorText(iterator_->status()));
   }
 
   const DamageListener& damage_;
@@ -105,6 +107,7 @@ class RocksIterator final : public RowIterator {
   const std::string upper_bound_;
   const rocksdb::Slice upper_bound_slice_;
   std::unique_ptr<rocksdb::Iterator> iterator_;
+  absl::Status* error_ = nullptr;  // null: an error ends the process
 };
 
 class RocksEngine final : public Engine {
@@ -236,7 +239,7 @@ class RocksEngine final : public Engine {
       values.push_back(status.ok() ? std::optional(std::move(value)) : std::nullopt);
       if (status.IsNotFound()) status = rocksdb::Status::OK();
     }
-    if (!status.ok()) return absl::DataLossError("the copy of the store cannot be read: " + status.ToString());
+    if (!status.ok()) return absl::DataLossError("the copy of the store cannot be read: " + RocksErrorText(status));
     return values;
   }
 
@@ -324,12 +327,6 @@ rocksdb::Env* NoSyncEnvironment() {
   return environment;
 }
 
-// Likewise.
-rocksdb::Env* SyncingEnvironment() {
-  static rocksdb::Env* const environment = rocksdb::NewCompositeEnv(MakeCachedReadsFileSystem()).release();
-  return environment;
-}
-
 rocksdb::CompressionType FastCompression() {
   const std::vector<rocksdb::CompressionType> supported = rocksdb::GetSupportedCompressions();
   const bool lz4 = std::find(supported.begin(), supported.end(), rocksdb::kLZ4Compression) != supported.end();
@@ -356,7 +353,7 @@ rocksdb::Options MakeOptions(const RocksOptions& options) {
   const std::shared_ptr<rocksdb::Cache> cache =
       rocksdb::NewLRUCache(options.is_filled_in_order ? memtable_bytes : options.memory_bytes, /*num_shard_bits=*/4);
   rocksdb::Options result;
-  result.env = options.unsafe_no_sync ? NoSyncEnvironment() : SyncingEnvironment();
+  result.env = options.unsafe_no_sync ? NoSyncEnvironment() : CachedReadsEnvironment();
   if (options.environment != nullptr) result.env = options.environment;
   result.create_if_missing = true;
   result.paranoid_checks = true;

@@ -6,6 +6,7 @@
 #include "glog/logging.h"
 #include "rocksdb/file_system.h"
 #include "storage/disk/posix_files.h"
+#include "storage/engine/rocks_cached_reads.h"
 
 namespace regent::storage {
 namespace {
@@ -117,7 +118,7 @@ void FullDiskGuard::OnBackgroundError(rocksdb::BackgroundErrorReason reason, roc
   }
   if (error->IsNoSpace() && stopped()) return;  // RocksDB refuses further writes, and the store is about to be closed
   LOG(FATAL) << "a background job of the store failed (reason " << static_cast<int>(reason)
-             << "): " << error->ToString();
+             << "): " << RocksErrorText(*error);
 }
 
 }  // namespace regent::storage

@@ -9,6 +9,7 @@
 #include "rocksdb/env.h"
 #include "rocksdb/metadata.h"
 #include "rocksdb/sst_file_reader.h"
+#include "storage/engine/rocks_cached_reads.h"
 #include "storage/engine/rocks_log.h"
 #include "storage/engine/rocks_versions.h"
 
@@ -55,7 +56,7 @@ class Reader final : public RocksReader {
 
   absl::Status Check(const rocksdb::Status& status) const {
     if (status.ok()) return absl::OkStatus();
-    return absl::DataLossError("the store in " + directory_ + " cannot be read: " + status.ToString());
+    return absl::DataLossError("the store in " + directory_ + " cannot be read: " + RocksErrorText(status));
   }
 
   const std::unique_ptr<rocksdb::DB> db_;
@@ -83,6 +84,7 @@ std::string FindDamagedTable(const rocksdb::Options& options, const std::string&
 
 absl::StatusOr<std::unique_ptr<RocksReader>> RocksReader::Open(const std::string& directory) {
   rocksdb::Options options;
+  options.env = CachedReadsEnvironment();
   options.paranoid_checks = true;
   options.info_log = MakeRocksLog(rocksdb::FATAL_LEVEL);
   options.max_open_files = 100;

@@ -1,12 +1,13 @@
 """A node whose store alone is damaged copies the store of another member, and keeps its ID."""
 import itertools
 import random
+import re
 import shutil
 
 from canaries import must_fail
 from damage import BLOBS, TABLES, age_repairs, aside, damage, delete, empty, flip, repaired_at
 from regent_test.clients import text
-from unvisited import id_of, metric_of, require, row_of, status_of, unvisited
+from unvisited import id_of, log_of, metric_of, require, row_of, status_of, unvisited
 
 LARGE = random.Random(1).randbytes(20_000).hex()  # goes to a blob file
 STORE = "member/store-0*"
@@ -73,6 +74,7 @@ def damaged_value(options):
         site.wait(lambda: metric_of(second, "regent_repairs") == 1, "the repair")
         site.await_whole()
         check_copied(second, former, 0)
+        require(re.search(r"CRC mismatch in /\S+\.blob", log_of(second)), "the log does not name the damaged file")
         require(site.call(second, "kv/range", key=text("large"))["kvs"][0]["value"] == text(LARGE), "the value differs")
         return site.result()
 

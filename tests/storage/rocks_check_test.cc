@@ -1,6 +1,7 @@
 // The check of a checkpoint, which guards snapshots, copies and scrubs.
 #include "storage/engine/rocks_check.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <filesystem>
@@ -11,6 +12,7 @@
 
 #include "storage/engine/rocks_engine.h"
 #include "storage/engine/rocks_file_sums.h"
+#include "storage/engine/rocks_reader.h"
 #include "storage/engine/rocks_versions.h"
 #include "storage/state/command.h"
 #include "storage/state/state_machine.h"
@@ -59,6 +61,70 @@ TEST(RocksCheck, RK64_AFlippedBitInAnyFileOfACheckpointIsFound) {
   }
   EXPECT_EQ(kinds.size(), 3u);
   EXPECT_EQ(Finish(*CheckRocksStore(checkpoint)), absl::OkStatus());
+  std::filesystem::remove_all(folder);
+}
+
+// A store with three blob files, of the rows a, b and c. Returns the second file.
+std::filesystem::path MakeThreeBlobFiles(const std::string& folder) {
+  std::filesystem::remove_all(folder);
+  const auto engine = *OpenRocksEngine(folder, 1, {.memory_bytes = 8 << 20});
+  std::mt19937_64 random(1);
+  for (const char* row : {"a", "b", "c"}) {
+    std::string value(100'000, '\0');
+    for (char& byte : value) byte = static_cast<char>(random());
+    Batch batch;
+    batch.Put(row, value);
+    engine->Write(batch);
+    EXPECT_TRUE(engine->Flush().ok());
+  }
+  std::set<std::filesystem::path> blobs;
+  for (const auto& file : std::filesystem::directory_iterator(folder)) {
+    if (file.path().extension() == ".blob") blobs.insert(file.path());
+  }
+  EXPECT_EQ(blobs.size(), 3u);
+  return *std::next(blobs.begin());
+}
+
+TEST(RocksCheck, AScrubAndAnInspectionNameADamagedBlobFile) {
+  const std::string folder = ::testing::TempDir() + "regent_rocks_blob_name_test";
+  const std::filesystem::path blob = MakeThreeBlobFiles(folder);
+  const auto expect_named = [&] {
+    EXPECT_THAT(Finish(*CheckRocksStore(folder)).ToString(), ::testing::HasSubstr(blob.string()));
+    const auto reader = RocksReader::Open(folder);
+    const absl::Status read =
+        reader.ok() ? (*reader)->ForEach([](auto, auto) { return absl::OkStatus(); }) : reader.status();
+    EXPECT_THAT(read.ToString(), ::testing::HasSubstr(blob.string()));
+  };
+  const auto size = static_cast<int>(std::filesystem::file_size(blob));
+  // The magic number, the version, the column family, the compression, a record's header, key and value, and the footer.
+  for (const int at : {0, 4, 8, 13, 30, 62, size / 2, size - 1}) {
+    SCOPED_TRACE(at);
+    FlipBitOfFile(blob, at);
+    expect_named();
+    FlipBitOfFile(blob, at);
+  }
+  for (const int rest : {size / 2, 0}) {
+    std::filesystem::resize_file(blob, rest);
+    expect_named();
+  }
+  std::filesystem::remove(blob);
+  expect_named();
+  std::filesystem::remove_all(folder);
+}
+
+TEST(RocksCheck, AReadNamesADamagedBlobFile) {
+  ::testing::FLAGS_gtest_death_test_style = "threadsafe";
+  const std::string folder = ::testing::TempDir() + "regent_rocks_blob_read_test";
+  const auto read = [&](bool iterates) {
+    const std::filesystem::path blob = MakeThreeBlobFiles(folder);
+    FlipBitOfFile(blob, 50'000);
+    const auto report = [&](const std::string& what) { std::_Exit(what.ends_with(" in " + blob.string()) ? 0 : 1); };
+    const auto engine = *OpenRocksEngine(folder, 1, {.memory_bytes = 8 << 20, .on_damage = report});
+    std::string value;
+    engine->Get("c", &value);
+    iterates ? engine->Iterate("z", Scope::kAll)->Seek("b") : static_cast<void>(engine->Get("b", &value));
+  };
+  for (const bool iterates : {false, true}) EXPECT_EXIT(read(iterates), ::testing::ExitedWithCode(0), "");
   std::filesystem::remove_all(folder);
 }
 
