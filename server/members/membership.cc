@@ -132,7 +132,8 @@ ReportDetails Membership::DescribeDetails() const {
                         .free_bytes = replica_.log.free_bytes(),
                         .repairs = is_recent ? options.repairs : 0,
                         .version = options.version,
-                        .problem = events_.problem().substr(0, kProblemBytesMax)};
+                        .problem = events_.problem().substr(0, kProblemBytesMax),
+                        .copies = events_.copies()};
   details.offer = {.capacity = options.capacity ? options.capacity() : Capacity(),
                    .may_be_spare = options.repairs_itself};
   if (details.free_bytes > 0) details.offer->capacity.disk_bytes = details.free_bytes + details.data_bytes;

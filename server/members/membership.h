@@ -40,8 +40,9 @@ namespace regent::server {
 class Membership final : public ClusterControl {
  public:
   struct Events {
-    std::function<void()> on_changed;      // the directory has changed, and the transport knows it
-    std::function<std::string()> problem;  // as ReportDetails::problem
+    std::function<void()> on_changed;                   // the directory has changed, and the transport knows it
+    std::function<std::string()> problem;               // as ReportDetails::problem
+    std::function<std::vector<CopyProgress>()> copies;  // as ReportDetails::copies
   };
 
   // `named`: as NodeStart::named.

@@ -35,7 +35,9 @@ Node::Node(NodeSeams seams, NodeOptions options, NodeStart start)
                         proposer_.ProposeOwn(api::CompactionRequest{.revision = at}, 0, std::move(done));
                       }}),
       membership_(replica_, proposer_, leadership_, std::move(start.named),
-                  {.on_changed = [this] { DecideLocal(); }, .problem = [this] { return scrub_.problem(); }}),
+                  {.on_changed = [this] { DecideLocal(); },
+                   .problem = [this] { return scrub_.problem(); },
+                   .copies = [this] { return snapshots_.Progress(); }}),
       arrival_(replica_, membership_.directory, [this] { OnReady(); }),
       space_alarm_(replica_, proposer_, membership_.directory, membership_.reports),
       space_keeper_(replica_, proposer_, membership_.directory, membership_.reports, leadership_),

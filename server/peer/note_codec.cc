@@ -38,6 +38,7 @@ enum class NoteKind : uint8_t {
   kDetailedReport = 14,
   kCopyRequest = 15,
   kReportWithOffer,
+  kReportWithCopies,
 };
 
 // ---- encoding ------------------------------------------------------------------------------------------------------
@@ -134,7 +135,9 @@ struct NoteWriter {
   }
   void operator()(const MemberReport& note) const {
     const bool has_offer = note.details.has_value() && note.details->offer.has_value();
-    AppendEnum(out, has_offer                  ? NoteKind::kReportWithOffer
+    const bool has_copies = has_offer && !note.details->copies.empty();
+    AppendEnum(out, has_copies                 ? NoteKind::kReportWithCopies
+                    : has_offer                ? NoteKind::kReportWithOffer
                     : note.details.has_value() ? NoteKind::kDetailedReport
                                                : NoteKind::kMemberReport);
     for (const uint64_t number : {note.leader.value, note.last_term.value, note.last_index.value, note.applied.value,
@@ -163,6 +166,13 @@ struct NoteWriter {
     for (const uint8_t percent : {capacity.cpu_pressure, capacity.io_pressure, capacity.memory_pressure})
       AppendEnum(out, percent);
     AppendEnum(out, details.offer->may_be_spare);
+    if (details.copies.empty()) return;
+    AppendVarint(out, details.copies.size());
+    for (const CopyProgress& copy : details.copies) {
+      for (const uint64_t number : {copy.from, copy.to, copy.bytes, copy.total_bytes, copy.bytes_per_second})
+        AppendVarint(out, number);
+      AppendEnum(out, copy.is_repair);
+    }
   }
   void operator()(const CopyRequest& note) const {
     AppendEnum(out, NoteKind::kCopyRequest);
@@ -274,6 +284,17 @@ struct NoteReader {
         {Position(), Position(), EnumByte(kPercentMax), EnumByte(kPercentMax), EnumByte(kPercentMax)}, Flag()};
     return report;
   }
+  MemberReport ReportWithCopies() {
+    MemberReport report = ReportWithOffer();
+    const uint64_t count = Varint();
+    bad = failed() || count == 0 || count > kTextsMax;
+    for (uint64_t i = 0; i < count && !bad; ++i) {
+      const CopyProgress copy{Varint(), Varint(), Varint(), Varint(), Varint(), Flag()};
+      report.details->copies.push_back(copy);
+      bad = failed() || copy.bytes > copy.total_bytes;
+    }
+    return report;
+  }
   std::vector<raft::NodeId> Members() {
     std::vector<raft::NodeId> ids;
     const uint64_t count = rest.Varint();
@@ -286,7 +307,7 @@ struct NoteReader {
 
 PeerNote ReadNote(NoteReader& reader) {
   // The elements of a braced list are evaluated in order.
-  switch (reader.EnumByte(NoteKind::kReportWithOffer)) {
+  switch (reader.EnumByte(NoteKind::kReportWithCopies)) {
     case NoteKind::kForwardedWrites:
       return ForwardedWrites{.commands = reader.Texts()};
     case NoteKind::kWriteRefused:
@@ -316,6 +337,8 @@ PeerNote ReadNote(NoteReader& reader) {
       return reader.DetailedReport();
     case NoteKind::kReportWithOffer:
       return reader.ReportWithOffer();
+    case NoteKind::kReportWithCopies:
+      return reader.ReportWithCopies();
     case NoteKind::kCopyRequest:
       return CopyRequest{.base = {{reader.Position()}, {reader.Position()}}, .problem = reader.Text()};
     case NoteKind::kStopRequest:

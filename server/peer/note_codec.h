@@ -25,6 +25,8 @@
 //   copy request      15: term:v index:v bytes:v problem
 //   report with offer 16: as 14, then disk:v memory:v cpu_pressure:b io_pressure:b memory_pressure:b may_be_spare:b
 //                        only members that read command format 5 know this note
+//   report with copies 17: as 16, then count:v (from:v to:v bytes:v total:v bytes_per_second:v is_repair:b)+
+//                        only members that read command format 9 know this note
 //
 // Example: a write with the sequence number 300 was refused with Unavailable, "no": 02 ac 02 0e 02 6e 6f
 #pragma once

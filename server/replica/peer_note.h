@@ -15,6 +15,7 @@
 
 #include "absl/status/status.h"
 #include "api/contract/types.h"
+#include "server/replica/copy_progress.h"
 #include "server/voters/capacity.h"
 #include "storage/state/snapshot.h"
 
@@ -112,6 +113,8 @@ struct ReportDetails {
   std::string version;
   std::string problem;  // damage that it has found; empty: none
   std::optional<ReportOffer> offer = std::nullopt;
+  // The transfers that it sends or receives. Only with an offer, and for members that read command format 9.
+  std::vector<CopyProgress> copies = {};
   bool operator==(const ReportDetails&) const = default;
 };
 inline constexpr size_t kProblemBytesMax = 500;

@@ -61,6 +61,18 @@ void SnapshotExchange::OnCopyRequest(raft::NodeId from, const CopyRequest& reque
   if (reaches && !copies_.OfferAgain(from)) copies_.Request({.to = from, .term = {replica_.driver.term()}});
 }
 
+std::vector<CopyProgress> SnapshotExchange::Progress() const {
+  std::vector<CopyProgress> all;
+  if (const std::optional<CopyProgress> received = receiver_.Progress()) all.push_back(*received);
+  for (const SnapshotSender* sender : {&sender_, &copies_}) {
+    for (CopyProgress sent : sender->Progress({replica_.options.member_id})) {
+      sent.is_repair = sender == &copies_;
+      all.push_back(sent);
+    }
+  }
+  return all;
+}
+
 void SnapshotExchange::Hold(size_t sender, std::optional<raft::Index> above) {
   held_above_[sender] = above;
   const auto& [first, second] = held_above_;

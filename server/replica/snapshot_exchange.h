@@ -32,6 +32,7 @@ class SnapshotExchange {
   void Tick();
   void StopSending() { sender_.Stop(); }  // call it when this member no longer leads
   void OnCopyRequest(raft::NodeId from, const CopyRequest& request);
+  std::vector<CopyProgress> Progress() const;  // of all transfers from and to this member
 
  private:
   void Hold(size_t sender, std::optional<raft::Index> above);

@@ -61,6 +61,8 @@ void SnapshotReceiver::Begin() {
           reception_->writing = false;
           if (!writer.ok()) return GiveUp(writer.status());
           reception_->writer = *std::move(writer);
+          reception_->meter = CopyMeter(reception_->offer.files);
+          reception_->meter.Reach(reception_->writer->file(), reception_->writer->offset(), seams_.raft_loop.Now());
           if (reception_->writer->complete()) return Complete();
           LOG_IF(INFO, HasPart(*reception_->writer)) << "resuming the transfer of the snapshot";
           Ask();
@@ -98,6 +100,7 @@ void SnapshotReceiver::OnWritten(uint64_t number, const absl::Status& status, si
   if (!status.ok()) return GiveUp(status);
   bytes_received_ += bytes;
   reception_->progress = seams_.raft_loop.Now();
+  reception_->meter.Reach(reception_->writer->file(), reception_->writer->offset(), reception_->progress);
   if (reception_->writer->complete()) return Complete();
   // The limited rate leaves disk and network bandwidth for everything else.
   const auto due = std::chrono::duration_cast<Duration>(
@@ -182,6 +185,11 @@ bool SnapshotReceiver::busy() const {
 std::optional<raft::NodeId> SnapshotReceiver::source() const {
   if (reception_.has_value()) return reception_->from;
   return remains_.has_value() ? std::optional(remains_->from) : std::nullopt;
+}
+
+std::optional<CopyProgress> SnapshotReceiver::Progress() const {
+  if (!reception_.has_value() || reception_->writer == nullptr) return std::nullopt;
+  return reception_->meter.Read(reception_->from, self_, seams_.raft_loop.Now());
 }
 
 void SnapshotReceiver::FindRemains() {

@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "raft/message.h"
+#include "server/replica/copy_meter.h"
 #include "server/replica/mutants.h"
 #include "server/replica/snapshot_storage.h"
 
@@ -44,6 +45,7 @@ class SnapshotReceiver {
   bool busy() const;
   // The sender of the transfer that is incomplete, or that a restart has interrupted.
   std::optional<raft::NodeId> source() const;
+  std::optional<CopyProgress> Progress() const;  // nullopt: there is no transfer
 
  private:
   struct Reception {
@@ -56,6 +58,7 @@ class SnapshotReceiver {
     MonotonicTime begun;
     MonotonicTime asked;
     MonotonicTime progress;
+    CopyMeter meter = {};  // set with `writer`
   };
   // What an earlier process has received.
   struct Remains {

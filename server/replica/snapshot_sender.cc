@@ -104,6 +104,7 @@ void SnapshotSender::OnMade(raft::NodeId peer, uint64_t number, absl::StatusOr<M
   }
   transfer->facts = made->facts;
   transfer->files = std::move(made->files);
+  transfer->meter = CopyMeter(transfer->files);
   LOG(INFO) << "offering a snapshot to a member that is behind" << Field("member", Hexadecimal(peer.value))
             << Field("index", transfer->facts.index.value) << Field("files", transfer->files.size());
   Offer(peer, *transfer);
@@ -143,6 +144,9 @@ void SnapshotSender::OnFetch(raft::NodeId from, const SnapshotFetch& fetch) {
   transfer->has_delivered = transfer->has_delivered || !is_first;
   const size_t piece_bytes = transfer->pace.OnRequest(asked_for, now);
   if (piece_bytes == 0) return;
+  // No request follows the last piece, except for the first one, which the member repeats while it checks the snapshot.
+  if (!is_first || !transfer->meter.complete())
+    transfer->meter.Reach(fetch.file, std::min<uint64_t>(fetch.offset + piece_bytes, file.bytes), now);
   transfer->reading = true;
   seams_.background.Post([this, from, fetch, piece_bytes,
                           path = seams_.snapshots->OutgoingFolder(fetch.number) + "/" + file.name] {
@@ -176,6 +180,14 @@ void SnapshotSender::Tick() {
   if (const auto expired = std::ranges::find_if(interrupted_, over); expired != interrupted_.end())
     ForgetInterrupted(expired->first);
   BeginNext();  // members that waited may be connected again
+}
+
+std::vector<CopyProgress> SnapshotSender::Progress(raft::NodeId self) const {
+  std::vector<CopyProgress> all;
+  for (const auto& [peer, transfer] : transfers_) {
+    if (!transfer.files.empty()) all.push_back(transfer.meter.Read(self, peer, seams_.raft_loop.Now()));
+  }
+  return all;
 }
 
 void SnapshotSender::UpdateHold() {

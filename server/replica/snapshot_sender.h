@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "raft/output.h"
+#include "server/replica/copy_meter.h"
 #include "server/replica/piece_pace.h"
 #include "server/replica/snapshot_storage.h"
 #include "storage/state/state_machine.h"
@@ -53,6 +54,9 @@ class SnapshotSender {
   void Tick();
   void Stop();  // call it when this member no longer leads
 
+  // Of the transfers that are offered or running, as the members' requests show it. `self`: this member.
+  std::vector<CopyProgress> Progress(raft::NodeId self) const;
+
  private:
   struct Transfer {
     uint64_t number = 0;
@@ -65,6 +69,7 @@ class SnapshotSender {
     bool has_delivered = false;  // at least one piece
     PiecePace pace{0};
     MonotonicTime begun;
+    CopyMeter meter = {};
   };
   struct Made {
     storage::SnapshotFacts facts;

@@ -48,6 +48,7 @@ void StoreCopy::Tick() {
   const Duration interval = options_.election_timeout / kCopyTicksPerTimeout;
   seams_.raft_loop.PostAfter(interval, [this] { Tick(); });
   receiver_.Tick();
+  options_.on_progress(receiver_.Progress());
   if (receiver_.busy()) {
     waited_for_sender_ = {};
     return;

@@ -12,6 +12,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -29,6 +30,8 @@ class StoreCopy {
     Duration election_timeout{0};
     SnapshotOptions snapshots;
     NodeMutants mutants;
+    // Called twice in each election timeout. nullopt: there is no transfer.
+    std::function<void(std::optional<CopyProgress>)> on_progress = [](std::optional<CopyProgress>) {};
   };
   // Called once. OK: the checkpoint waits for SnapshotStorage::SwitchToReceived. Unavailable: for 10 election timeouts, not
   // counting transfers, no member has delivered one.

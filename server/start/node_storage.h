@@ -5,12 +5,14 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "absl/status/statusor.h"
 #include "server/config/settings.h"
 #include "server/peer/host.h"
 #include "server/peer/peer_url.h"
+#include "server/replica/copy_progress.h"
 #include "server/replica/mutants.h"
 #include "server/runtime/metrics.h"
 #include "server/start/folder_snapshots.h"
@@ -55,6 +57,8 @@ struct StorageParts {
   std::vector<PeerUrl> peer_addresses = {};  // bound, for a copy of the store; the start leaves them open
   SnapshotOptions snapshots = {};            // likewise for a copy
   NodeMutants mutants = {};
+  // As StoreCopy::Options::on_progress, from any thread. It gets nullopt when the copy has ended.
+  std::function<void(std::optional<CopyProgress>)> on_copy = [](std::optional<CopyProgress>) {};
 };
 
 // The end of an error about a directory that cannot be created or read.

@@ -33,6 +33,7 @@ void RepairSteps::CopyStore(StepDone done) {
   const auto end =
       [this, done = std::make_shared<StepDone>(std::move(done))](const absl::StatusOr<storage::SnapshotFacts>& copy) {
         fetch_ = nullptr;
+        state_.parts.on_copy(std::nullopt);
         EndCopy(copy.ok() ? AdoptCopy(*copy) : copy.status());
         (*done)(absl::OkStatus());
       };

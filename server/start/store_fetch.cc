@@ -46,7 +46,8 @@ absl::StatusOr<std::unique_ptr<StoreFetch>> StoreFetch::Begin(const StartState& 
       .request = {{opened.recovered.base_term, opened.recovered.base_index}, why.substr(0, kProblemBytesMax)},
       .election_timeout = state.settings.election_timeout,
       .snapshots = state.parts.snapshots,
-      .mutants = state.parts.mutants};
+      .mutants = state.parts.mutants,
+      .on_progress = state.parts.on_copy};
   PeerUrls peers;
   for (const api::Member& peer : file.peers) {
     wanted.sources.push_back({peer.id});

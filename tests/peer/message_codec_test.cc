@@ -93,6 +93,8 @@ TEST(NoteCodecTest, NotesRoundTripAndAnythingElseIsRefused) {
       MemberReport{.last_index = {1}, .has_space = false, .stopping = true},
       MemberReport{.details = ReportDetails{}},
       MemberReport{.details = ReportDetails{.offer = ReportOffer{{1 << 30, 300, 100, 2, 3}, true}}},
+      MemberReport{.details =
+                       ReportDetails{.offer = ReportOffer(), .copies = {{1, UINT64_MAX, 300, 400, 5, true}, {}}}},
       MemberReport{.details = ReportDetails{.applied = {{2}, {300}},
                                             .receiver_applied = {7},
                                             .receiver_conflicts = true,
