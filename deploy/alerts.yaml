@@ -155,6 +155,14 @@ groups:
         annotations:
           summary: The Regent cluster {{ $labels.job }} no longer has an archive.
           description: It was stopped, or the cluster was restored. Run "regent archive start" with the site file.
+      # Each compaction may let events in for a while, so the alert looks back over several of them.
+      - alert: RegentRefusesEvents
+        expr: sum without (instance, pod, node) (increase(regent_events_refused_total[15m])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: The Regent cluster {{ $labels.job }} refuses Kubernetes events.
+          description: Its store has reached 80% of the quota. Run "regent usage" to see what fills it.
       - alert: RegentSlowDisk
         expr: regent_slow_disk == 1
         for: 5m

@@ -184,6 +184,12 @@ absl::Status ErrTooMuchWork(int64_t keys_max) {
                           std::to_string(keys_max) + " keys together: use fewer or smaller ranges in one request");
 }
 
+absl::Status ErrEventRefused() {
+  return absl::Status(Code::kResourceExhausted,
+                      "etcdserver: Kubernetes events are refused, because the store has reached 80% of its quota: "
+                      "see regent status");
+}
+
 absl::Status ErrCallCanceled() { return absl::Status(Code::kCancelled, "context canceled"); }
 absl::Status ErrCallDeadlineExceeded() { return absl::Status(Code::kDeadlineExceeded, "context deadline exceeded"); }
 absl::Status ErrMalformedRequest() {

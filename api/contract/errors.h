@@ -111,6 +111,9 @@ absl::Status ErrResponseDropped();   // the request took effect, so this is Unkn
 // A transaction would scan more than `keys_max` keys. etcd has no such limit.
 absl::Status ErrTooMuchWork(int64_t keys_max);
 
+// A Kubernetes event is refused, because the store is nearly full. etcd has no such rule.
+absl::Status ErrEventRefused();
+
 // Errors of etcd's RPC library (grpc-go), which clients and tests also see.
 absl::Status ErrCallCanceled();            // the client cancelled or disconnected: "context canceled"
 absl::Status ErrCallDeadlineExceeded();    // the client's deadline passed: "context deadline exceeded"

@@ -20,6 +20,7 @@ constexpr char kSetDetails[] =
     "  voters=5     how many nodes vote, if there are enough; 5 survive two failures, 3 survive one\n"
     "  standbys=3   how many more nodes hold the data, from 0 to 12; all others are spares\n"
     "  healing=on   the cluster replaces lost voters by itself\n"
+    "  event-guard=on  with healing on, Kubernetes events are refused from 80% of the quota\n"
     "  expect-backups=off  ends the warning that no node makes backups any more\n"
     "  NODE zone=b  the node's failure domain; zone= removes the setting\n"
     "  archive-interval=60s  how often the archive stores changes, from 1s to 1h\n"
@@ -71,13 +72,13 @@ const std::vector<Command>& Commands() {
        .flags = {},
        .words = {}},
       {.name = "set",
-       .arguments = "voters=N | standbys=N | healing=on|off | expect-backups=off | archive-NAME=VALUE | NODE zone=NAME",
+       .arguments = "voters=N | standbys=N | healing=on|off | event-guard=on|off | SETTING=VALUE | NODE zone=NAME",
        .summary = "Change a setting of the cluster.",
        .details = kSetDetails,
        .flags = {},
-       .words = {"voters=3", "voters=5", "standbys=3", "healing=on", "healing=off", "expect-backups=off",
-                 "archive-interval=", "archive-keep=", "archive-rate=", "archive-metered=on", "archive-metered=off",
-                 "archive-proxy="}},
+       .words = {"voters=3", "voters=5", "standbys=3", "healing=on", "healing=off", "event-guard=on", "event-guard=off",
+                 "expect-backups=off", "archive-interval=", "archive-keep=", "archive-rate=", "archive-metered=on",
+                 "archive-metered=off", "archive-proxy="}},
       {.name = "backup",
        .arguments = "",
        .summary = "Back up the store of this node now.",
@@ -125,13 +126,14 @@ constexpr auto kFlagTexts = std::to_array<FlagText>({
 std::string CheckWords(const Command& command, const std::vector<std::string>& words) {
   if (command.name == "set") {
     const bool valid =
-        (words.size() == 1 && (words[0].starts_with("voters=") || words[0].starts_with("standbys=") ||
-                               words[0].starts_with("healing=") || words[0].starts_with("expect-backups=") ||
-                               (words[0].starts_with("archive-") && words[0].find('=') != std::string::npos))) ||
+        (words.size() == 1 &&
+         (words[0].starts_with("voters=") || words[0].starts_with("standbys=") || words[0].starts_with("healing=") ||
+          words[0].starts_with("expect-backups=") || words[0].starts_with("event-guard=") ||
+          (words[0].starts_with("archive-") && words[0].find('=') != std::string::npos))) ||
         (words.size() == 2 && words[1].starts_with("zone="));
     return valid ? ""
                  : "expected voters=NUMBER, standbys=NUMBER, healing=on, healing=off, expect-backups=off, "
-                   "archive-NAME=VALUE, or NODE zone=NAME";
+                   "event-guard=on, event-guard=off, archive-NAME=VALUE, or NODE zone=NAME";
   }
   if (command.name == "remove" && words.empty()) return "name the node to remove";
   if (command.arguments.empty() && !words.empty()) return "unexpected argument \"" + words[0] + "\"";

@@ -48,7 +48,9 @@ std::string OtherHistoryText(const OtherHistory& other) {
   return "";
 }
 
-bool WaitsForRepair(const MemberStatus& member) { return !Responds(member) && !member.problem.empty(); }
+bool WaitsForRepair(const MemberStatus& member) {
+  return !Responds(member) && (!member.problem.empty() || member.copy.has_value());
+}
 
 std::string QuorumAdvice(const ClusterStatus& status) {
   if (status.continued_by != 0) return LeftBehindAdvice(status);
@@ -270,6 +272,7 @@ std::string StateText(const MemberStatus& member) {
     case MemberState::kStopping:
       return "stopping";
     case MemberState::kUnreachable:
+      if (member.copy.has_value()) return "being repaired";
       return WaitsForRepair(member) ? "waits for a repair" : "unreachable for " + DurationText(member.silence);
     case MemberState::kNotStarted:
       return "never started";
@@ -367,6 +370,12 @@ std::vector<std::string> WarningTexts(const ClusterStatus& status) {
   if (const std::string why = WhyBackupsEnded(status); !why.empty()) {
     texts.push_back("Backups have ended: " + why +
                     ". Give --backup-dir to all nodes, or run regent set expect-backups=off");
+  }
+  if (status.event_guard.refuses) {
+    texts.push_back("Kubernetes events are refused, because the store has reached 80% of its quota (" +
+                    CountText(status.event_guard.refused) + " so far on " + NameOf(status, status.member_id) +
+                    "). Run regent usage to see what fills it, then stop the writer, delete data or raise "
+                    "--quota-backend-bytes. To accept events anyway, run regent set event-guard=off");
   }
   if (status.move != nullptr) {
     for (std::string& text : MoveWarnings(*status.move, KeyNames::kHidden)) texts.push_back(std::move(text));

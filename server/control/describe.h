@@ -60,13 +60,18 @@ std::string WhyBackupsEnded(const ClusterStatus& status);
 bool HasDamage(const MemberStatus& member);
 
 // What an operator should know, although writes may work: incidents, failing disks, damage that is not repaired, backups that
-// have ended, trouble with the archive, members that hold back an upgrade.
+// have ended, refused events, trouble with the archive, members that hold back an upgrade.
 std::vector<std::string> WarningTexts(const ClusterStatus& status);
 // The part of them about certificates that expire within 30 days.
 std::vector<std::string> CertificateWarnings(const std::vector<CertificateStatus>& certificates);
 
 // What is wrong with a member's data, and how often it was repaired.
 std::vector<std::string> RepairNotes(const MemberStatus& member);
+
+// "12.0 MiB of 48.0 MiB (25%) at 2.0 MiB/s, about 18s left"
+std::string ProgressText(const CopyProgress& copy);
+// "copies the store of n1: " and the progress. Empty if the member receives no copy.
+std::string CopyNote(const ClusterStatus& status, const MemberStatus& member);
 
 // What limits a node as a holder of a vote or a copy: "under pressure", "little disk space".
 std::vector<std::string> CapacityNotes(const MemberStatus& node);

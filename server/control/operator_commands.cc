@@ -285,14 +285,17 @@ void OperatorCommands::Set(std::string name, std::string value, Done done) {
     return done({kExitNoAnswer, std::string(valid.message())});
   // A cluster without this setting keeps all copies, which is not the default.
   if (name == storage::kStandbysSetting && value.empty()) value = "3";
-  AwaitQuorum(control_, loop_, std::move(done),
-              [this, name = std::move(name), value = std::move(value)](const ClusterStatus&, Done answer) mutable {
-                const std::string text =
-                    value.empty() ? name + " has its default value again." : name + " is now " + value + ".";
-                Change(std::move(name), std::move(value), std::move(answer), [text](Done finish) {
-                  finish({kExitDone, Printable(text)});
-                });
-              });
+  if (name == storage::kEventGuardSetting && value.empty()) value = "on";  // likewise
+  AwaitQuorum(
+      control_, loop_, std::move(done),
+      [this, name = std::move(name), value = std::move(value)](const ClusterStatus& status, Done answer) mutable {
+        std::string text = value.empty() ? name + " has its default value again." : name + " is now " + value + ".";
+        if (name == storage::kEventGuardSetting && value == "on" && !status.healing)
+          text += " It has no effect until you run regent set healing=on.";
+        Change(std::move(name), std::move(value), std::move(answer), [text](Done finish) {
+          finish({kExitDone, Printable(text)});
+        });
+      });
 }
 
 void OperatorCommands::SetZone(std::string node, std::string zone, Done done) {

@@ -49,6 +49,7 @@ void StatusMetrics::Update(const ClusterStatus& status) {
   metrics_.regent_highly_available.Set(IsHighlyAvailable(status) ? 1 : 0);
   metrics_.regent_failure_tolerance.Set(static_cast<double>(status.failure_tolerance));
   metrics_.regent_healing.Set(status.healing ? 1 : 0);
+  metrics_.regent_refusing_events.Set(status.event_guard.refuses ? 1 : 0);
   metrics_.regent_backups_ended.Set(WhyBackupsEnded(status).empty() ? 0 : 1);
   const MemberStatus* const own = FindId(status, status.member_id);
   metrics_.regent_damaged.Set(own != nullptr && HasDamage(*own) ? 1 : 0);

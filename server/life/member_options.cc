@@ -84,6 +84,7 @@ NodeOptions MakeNodeOptions(const Settings& settings, int64_t quota_bytes, const
   options.makes_backups = !settings.backup_dir.empty();
   options.joining = storage.joining;
   options.standbys_at_start = "3";
+  options.event_guard_at_start = true;
   options.unix_seconds = [&storage] { return storage.host->UnixSeconds(); };
   AddRepairs(settings, storage, options);
   return options;

@@ -16,6 +16,7 @@
 #include "api/contract/results.h"
 #include "raft/types.h"
 #include "server/members/backup_control.h"
+#include "server/replica/copy_progress.h"
 #include "server/voters/capacity.h"
 
 namespace regent::storage {
@@ -25,6 +26,7 @@ struct MoveRecord;  // storage/cluster/move_rows.h
 namespace regent::server {
 
 struct ArchiveStatus;  // archive_status.h
+struct UsageStatus;    // server/control/usage_status.h
 
 enum class MemberRole : uint8_t { kVoter, kStandby, kSpare };
 
@@ -66,6 +68,7 @@ struct MemberStatus {
   bool strained = false;  // under pressure for minutes, within the last day
   bool has_room = true;   // for a copy
   bool has_backup_dir = false;
+  std::optional<CopyProgress> copy;  // of the store that it receives, to catch up or in a repair
 };
 
 inline constexpr uint64_t kRepairsOfFailingDisk = 3;
@@ -96,6 +99,13 @@ struct OtherHistory {
   };
   Kind kind = Kind::kLater;
   std::string node;
+};
+
+// As the member that answers applies it (event_guard.h).
+struct EventGuardStatus {
+  bool on = false;       // the setting and healing are both on
+  bool refuses = false;  // at the moment
+  uint64_t refused = 0;  // writes, since the start of this process
 };
 
 struct ClusterStatus {
@@ -134,6 +144,8 @@ struct ClusterStatus {
   bool expects_backups = false;   // a member has had --backup-dir, and no operator has waived the backups since
   std::shared_ptr<const ArchiveStatus> archive;     // null: the cluster has no archive
   std::shared_ptr<const storage::MoveRecord> move;  // without credentials; null: there is no live move
+  std::shared_ptr<const UsageStatus> usage;         // server/control adds it; null: not known
+  EventGuardStatus event_guard;
 };
 
 struct TokenTerms {

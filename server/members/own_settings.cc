@@ -37,7 +37,7 @@ void OwnSettings::Tick() {
   const std::string name = missing->name;
   Propose(*std::move(missing), [this, name](const absl::Status& status) {
     LOG_IF(WARNING, !status.ok()) << "failed to change the setting " << name << ", retrying: " << status;
-    if (!status.ok() || name != storage::kStandbysSetting) return;
+    if (!status.ok() || (name != storage::kStandbysSetting && name != storage::kEventGuardSetting)) return;
     next_ = {};  // healing follows at once, so that a new cluster does not report it as off
     Tick();
   });
@@ -67,6 +67,10 @@ std::optional<api::SettingRequest> OwnSettings::FindMissing() const {
     const bool is_new = replica_.driver.configuration().learners.empty() && !settings.standbys.has_value();
     if (is_new && !options.standbys_at_start.empty() && replica_.applier.command_format() >= storage::kSparesFormat) {
       return api::SettingRequest{.name = std::string(storage::kStandbysSetting), .value = options.standbys_at_start};
+    }
+    if (options.event_guard_at_start && !settings.event_guard.has_value() &&
+        replica_.applier.command_format() >= storage::kEventGuardFormat) {
+      return api::SettingRequest{.name = std::string(storage::kEventGuardSetting), .value = "on"};
     }
     return api::SettingRequest{.name = std::string(storage::kHealingSetting), .value = "on"};
   }

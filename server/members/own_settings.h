@@ -2,6 +2,7 @@
 //
 //   healing=on       --self-healing of the leader. It proposes it once: a setting that exists is never changed.
 //   standbys=3       just before that, unless the cluster has standbys already.
+//   event-guard=on   also before that, unless the setting exists. So an upgrade does not switch it on.
 //   own-zone/ID      --zone of this member. It follows the flag.
 //   backup-dir/ID    --backup-dir of this member. It follows the flag.
 //   expect-backups=on  as long as this member has that flag. The setting outlasts the member.

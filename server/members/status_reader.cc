@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "server/members/event_guard.h"
 #include "server/members/find_member.h"
 #include "server/voters/availability.h"
 #include "server/voters/choose.h"
@@ -26,6 +27,30 @@ void AddBackups(const storage::ClusterSettings& settings, ClusterStatus& status)
   for (auto* nodes : {&status.members, &status.spares}) {
     for (MemberStatus& node : *nodes) node.has_backup_dir = settings.Of(node.id).has_backup_dir;
   }
+}
+
+// The receiver knows best. Of several members that have answered a request for a repair, only one delivers.
+void AddCopies(const MemberReports& reports, ClusterStatus& status) {
+  for (const MemberStatus& reporter : status.members) {
+    const MemberReports::Judgement judgement = reports.Judge({reporter.id});
+    if (judgement.state == MemberState::kUnreachable || !judgement.details.has_value()) continue;
+    for (const CopyProgress& copy : judgement.details->copies) {
+      const auto receiver = std::ranges::find(status.members, copy.to, &MemberStatus::id);
+      if (receiver == status.members.end()) continue;
+      // A sender keeps a transfer for some seconds after the receiver has failed or was repaired by another member.
+      if (copy.is_repair != (reports.Judge({copy.to}).state == MemberState::kUnreachable)) continue;
+      if (!receiver->copy.has_value() || reporter.id == copy.to ||
+          (copy.is_repair && copy.bytes > receiver->copy->bytes))
+        receiver->copy = copy;
+    }
+  }
+}
+
+EventGuardStatus ReadEventGuard(const Replica& replica, const storage::ClusterSettings& settings, int64_t quota_bytes) {
+  const bool on = IsEventGuardOn(settings);
+  return {.on = on,
+          .refuses = on && IsTooFullForEvents(replica.applier.logical_bytes(), quota_bytes),
+          .refused = replica.seams.metrics.regent_events_refused_total.value()};
 }
 
 }  // namespace
@@ -62,6 +87,8 @@ ClusterStatus StatusReader::Read() const {
   status.is_held_back = parts_.history.is_held_back();
   status.lacks_writes = status.lacks_writes || parts_.history.is_overtaken();
   AddBackups(cluster->settings, status);
+  AddCopies(parts_.reports, status);
+  status.event_guard = ReadEventGuard(parts_.replica, cluster->settings, status.quota_bytes);
   if (parts_.replica.options.archive_status) status.archive = parts_.replica.options.archive_status();
   if (const auto record = parts_.replica.seams.state_machine.move_record()) {
     storage::MoveRecord shown = *record;

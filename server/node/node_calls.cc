@@ -6,6 +6,7 @@
 #include "api/contract/errors.h"
 #include "raft/configuration.h"
 #include "raft/planted_bug.h"
+#include "server/members/event_guard.h"
 #include "server/node/node.h"
 #include "storage/disk/formats.h"
 #include "storage/state/command_kind.h"
@@ -28,6 +29,15 @@ void SetStoreGauges(const storage::View& view, Metrics& metrics) {
   if (all.ok()) metrics.debugging_mvcc_keys_total.Set(static_cast<double>(all->count));
 }
 
+// Call it before the quota is checked, so that no event raises the alarm. The view comes last, because it takes a lock.
+absl::Status GuardEvents(const api::WriteRequest& request, const Replica& replica, const Directory& directory) {
+  const bool refuses = IsTooFullForEvents(replica.applier.logical_bytes(), directory.quota_bytes()) &&
+                       WritesOnlyEvents(request) && IsEventGuardOn(directory.view()->settings);
+  if (!refuses) return absl::OkStatus();
+  replica.seams.metrics.regent_events_refused_total.Increment();
+  return api::ErrEventRefused();
+}
+
 }  // namespace
 
 // ---- writes --------------------------------------------------------------------------------------------------------
@@ -35,6 +45,7 @@ void SetStoreGauges(const storage::View& view, Metrics& metrics) {
 void Node::ProposeAs(api::Identity caller, api::WriteRequest request, api::MonotonicTime deadline,
                      api::Done<api::WriteResult> done) {
   if (replica_.stopping.load(std::memory_order_relaxed)) return done(api::ErrStopped());
+  if (absl::Status guarded = GuardEvents(request, replica_, directory()); !guarded.ok()) return done(guarded);
   // Writes that wait for disk space already take memory. Refuse further ones with the error that the alarm would give.
   if (replica_.log.waits_for_space() && storage::QuotaCost(request) > 0) return done(api::ErrNoSpace());
   const bool fills_disks = space_alarm_.disks_are_full() && storage::QuotaCost(request) > 0;

@@ -57,6 +57,8 @@ struct NodeOptions {
   bool repairs_itself = false;    // another process can replace this member's data, or go on as a spare
   bool makes_backups = false;     // --backup-dir is given
   std::string standbys_at_start;  // the setting `standbys` of a cluster that begins to heal itself; empty: none
+  // Such a cluster also gets the setting event-guard=on.
+  bool event_guard_at_start = false;
   // The members of the cluster that this member joins, as the others reported them. Empty if log and store know the
   // members, or if this member is alone.
   std::vector<api::Member> joining;

@@ -69,6 +69,11 @@ struct Metrics {
       "The part of --response-memory-bytes that unread responses and watch events use."};
   Single<Gauge> regent_healing{registry, "regent_healing",
                                "1 if the cluster replaces lost voters by itself, 0 if not."};
+  Single<Gauge> regent_refusing_events{
+      registry, "regent_refusing_events",
+      "1 while this member refuses Kubernetes events, because the store has reached 80% of its quota."};
+  Single<Counter> regent_events_refused_total{registry, "regent_events_refused_total",
+                                              "Writes of Kubernetes events that this member has refused."};
   Single<Gauge> regent_spare{registry, "regent_spare", "1 if this node is a spare, which forwards all calls."};
   Single<Gauge> regent_slow_disk{registry, "regent_slow_disk",
                                  "1 if this member's disk was recently much slower than those of the others."};

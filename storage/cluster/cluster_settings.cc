@@ -76,7 +76,7 @@ constexpr SettingValues kLabelValues{
     "a Kubernetes label value: at most 63 letters, digits, '-', '_' and '.', with a letter or digit at both ends", 63};
 
 // The text for an unknown name lists the operators' settings in this order.
-constexpr std::array<SettingRule, 16> kSettingRules = {{
+constexpr std::array<SettingRule, 17> kSettingRules = {{
     {kVotersSetting, SettingValues{SettingType::kOddNumber, "1, 3, 5 or 7", 7}, SetBy::kOperators, kFirstSettingFormat,
      [](const SettingTarget& to) { to.cluster.voters = ParseSettingNumber(to.value).value_or(kVotersDefault); }},
     {kStandbysSetting, SettingValues{SettingType::kNumber, "a number from 0 to 12", 12}, SetBy::kOperators,
@@ -105,6 +105,8 @@ constexpr std::array<SettingRule, 16> kSettingRules = {{
     {"archive-proxy",
      SettingValues{SettingType::kProxy, "http://HOST:PORT; a proxy with a password belongs in the site file", 300},
      SetBy::kOperators, kArchiveFormat, [](const SettingTarget& to) { to.cluster.archive.proxy = to.value; }},
+    {kEventGuardSetting, kSwitchValues, SetBy::kOperators, kEventGuardFormat,
+     [](const SettingTarget& to) { to.cluster.event_guard = to.value == "on"; }},
     {kBackupDirSettings, kMarkValues, SetBy::kMembers, kBackupsFormat,
      [](const SettingTarget& to) { to.node().has_backup_dir = true; }},
     {kOwnZoneSettings, kLabelValues, SetBy::kMembers, kFirstSettingFormat,

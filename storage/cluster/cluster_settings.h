@@ -5,6 +5,7 @@
 //   voters          1, 3, 5 or 7              3        the number of voters, if there are enough members
 //   standbys        0 to 12                   not set  the number of further copies; not set: as many as the limit of members allows
 //   healing         on, off                   off      whether the controller may change the voters
+//   event-guard     on, off                   off      with healing on: see server/members/event_guard.h
 //   drained/ID      on                        not set  the member should not vote, because of maintenance
 //   zone/ID         a Kubernetes label value  not set  the failure domain of the member, as an operator has set it
 //   own-zone/ID     the same                  not set  the same, as the member itself was told (--zone)
@@ -42,6 +43,7 @@ namespace regent::storage {
 inline constexpr std::string_view kVotersSetting = "voters";
 inline constexpr std::string_view kStandbysSetting = "standbys";
 inline constexpr std::string_view kHealingSetting = "healing";
+inline constexpr std::string_view kEventGuardSetting = "event-guard";
 inline constexpr std::string_view kDrainedSettings = "drained/";
 inline constexpr std::string_view kZoneSettings = "zone/";
 inline constexpr std::string_view kOwnZoneSettings = "own-zone/";
@@ -80,6 +82,7 @@ struct ClusterSettings {
   std::optional<size_t> standbys;
   std::optional<bool> healing;
   std::optional<bool> expects_backups;
+  std::optional<bool> event_guard;
   bool is_downgraded = false;
   ArchiveSettings archive;
   std::map<uint64_t, NodeSettings> nodes;  // only those that have a setting
@@ -103,7 +106,7 @@ std::optional<uint64_t> MemberOfSetting(std::string_view name);
 // value, which removes a setting, is always valid.
 //
 // Apply refuses a setting by these rules, so they are a part of the command format (command.h): if members had
-// different rules, their stores would differ. The rules also limit the rows: to ten, and six for each node.
+// different rules, their stores would differ. The rules also limit the rows: to eleven, and six for each node.
 absl::Status CheckSetting(const api::SettingRequest& setting);
 // The same for a setting that an operator names. It also refuses the settings and records that members maintain themselves.
 absl::Status CheckOperatorSetting(const api::SettingRequest& setting);

@@ -12,6 +12,7 @@ from absence import await_in_sync, install
 from damage import MEMBER_FILES, TABLES, aside, damage, delete
 from kept_data import etcdctl
 from members import PATIENCE, ROOT, Cluster, binary_of
+from progress import WAITING_PAGE, await_progress, await_progress_of_start, copy_seen_by
 from spares import copies_of, rows_of
 from time_limits import allowed
 from unvisited import FAST, data_of, id_of, log_of, require, status_of, unvisited
@@ -184,14 +185,15 @@ def await_data(site, machine, link):
         require(link.received() < DATA_BYTES * OVERHEAD_MAX, f"the link has carried {link.received()} bytes for {DATA_BYTES} bytes of data")
         return rows_of(site.members[0]).get(machine.name) and id_of(machine)
     site.wait(has_arrived, f"the data of {machine.name}")
+    site.wait(lambda: not copy_seen_by(site.members[0], machine), "the status to show no copy")
     site.write(machine)
     return f"{link.received() / 1e6:.1f} MB on the link for {DATA_BYTES / 1e6:.0f} MB of data"
 
 
 def thin_copy(options):
     """A node with a damaged store copies one over 5 Mbit/s."""
-    with unvisited(options, "thin_copy", 3) as site:
-        first, _, damaged = site.build()
+    with unvisited(options, "thin_copy", 3, WAITING_PAGE) as site:
+        first, second, damaged = site.build()
         fill(site, first)
         site.write(damaged)
         site.flush(damaged)
@@ -200,6 +202,9 @@ def thin_copy(options):
         damage(damaged, TABLES, delete)
         link = ThinLink(damaged, "5mbit")
         site.switch_on(damaged)
+        await_progress_of_start(site, damaged)
+        for observer in first, second:
+            require(await_progress(site, observer, damaged, DATA_BYTES)["repair"], "the copy is not shown as a repair")
         interrupt_twice(site, damaged, link)
         said = await_data(site, damaged, link)
         require(id_of(damaged) == former and not aside(damaged), "the node was replaced")
@@ -221,6 +226,8 @@ def thin_snapshot(options):
         site.write(first)
         link = ThinLink(new, "5mbit")
         join_by_file(site, new)
+        for observer in first, new:
+            require(not await_progress(site, observer, new, DATA_BYTES)["repair"], "the snapshot is shown as a repair")
         interrupt_twice(site, new, link)
         said = await_data(site, new, link)
         require("snapshot installed" in log_of(new), "the node has needed no snapshot")

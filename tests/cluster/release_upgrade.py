@@ -50,6 +50,7 @@ def upgrade_from_release(options):
                 site.await_whole()
             site.wait(lambda: count_raises(site) > raises, "the new command format")
             site.await_whole()
+            require(not status_of(first)["event_guard"]["on"], "the upgrade has switched the event guard on")
             lose_stores(site, site.roles()[1], STORE, shutil.rmtree)
             leader = site.with_role("leader")
             former = site.row(leader)["id"]

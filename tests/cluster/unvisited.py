@@ -28,10 +28,10 @@ def log_of(machine):
     return Path(machine.folder, "server.log").read_text(encoding="utf-8", errors="replace")
 
 
-def page_of(socket, path):
+def page_of(socket, path, headers=None):
     """Returns the text of a page, or "" if the server has none."""
     with contextlib.suppress(*NO_ANSWER), contextlib.closing(SocketClient(socket, None, 5)) as client:
-        code, body = client.request("GET", path)
+        code, body = client.request("GET", path, headers=headers)
         if code == 200:
             return body.decode()
     return ""

@@ -37,6 +37,20 @@ TEST(DescribeTest, AdvisesWhatMakesTheClusterHighlyAvailable) {
   EXPECT_EQ(AdviceText(status), "allow more voters: regent set voters=3");
 }
 
+TEST(DescribeTest, SaysHowFarACopyHasCome) {
+  ClusterStatus status = OneLost();
+  MemberStatus& member = status.members[1];
+  EXPECT_EQ(CopyNote(status, member), "");
+  member.copy = CopyProgress{status.members[0].id, member.id, 12 << 20, 48 << 20, 2 << 20, true};
+  EXPECT_EQ(CopyNote(status, member),
+            "copies the store of n1: 12.0 MiB of 48.0 MiB (25%) at 2.0 MiB/s, about 18s left");
+  EXPECT_EQ(StateText(member), "being repaired");
+  EXPECT_EQ(AdviceText(status), "wait for the repair of n2");
+  EXPECT_EQ(ProgressText({.bytes = 999, .total_bytes = 1000}), "999 bytes of 1000 bytes (99%), waiting for data");
+  EXPECT_EQ(ProgressText({.bytes = 2048, .total_bytes = 2048}), "checking all 2.0 KiB");
+  EXPECT_THAT(ProgressText({.total_bytes = UINT64_MAX, .bytes_per_second = 1}), HasSubstr("about 24855d left"));
+}
+
 TEST(DescribeTest, AdvisesWhichNodesRestoreTheQuorum) {
   ClusterStatus status = NoQuorum();
   EXPECT_EQ(AdviceText(status), "start n2 or n3 again; that restores the quorum without data loss");

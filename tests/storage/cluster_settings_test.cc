@@ -71,6 +71,7 @@ std::vector<FrozenSetting> FrozenSettings() {
           {"healing", 2, true, on_or_off, "on or off"},
           {"drained/a2", 2, true, mark, "on, or empty to end the drain"},
           {"zone/a2", 2, true, TriedLabels(), label},
+          {"event-guard", 9, true, on_or_off, "on or off"},
           {"expect-backups", 6, true, on_or_off, "on or off"},
           {"archive-metered", 7, true, on_or_off, "on or off"},
           {"backup-dir/a2", 6, false, mark, "on"},
@@ -98,7 +99,7 @@ absl::Status UnknownSettingError(const std::string& name) {
   return absl::InvalidArgumentError(
       "there is no setting \"" + name +
       "\"; the settings are voters, standbys, healing, drained/ID, zone/ID, expect-backups, "
-      "archive-interval, archive-keep, archive-rate, archive-metered, archive-proxy");
+      "archive-interval, archive-keep, archive-rate, archive-metered, archive-proxy, event-guard");
 }
 
 absl::Status FrozenAnswer(const FrozenSetting& setting, const std::string& value) {

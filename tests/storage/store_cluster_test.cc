@@ -231,7 +231,7 @@ TEST(ClusterRows, ABadSettingIsRefusedWithWhatToDo) {
   EXPECT_EQ(
       text("voter", "3"),
       "there is no setting \"voter\"; the settings are voters, standbys, healing, drained/ID, zone/ID, expect-backups, "
-      "archive-interval, archive-keep, archive-rate, archive-metered, archive-proxy");
+      "archive-interval, archive-keep, archive-rate, archive-metered, archive-proxy, event-guard");
   for (const char* value : {"0", "9", "03", " 3", "three", "-1"}) text("voters", value);
   EXPECT_THAT(text("healing", "yes"), HasSubstr("it must be on or off"));
   EXPECT_THAT(text("drained/1", "off"), HasSubstr("on, or empty"));
