@@ -13,6 +13,8 @@
 #include "server/addresses.h"
 #include "server/config/healing_defaults.h"
 #include "server/config/version.h"
+#include "server/control/describe.h"
+#include "server/control/report_filter.h"
 #include "server/control/waiting_page.h"
 #include "server/fatal.h"
 #include "server/fixed_metrics.h"
@@ -52,6 +54,7 @@ class Process {
  private:
   absl::Status OpenStorage(int64_t quota_bytes, const BoundAddresses& addresses);
   void OpenControlSocket();
+  std::string WithProgress(const std::string& obstacle);
   void OnEnd(const Ending& ending);
 
   const Settings& settings_;
@@ -59,6 +62,7 @@ class Process {
   const OwnedFd ended_{eventfd(0, EFD_CLOEXEC)};
   Mutex mutex_;
   Ending ending_ ABSL_GUARDED_BY(mutex_);
+  std::optional<CopyProgress> copy_ ABSL_GUARDED_BY(mutex_);  // of the store that the start fetches
 
   // In the order of their creation; destroyed in reverse.
   Metrics metrics_;
@@ -101,17 +105,27 @@ absl::Status Process::OpenStorage(int64_t quota_bytes, const BoundAddresses& add
   parts.state_machine.result_bytes_max = response_memory_->response_bytes_max();
   parts.peer_addresses = addresses.peers;
   parts.on_locked = [this] { OpenControlSocket(); };
+  parts.on_copy = [this](std::optional<CopyProgress> copy) {
+    const MutexLock lock(mutex_);
+    copy_ = copy;
+  };
   std::optional<WaitingPage> page;
   const auto may_wait = [&](const std::string& why) {
     if (!page.has_value() && settings_.self_healing) page.emplace(addresses.metrics, metrics_);
-    if (page.has_value()) page->SetObstacle(why);
-    if (control_socket_ != nullptr) control_socket_->SetObstacle(why);
+    const std::string shown = WithProgress(why);
+    if (page.has_value()) page->SetObstacle(shown);
+    if (control_socket_ != nullptr) control_socket_->SetObstacle(shown);
     return events_.may_wait(why);
   };
   REGENT_ASSIGN_OR_RETURN(storage_, OpenNodeStorage(settings_, std::move(parts), DrawSeed(), metrics_, may_wait));
   storage::SyncAncestors(*files_, storage_->folder->wal_path());
   storage::SyncAncestors(*files_, PeerFixtures(settings_));
   return absl::OkStatus();
+}
+
+std::string Process::WithProgress(const std::string& obstacle) {
+  const MutexLock lock(mutex_);
+  return copy_.has_value() ? obstacle + ": " + ProgressText(*copy_) : obstacle;
 }
 
 // The server also works without the socket, for example on a file system that has none.
@@ -122,13 +136,15 @@ void Process::OpenControlSocket() {
   const bool is_used =
       std::ranges::find(settings_.listen_client_urls, former, &Url::host) != settings_.listen_client_urls.end();
   if (!settings_.client_socket.empty() && !is_used) unlink(former.c_str());
+  const ControlSocket::Texts texts = {{"/log", [this] { return FilterLog(events_.recent_log()); }},
+                                      {"/settings", [this] { return FilterSettings(settings_); }}};
   absl::StatusOr<std::unique_ptr<ControlSocket>> opened =
-      ControlSocket::Open(DataDirectory(settings_), metrics_, settings_.control_socket);
+      ControlSocket::Open(DataDirectory(settings_), metrics_, settings_.control_socket, texts);
   if (!opened.ok() && !settings_.control_socket.empty()) {
     // An image names a directory in /run, but its container may have another user. The commands look in both places.
     LOG(WARNING) << "the control socket goes into the data directory instead"
                  << Field("error", std::string(opened.status().message()));
-    opened = ControlSocket::Open(DataDirectory(settings_), metrics_, "");
+    opened = ControlSocket::Open(DataDirectory(settings_), metrics_, "", texts);
   }
   if (opened.ok()) control_socket_ = *std::move(opened);
   LOG_IF(WARNING, !opened.ok()) << "regent status and other commands cannot reach this server"
