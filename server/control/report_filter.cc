@@ -26,7 +26,8 @@ constexpr std::string_view kPublicOptions =
 constexpr std::string_view kPublicFields =
     " address backup caller certificate client-url cluster-id data-dir directory error etcd-files etcd-version"
     " expected-duration file files hashes initial-cluster level lock member member-id members moved-to msg name path"
-    " peer-urls reason refused-by remote remote-addr remote-peer-id removed response response-type role signal"
+    " missing-voters peer-urls reason refused-by remote remote-addr remote-peer-id removed response response-type role "
+    "signal"
     " start-time time-spent took traffic ts variable-name version waited where ";
 
 bool IsInList(std::string_view list, std::string name) {
