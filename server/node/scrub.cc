@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_replace.h"
 #include "server/runtime/json_log.h"
 
 namespace regent::server {
@@ -73,6 +74,9 @@ void Scrub::CheckStore() {
   seams_.background.Post([this] {
     const std::string folder = seams_.snapshots->OutgoingFolder(kScrubbedCheckpoint);
     Done done = [this, folder](absl::Status status) {
+      // The checkpoint is about to go, and the files of the store have the same names.
+      if (absl::IsDataLoss(status))
+        status = absl::DataLossError(absl::StrReplaceAll(status.message(), {{folder + "/", ""}}));
       status.Update(storage::RemoveFolder(seams_.snapshots->files(), folder));
       Finish(Damage::kStore, std::move(status));
     };

@@ -1,5 +1,6 @@
 """The scrub finds damage in the files of a running node that no client reads."""
 import os
+import re
 
 from checked_files import crc32c, read_checked
 from copies import LARGE, check_copied
@@ -88,6 +89,7 @@ def scrubbed_store_and_log(options):
         site.wait(lambda: metric_of(second, "regent_repairs") == 1, "the repair of the store")
         site.await_whole()
         check_copied(second, former, 0)
+        require(re.search(r"the store is damaged: .* in \d+\.blob", log_of(second)), "the scrub does not name the damaged file")
         require(count_starts(second) > starts and second.client().get("large")[0] == LARGE, "the value differs")
         damage(second, LOG, zero)
         site.wait(lambda: id_of(second) not in (None, former), "the repair of the log")
