@@ -6,10 +6,11 @@
 // sim_cluster --disasters ...                 restores and forced clusters instead of these faults (disaster_run.h)
 // sim_cluster --repairs ...                   faults that a cluster heals by itself (repair_run.h)
 // sim_cluster --spares ...                    more machines than copies (spare_run.h)
-// sim_cluster --verbose ...                   prints the log lines of --disasters, --repairs, --spares, --site, --archive or --move
+// sim_cluster --verbose ...                   prints the log lines of --disasters, --repairs, --spares, --site, --archive, --move or --kine
 // sim_cluster --site ...                      a random mix of all faults and of an operator's commands (site_run.h)
 // sim_cluster --archive ...                   a site with an archive, and faults of its bucket and clocks (archive_run.h)
 // sim_cluster --move ...                      a live move from etcd, with faults at each step (move_run.h)
+// sim_cluster --kine ...                      the same from kine
 //
 // The last line is "sim: N passed, N failed". A failure prints the command that replays it.
 #include <algorithm>
@@ -247,22 +248,16 @@ int ArchiveMain(const std::vector<std::string_view>& canaries, const Mutants& mu
   return runs.Run(seed, seeds, jobs);
 }
 
-CounterFields MoveFields(MoveCounters& c) {
+CounterFields KineMoveFields(MoveCounters& c) {
   return {{"writes", &c.clients.writes},
           {"direct", &c.clients.direct},
-          {"fenced", &c.clients.fenced},
           {"reads", &c.clients.reads},
           {"events", &c.clients.events},
-          {"renewals", &c.clients.renewals},
-          {"denied", &c.clients.denied},
           {"compactions", &c.clients.compactions},
           {"site-faults", &c.site_faults},
           {"source-faults", &c.source_faults},
-          {"late-alarms", &c.late_alarms},
           {"switches", &c.switches},
           {"abandoned", &c.abandoned},
-          {"returns", &c.returns},
-          {"cancels", &c.cancels},
           {"second-copies", &c.second_copies},
           {"finished", &c.finished},
           {"equal-hashes", &c.equal_hashes},
@@ -272,17 +267,29 @@ CounterFields MoveFields(MoveCounters& c) {
           {"virtual-seconds", &c.virtual_seconds}};
 }
 
+CounterFields EtcdMoveFields(MoveCounters& c) {
+  CounterFields fields = KineMoveFields(c);
+  fields.insert(fields.end(), {{"fenced", &c.clients.fenced},
+                               {"renewals", &c.clients.renewals},
+                               {"denied", &c.clients.denied},
+                               {"late-alarms", &c.late_alarms},
+                               {"returns", &c.returns},
+                               {"cancels", &c.cancels}});
+  return fields;
+}
+
+template <SourceKind kSource>
 int MoveMain(const std::vector<std::string_view>& canaries, const Mutants& mutants, uint64_t seed, uint64_t seeds,
              uint64_t jobs) {
   if (!canaries.empty()) {
     return RunCanaries(canaries, seed, kCanarySeeds,
-                       [](const Mutants& planted, uint64_t one) { return RunMove(one, planted).broken; });
+                       [](const Mutants& planted, uint64_t one) { return RunMove(kSource, one, planted).broken; });
   }
   const SeedRuns<MoveResult> runs{
-      .run = [&](uint64_t one) { return RunMove(one, mutants); },
-      .fields = MoveFields,
+      .run = [&](uint64_t one) { return RunMove(kSource, one, mutants); },
+      .fields = kSource == SourceKind::kKine ? KineMoveFields : EtcdMoveFields,
       .vacuous = [](const MoveCounters& c) { return std::string(c.clients.direct == 0 ? "no writes" : ""); },
-      .replay = "sim_cluster --move"};
+      .replay = kSource == SourceKind::kKine ? "sim_cluster --kine" : "sim_cluster --move"};
   return runs.Run(seed, seeds, jobs);
 }
 
@@ -295,7 +302,8 @@ constexpr SiteKind kSiteKinds[] = {{"--repairs", RepairMain, RepairMutantNames},
                                    {"--spares", SpareMain, SpareMutantNames},
                                    {"--site", SiteMain, SiteMutantNames},
                                    {"--archive", ArchiveMain, ArchiveMutantNames},
-                                   {"--move", MoveMain, MoveMutantNames}};
+                                   {"--move", MoveMain<SourceKind::kEtcd>, MoveMutantNames},
+                                   {"--kine", MoveMain<SourceKind::kKine>, KineMutantNames}};
 
 int ClusterMain(const ClusterRunOptions& options, uint64_t seeds, uint64_t jobs) {
   const SeedRuns<ClusterResult> runs{
@@ -356,10 +364,10 @@ int Main(int argc, char** argv) {
     } else if (argument == "--mutant" && i + 1 < argc && Plant(argv[i + 1], &mutants)) {
       planted_names.push_back(argv[++i]);
     } else {
-      std::fprintf(
-          stderr,
-          "usage: sim_cluster [--seeds N] [--ops N] [--seed S] [--jobs N] [--trace N] [--mutant NAME] "
-          "[--verbose] [--canaries [--quick]] [--disasters] [--repairs] [--spares] [--site] [--archive] [--move]\n");
+      std::fprintf(stderr,
+                   "usage: sim_cluster [--seeds N] [--ops N] [--seed S] [--jobs N] [--trace N] [--mutant NAME] "
+                   "[--verbose] [--canaries [--quick]] [--disasters] [--repairs] [--spares] [--site] [--archive] "
+                   "[--move] [--kine]\n");
       return EXIT_FAILURE;
     }
   }

@@ -20,6 +20,8 @@ struct MoveClientCounters {
 
 class MoveClients {
  public:
+  static constexpr SourceKind kSource = SourceKind::kEtcd;
+
   MoveClients(Site& site, SimulatedEtcd& etcd);
   ~MoveClients();
 

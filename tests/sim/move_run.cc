@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "server/control/describe_move.h"
 #include "server/move/mover.h"
+#include "tests/sim/kine_clients.h"
 #include "tests/sim/site_faults.h"
 
 namespace regent::sim {
@@ -15,6 +16,7 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 using storage::MovePhase;
 
+template <typename Clients>
 class MovingDays {
  public:
   MovingDays(uint64_t seed, const Mutants& mutants) : site_(seed, mutants) {}
@@ -23,7 +25,7 @@ class MovingDays {
   MoveResult Run() {
     const MonotonicTime begun = site_.now();
     Build();
-    for (uint64_t round = 1; round <= 3 && GoesOn(); ++round) {
+    for (uint64_t round = 1; round <= 3 && GoesOn() && !(kIsKine && seen_.phase == MovePhase::kServing); ++round) {
       site_.BeginStep(10 * round);
       faults_.Begin();
       for (uint64_t left = 1 + site_.Draw(4); left > 0 && GoesOn(); --left) {
@@ -43,6 +45,8 @@ class MovingDays {
   }
 
  private:
+  static constexpr bool kIsKine = Clients::kSource == SourceKind::kKine;
+
   void Build() {
     site_.clients().SetPaused(true);
     site_.prepare = [this](Installation& machine) {
@@ -50,7 +54,9 @@ class MovingDays {
       machine.traits().move = [this, &machine](SimulatedHost& host) { return etcd_.OptionsFor(machine, host); };
     };
     Installation& first = site_.Init();
-    if (site_.OneIn(2)) clients_.EnableUsers();
+    if constexpr (!kIsKine) {
+      if (site_.OneIn(2)) clients_.EnableUsers();
+    }
     site_.Command(first, absl::StrCat("/set?standbys=", site_.Draw(2)));
     const std::string token = site_.IssueToken(first);
     for (uint64_t more = 2 + site_.Draw(2); more > 0; --more) site_.Join(site_.Add(), token);
@@ -113,6 +119,7 @@ class MovingDays {
   // Returns when the decisive step is on its way.
   void Operate() {
     asked_ = nullptr;
+    if (kIsKine && (seen_.phase != MovePhase::kFollowing || site_.OneIn(2))) return;
     if (seen_.phase == MovePhase::kFollowing && !site_.OneIn(4)) return Switch(/*is_calm=*/false);
     if (seen_.phase == MovePhase::kServing && !site_.OneIn(4)) return GoBack();
     if (seen_.phase == MovePhase::kLeaving) site_.OneIn(2) ? GoBack() : void(Ask("POST /move/cancel"));
@@ -120,14 +127,20 @@ class MovingDays {
 
   // Without a quiet time, so that the fence must stop the direct writers.
   void Switch(bool is_calm) {
-    const server::HttpResponse number = Ask("POST /move/check?quiet=0");
+    const std::string consent = kIsKine ? "&no-fence" : "";
+    const server::HttpResponse number = Ask("POST /move/check?quiet=0" + consent);
     if (number.status != 200) return;
-    const std::string check = absl::StrCat("?check=", std::stoi(number.body));
+    const std::string check = absl::StrCat("?check=", std::stoi(number.body), consent);
     for (int left = 30; left > 0 && Ask("GET /move/verdict" + check).status == 202; --left)
       site_.RunFor(milliseconds(300));
     has_switched_ = true;
-    if (!is_calm && site_.OneIn(3)) site_.OneIn(3) ? clients_.AddRole() : void(etcd_.faults().delays_alarms = true);
+    if (!is_calm && site_.OneIn(3)) site_.OneIn(3) ? ChangeUsers() : void(etcd_.faults().delays_alarms = true);
     clients_.Hurry();
+    if (kIsKine) {
+      etcd_.faults().delays_puts = !site_.OneIn(4);
+      etcd_.faults().stalls_watches = !is_calm && site_.OneIn(4);
+      site_.RunFor(milliseconds(50));
+    }
     Ask("POST /move/switch" + check, "", seconds(is_calm ? 10 : 0));
   }
 
@@ -164,6 +177,10 @@ class MovingDays {
     }
   }
 
+  void ChangeUsers() {
+    if constexpr (!kIsKine) clients_.AddRole();
+  }
+
   void StrikeSource(uint64_t kind) {
     SimulatedEtcd::Faults& faults = etcd_.faults();
     if (kind == 0) etcd_.SwitchOff();
@@ -171,7 +188,7 @@ class MovingDays {
     if (kind == 1) faults.is_silent[site_.Draw(2)] = true;
     if (kind == 2) faults.cut_off = FindLeader();
     if (kind == 3) faults.loses_responses = true;
-    if (kind == 4) clients_.AddRole();
+    if (kind == 4) ChangeUsers();
     if (kind != 5) return;
     faults.stalls_watches = true;
     site_.RunFor(seconds(4));
@@ -206,6 +223,7 @@ class MovingDays {
     if (person_.TakeOrders() || harm.MayLoseWrites() || harm.undoes_order) {
       const bool may_lack_move = person_.restores() > 0 || harm.old_images > 0 || seen_.phase == MovePhase::kNone;
       ++(has_switched_ || may_lack_move ? counters_.ended_by_loss : counters_.losses_survived);
+      if constexpr (kIsKine) clients_.OnClusterLoss();
     }
     Require(clients_.violation());
     Require(flaw);
@@ -218,8 +236,13 @@ class MovingDays {
   std::string FindUnrest() {
     if (etcd_.node() == nullptr || FindLeader() == nullptr) return "a side does not serve";
     const auto record = RecordOf(*FindLeader());
-    if (server::MoveDiffers(*record)) return "the copy differs: " + record->evidence.difference + record->different_key;
-    if (seen_.phase == MovePhase::kServing) return etcd_.store().Alarms().empty() ? "both sides take writes" : "";
+    // A forwarded write that reaches kine after the switch looks like a direct one if no member reports it.
+    const bool is_late_write =
+        record->evidence.difference.starts_with("a client has written to kine") && record->different == 0;
+    if (server::MoveDiffers(*record) && !is_late_write)
+      return "the copy differs: " + record->evidence.difference + record->different_key;
+    if (seen_.phase == MovePhase::kServing)
+      return !kIsKine && etcd_.store().Alarms().empty() ? "both sides take writes" : "";
     if (seen_.phase != MovePhase::kFollowing || !record->evidence.problem.empty())
       return "the move is stuck: " + server::MovePhaseText(*record) + ". " + record->evidence.problem;
     return etcd_.store().Alarms().empty() ? "" : "a fence is left";
@@ -263,8 +286,8 @@ class MovingDays {
 
   MoveCounters counters_;
   Site site_;
-  SimulatedEtcd etcd_{site_};
-  MoveClients clients_{site_, etcd_};
+  SimulatedEtcd etcd_{site_, Clients::kSource};
+  Clients clients_{site_, etcd_};
   SiteOperator person_{site_};
   SiteFaults faults_{site_, person_};
   Installation* asked_ = nullptr;
@@ -275,6 +298,9 @@ class MovingDays {
 
 }  // namespace
 
-MoveResult RunMove(uint64_t seed, const Mutants& mutants) { return MovingDays(seed, mutants).Run(); }
+MoveResult RunMove(SourceKind source, uint64_t seed, const Mutants& mutants) {
+  return source == SourceKind::kKine ? MovingDays<KineClients>(seed, mutants).Run()
+                                     : MovingDays<MoveClients>(seed, mutants).Run();
+}
 
 }  // namespace regent::sim

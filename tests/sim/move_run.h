@@ -6,6 +6,8 @@
 //
 // Old images and the operator's orders may lose writes (docs/recovery.md), and with them a switch. They end the run, unless the
 // cluster has only followed so far: then the source has everything, and the move must go on.
+//
+// With kine, the clients are those of kine_clients.h. There is no way back, so the switch comes later.
 #pragma once
 
 #include <cstdint>
@@ -28,6 +30,6 @@ struct MoveResult {
   MoveCounters counters;
 };
 
-MoveResult RunMove(uint64_t seed, const Mutants& mutants);
+MoveResult RunMove(SourceKind source, uint64_t seed, const Mutants& mutants);
 
 }  // namespace regent::sim

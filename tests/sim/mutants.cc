@@ -151,6 +151,15 @@ constexpr Named kOfMoves[] = {
     {"reads_past_fence", [](Mutants& mutants) -> bool& { return mutants.move.reads_past_fence; }},
 };
 
+constexpr Named kOfKine[] = {
+    {"answers_while_holding", [](Mutants& mutants) -> bool& { return mutants.move.answers_while_holding; }},
+    {"keeps_late_writes", [](Mutants& mutants) -> bool& { return mutants.move.keeps_late_writes; }},
+    {"repeats_copied_writes", [](Mutants& mutants) -> bool& { return mutants.move.repeats_copied_writes; }},
+    {"watches_across_copy", [](Mutants& mutants) -> bool& { return mutants.move.watches_across_copy; }},
+    {"serves_behind_kine", [](Mutants& mutants) -> bool& { return mutants.move.serves_behind; }},
+    {"forgets_grants", [](Mutants& mutants) -> bool& { return mutants.move.forgets_leases; }},
+};
+
 std::vector<std::string_view> NamesOf(std::span<const Named> table) {
   std::vector<std::string_view> names;
   for (const Named& mutant : table) names.push_back(mutant.name);
@@ -319,12 +328,14 @@ std::vector<std::string_view> SpareMutantNames() { return NamesOf(kOfSpares); }
 std::vector<std::string_view> SiteMutantNames() { return NamesOf(kOfSites); }
 std::vector<std::string_view> ArchiveMutantNames() { return NamesOf(kOfArchives); }
 std::vector<std::string_view> MoveMutantNames() { return NamesOf(kOfMoves); }
+std::vector<std::string_view> KineMutantNames() { return NamesOf(kOfKine); }
 
 bool Plant(std::string_view name, Mutants* mutants) {
   for (const std::span<const Named> table :
        {std::span<const Named>(kOfSingleNodes), std::span<const Named>(kOfClusters),
         std::span<const Named>(kOfDisasters), std::span<const Named>(kOfRepairs), std::span<const Named>(kOfSpares),
-        std::span<const Named>(kOfSites), std::span<const Named>(kOfArchives), std::span<const Named>(kOfMoves)}) {
+        std::span<const Named>(kOfSites), std::span<const Named>(kOfArchives), std::span<const Named>(kOfMoves),
+        std::span<const Named>(kOfKine)}) {
     for (const Named& mutant : table) {
       if (mutant.name == name) return mutant.flag(*mutants) = true;
     }

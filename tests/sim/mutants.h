@@ -43,6 +43,7 @@ std::vector<std::string_view> SpareMutantNames();     // spare_run.h
 std::vector<std::string_view> SiteMutantNames();      // site_run.h
 std::vector<std::string_view> ArchiveMutantNames();   // archive_run.h
 std::vector<std::string_view> MoveMutantNames();      // move_run.h
+std::vector<std::string_view> KineMutantNames();      // move_run.h, with kine
 // False: no mutant has this name.
 bool Plant(std::string_view name, Mutants* mutants);
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "api/contract/status_macros.h"
+#include "api/contract/wire.h"
 #include "storage/etcd_file/etcd_import.h"
 #include "tests/sim/blocking_loop.h"
 
@@ -41,6 +42,22 @@ struct Connection {
 };
 
 absl::Status ConnectionLost() { return absl::UnavailableError("the connection is lost"); }
+
+api::Method AsKine(const api::Method& method) {
+  if (method.path.starts_with("/etcdserverpb.KV/") || method.path.ends_with("/Watch")) return method;
+  const auto answer = [path = method.path](const std::shared_ptr<api::Call>& call, std::string_view request) {
+    std::string response;
+    if (path.ends_with("/Status")) api::AppendBytes(response, 2, "3.5.13");
+    if (path.ends_with("/LeaseGrant")) {
+      for (const int id_or_ttl : {2, 3})
+        api::AppendUint64(response, id_or_ttl, api::WireReader(request).Next().value().varint);
+    }
+    if (response.empty()) return call->Finish(absl::UnimplementedError("kine lacks " + path));
+    call->Send({std::make_shared<const std::string>(response)});
+    call->Finish(absl::OkStatus());
+  };
+  return {.path = method.path, .unary = answer};
+}
 
 }  // namespace
 
@@ -121,6 +138,11 @@ class SimulatedEtcd::Exchange final : public api::Call, public std::enable_share
     }
     if (is_cut_) return;
     const MonotonicTime now = etcd_.wire_->Now();
+    if (etcd_.faults_.delays_puts && path_.ends_with("/Put") && etcd_.random_() % 3 == 0)
+      arrives_at_ =
+          std::max(arrives_at_, now + std::chrono::milliseconds(etcd_.random_() % (1000 >> etcd_.random_() % 6)));
+    if (etcd_.faults_.delays_puts && path_.ends_with("/Watch"))
+      arrives_at_ = std::max(arrives_at_, now + std::chrono::milliseconds(80));
     arrives_at_ = std::max(arrives_at_ + Duration(1), now + etcd_.site_.wires().Delay());
     etcd_.wire_->PostAfter(arrives_at_ - now, [self = shared_from_this(), arrive = std::move(arrive)] { arrive(); });
   }
@@ -173,8 +195,9 @@ class SimulatedEtcd::Channel final : public server::SourceChannel {
   const std::shared_ptr<const Connection> connection_;
 };
 
-SimulatedEtcd::SimulatedEtcd(Site& site)
+SimulatedEtcd::SimulatedEtcd(Site& site, SourceKind kind)
     : site_(site),
+      kind_(kind),
       random_(site.world().random()),
       credentials_(std::make_unique<OnlyCertificates>()),
       machine_(site.world(), "etcd"),
@@ -201,6 +224,7 @@ server::MoveOptions SimulatedEtcd::OptionsFor(const Installation& machine, Simul
       .open_channel = open,
       .new_worker = [&host](const std::string& name) { return std::make_shared<SimulatedWorker>(host.NewLoop(name)); },
       .batch_bytes = 500,
+      .page_keys = 40,
       .free_bytes_min = 0,
       .hash_seconds = 20,
       .mutants = site_.world().mutants.move};
@@ -216,7 +240,7 @@ const api::Method* SimulatedEtcd::FindMethod(const std::string& path) {
     const api::ServiceOptions options{.now = [this] { return site_.now(); }, .credentials = credentials_.get()};
     for (const api::Method& method :
          services_.emplace_back(std::make_unique<api::Services>(*node(), options))->Methods())
-      methods_[method.path] = method;
+      methods_[method.path] = kind_ == SourceKind::kKine ? AsKine(method) : method;
   }
   return &methods_.at(path);
 }

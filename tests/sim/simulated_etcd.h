@@ -1,5 +1,7 @@
 // The source of a simulated move. A member of Regent stands in for etcd, behind its real services: the conformance suite
 // compares the two. It has three addresses, whose calls the network delays and loses.
+//
+// As kine, it has no cluster ID, keeps no leases, and lacks all services except KV and Watch.
 #pragma once
 
 #include <array>
@@ -13,6 +15,8 @@
 
 namespace regent::sim {
 
+enum class SourceKind : uint8_t { kEtcd, kKine };
+
 class SimulatedEtcd {
  public:
   static constexpr size_t kAddresses = 3;
@@ -20,11 +24,12 @@ class SimulatedEtcd {
     std::array<bool, kAddresses> is_silent{};
     const Installation* cut_off = nullptr;
     bool delays_alarms = false;  // their changes arrive up to ten seconds late
+    bool delays_puts = false;    // some, or their responses, by up to a second; events lag, too
     bool loses_responses = false;
     bool stalls_watches = false;
   };
 
-  explicit SimulatedEtcd(Site& site);
+  SimulatedEtcd(Site& site, SourceKind kind);
   ~SimulatedEtcd();
 
   static storage::MoveSource Source();
@@ -48,6 +53,7 @@ class SimulatedEtcd {
   const api::Method* FindMethod(const std::string& path);  // null: it does not serve
 
   Site& site_;
+  const SourceKind kind_;
   std::mt19937_64 random_;
   const std::unique_ptr<api::Credentials> credentials_;
   std::vector<std::unique_ptr<api::Services>> services_;  // of all its processes
