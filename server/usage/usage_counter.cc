@@ -18,11 +18,11 @@ uint64_t AmountOf(const UsageAmounts& amounts, UsageQuery::Sort sort) {
 }
 
 // Keeps the `count` first keys in descending order. Among equal ones, the earlier key wins.
-void RankKey(std::string_view key, const UsageAmounts& amounts, UsageQuery::Sort sort, size_t count,
+void RankKey(std::string_view key, const UsageAmounts& amounts, uint64_t UsageAmounts::*by, size_t count,
              std::vector<NamedUsage>& ranking) {
-  const uint64_t amount = AmountOf(amounts, sort);
-  const auto place = std::partition_point(
-      ranking.begin(), ranking.end(), [&](const NamedUsage& other) { return AmountOf(other.amounts, sort) >= amount; });
+  const uint64_t amount = amounts.*by;
+  const auto place = std::partition_point(ranking.begin(), ranking.end(),
+                                          [&](const NamedUsage& other) { return other.amounts.*by >= amount; });
   if (amount == 0 || static_cast<size_t>(place - ranking.begin()) == count) return;
   ranking.insert(place, {std::string(CutName(key)), amounts});
   if (ranking.size() > count) ranking.pop_back();
@@ -59,8 +59,8 @@ void UsageCounter::EndKey() {
   if (!query_.in_namespace.empty() && !IsInNamespace(key_.name, query_.in_namespace)) return;
   usage_.total += key_.amounts;
   Group(CutName(GroupOfKey(query_, key_.name))) += key_.amounts;
-  RankKey(key_.name, key_.amounts, UsageQuery::Sort::kBytes, query_.keys, usage_.largest_keys);
-  RankKey(key_.name, key_.amounts, UsageQuery::Sort::kWrites, query_.keys, usage_.most_written_keys);
+  RankKey(key_.name, key_.amounts, &UsageAmounts::live_bytes, query_.keys, usage_.largest_keys);
+  RankKey(key_.name, key_.amounts, &UsageAmounts::writes, query_.keys, usage_.most_written_keys);
 }
 
 UsageAmounts& UsageCounter::Group(std::string_view name) {

@@ -178,6 +178,13 @@ TEST(UsageScanTest, SelectsAndOrders) {
             "         1    96 bytes   384 bytes           5  /registry/leases/b/busy\n");
 }
 
+TEST(UsageScanTest, HistoryDoesNotMakeAKeyLarge) {
+  storage::Store store;
+  store.Put("large", std::string(100, 'v'));
+  for (int i = 0; i < 10; ++i) store.Put("busy", "v");
+  EXPECT_THAT(NamesIn(Scanned(store, {}).largest_keys), ElementsAre("large", "busy"));
+}
+
 TEST(UsageQueryTest, GroupsKeys) {
   const std::vector<std::array<std::string, 4>> cases = {
       {"/registry/pods/a/p", "pods", "a", "/registry/"},
