@@ -26,7 +26,7 @@ section > p { color: var(--soft); }
 .columns, .columns > div { display: grid; gap: 16px; align-content: start; min-width: 0; }
 th, td, li, dd, p { overflow-wrap: anywhere; }
 table { border-collapse: collapse; width: 100%; margin-top: 12px; table-layout: fixed; }
-thead th:nth-child(1), thead th:nth-child(2) { width: 27%; }
+thead th:nth-child(1) { width: 26%; } thead th:nth-child(2) { width: 22%; } thead th:nth-child(5) { width: 16%; }
 th, td { text-align: left; vertical-align: top; padding: 10px 16px 10px 0; border-top: 1px solid var(--line); }
 thead th { color: var(--soft); font-size: 14px; font-weight: 500; border: 0; padding-bottom: 4px; }
 small { display: block; color: var(--soft); font-size: 14px; font-weight: 400; }
