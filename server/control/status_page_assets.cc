@@ -1,9 +1,9 @@
 #include "server/control/status_page.h"
 
 namespace regent::server {
+namespace {
 
-std::string_view StatusPageStyle() {
-  return R"css(
+constexpr std::string_view kPageStyle = R"css(
 :root { color-scheme: light dark;
   --page: #f4f5f7; --card: #fff; --line: #e3e6ea; --text: #1c2530; --soft: #59636f;
   --good: #17703f; --warning: #8a5200; --bad: #b3261e; --neutral: #59636f;
@@ -77,7 +77,10 @@ a { color: inherit; margin-left: 8px; }
   td:not(:nth-of-type(1)) { font-size: 14px; }
   td:not(:nth-of-type(1))::before { content: attr(data-column); display: block; color: var(--soft); font-size: 13px; } }
 )css";
-}
+
+}  // namespace
+
+std::string_view StatusPageStyle() { return kPageStyle; }
 
 std::string_view StatusPageScript() {
   return R"js(
