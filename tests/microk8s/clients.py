@@ -5,6 +5,7 @@ import itertools
 import json
 import ssl
 import threading
+import time
 import uuid
 
 from hosts import eventually, require
@@ -47,13 +48,15 @@ def violations(acknowledged, found):
 
 @contextlib.contextmanager
 def writing(hosts):
-    """Writes through every API server meanwhile. Afterwards, each must have all old objects and all acknowledged writes."""
-    acknowledged, done = stored(hosts[0]), threading.Event()
+    """Writes through every API server meanwhile. Afterwards, each must have all old objects and all acknowledged writes.
+    Yields the times of these."""
+    acknowledged, times, done = stored(hosts[0]), [], threading.Event()
 
     def write(host):
         name = uuid.uuid4().hex
         if written := create(host, name):
             acknowledged[name] = written
+            times.append(time.monotonic())
         return written
 
     def keep_writing(host):
@@ -69,7 +72,7 @@ def writing(hosts):
     for writer in writers:
         writer.start()
     try:
-        yield
+        yield times
         await_node(*hosts)
     finally:
         done.set()
@@ -82,17 +85,19 @@ def writing(hosts):
 
 
 @contextlib.contextmanager
-def moving(hosts, store):
-    """Also checks what a client sees that has slept through the move."""
+def moving(hosts, store, follows=True):
+    """Also checks what a client sees that has slept through the move. Only a Regent that follows keeps the resourceVersions."""
     first, name = hosts[0], uuid.uuid4().hex
     old = eventually(lambda: create(first, name), "a write")
-    with writing(hosts):
+    with writing(hosts) as times:
         yield
+    print(f"  to {store} on {len(hosts)} nodes: no write for {max(b - a for a, b in itertools.pairwise(times)):.0f} s", flush=True)
     uses(hosts, store)
     event = request(first, "GET", f"{MAPS}?watch=1&resourceVersion={old}&timeoutSeconds=10")
     require(event.get("object", {}).get("code") == 410, f"an old watch is not told to list again: {event}")
-    answer = request(first, "PUT", f"{MAPS}/{name}", {"metadata": {"name": name, "resourceVersion": str(old)}})
-    require(answer.get("code") == 409, f"an update with an old resourceVersion is no conflict: {answer}")
+    answer = request(first, "PUT", f"{MAPS}/{name}", {"metadata": {"name": name, "resourceVersion": str(old)}, "data": {"name": name}})
+    expected = ("kind", "ConfigMap") if store == "regent" and follows else ("code", 409)
+    require(expected in answer.items(), f"an update with an old resourceVersion lacks {expected}: {answer}")
 
 
 def uses(hosts, store):
@@ -101,4 +106,5 @@ def uses(hosts, store):
         state = host.run(f"systemctl is-active {unit} || true").strip()
         require((state == "active") == (name == store), f"{unit} is {state} on {host.name}")
     for host in hosts:
+        host.run("test ! -e /run/regent-microk8s-source.sock")
         require(host.run("microk8s regent status") == f"Datastore: {store}\n", f"{host.name} does not use {store}")

@@ -32,8 +32,8 @@ def one_node():
             follow("Go back to dqlite", n1=hosts)
         require("deleted" not in stored(n1), "a deleted object is back")
         backup_is_current(n1, "after-disable")
-        with moving(hosts, "regent"):
-            n1.run("microk8s enable regent")
+        with moving(hosts, "regent", follows=False), setting(n1, "regent-microk8s-source", "ExecStart=\nExecStart=false"):
+            require("cannot follow dqlite" in n1.run("microk8s enable regent"), "the longer stop is not explained")
 
 
 def three_nodes():

@@ -84,16 +84,17 @@ class Decisions(unittest.TestCase):
 class Cluster:
     """Three nodes. The actions with the numbers in `failing` fail, before or after their effect."""
 
-    def __init__(self, failing, has_effect):
+    def __init__(self, failing, has_effect, can_follow=True):
+        self.can_follow = can_follow
         self.failing, self.has_effect, self.actions = failing, has_effect, 0
-        self.serving = dict.fromkeys(("127.0.0.1", "b", "c"), DQLITE)  # None: frozen
+        self.serving = dict.fromkeys(("127.0.0.1", "b", "c"), DQLITE)  # None: stopped
         self.current = {DQLITE}  # the stores that have all writes
         self.violations = []
 
     def call(self, node, step, store=None, **_):
         self.actions += 1
         if self.has_effect or self.actions not in self.failing:
-            if step == "freeze":
+            if step == "stop":
                 self.serving[node] = None
             elif step == "copy":
                 self.current.add(REGENT)
@@ -109,10 +110,11 @@ class Cluster:
 
     def enable_twice(self, meanwhile=lambda: None):
         stores = {name: mock.Mock(members=list) for name in (DQLITE, REGENT)}
+        following = mock.Mock(finish=lambda: self.call("127.0.0.1", "copy"), start=mock.Mock(side_effect=None if self.can_follow else Failure()))
         pool = move.ThreadPoolExecutor
         with tempfile.TemporaryDirectory() as folder, contextlib.redirect_stdout(io.StringIO()), contextlib.redirect_stderr(io.StringIO()), \
             mock.patch("os.fsync"), mock.patch.multiple(
-                move, JOURNAL=Path(folder, "journal"), SCRATCH=Path(folder, "scratch"), peers=self, STORES=stores,
+                move, JOURNAL=Path(folder, "journal"), SCRATCH=Path(folder, "scratch"), peers=self, STORES=stores, following=following,
                 steps=mock.Mock(current_store=lambda: self.serving["127.0.0.1"]), check_nodes=lambda _: list(self.serving),
                 copy_data=lambda _, node: self.call(node, "copy"), await_api_server=mock.Mock(), ThreadPoolExecutor=lambda: pool(1)):
             with contextlib.suppress(Failure):
@@ -127,9 +129,9 @@ class Coordinator(unittest.TestCase):
     def test_a_second_command_finishes_the_move_and_no_outdated_store_ever_serves(self):
         actions = Cluster((), True).enable_twice().actions
         self.assertGreater(actions, 10)
-        for first, count, has_effect in itertools.product(range(1, actions + 1), (1, 2, 4, 100), (False, True)):
-            with self.subTest(first=first, count=count, has_effect=has_effect):
-                cluster = Cluster(range(first, first + count), has_effect).enable_twice()
+        for first, count, has_effect, can_follow in itertools.product(range(1, actions + 1), (1, 2, 4, 100), (False, True), (False, True)):
+            with self.subTest(first=first, count=count, has_effect=has_effect, can_follow=can_follow):
+                cluster = Cluster(range(first, first + count), has_effect, can_follow).enable_twice()
                 self.assertEqual(cluster.violations, [])
                 self.assertEqual(set(cluster.serving.values()), {REGENT})
 
@@ -140,9 +142,9 @@ class Coordinator(unittest.TestCase):
             cluster.enable_twice(meanwhile=lambda: cluster.serving.update(b=DQLITE, c=DQLITE))
         self.assertIsNone(cluster.serving["127.0.0.1"])
 
-    def test_the_model_finds_an_ignored_failure_to_freeze(self):
+    def test_the_model_finds_an_ignored_failure_to_stop(self):
         with mock.patch.object(move, "refuse"):
-            self.assertTrue(Cluster([2], False).enable_twice().violations)
+            self.assertTrue(Cluster([7], False).enable_twice().violations)
 
 
 if __name__ == "__main__":

@@ -15,6 +15,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import export
+import following
 import peers
 import steps
 from decisions import DQLITE, OTHER, REGENT, differing_keys, first_revision, machines, membership_problems, needed_bytes, printable
@@ -36,10 +37,8 @@ def move_to(target: str) -> None:
     move = uuid.uuid4().hex
     write(JOURNAL, json.dumps({"move": move, "nodes": nodes, "store": OTHER[target]}))
     try:
-        print(f"Stopping the API servers. If this command is interrupted, run on this node: microk8s regent {COMMANDS[target]}")
-        refuse(on_all(nodes, "freeze", move=move, coordinator=socket.gethostname(), command=COMMANDS[target]))
-        copy_data(target, nodes[0])
-        join_nodes(target, nodes, move)
+        print(f"If this command is interrupted, run on this node: microk8s regent {COMMANDS[target]}")
+        prepare_store(target, nodes, move)
         write(JOURNAL, json.dumps({"move": move, "nodes": nodes, "store": target}))
     except (Failure, OSError) as error:
         print(printable(str(error)), file=sys.stderr)  # now, because the rollback may fail, too
@@ -66,6 +65,36 @@ def check_nodes(target: str) -> list[str]:
     return nodes
 
 
+def prepare_store(target: str, nodes: list[str], move: str) -> None:
+    """Afterwards, the API servers are stopped, and each node can continue with either store."""
+    refuse(on_all(nodes, "freeze", move=move, coordinator=socket.gethostname(), command=COMMANDS[target], keeps_running=True))
+    follows = target == REGENT and begin_following()
+    if follows:
+        join_nodes(target, nodes, move, follows=True)
+    print("Stopping the API servers.")
+    refuse(on_all(nodes, "stop", move=move))
+    if follows:
+        following.finish()
+    else:
+        copy_data(target, nodes[0])
+        join_nodes(target, nodes, move, follows=False)
+    if {member.address for member in STORES[OTHER[target]].members()} - set(nodes):
+        raise Failure("A node has joined the cluster or changed its address meanwhile. Run the command again.")
+    refuse(on_all(nodes, "prepare", move=move, store=target))
+
+
+def begin_following() -> bool:
+    """Older versions of k8s-dqlite list and watch in other ways, but their own migrator can read them."""
+    print("Copying the keys to regent. The API servers keep running.")
+    try:
+        following.start()
+    except Failure as error:
+        print(f"Regent cannot follow dqlite, so the API servers must stop for the copy. {printable(str(error))}")
+        STORES[REGENT].retire()
+        return False
+    return True
+
+
 def copy_data(target: str, address: str) -> None:
     old, new = STORES[OTHER[target]], STORES[target]
     SCRATCH.mkdir(mode=0o700)
@@ -81,13 +110,10 @@ def copy_data(target: str, address: str) -> None:
         raise Failure(f"The copy has the revision {new.revision()} instead of at least {revision}.")
 
 
-def join_nodes(target: str, nodes: list[str], move: str) -> None:
+def join_nodes(target: str, nodes: list[str], move: str, *, follows: bool) -> None:
     for node in nodes[1:]:
         print(f"Adding {node}.")
-        peers.call(node, "join", move=move, store=target, invitation=STORES[target].invite(nodes[0]), address=node)
-    if {member.address for member in STORES[OTHER[target]].members()} - set(nodes):
-        raise Failure("A node has joined the cluster or changed its address meanwhile. Run the command again.")
-    refuse(on_all(nodes, "prepare", move=move, store=target))
+        peers.call(node, "join", move=move, store=target, invitation=STORES[target].invite(nodes[0]), address=node, follows=follows)
 
 
 def finish() -> None:

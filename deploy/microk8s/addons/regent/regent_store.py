@@ -58,6 +58,9 @@ class Regent:
                                  ((row, key, seconds_to_live(key), value)
                                   for row, (key, value) in enumerate(export.entries(exported), revision + 1)))
         run(PROGRAM, "restore", file, "--self-healing", "--data-dir", self.folder, "--bump-revision", "1", "--mark-compacted")
+        self.start()
+
+    def start(self) -> None:
         run(PROGRAM, "init", *zone_flags(read(DATA / "args/ha-conf")))
 
     def invite(self, address: str) -> dict[str, str]:

@@ -12,6 +12,7 @@ import socket
 from pathlib import Path
 from typing import Any, Callable
 
+import following
 from decisions import DQLITE, MIB, OTHER, REGENT, settle_problem, store_in, with_port, with_store
 from machine import DATA, LOCKS, STATE, Failure, daemon, locked, read, read_record, remove, run, sync_services, write
 from regent_store import PROGRAM
@@ -66,12 +67,19 @@ def check_port(address: str, port: int) -> None:
         raise Failure(f"{with_port(address, port)} is unreachable ({error}). Start that node, or open the port in the firewall.") from None
 
 
-def freeze(move: str, coordinator: str, command: str) -> None:
+def freeze(move: str, coordinator: str, command: str, *, keeps_running: bool = False) -> None:
+    """With `keeps_running`, an API server that runs goes on until stop()."""
     if not frozen_for(move):
         refuse_frozen()
         write(FROZEN, json.dumps({"move": move, "coordinator": coordinator, "command": command, "complete": [current_store()]}))
     # Without this lock, MicroK8s refuses joins and dbctl, which could now meet an outdated or half-filled store.
     remove(HA_CLUSTER)
+    if not keeps_running:
+        daemon("stop", "kubelite")
+
+
+def stop(move: str) -> None:
+    require_frozen(move)
     daemon("stop", "kubelite")
 
 
@@ -82,9 +90,11 @@ def invite(store: str, address: str) -> dict[str, str]:
     return STORES[store].invite(address)
 
 
-def join(move: str, store: str, invitation: dict[str, str], address: str) -> None:
+def join(move: str, store: str, invitation: dict[str, str], address: str, *, follows: bool = False) -> None:
     require_frozen(move)
     STORES[store].join(invitation, address)
+    if follows:
+        following.open_source()
 
 
 def prepare(move: str, store: str) -> None:
@@ -111,6 +121,7 @@ def continue_with(store: str) -> None:
         raise Failure(problem)
     if frozen:
         write(FROZEN, json.dumps({**frozen, "complete": [store]}))
+    following.close_source()
     STORES[OTHER[store]].retire()
     write(ARGUMENTS, with_store(read(ARGUMENTS), store))
     if store == REGENT:
@@ -136,7 +147,7 @@ def require_frozen(move: str) -> dict[str, Any]:
 
 
 STEPS: dict[str, Callable[..., Any]] = {
-    "check": check, "freeze": freeze, "invite": invite, "join": join, "prepare": prepare, "settle": settle, "serving": serving}
+    "check": check, "freeze": freeze, "stop": stop, "invite": invite, "join": join, "prepare": prepare, "settle": settle, "serving": serving}
 
 
 def perform(step: str, arguments: dict[str, Any]) -> Any:
