@@ -163,6 +163,21 @@ groups:
         annotations:
           summary: The Regent cluster {{ $labels.job }} refuses Kubernetes events.
           description: Its store has reached 80% of the quota. Run "regent usage" to see what fills it.
+      - alert: RegentMoveLags
+        expr: max without (instance, pod, node) (regent_move_lag_seconds) > 10
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: The Regent cluster {{ $labels.job }} is behind the source of its move.
+          description: It cannot switch until it has caught up. Run "regent move status".
+      - alert: RegentMoveDiffers
+        expr: max without (instance, pod, node) (regent_move_differs) == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: The data of the Regent cluster {{ $labels.job }} differs from the source of its move.
+          description: Keep the data of both sides, and run "regent move status".
       - alert: RegentSlowDisk
         expr: regent_slow_disk == 1
         for: 5m

@@ -1,4 +1,4 @@
-"""Prometheus' own tool evaluates the archive's alerts for two members and a spare."""
+"""Prometheus' own tool evaluates the alerts about the archive, a move and events for two members and a spare."""
 import json
 
 from hosts import ROOT, WORK, execute, require
@@ -6,22 +6,28 @@ from regent_test import Failed
 
 FOLDER = WORK / "alert_rules"
 PROMTOOL = FOLDER / "usr/bin/promtool"
-SOUND = {"enabled": 1, "restorable": 1, "age_seconds": 50, "interval_seconds": 60, "holes": 1, "failing": 0, "incident": 0, "has_leader": 1}
+SOUND = {"enabled": 1, "restorable": 1, "age_seconds": 50, "interval_seconds": 60, "holes": 1, "failing": 0, "incident": 0, "has_leader": 1,
+         "regent_move_lag_seconds": 0, "regent_move_differs": 0, "regent_events_refused_total": 7}
 OFF = dict.fromkeys(SOUND, 0) | {"has_leader": 1}
 # What has changed on each member, for how many minutes, and the alert that then fires.
 CASES = [
     ({}, {}, 90, None),
-    ({"age_seconds": 700}, {"age_seconds": 700}, 10, "Behind"),
-    ({"age_seconds": 700}, {"age_seconds": 0, "has_leader": 0}, 10, "Behind"),
+    ({"age_seconds": 700}, {"age_seconds": 700}, 10, "ArchiveBehind"),
+    ({"age_seconds": 700}, {"age_seconds": 0, "has_leader": 0}, 10, "ArchiveBehind"),
     ({}, {"age_seconds": 700, "has_leader": 0}, 10, None),
     ({"age_seconds": 3000, "interval_seconds": 3600}, {"age_seconds": 3000, "interval_seconds": 3600}, 10, None),
     ({"failing": 1}, {}, 5, None),
-    ({"failing": 1}, {}, 15, "Failing"),
-    ({"restorable": 0}, {"restorable": 0}, 90, "NotRestorable"),
-    ({"holes": 2}, {"holes": 2}, 10, "Hole"),
+    ({"failing": 1}, {}, 15, "ArchiveFailing"),
+    ({"restorable": 0}, {"restorable": 0}, 90, "ArchiveNotRestorable"),
+    ({"holes": 2}, {"holes": 2}, 10, "ArchiveHole"),
     ({"holes": 2}, {"holes": 2}, 90, None),
-    ({"incident": 1}, {"incident": 1}, 2, "Incident"),
-    (OFF, OFF, 90, "Stopped"),
+    ({"incident": 1}, {"incident": 1}, 2, "ArchiveIncident"),
+    (OFF, OFF, 90, "ArchiveStopped"),
+    ({"regent_move_lag_seconds": 60}, {}, 10, None),
+    ({"regent_move_lag_seconds": 60}, {}, 20, "MoveLags"),
+    ({"regent_move_differs": 1}, {}, 2, "MoveDiffers"),
+    ({"regent_events_refused_total": 9}, {}, 10, "RefusesEvents"),
+    ({"regent_events_refused_total": 9}, {}, 20, None),
 ]
 
 
@@ -37,9 +43,9 @@ def rule_test(first, second, minutes, alert):
     series = []
     for node, before, changes in (("n1", SOUND, first), ("n2", SOUND, second), ("spare", OFF, {})):
         for name, value in before.items():
-            metric = "etcd_server_has_leader" if name == "has_leader" else f"regent_archive_{name}"
+            metric = "etcd_server_has_leader" if name == "has_leader" else name if name.startswith("regent_") else f"regent_archive_{name}"
             series.append({"series": f'{metric}{{job="a",instance="{node}"}}', "values": f"{value}+0x70 {changes.get(name, value)}+0x{minutes}"})
-    wanted = [{"labels": f'{{alertname="RegentArchive{alert}"}}', "value": 1}] if alert else []
+    wanted = [{"labels": f'{{alertname="Regent{alert}"}}', "value": 1}] if alert else []
     check = {"expr": 'count by (alertname) (ALERTS{alertstate="firing"})', "eval_time": f"{70 + minutes}m", "exp_samples": wanted}
     return {"interval": "1m", "input_series": series, "promql_expr_test": [check]}
 
