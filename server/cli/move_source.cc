@@ -50,6 +50,9 @@ absl::StatusOr<std::string> ReadPassword(const std::string& path) {
 absl::StatusOr<storage::MoveSource> ReadMoveSource(std::map<std::string, std::string> flags) {
   if (flags["from"].empty())
     return absl::InvalidArgumentError("--from is missing: give the client URLs of all members of etcd");
+  if (flags["from"].find('@') != std::string::npos && !flags["from"].starts_with("unix:"))
+    return absl::InvalidArgumentError(
+        "--from takes no user or password: give the address where etcd or kine serves clients, not that of a database");
   const absl::StatusOr<std::vector<Url>> urls = ParseUrls(flags["from"]);
   if (!urls.ok())
     return absl::InvalidArgumentError(

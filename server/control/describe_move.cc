@@ -37,7 +37,8 @@ constexpr auto kPhaseWords = std::to_array<PhaseWords>({
     {"holding", "calls wait for the switch", "It ends within seconds, if this cluster has a quorum."},
     {"serving", "the cluster has switched, and answers all calls itself",
      "To keep it so, run regent move finish, and stop etcd. To return, run: regent move back FILE",
-     "Stop kine, which still accepts writes. Then run: regent move finish"},
+     "kine accepts writes until you stop it. Afterwards, heed any warning of regent move status, and run: regent move "
+     "finish"},
     {"leaving", "writes are refused until etcd is restored",
      "Restore the saved file on every member of etcd, or run: regent move back --cancel"},
 });
@@ -46,10 +47,12 @@ const PhaseWords& WordsOf(const storage::MoveRecord& move) {
   return kPhaseWords.at(static_cast<size_t>(move.state.phase));
 }
 
-std::string DirectWritesText(const storage::MoveEvidence& evidence, KeyNames names) {
+std::string DirectWritesText(const storage::MoveRecord& move, KeyNames names) {
+  const storage::MoveEvidence& evidence = move.evidence;
   if (evidence.direct_writes.empty())
     return evidence.watched_since == 0 ? "not watched now" : "none since " + TimeText(evidence.watched_since);
-  const auto ago = [&evidence](const storage::DirectWrite& write) {
+  const auto ago = [&](const storage::DirectWrite& write) {
+    if (move.state.TakesWrites()) return "at " + TimeText(write.at);  // the evidence ends when kine stops
     return DurationText(std::chrono::seconds(std::max<int64_t>(evidence.at - write.at, 0))) + " ago";
   };
   std::string text = "the last one " + ago(evidence.direct_writes[0]);
@@ -105,7 +108,7 @@ std::vector<std::pair<std::string, std::string>> MoveFactTexts(const storage::Mo
   facts.emplace_back("Compared reads", absl::StrCat(count(move.compared - move.different), " equal, ",
                                                     count(move.different), " different"));
   if (move.state.TakesCopies() || move.source.is_kine)
-    facts.emplace_back(AboutSource(move, "Direct writes to etcd"), DirectWritesText(evidence, names));
+    facts.emplace_back(AboutSource(move, "Direct writes to etcd"), DirectWritesText(move, names));
   return facts;
 }
 

@@ -239,8 +239,8 @@ std::string MoveSection(const ClusterStatus& status) {
   std::string facts;
   for (const auto& [label, value] : MoveFactTexts(*status.move, KeyNames::kHidden))
     facts += "<dt>" + label + "</dt><dd>" + Escape(value) + "</dd>";
-  return "<section><h2>Move from etcd</h2><ul><li>" + Mark(level, Capitalized(MovePhaseText(*status.move))) +
-         "</li></ul><dl>" + facts + "</dl></section>";
+  return AboutSource(*status.move, "<section><h2>Move from etcd</h2><ul><li>") +
+         Mark(level, Capitalized(MovePhaseText(*status.move))) + "</li></ul><dl>" + facts + "</dl></section>";
 }
 
 std::string ArchiveSection(const ClusterStatus& status) {

@@ -43,6 +43,7 @@ class Copier {
 
  private:
   static constexpr Duration kPause = std::chrono::milliseconds(200);
+  static constexpr Duration kStallPatience = std::chrono::seconds(5);
   static constexpr int64_t kBacklogRevisions = 100;
 
   absl::Status Step() {
@@ -68,7 +69,10 @@ class Copier {
                                                    : absl::DataLossError(loss);
     }
     if (state_.IsIncomplete() || LacksUsers()) return Copy(member, newest);
-    lead_.With([&](MoveNotes& notes) { notes.writers.Watch(newest, job_.Now()); });
+    lead_.With([&](MoveNotes& notes) {
+      notes.writers.Watch(newest, job_.Now());
+      notes.wants_hash = member.is_kine();  // after a power failure, SQLite may have used its last revisions again
+    });
     absl::Status followed = Follow(member, own, newest);
     if (member.link != context_.link.Load()) return absl::OkStatus();
     if (!absl::IsOutOfRange(followed)) return followed;
@@ -103,9 +107,13 @@ class Copier {
       const bool is_stalled = revisions.empty() && member.is_kine() && Lags();
       while (!revisions.empty()) REGENT_RETURN_IF_ERROR(Send(revisions.Take()));
       if (!is_stalled) sound_at = job_.Now();
-      // k8s-dqlite drops a slow watcher, and leaves its stream open. A new watch must first load its backlog.
-      if (job_.Now() - sound_at > std::chrono::seconds(context_.revision() > from ? 3 : 60))
+      // k8s-dqlite drops a slow watcher, and leaves its stream open. But a backlog comes as one message, which may
+      // take any time on a thin link.
+      if (context_.revision() > from) stall_patience_ = kStallPatience;
+      if (job_.Now() - sound_at > stall_patience_) {
+        stall_patience_ = std::min(4 * stall_patience_, MoveJob::kLongPatience);
         return absl::UnavailableError(member.url() + ": its watch has stalled");
+      }
       lead_.Note(MoveDuty::kCopier, absl::OkStatus());
     }
     return absl::OkStatus();
@@ -180,6 +188,7 @@ class Copier {
   MoveContext& context_ = job_.context();
   storage::MoveState state_;  // when the step began
   Duration pause_ = kPause, copy_pause_ = kPause;
+  Duration stall_patience_ = kStallPatience;
   bool has_watched_after_switch_ = false;
 };
 

@@ -12,8 +12,10 @@ namespace regent::server {
 absl::Status ListKine(MoveJob& job, const SourceMember& member, int64_t revision,
                       absl::FunctionRef<absl::Status(const storage::SourceChange& key, int64_t count)> visit);
 
-// Of the live keys at `revision`, without their history.
-absl::StatusOr<uint64_t> HashKine(MoveJob& job, const SourceMember& member, int64_t revision);
-absl::StatusOr<uint64_t> HashCopyOfKine(const MoveJob& job, int64_t revision);  // REQUIRES: the store has reached it
+// Of the first `keys_max` live keys at `revision`, without their history.
+absl::StatusOr<uint64_t> HashKine(MoveJob& job, const SourceMember& member, int64_t revision,
+                                  int64_t keys_max = INT64_MAX);
+// REQUIRES: the store has reached the revision.
+absl::StatusOr<uint64_t> HashCopyOfKine(const MoveJob& job, int64_t revision, int64_t keys_max = INT64_MAX);
 
 }  // namespace regent::server

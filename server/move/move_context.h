@@ -54,7 +54,8 @@ struct MoveContext : MoveParts {
   }
 
   const std::shared_ptr<const storage::MoveRecord> none = std::make_shared<storage::MoveRecord>();
-  storage::Published<SourceLink> link;  // null: there is no move, or it has just begun
+  storage::Published<SourceLink> link;         // null: there is no move, or it has just begun
+  std::atomic<int64_t> forwarded_revision{0};  // the highest of a put that any member has reported
   std::atomic<bool> is_stopped{false};
 };
 

@@ -60,14 +60,7 @@ MoveEndpoints::Result MoveEndpoints::Dispatch(const HttpRequest& request) {
   if (route == "POST /move/cancel")
     return Change(MovePhase::kLeaving, MovePhase::kServing,
                   "This cluster accepts writes again. Delete the saved file.");
-  if (route != "POST /move/finish") return HttpResponse::Text(404, "there is no " + Printable(route));
-  if (record_->source.is_kine)
-    return Change(
-        MovePhase::kServing, MovePhase::kNone,
-        "The move is finished. Stop kine now: it still accepts reads and writes, and nothing watches it any more.");
-  return Change(MovePhase::kServing, MovePhase::kNone,
-                "The move is finished, and this cluster has forgotten etcd's credentials.\n"
-                "Stop etcd now: it still answers reads, with old data.");
+  return route == "POST /move/finish" ? Finish() : HttpResponse::Text(404, "there is no " + Printable(route));
 }
 
 absl::Status MoveEndpoints::Require(MovePhase phase) const {
@@ -84,11 +77,6 @@ absl::Status MoveEndpoints::CheckConsent(const HttpRequest& request) const {
 }
 
 std::string MoveEndpoints::Named(const std::string& text) const { return AboutSource(*record_, text); }
-
-absl::StatusOr<ClusterStatus> MoveEndpoints::ReadStatus() {
-  return job_.Await<ClusterStatus>(
-      [this](api::Done<ClusterStatus> done) { context_.control.ReadStatus(std::move(done)); });
-}
 
 MoveEndpoints::Result MoveEndpoints::Status(const HttpRequest& request) {
   std::vector<std::string> warnings = MoveWarnings(*record_, KeyNames::kShown);
@@ -108,7 +96,7 @@ MoveEndpoints::Result MoveEndpoints::Start(const HttpRequest& request) {
   storage::MoveRecord given;
   if (!storage::ParseMoveRow(storage::kMoveSourceRow, request.body, given))
     return absl::InvalidArgumentError("the request is malformed: use the same version of Regent on all nodes");
-  REGENT_ASSIGN_OR_RETURN(const ClusterStatus cluster, ReadStatus());
+  REGENT_ASSIGN_OR_RETURN(const ClusterStatus cluster, job_.ReadClusterStatus());
   REGENT_ASSIGN_OR_RETURN(const storage::MoveSource source, CheckSource(job_, given.source, cluster.quota_bytes));
   const auto salt = static_cast<int64_t>(Random(context_.seed + context_.node.applied_index()).Next() >> 32 | 1);
   const api::MoveRequest start =
@@ -148,7 +136,7 @@ MoveEndpoints::Result MoveEndpoints::Following() {
 // A member that does not respond would keep its watchers on the wrong side, and a recovery from it would lose the step.
 absl::Status MoveEndpoints::CheckCluster(MovePhase phase) {
   REGENT_RETURN_IF_ERROR(Require(phase));
-  REGENT_ASSIGN_OR_RETURN(const ClusterStatus cluster, ReadStatus());
+  REGENT_ASSIGN_OR_RETURN(const ClusterStatus cluster, job_.ReadClusterStatus());
   if (!cluster.alarms.empty()) return absl::FailedPreconditionError("this cluster has an alarm: see regent status");
   for (const MemberStatus& member : cluster.members) {
     if (!Responds(member) && member.id != cluster.member_id)
@@ -222,12 +210,33 @@ MoveEndpoints::Result MoveEndpoints::SwitchWithoutSource() {
       return absl::FailedPreconditionError(member.url() +
                                            " still answers: stop it for good, or switch without --source-is-gone");
   }
+  // Reports take a second to arrive, and the leader surveys the source every two.
+  const auto signs_of_life = [this] {
+    return std::pair(context_.record()->evidence.at, context_.forwarded_revision.load());
+  };
+  job_.Sleep(std::chrono::seconds(2));
+  const auto before = signs_of_life();
+  job_.Sleep(MoveJob::kPatience);
+  if (signs_of_life() != before)
+    return absl::FailedPreconditionError(
+        Named("etcd still answers another node: stop it for good, or switch without --source-is-gone"));
   return Change(
       MovePhase::kFollowing, MovePhase::kServing,
       absl::StrCat("This cluster serves its copy of revision ", context_.revision(),
                    Named(". Any later writes of etcd are lost.\n"
                          "The revision has jumped, so that clients read everything again. Never start etcd again, "
                          "and run: regent move finish")));
+}
+
+// The evidence is deleted, so this is the last chance to show a difference.
+MoveEndpoints::Result MoveEndpoints::Finish() {
+  std::string text = MoveDiffers(*record_) ? MoveLines(*record_, KeyNames::kShown) : "";
+  text += record_->source.is_kine
+              ? "The move is finished. Make sure that kine is stopped: nothing watches it for writes any more."
+              : "The move is finished, and this cluster has forgotten etcd's credentials.\n"
+                "Stop etcd now: it still answers reads, with old data.";
+  for (const std::string& warning : MoveWarnings(*record_, KeyNames::kShown)) text += "\nWarning: " + warning;
+  return Change(MovePhase::kServing, MovePhase::kNone, text);
 }
 
 MoveEndpoints::Result MoveEndpoints::Back() {

@@ -43,6 +43,7 @@ class MoveEndpoints {
   Result Verdict(const HttpRequest& request);
   Result Switch(const HttpRequest& request);
   Result SwitchWithoutSource();
+  Result Finish();
   Result Back();
   Result Piece(const HttpRequest& request);
   Result Change(storage::MovePhase from, storage::MovePhase to, const std::string& text);
@@ -50,7 +51,6 @@ class MoveEndpoints {
   absl::Status CheckConsent(const HttpRequest& request) const;
   std::string Named(const std::string& text) const;  // as AboutSource
   absl::Status CheckCluster(storage::MovePhase phase);
-  absl::StatusOr<ClusterStatus> ReadStatus();
 
   MoveContext& context_;
   MoveJob job_;

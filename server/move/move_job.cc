@@ -45,6 +45,10 @@ absl::Status MoveJob::Propose(api::MoveRequest command) {
   return status;
 }
 
+absl::StatusOr<ClusterStatus> MoveJob::ReadClusterStatus() {
+  return Await<ClusterStatus>([this](api::Done<ClusterStatus> done) { context_.control.ReadStatus(std::move(done)); });
+}
+
 absl::StatusOr<SourceMember> MoveJob::ChooseMember() {
   for (int left = 25; left > 0 && !ChooseSourceMember(context_).ok(); --left) Sleep(std::chrono::milliseconds(20));
   return ChooseSourceMember(context_);

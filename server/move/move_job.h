@@ -66,6 +66,8 @@ class MoveJob {
   }
   absl::Status AwaitStatus(absl::FunctionRef<void(api::StatusDone)> start);
 
+  absl::StatusOr<ClusterStatus> ReadClusterStatus();
+
   // Waits a moment, as a new link needs it.
   absl::StatusOr<SourceMember> ChooseMember();
   // For a long call: a link without probes, which would take the member for hung. It has read linearizably.

@@ -25,7 +25,6 @@ bool MoveLead::Note(MoveDuty duty, const absl::Status& status) {
 
 absl::Status MoveLead::ReportDifference(MoveJob& job, const storage::MoveState& state, const std::string& difference) {
   REGENT_RETURN_IF_ERROR(job.Propose(storage::TransitionCommand(state, storage::MovePhase::kDiffers)));
-  LOG(ERROR) << "the copy differs from the source: " << difference;
   With([&](MoveNotes& notes) { notes.evidence.difference = difference; });
   return absl::OkStatus();
 }

@@ -1,7 +1,8 @@
 // The leader's duties in a live move, for one term. Each runs on a worker of its own until the lead is ended:
 //
 //   copier   brings the source's revisions and users into the store, by a watch or from a snapshot
-//   stepper  surveys the source, copies its leases, and carries out move_steps.h
+//   stepper  surveys the source, copies its leases, and carries out move_steps.h. It gives up the leadership if only
+//            other members reach kine
 //   prover   copies compactions, compares hashes, and decides whether the cluster may switch
 //
 // Threads: any.
@@ -26,6 +27,7 @@ struct MoveNotes {
   DirectWriters writers;
   // For the users: a snapshot that begins while `copies_wanted` has a value sets `copies_done` to it.
   uint64_t copies_wanted = 0, copies_done = 0;
+  bool wants_hash = false;  // before it is due
   // Of the last survey:
   int64_t surveyed_check = 0;  // MoveRecord::check when it began
   bool has_other_alarm = false;

@@ -21,6 +21,8 @@ std::shared_ptr<MoveLead> Mover::lead() {
 void Mover::OnApplied(std::vector<int64_t> forwarded_puts) {
   if (context_.store.move_record() != nullptr) has_moved_ = true;
   if (!has_moved_) return;
+  for (const int64_t revision : forwarded_puts)
+    context_.forwarded_revision = std::max(context_.forwarded_revision.load(), revision);
   context_.loop.Post([this, puts = std::move(forwarded_puts)] {
     if (const std::shared_ptr<MoveLead> leading = lead()) {
       leading->With([&](MoveNotes& notes) {
@@ -39,6 +41,9 @@ void Mover::Review() {
     LOG(INFO) << "move from " << record->source.name() << ": " << MovePhaseText(*record);
     backend_.ReviewWatches();
   }
+  const std::string& difference = record->evidence.difference;
+  if (std::exchange(difference_, difference) != difference && !difference.empty())
+    LOG(ERROR) << "the data differs from the source of the move: " << difference;
   ReviewLink(*record);
   if (!std::exchange(is_ticking_, true)) Tick();
 }

@@ -53,6 +53,7 @@ class Mover {
 
   // Owned by the loop:
   storage::MoveState state_;
+  std::string difference_;
   bool is_ticking_ = false;
   uint64_t ticks_ = 0;
 };

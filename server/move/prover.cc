@@ -3,7 +3,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "api/contract/status_macros.h"
-#include "glog/logging.h"
 #include "server/move/kine_lists.h"
 #include "server/move/move_lead.h"
 #include "server/move/source_checks.h"
@@ -53,7 +52,9 @@ class Prover {
     REGENT_ASSIGN_OR_RETURN(const SourceMember member, job_.ChooseMember());
     REGENT_RETURN_IF_ERROR(CopyCompaction(member));
     const bool is_due = std::abs(context_.Seconds() - known.hashed_at) >= intervals_ * context_.options.hash_seconds;
-    return is_due && known.lag_ms < kLagMillisecondsMax ? Compare(ChooseIdleMember(member)) : absl::OkStatus();
+    if (known.lag_ms >= kLagMillisecondsMax) return absl::OkStatus();
+    const bool is_wanted = lead_.With([](MoveNotes& notes) { return std::exchange(notes.wants_hash, false); });
+    return is_due || is_wanted ? Compare(ChooseIdleMember(member)) : absl::OkStatus();
   }
 
   // A read below the compacted revision fails, so bisection finds it. A watch from revision 1 would name it at once, but makes a
@@ -170,7 +171,6 @@ class Prover {
       if (!theirs.ok()) return;
       difference = DifferenceFrom(*member, *theirs).value_or("");
     }
-    LOG_IF(ERROR, !difference.empty()) << "the data differed from the source's at the switch: " << difference;
     lead_.With([&](MoveNotes& notes) {
       notes.evidence.hashed_fence = record_->state.fence;
       if (!difference.empty()) notes.evidence.difference = difference;

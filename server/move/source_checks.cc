@@ -51,21 +51,23 @@ absl::Status CheckSourceUrls(const std::vector<std::string>& urls) {
   return absl::OkStatus();
 }
 
-// kine has no cluster ID, so only its keys show whether all URLs lead to one database, and to that of the copy. The first list
-// also refuses a version that cannot be copied.
+// kine has no cluster ID, so only its keys show whether all URLs lead to one database, and to that of the copy. A few pages
+// suffice for that, and to refuse a version that lists in another way.
 absl::Status CheckKine(MoveJob& job, const storage::MoveSource& source) {
   const auto link = std::make_shared<SourceLink>(source, job.context().options, job.context().loop);
+  constexpr int64_t kKeys = 150;
   const int64_t own = job.context().revision();
   REGENT_ASSIGN_OR_RETURN(const int64_t newest, job.ReadRevision({link, 0}));
   if (job.context().state().phase == storage::MovePhase::kFollowing) {
-    const absl::StatusOr<uint64_t> copied = HashCopyOfKine(job, own), theirs = HashKine(job, {link, 0}, own);
+    const absl::StatusOr<uint64_t> copied = HashCopyOfKine(job, own, kKeys),
+                                   theirs = HashKine(job, {link, 0}, own, kKeys);
     if (newest < own || (copied.ok() && theirs.ok() && *copied != *theirs))
       return absl::FailedPreconditionError(
           source.urls[0] + " has other data than this cluster has copied: use a new Regent cluster for it");
   }
-  REGENT_ASSIGN_OR_RETURN(const uint64_t first, HashKine(job, {link, 0}, newest));
+  REGENT_ASSIGN_OR_RETURN(const uint64_t first, HashKine(job, {link, 0}, newest, kKeys));
   for (SourceMember member{link, 1}; member.index < link->size(); ++member.index) {
-    const absl::StatusOr<uint64_t> hash = HashKine(job, member, newest);
+    const absl::StatusOr<uint64_t> hash = HashKine(job, member, newest, kKeys);
     if (!hash.ok() && !absl::IsOutOfRange(hash.status())) return hash.status();
     if (!hash.ok() || *hash != first) return OfDifferentSources(member);
   }

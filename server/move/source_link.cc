@@ -101,15 +101,16 @@ absl::StatusOr<size_t> SourceLink::Choose() {
         return chosen_ = member;
     }
   }
+  const std::string causes = absl::StrJoin(Failures(), "; ");
   return absl::UnavailableError(
-      absl::StrCat("no member of ", source_.name(), " answers: ", absl::StrJoin(Failures(), "; ")));
+      absl::StrCat("no member of ", source_.name(), " answers", causes.empty() ? " yet" : ": ", causes));
 }
 
 std::vector<std::string> SourceLink::Failures() {
   const MutexLock lock(mutex_);
   std::vector<std::string> failures;
   for (size_t member = 0; member < size(); ++member) {
-    if (!health_[member].last.ok())
+    if (health_[member].failures > 0)
       failures.push_back(absl::StrCat(source_.urls[member], ": ", health_[member].last.message()));
   }
   return failures;

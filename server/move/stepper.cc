@@ -58,6 +58,7 @@ class Stepper {
       // After the switch, the operator stops etcd. On the way back, the prover says what is missing.
       lead_.Note(MoveDuty::kStepper,
                  Is(MovePhase::kServing) || Is(MovePhase::kLeaving) ? absl::OkStatus() : has_acted.status());
+      ReviewOutage(!has_acted.ok() && record_->source.is_kine && record_->state.TakesCopies());
       if (has_acted.value_or(false)) continue;
       const bool is_urgent = Is(MovePhase::kLeaving) || !has_acted.ok();
       const Duration pause = milliseconds(Is(MovePhase::kHolding) ? 10 : is_urgent ? 250 : 2000);
@@ -149,6 +150,28 @@ class Stepper {
       notes.has_same_users = true;
     });
     return survey;
+  }
+
+  // With kine, all watches wait for the leader's copy. A put that is forwarded well into the leader's outage shows that another
+  // member could copy. The voters take turns, because it is not known which one.
+  void ReviewOutage(bool is_cut_off) {
+    if (!is_cut_off) reached_at_ = job_.Now();
+    const int64_t before = std::exchange(forwarded_revision_, context_.forwarded_revision.load());
+    if (job_.Now() - reached_at_ < MoveJob::kPatience || forwarded_revision_ == before) return;
+    reached_at_ = job_.Now();
+    const absl::StatusOr<ClusterStatus> cluster = job_.ReadClusterStatus();
+    if (!cluster.ok()) return;
+    std::set<uint64_t> voters;
+    for (const MemberStatus& member : cluster->members) {
+      if (member.role == MemberRole::kVoter && member.state == MemberState::kReady && !member.slow &&
+          member.id != cluster->member_id)
+        voters.insert(member.id);
+    }
+    if (voters.empty()) return;
+    const auto next = voters.upper_bound(cluster->member_id);
+    LOG(WARNING) << "only other members reach kine: handing over the leadership";
+    context_.node.MoveLeader(next == voters.end() ? *voters.begin() : *next,
+                             [](const absl::StatusOr<std::monostate>&) {});
   }
 
   void MeasureLag(int64_t revision) {
@@ -281,6 +304,8 @@ class Stepper {
   std::set<int64_t> renewed_;                                          // there, in this state
   int64_t awaited_revision_ = 0;
   MonotonicTime awaited_since_;
+  MonotonicTime reached_at_ = job_.Now();
+  int64_t forwarded_revision_ = 0;
 };
 
 }  // namespace

@@ -9,6 +9,7 @@ import time
 
 from control_plane import Requests, api_server, count_lists
 from kine_server import Kine, change, comparable
+from network import Network
 from regent_test.clients import plain, text
 from regent_test.healing_nodes import until
 from sides import QUIET, Etcd, Regent
@@ -59,7 +60,7 @@ def kine_keeps_revisions_and_leases(site):
     regent.evidence(lambda seen: seen["difference"], "the warning of a later write")
     refused(regent.move("status"), "written to kine after the switch", "/forgotten")
     require("/forgotten" not in node.page("/"), "the page names a key")
-    succeeded(regent.move("finish"))
+    require("/forgotten" in succeeded(regent.move("finish")), "the end of the move hides the lost write")
     return said
 
 
@@ -67,6 +68,7 @@ def kine_overtakes_its_follower(site):
     kine, regent = Kine(site), Regent(site)
     kine.fill("/old/", 700)
     regent.follow(kine)
+    require("from now on" in regent.follow(kine), "the same database is not recognised")
     regent.kill()
     kine.sql("""INSERT INTO kine(name, created, deleted, create_revision, prev_revision, lease)
         SELECT name, 0, 1, id, id, 0 FROM kine WHERE name LIKE '/old/1%'""")
@@ -90,6 +92,8 @@ def kine_refusals(site):
     refused(regent.move("start", f"--from={kine.urls},{other.urls}"), "different clusters")
     refused(regent.move("start", f"--from={kine.urls},{etcd.urls}"), "different clusters")
     refused(regent.move("start", f"--from={kine.urls}", *site.login("root")), "kine takes no --user")
+    said = regent.move("start", "--from=postgres://kine:secret@127.0.0.1/kine")[1]
+    require("not that of a database" in said and "secret" not in said, said)
     refused(regent.move("start", f"--from=unix://{site.folder}/none"), "socket exists")
     refused(regent.move("start", "--from=" + ",".join(f"unix://{site.folder}/{number}" for number in range(16))), "1 to 15 URLs")
     succeeded(regent.move("start", f"--from={kine.urls},{twin.urls}"))
@@ -107,6 +111,37 @@ def kine_refusals(site):
     second.follow(etcd)
     refused(second.move("switch", NO_FENCE), "only for kine")
     return "a changed value is found"
+
+
+def kine_loses_its_last_writes(site):
+    """As after a power failure. It uses their revisions again before Regent is back."""
+    kine, regent = Kine(site), Regent(site)
+    regent.follow(kine)
+    regent.evidence(lambda seen: seen["equal_hashes"], "the first comparison")
+    lost = write(regent.first, "/lost", 0, "")
+    regent.await_copy(kine)
+    regent.kill()
+    kine.sql(f"UPDATE kine SET name = '/other' WHERE id = {lost}")
+    regent.start()
+    return "the phase is " + regent.await_phase("differs")
+
+
+def kine_is_cut_off_from_the_leader(site):
+    site.network = site.enter_context(Network(["kine", "r1", "r2", "r3"]))
+    kine, regent = Kine(site), Regent(site, 3)
+    regent.follow(kine)
+    leader, numbers = leader_of(regent.members), itertools.count()
+    other = regent.members[regent.members.index(leader) - 1]
+    site.network.separate("kine", leader.name)
+    revision = write(other, "/first", 0, "")
+    until(lambda: write(other, f"/{next(numbers)}", 0, "") and regent.copied_revision() >= revision, "the copy by another leader", pause=0.5)
+    refused(leader.run("move", "switch", "--source-is-gone"), "still answers another node")
+    regent.await_copy(kine)
+    expected = comparable(kine.ask("get", "/", "--prefix")["kvs"])
+    kine.stop()
+    succeeded(regent.move("switch", "--source-is-gone"))
+    require(comparable(leader.ask("get", "/", "--prefix")["kvs"]) == expected, "the copy has other keys")
+    return f"{len(expected)} keys kept"
 
 
 def keep_creating(node, stopping, acknowledged):
@@ -171,4 +206,5 @@ def kubernetes_on_kine(site):
     return f"switched in {milliseconds} ms; {len(durations)} requests, the longest took {max(durations):.2f} s"
 
 
-SCENARIOS = [kubernetes_on_kine, kine_keeps_revisions_and_leases, kine_overtakes_its_follower, kine_refusals, kine_faults_under_load]
+SCENARIOS = [kubernetes_on_kine, kine_keeps_revisions_and_leases, kine_overtakes_its_follower, kine_refusals, kine_loses_its_last_writes,
+             kine_is_cut_off_from_the_leader, kine_faults_under_load]

@@ -32,13 +32,15 @@ class Kine:
 
     def __init__(self, site, name="kine", database="state", socket=None):
         self.name, self.file, self.log = name, site.folder / f"{database}.db", site.folder / f"{name}.log"
-        self.address = f"unix://{socket}" if socket else f"tcp://127.0.0.1:{free_ports(1)[0]}"
+        host, inside = (site.network.address(name), ["ip", "netns", "exec", name]) if site.network else ("127.0.0.1", [])
+        self.program = [*inside, os.environ.get("KINE", TOOLS / "kine")]
+        self.address = f"unix://{socket}" if socket else f"tcp://{host}:{free_ports(1)[0]}"
         self.first, self.urls, self.process = self, self.address.replace("tcp:", "http:"), None
         site.callback(self.stop)
         self.start()
 
     def start(self):
-        self.process = processes.start([os.environ.get("KINE", TOOLS / "kine"), f"--listen-address={self.address}", "--metrics-bind-address=0",
+        self.process = processes.start([*self.program, f"--listen-address={self.address}", "--metrics-bind-address=0",
                                         f"--endpoint=sqlite://{self.file}?_journal=WAL&_busy_timeout=30000&_txlock=immediate"], self.log)
         until(lambda: self.etcdctl("get", "/")[0] == 0, f"the start of {self.name}")
 
