@@ -16,7 +16,8 @@ namespace regent::server {
 
 class UsageScan {
  public:
-  static constexpr size_t kStepBytes = 512 << 10;  // weighed like versions, so that small rows count, too
+  // Weighed like versions, so that small rows count, too. A write may have to wait for the core until a step ends.
+  static constexpr size_t kStepBytes = 48 << 10;
 
   UsageScan(std::shared_ptr<const storage::Rows> rows, const UsageQuery& query);
 
