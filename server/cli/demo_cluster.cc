@@ -148,7 +148,8 @@ void DemoCluster::Check() const {
     if (own && own->digest == first->digest) {
       equal.push_back(node.name());
     } else {
-      Narrate(node.name() + (own ? " has different data than " + equal.front() + "." : " cannot be read now."));
+      Narrate(node.name() + (own ? " has different data than " + equal.front() + "."
+                                 : " cannot be read: it is off, behind, or without a quorum."));
     }
   }
   if (equal.size() > 1)
@@ -159,7 +160,7 @@ void DemoCluster::Check() const {
 
 void DemoCluster::ListNodes() const {
   for (const DemoNode& node : nodes_) {
-    std::cout << "  " << node.name() << "  http://" << ToText(node.client_address()) << "  "
+    std::cout << "  " << node.name() << "  endpoint http://" << ToText(node.client_address()) << "  "
               << Printable(node.data_dir())
               << (node.process_id() == 0 ? "  off" : absl::StrCat("  process ", node.process_id())) << std::endl;
   }

@@ -27,7 +27,7 @@ class Demo(Dialog):
 
     def await_ready(self):
         self.port = int(self.expect(r"Ready\. .*http://127\.0\.0\.1:(\d+),")[1])
-        self.client_ports = [int(port) for port in re.findall(r"n\d  http://127\.0\.0\.1:(\d+)", self.said)]
+        self.client_ports = [int(port) for port in re.findall(r"n\d  endpoint http://127\.0\.0\.1:(\d+)", self.said)]
 
     def page(self):
         with contextlib.closing(Connection("127.0.0.1", self.port, PATIENCE_SECONDS)) as connection:
