@@ -331,7 +331,7 @@ constexpr auto kTable = std::to_array<Option>({
 
     {"force-new-cluster", kUnsafe, kActive, &Settings::force_new_cluster,
      "Recover from a permanent loss of quorum; creates a new single-member cluster from this member's data. All other "
-     "members and learners are removed for good. Remove the flag after the start."},
+     "members and learners are removed for good. After the start, remove the flag and restart the server."},
     {"unsafe-no-fsync", kUnsafe, kActive, &Settings::unsafe_no_fsync,
      "For tests only: do not wait for the disk; a power failure can lose acknowledged writes."},
     {"config-file", kOther, kActive, &Settings::config_file,
