@@ -121,9 +121,13 @@ TEST_F(UsageServingTest, AStoreWithSpaceIsScannedOnlyForThePageAndAfterAChange) 
 }
 
 TEST_F(UsageServingTest, VisitorsCauseFewScans) {
-  EXPECT_EQ(ScansDuring(55s, UsageReader::kPage, write_), 6);
+  // So few that a scan takes one step.
+  const auto write_each_second = [this, reads = 0]() mutable {
+    if (reads++ % 10 == 0) write_();
+  };
+  EXPECT_EQ(ScansDuring(55s, UsageReader::kPage, write_each_second), 6);
   loop_.work = 1s;
-  EXPECT_EQ(ScansDuring(250s, UsageReader::kPage, write_), 3);
+  EXPECT_EQ(ScansDuring(250s, UsageReader::kPage, write_each_second), 3);
 }
 
 TEST_F(UsageServingTest, ANearlyFullStoreIsScannedBeforeAnybodyAsks) {
