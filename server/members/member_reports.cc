@@ -81,7 +81,7 @@ void MemberReports::SendTo(raft::NodeId id, const Own& own) {
   if (std::min(format, options_.command_format_max) < storage::kRepairsFormat) report.details.reset();
   if (report.details.has_value() && std::min(format, options_.command_format_max) < storage::kSparesFormat)
     report.details->offer.reset();
-  if (report.details.has_value() && std::min(format, options_.command_format_max) < kCopyReportsFormat)
+  if (report.details.has_value() && std::min(format, options_.command_format_max) < storage::kCopyReportsFormat)
     report.details->copies.clear();
   if (report.details.has_value() && own.address) own.address(id, *report.details);
   transport_.Tell(id, std::move(report));

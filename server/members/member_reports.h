@@ -36,8 +36,6 @@
 namespace regent::server {
 
 inline constexpr uint8_t kReportsFormat = 2;  // members that can read this command format send and receive reports
-// Members that can read this one know ReportDetails::copies.
-inline constexpr uint8_t kCopyReportsFormat = 9;
 
 class MemberReports {
  public:

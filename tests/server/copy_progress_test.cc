@@ -38,7 +38,7 @@ std::optional<CopyProgress> CopyToThirdSeenBy(VirtualCluster& cluster, uint64_t 
 
 TEST(CopyProgressTest, AllMembersShowASnapshotExceptThoseThatCannotReadTheReport) {
   constexpr double kRate = 100'000;
-  for (const int format : {kCopyReportsFormat - 1, int{kCopyReportsFormat}}) {
+  for (const int format : {storage::kCopyReportsFormat - 1, int{storage::kCopyReportsFormat}}) {
     VirtualCluster cluster(3, [format](NodeOptions& options) {
       options.flush.entries_max = 50;
       options.flush.log_entries_kept = 10;
@@ -59,7 +59,7 @@ TEST(CopyProgressTest, AllMembersShowASnapshotExceptThoseThatCannotReadTheReport
     cluster.RunFor(std::chrono::seconds(20));
     for (const uint64_t id : {1, 2, 3}) {
       const std::optional<CopyProgress> copy = CopyToThirdSeenBy(cluster, id);
-      ASSERT_EQ(copy.has_value(), id != 2 || format == kCopyReportsFormat) << id;
+      ASSERT_EQ(copy.has_value(), id != 2 || format == storage::kCopyReportsFormat) << id;
       if (!copy.has_value()) continue;
       EXPECT_EQ(copy->from, 1u);
       EXPECT_NEAR(static_cast<double>(copy->total_bytes), 4e6, 1e5);
