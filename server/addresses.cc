@@ -14,13 +14,8 @@ namespace {
 
 // Whether some listener has an IPv6 address and this port. 0.0.0.0 must then leave IPv6 to it.
 bool HasIpv6Listener(const Settings& settings, uint32_t port) {
-  for (const auto* urls : {&settings.listen_client_urls, &settings.listen_client_http_urls, &settings.listen_peer_urls,
-                           &settings.listen_metrics_urls}) {
-    for (const Url& url : *urls) {
-      if (!url.is_unix() && url.port == port && url.host.find(':') != std::string::npos) return true;
-    }
-  }
-  return false;
+  return std::ranges::any_of(AllListenUrls(settings),
+                             [port](const Url& url) { return !url.is_unix() && url.port == port && IsIpv6(url.host); });
 }
 
 absl::Status Bind(const Settings& settings, const std::vector<Url>& urls, ListenAddress::Serves serves,

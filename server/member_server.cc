@@ -57,7 +57,7 @@ MemberLinks::Options LinksToOthers(const Settings& settings, uint64_t self, cons
   std::vector<ListedMember> others = ToListed(cluster.members);
   std::erase_if(others, [self](const ListedMember& member) { return member.id == self; });
   SpareReport report;
-  for (const Url& url : settings.initial_advertise_peer_urls) report.peer_urls.push_back(url.text);
+  report.peer_urls = UrlTexts(settings.initial_advertise_peer_urls);
   return {.self = self,
           .members = std::move(others),
           .history = cluster.history,

@@ -68,7 +68,7 @@ absl::StatusOr<storage::MoveSource> ReadMoveSource(std::map<std::string, std::st
     return absl::InvalidArgumentError(
         "give --user=NAME and --password-file together, so that no password is on the command line");
   storage::MoveSource source{.user = flags["user"]};
-  for (const Url& url : *urls) source.urls.push_back(url.text);
+  source.urls = UrlTexts(*urls);
   if (has_tls) {
     BucketPlace read;
     REGENT_RETURN_IF_ERROR(ReadCaCertificates(flags["cacert"], read));

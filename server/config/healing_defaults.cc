@@ -16,8 +16,6 @@ namespace {
 constexpr uint32_t kPeerPort = 2380;
 constexpr uint32_t kStatusPort = 2381;
 
-bool IsIpv6(const std::string& host) { return host.find(':') != std::string::npos; }
-
 Url TcpUrl(std::string_view scheme, const std::string& host, uint32_t port) {
   Url url = Url::Tcp(scheme, IsIpv6(host) ? "[" + host + "]" : host, port);
   url.host = host;

@@ -143,6 +143,16 @@ inline std::string DataDirectory(const Settings& settings) {
   return settings.data_dir.empty() ? settings.name + ".etcd" : settings.data_dir;
 }
 
+// The URLs of all listeners: for clients, peers and metrics.
+inline std::vector<Url> AllListenUrls(const Settings& settings) {
+  std::vector<Url> all;
+  for (const auto* urls : {&settings.listen_client_urls, &settings.listen_client_http_urls, &settings.listen_peer_urls,
+                           &settings.listen_metrics_urls}) {
+    all.insert(all.end(), urls->begin(), urls->end());
+  }
+  return all;
+}
+
 // The initial members of a new cluster as "name=URL,…". This is initial_cluster, unless it has its default value and
 // the name does not: then, as in etcd, this member is the only one.
 std::string InitialCluster(const Settings& settings);

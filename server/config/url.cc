@@ -119,6 +119,13 @@ absl::StatusOr<std::vector<Url>> ParseUrls(std::string_view text) {
   return urls;
 }
 
+std::vector<std::string> UrlTexts(const std::vector<Url>& urls) {
+  std::vector<std::string> texts;
+  texts.reserve(urls.size());
+  for (const Url& url : urls) texts.push_back(url.text);
+  return texts;
+}
+
 std::string JoinUrls(const std::vector<Url>& urls) {
   std::string joined;
   for (const Url& url : urls) {

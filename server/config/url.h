@@ -28,7 +28,11 @@ absl::StatusOr<Url> ParseUrl(std::string_view text);
 // Parses a comma-separated list of at least one URL. The result is sorted by text and has no duplicates.
 absl::StatusOr<std::vector<Url>> ParseUrls(std::string_view text);
 
+std::vector<std::string> UrlTexts(const std::vector<Url>& urls);
 std::string JoinUrls(const std::vector<Url>& urls);
+
+// `host`: an IP address or a name, without a port.
+inline bool IsIpv6(std::string_view host) { return host.find(':') != std::string_view::npos; }
 
 // Checks that the host of a listener is an IP address or localhost; other host names are not resolved.
 absl::Status CheckListenHost(const Url& url);

@@ -174,11 +174,8 @@ absl::Status CheckTracing(const ParsedFlags& flags) {
 }
 
 absl::Status CheckAddresses(const Settings& settings) {
-  for (const auto* urls : {&settings.listen_client_urls, &settings.listen_client_http_urls, &settings.listen_peer_urls,
-                           &settings.listen_metrics_urls}) {
-    for (const Url& url : *urls) {
-      if (url.port > 65535) return Invalid("listen tcp: address " + std::to_string(url.port) + ": invalid port");
-    }
+  for (const Url& url : AllListenUrls(settings)) {
+    if (url.port > 65535) return Invalid("listen tcp: address " + std::to_string(url.port) + ": invalid port");
   }
   for (const Url& url : settings.listen_client_http_urls) {
     const std::vector<Url>& both = settings.listen_client_urls;
@@ -209,8 +206,7 @@ std::string Join(const std::set<std::string>& words) {
 }
 
 absl::Status CheckOwnUrls(const Settings& settings, const BootstrapMember& own, const Resolver& resolver) {
-  std::vector<std::string> advertised;
-  for (const Url& url : settings.initial_advertise_peer_urls) advertised.push_back(url.text);
+  std::vector<std::string> advertised = UrlTexts(settings.initial_advertise_peer_urls);
   std::sort(advertised.begin(), advertised.end());
   std::vector<std::string> named = own.peer_urls;
   std::sort(named.begin(), named.end());

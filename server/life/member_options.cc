@@ -14,13 +14,6 @@
 namespace regent::server {
 namespace {
 
-std::vector<std::string> Texts(const std::vector<Url>& urls) {
-  std::vector<std::string> texts;
-  texts.reserve(urls.size());
-  for (const Url& url : urls) texts.push_back(url.text);
-  return texts;
-}
-
 void AddRepairs(const Settings& settings, const NodeStorage& storage, NodeOptions& options) {
   options.repairs_itself = RepairsItself(settings);
   options.quota_is_default = settings.quota_backend_bytes == 0;
@@ -47,8 +40,8 @@ NodeOptions MakeNodeOptions(const Settings& settings, int64_t quota_bytes, const
   options.member_id = facts.identity.node_id;
   options.name = settings.name;
   options.version = kRegentVersion;
-  options.peer_urls = Texts(settings.initial_advertise_peer_urls);
-  options.client_urls = Texts(settings.advertise_client_urls);
+  options.peer_urls = UrlTexts(settings.initial_advertise_peer_urls);
+  options.client_urls = UrlTexts(settings.advertise_client_urls);
   options.incarnation = facts.incarnation;
   options.heartbeat_interval = settings.heartbeat_interval;
   options.election_timeout = settings.election_timeout;

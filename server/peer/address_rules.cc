@@ -29,7 +29,7 @@ std::vector<std::string> PeerUrlsAt(const Settings& settings, const std::string&
     const Url& url = settings.initial_advertise_peer_urls[i];
     std::string& text = texts.emplace_back(url.text);
     if (host.empty() || !FollowsAddress(settings, i)) continue;
-    text = Url::Tcp(url.scheme, host.find(':') == std::string::npos ? host : "[" + host + "]", url.port).text;
+    text = Url::Tcp(url.scheme, IsIpv6(host) ? "[" + host + "]" : host, url.port).text;
     const auto has_it = [&text](const api::Member& other) {
       return std::count(other.peer_urls.begin(), other.peer_urls.end(), text) > 0;
     };

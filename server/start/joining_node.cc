@@ -25,7 +25,7 @@ absl::Status CheckJoinKey(const Settings& settings) {
 
 JoinRequest MakeJoinRequest(const Settings& settings, storage::Files& files) {
   JoinRequest request{.name = settings.name, .zone = settings.zone};
-  for (const Url& url : settings.initial_advertise_peer_urls) request.peer_urls.push_back(url.text);
+  request.peer_urls = UrlTexts(settings.initial_advertise_peer_urls);
   if (const absl::StatusOr<uint64_t> free = files.FreeBytes(DataDirectory(settings)); free.ok()) {
     request.free_bytes = std::max<uint64_t>(*free, 1);
   }

@@ -44,7 +44,7 @@ absl::Status WithAdvice(const absl::Status& status) {
 // Carries out --force-new-cluster or `regent recover`. Log and store must be open.
 absl::Status Force(const Settings& settings, const std::optional<Recovery>& recovery, NodeStorage& opened) {
   api::Member self{.id = opened.facts.identity.node_id, .name = settings.name};
-  for (const Url& url : settings.initial_advertise_peer_urls) self.peer_urls.push_back(url.text);
+  self.peer_urls = UrlTexts(settings.initial_advertise_peer_urls);
   const bool was_shown = std::ranges::any_of(
       storage::ReadAppliedFile(*opened.files, opened.folder->applied_path()),
       [](const auto& entry) { return entry.member == kShownEntry || entry.member == kOvertakingEntry; });
