@@ -15,7 +15,6 @@ namespace {
 using Fate = FormerOption::Fate;
 
 constexpr std::string_view kFullLease = "a new leader gives every lease its full time to live";
-constexpr std::string_view kNoTraces = "Regent sends no traces, but logs slow requests with their trace ID";
 constexpr std::string_view kNoV2 = "Regent does not serve etcd's API v2";
 constexpr std::string_view kNoProxy = "Regent has no proxy mode";
 constexpr std::string_view kNoService = "Regent uses no discovery service; name the members with --initial-cluster";
@@ -44,11 +43,11 @@ constexpr auto kFormer = std::to_array<FormerOption>({
     {"experimental-enable-lease-checkpoint-persist", Fate::kGone, kFullLease, true},
     {"experimental-txn-mode-write-with-shared-buffer", Fate::kGone, "data is stored in RocksDB, not in bbolt", true},
     {"experimental-stop-grpc-service-on-defrag", Fate::kGone, "a defragmentation does not interrupt requests", true},
-    {"experimental-enable-distributed-tracing", Fate::kGone, kNoTraces, true},
-    {"experimental-distributed-tracing-address", Fate::kGone, kNoTraces},
-    {"experimental-distributed-tracing-service-name", Fate::kGone, kNoTraces},
-    {"experimental-distributed-tracing-instance-id", Fate::kGone, kNoTraces},
-    {"experimental-distributed-tracing-sampling-rate", Fate::kGone, kNoTraces},
+    {"experimental-enable-distributed-tracing", Fate::kGone, kNoTracing, true},
+    {"experimental-distributed-tracing-address", Fate::kGone, kNoTracing},
+    {"experimental-distributed-tracing-service-name", Fate::kGone, kNoTracing},
+    {"experimental-distributed-tracing-instance-id", Fate::kGone, kNoTracing},
+    {"experimental-distributed-tracing-sampling-rate", Fate::kGone, kNoTracing},
     {"log-package-levels", Fate::kGone, "--log-level applies to all parts of the server"},
     {"enable-v2", Fate::kGone, kNoV2, true},
     {"experimental-enable-v2v3", Fate::kGone, kNoV2},

@@ -33,7 +33,6 @@ constexpr Unread Time(std::string_view by_default) { return {Form::kDuration, by
 constexpr std::string_view kNoDiscovery = "cluster discovery is not implemented yet";
 constexpr std::string_view kNothingDiscovered = "cluster discovery is not implemented yet";
 constexpr std::string_view kOwnLimits = "connections between members have fixed timeouts";
-constexpr std::string_view kNoTracing = "Regent sends no traces, but logs slow requests with their trace ID";
 constexpr std::string_view kOtherStore = "data is stored in RocksDB, not in bbolt";
 constexpr std::string_view kOtherLog =
     "log segments are deleted automatically once the store has flushed their entries";

@@ -48,6 +48,9 @@ struct Option {
   std::string_view choices = {};  // comma-separated list of the valid values; empty: any value
 };
 
+// Why the options for tracing, current and former, have no effect.
+inline constexpr std::string_view kNoTracing = "Regent sends no traces, but logs slow requests with their trace ID";
+
 // In the order of the help text. The options of a group are adjacent.
 std::span<const Option> Options();
 const Option* FindOption(std::string_view name);
