@@ -18,12 +18,10 @@ constexpr uint64_t DefaultMemoryLimit(uint64_t cgroup_limit, uint64_t machine_by
 
 class MemoryPlan {
  public:
-  // `setting`: 0 follows `limit`, which is 0 if there is none. A larger limit is often that of a whole machine, and
-  // raises nothing.
+  // `setting`: 0 follows `limit`, which comes from DefaultMemoryLimit. A limit above 1 GiB is often that of a whole
+  // machine, and raises nothing.
   constexpr MemoryPlan(uint64_t setting, uint64_t limit)
-      : bytes_(setting != 0 ? setting
-               : limit != 0 ? std::clamp(limit, kMemorySettingMin, kMemoryForFullSizes)
-                            : kMemoryForFullSizes) {}
+      : bytes_(setting != 0 ? setting : std::clamp(limit, kMemorySettingMin, kMemoryForFullSizes)) {}
 
   constexpr uint64_t bytes() const { return bytes_; }
   // The store's cache, which includes the memtables. It alone grows beyond its full size.

@@ -8,7 +8,7 @@ namespace {
 constexpr uint64_t kMebibyte = 1 << 20;
 
 TEST(MemoryPlanTest, WithoutASmallLimitEverythingHasItsFullSize) {
-  for (const uint64_t limit : {uint64_t{0}, 1024 * kMebibyte, 256'000 * kMebibyte}) {
+  for (const uint64_t limit : {1024 * kMebibyte, 256'000 * kMebibyte}) {
     const MemoryPlan plan(0, limit);
     EXPECT_EQ(plan.cache_bytes(), 256 * kMebibyte) << limit;
     EXPECT_EQ(plan.Share(64 * kMebibyte), 64 * kMebibyte) << limit;
