@@ -16,6 +16,11 @@ class Mvcc;
 // Events do not tell the time to live of a lease. It has this one until the source's leases are copied.
 inline constexpr int64_t kUnknownLeaseTtl = 3600;
 
+// The time to live, in seconds, of a lease that is known only by the ID in a key's version.
+using TtlOfLease = int64_t (*)(int64_t id);
+inline int64_t TtlOfEtcdLease(int64_t /*id*/) { return kUnknownLeaseTtl; }
+int64_t TtlOfKineLease(int64_t id);  // kine uses the TTL as the ID
+
 struct SourceChange {
   Position position;
   std::string key;
@@ -35,6 +40,7 @@ bool IsVersionAt(int64_t revision, std::string_view rest);
 // Adds them to the current entry of `mvcc`, and returns the leases that it has created for their keys. After an error, nothing
 // has changed. Aborted: the store is not at `after`, as when they arrive twice or an earlier batch was lost. InvalidArgument:
 // they are malformed.
-absl::StatusOr<std::vector<int64_t>> ApplySourceRevisions(const SourceRevisions& revisions, Mvcc& mvcc);
+absl::StatusOr<std::vector<int64_t>> ApplySourceRevisions(const SourceRevisions& revisions, Mvcc& mvcc,
+                                                          TtlOfLease ttl_of = TtlOfEtcdLease);
 
 }  // namespace regent::storage

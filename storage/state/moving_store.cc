@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "api/contract/limits.h"
 #include "api/contract/status_macros.h"
 #include "glog/logging.h"
 #include "storage/mvcc/compaction.h"
@@ -24,16 +23,9 @@ absl::Status ArchiveRuns() {
 absl::Status CopyRevisions(const api::MoveRequest& command, const MoveSource& source, const MovingStore::Entry& entry) {
   const std::optional<SourceRevisions> revisions = RevisionsIn(command);
   if (!revisions.has_value()) return MalformedMove();
-  REGENT_ASSIGN_OR_RETURN(const std::vector<int64_t> leases, ApplySourceRevisions(*revisions, entry.mvcc));
-  for (const int64_t id : leases) {
-    int64_t ttl = kUnknownLeaseTtl;
-    if (source.is_kine) {  // the ID of a lease is its TTL
-      ttl = std::clamp<int64_t>(id, 1, api::kLeaseTtlSecondsMax);
-      entry.mvcc.leases().Remove(id);
-      entry.mvcc.leases().Grant(id, ttl);
-    }
-    entry.outcome.leases.push_back({LeaseChange::Kind::kGranted, {id}, ttl});
-  }
+  const TtlOfLease ttl_of = source.is_kine ? TtlOfKineLease : TtlOfEtcdLease;
+  REGENT_ASSIGN_OR_RETURN(const std::vector<int64_t> leases, ApplySourceRevisions(*revisions, entry.mvcc, ttl_of));
+  for (const int64_t id : leases) entry.outcome.leases.push_back({LeaseChange::Kind::kGranted, {id}, ttl_of(id)});
   return absl::OkStatus();
 }
 

@@ -28,6 +28,13 @@ TEST(SourceRevisions, MalformedOnesChangeNothing) {
   EXPECT_EQ(writer.mvcc().revision(), 1);
 }
 
+TEST(SourceRevisions, GiveALeaseOfKineItsIdAsTtl) {
+  MemoryEngine engine(std::make_shared<MemoryDisk>());
+  ImportWriter writer(engine);
+  ASSERT_TRUE(ApplySourceRevisions({1, 3, {PutAt(2, 0, 15), PutAt(3, 0, -4)}}, writer.mvcc(), TtlOfKineLease).ok());
+  EXPECT_EQ(writer.mvcc().leases().ttls(), (std::map<int64_t, int64_t>{{-4, 1}, {15, 15}}));
+}
+
 TEST(SourceRevisions, CreateUnknownLeasesOnce) {
   MemoryEngine engine(std::make_shared<MemoryDisk>());
   ImportWriter writer(engine);
