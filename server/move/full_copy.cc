@@ -6,7 +6,6 @@
 #include "api/contract/status_macros.h"
 #include "server/control/describe.h"
 #include "server/move/kine_lists.h"
-#include "storage/etcd_file/etcd_contents.h"
 #include "storage/etcd_file/etcd_users.h"
 #include "storage/etcd_file/sha256.h"
 
@@ -24,6 +23,8 @@ class FullCopier {
   }
 
  private:
+  using Copied = absl::StatusOr<storage::CopiedSnapshot>;
+
   static constexpr Duration kSilenceMax = std::chrono::minutes(2);  // of a snapshot
   static constexpr size_t kWriteBytes = 4 << 20;
 
@@ -34,8 +35,7 @@ class FullCopier {
     if (users.DiffersFrom(*context_.store.auth()))
       REGENT_RETURN_IF_ERROR(job_.Propose(storage::UsersCommand(copy_.state, users)));
     if (!copy_.state.IsIncomplete()) return absl::OkStatus();
-    REGENT_ASSIGN_OR_RETURN(const int64_t empty_row, storage::FindEtcdEmptyRow(*reader));
-    return CopyKeys(empty_row, std::bind_front(storage::CopySnapshot, std::ref(*reader)));
+    return CopyKeys(std::bind_front(storage::CopySnapshot, std::ref(*reader)));
   }
 
   absl::Status CopyKine() {
@@ -48,29 +48,28 @@ class FullCopier {
     };
     REGENT_RETURN_IF_ERROR(ListKine(job_, copy_.member, copy_.newest, add));
     REGENT_RETURN_IF_ERROR(list.Finish());
-    return CopyKeys(0, [&](const storage::SnapshotCopy& into, storage::SendRevisions send) -> absl::StatusOr<int64_t> {
+    return CopyKeys([&](const storage::SnapshotCopy& into, storage::SendRevisions send) -> Copied {
       REGENT_RETURN_IF_ERROR(storage::CopyKeyList(list, copy_.newest, into, send));
-      return copy_.newest;
+      return storage::CopiedSnapshot{.compacted = copy_.newest};
     });
   }
 
-  // `read` returns the compacted revision.
-  absl::Status CopyKeys(
-      int64_t empty_row,
-      absl::FunctionRef<absl::StatusOr<int64_t>(const storage::SnapshotCopy&, storage::SendRevisions)> read) {
+  absl::Status CopyKeys(absl::FunctionRef<Copied(const storage::SnapshotCopy&, storage::SendRevisions)> read) {
     const std::shared_ptr<const storage::Rows> rows = context_.store.view()->Freeze();
     storage::SortedRows scratch = NewScratch("/move-keys");
     const auto send = [this](storage::SourceRevisions revisions) {
       ShowCopy(absl::StrCat("at revision ", revisions.after, " of ", std::max(copy_.newest, revisions.through)));
       return copy_.send(std::move(revisions));
     };
-    REGENT_ASSIGN_OR_RETURN(const int64_t compacted, read({*rows, scratch, context_.options.batch_bytes}, send));
-    if (compacted > context_.store.view()->compacted().value)
+    REGENT_ASSIGN_OR_RETURN(const storage::CopiedSnapshot copied,
+                            read({*rows, scratch, context_.options.batch_bytes}, send));
+    if (copied.compacted > context_.store.view()->compacted().value)
       REGENT_RETURN_IF_ERROR(
-          job_.Propose(storage::MoveCommand(storage::MoveKind::kCompaction, copy_.state, compacted)));
+          job_.Propose(storage::MoveCommand(storage::MoveKind::kCompaction, copy_.state, copied.compacted)));
     api::MoveRequest follow = storage::TransitionCommand(copy_.state, storage::MovePhase::kFollowing);
     storage::MoveSource source = context_.record()->source;
-    if (std::exchange(source.empty_row, empty_row) != empty_row) follow.data = storage::EncodeMoveSource(source);
+    if (std::exchange(source.empty_row, copied.empty_row) != copied.empty_row)
+      follow.data = storage::EncodeMoveSource(source);
     return job_.Propose(std::move(follow));
   }
 

@@ -33,15 +33,20 @@ absl::Status MalformedInEtcdFile(std::string_view what) {
   return absl::DataLossError("the database file is damaged: " + std::string(what) + " is malformed");
 }
 
-absl::StatusOr<int64_t> VisitEtcdVersions(BoltReader& file, absl::FunctionRef<absl::Status(const EtcdVersion&)> visit) {
+absl::StatusOr<EtcdLastRows> VisitEtcdVersions(BoltReader& file,
+                                               absl::FunctionRef<absl::Status(const EtcdVersion&)> visit) {
   Position last = Through(1);  // the history begins at revision 2
-  const auto visit_row = [&last, visit](std::string_view row, std::string_view value) -> absl::Status {
+  int64_t empty_row = 0;
+  const auto visit_row = [&last, &empty_row, visit](std::string_view row, std::string_view value) -> absl::Status {
     const std::optional<EtcdRevision> revision = ParseEtcdRevision(row);
     if (!revision.has_value()) return MalformedInEtcdFile("a revision");
     const Position position = revision->position;
     if (position <= last) return MalformedInEtcdFile("the order of revision " + std::to_string(position.revision));
     last = position;
-    if (value.empty()) return absl::OkStatus();  // left by a restore that increased the revision
+    if (value.empty()) {  // left by a restore that increased the revision
+      empty_row = position.revision;
+      return absl::OkStatus();
+    }
     const std::optional<EtcdKeyValue> kv = ParseKeyValue(value);
     if (!kv.has_value()) return MalformedInEtcdFile("the key of revision " + std::to_string(position.revision));
     if (revision->kind == VersionKind::kTombstone) return visit({position, kv->key, {}});
@@ -50,16 +55,7 @@ absl::StatusOr<int64_t> VisitEtcdVersions(BoltReader& file, absl::FunctionRef<ab
     return visit({position, kv->key, kv->rest});
   };
   REGENT_RETURN_IF_ERROR(file.ForEach(NameOf(EtcdBucket::kKey), visit_row));
-  return last.revision;
-}
-
-absl::StatusOr<int64_t> FindEtcdEmptyRow(BoltReader& file) {
-  int64_t last = 0;
-  REGENT_RETURN_IF_ERROR(file.ForEach(NameOf(EtcdBucket::kKey), [&last](std::string_view row, std::string_view value) {
-    if (value.empty()) last = ParseEtcdRevision(row).value_or(EtcdRevision()).position.revision;
-    return absl::OkStatus();
-  }));
-  return last;
+  return EtcdLastRows{.any = last.revision, .empty = empty_row};
 }
 
 absl::Status VisitEtcdLeases(BoltReader& file, absl::FunctionRef<void(int64_t id, int64_t ttl)> visit) {

@@ -20,11 +20,16 @@ struct EtcdVersion {
   std::string_view rest;  // as the store keeps it; empty: a tombstone
 };
 
-// Positions ascend. Returns the revision of the last row, which may be above that of the last version.
-absl::StatusOr<int64_t> VisitEtcdVersions(BoltReader& file, absl::FunctionRef<absl::Status(const EtcdVersion&)> visit);
+// Revisions of the last rows in the file's history.
+struct EtcdLastRows {
+  int64_t any = 0;    // it may be above that of the last version
+  int64_t empty = 0;  // of a row that is no version, as HashKvRequest::empty_row; 0: there is none
+};
+
+// Positions ascend.
+absl::StatusOr<EtcdLastRows> VisitEtcdVersions(BoltReader& file,
+                                               absl::FunctionRef<absl::Status(const EtcdVersion&)> visit);
 absl::Status VisitEtcdLeases(BoltReader& file, absl::FunctionRef<void(int64_t id, int64_t ttl)> visit);
-// The revision of the last row that is no version, as HashKvRequest::empty_row.
-absl::StatusOr<int64_t> FindEtcdEmptyRow(BoltReader& file);
 // -1: never. A scheduled compaction counts, because etcd completes it when it starts.
 absl::StatusOr<int64_t> ReadEtcdCompaction(BoltReader& file);
 

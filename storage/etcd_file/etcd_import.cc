@@ -34,9 +34,10 @@ class Importer {
     REGENT_RETURN_IF_ERROR(ImportLeases());
     REGENT_RETURN_IF_ERROR(ImportAlarms());
     REGENT_RETURN_IF_ERROR(ImportUsers());
-    REGENT_ASSIGN_OR_RETURN(const int64_t last, VisitEtcdVersions(file_, std::bind_front(&Importer::Import, this)));
+    REGENT_ASSIGN_OR_RETURN(const EtcdLastRows last,
+                            VisitEtcdVersions(file_, std::bind_front(&Importer::Import, this)));
     writer_.NextTurn();
-    REGENT_RETURN_IF_ERROR(ImportCompaction(last));
+    REGENT_RETURN_IF_ERROR(ImportCompaction(last.any));
     writer_.Finish();
     result_.revision = mvcc_.revision();
     result_.compacted = std::max<int64_t>(mvcc_.counters().compacted, 0);

@@ -54,7 +54,7 @@ class SnapshotCopier {
   SnapshotCopier(ReadVersions read, int64_t compacted, const SnapshotCopy& copy, SendRevisions send)
       : read_(read), compacted_(compacted), copy_(copy), send_(send) {}
 
-  absl::StatusOr<int64_t> Run() {
+  absl::Status Run() {
     std::string row;
     const int64_t revision = (copy_.store.Get(kCountersRow, &row) ? DecodeCounters(row) : Counters()).revision;
     batch_ = {.after = revision, .through = revision};
@@ -72,8 +72,7 @@ class SnapshotCopier {
                                                         " before: it has lost data, or was restored"));
     }
     REGENT_RETURN_IF_ERROR(Complete(last));
-    if (batch_.through > batch_.after) REGENT_RETURN_IF_ERROR(Send());
-    return compacted_;
+    return batch_.through > batch_.after ? Send() : absl::OkStatus();
   }
 
  private:
@@ -131,10 +130,15 @@ class SnapshotCopier {
 
 }  // namespace
 
-absl::StatusOr<int64_t> CopySnapshot(BoltReader& file, const SnapshotCopy& copy, SendRevisions send) {
+absl::StatusOr<CopiedSnapshot> CopySnapshot(BoltReader& file, const SnapshotCopy& copy, SendRevisions send) {
   REGENT_ASSIGN_OR_RETURN(const int64_t compacted, ReadEtcdCompaction(file));
-  const auto read = [&file](VisitVersion visit) { return VisitEtcdVersions(file, visit); };
-  return SnapshotCopier(read, compacted, copy, send).Run();
+  EtcdLastRows last;
+  const auto read = [&](VisitVersion visit) -> absl::StatusOr<int64_t> {
+    REGENT_ASSIGN_OR_RETURN(last, VisitEtcdVersions(file, visit));
+    return last.any;
+  };
+  REGENT_RETURN_IF_ERROR(SnapshotCopier(read, compacted, copy, send).Run());
+  return CopiedSnapshot{.compacted = compacted, .empty_row = last.empty};
 }
 
 absl::Status AddToKeyList(const SourceChange& key, SortedRows& list) {
@@ -152,7 +156,7 @@ absl::Status CopyKeyList(const SortedRows& list, int64_t revision, const Snapsho
       REGENT_RETURN_IF_ERROR(visit({{changed, 0}, row->key().substr(sizeof changed), row->value()}));
     }
   };
-  return SnapshotCopier(read, revision, copy, send).Run().status();
+  return SnapshotCopier(read, revision, copy, send).Run();
 }
 
 }  // namespace regent::storage

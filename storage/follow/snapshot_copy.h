@@ -27,9 +27,14 @@ struct SnapshotCopy {
 };
 using SendRevisions = absl::FunctionRef<absl::Status(SourceRevisions)>;
 
-// Passes the missing revisions to `send`, in order, until it fails. Returns the file's compacted revision, at which the caller
-// must then compact the store; -1: none. DataLoss: the file is damaged. FailedPrecondition: it is older than the store.
-absl::StatusOr<int64_t> CopySnapshot(BoltReader& file, const SnapshotCopy& copy, SendRevisions send);
+struct CopiedSnapshot {
+  int64_t compacted = -1;  // the caller must compact the store at this revision; -1: none
+  int64_t empty_row = 0;   // as HashKvRequest::empty_row
+};
+
+// Passes the missing revisions to `send`, in order, until it fails. DataLoss: the file is damaged. FailedPrecondition: it is
+// older than the store.
+absl::StatusOr<CopiedSnapshot> CopySnapshot(BoltReader& file, const SnapshotCopy& copy, SendRevisions send);
 
 // Adds a live key to `list`. No two keys may have the same revision.
 absl::Status AddToKeyList(const SourceChange& key, SortedRows& list);

@@ -49,8 +49,8 @@ absl::StatusOr<std::string> CopyFile(Engine& engine, const std::string& path, in
     writer.NextTurn();
     return absl::OkStatus();
   };
-  REGENT_ASSIGN_OR_RETURN(const int64_t compacted, CopySnapshot(*reader, {*engine.Freeze(), scratch, 300}, apply));
-  REGENT_ASSIGN_OR_RETURN(const std::string text, CompactAndDescribe(engine, writer, compacted));
+  REGENT_ASSIGN_OR_RETURN(const CopiedSnapshot copied, CopySnapshot(*reader, {*engine.Freeze(), scratch, 300}, apply));
+  REGENT_ASSIGN_OR_RETURN(const std::string text, CompactAndDescribe(engine, writer, copied.compacted));
   return absl::StrCat(text, " ", invented);
 }
 
