@@ -87,7 +87,9 @@ class Stepper {
       status = survey.status();
     }
     const std::shared_ptr<const storage::View> view = context_.store.view();
-    const LeaseTtls own = Is(MovePhase::kServing) || facts.is_kine ? LeaseTtls() : LeasesOfStore(*view);
+    const bool compares_leases =
+        !facts.is_kine && (Is(MovePhase::kFollowing) || Is(MovePhase::kHolding) || Is(MovePhase::kLeaving));
+    const LeaseTtls own = compares_leases ? LeasesOfStore(*view) : LeaseTtls();
     facts.store = {view->revision().value, DigestOfLeases(own), storage::UsersVersion(*context_.store.auth())};
     facts.is_late = IsLate();
     const MoveStep step = NextMoveStep(facts, context_.options.mutants);
@@ -97,7 +99,7 @@ class Stepper {
     }
     REGENT_RETURN_IF_ERROR(status);
     if (step.kind == MoveStep::Kind::kLift && step.fence == record_->returned_fence)
-      REGENT_RETURN_IF_ERROR(HonourRenewals(*member, own));
+      REGENT_RETURN_IF_ERROR(HonourRenewals(*member, LeasesOfStore(*view)));
     if (step.kind == MoveStep::Kind::kRaise || step.kind == MoveStep::Kind::kLift) {
       REGENT_RETURN_IF_ERROR(SetFence(*member, step));
       if (Is(MovePhase::kServing) && facts.survey.has_value() && facts.survey->fences.empty())
