@@ -57,9 +57,10 @@ absl::StatusOr<std::unique_ptr<MemberLife>> MemberLife::Open(const Parts& parts,
                         .snapshots = storage.snapshots.get(),
                         .calls = loops.calls,
                         .disk_reads = loops.disk_reads};
+  const Duration request_timeout = options.request_timeout();
   REGENT_ASSIGN_OR_RETURN(life.node_, Node::Open(seams, std::move(options), storage.recovered));
   life.CreateArchiver(random.Next());
-  life.CreateMover(random.Next());
+  life.CreateMover(random.Next(), request_timeout);
   return opened;
 }
 
@@ -81,22 +82,21 @@ void MemberLife::CreateArchiver(uint64_t seed) {
                       .defragment = [this] { node_->Defragment([](const absl::StatusOr<std::monostate>&) {}); }});
 }
 
-void MemberLife::CreateMover(uint64_t seed) {
-  mover_ = std::make_unique<Mover>(
-      MoveParts{.options = parts_.move,
-                .node = *node_,
-                .control = node_->control(),
-                .store = *parts_.storage.state_machine,
-                .raft_loop = parts_.loops.raft,
-                .loop = parts_.loops.watch,
-                .background = parts_.loops.background,
-                .files = *parts_.storage.files,
-                .folder = parts_.storage.folder->snap_path(),
-                .request_timeout = api::kRequestTimeoutBase + 2 * parts_.settings.election_timeout,
-                .seed = seed,
-                .unix_seconds = [this] { return host_.UnixSeconds(); },
-                .led_term = [this] { return node_->led_term(); },
-                .propose = std::bind_front(&Node::ProposeOwn, node_.get())});
+void MemberLife::CreateMover(uint64_t seed, Duration request_timeout) {
+  mover_ = std::make_unique<Mover>(MoveParts{.options = parts_.move,
+                                             .node = *node_,
+                                             .control = node_->control(),
+                                             .store = *parts_.storage.state_machine,
+                                             .raft_loop = parts_.loops.raft,
+                                             .loop = parts_.loops.watch,
+                                             .background = parts_.loops.background,
+                                             .files = *parts_.storage.files,
+                                             .folder = parts_.storage.folder->snap_path(),
+                                             .request_timeout = request_timeout,
+                                             .seed = seed,
+                                             .unix_seconds = [this] { return host_.UnixSeconds(); },
+                                             .led_term = [this] { return node_->led_term(); },
+                                             .propose = std::bind_front(&Node::ProposeOwn, node_.get())});
 }
 
 ArchiveControl& MemberLife::archive() { return *archiver_; }
