@@ -232,15 +232,20 @@ std::string Backup(const ClusterStatus& status) {
          (failure.empty() ? "" : "<li>" + Escape("The last attempt failed: " + failure) + "</li>") + "</ul></section>";
 }
 
+// `title` and the labels of `facts` are not escaped.
+std::string SectionOfFacts(const std::string& title, Level level, const std::string& state,
+                           const std::vector<std::pair<std::string, std::string>>& facts) {
+  std::string html = "<section><h2>" + title + "</h2><ul><li>" + Mark(level, Capitalized(state)) + "</li></ul><dl>";
+  for (const auto& [label, value] : facts) html += "<dt>" + label + "</dt><dd>" + Escape(value) + "</dd>";
+  return html + "</dl></section>";
+}
+
 std::string MoveSection(const ClusterStatus& status) {
   if (status.move == nullptr) return "";
   Level level = MoveWarnings(*status.move, KeyNames::kHidden).empty() ? Level::kGood : Level::kWarning;
   if (MoveDiffers(*status.move)) level = Level::kBad;
-  std::string facts;
-  for (const auto& [label, value] : MoveFactTexts(*status.move, KeyNames::kHidden))
-    facts += "<dt>" + label + "</dt><dd>" + Escape(value) + "</dd>";
-  return AboutSource(*status.move, "<section><h2>Move from etcd</h2><ul><li>") +
-         Mark(level, Capitalized(MovePhaseText(*status.move))) + "</li></ul><dl>" + facts + "</dl></section>";
+  return SectionOfFacts(AboutSource(*status.move, "Move from etcd"), level, MovePhaseText(*status.move),
+                        MoveFactTexts(*status.move, KeyNames::kHidden));
 }
 
 std::string ArchiveSection(const ClusterStatus& status) {
@@ -249,11 +254,7 @@ std::string ArchiveSection(const ClusterStatus& status) {
   const std::string member = NameOf(status, status.member_id);
   Level level = IsRestorable(archive) && ArchiveWarnings(status).empty() ? Level::kGood : Level::kWarning;
   if (!ArchiveError(archive).empty()) level = Level::kBad;
-  std::string facts;
-  for (const auto& [label, value] : ArchiveFacts(archive, member))
-    facts += "<dt>" + label + "</dt><dd>" + Escape(value) + "</dd>";
-  return "<section><h2>Archive</h2><ul><li>" + Mark(level, Capitalized(RestorableText(archive, status.quorum))) +
-         "</li></ul><dl>" + facts + "</dl></section>";
+  return SectionOfFacts("Archive", level, RestorableText(archive, status.quorum), ArchiveFacts(archive, member));
 }
 
 // A full bar stands for `scale_bytes`.
