@@ -72,16 +72,9 @@ class PosixFile : public File {
       : descriptor_(std::move(descriptor)), path_(std::move(path)), syncs_(syncs) {}
 
   absl::StatusOr<size_t> ReadAt(uint64_t offset, char* buffer, size_t size) override {
-    size_t done = 0;
-    while (done < size) {
-      const ssize_t count =
-          ::pread(descriptor_.number(), buffer + done, size - done, static_cast<off_t>(offset + done));
-      if (count < 0 && errno == EINTR) continue;
-      if (count < 0) return ErrorOf(errno, "read", path_);
-      if (count == 0) break;
-      done += static_cast<size_t>(count);
-    }
-    return done;
+    const ssize_t count = PreadFully(descriptor_.number(), offset, buffer, size);
+    if (count < 0) return ErrorOf(errno, "read", path_);
+    return static_cast<size_t>(count);
   }
 
   absl::Status WriteAt(uint64_t offset, std::string_view bytes) override {
@@ -207,6 +200,18 @@ absl::Status RefuseChange(const std::string& path) {
 }
 
 }  // namespace
+
+ssize_t PreadFully(int descriptor, uint64_t offset, char* buffer, size_t size) {
+  size_t done = 0;
+  while (done < size) {
+    const ssize_t count = ::pread(descriptor, buffer + done, size - done, static_cast<off_t>(offset + done));
+    if (count < 0 && errno == EINTR) continue;
+    if (count < 0) return -1;
+    if (count == 0) break;
+    done += static_cast<size_t>(count);
+  }
+  return static_cast<ssize_t>(done);
+}
 
 absl::StatusOr<std::unique_ptr<File>> PosixFiles::Open(const std::string& path, OpenMode mode) {
   const int flags = mode == OpenMode::kCreateNew ? O_RDWR | O_CREAT | O_EXCL : O_RDWR;

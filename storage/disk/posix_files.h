@@ -5,9 +5,15 @@
 // clients, whose data may be lost.
 #pragma once
 
+#include <sys/types.h>
+
 #include "storage/disk/files.h"
 
 namespace regent::storage {
+
+// Like pread, but continues after interruptions and short reads. Returns fewer than `size` bytes only at the end of the
+// file, and -1 after an error, which is then in errno.
+ssize_t PreadFully(int descriptor, uint64_t offset, char* buffer, size_t size);
 
 enum class Syncs : uint8_t { kDone, kSkippedUnsafely };
 

@@ -11,6 +11,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "storage/disk/posix_files.h"
 
 namespace regent::storage {
 namespace {
@@ -44,21 +45,17 @@ class CachedReadsFile final : public rocksdb::FSRandomAccessFile {
                          char* buffer, rocksdb::IODebugContext* /*context*/) const override {
     NoteUseOf(path_);
     *result = rocksdb::Slice();
-    size_t done = 0;
+    ssize_t count = 0;
     if (cache_missed != nullptr) {
       // Errors and the end of the file count as misses, too: the read that may wait reports them.
       const iovec all{.iov_base = buffer, .iov_len = size};
-      const ssize_t cached = ::preadv2(descriptor_, &all, 1, static_cast<off_t>(offset), RWF_NOWAIT);
-      if (cached != static_cast<ssize_t>(size)) return ReportMiss();
-      done = size;
+      count = ::preadv2(descriptor_, &all, 1, static_cast<off_t>(offset), RWF_NOWAIT);
+      if (count != static_cast<ssize_t>(size)) return ReportMiss();
+    } else {
+      count = PreadFully(descriptor_, offset, buffer, size);
+      if (count < 0) return FileError(errno, "read", path_);
     }
-    while (done < size) {
-      const ssize_t part = ::pread(descriptor_, buffer + done, size - done, static_cast<off_t>(offset + done));
-      if (part == 0) break;
-      if (part < 0 && errno != EINTR) return FileError(errno, "read", path_);
-      if (part > 0) done += static_cast<size_t>(part);
-    }
-    *result = rocksdb::Slice(buffer, done);
+    *result = rocksdb::Slice(buffer, static_cast<size_t>(count));
     return rocksdb::IOStatus::OK();
   }
 
