@@ -89,18 +89,20 @@ CountTree::Leaves& CountTree::leaves() {
 }
 
 CountTree::Place CountTree::Find(std::string_view key) const {
-  const auto leaf = std::upper_bound(leaves().begin() + 1, leaves().end(), key,
+  const Leaves& all = leaves();
+  const auto leaf = std::upper_bound(all.begin() + 1, all.end(), key,
                                      [](std::string_view k, const auto& l) { return k < l->separators->front(); });
-  const size_t leaf_position = static_cast<size_t>(leaf - leaves().begin()) - 1;
-  const std::vector<std::string>& separators = *leaves()[leaf_position]->separators;
+  const size_t leaf_position = static_cast<size_t>(leaf - all.begin()) - 1;
+  const std::vector<std::string>& separators = *all[leaf_position]->separators;
   const auto bucket = std::upper_bound(separators.begin() + 1, separators.end(), key);
   return Place{leaf_position, static_cast<size_t>(bucket - separators.begin()) - 1};
 }
 
 int64_t CountTree::LiveBefore(Place place) const {
+  const Leaves& all = leaves();
   int64_t live = 0;
-  for (size_t leaf = 0; leaf < place.leaf; ++leaf) live += leaves()[leaf]->live;
-  const std::vector<Bucket>& buckets = leaves()[place.leaf]->buckets;
+  for (size_t leaf = 0; leaf < place.leaf; ++leaf) live += all[leaf]->live;
+  const std::vector<Bucket>& buckets = all[place.leaf]->buckets;
   for (size_t bucket = 0; bucket < place.bucket; ++bucket) live += buckets[bucket].live;
   return live;
 }
@@ -138,11 +140,12 @@ int64_t CountTree::CountAtLeast(std::string_view key, std::string_view range_end
   Place place = Find(key);
   const bool is_smallest_key = key == std::string_view("\0", 1);
   if (SeparatorAt(place) != key && !is_smallest_key) ++place.bucket;
-  const Place end = api::IsFromKey(range_end) ? Place{leaves().size(), 0} : Find(range_end);
+  const Leaves& all = leaves();
+  const Place end = api::IsFromKey(range_end) ? Place{all.size(), 0} : Find(range_end);
   int64_t live = 0;
   for (; place < end; place = {place.leaf + 1, 0}) {
-    for (; place < end && place.bucket < leaves()[place.leaf]->buckets.size(); ++place.bucket)
-      live += BucketAt(place).live;
+    const std::vector<Bucket>& buckets = all[place.leaf]->buckets;
+    for (; place < end && place.bucket < buckets.size(); ++place.bucket) live += buckets[place.bucket].live;
   }
   return live;
 }
