@@ -17,8 +17,9 @@ struct PreCandidate {
   std::map<NodeId, bool> votes;
   uint32_t ticks = 0;
   uint32_t patience_ticks = 0;  // campaign again after this many ticks
-  // Those of a candidacy in this term that has timed out; empty if there was none. A voter's disk may take longer than an
-  // election timeout, and its vote still counts.
+  // The votes, not pre-votes, that this node received as a candidate in the current term before it timed out; empty if it
+  // was no candidate. A voter answers only when its vote is durable, which may take longer than an election timeout. Such
+  // late votes are added here, and a quorum of them still makes this node the leader of the term.
   std::map<NodeId, bool> real_votes;
 
   // Asks all voters that have not answered. A voter that believes in a leader does not answer, and when a leader fails,

@@ -30,7 +30,9 @@
 
 namespace regent::server {
 
-// Of a member, as the next leader. An able one responds, is in sync, has disk space and is not about to stop.
+// How well a member is suited to become the next leader, from worst to best. A hand-over chooses the fittest voter, and
+// among equals the one with the longest log. A member is able if it responds, is in sync, has disk space and is not about
+// to stop. kSlowDisk: it is able, but its writes to the log usually take at least StepTimes::kSlowStep.
 enum class Fitness : uint8_t { kUnable, kSlowDisk, kFit };
 
 struct Replica {

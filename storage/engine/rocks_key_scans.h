@@ -16,7 +16,9 @@ std::shared_ptr<rocksdb::Cache> MakeBlobCache(std::shared_ptr<rocksdb::Cache> ca
 // A scan of keys needs these options, and a SkippingValues around each move of its iterator.
 void AllowSkippedValues(rocksdb::ReadOptions& options);
 
-// Applies to the calling thread while it exists, if `skips`.
+// While it exists with `skips` set, the blob cache answers the calling thread's lookups with a placeholder, so RocksDB reads
+// no blob file. The mode belongs to the thread because RocksDB passes nothing from an iterator to its cache. Keep it only
+// around one Seek or Next, and do not nest it: any other read on the thread would get the placeholder as its value.
 class SkippingValues {
  public:
   explicit SkippingValues(bool skips);

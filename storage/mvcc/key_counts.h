@@ -53,7 +53,8 @@ class CountTree {
   // The counts in the rows of `engine`, which must exist while the tree or a copy is used.
   explicit CountTree(const Engine& engine);
 
-  // If not, all other functions wait for the disk.
+  // Whether the counts are in memory. A store with more than one leaf reads them at their first use, so that it opens
+  // quickly. Until then, every other function of the tree blocks on the disk, and a read that must not wait avoids them.
   bool is_loaded() const;
 
   // For the writer.
