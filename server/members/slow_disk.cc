@@ -49,9 +49,8 @@ void SlowDisk::Tick() {
 
 // A member that catches up after its start makes large writes.
 bool SlowDisk::Measure(MonotonicTime now) const {
+  if (!replica_.ready.load()) return false;
   const RaftDriver& driver = replica_.driver;
-  const std::optional<StepTimes::SlowSeries> series = driver.step_times().slow_series();
-  if (!replica_.ready.load() || (!series.has_value() && driver.StepAge() < kHungAfter)) return false;
   const auto step_of = [this](raft::NodeId id) -> std::optional<std::chrono::microseconds> {
     const MemberReports::Judgement other = reports_.Judge(id);
     return other.able && id.value != replica_.options.member_id ? std::optional(other.step) : std::nullopt;
@@ -59,7 +58,7 @@ bool SlowDisk::Measure(MonotonicTime now) const {
   return IsDiskSlow({.configuration = driver.configuration(),
                      .writing_for = driver.StepAge(),
                      .lacks_committed = driver.committed().index > driver.persisted().index,
-                     .series = series,
+                     .series = driver.step_times().slow_series(),
                      .step_of = step_of},
                     now);
 }
