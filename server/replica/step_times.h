@@ -1,7 +1,8 @@
 // The median time that the log took to make a step durable (raft/durability.h), over the last 10 seconds. Adding a time
 // costs a few nanoseconds: it is counted in a class of similar times, so the median is up to a fifth too high.
 //
-// A disk that turns slow shows much earlier as a series of steps that all take at least 100 ms.
+// A disk that turns slow shows much earlier as a series of steps that all take at least 100 ms. A faster step ends the
+// series, and so do 10 seconds without a step.
 //
 // Owner: the raft loop.
 #pragma once
@@ -31,7 +32,8 @@ class StepTimes {
     Advance(now);
     ++periods_[newest_ % kPeriods][ClassOf(took)];
     if (took < kSlowStep) return series_.reset();
-    if (!series_.has_value()) series_ = {.begun = now - took, .ended = now, .shortest = took};
+    if (!series_.has_value() || now - took - series_->ended > kSeriesPauseMax)
+      series_ = {.begun = now - took, .ended = now, .shortest = took};
     series_->ended = now;
     series_->shortest = std::min(series_->shortest, took);
     ++series_->steps;
@@ -66,6 +68,7 @@ class StepTimes {
  private:
   static constexpr Duration kPeriod = std::chrono::seconds(2);
   static constexpr size_t kPeriods = 5;
+  static constexpr Duration kSeriesPauseMax = std::chrono::seconds(10);
   static constexpr size_t kClasses = 128;  // four for each doubling, up to an hour
   using Period = std::array<uint32_t, kClasses>;
 

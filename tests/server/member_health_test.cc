@@ -105,6 +105,18 @@ TEST(AwakeClockTest, StandsStillWhileTheProcessSleeps) {
   EXPECT_EQ(clock.Read(now += milliseconds(100)) - begun, milliseconds(1300));
 }
 
+TEST(StepTimesTest, AnIdleTimeEndsASlowSeries) {
+  StepTimes times;
+  MonotonicTime now = MonotonicTime() + std::chrono::hours(5);
+  times.Add(now, milliseconds(200));
+  times.Add(now += seconds(9), milliseconds(200));
+  times.Add(now += seconds(15), seconds(15));  // a long step is no idle time
+  EXPECT_EQ(times.slow_series().value().steps, 3);
+  times.Add(now += seconds(11), milliseconds(200));
+  EXPECT_EQ(times.slow_series().value().steps, 1);
+  EXPECT_EQ(times.slow_series().value().begun, now - milliseconds(200));
+}
+
 TEST(StepTimesTest, TheMedianOfTheLastTenSecondsIsAtMostAFifthTooHigh) {
   for (const int64_t time : {1, 3, 4, 9, 100, 1'000, 5'000, 100'000, 3'000'000}) {
     StepTimes times;
