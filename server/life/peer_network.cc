@@ -81,14 +81,10 @@ void PeerNetwork::AskForMembers(api::Member member, Questions::MembersDone done)
     if (url.secure && std::ranges::count(listed, url) == 0)
       member.peer_urls.insert(member.peer_urls.begin(), "https://" + ToText(url.address));
   }
-  host_.questions().AskForMembers(
-      std::move(member), PatienceForMemberList(settings_), raft_loop_,
-      [this, done = std::move(done)](absl::StatusOr<ClusterMembers> list) mutable {
-        const bool is_foreign =
-            list.ok() && (list->cluster_id != facts_.identity.cluster_id || list->origin != facts_.origin);
-        if (is_foreign) list = absl::UnavailableError("a member of another cluster answers there");
-        done(std::move(list));
-      });
+  host_.questions().AskForMembers(std::move(member), PatienceForMemberList(settings_), raft_loop_,
+                                  [this, done = std::move(done)](absl::StatusOr<ClusterMembers> list) mutable {
+                                    done(RefuseForeignList(std::move(list), facts_.identity.cluster_id, facts_.origin));
+                                  });
 }
 
 // The cluster learns the key a moment after the start of its first member.

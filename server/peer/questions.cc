@@ -5,6 +5,13 @@
 
 namespace regent::server {
 
+absl::StatusOr<ClusterMembers> RefuseForeignList(absl::StatusOr<ClusterMembers> list, uint64_t cluster_id,
+                                                 uint64_t origin) {
+  const bool is_foreign = list.ok() && (list->cluster_id != cluster_id || list->origin != origin);
+  if (is_foreign) return absl::UnavailableError("a member of another cluster answers there");
+  return list;
+}
+
 void AskAllForMembers(Questions& questions, const std::vector<api::Member>& nodes,
                       std::chrono::milliseconds patience_each, Loop& loop, absl::AnyInvocable<void(MemberLists)> done) {
   if (nodes.empty()) return done({});

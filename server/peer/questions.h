@@ -37,6 +37,11 @@ class Questions {
   virtual void Drain() = 0;
 };
 
+// Passes on an answer to AskForMembers, but turns the list of another cluster into Unavailable. A restored cluster counts as
+// another one: it has the same IDs, but not the same origin.
+absl::StatusOr<ClusterMembers> RefuseForeignList(absl::StatusOr<ClusterMembers> list, uint64_t cluster_id,
+                                                 uint64_t origin);
+
 // Asks all nodes at once. The answers have their order. `loop` must run one task at a time.
 using MemberLists = std::vector<absl::StatusOr<ClusterMembers>>;
 void AskAllForMembers(Questions& questions, const std::vector<api::Member>& nodes,

@@ -259,7 +259,7 @@ void Starter::AskVoters(StepDone done) {
   const size_t voters = others->size();
   std::erase_if(*others, [&own](const api::Member& member) { return member.id == own.identity.node_id; });
   const auto is_silent = [&own](const absl::StatusOr<ClusterMembers>& known) {
-    return !known.ok() || known->cluster_id != own.identity.cluster_id || known->origin != own.origin;
+    return !RefuseForeignList(known, own.identity.cluster_id, own.origin).ok();
   };
   AskAllForMembers(state_.host.questions(), *others, PatienceForMemberList(settings_), state_.loop,
                    [this, voters, is_silent, done = std::move(done)](const MemberLists& lists) mutable {
