@@ -113,7 +113,6 @@ class MoveClient {
   }
 
  private:
-  static constexpr int kInProgress = 202;
   static constexpr int kPollMilliseconds = 200;
   static constexpr char kOlderServer[] = "the server runs an older version: upgrade and restart all nodes";
 
@@ -131,7 +130,7 @@ class MoveClient {
     if (!source.ok()) return absl::InvalidArgumentError(source.status().message());
     REGENT_ASSIGN_OR_RETURN(const ControlResponse started, Send("POST", "start", storage::EncodeMoveSource(*source)));
     std::cout << started.body << std::flush;
-    return started.status == kInProgress ? Await("following") : absl::OkStatus();
+    return started.status == kHttpInProgress ? Await("following") : absl::OkStatus();
   }
 
   absl::Status Switch() {
@@ -192,7 +191,7 @@ class MoveClient {
       REGENT_ASSIGN_OR_RETURN(const ControlResponse piece, Send("POST", absl::StrCat("piece?offset=", bytes)));
       if (!WriteToFile(file, piece.body)) return WriteFailure();
       bytes += piece.body.size();
-      if (piece.status != kInProgress) return fsync(file) == 0 ? absl::OkStatus() : WriteFailure();
+      if (piece.status != kHttpInProgress) return fsync(file) == 0 ? absl::OkStatus() : WriteFailure();
     }
   }
 
@@ -212,8 +211,8 @@ class MoveClient {
     for (const MonotonicTime begun = SteadyNow();; poll(nullptr, 0, kPollMilliseconds)) {
       REGENT_ASSIGN_OR_RETURN(const ControlResponse response, Send("GET", target));
       const std::string progress(absl::StripAsciiWhitespace(response.body));
-      line.Show(response.status == kInProgress ? progress.substr(0, 79) : "");
-      if (response.status != kInProgress) {
+      line.Show(response.status == kHttpInProgress ? progress.substr(0, 79) : "");
+      if (response.status != kHttpInProgress) {
         std::cout << response.body << std::flush;
         return absl::OkStatus();
       }

@@ -62,7 +62,6 @@ absl::StatusOr<std::string> UsageParameters(const SplitArguments& split, Control
 absl::StatusOr<std::string> PollUsage(const std::string& socket, const std::string& parameters,
                                       MonotonicTime deadline) {
   constexpr int kOk = 200;
-  constexpr int kRunning = 202;
   constexpr int kNotFound = 404;
   constexpr int kUnreadable = 409;
   const std::string job = std::to_string(getpid()) + "-" + std::to_string(SteadyNow().time_since_epoch().count());
@@ -76,7 +75,7 @@ absl::StatusOr<std::string> PollUsage(const std::string& socket, const std::stri
     if (status == kNotFound) return absl::UnimplementedError("the server cannot count its usage: upgrade all nodes");
     const std::string note =
         response.ok() ? response->body.substr(0, response->body.find('\n')) : std::string(response.status().message());
-    if (status == kRunning) {
+    if (status == kHttpInProgress) {
       line.Show(note);
       retries_until = SteadyNow() + kUsageFailoverPatience;
     } else if (status == kUnreadable || SteadyNow() >= retries_until) {

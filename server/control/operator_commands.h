@@ -22,6 +22,9 @@ enum ExitCode : int {
   kExitNoAnswer = 3,  // no server answered, or the arguments are wrong
 };
 
+// The HTTP status of a command that has not ended. The body tells the progress, and the client repeats its request.
+inline constexpr int kHttpInProgress = 202;
+
 struct CommandAnswer {
   int exit_code = kExitDone;
   std::string text;  // one or more lines, without the last line break

@@ -15,14 +15,13 @@ namespace {
 
 using storage::MovePhase;
 
-constexpr int kInProgress = 202;
 constexpr int64_t kQuietSecondsMax = int64_t{7} * 24 * 3600;
 
 HttpResponse MoveDone(const std::string& text) { return Answer({kExitDone, text}); }
 
 HttpResponse MoveInProgress(const std::string& text) {
   HttpResponse response = MoveDone(Printable(text));
-  response.status = kInProgress;
+  response.status = kHttpInProgress;
   return response;
 }
 
@@ -183,7 +182,7 @@ MoveEndpoints::Result MoveEndpoints::Verdict(const HttpRequest& request) {
 
 MoveEndpoints::Result MoveEndpoints::Switch(const HttpRequest& request) {
   REGENT_ASSIGN_OR_RETURN(const HttpResponse verdict, Verdict(request));
-  if (verdict.status == kInProgress) return absl::FailedPreconditionError("the check is not complete");
+  if (verdict.status == kHttpInProgress) return absl::FailedPreconditionError("the check is not complete");
   REGENT_RETURN_IF_ERROR(CheckConsent(request));
   const MonotonicTime begun = job_.Now();
   absl::Status status = job_.Propose(storage::TransitionCommand(record_->state, MovePhase::kHolding));

@@ -14,7 +14,7 @@ HttpResponse UsageEndpoint::Handle(const HttpRequest& request) {
   if (!format.empty() && format != "text" && format != "json")
     return Answer({kExitNoAnswer, "the format must be text or json"});
   if (clients_.size() == kJobsMax && !clients_.contains(request.target))
-    return HttpResponse::Text(202, "waiting for other scans");
+    return HttpResponse::Text(kHttpInProgress, "waiting for other scans");
 
   Client& client = clients_[request.target];
   if (client.job == nullptr) {
@@ -24,7 +24,7 @@ HttpResponse UsageEndpoint::Handle(const HttpRequest& request) {
   loop_.Cancel(client.expiry);
   if (!client.result.has_value()) {
     client.expiry = loop_.PostAfter(kAbandonedAfter, [this, target = request.target] { clients_.erase(target); });
-    return HttpResponse::Text(202, CountText(client.job->scan->keys()) + " keys counted");
+    return HttpResponse::Text(kHttpInProgress, CountText(client.job->scan->keys()) + " keys counted");
   }
   const absl::StatusOr<StoreUsage> usage = *std::move(client.result);
   clients_.erase(request.target);
