@@ -5,7 +5,6 @@
 
 namespace regent::sim {
 
-using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 class KineClients::Watcher final : public api::WatchSink {
@@ -35,17 +34,8 @@ class KineClients::Watcher final : public api::WatchSink {
   KineClients& clients_;
 };
 
-KineClients::KineClients(Site& site, SimulatedEtcd& kine)
-    : site_(site),
-      kine_(kine),
-      random_(site.world().random()),
-      loop_(site.world().scheduler.NewLoop("kine's clients")) {
-  Act();
-}
-
-void KineClients::Violate(const std::string& what) {
-  LOG(INFO) << "== " << what;
-  if (violation_.empty()) violation_ = what;
+KineClients::KineClients(Site& site, SimulatedEtcd& kine) : PacedClients(site, "kine's clients", 500), kine_(kine) {
+  Step();
 }
 
 void KineClients::OnShown(const std::string& change, int64_t revision) {
@@ -55,17 +45,7 @@ void KineClients::OnShown(const std::string& change, int64_t revision) {
     Violate(absl::StrCat(change, " has the revisions ", other, " and ", revision));
 }
 
-void KineClients::Propose(api::Backend& side, api::WriteRequest request,
-                          std::function<void(const api::WriteResult&)> acknowledged) {
-  side.ProposeAs({}, std::move(request), site_.now() + seconds(4),
-                 [acknowledged = std::move(acknowledged)](const absl::StatusOr<api::WriteResult>& result) {
-                   if (result.ok()) acknowledged(*result);
-                 });
-}
-
 void KineClients::Act() {
-  loop_->Cancel(timer_);
-  timer_ = loop_->PostAfter(milliseconds(1 + random_() % (site_.now() < hurried_until_ ? 8 : 500)), [this] { Act(); });
   const uint64_t choice = random_() % 40;
   if (kine_.node() != nullptr && choice % 5 == 0) {
     for (const char* key : {"!not watched", "not copied"})

@@ -13,47 +13,33 @@
 #include <utility>
 #include <vector>
 
-#include "tests/sim/move_clients.h"
+#include "tests/sim/paced_clients.h"
 
 namespace regent::sim {
 
 // The functions are those of MoveClients.
-class KineClients {
+class KineClients final : public PacedClients {
  public:
   static constexpr SourceKind kSource = SourceKind::kKine;
 
   KineClients(Site& site, SimulatedEtcd& kine);
-  ~KineClients() { loop_->Kill(); }
 
-  void UseCluster() { uses_cluster_ = true; }
-  void Hurry() { hurried_until_ = site_.now() + std::chrono::milliseconds(300), Act(); }
   void Compact(api::Backend& side, int64_t kept);
   // kine has no record of a lease without keys, so a recovery of the cluster can lose it.
   void OnClusterLoss() { leases_.clear(); }
 
-  const std::string& violation() const { return violation_; }
   std::string FindLoss(const storage::StateMachine& store) const;
-  const MoveClientCounters& counters() const { return counters_; }
 
  private:
   class Watcher;
 
-  void Act();
+  void Act() override;
   void Create(api::Backend& side);
   void Delete(api::Backend& side);
   void Read(api::Backend& side);
-  void Propose(api::Backend& side, api::WriteRequest request,
-               std::function<void(const api::WriteResult&)> acknowledged);
   void OnShown(const std::string& change, int64_t revision);
-  void Violate(const std::string& what);
 
-  Site& site_;
   SimulatedEtcd& kine_;
-  std::mt19937_64 random_;
-  const std::unique_ptr<SimulatedLoop> loop_;
-  Loop::TimerId timer_ = Loop::TimerId::kNone;
-  MonotonicTime hurried_until_;
-  bool uses_cluster_ = false;
   std::string last_key_ = "/";
   std::map<int64_t, std::string> changes_;    // by revision: a key, or "-" and a key
   std::map<std::string, int64_t> revisions_;  // by change
@@ -61,8 +47,6 @@ class KineClients {
   std::set<int64_t> leases_, events_;
   std::vector<std::shared_ptr<Watcher>> watchers_;
   std::unique_ptr<api::WatchStream> watch_;
-  std::string violation_;
-  MoveClientCounters counters_;
 };
 
 }  // namespace regent::sim

@@ -39,34 +39,15 @@ class MoveClients::Watcher final : public api::WatchSink {
 };
 
 MoveClients::MoveClients(Site& site, SimulatedEtcd& etcd)
-    : site_(site),
-      etcd_(etcd),
-      random_(site.world().random()),
-      loop_(site.world().scheduler.NewLoop("move's clients")),
-      watcher_(std::make_shared<Watcher>(*this, 0, 0)) {
+    : PacedClients(site, "move's clients", 400), etcd_(etcd), watcher_(std::make_shared<Watcher>(*this, 0, 0)) {
   watcher_->has_ended = true;
-  Act();
-}
-
-MoveClients::~MoveClients() { loop_->Kill(); }
-
-void MoveClients::Violate(const std::string& what) {
-  LOG(INFO) << "== " << what;
-  if (violation_.empty()) violation_ = what;
-}
-
-void MoveClients::Propose(api::Backend& side, api::WriteRequest request,
-                          std::function<void(const api::WriteResult&)> acknowledged) {
-  side.ProposeAs(has_users_ ? UserClient::Root() : api::Identity(), std::move(request), site_.now() + seconds(4),
-                 [this, acknowledged = std::move(acknowledged)](const absl::StatusOr<api::WriteResult>& result) {
-                   if (result.ok()) acknowledged(*result);
-                   if (absl::IsDataLoss(result.status())) ++counters_.fenced;
-                 });
+  Step();
 }
 
 void MoveClients::EnableUsers() {
   using enum api::AuthRequest::Kind;
   has_users_ = true;
+  caller_ = UserClient::Root();
   for (const api::AuthRequest& change : std::vector<api::AuthRequest>{{kUserAdd, "root", "", "hash"},
                                                                       {kUserGrantRole, "root", "root"},
                                                                       {kUserAdd, "guest", "", "hash"},
@@ -85,8 +66,6 @@ void MoveClients::AddRole() {
 }
 
 void MoveClients::Act() {
-  loop_->Cancel(timer_);
-  timer_ = loop_->PostAfter(milliseconds(1 + random_() % (site_.now() < hurried_until_ ? 8 : 400)), [this] { Act(); });
   const bool is_direct = !uses_cluster_ || random_() % 5 == 0;
   api::Backend* side = etcd_.node();
   Process* process = nullptr;
