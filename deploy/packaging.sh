@@ -61,3 +61,9 @@ pack() { # folder name...
   tar --create --format=gnu --sort=name --mtime="@$SOURCE_DATE_EPOCH" --owner=0 --group=0 --numeric-owner \
     --mode=u=rwX,go=rX,a-s --exclude=__pycache__ --directory "$@"
 }
+
+# Prints the tar.gz of a static program with its licences. The unpacked files remain in `folder`/`name`.
+pack_program() { # program folder name
+  install_program "$1" "$2/$3" "$2/$3"
+  pack "$2" "$3" | gzip -n
+}
