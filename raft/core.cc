@@ -67,6 +67,10 @@ Index Core::commit() const { return state_->node.commit; }
 Index Core::last_index() const { return state_->node.log.last_index(); }
 Index Core::persisted_index() const { return state_->node.durability.stable(); }
 Term Core::TermAt(Index index) const { return state_->node.log.TermAt(index).value_or(Term{}); }
+const Entry* Core::EntryAt(Index index) const {
+  const Log& log = state_->node.log;
+  return index < log.first_in_memory() || index > log.last_index() ? nullptr : &log.At(index);
+}
 Index Core::applied() const { return state_->node.apply.applied(); }
 const Configuration& Core::configuration() const { return state_->node.membership.current(); }
 Index Core::configuration_index() const { return state_->node.membership.index(); }

@@ -98,7 +98,8 @@ class Core {
   Index commit() const;
   Index last_index() const;
   Index persisted_index() const;
-  Term TermAt(Index index) const;  // of this node's entry; 0: not in its log, or known only on disk
+  Term TermAt(Index index) const;           // of this node's entry; 0: not in its log, or known only on disk
+  const Entry* EntryAt(Index index) const;  // null: not in memory. Valid until the next call that is not const
   Index applied() const;
   const Configuration& configuration() const;  // the newest one in the log
   Index configuration_index() const;

@@ -46,6 +46,8 @@ struct Header {
 struct LeaseKeepAliveResult {
   Revision revision;  // taken before the renewal
   int64_t ttl = 0;    // seconds; 0: the lease does not exist
+  // The lease was renewed, and the leader knows that no live move has taken it away. Leaders up to 0.2.0 never say so.
+  bool is_final = false;
 };
 
 struct LeaseTimeToLiveResult {
@@ -210,7 +212,7 @@ class Backend : public Health {
   virtual void LeaseKeepAlive(LeaseId id, Done<LeaseKeepAliveResult> done) = 0;
   virtual void LeaseTimeToLive(LeaseId id, bool keys, Done<LeaseTimeToLiveResult> done) = 0;
   virtual void LeaseLeases(Done<LeaseLeasesResult> done) = 0;
-  // Runs `check` where it can read the keys of leases. Checks run in the order of the calls.
+  // Runs `check` where it can read the keys of leases, as this member has them now. It waits for no write.
   virtual void CheckLeases(LeasesCheck check, StatusDone done) = 0;
 
   // The sink outlives the returned stream.

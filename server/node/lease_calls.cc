@@ -39,6 +39,7 @@ void LeaseCalls::ReviewMove() {
 }
 
 void LeaseCalls::Tick() {
+  if (const std::optional<raft::Term> term = LedTerm()) ReadLog(*term);
   questions_.Tick();
   Repeat();
 }
@@ -90,16 +91,44 @@ void LeaseCalls::TimeToLive(api::LeaseId id, bool keys, api::Done<api::LeaseTime
 void LeaseCalls::TryKeepAlive(api::LeaseId id, MonotonicTime deadline, api::Done<api::LeaseKeepAliveResult> done) {
   if (replica_.stopping.load(std::memory_order_relaxed)) return done(api::ErrStopped());
   if (replica_.LeaderIsElsewhere()) return AskToKeepAlive(id, deadline, std::move(done));
-  replica_.gate.Wait(deadline, [this, id, deadline, done = std::move(done)](absl::Status status) mutable {
+  replica_.seams.raft_loop.Post(
+      [this, id, deadline, done = std::move(done)]() mutable { Renew(id, deadline, std::move(done)); });
+}
+
+void LeaseCalls::Renew(api::LeaseId id, MonotonicTime deadline, api::Done<api::LeaseKeepAliveResult> done) {
+  if (PLANTED(replica_.options.mutants.renew_behind_apply))
+    return ConfirmRenewal(id, ReadGate::Until::kApplied, deadline, std::move(done));
+  if (const std::optional<raft::Term> term = LedTerm()) ReadLog(*term);
+  keeper_.Extend(id);
+  const bool waits =
+      LedTerm() && revocations_.MayRevoke(id) && !PLANTED(replica_.options.mutants.renew_past_revocation);
+  ConfirmRenewal(id, waits ? ReadGate::Until::kApplied : ReadGate::Until::kLeaderIsConfirmed, deadline,
+                 std::move(done));
+}
+
+// Without a leader, the gate waits for one. Another term has another log, so the renewal then starts again.
+void LeaseCalls::ConfirmRenewal(api::LeaseId id, ReadGate::Until until, MonotonicTime deadline,
+                                api::Done<api::LeaseKeepAliveResult> done) {
+  auto answer = [this, id, until, deadline, term = LedTerm(), done = std::move(done)](absl::Status status) mutable {
     if (!status.ok()) return done(std::move(status));
-    if (replica_.LeaderIsElsewhere()) return AskToKeepAlive(id, deadline, std::move(done));
-    const api::Revision revision = replica_.seams.state_machine.view()->revision();
-    replica_.applier.BehindLeaseChanges([this, id, revision, done = std::move(done)]() mutable {
-      if (replica_.stopping.load()) return done(api::ErrStopped());
-      if (!keeper_.leading()) return done(api::ErrLeaderChanged());
-      keeper_.Renew(id, revision, std::move(done));
-    });
-  });
+    if (replica_.stopping.load()) return done(api::ErrStopped());
+    if (!term.has_value() || term != LedTerm()) return TryKeepAlive(id, deadline, std::move(done));
+    if (until != ReadGate::Until::kApplied && (!keeper_.Exists(id) || keeper_.is_frozen()))
+      return ConfirmRenewal(id, ReadGate::Until::kApplied, deadline, std::move(done));
+    keeper_.Renew(id, replica_.seams.state_machine.view()->revision(), std::move(done));
+  };
+  replica_.gate.WaitOnRaftLoop(deadline, until, std::move(answer));
+}
+
+std::optional<raft::Term> LeaseCalls::LedTerm() const {
+  if (replica_.driver.role() != raft::Role::kLeader) return std::nullopt;
+  return raft::Term{replica_.driver.term()};
+}
+
+void LeaseCalls::ReadLog(raft::Term led_term) {
+  const RaftDriver& driver = replica_.driver;
+  revocations_.Update({.term = led_term, .applied = replica_.applier.applied(), .last = {driver.last_index()}},
+                      [&driver](raft::Index index) { return driver.EntryAt(index); });
 }
 
 void LeaseCalls::TryTimeToLive(api::LeaseId id, bool keys, MonotonicTime deadline,
@@ -161,11 +190,12 @@ void LeaseCalls::AskLeader(LeaseQuestion::Kind kind, api::LeaseId lease, Monoton
 
 void LeaseCalls::AskToKeepAlive(api::LeaseId id, MonotonicTime deadline, api::Done<api::LeaseKeepAliveResult> done) {
   const api::Revision revision = replica_.seams.state_machine.view()->revision();
-  AskLeader(LeaseQuestion::Kind::kRenew, id, deadline,
-            [revision, done = std::move(done)](absl::StatusOr<LeaseAnswer> answer) mutable {
-              if (!answer.ok()) return done(answer.status());
-              done(api::LeaseKeepAliveResult{.revision = revision, .ttl = answer->ttl});
-            });
+  AskLeader(
+      LeaseQuestion::Kind::kRenew, id, deadline,
+      [revision, done = std::move(done)](absl::StatusOr<LeaseAnswer> answer) mutable {
+        if (!answer.ok()) return done(answer.status());
+        done(api::LeaseKeepAliveResult{.revision = revision, .ttl = answer->ttl, .is_final = answer->granted_ttl > 0});
+      });
 }
 
 // The leader knows the remaining time. The keys are read from this member's store, because together they may be too
@@ -208,6 +238,7 @@ void LeaseCalls::Answer(raft::NodeId from, const LeaseQuestion& question) {
                         [&transport, from, answer](absl::StatusOr<api::LeaseKeepAliveResult> result) mutable {
                           answer.outcome = OutcomeOf(result.status());
                           if (result.ok()) answer.ttl = result->ttl;
+                          if (result.ok() && result->is_final) answer.granted_ttl = result->ttl;
                           transport.Tell(from, std::move(answer));
                         });
   }

@@ -3,15 +3,23 @@
 // note per attempt. If the leader changes, the call of a client is repeated until the request timeout. A note that is lost
 // otherwise is not repeated.
 //
+// Leases expire on the raft loop, so a renewal stays on it, too, and a long apply cannot let a renewed lease expire:
+//   1. The lease gets its full TTL when the renewal reaches the leader.
+//   2. A majority confirms the leader, as for a read.
+//   3. The leader answers. It waits for the apply loop only if the answer depends on it: the lease is unknown, so its grant may be
+//      unapplied; an unapplied entry may revoke it; or a live move has frozen the leases.
+//
 // Threads: KeepAlive, TimeToLive and List from any thread. All others on the raft loop.
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <vector>
 
 #include "api/service/backend.h"
 #include "server/node/leader_questions.h"
 #include "server/node/lease_keeper.h"
+#include "server/node/pending_revocations.h"
 #include "server/replica/proposer.h"
 
 namespace regent::server {
@@ -45,6 +53,11 @@ class LeaseCalls {
   template <typename Result>
   void Persist(MonotonicTime deadline, Attempt<Result> attempt, api::Done<Result> done);
   void TryKeepAlive(api::LeaseId id, MonotonicTime deadline, api::Done<api::LeaseKeepAliveResult> done);
+  void Renew(api::LeaseId id, MonotonicTime deadline, api::Done<api::LeaseKeepAliveResult> done);
+  void ConfirmRenewal(api::LeaseId id, ReadGate::Until until, MonotonicTime deadline,
+                      api::Done<api::LeaseKeepAliveResult> done);
+  std::optional<raft::Term> LedTerm() const;  // by Raft's role, which precedes the keeper's
+  void ReadLog(raft::Term led_term);
   void TryTimeToLive(api::LeaseId id, bool keys, MonotonicTime deadline, api::Done<api::LeaseTimeToLiveResult> done);
   void Answer(raft::NodeId from, const LeaseQuestion& question);
   void AskLeader(LeaseQuestion::Kind kind, api::LeaseId lease, MonotonicTime deadline,
@@ -56,6 +69,7 @@ class LeaseCalls {
 
   Replica& replica_;
   LeaseKeeper keeper_;
+  PendingRevocations revocations_;
   LeaderQuestions questions_;
   std::vector<Loop::Task> to_repeat_;
   std::atomic<bool> are_frozen_{false};

@@ -90,20 +90,26 @@ void LeaseKeeper::OnChanges(const std::vector<storage::LeaseChange>& changes) {
   StartTimer();
 }
 
+void LeaseKeeper::Extend(api::LeaseId id) {
+  const auto found = leases_.find(id);
+  if (found == leases_.end() || HasExpired(found->second)) return;
+  SetDeadline(id, found->second, loop_.Now() + TimeToLive(found->second.ttl));
+}
+
 void LeaseKeeper::Renew(api::LeaseId id, api::Revision revision, api::Done<api::LeaseKeepAliveResult> done) {
   const auto found = leases_.find(id);
   if (found == leases_.end()) {
     return done(api::LeaseKeepAliveResult{.revision = revision, .ttl = PLANTED(mutants_.renew_ended_lease) ? 1 : 0});
   }
   Lease& lease = found->second;
-  if (lease.expired || DeadlineOf(lease) <= loop_.Now()) {
+  if (HasExpired(lease)) {
     awaited_.insert(id);
     lease.waiters.push_back({revision, std::move(done)});
     return;
   }
   SetDeadline(id, lease, loop_.Now() + TimeToLive(lease.ttl));
   metrics_.debugging_lease_renewed_total.Increment();
-  done(api::LeaseKeepAliveResult{.revision = revision, .ttl = lease.ttl});
+  done(api::LeaseKeepAliveResult{.revision = revision, .ttl = lease.ttl, .is_final = !is_frozen_});
 }
 
 std::optional<LeaseKeeper::Remaining> LeaseKeeper::TimeLeft(api::LeaseId id) const {
@@ -139,6 +145,10 @@ MonotonicTime LeaseKeeper::DeadlineOf(const Lease& lease) const {
   if (is_frozen_) return loop_.Now() + TimeToLive(lease.ttl);
   if (lease.leadership == leadership_) return lease.deadline;
   return leading_since_ + TimeToLive(lease.ttl) + options_.election_timeout;
+}
+
+bool LeaseKeeper::HasExpired(const Lease& lease) const {
+  return leading_.has_value() && (lease.expired || DeadlineOf(lease) <= loop_.Now());
 }
 
 void LeaseKeeper::SetDeadline(api::LeaseId id, Lease& lease, MonotonicTime deadline) {

@@ -62,7 +62,10 @@ class LeaseKeeper {
   // A snapshot replaced the store. This never happens on a leader.
   void Replace(const std::vector<storage::LeaseInfo>& leases);
 
-  // `revision`: of the store when the request arrived. REQUIRES: leadership was confirmed after the request arrived.
+  // A renewal has arrived: the lease gets its full TTL now, however long the answer takes. Does nothing if it has expired.
+  void Extend(api::LeaseId id);
+  // `revision`: of the store when the request arrived. It may precede Lead, which gives all leases their full TTL. REQUIRES: Raft's
+  // leadership was confirmed after the request arrived, and no entry from before its arrival is still to revoke the lease.
   void Renew(api::LeaseId id, api::Revision revision, api::Done<api::LeaseKeepAliveResult> done);
 
   struct Remaining {
@@ -73,6 +76,7 @@ class LeaseKeeper {
   // All leases, the next one to expire first.
   std::vector<api::LeaseId> ByExpiry() const;
   bool leading() const { return leading_.has_value(); }
+  bool is_frozen() const { return is_frozen_; }
   bool Exists(api::LeaseId id) const { return leases_.contains(id); }
 
   // No lease expires any more, and callers that wait for a revocation get `status`.
@@ -93,6 +97,7 @@ class LeaseKeeper {
 
   Duration TimeToLive(int64_t ttl) const;
   MonotonicTime DeadlineOf(const Lease& lease) const;
+  bool HasExpired(const Lease& lease) const;
   void SetDeadline(api::LeaseId id, Lease& lease, MonotonicTime deadline);
   void ExpireDue();
   void ProposeEnds();

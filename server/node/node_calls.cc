@@ -147,10 +147,7 @@ void Node::AwaitState(api::Freshness freshness, api::MonotonicTime deadline, api
 }
 
 void Node::CheckLeases(api::LeasesCheck check, api::StatusDone done) {
-  if (replica_.stopping.load(std::memory_order_relaxed)) return done(api::ErrStopped());
-  seams_.apply_loop.Post([&machine = seams_.state_machine, check = std::move(check), done = std::move(done)]() mutable {
-    done(check([&machine](api::LeaseId id, api::VisitKey visit) { machine.VisitLeaseKeys(id, visit); }));
-  });
+  reads_.CheckLeases(std::move(check), std::move(done));
 }
 
 void Node::Range(api::RangeRequest request, api::MonotonicTime deadline, api::Done<api::RangeResult> done) {

@@ -110,6 +110,14 @@ void Reads::Txn(api::TxnRequest request, MonotonicTime deadline, api::Done<api::
                    });
 }
 
+void Reads::CheckLeases(api::LeasesCheck check, api::StatusDone done) {
+  if (replica_.stopping.load(std::memory_order_relaxed)) return done(api::ErrStopped());
+  disk_pool_.Post([this, check = std::move(check), done = std::move(done)]() mutable {
+    const std::shared_ptr<const storage::View> view = replica_.seams.state_machine.view();
+    done(check([&view](api::LeaseId id, api::VisitKey visit) { view->VisitLeaseKeys(id, visit); }));
+  });
+}
+
 // ---- the read itself -----------------------------------------------------------------------------------------------
 
 // The calling thread may be that of the connections or of the raft loop, so it runs no long scan and awaits no disk.

@@ -26,6 +26,7 @@ class Reads {
   void Range(api::RangeRequest request, MonotonicTime deadline, api::Done<api::RangeResult> done);
   void OpenRange(api::RangeRequest request, MonotonicTime deadline, api::Done<std::unique_ptr<api::SlicedRange>> done);
   void Txn(api::TxnRequest request, MonotonicTime deadline, api::Done<api::TxnResult> done);
+  void CheckLeases(api::LeasesCheck check, api::StatusDone done);  // as in api::Backend
 
   // Calls `ready` when a linearizable read may run, or fails it. `deadline` as Replica::Bounded.
   void WaitLinearizable(MonotonicTime deadline, ReadGate::Ready ready);

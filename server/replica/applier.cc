@@ -100,7 +100,6 @@ void Applier::ApplyGathered() {
 
 void Applier::ApplyTurn(std::span<const raft::Entry> turn) {
   const std::shared_ptr<const WantedKeys> wanted = hub_.wanted();
-  turns_begun_.fetch_add(1);
   const MonotonicTime start = loop_.Now();
   storage::ApplyOutcome outcome =
       state_machine_.Apply(turn, [&wanted](std::string_view key) { return wanted->Contains(key); });
@@ -117,7 +116,6 @@ void Applier::ApplyTurn(std::span<const raft::Entry> turn) {
   if (!outcome.leases.empty()) {
     raft_loop_.Post([this, leases = outcome.leases]() mutable { events_.on_leases(std::move(leases)); });
   }
-  turns_told_.fetch_add(1);
   UpdateMetrics(outcome, took);
   if (outcome.events != nullptr || !outcome.compactions.empty()) hub_.Publish(outcome.events, state_machine_.view());
   command_format_.store(state_machine_.command_format().number);  // before on_members, which checks all connections
@@ -195,19 +193,6 @@ void Applier::RunWaiters() {
     return true;
   });
   for (Loop::Task& task : ready) task();
-}
-
-// A renewal can race with the revocation of its lease:
-//   1. Apply publishes the view without the lease and its keys.
-//   2. A client sees that view and renews the lease.
-//   3. This loop posts the change to the raft loop, where LeaseKeeper forgets the lease.
-// A renewal that reached LeaseKeeper before step 3 would be granted. So while a turn is between steps 1 and 3, renewals
-// are routed through this loop.
-void Applier::BehindLeaseChanges(Loop::Task task) {
-  // Load turns_begun_ first: if a turn ends between the two loads, the counts differ, which only costs a detour.
-  const uint64_t begun = turns_begun_.load();
-  if (turns_told_.load() == begun) return raft_loop_.Post(std::move(task));
-  loop_.Post([this, task = std::move(task)]() mutable { raft_loop_.Post(std::move(task)); });
 }
 
 void Applier::UpdateMetrics(const storage::ApplyOutcome& outcome, Duration took) {

@@ -59,9 +59,6 @@ class Applier {
   void WhenApplied(raft::Index index, Loop::Task task);
   void WhenTermApplied(raft::Term term, Loop::Task task);
 
-  // `task` runs on the raft loop, behind every lease change whose effect the caller may have seen.
-  void BehindLeaseChanges(Loop::Task task);
-
   raft::Index applied() const { return {applied_.load()}; }
   // View::logical_size after the last turn. From any thread.
   int64_t logical_bytes() const { return logical_bytes_.load(std::memory_order_relaxed); }
@@ -111,7 +108,6 @@ class Applier {
   std::atomic<uint8_t> command_format_;
   std::atomic<bool> applied_wanted_{false};
   std::atomic<uint64_t> works_given_{0}, works_taken_{0};
-  std::atomic<uint64_t> turns_begun_{0}, turns_told_{0};  // told: their lease changes were posted to the raft loop
   std::atomic<bool> taken_wanted_{false};
 
   // Owned by the apply loop:

@@ -15,6 +15,8 @@ struct NodeMutants {
   bool stale_linearizable_read = false;         // a read uses an old view
   bool release_unflushed_log = false;           // the log is released up to the applied index, not the flushed one
   bool renew_ended_lease = false;               // a renewal is acknowledged even if the lease is gone
+  bool renew_behind_apply = false;              // every renewal waits for the apply loop
+  bool renew_past_revocation = false;           // a renewal ignores revocations that the leader has not applied
   bool forward_twice = false;                   // a write forwarded to the leader is sent twice
   bool send_again_early = false;                // a write is sent again as soon as the leader changes
   bool send_without_stamp = false;              // a write may take effect in a later term

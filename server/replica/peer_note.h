@@ -50,7 +50,7 @@ struct LeaseAnswer {
   uint64_t number = 0;
   Outcome outcome = Outcome::kDone;
   int64_t ttl = 0;
-  int64_t granted_ttl = 0;
+  int64_t granted_ttl = 0;  // for a renewal: `ttl` if LeaseKeepAliveResult::is_final, otherwise 0
   std::vector<std::string> keys;
   bool operator==(const LeaseAnswer&) const = default;
 };

@@ -127,6 +127,7 @@ class RaftDriver {
   bool step_outstanding() const { return step_out_; }
   raft::Index configuration_index() const { return core_.configuration_index(); }
   std::vector<raft::PeerStatus> peers() const { return core_.peers(); }
+  const raft::Entry* EntryAt(raft::Index index) const { return core_.EntryAt(index); }
   struct Position {
     raft::Index index;
     raft::Term term;  // of the entry; 0: unknown

@@ -12,6 +12,18 @@ namespace {
 constexpr size_t kReadsMax = 100'000;
 constexpr Duration kAskAgain = std::chrono::milliseconds(500);
 
+// Moves the selected items out of `items`. Both lists keep their order.
+template <typename Item, typename Select>
+std::vector<Item> TakeIf(std::vector<Item>& items, Select select) {
+  std::vector<Item> taken;
+  std::erase_if(items, [&](Item& item) {
+    if (!select(item)) return false;
+    taken.push_back(std::move(item));
+    return true;
+  });
+  return taken;
+}
+
 }  // namespace
 
 ReadGate::ReadGate(Loop& loop, Loop& calls, Applier& applier, Metrics& metrics, Duration election_timeout,
@@ -26,7 +38,15 @@ ReadGate::ReadGate(Loop& loop, Loop& calls, Applier& applier, Metrics& metrics, 
 
 void ReadGate::Wait(MonotonicTime deadline, Ready ready) {
   if (local()) return ready(absl::OkStatus());
-  Waiting waiting{deadline, std::move(ready), CallThread::Current()};
+  Add({.deadline = deadline, .ready = std::move(ready), .from = CallThread::Current()});
+}
+
+// Ignores `local`: the apply loop publishes a view before it reports the lease changes, and only the applied index follows both.
+void ReadGate::WaitOnRaftLoop(MonotonicTime deadline, Until until, Ready ready) {
+  Add({.deadline = deadline, .ready = std::move(ready), .is_on_raft_loop = true, .until = until});
+}
+
+void ReadGate::Add(Waiting waiting) {
   switch (arrived_.Add(waiting)) {
     case Mailbox<Waiting>::Put::kFirst:
       return loop_.Post([this] { TakeArrived(); });
@@ -62,6 +82,8 @@ void ReadGate::OnRead(raft::Read read) {
   if (found.empty()) return;
   std::vector<Waiting>& reads = found.mapped().reads;
   if (read.index <= applier_.applied()) return Finish(std::move(reads), absl::OkStatus());
+  Finish(TakeIf(reads, [](const Waiting& one) { return one.until == Until::kLeaderIsConfirmed; }), absl::OkStatus());
+  if (reads.empty()) return;
   // The reads wait here and not in the applier, so that their deadlines hold even if the index is never reached.
   std::vector<Waiting>& waiting = unapplied_[read.index];
   const bool is_first = waiting.empty();
@@ -84,6 +106,12 @@ void ReadGate::OnReadFailed(raft::ReadId id) {
 }
 
 void ReadGate::Finish(std::vector<Waiting> reads, const absl::Status& status) {
+  std::vector<Waiting> here = TakeIf(reads, [](const Waiting& read) { return read.is_on_raft_loop; });
+  if (!here.empty()) {
+    loop_.Post([here = std::move(here), status]() mutable {
+      for (Waiting& read : here) read.ready(status);
+    });
+  }
   // Only a few threads receive calls, so a list is faster than a map.
   std::vector<std::pair<std::shared_ptr<CallThread>, std::vector<Ready>>> threads;
   for (Waiting& read : reads) {
@@ -122,13 +150,7 @@ void ReadGate::Tick() {
 }
 
 void ReadGate::DropExpired(std::vector<Waiting>& reads) {
-  std::vector<Waiting> expired;
-  std::erase_if(reads, [&](Waiting& read) {
-    if (read.deadline > loop_.Now()) return false;
-    expired.push_back(std::move(read));
-    return true;
-  });
-  if (!expired.empty()) Finish(std::move(expired), api::ErrTimeout());
+  Finish(TakeIf(reads, [now = loop_.Now()](const Waiting& read) { return read.deadline <= now; }), api::ErrTimeout());
 }
 
 void ReadGate::FailAll(const absl::Status& status) {

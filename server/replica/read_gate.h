@@ -8,7 +8,7 @@
 // that they came from (call_thread.h). A retry uses a fresh id, because an answer to the old request must not confirm
 // reads that arrived after it.
 //
-// Owner: the raft loop, except for Wait, local(), SetLocal and Close, which any thread may call.
+// Owner: the raft loop, except for both Wait functions, local(), SetLocal and Close, which any thread may call.
 #pragma once
 
 #include <atomic>
@@ -43,6 +43,10 @@ class ReadGate {
   // Calls `ready` once, now or later: with OK when the state applied here is new enough for a read that begins now.
   // Errors: ErrTimeout at the deadline, ErrTooManyRequests, ErrStopped.
   void Wait(MonotonicTime deadline, Ready ready);
+  // For lease renewals, which must wait neither for another thread nor, usually, for the apply loop. Like Wait, but OK comes
+  // in a later task of the raft loop, behind the lease changes of all entries that are applied.
+  enum class Until : uint8_t { kLeaderIsConfirmed, kApplied };
+  void WaitOnRaftLoop(MonotonicTime deadline, Until until, Ready ready);
   void Close() { arrived_.Close(); }
 
   // The core's answers.
@@ -58,12 +62,15 @@ class ReadGate {
     MonotonicTime deadline;
     Ready ready;
     std::shared_ptr<CallThread> from;  // null: a thread that cannot resume calls
+    bool is_on_raft_loop = false;
+    Until until = Until::kApplied;
   };
   struct Batch {
     MonotonicTime asked;
     std::vector<Waiting> reads;
   };
 
+  void Add(Waiting waiting);
   void TakeArrived();
   void Ask(std::vector<Waiting> reads);
   void AskLater(std::vector<Waiting> reads);

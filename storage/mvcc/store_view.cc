@@ -8,6 +8,7 @@
 #include "api/contract/key_range.h"
 #include "api/contract/status_macros.h"
 #include "glog/logging.h"
+#include "storage/engine/keys.h"
 #include "storage/mvcc/compare.h"
 #include "storage/mvcc/hash_kv.h"
 #include "storage/mvcc/kv_writer.h"
@@ -115,6 +116,13 @@ absl::StatusOr<api::Revision> StoreView::VisitEventKeys(api::Revision from, size
                                                         VisitEventKey visit) const {
   return ReadEventKeys(*engine_, shared_->compacted,
                        {.from = from.value, .through = revision_, .events_max = events_max}, visit);
+}
+
+void StoreView::VisitLeaseKeys(api::LeaseId id, absl::FunctionRef<bool(std::string_view key)> visit) const {
+  const std::string prefix = LeaseKeyRow(id, "");
+  const std::unique_ptr<RowIterator> link = engine_->Iterate(api::PrefixEnd(prefix), Scope::kRange);
+  link->Seek(prefix);
+  while (link->Valid() && visit(link->row().substr(prefix.size()))) link->Next();
 }
 
 std::shared_ptr<const Rows> StoreView::Freeze() const {

@@ -50,6 +50,7 @@ class StoreView final : public View {
                                           bool previous, size_t events_max, const EventLimits& limits) const override;
   absl::StatusOr<api::Revision> VisitEventKeys(api::Revision from, size_t events_max,
                                                VisitEventKey visit) const override;
+  void VisitLeaseKeys(api::LeaseId id, absl::FunctionRef<bool(std::string_view key)> visit) const override;
   std::shared_ptr<const Rows> Freeze() const override;
 
   const Engine& engine() const { return *engine_; }

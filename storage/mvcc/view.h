@@ -101,6 +101,10 @@ class View {
   virtual absl::StatusOr<api::Revision> VisitEventKeys(api::Revision from, size_t events_max,
                                                        VisitEventKey visit) const = 0;
 
+  // Visits the keys of a lease in ascending order, until `visit` returns false. Links between leases and keys have no history, so
+  // these are the newest ones that were written, and may be ahead of this view.
+  virtual void VisitLeaseKeys(api::LeaseId id, absl::FunctionRef<bool(std::string_view key)> visit) const = 0;
+
   // As Engine::Freeze, so the rows may be newer than this view. The result keeps the engine alive.
   virtual std::shared_ptr<const Rows> Freeze() const { return nullptr; }
 };

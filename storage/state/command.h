@@ -9,8 +9,10 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "api/contract/requests.h"
@@ -36,6 +38,8 @@ struct Command {
 
 std::string EncodeCommand(const Command& command);
 absl::StatusOr<Command> DecodeCommand(std::string_view bytes);
+// The leases that a command revokes if it succeeds; nullopt: it may concern any lease. Decodes no keys or values.
+std::optional<std::vector<api::LeaseId>> LeasesRevokedBy(std::string_view command);
 // The same command with another sequence and term. REQUIRES: it can be decoded.
 std::string Restamp(std::string_view command, uint64_t sequence, uint64_t leader_term);
 

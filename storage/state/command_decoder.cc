@@ -329,16 +329,22 @@ class CommandReader {
   bool failed_ = false;
 };
 
-}  // namespace
-
-absl::StatusOr<Command> DecodeCommand(std::string_view bytes) {
-  CommandReader reader(bytes);
-  const uint8_t format = reader.Byte();
+// Reads what stands between the format and the body.
+Command ReadHeader(CommandReader& reader) {
   Command command;
   command.request.node = reader.Varint();
   command.request.sequence = reader.Varint();
   command.leader_term = reader.Varint();
   command.caller = reader.Caller();
+  return command;
+}
+
+}  // namespace
+
+absl::StatusOr<Command> DecodeCommand(std::string_view bytes) {
+  CommandReader reader(bytes);
+  const uint8_t format = reader.Byte();
+  Command command = ReadHeader(reader);
   command.body = reader.Body();
   if (auto* raise = std::get_if<api::FormatRaiseRequest>(&command.body)) raise->format = format;
   if (reader.done() && format == NeededFormat(command)) return command;
@@ -346,6 +352,17 @@ absl::StatusOr<Command> DecodeCommand(std::string_view bytes) {
     return absl::DataLossError("a command of format " + std::to_string(format) + ", which needs a newer version");
   }
   return absl::DataLossError("a malformed command of " + std::to_string(bytes.size()) + " bytes");
+}
+
+std::optional<std::vector<api::LeaseId>> LeasesRevokedBy(std::string_view command) {
+  CommandReader reader(command);
+  const uint8_t format = reader.Byte();
+  ReadHeader(reader);
+  const auto kind = static_cast<Kind>(CommandReader(reader).Byte());
+  if (format > kCommandFormatNewest || kind == Kind::kMove) return std::nullopt;
+  if (kind == Kind::kLeaseRevoke) return std::vector{std::get<api::LeaseRevokeRequest>(reader.Body()).id};
+  if (kind == Kind::kLeaseExpiry) return std::get<api::LeaseExpiryRequest>(reader.Body()).ids;
+  return std::vector<api::LeaseId>();
 }
 
 }  // namespace regent::storage

@@ -23,6 +23,9 @@ class SpoiledView : public storage::View {
   int64_t logical_size() const override { return view_->logical_size() + size_added_; }
   int64_t logical_size_in_use() const override { return view_->logical_size_in_use(); }
   uint64_t applied_index() const override { return view_->applied_index(); }
+  void VisitLeaseKeys(api::LeaseId id, absl::FunctionRef<bool(std::string_view)> visit) const override {
+    view_->VisitLeaseKeys(id, visit);
+  }
 
   absl::StatusOr<api::RangeResult> Range(const api::RangeRequest& request) const override {
     const bool buffered = buffer_ != nullptr && request.revision.value <= 0;

@@ -90,6 +90,7 @@ class FakeStore {
     int64_t logical_size() const override { return 0; }
     int64_t logical_size_in_use() const override { return 0; }
     uint64_t applied_index() const override { return 0; }
+    void VisitLeaseKeys(api::LeaseId, absl::FunctionRef<bool(std::string_view)>) const override {}
     absl::StatusOr<api::RangeResult> Range(const api::RangeRequest&) const override {
       return absl::UnimplementedError("");
     }

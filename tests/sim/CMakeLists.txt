@@ -6,7 +6,7 @@ add_library(regent_network STATIC network.cc)
 target_link_libraries(regent_network PUBLIC regent_flags regent_scheduler regent_node regent_start)
 
 add_library(regent_sim STATIC run.cc canaries.cc cluster_run.cc counters.cc healing_checker.cc join_client.cc machine.cc membership_client.cc message_text.cc mutants.cc
-                              raft_invariants.cc recoveries.cc settled.cc workload.cc watch_client.cc truth.cc user_client.cc)
+                              raft_invariants.cc recoveries.cc settled.cc slow_applies.cc workload.cc watch_client.cc truth.cc user_client.cc)
 target_link_libraries(regent_sim PUBLIC regent_flags regent_network regent_node regent_memory_engine
                                         regent_test_support glog::glog)
 # Machines that run a node's whole life.

@@ -18,6 +18,7 @@ enum class Fault : uint8_t {
   kCleanStop,
   kBrokenDisk,
   kSlowDisk,
+  kSlowApply,
   kPause,
   kPartition,
   kOneWay,
@@ -42,7 +43,8 @@ inline constexpr Fault kFaults[] = {Fault::kPowerLoss,       Fault::kPowerLoss,
                                     Fault::kFalseAlarm,      Fault::kMoveLeader,
                                     Fault::kBrokenDisk,      Fault::kDiskLost,
                                     Fault::kPausedAndCutOff, Fault::kPausedAndCutOff,
-                                    Fault::kSecondLife,      Fault::kRecoveryElsewhere};
+                                    Fault::kSecondLife,      Fault::kRecoveryElsewhere,
+                                    Fault::kSlowApply};
 
 // How long clients wait between operations. It also determines the time between faults and between writes.
 struct Pace {
@@ -73,6 +75,9 @@ inline std::deque<PlannedFault> PlanFaults(std::mt19937_64& random, uint64_t ope
   return plan;
 }
 
+// The fastest clock of any machine. No member can count the time of a lease faster.
+inline constexpr double kFastestClock = 1.05;
+
 inline constexpr size_t kSizes[] = {3, 3, 5, 3, 1, 3, 5, 7};  // cluster sizes, chosen by seed
 
 inline const char* NameOf(Fault fault) {
@@ -87,6 +92,8 @@ inline const char* NameOf(Fault fault) {
       return "broken disk";
     case Fault::kSlowDisk:
       return "slow disk";
+    case Fault::kSlowApply:
+      return "slow apply";
     case Fault::kPause:
       return "pause";
     case Fault::kPartition:

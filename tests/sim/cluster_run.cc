@@ -26,8 +26,6 @@ using namespace std::chrono_literals;
 
 namespace {
 
-// The fastest clock of any machine. No member can count the time of a lease faster.
-constexpr double kFastestClock = 1.05;
 // A stopping leader waits this long for another member to take over.
 constexpr Duration kHandOverPatience = 5s;
 constexpr uint64_t kStepsBetweenLooksAtLeases = 100;  // each lease records when it ended
@@ -341,6 +339,9 @@ class ClusterSimulation {
       case Fault::kSlowDisk:
         if (site.machine.node() == nullptr) return;
         return site.machine.StallDisk(RandomDuration(100ms, 4s));
+      case Fault::kSlowApply:
+        if (site.machine.node() == nullptr) return;
+        return site.machine.StallApply(RandomDuration(100ms, 4s));
       case Fault::kPause:
         if (site.machine.node() == nullptr) return;
         return Pause(site, RandomDuration(100ms, 10s));
@@ -445,6 +446,7 @@ class ClusterSimulation {
     scheduler_.RunFor(1s);
     for (Site* site : there) site->stream.CheckProgress();
     if (heals_) healing_.Finish(Running());
+    CheckLeasesBesideSlowApply(Running(), scheduler_, random_, verdict_, result_.counters.slow_applies);
   }
 
   ClusterResult Conclude() {

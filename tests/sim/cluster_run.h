@@ -13,6 +13,7 @@
 #include "tests/sim/membership_client.h"
 #include "tests/sim/mutants.h"
 #include "tests/sim/network.h"
+#include "tests/sim/slow_applies.h"
 #include "tests/sim/watch_client.h"
 #include "tests/sim/workload.h"
 
@@ -33,6 +34,7 @@ struct ClusterCounters {
   uint64_t clean_stops = 0, broken_disks = 0, leader_moves = 0;
   MembershipCounters membership;
   HealingCounters healing;
+  SlowApplyCounters slow_applies;
   uint64_t second_lives = 0, recoveries = 0, left_behind = 0;
   uint64_t messages_checked = 0, hashes = 0;
   uint64_t terms = 0, snapshots = 0, entries = 0, virtual_seconds = 0, faults = 0;

@@ -68,6 +68,7 @@ class Machine {
   // The node has called on_fatal. Unless the disk broke, this is a failure of the run.
   bool gave_up() const { return gave_up_; }
   void StallDisk(Duration duration) { log_loop_->Stall(duration); }
+  void StallApply(Duration duration) { apply_loop_->Stall(duration); }
   void Pause(Duration duration);
 
   server::Node* node() { return node_.get(); }

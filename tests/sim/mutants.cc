@@ -47,6 +47,8 @@ constexpr Named kOfClusters[] = {
     {"send_without_stamp", [](Mutants& mutants) -> bool& { return mutants.node.send_without_stamp; }},
     {"send_again_after_snapshot", [](Mutants& mutants) -> bool& { return mutants.node.send_again_after_snapshot; }},
     {"keep_deadlines_when_leading", [](Mutants& mutants) -> bool& { return mutants.node.keep_deadlines_when_leading; }},
+    {"renew_behind_apply", [](Mutants& mutants) -> bool& { return mutants.node.renew_behind_apply; }},
+    {"renew_past_revocation", [](Mutants& mutants) -> bool& { return mutants.node.renew_past_revocation; }},
     {"snapshot_skips_events", [](Mutants& mutants) -> bool& { return mutants.node.watch.snapshot_skips_events; }},
     {"snapshot_forgets_starts", [](Mutants& mutants) -> bool& { return mutants.node.watch.snapshot_forgets_starts; }},
     {"expire_when_deposed", [](Mutants& mutants) -> bool& { return mutants.node.expire_when_deposed; }},
@@ -179,6 +181,9 @@ class SpoiledView final : public storage::View {
   int64_t logical_size() const override { return view_->logical_size(); }
   int64_t logical_size_in_use() const override { return view_->logical_size_in_use(); }
   uint64_t applied_index() const override { return view_->applied_index(); }
+  void VisitLeaseKeys(api::LeaseId id, absl::FunctionRef<bool(std::string_view)> visit) const override {
+    view_->VisitLeaseKeys(id, visit);
+  }
   absl::StatusOr<api::RangeResult> Range(const api::RangeRequest& request) const override {
     return view_->Range(request);
   }
