@@ -153,7 +153,7 @@ void Reads::AnswerIfSmall(Thread thread, Request request, MonotonicTime begun, a
   const size_t bytes_max = memory.is_scarce() ? api::kSmallResponseBytes : kQuickResultBytes;
   absl::StatusOr<Result> result = ReadNow(request, {.held_bytes_max = std::min(bytes_max, memory.response_bytes_max()),
                                                     .cached_only = thread == Thread::kCallers});
-  if (!result.ok() && result.status() == storage::ErrNotCached())
+  if (!result.ok() && storage::IsNotCached(result.status()))
     return AnswerOn(disk_pool_, std::move(request), begun, std::move(done));
   if (!result.ok() && result.status() == api::ErrResponseTooLarge())
     return AnswerLater(std::move(request), begun, std::move(done));

@@ -36,7 +36,12 @@ struct EventLimits {
 };
 
 // Ends a read with ReadLimits::cached_only. Clients never see it.
-inline absl::Status ErrNotCached() { return absl::UnavailableError("the read would wait for the disk"); }
+inline constexpr char kNotCachedText[] = "the read would wait for the disk";
+inline absl::Status ErrNotCached() { return absl::UnavailableError(kNotCachedText); }
+// Unlike a comparison with ErrNotCached(), it allocates nothing.
+inline bool IsNotCached(const absl::Status& status) {
+  return absl::IsUnavailable(status) && status.message() == kNotCachedText;
+}
 
 // Bounds the memory and the time of a read.
 struct ReadLimits {
