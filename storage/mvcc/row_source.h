@@ -58,7 +58,8 @@ class RowSource {
   // ErrCompacted if the revision has been compacted.
   absl::StatusOr<std::unique_ptr<RowIterator>> Iterate(std::string upper_bound, Scope scope) const;
   bool Get(std::string_view row, std::string* value) const;
-  // ErrNotCached if an iterator has ended early. Call it before drawing a conclusion from the end of one.
+  // ErrNotCached if an iterator has ended early. StoreView discards the result of such a read in any case. Call this before
+  // the end of an iterator leads to anything else: a CHECK, another error, or an entry in a cache.
   absl::Status CheckNoMiss() const;
 
  private:

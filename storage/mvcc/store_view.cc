@@ -36,14 +36,17 @@ absl::StatusOr<api::RangeResult> StoreView::RangeWithin(const api::RangeRequest&
   if (limits.cached_only && !api::IsSingleKey(request.range_end) && !counts_->is_loaded()) return ErrNotCached();
   bool missed = false;
   const RowSource rows(*engine_, shared_->compacted, revision, limits.cached_only ? &missed : nullptr);
-  return ReadRange(RangeState{.rows = rows,
-                              .counts = *counts_,
-                              .newest = Through(revision_),
-                              .revision = revision_,
-                              .pages = &shared_->pages,
-                              .parts = RangeParts{.engine = engine_, .bytes_max = limits.at_once_bytes},
-                              .held_bytes_max = limits.held_bytes_max},
-                   request);
+  absl::StatusOr<api::RangeResult> result =
+      ReadRange(RangeState{.rows = rows,
+                           .counts = *counts_,
+                           .newest = Through(revision_),
+                           .revision = revision_,
+                           .pages = &shared_->pages,
+                           .parts = RangeParts{.engine = engine_, .bytes_max = limits.at_once_bytes},
+                           .held_bytes_max = limits.held_bytes_max},
+                request);
+  if (result.ok() && missed) result = ErrNotCached();
+  return result;
 }
 
 absl::StatusOr<api::RangeSlice> StoreView::Slice(const api::RangeRequest& request, size_t bytes_max) const {
@@ -83,6 +86,7 @@ absl::StatusOr<api::TxnResult> StoreView::ReadTxnWithin(const api::TxnRequest& r
     REGENT_RETURN_IF_ERROR(CheckWork(request, rows, *counts_, Through(revision_)));
   }
   REGENT_ASSIGN_OR_RETURN(result.succeeded, Succeeds(request, rows));
+  if (missed) return ErrNotCached();
   limits.at_once_bytes = SIZE_MAX;
   for (const api::RequestOp& operation : result.succeeded ? request.success : request.failure) {
     const auto* range = std::get_if<api::RangeRequest>(&operation);
