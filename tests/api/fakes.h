@@ -63,6 +63,7 @@ class FakeBackend : public Backend {
  public:
   Header header{.cluster_id = 11, .member_id = 22, .revision = {33}, .raft_term = 44};
   bool has_leader = true;
+  bool had_leader_lately = false;
   bool shows_state = true;
   bool is_downgraded = false;
   std::shared_ptr<const AuthState> users = std::make_shared<const AuthState>();
@@ -105,6 +106,7 @@ class FakeBackend : public Backend {
 
   Header CurrentHeader() const override { return header; }
   bool HasLeader() const override { return has_leader; }
+  bool ExpectsLeader() const override { return has_leader || had_leader_lately; }
   bool ShowsState() const override { return shows_state; }
   bool IsDowngraded() const override { return is_downgraded; }
   std::shared_ptr<const AuthState> auth() const override { return users; }

@@ -108,6 +108,21 @@ TEST_F(ServiceTest, WithoutALeaderOnlyThoseWhoAskForOneAreRefused) {
   EXPECT_EQ(backend_.watches->sink, nullptr);
 }
 
+TEST_F(ServiceTest, CallsThatAskForALeaderAreAdmittedDuringAShortElection) {
+  backend_.has_leader = false;
+  backend_.had_leader_lately = true;
+  auto asks = std::make_shared<FakeCall>();
+  asks->metadata["hasleader"] = "true";
+  EXPECT_EQ(*Unary("/etcdserverpb.KV/Range", "\x0a\x01k", asks)->finished, absl::OkStatus());
+  for (const char* path : {"/etcdserverpb.Watch/Watch", "/etcdserverpb.Lease/LeaseKeepAlive"}) {
+    auto stream = std::make_shared<FakeCall>();
+    stream->metadata["hasleader"] = "true";
+    const auto handler = Open(path, stream);
+    EXPECT_FALSE(stream->finished.has_value()) << path;
+    handler->OnDone();
+  }
+}
+
 TEST_F(ServiceTest, StreamsThatAskForALeaderEndWhenItIsLost) {
   for (const char* path : {"/etcdserverpb.Watch/Watch", "/etcdserverpb.Lease/LeaseKeepAlive"}) {
     auto asks = std::make_shared<FakeCall>();

@@ -11,6 +11,7 @@ regent_test(testimony_tests SOURCES testimony_test.cc DEPS regent_members regent
 regent_test(http_tests SOURCES http_receiver_test.cc json_input_test.cc json_scan_test.cc request_stats_test.cc rpc_http_test.cc rpc_listener_test.cc tls_listener_test.cc web_socket_test.cc DEPS regent_http)
 regent_test(h2_tests OPTIMIZED SOURCES byte_queue_test.cc rpc_h2_headers_test.cc rpc_h2_test.cc rpc_h2_flood_test.cc rpc_h2_turn_test.cc DEPS regent_http)
 regent_test(json_gateway_tests SOURCES json_gateway_test.cc DEPS regent_json_gateway regent_proto)
+regent_test(front_tests SOURCES front_test.cc DEPS regent_front)
 regent_test(auth_tests SOURCES tokens_test.cc DEPS regent_auth)
 if(REGENT_RPC)
   regent_test(rpc_tests SOURCES rpc_engine_test.cc DEPS regent_grpc_engine)
