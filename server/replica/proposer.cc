@@ -38,8 +38,7 @@ RaftDriver::Request Proposer::ForClient(api::WriteRequest body, MonotonicTime de
 void Proposer::ProposeAgain(std::vector<Proposal> proposals) {
   for (Proposal& proposal : proposals) {
     proposal.sequence = NextSequence();
-    std::string command = storage::Restamp(std::exchange(proposal.kept, {}), proposal.sequence, proposal.stamp->value);
-    replica_.driver.ProposeAgain({.command = std::move(command), .proposal = std::move(proposal)});
+    replica_.driver.ProposeAgain(std::move(proposal));
   }
   replica_.driver.Turn();
 }

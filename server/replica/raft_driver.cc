@@ -128,10 +128,14 @@ void RaftDriver::ProposeHere(Request request) {
 }
 
 // A write that the leader of this term has refused waits for the next leader, or the next tick.
-void RaftDriver::ProposeAgain(Request request) {
+void RaftDriver::ProposeAgain(Proposal proposal) {
+  const raft::Bytes sent = std::exchange(proposal.kept, {});
+  Request request{.command = {}, .proposal = std::move(proposal)};
   if (writes_stopped_) return Fail(std::move(request), api::ErrStopped());
   if (request.proposal.deadline <= loop_.Now()) return Fail(std::move(request), api::ErrTimeout());
-  request.proposal.stamp == core_.term() ? Hold(std::move(request)) : ProposeHere(std::move(request));
+  const bool is_of_this_term = std::exchange(*request.proposal.stamp, core_.term()) == core_.term();
+  request.command = storage::Restamp(sent, request.proposal.sequence, core_.term().value);
+  is_of_this_term ? Hold(std::move(request)) : ProposeHere(std::move(request));
 }
 
 // REQUIRES: the command was never sent under its present sequence.

@@ -83,7 +83,7 @@ class RaftDriver {
 
   // All of the following run on the loop.
   void ProposeHere(Request request);
-  void ProposeAgain(Request request);
+  void ProposeAgain(Proposal proposal);  // REQUIRES: it has a new sequence, and has kept its command
   bool ReadIndex(raft::ReadId id);
   void OnPersisted(raft::StepId step);
   void OnInstalled(raft::StepId step);
