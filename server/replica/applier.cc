@@ -39,7 +39,7 @@ void Applier::Apply(std::vector<raft::Entry> entries, std::vector<Proposal> prop
 void Applier::Behind(Loop::Task task) { Add({.entries = {}, .proposals = {}, .then = std::move(task)}); }
 
 void Applier::Refuse(uint64_t sequence, absl::Status status) {
-  Behind([this, sequence, status = std::move(status)] { proposals_.Answer(sequence, status); });
+  Add({.entries = {}, .proposals = {}, .refused = RefusedProposal{sequence, std::move(status)}});
 }
 
 void Applier::OnLeaderChanged() {
@@ -78,6 +78,7 @@ void Applier::Run() {
       turn_.insert(turn_.end(), std::make_move_iterator(work.entries.begin()),
                    std::make_move_iterator(work.entries.end()));
     }
+    if (work.refused.has_value()) refused_.push_back(*std::move(work.refused));
     if (!work.then) continue;
     ApplyGathered();
     work.then();
@@ -96,6 +97,7 @@ void Applier::ApplyGathered() {
     rest = rest.subspan(entries);
   }
   turn_.clear();
+  for (RefusedProposal& one : std::exchange(refused_, {})) proposals_.Answer(one.sequence, std::move(one.status));
 }
 
 void Applier::ApplyTurn(std::span<const raft::Entry> turn) {

@@ -71,9 +71,14 @@ class Applier {
   bool HasTakenAll();
 
  private:
+  struct RefusedProposal {
+    uint64_t sequence = 0;
+    absl::Status status;
+  };
   struct Work {
     std::vector<raft::Entry> entries;
     std::vector<Proposal> proposals;
+    std::optional<RefusedProposal> refused = std::nullopt;
     Loop::Task then = nullptr;  // once all entries so far are applied
   };
   template <typename Number>
@@ -113,6 +118,7 @@ class Applier {
   // Owned by the apply loop:
   std::vector<Work> taken_;
   std::vector<raft::Entry> turn_;
+  std::vector<RefusedProposal> refused_;  // answered after turn_, so that a refusal does not split it
   Proposals proposals_;
   std::vector<Waiter<raft::Index>> index_waiters_;
   std::vector<Waiter<raft::Term>> term_waiters_;
