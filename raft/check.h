@@ -7,7 +7,7 @@
 
 namespace regent::raft {
 
-// Prints file, line, condition and values to standard error, then aborts.
+// Reports file, line, condition and values as a failed assertion, which aborts. The server sends those to its log.
 [[noreturn]] void Broken(const char* file, int line, const char* condition, const char* names,
                          std::initializer_list<uint64_t> values);
 

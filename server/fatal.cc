@@ -1,13 +1,11 @@
 #include "server/fatal.h"
 
-#include <unistd.h>
-
-#include <cstdio>
 #include <cstdlib>
 #include <string_view>
 #include <utility>
 
 #include "server/runtime/json_log.h"
+#include "server/runtime/server_log.h"
 
 namespace regent::server {
 namespace {
@@ -21,7 +19,7 @@ std::function<void(const std::string&)>& OnTableAssertion() {
 
 void EndProcess(const std::string& why) {
   LOG(ERROR) << "fatal error, the process ends" << Field("error", why);
-  _exit(EXIT_FAILURE);
+  std::quick_exit(EXIT_FAILURE);
 }
 
 void WatchAssertions(std::function<void(const std::string& what)> on_damage) {
@@ -30,12 +28,13 @@ void WatchAssertions(std::function<void(const std::string& what)> on_damage) {
 
 }  // namespace regent::server
 
-// Replaces the C library's function, and prints the same.
+// Replaces the C library's function, which would wait for stderr. The text is the same.
 // NOLINTNEXTLINE(bugprone-reserved-identifier)
 extern "C" void __assert_fail(const char* assertion, const char* file, unsigned line, const char* function) noexcept {
-  std::fprintf(stderr, "regent: %s:%u: %s: Assertion `%s' failed.\n", file, line, function, assertion);
+  LOG(ERROR) << file << ":" << line << ": " << function << ": Assertion `" << assertion << "' failed.";
   const auto& on_damage = regent::server::OnTableAssertion();
   if (on_damage && std::string_view(file).find("table/") != std::string_view::npos)
     on_damage(std::string("an assertion of RocksDB about a table has failed: ") + assertion);
+  regent::server::ServerLog::Flush();
   std::abort();
 }

@@ -95,6 +95,7 @@ void AwaitReadable(int fd, const sigset_t& signals, int* number) {
 // immune to its own signals, so it exits.
 int EndBySignal(int number) {
   if (getpid() == 1) return 0;
+  ServerLog::Flush();
   signal(number, SIG_DFL);
   sigset_t none;
   sigemptyset(&none);
@@ -117,6 +118,7 @@ int Restart(const std::vector<std::string>& command_line) {
     if (*variable != mark) variables.push_back(*variable);
   }
   variables.push_back(nullptr);
+  ServerLog::Flush();
   close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC);
   execve("/proc/self/exe", arguments.data(), variables.data());
   LOG(ERROR) << "failed to restart the process: start it again" << Field("error", strerror(errno));

@@ -103,6 +103,7 @@ std::vector<OwnCommand> CommandsOnTheProgram() {
 int RunWithLog(int (*run)(const Words&), const Words& words) {
   ServerLog::Options options;
   options.format = LogFormat::kTerminal;
+  options.waits = true;
   const auto log = ServerLog::Open(options);
   return run(words);
 }

@@ -102,6 +102,7 @@ absl::StatusOr<SiteFile> RestoreForService(const RestoreFlags& flags, const Envi
   REGENT_RETURN_IF_ERROR(RemoveRemainsOfStarts(files, arguments.settings));
   ServerLog::Options log_options;
   log_options.format = LogFormat::kTerminal;
+  log_options.waits = true;
   const auto log = ServerLog::Open(log_options);
   REGENT_RETURN_IF_ERROR(RestoreFromArchive(site, arguments));
   REGENT_RETURN_IF_ERROR(RemoveMemberFile(files, arguments.settings));

@@ -97,12 +97,13 @@ absl::Status LogFile::Reopen(int flags) {
   return absl::OkStatus();
 }
 
-void LogFile::Write(std::string_view line) {
+bool LogFile::Write(std::string_view line) {
   const MutexLock lock(mutex_);
   if (rotation_ && size_bytes_ > 0 && size_bytes_ + line.size() > rotation_->bytes_max) MoveAway();
-  if (fd_ < 0) return;
+  if (fd_ < 0) return false;
   const ssize_t written = write(fd_, line.data(), line.size());
   if (written > 0) size_bytes_ += static_cast<uint64_t>(written);
+  return written == static_cast<ssize_t>(line.size());
 }
 
 void LogFile::MoveAway() {

@@ -36,8 +36,8 @@ class LogFile {
   LogFile(const LogFile&) = delete;
   LogFile& operator=(const LogFile&) = delete;
 
-  // Writes one complete line. May be called from any thread. If the write fails, the line is lost without a report.
-  void Write(std::string_view line);
+  // Writes one complete line. May be called from any thread. False: the line is lost.
+  bool Write(std::string_view line);
 
  private:
   LogFile(std::string path, std::optional<Rotation> rotation) : path_(std::move(path)), rotation_(rotation) {}

@@ -390,6 +390,8 @@ struct Metrics {
   // ---- the process (updated by server/runtime/metrics_process.h) ----------------------------------------------------
   Single<DoubleCounter> process_cpu_seconds_total{registry, "process_cpu_seconds_total",
                                                   "User and system CPU time in seconds."};
+  Single<DoubleCounter> regent_log_lines_dropped_total{registry, "regent_log_lines_dropped_total",
+                                                       "Log lines that an output did not take."};
   Single<Gauge> process_resident_memory_bytes{registry, "process_resident_memory_bytes", "Resident memory in bytes."};
   Single<Gauge> process_virtual_memory_bytes{registry, "process_virtual_memory_bytes", "Virtual memory in bytes."};
   Single<Gauge> process_virtual_memory_max_bytes{registry, "process_virtual_memory_max_bytes",

@@ -11,6 +11,8 @@
 #include <string>
 #include <vector>
 
+#include "server/runtime/server_log.h"
+
 namespace regent::server {
 namespace {
 
@@ -72,6 +74,7 @@ void Refresh(Metrics& metrics) {
     return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_usec) / 1e6;
   };
   metrics.process_cpu_seconds_total.Set(seconds(usage.ru_utime) + seconds(usage.ru_stime));
+  metrics.regent_log_lines_dropped_total.Set(static_cast<double>(ServerLog::DroppedLines()));
 
   constexpr size_t kStartTime = 19, kVirtualBytes = 20, kResidentPages = 21;  // fields 22 to 24 of proc(5)
   if (const std::vector<std::string> fields = StatFields(); fields.size() > kResidentPages) {

@@ -5,7 +5,7 @@
 
 namespace regent::server {
 
-// Registers a hook that updates process_* and os_fd_* before each scrape. `metrics` must outlive its scrapes.
+// Registers a hook that updates process_*, os_fd_* and the dropped log lines before each scrape. `metrics` must outlive its scrapes.
 void CollectProcessMetrics(Metrics& metrics);
 
 }  // namespace regent::server

@@ -3,13 +3,23 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cctype>
+#include <csignal>
 #include <cstdlib>
+#include <exception>
+#include <set>
+#include <utility>
 
+#include "server/runtime/clock.h"
 #include "server/runtime/printable.h"
 
 namespace regent::server {
 namespace {
+
+constexpr unsigned kCrashReportSeconds = 2;
+
+std::atomic<const ServerLog*> log_of_process{nullptr};
 
 google::LogSeverity LeastSeverity(std::string level) {
   for (char& c : level) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
@@ -43,55 +53,95 @@ LogFormat DefaultFormat(int descriptor) {
   return HasColors() ? LogFormat::kColoredTerminal : LogFormat::kTerminal;
 }
 
-// A single write per line keeps lines of different threads apart. There is nowhere to report errors.
-void WriteLine(int descriptor, const std::string& line) {
-  [[maybe_unused]] const ssize_t written = write(descriptor, line.data(), line.size());
+std::string DescribeGap(uint64_t dropped, LogFormat format) {
+  const std::string message =
+      "dropped " + std::to_string(dropped) + " log lines, because this output did not take them";
+  return FormatLogLine({.severity = google::GLOG_WARNING,
+                        .unix_seconds = UnixSeconds(),
+                        .caller = std::string(Caller(__FILE__)) + ":" + std::to_string(__LINE__),
+                        .message = message},
+                       format);
+}
+
+// glog and the C++ library write their reports straight to stderr, and abort only afterwards. The alarm needs a handler, because
+// the first process of a container ignores signals that have none.
+void PrepareCrash() {
+  ServerLog::Flush();
+  std::signal(SIGALRM, [](int) { std::abort(); });
+  alarm(kCrashReportSeconds);
+}
+
+void InstallEndHooks() {
+  [[maybe_unused]] static const int registered = std::at_quick_exit(ServerLog::Flush);
+  static const std::terminate_handler report_and_abort = std::set_terminate([] {
+    PrepareCrash();
+    report_and_abort();
+  });
 }
 
 }  // namespace
 
-ServerLog::ServerLog(const Options& options)
-    : least_(LeastSeverity(options.level)), file_format_(options.format.value_or(LogFormat::kJson)) {
+ServerLog::ServerLog(const Options& options, std::vector<Output> outputs)
+    : least_(LeastSeverity(options.level)), waits_(options.waits), outputs_(std::move(outputs)) {
   google::InitGoogleLogging("regent");
   FLAGS_stderrthreshold = google::NUM_SEVERITIES;
   for (google::LogSeverity severity = 0; severity < google::NUM_SEVERITIES; ++severity) {
     google::SetLogDestination(severity, "");
   }
   TakeFieldCount();  // of lines before this log
+  log_of_process = this;
+  InstallEndHooks();
   google::AddLogSink(this);
 }
 
 absl::StatusOr<std::unique_ptr<ServerLog>> ServerLog::Open(const Options& options) {
-  std::vector<Stream> streams;
-  std::vector<std::unique_ptr<LogFile>> files;
-  const auto add = [&](int descriptor) {
-    const auto is_same = [&](const Stream& stream) { return stream.descriptor == descriptor; };
-    if (std::any_of(streams.begin(), streams.end(), is_same)) return;
-    streams.push_back({descriptor, options.format.value_or(DefaultFormat(descriptor))});
+  std::vector<Output> outputs;
+  const auto add = [&outputs](LogFormat format, auto write) {
+    const auto describe_gap = [format](uint64_t dropped) { return DescribeGap(dropped, format); };
+    outputs.push_back({std::make_unique<LogOutput>(LogOutput::Target{std::move(write), describe_gap}), format});
+  };
+  std::set<int> descriptors;
+  const auto add_stream = [&](int descriptor) {
+    if (!descriptors.insert(descriptor).second) return;
+    add(options.format.value_or(DefaultFormat(descriptor)),
+        [descriptor](std::string_view line) { return WriteAll(descriptor, line); });
   };
   const bool silent = std::count(options.outputs.begin(), options.outputs.end(), "/dev/null") > 0;
   for (const std::string& output : silent ? std::vector<std::string>() : options.outputs) {
     if (output == "stdout") {
-      add(STDOUT_FILENO);
+      add_stream(STDOUT_FILENO);
     } else if (output == "default" || output == "stderr" || output == "systemd/journal") {
-      add(STDERR_FILENO);
+      add_stream(STDERR_FILENO);
     } else {
       absl::StatusOr<std::unique_ptr<LogFile>> file = LogFile::Open(output, options.rotation);
       if (!file.ok()) {
         return absl::UnavailableError("open sink \"" + output + "\": " + std::string(file.status().message()));
       }
-      files.push_back(*std::move(file));
+      add(options.format.value_or(LogFormat::kJson),
+          [opened = *std::move(file)](std::string_view line) { return opened->Write(line); });
     }
   }
-  std::unique_ptr<ServerLog> log(new ServerLog(options));  // the constructor is private
-  log->streams_ = std::move(streams);
-  log->files_ = std::move(files);
-  return log;
+  return std::unique_ptr<ServerLog>(new ServerLog(options, std::move(outputs)));  // the constructor is private
 }
 
 ServerLog::~ServerLog() {
   google::RemoveLogSink(this);
   google::ShutdownGoogleLogging();
+  log_of_process = nullptr;
+}
+
+void ServerLog::Flush() {
+  const ServerLog* log = log_of_process;
+  if (log == nullptr) return;
+  for (const Output& output : log->outputs_) output.queue->Flush();
+}
+
+uint64_t ServerLog::DroppedLines() {
+  const ServerLog* log = log_of_process;
+  if (log == nullptr) return 0;
+  uint64_t dropped = 0;
+  for (const Output& output : log->outputs_) dropped += output.queue->dropped();
+  return dropped;
 }
 
 void ServerLog::send(google::LogSeverity severity, const char* full_filename, const char* /*base_filename*/, int line,
@@ -104,19 +154,19 @@ void ServerLog::send(google::LogSeverity severity, const char* full_filename, co
                       .message = std::string_view(message, message_length),
                       .fields_max = field_count};
   const std::string json = FormatLogLine(parts, LogFormat::kJson);
-  const auto in = [&](LogFormat format) { return format == LogFormat::kJson ? json : FormatLogLine(parts, format); };
   recent_.Add(json);
-  for (const Stream& stream : streams_) WriteLine(stream.descriptor, in(stream.format));
-  if (files_.empty()) return;
-  const std::string text = in(file_format_);
-  for (const auto& file : files_) file->Write(text);
+  for (const Output& output : outputs_) {
+    output.queue->Add(output.format == LogFormat::kJson ? json : FormatLogLine(parts, output.format));
+    if (waits_) output.queue->Drain();
+  }
+  if (severity == google::GLOG_FATAL) PrepareCrash();
 }
 
 void ServerLog::ShowHint(const std::string& text) const {
   if (least_ > google::GLOG_INFO) return;
-  for (const Stream& stream : streams_) {
-    const bool is_terminal = stream.format == LogFormat::kTerminal || stream.format == LogFormat::kColoredTerminal;
-    if (is_terminal) WriteLine(stream.descriptor, Printable(text) + "\n");
+  for (const Output& output : outputs_) {
+    const bool is_terminal = output.format == LogFormat::kTerminal || output.format == LogFormat::kColoredTerminal;
+    if (is_terminal) output.queue->Add(Printable(text) + "\n");
   }
 }
 

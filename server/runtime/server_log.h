@@ -1,5 +1,8 @@
 // The output of the log: lines in one of the formats of log_line.h, written to stderr, stdout or files. Code logs
 // through glog and json_log.h. This sink is glog's only output.
+//
+// Logging never waits for an output (log_output.h). When the process ends, outputs that work get the remaining lines: in the
+// destructor, at std::quick_exit, after a failed CHECK and at std::terminate. Before any other end, call Flush.
 #pragma once
 
 #include <glog/logging.h>
@@ -13,6 +16,7 @@
 #include "absl/status/statusor.h"
 #include "server/runtime/log_file.h"
 #include "server/runtime/log_line.h"
+#include "server/runtime/log_output.h"
 #include "server/runtime/recent_lines.h"
 
 namespace regent::server {
@@ -25,6 +29,7 @@ class ServerLog final : public google::LogSink {
     std::optional<LogFormat> format;  // nullopt: kTerminal or kColoredTerminal on a terminal, otherwise kJson
     std::vector<std::string> outputs = {"default"};  // default, stderr, systemd/journal: all stderr; stdout; files
     std::optional<LogFile::Rotation> rotation;       // for files
+    bool waits = false;  // for commands, which print to the same streams: each line is written before LOG returns
   };
 
   // The error names the file that cannot be opened.
@@ -41,22 +46,25 @@ class ServerLog final : public google::LogSink {
   // programs read the log lines. May be called from any thread.
   void ShowHint(const std::string& text) const;
 
+  // Both refer to the log of this process, if it has one. May be called from any thread.
+  static void Flush();             // as LogOutput::Flush
+  static uint64_t DroppedLines();  // of all outputs together
+
   // The last 256 KiB of the log as JSON lines, whatever the outputs are. May be called from any thread.
   std::string RecentText() const { return recent_.Text(); }
 
  private:
-  struct Stream {
-    int descriptor;  // stderr or stdout
+  struct Output {
+    std::unique_ptr<LogOutput> queue;
     LogFormat format;
   };
 
-  explicit ServerLog(const Options& options);
+  ServerLog(const Options& options, std::vector<Output> outputs);
 
   const google::LogSeverity least_;
-  const LogFormat file_format_;
+  const bool waits_;
   RecentLines recent_{256 << 10};
-  std::vector<Stream> streams_;
-  std::vector<std::unique_ptr<LogFile>> files_;  // both are empty if /dev/null is among the outputs
+  const std::vector<Output> outputs_;  // empty if /dev/null is among them
 };
 
 }  // namespace regent::server

@@ -148,7 +148,7 @@ class RocksEngine final : public Engine {
     const rocksdb::Status status = db_->Write(options, &rows);
     if (status.IsNoSpace() && guard_->stopped()) {
       LOG(ERROR) << "the disk is too full for an orderly stop; the next start applies the log again";
-      std::_Exit(EXIT_FAILURE);
+      std::quick_exit(EXIT_FAILURE);
     }
     CHECK(status.ok()) << "the store cannot be written: " << status.ToString();
   }

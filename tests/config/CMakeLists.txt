@@ -5,4 +5,4 @@ regent_test(config_tests SOURCES flags_test.cc healing_defaults_test.cc validate
 add_executable(read_config read_config.cc)  # for compare.py
 target_link_libraries(read_config PRIVATE regent_flags regent_config)
 add_dependencies(unit_tests read_config)
-regent_test(logging_tests SOURCES json_log_test.cc log_file_test.cc init_daemon_test.cc DEPS regent_runtime)
+regent_test(logging_tests SOURCES json_log_test.cc log_file_test.cc log_output_test.cc init_daemon_test.cc DEPS regent_runtime)
