@@ -7,8 +7,8 @@ import struct
 import time
 from pathlib import Path
 
-from members import ROOT
 from operators import without_quorum
+from regent_test import ROOT
 from regent_test.healing_nodes import until
 from regent_test.object_stores import MinIO
 from stage import PREFIX, leader_of, names_in, refused, succeeded

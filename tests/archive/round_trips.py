@@ -1,7 +1,8 @@
 """Each kind of bucket keeps an archive that can be restored."""
 import os
 
-from members import ROOT, Cluster
+from members import Cluster
+from regent_test import ROOT
 from regent_test.clients import text
 from regent_test.healing_nodes import until
 from regent_test.object_stores import MinIO, ObjectStore, SeaweedFS

@@ -5,14 +5,13 @@ import os
 import random
 import shutil
 import subprocess
-from pathlib import Path
 from typing import NamedTuple
 
 import certificates
-from members import ROOT, binary_of
-from regent_test import Failed, processes
+from regent_test import Failed, programs
 from regent_test.clients import Connection, text
-from regent_test.healing_nodes import PATIENCE_SECONDS, HealingNode, until
+from regent_test.healing_nodes import PATIENCE_SECONDS, HealingNode, form_cluster, until
+from regent_test.runner import Workspace
 from spares import FAST_FLAGS
 from unvisited import require
 
@@ -74,7 +73,7 @@ class Node(HealingNode):
         """Repeats a request of the JSON API until it succeeds."""
         with contextlib.closing(self.client()) as client:
             def attempt():
-                require(self.running(), f"{self.name} has ended: see {self.log}")
+                self.require_running()
                 return client.post("/v3/" + method, message)
             return until(attempt, f"{method} on {self.name}")
 
@@ -100,7 +99,7 @@ class Node(HealingNode):
     def archive(self, holds=bool, what="an archive"):
         """Waits until the status of the archive meets the condition, and returns it."""
         def attempt():
-            require(self.running(), f"{self.name} has ended")
+            self.require_running()
             return (seen := self.status().get("archive")) and holds(seen) and seen
         try:
             return until(attempt, what, pause=0.5)
@@ -119,7 +118,7 @@ class Node(HealingNode):
         self.put("ballast", "")
 
     def etcdctl(self, *words):
-        return execute(Path(ROOT, "out/tools/etcdctl"), "--endpoints=" + self.client_url, f"--command-timeout={PATIENCE_SECONDS}s", *words)
+        return execute(programs.tool("etcdctl"), "--endpoints=" + self.client_url, f"--command-timeout={PATIENCE_SECONDS}s", *words)
 
 
 def execute(*command, **how):
@@ -152,15 +151,12 @@ def require_equal(found, expected, what):
     require(found == expected, f"{what} differs from the recorded range: {str(differing)[:600]}")
 
 
-class Stage(contextlib.ExitStack):
-    """All processes end with the `with` block."""
-
-    def __init__(self, name, seed):
-        super().__init__()
-        self.folder, self.program, self.random = Path(ROOT, "out/archive", name), binary_of("regent"), random.Random(seed)
+class Stage(Workspace):
+    def __init__(self, name, seed, suite="archive"):
+        super().__init__(suite, name)
+        self.program, self.random = programs.under_test(), random.Random(seed)
         self.site, self.scratch = str(self.folder / "site.archive"), self.folder / "scratch"
-        shutil.rmtree(self.folder, ignore_errors=True)
-        self.scratch.mkdir(parents=True)
+        self.scratch.mkdir()
 
     def directory(self):
         return Directory(self.folder / "bucket")
@@ -177,15 +173,9 @@ class Stage(contextlib.ExitStack):
 
     def cluster(self, size, *flags):
         """All nodes after the third are spares. The flags are for the first one."""
-        first, *others = nodes = [self.node(f"n{number + 1}") for number in range(size)]
-        first.start(*flags)
-        first.settle()
-        first.regent("set", "standbys=0")
-        for node in others:
-            node.start("--join=" + first.token())
-            node.settle()
-        until(lambda: list(first.roles().values()).count("voter") == min(size, 3), "all voters")
-        first.regent("set", "archive-interval=1s")
+        nodes = [self.node(f"n{number + 1}") for number in range(size)]
+        form_cluster(nodes, *flags)
+        nodes[0].regent("set", "archive-interval=1s")
         return nodes
 
     def begin(self, node, store):
@@ -205,8 +195,8 @@ class Stage(contextlib.ExitStack):
             peer = f"http://127.0.0.1:{node.peer_port}"
             flags = [f"--data-dir={node.data}", f"--initial-cluster=default={peer}", f"--initial-advertise-peer-urls={peer}"]
             node.restore_said = succeeded(self.run("restore", source or self.site, *target, *flags))
-            node.process = processes.start([self.program, *flags, f"--listen-peer-urls={peer}", f"--listen-client-urls={node.client_url}",
-                                            f"--advertise-client-urls={node.client_url}"], node.log)
+            node.spawn([self.program, *flags, f"--listen-peer-urls={peer}", f"--listen-client-urls={node.client_url}",
+                        f"--advertise-client-urls={node.client_url}"])
             yield node
         shutil.rmtree(node.data)
 

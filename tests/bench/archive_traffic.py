@@ -9,10 +9,10 @@ from pathlib import Path
 import network
 from apiserver import TOKEN, ApiServer
 from archiving import Archiving, certificates_for
-from regent_test import Failed, processes
+from regent_test import ROOT, Failed, processes
 from regent_test.healing_nodes import until
 from regent_test.object_stores import MinIO, install
-from servers import ROOT, regent_binary
+from servers import regent_binary
 
 FOLDER = Path(ROOT, "out/bench/data/traffic")
 IDLE_SECONDS = 20

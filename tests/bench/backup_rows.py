@@ -6,9 +6,8 @@ import threading
 import time
 
 from metrics import at_most, higher, latency, path
-from regent_test import Failed
+from regent_test import Failed, programs
 from rows import Group, Row
-from servers import ROOT
 from sizes import MIB, size_text
 
 VALUE_BYTES = 10 * 1024
@@ -29,7 +28,7 @@ class Saves(threading.Thread):
             file = os.path.join(folder, "snapshot.db")
             while not self.stopping and self.complaint is None:
                 begun = time.monotonic()
-                saved = subprocess.run(["nice", "-n", "19", os.path.join(ROOT, "out/tools/etcdctl"), f"--endpoints={self.endpoint}",
+                saved = subprocess.run(["nice", "-n", "19", programs.tool("etcdctl"), f"--endpoints={self.endpoint}",
                                         "snapshot", "save", file], capture_output=True, text=True, check=False)
                 if saved.returncode != 0:
                     self.complaint = saved.stderr.strip()

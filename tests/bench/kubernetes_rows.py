@@ -4,15 +4,14 @@ import time
 
 from apiserver import ApiServer
 from metrics import cpu, lower, path, rate
-from regent_test import Failed
+from regent_test import Failed, programs
 from rows import Group, Row
-from servers import ROOT
 from sizes import count_text
 
 
 def run(session):
     objects = session.sizes.objects
-    binary = os.path.join(ROOT, "out/tools/kube-apiserver")
+    binary = programs.tool("kube-apiserver")
     if not os.path.exists(binary):
         raise Failed(f"{binary} is not there: tests/tools/build kubernetes")
     api = ApiServer(binary, session.server.endpoint, os.path.join(session.server.folder, "apiserver"))

@@ -9,11 +9,11 @@ import subprocess
 import time
 
 import memory
-from regent_test import Failed, processes
+from regent_test import Failed, processes, programs
 from regent_test.clients import fetch
 from regent_test.ports import free_ports
+from regent_test.server_process import ServerProcess
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 QUOTA_BYTES = 8 * 1024 * 1024 * 1024
 
 
@@ -31,7 +31,7 @@ class Binary:
 
 
 def regent_binary():
-    return Binary("regent", os.environ.get("SERVER", os.path.join(ROOT, "build/release/server/regent")))
+    return Binary("regent", programs.under_test(programs.SHIPPED))
 
 
 def flags(folder, client_port, peer_port):
@@ -42,18 +42,18 @@ def flags(folder, client_port, peer_port):
             f"--initial-cluster=bench={peer}", f"--quota-backend-bytes={QUOTA_BYTES}"]
 
 
-class Running:
+class Running(ServerProcess):
     """A server with a fresh directory, for a `with` statement. It can be restarted with its data. `tls` is a Tls if
     clients use it, or None."""
 
     def __init__(self, binary, folder, more_flags=(), tls=None):
+        super().__init__(binary.path, os.path.join(folder, "server.log"))
         self.binary, self.folder, self.tls = binary, folder, tls
         self.client_port, self.peer_port = free_ports(2)
         self.flags = flags(folder, self.client_port, self.peer_port)
         if tls:
             self.set_flags(f"--listen-client-urls={self.endpoint}", f"--advertise-client-urls={self.endpoint}", *tls.server_flags)
         self.set_flags(*more_flags)
-        self.process = None
 
     def __enter__(self):
         self.make_folder()
@@ -72,7 +72,7 @@ class Running:
         shutil.rmtree(os.path.join(self.folder, "data"), ignore_errors=True)
 
     def launch(self):
-        self.process = processes.start([self.binary.path] + self.flags, os.path.join(self.folder, "server.log"))
+        self.spawn([self.binary.path] + self.flags)
 
     def stop(self, signal_name):
         processes.stop(self.process, getattr(signal, signal_name), 60)
@@ -122,18 +122,10 @@ class Running:
             self.flags = [one for one in self.flags if one.split("=")[0] != flag.split("=")[0]] + [flag]
 
     def wait_until_ready(self):
-        end = time.monotonic() + 600
-        while time.monotonic() < end:
-            if self.process.poll() is not None:
-                raise Failed(f"{self.binary.path} ended at once; see {self.folder}/server.log")
-            try:
-                with self.connect() as connection:
-                    if self.is_healthy(connection):
-                        return
-            except OSError:
-                pass
-            time.sleep(0.05)
-        raise Failed(f"{self.binary.path} did not become healthy; see {self.folder}/server.log")
+        def attempt():
+            with self.connect() as connection:
+                return self.is_healthy(connection)
+        self.await_ready(attempt, 600)
 
     def is_healthy(self, connection):
         connection.sendall(f"GET /health HTTP/1.1\r\nHost: 127.0.0.1:{self.client_port}\r\nConnection: close\r\n\r\n".encode())
@@ -273,7 +265,7 @@ class RunningCluster:
 
 
 def etcdctl(endpoint, *words):
-    result = subprocess.run([os.path.join(ROOT, "out/tools/etcdctl"), f"--endpoints={endpoint}", *words],
+    result = subprocess.run([programs.tool("etcdctl"), f"--endpoints={endpoint}", *words],
                             capture_output=True, text=True, check=False, timeout=60)
     if result.returncode != 0:
         raise Failed(f"etcdctl {' '.join(words)}: {result.stderr.strip()}")

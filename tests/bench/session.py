@@ -4,8 +4,7 @@ import os
 import subprocess
 import time
 
-from regent_test import Failed
-from servers import ROOT
+from regent_test import ROOT, Failed
 
 
 class Program:

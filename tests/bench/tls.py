@@ -3,7 +3,7 @@ import os
 import ssl
 import sys
 
-from servers import ROOT
+from regent_test import ROOT
 
 sys.path.append(os.path.join(ROOT, "tests/cluster"))
 

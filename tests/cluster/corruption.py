@@ -5,9 +5,8 @@ import subprocess
 import time
 
 from membership import etcdctl, id_of, other_second, settled
-from members import ROOT, Cluster
-from regent_test import Failed
-from starts import log_of
+from members import Cluster
+from regent_test import ROOT, Failed
 
 KEY, VALUE, CHANGED = "color", "green as stored", "green as damage"
 CORRUPT = 2  # the alarm's number in etcd's API
@@ -40,13 +39,13 @@ def alarms(members):
 
 def expect_no_start(member):
     """With the feature gate InitialCorruptCheck, the changed member must not serve clients."""
-    begun = len(log_of(member))
+    begun = len(member.logged())
     member.start(flags=["--feature-gates=InitialCorruptCheck=true"])
     try:
         code = member.process.wait(ALARM_PATIENCE)
     except subprocess.TimeoutExpired:
         raise Failed(f"{member.name} starts with a changed value") from None
-    if code != 1 or DIFFERENT not in log_of(member)[begun:]:
+    if code != 1 or DIFFERENT not in member.logged()[begun:]:
         raise Failed(f"{member.name} exits with {code}; expected 1 and the log line \"{DIFFERENT}\"")
 
 

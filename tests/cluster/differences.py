@@ -4,7 +4,7 @@ import subprocess
 
 from back_in_time import confirm_incident
 from corruption import CHANGED, KEY, VALUE
-from members import ROOT
+from regent_test import ROOT
 from unvisited import alarms_of, data_of, id_of, require, status_of, unvisited
 
 

@@ -8,10 +8,10 @@ import time
 
 from healing import BETWEEN, choose_victim
 from load import Load
-from members import ROOT, Cluster
+from members import Cluster
 from membership import etcdctl, id_of
 from operators import await_status, regent, run, spread, status, voters
-from regent_test import Failed
+from regent_test import ROOT, Failed
 from time_limits import allowed
 
 LARGE_VALUES, LARGE_BYTES = 700, 200_000

@@ -5,8 +5,8 @@ import shutil
 import subprocess
 import time
 
-from members import ROOT, binary_of
-from regent_test import Failed, processes
+from members import binary_of
+from regent_test import ROOT, Failed, processes, programs
 from time_limits import allowed
 
 PATIENCE = allowed(90)  # the page takes half a minute
@@ -30,7 +30,7 @@ def run_page(page, folder):
     or exit code is not as documented."""
     shutil.rmtree(folder, ignore_errors=True)
     os.makedirs(folder + "/bin")
-    for name, binary in {"regent": binary_of("regent"), "etcdctl": os.path.join(ROOT, "out/tools/etcdctl")}.items():
+    for name, binary in {"regent": binary_of("regent"), "etcdctl": programs.tool("etcdctl")}.items():
         os.symlink(binary, f"{folder}/bin/{name}")
     commands = blocks(page)
     script = "set -eu\ntrap 'kill $(jobs -p) 2>/dev/null || true' EXIT\n" + f"echo '{MARK}'\n".join(block for block, _ in commands)
@@ -63,7 +63,7 @@ def three_machines(page, folder):
             lines = (own + "ETCD_INITIAL_CLUSTER=" + shared).replace("10.0.0.", "127.0.1.").split()
             environment = {**os.environ, **dict(line.split("=", 1) for line in lines), "ETCD_DATA_DIR": f"{folder}/machine-{number}"}
             members.append(processes.start([binary_of("regent")], f"{folder}/machine-{number}.log", env=environment, own_session=False))
-        command = [os.path.join(ROOT, "out/tools/etcdctl"), "--endpoints=http://127.0.1.1:2379", "endpoint", "health", "--cluster"]
+        command = [programs.tool("etcdctl"), "--endpoints=http://127.0.1.1:2379", "endpoint", "health", "--cluster"]
         deadline = time.monotonic() + PATIENCE
         while time.monotonic() < deadline:
             answer = subprocess.run(command, capture_output=True, text=True, check=False)

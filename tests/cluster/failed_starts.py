@@ -11,8 +11,9 @@ from pathlib import Path
 from absence import await_in_sync, install
 from damage import MEMBER_FILES, TABLES, aside, damage, delete
 from kept_data import etcdctl
-from members import PATIENCE, ROOT, Cluster, binary_of
+from members import PATIENCE, Cluster, binary_of
 from progress import WAITING_PAGE, await_progress, await_progress_of_start, copy_seen_by
+from regent_test import ROOT
 from spares import copies_of, rows_of
 from time_limits import allowed
 from unvisited import FAST, data_of, id_of, log_of, require, status_of, unvisited

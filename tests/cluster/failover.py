@@ -12,8 +12,8 @@ import time
 
 from load import Load
 from membership import etcdctl, id_of
-from members import ROOT, Cluster, binary_of
-from regent_test import Failed
+from members import Cluster, binary_of
+from regent_test import ROOT, Failed
 from time_limits import allowed
 
 MOVES = 10

@@ -10,9 +10,8 @@ import threading
 from pathlib import Path
 
 from grpc_frames import PATIENCE_SECONDS, PUT, GrpcConnection, field, framed
-from members import ROOT
 from names import replaced
-from regent_test import Failed
+from regent_test import ROOT, Failed
 from regent_test.cgroup import MemoryCgroup
 from regent_test.clients import fetch, text
 from regent_test.healing_nodes import HealingNode, until

@@ -9,8 +9,8 @@ import subprocess
 import time
 from pathlib import Path
 
-from members import ROOT, Cluster
-from regent_test import Failed
+from members import Cluster
+from regent_test import ROOT, Failed
 from regent_test.cgroup import MemoryCgroup
 from regent_test.clients import NO_ANSWER, Connection, fetch, text
 from unvisited import require

@@ -1,6 +1,5 @@
 """Two histories of one cluster never both acknowledge writes."""
 import contextlib
-import os
 import re
 import subprocess
 import time
@@ -10,7 +9,7 @@ from back_in_time import copy_disk, turn_back
 from copies import LARGE
 from damage import BLOBS, damage, flip
 from machines import SOCKET, target_in
-from members import ROOT
+from regent_test import ROOT, programs
 from regent_test.clients import text
 from scrub import SCRUB, count_starts
 from spares import copies_of, join_all, rows_of
@@ -223,7 +222,7 @@ def restore_steps():
 
 
 def save_snapshot(machine):
-    etcdctl = os.path.join(ROOT, "out/tools/etcdctl")
+    etcdctl = programs.tool("etcdctl")
     code, said = machine.run(etcdctl, f"--endpoints={SOCKET}", "snapshot", "save", machine.folder + "/backup.db")
     require(code == 0, said)
 

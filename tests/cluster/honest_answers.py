@@ -13,8 +13,9 @@ from absence import install
 from copies import LARGE
 from damage import BLOBS, LOG, damage, flip, zero
 from machines import SocketClient
-from members import ROOT, Cluster
+from members import Cluster
 from membership import Refused, etcdctl, expect_error, member_list
+from regent_test import ROOT
 from regent_test.clients import NO_ANSWER, Client, fetch, plain, text
 from regent_test.healing_nodes import HealingNode, until
 from scrub import SCRUB, count_starts

@@ -7,9 +7,8 @@ import time
 
 from canaries import must_fail
 from machines import SOCKET, Machines, is_complete, target_in
-from members import ROOT
 from operators import without_quorum
-from regent_test import Failed
+from regent_test import ROOT, Failed, programs
 from time_limits import allowed
 from volume import LOADER
 
@@ -20,7 +19,7 @@ RIVALS = {"ci": 3, "full": 20}
 
 
 def etcdctl(machine, *words):
-    code, said = machine.run(os.path.join(ROOT, "out/tools/etcdctl"), "--endpoints=" + SOCKET, *words)
+    code, said = machine.run(programs.tool("etcdctl"), "--endpoints=" + SOCKET, *words)
     if code != 0:
         raise Failed(f"on {machine.name}, etcdctl {' '.join(words)} fails: {said}")
     return said
@@ -221,7 +220,7 @@ def copied_machine(options):
                 if not first.status()["quorum"]:
                     raise Failed("the copy disturbs the cluster")
                 time.sleep(0.5)
-            if copy.runs() and copy.run(os.path.join(ROOT, "out/tools/etcdctl"), "--endpoints=" + SOCKET, "--command-timeout=2s", "put", "a", "b")[0] == 0:
+            if copy.runs() and copy.run(programs.tool("etcdctl"), "--endpoints=" + SOCKET, "--command-timeout=2s", "put", "a", "b")[0] == 0:
                 raise Failed("the copy takes writes")
             copy.kill()
         with open(copy.folder + "/server.log", encoding="utf-8") as log:
@@ -274,7 +273,7 @@ def lost_voters_stay_out(options):
             end = time.monotonic() + 15
             while time.monotonic() < end:
                 for machine in lost:
-                    if machine.run(os.path.join(ROOT, "out/tools/etcdctl"), "--endpoints=" + SOCKET, "--command-timeout=1s", "put", "a", "b")[0] == 0:
+                    if machine.run(programs.tool("etcdctl"), "--endpoints=" + SOCKET, "--command-timeout=1s", "put", "a", "b")[0] == 0:
                         raise Failed(f"{machine.name} continues the old cluster")
             if not all(machine.runs() for machine in lost):
                 raise Failed("a server that may not return has ended")

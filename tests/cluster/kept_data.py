@@ -1,12 +1,10 @@
 """Self-healing machines that have data already: after the loss of their settings, at another join, and after a restore."""
-import os
 import shutil
 from pathlib import Path
 
 from joining import etcdctl
 from machines import SOCKET, Machines, target_in
-from members import ROOT
-from regent_test import Failed
+from regent_test import Failed, programs
 
 ETCD_DEFAULT, EXPLICIT = "http://127.0.0.1:2379", "http://127.0.0.1:2479"
 
@@ -19,7 +17,7 @@ def restart_with(machine, *settings):
 
 
 def expect_data(machine, endpoint=SOCKET):
-    said = machine.run(os.path.join(ROOT, "out/tools/etcdctl"), f"--endpoints={endpoint}", "--command-timeout=30s", "get", "color")[1]
+    said = machine.run(programs.tool("etcdctl"), f"--endpoints={endpoint}", "--command-timeout=30s", "get", "color")[1]
     if said.split()[-2:] != ["color", "green"]:
         raise Failed(f"{machine.name} does not serve its data at {endpoint}: {said}")
 

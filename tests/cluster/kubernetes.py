@@ -11,9 +11,8 @@ from canaries import must_fail
 from joining import build
 from load import Load
 from machines import SOCKET, Machines, is_complete
-from members import ROOT
 from operators import standbys
-from regent_test import Failed, processes
+from regent_test import Failed, processes, programs
 from regent_test.clients import NO_ANSWER, Connection
 from regent_test.ports import free_ports
 from time_limits import allowed
@@ -37,7 +36,7 @@ class ApiServer:
         subprocess.run(["openssl", "rsa", "-in", key, "-pubout", "-out", public], check=True, capture_output=True)
         with open(os.path.join(self.folder, "tokens.csv"), "w", encoding="ascii") as tokens:
             tokens.write(f'{TOKEN},admin,admin-uid,"system:masters"\n')
-        self.command = [os.path.join(os.environ.get("ETCD_TOOLS") or os.path.join(ROOT, "out/tools"), "kube-apiserver"),
+        self.command = [programs.tool("kube-apiserver"),
                         "--etcd-servers=" + endpoints, f"--bind-address={host}", f"--secure-port={port}", "--advertise-address=10.10.10.10",
                         f"--cert-dir={self.folder}/certs", f"--token-auth-file={self.folder}/tokens.csv", "--authorization-mode=RBAC",
                         "--service-account-issuer=https://kubernetes.default.svc", f"--service-account-key-file={public}",

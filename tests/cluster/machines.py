@@ -9,10 +9,9 @@ import socket
 import subprocess
 import time
 
-from members import ROOT
 from network import Network
 from operators import DONE, voters
-from regent_test import Failed
+from regent_test import ROOT, Failed, programs
 from regent_test.clients import Client
 from time_limits import allowed
 
@@ -64,7 +63,7 @@ class Machine:
         return ["ip", "netns", "exec", self.name, "unshare", "--uts", "bash", "-c", ENTER, "enter", self.name, *words]
 
     def environment(self):
-        return {"PATH": f"{self.folder}/tools:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "MACHINE_FOLDER": self.folder}
+        return programs.environment(PATH=f"{self.folder}/tools:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", MACHINE_FOLDER=self.folder)
 
     def run(self, *words, standard_input=""):
         """Returns the exit code and what the command printed."""

@@ -2,31 +2,29 @@
 import os
 import shutil
 import signal
-import subprocess
 import time
 
-from regent_test import Failed, processes
+from regent_test import Failed, programs
 from regent_test.clients import Client
 from regent_test.ports import free_ports
+from regent_test.server_process import ServerProcess
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 PATIENCE = 60
 
 
 def binary_of(server):
-    if server == "etcd":
-        return os.path.join(ROOT, "out/tools/etcd")
-    return os.environ.get("SERVER") or os.path.join(ROOT, "build/release/tests/regent")
+    return programs.tool("etcd") if server == "etcd" else programs.under_test()
 
 
-class Member:
+class Member(ServerProcess):
     def __init__(self, cluster, number):
         self.cluster, self.number, self.name = cluster, number, f"m{number}"
         network = cluster.network
         self.host = network.address(self.name) if network else "127.0.0.1"
         self.client_port, self.peer_port = free_ports(2)
         self.folder = os.path.join(cluster.folder, self.name)
-        self.process, self.binary = None, cluster.binary
+        self.binary = cluster.binary
+        super().__init__(self.name, os.path.join(self.folder, "server.log"))
 
     @property
     def peer_url(self):
@@ -38,35 +36,16 @@ class Member:
 
     def start(self, state="new", initial=None, flags=()):
         os.makedirs(self.folder, exist_ok=True)
-        inside = ["ip", "netns", "exec", self.name] if self.cluster.network else []
-        command = [*inside, self.binary, f"--name={self.name}", f"--data-dir={self.folder}/data",
+        command = [self.binary, f"--name={self.name}", f"--data-dir={self.folder}/data",
                    f"--listen-client-urls={self.client_url}", f"--advertise-client-urls={self.client_url}",
                    f"--listen-peer-urls={self.peer_url}", f"--initial-advertise-peer-urls={self.peer_url}",
                    f"--initial-cluster={initial or self.cluster.initial()}", f"--initial-cluster-state={state}",
                    "--initial-cluster-token=tests", *self.cluster.peer_tls, *self.cluster.flags, *flags]
-        self.process = processes.start(command, os.path.join(self.folder, "server.log"))
-
-    def running(self):
-        return processes.running(self.process)
+        self.spawn(command, namespace=self.cluster.network and self.name)
 
     def end(self, name="SIGKILL", patience=PATIENCE):
         """Sends the signal, waits for the process to end and returns its exit code."""
-        try:
-            return processes.end(self.process, getattr(signal, name), patience)
-        except subprocess.TimeoutExpired:
-            raise Failed(f"{self.name} did not end within {patience} s of {name}") from None
-
-    def await_log(self, words, patience=60):
-        """Waits until the server has logged these words. It must not end meanwhile."""
-        path, end = f"{self.folder}/server.log", time.monotonic() + patience
-        while True:
-            running = self.running()
-            with open(path, encoding="utf-8") as log:
-                if words in log.read():
-                    return
-            if not running or time.monotonic() > end:
-                raise Failed(f"{self.name} {'logs nothing with' if running else 'has ended without'} \"{words}\": see {path}")
-            time.sleep(0.1)
+        return self.stop(getattr(signal, name), patience)
 
     def client(self, timeout=8):
         return Client(self.host, self.client_port, timeout)
@@ -108,7 +87,7 @@ class Cluster:
 
     def __exit__(self, *unused):
         for member in self.members:
-            processes.kill(member.process)
+            member.kill()
 
     def initial(self):
         return ",".join(f"{member.name}={member.peer_url}" for member in self.members)
@@ -119,8 +98,7 @@ class Cluster:
         for member in members or self.members:
             client = member.client(timeout=2)
             while client.keys("serving") is None:
-                if not member.running():
-                    raise Failed(f"{member.name} ended with {member.process.returncode}: see {member.folder}/server.log")
+                member.require_running()
                 if time.monotonic() > end:
                     raise Failed(f"{member.name} does not answer within {patience} s: {client.error}")
                 time.sleep(0.02)

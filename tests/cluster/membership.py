@@ -1,12 +1,10 @@
 """Membership changes with etcdctl, as kubeadm makes them and as operators replace a member with a broken disk."""
 import json
-import os
 import subprocess
 import time
 
 from load import Load
-from members import ROOT
-from regent_test import Failed
+from regent_test import Failed, programs
 
 PROMOTE_PATIENCE = 60
 NOT_IN_SYNC = "etcdserver: can only promote a learner member which is in sync with leader"
@@ -18,7 +16,7 @@ class Refused(Failed):
 
 def etcdctl(members, *words):
     endpoints = ",".join(member.client_url for member in members)
-    done = subprocess.run([os.path.join(ROOT, "out/tools/etcdctl"), "--endpoints=" + endpoints, *words],
+    done = subprocess.run([programs.tool("etcdctl"), "--endpoints=" + endpoints, *words],
                           capture_output=True, text=True, timeout=60, check=False)
     if done.returncode != 0:
         raise Refused(f"etcdctl {' '.join(words)}: {done.stderr.strip()}")

@@ -9,8 +9,8 @@ import time
 from pathlib import Path
 
 import certificates
-from members import ROOT, Cluster
-from regent_test import processes
+from members import Cluster
+from regent_test import ROOT
 from unvisited import require
 
 HOSTS = "".join(f"{address} m{number}.etcd\n" for number in range(1, 5) for address in ("::1", "127.0.0.1"))
@@ -98,10 +98,10 @@ def discovered_by_srv(options):
     """A member that has data needs no name server."""
     def start(member):
         os.makedirs(member.folder, exist_ok=True)
-        member.process = processes.start(
+        member.spawn(
             [member.binary, f"--name={member.name}", f"--data-dir={member.folder}/data", "--discovery-srv=etcd", "--discovery-srv-name=main",
              f"--listen-client-urls={member.client_url}", f"--advertise-client-urls={member.client_url}", *cluster.peer_tls,
-             f"--listen-peer-urls={member.peer_url}", f"--initial-advertise-peer-urls={member.peer_url}"], member.folder + "/server.log")
+             f"--listen-peer-urls={member.peer_url}", f"--initial-advertise-peer-urls={member.peer_url}"])
 
     with named_cluster(options, "discovered_by_srv") as cluster:
         members = [cluster.add_member() for _ in range(3)]

@@ -9,6 +9,8 @@ import os
 import subprocess
 import sys
 
+from regent_test import Failed
+
 MARK = "CLUSTER_TEST_NAMESPACES"
 INSIDE = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
 NOBODY = "02:00:00:00:ff:ff"
@@ -38,6 +40,17 @@ def enter():
     except (OSError, subprocess.CalledProcessError) as refused:
         return f"cannot set up the test network: {refused}"
     return ""
+
+
+def require_entered():
+    """Like enter, but raises the error."""
+    if refused := enter():
+        raise Failed(refused)
+
+
+def outside():
+    """Returns the environment for a program that creates namespaces of its own."""
+    return {name: value for name, value in os.environ.items() if name != MARK}
 
 
 class Network:

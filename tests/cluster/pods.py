@@ -11,9 +11,9 @@ from pathlib import Path
 
 import certificates
 from machines import SocketClient
-from members import ROOT, Cluster
+from members import Cluster
 from operators import await_status, standbys
-from regent_test import Failed, processes
+from regent_test import ROOT, Failed, processes, programs
 from regent_test.clients import fetch
 from regent_test.ports import free_ports
 from unvisited import require
@@ -28,7 +28,7 @@ def eventually(holds, what):
 
 
 def execute(*command, **variables):
-    done = subprocess.run(command, env=variables, capture_output=True, text=True, timeout=120, check=False)
+    done = subprocess.run(command, env=programs.environment(**variables), capture_output=True, text=True, timeout=120, check=False)
     return done.returncode, done.stdout + done.stderr
 
 
@@ -145,7 +145,7 @@ def start_without_quorum(cluster, _options):
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
         manager.bind(f"\0regent-manager-{first.peer_port}")
         manager.settimeout(60)
-        first.process = processes.start(first.process.args, first.folder + "/server.log", env={"NOTIFY_SOCKET": f"@regent-manager-{first.peer_port}"})
+        first.spawn(first.process.args, env={"NOTIFY_SOCKET": f"@regent-manager-{first.peer_port}"})
         heard = [manager.recv(4096), manager.recv(4096)]
         second.start()
         heard.append(manager.recv(4096))

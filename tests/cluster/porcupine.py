@@ -6,8 +6,7 @@ import subprocess
 
 import history
 from canaries import must_fail
-from members import ROOT
-from regent_test import Failed
+from regent_test import ROOT, Failed
 
 PLANTED = ["a stale range", "a put that was acknowledged and is not there", "a range of what was put later",
            "a range of a value that was never written", "a key that is gone"]  # these violations show without revisions

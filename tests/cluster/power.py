@@ -5,8 +5,7 @@ import signal
 import subprocess
 
 from damage import age_repairs
-from members import ROOT
-from regent_test import processes
+from regent_test import ROOT, processes
 from unvisited import Site, require
 
 DROPFS = os.path.join(ROOT, "build/release/tests/crash/dropfs")

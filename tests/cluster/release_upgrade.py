@@ -8,7 +8,7 @@ from damage import LOG, damage, zero
 from joining import etcdctl
 from load import Load
 from machines import SOCKET
-from members import ROOT
+from regent_test import programs
 from repairs import await_repair
 from space import KUBERNETES_KEY, QUOTA, write_until_refused
 from spares import copies_of, join_all, rows_of
@@ -21,7 +21,7 @@ LOGIN = "--user=root:secret"
 
 
 def try_etcdctl(machine, *words):
-    return machine.run(os.path.join(ROOT, "out/tools/etcdctl"), "--endpoints=" + SOCKET, *words)
+    return machine.run(programs.tool("etcdctl"), "--endpoints=" + SOCKET, *words)
 
 
 def count_raises(site):

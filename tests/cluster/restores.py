@@ -6,9 +6,9 @@ import time
 from pathlib import Path
 
 from checked_files import write_checked
-from members import PATIENCE, ROOT, Cluster
+from members import PATIENCE, Cluster
 from operators import regent
-from regent_test import Failed
+from regent_test import ROOT, Failed
 
 OTHER_ORIGIN = "does not come from the same restore"
 RETRY_SECONDS = 2  # in which a refused member tries again

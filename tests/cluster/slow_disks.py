@@ -9,8 +9,8 @@ import time
 from canaries import must_fail
 from disks import throttled_disk
 from load import Load
-from members import ROOT, Cluster
-from regent_test import Failed
+from members import Cluster
+from regent_test import ROOT, Failed
 from regent_test.clients import fetch, plain, text
 from time_limits import allowed
 from unvisited import require

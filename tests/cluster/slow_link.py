@@ -4,7 +4,8 @@ import contextlib
 import os
 import threading
 
-from members import ROOT, Cluster
+from members import Cluster
+from regent_test import ROOT
 from regent_test.ports import free_ports
 from unvisited import require
 

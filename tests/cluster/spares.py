@@ -12,7 +12,7 @@ from pathlib import Path
 from kubernetes import ApiServer, Objects
 from load import Load
 from machines import SOCKET, target_in
-from members import ROOT
+from regent_test import ROOT
 from regent_test.healing_nodes import HealingNode, until
 from unvisited import data_of, require, status_of, unvisited
 from watches import Watcher, check_events

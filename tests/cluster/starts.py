@@ -4,16 +4,11 @@ import os
 import socket
 import time
 
-from members import ROOT, Cluster
-from regent_test import Failed
+from members import Cluster
+from regent_test import ROOT, Failed
 from regent_test.clients import fetch
 from regent_test.ports import free_ports
 from time_limits import allowed
-
-
-def log_of(member):
-    with open(os.path.join(member.folder, "server.log"), encoding="utf-8", errors="replace") as log:
-        return log.read()
 
 
 def port_in_use(options):
@@ -32,7 +27,7 @@ def port_in_use(options):
                 alone.start(flags=[metrics])
                 if alone.process.wait(20) == 0:
                     raise Failed(f"a start with port {port} in use exits without an error")
-            if f"127.0.0.1:{port}" not in log_of(alone):
+            if f"127.0.0.1:{port}" not in alone.logged():
                 raise Failed(f"the log does not name the port in use, {port}")
             if os.path.exists(os.path.join(alone.folder, "data")):
                 raise Failed(f"a start with port {port} in use leaves {os.listdir(alone.folder + '/data')} in the data directory")
@@ -41,12 +36,12 @@ def port_in_use(options):
         cluster.await_serving([alone])
         if options.server == "etcd":
             return "two ports, nothing written"
-        if "--initial-cluster is ignored" in log_of(alone):
+        if "--initial-cluster is ignored" in alone.logged():
             raise Failed("the log warns although the command line matches the data")
         alone.end("SIGKILL")
         alone.start()
         cluster.await_serving([alone])
-        warning = next((line for line in log_of(alone).splitlines() if "--initial-cluster is ignored" in line), "")
+        warning = next((line for line in alone.logged().splitlines() if "--initial-cluster is ignored" in line), "")
         if f'"{cluster.initial()}"' not in warning or f'"{corrected}"' not in warning:
             raise Failed(f"the log does not show the members on the command line beside those of the cluster: {warning or 'no warning'}")
     return "three ports, nothing written; a command line that does not fit is shown beside the members"
@@ -83,7 +78,7 @@ def await_metrics(port, patience=20):
 
 def await_line(member, line, since, patience=20):
     end = time.monotonic() + patience
-    while line not in log_of(member)[since:]:
+    while line not in member.logged()[since:]:
         if time.monotonic() > end:
             raise Failed(f"the log of {member.name} lacks the line: {line}")
         time.sleep(0.1)
@@ -116,7 +111,7 @@ def check_alone(member, seen, started):
         raise Failed(f"a linearizable read without a quorum ends with {client.error}")
     if time.monotonic() - begun > allowed(10):
         raise Failed("a linearizable read without a quorum takes longer than 10 s")
-    if "ready to serve client requests" in log_of(member)[started:]:
+    if "ready to serve client requests" in member.logged()[started:]:
         raise Failed("a member without a quorum reports that it is ready")
 
 
@@ -144,7 +139,7 @@ def start_alone(cluster, options):
     seen = alone.client().post("/v3/kv/range", {"key": "Y29sb3I=", "serializable": True})
     for member in cluster.members:
         member.end("SIGKILL")
-    started = len(log_of(alone))
+    started = len(alone.logged())
     alone.start(flags=flags)
     await_metrics(metrics_port)
     with concurrent.futures.ThreadPoolExecutor() as pool:  # some pages and reads wait for their timeout
@@ -162,7 +157,7 @@ def start_alone(cluster, options):
     third.start()
     cluster.await_serving()
     if options.server == "regent":
-        now = len(log_of(alone))
+        now = len(alone.logged())
         second.end("SIGKILL")
         third.end("SIGKILL")
         await_line(alone, "waiting for a quorum: m2 and m3 do not answer", now)

@@ -11,9 +11,8 @@ import subprocess
 import time
 
 from load import Load
-from members import ROOT, Cluster
-from regent_test import Failed
-from starts import log_of
+from members import Cluster
+from regent_test import ROOT, Failed
 from time_limits import allowed
 
 OLDER = "1a4d039817046a1c388faaaf2c1091f6145ea13f"  # the last commit without a command format
@@ -109,7 +108,7 @@ def upgrade_halfway_and_back(options):
 def await_raise(cluster, newest):
     """Waits until the cluster has the newest format and every member has applied it."""
     end = time.monotonic() + PATIENCE
-    while not any(RAISING in log_of(member) for member in cluster.members):
+    while not any(RAISING in member.logged() for member in cluster.members):
         if time.monotonic() > end:
             raise Failed(f"all members read command format {newest}, but no leader raises the cluster to it within {PATIENCE} s")
         time.sleep(0.05)
@@ -140,14 +139,14 @@ def check_refused(victim, older):
     """Starts the older program on the member's data. It must stop because of the command, or be refused by all others and
     serve no client. Then the member returns to its own program."""
     others = [member for member in victim.cluster.members if member is not victim]
-    since = {member: len(log_of(member)) for member in [victim, *others]}
+    since = {member: len(member.logged()) for member in [victim, *others]}
     newer, victim.binary = victim.binary, older
     victim.start()
     end = time.monotonic() + PATIENCE
-    while not all(REFUSING in log_of(member)[since[member]:] for member in others):
+    while not all(REFUSING in member.logged()[since[member]:] for member in others):
         status = victim.process.poll()
         if status is not None:
-            if status == 0 or UNKNOWN not in log_of(victim)[since[victim]:]:
+            if status == 0 or UNKNOWN not in victim.logged()[since[victim]:]:
                 raise Failed(f"the older program exits with {status} and without \"{UNKNOWN}\": see {victim.folder}/server.log")
             return return_to(victim, newer)
         if time.monotonic() > end:

@@ -3,8 +3,7 @@ import json
 import os
 import subprocess
 
-from members import ROOT
-from regent_test import Failed
+from regent_test import ROOT, Failed
 
 LOADER = os.path.join(ROOT, "build/release/tests/bench/bench_loader")
 VALUE_BYTES = 10_240

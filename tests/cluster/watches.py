@@ -1,15 +1,13 @@
 """Watches all keys through one machine. Every revision has an event, so a missed event shows as a gap."""
 import concurrent.futures
 import json
-import os
 import re
 import subprocess
 import tempfile
 import threading
 import zlib
 
-from members import ROOT
-from regent_test import processes
+from regent_test import processes, programs
 from regent_test.clients import plain
 from unvisited import require
 
@@ -44,7 +42,7 @@ class Watcher:
 
     def read(self, revision):
         """Returns the errors of etcdctl when it ends."""
-        command = [os.path.join(ROOT, "out/tools/etcdctl"), "--endpoints=" + self.endpoint, "--write-out=json",
+        command = [programs.tool("etcdctl"), "--endpoints=" + self.endpoint, "--write-out=json",
                    "watch", "", "--prefix", f"--rev={revision}"]
         with tempfile.TemporaryFile("w+") as errors:
             with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=errors) as self.process:

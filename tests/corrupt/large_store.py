@@ -8,8 +8,8 @@ import time
 
 import folders
 from full_disk import call, expect
-from harness import ROOT, Loss, Server
-from regent_test import Failed
+from harness import Loss, Server
+from regent_test import Failed, programs
 from regent_test.clients import text
 
 KEYS, VALUE_BYTES, KEYS_PER_TXN = 150_000, 900, 125
@@ -42,7 +42,7 @@ def run(*command):
 def damaged_table(folder, options):
     original, data, backups = (os.path.join(folder, name) for name in ("original", "data", "backups"))
     server = Server(options.server, original, os.path.join(folder, "server.log"))
-    etcdctl = [os.path.join(ROOT, "out/tools/etcdctl"), "--endpoints", server.endpoint, "--command-timeout=120s"]
+    etcdctl = [programs.tool("etcdctl"), "--endpoints", server.endpoint, "--command-timeout=120s"]
     scans = (["get", "k", "--prefix", "--keys-only"], ["del", "k", "--prefix"],
              ["snapshot", "save", os.path.join(folder, "snapshot")])
     try:

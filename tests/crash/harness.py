@@ -6,10 +6,10 @@ import signal
 import subprocess
 import time
 
-from regent_test import Failed, processes
+from regent_test import ROOT, Failed, processes
 from regent_test.ports import free_ports
+from regent_test.server_process import ServerProcess
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 
 class Loss(Failed):
@@ -26,16 +26,16 @@ def tool(name):
     raise Failed(f"{name} is not built")
 
 
-class Server:
+class Server(ServerProcess):
     """One node. Ends only processes that it has started, by their id."""
 
     ERROR_LEVELS = {"error", "dpanic", "panic", "fatal"}
 
     def __init__(self, binary, data_folder, log_path, wrapper=(), flags=()):
+        super().__init__("the server", log_path)
         self.binary, self.data_folder, self.log_path = binary, data_folder, log_path
         self.wrapper, self.flags = list(wrapper), list(flags)
         self.client_port, self.peer_port = free_ports(2)
-        self.process = None
         self.log_start = 0
 
     @property
@@ -50,7 +50,7 @@ class Server:
 
     def start(self, seconds=60):
         self.log_start = os.path.getsize(self.log_path) if os.path.exists(self.log_path) else 0
-        self.process = processes.start(self.wrapper + self.command(), self.log_path)
+        self.spawn(self.wrapper + self.command())
         ready = subprocess.Popen([tool("crash_client"), "ready", "--endpoint", self.endpoint, "--seconds", str(seconds)],
                                  stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True, start_new_session=True)
         while ready.poll() is None and self.process.poll() is None:
@@ -63,17 +63,12 @@ class Server:
         return int(output)
 
     def kill(self):
-        os.kill(self.process.pid, signal.SIGKILL)
-        self.process.wait()
+        super().kill()
         self.process = None
 
     def stop(self):
         processes.stop(self.process, signal.SIGTERM, 20)
         self.process = None
-
-    def log_tail(self):
-        with open(self.log_path, errors="replace") as log:
-            return "".join(log.readlines()[-15:])
 
     def error_lines(self):
         """Log lines of level error and above since the last start."""

@@ -22,7 +22,7 @@ class Cycle:
 
     def launch(self):
         """Starts the process without waiting until it is ready."""
-        self.server.process = processes.start(self.server.command(), self.server.log_path)
+        self.server.spawn(self.server.command())
 
     def signal_after(self, seconds, number, where):
         """Signals the process after a delay and checks how it ends, in bounded time. `where` describes its phase."""

@@ -8,6 +8,7 @@ import socket
 import subprocess
 from pathlib import Path
 
+from regent_test import programs
 from regent_test.clients import Client, Connection
 from regent_test.healing_nodes import PATIENCE_SECONDS, HealingNode, until
 from terminal import Dialog
@@ -21,7 +22,7 @@ class Demo(Dialog):
         self.folder = folder
         folder.mkdir(exist_ok=True)
         folder.chmod(0o777)
-        self.options = {"env": {"PATH": f"{program.parent}:/usr/bin:/bin", "TMPDIR": str(folder), "HOME": str(folder), **variables},
+        self.options = {"env": programs.environment(PATH=f"{program.parent}:/usr/bin:/bin", TMPDIR=str(folder), HOME=str(folder)) | variables,
                         "cwd": folder, **NOBODY}
         super().__init__(command, stdin, **self.options)
 

@@ -3,6 +3,7 @@ import os
 import re
 import subprocess
 
+from regent_test import programs
 from terminal import Dialog
 
 # What is typed before the tab key, and what the shell adds.
@@ -41,7 +42,7 @@ def require_completions(program, folder, shell, setup):
     for name in "site.archive", "two words":
         (folder / name).touch()
     wrong = {}
-    with Dialog(shell, cwd=folder, env={"PATH": f"{program.parent}:{os.environ['PATH']}", "TERM": "xterm", "HOME": str(folder)}) as dialog:
+    with Dialog(shell, cwd=folder, env=programs.environment(PATH=f"{program.parent}:{os.environ['PATH']}", TERM="xterm", HOME=str(folder))) as dialog:
         dialog.type(setup + "; PS1=ready$((1+1))\n")
         for typed, added in (documented_completions(program) | COMPLETIONS).items():
             dialog.expect("(?s)(>>\n|PS1).*ready2")
@@ -63,7 +64,7 @@ def completion_in_zsh(program, folder):
 
 def completion_in_fish(program, folder):
     script = output(program, "completion", "fish") + "complete -C 'regent dem'; complete -C 'regent archive stop --ye'"
-    offered = output("fish", "--no-config", "-c", script, cwd=folder, env={"PATH": os.environ["PATH"], "HOME": str(folder)})
+    offered = output("fish", "--no-config", "-c", script, cwd=folder, env=programs.environment(PATH=os.environ["PATH"], HOME=str(folder)))
     assert [line.split()[0] for line in offered.splitlines()] == ["demo", "--yes"], offered
 
 

@@ -4,14 +4,14 @@ import json
 
 from contents import put, write_round
 from nodes import CLIENT_PORT, ETCDCTL, Node, execute
-from regent_test import Failed, processes
+from regent_test import Failed, processes, programs
 
 ADDRESS = f"127.0.77.2:{CLIENT_PORT}"
 
 
 def move_and_switch(node, folder):
     """Leaves the node running."""
-    kine = processes.start([ETCDCTL.with_name("kine"), f"--listen-address={ADDRESS}", "--metrics-bind-address=0",
+    kine = processes.start([programs.tool("kine"), f"--listen-address={ADDRESS}", "--metrics-bind-address=0",
                             f"--endpoint=sqlite://{folder}/kine.db"], folder / "kine.log")
     try:
         execute(ETCDCTL, f"--endpoints={ADDRESS}", "--dial-timeout=60s", "--command-timeout=60s", "put", "/listed", "value")

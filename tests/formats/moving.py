@@ -4,8 +4,8 @@ A later program must read the data without etcd's help, and then use the stored 
 import shutil
 
 from contents import add_user, differences, put, read_state, write_round
-from nodes import ETCDCTL, PASSWORD, PATIENCE_SECONDS, Node, execute
-from regent_test import Failed
+from nodes import PASSWORD, PATIENCE_SECONDS, Node, execute
+from regent_test import Failed, programs
 
 FILE = "back.db"
 KINDS = ["source", "transition", "revisions", "compaction", "leases", "users", "evidence", "report", "check"]
@@ -13,13 +13,13 @@ TIMEOUT = f"--timeout={PATIENCE_SECONDS}s"
 
 
 def source_in(folder):
-    return Node(ETCDCTL.with_name("etcd"), folder, 2)
+    return Node(programs.tool("etcd"), folder, 2)
 
 
 def return_and_switch(node, folder):
     with source_in(folder) as etcd:
         shutil.rmtree(etcd.data, ignore_errors=True)
-        execute(ETCDCTL.with_name("etcdutl"), "snapshot", "restore", folder / FILE, *etcd.membership())
+        execute(programs.tool("etcdutl"), "snapshot", "restore", folder / FILE, *etcd.membership())
         (folder / FILE).unlink()
         etcd.start()
         node.control("move", "back", "--wait", TIMEOUT)

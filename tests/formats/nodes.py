@@ -10,11 +10,11 @@ import subprocess
 import time
 from pathlib import Path
 
-from regent_test import Failed, processes
+from regent_test import Failed, programs
 from regent_test.clients import Connection
+from regent_test.server_process import PATIENCE_SECONDS, ServerProcess
 
-ETCDCTL = Path(__file__).resolve().parents[2] / "out/tools/etcdctl"  # from tests/tools/build etcd
-PATIENCE_SECONDS = 120  # only ends a test that hangs
+ETCDCTL = programs.tool("etcdctl")
 CLIENT_PORT, PEER_PORT, METRICS_PORT = 23790, 23800, 23810
 PASSWORD = "fixture"  # of all users
 CLUSTER_SIZE = 4  # three voters and a standby
@@ -42,26 +42,18 @@ def execute(*command):
     return done.stdout
 
 
-class Node:
-    """Member n<number> with its data in <folder>/n<number>. The end of a `with` block kills it."""
+class Node(ServerProcess):
+    """Member n<number> with its data in <folder>/n<number>."""
 
     def __init__(self, program, folder, number=1, *, healing=False):
+        super().__init__(f"n{number}", Path(folder) / f"n{number}.log")
         self.program = program
         self.healing = healing
-        self.name = f"n{number}"
         self.host = f"127.0.77.{number}"
         self.data = Path(folder) / self.name
-        self.log = self.data.with_suffix(".log")
         self.client_url = f"http://{self.host}:{CLIENT_PORT}"
         self.peer_url = f"{'https' if healing else 'http'}://{self.host}:{PEER_PORT}"
-        self.process = None
         self.token = {}
-
-    def __enter__(self):
-        return self
-
-    def __exit__(self, *_):
-        self.stop(signal.SIGKILL)
 
     def membership(self):
         """The flags that the server and a restore have in common."""
@@ -74,24 +66,24 @@ class Node:
         if self.healing:
             command += ["--self-healing", f"--zone=zone-{self.name}"]
             command += [f"--listen-metrics-urls=http://{self.host}:{METRICS_PORT}"]
-        self.process = processes.start(command, self.log, env={}, own_session=False)
+        self.spawn(command, env={}, own_session=False)
+
+    def serves(self):
+        with contextlib.suppress(Failed):
+            self.call("kv/range", key="AA==")
+            return True
+        return False
 
     def wait(self):
         """Waits for a linearizable read."""
-        end = time.monotonic() + PATIENCE_SECONDS
-        while self.process.poll() is None and time.monotonic() < end:
-            with contextlib.suppress(OSError, Failed):
-                self.call("kv/range", key="AA==")
-                return
-            time.sleep(0.05)
-        raise Failed(f"{self.name} does not serve:\n{self.log.read_text()[-2000:]}")
+        self.await_ready(self.serves)
 
     def start(self, *flags):
         self.launch(*flags)
         self.wait()
 
     def stop(self, how=signal.SIGTERM):
-        processes.end(self.process, how, PATIENCE_SECONDS)
+        return super().stop(how)
 
     def control(self, *arguments):
         return execute(self.program, *arguments, f"--data-dir={self.data}")

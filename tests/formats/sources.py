@@ -17,6 +17,7 @@ from pathlib import Path
 from contents import put
 from foreign import FOLDER, check_continues, pack, replay, require, stored, zipped
 from nodes import ETCDCTL, PATIENCE_SECONDS, Node, execute
+from regent_test import programs
 
 PAGE = 4096
 BUMP = ("--bump-revision=1000", "--mark-compacted")
@@ -124,7 +125,7 @@ def etcd_snapshot(etcd):
 
 def check_containers(program, folder):
     restores = Restores(program, folder)
-    with Node(ETCDCTL.with_name("etcd"), restores.place()) as etcd:
+    with Node(programs.tool("etcd"), restores.place()) as etcd:
         etcd.start()
         snapshot, expected = etcd_snapshot(etcd)
     kine, k3s = restores.vacuumed(), fixture("kine-killed.tar.gz")
@@ -185,7 +186,7 @@ def check_own_backups(program, folder):
 def check_etcd_directory(program, folder):
     """k3s with etcd. All other data in its directory is older."""
     restores = Restores(program, folder)
-    with Node(ETCDCTL.with_name("etcd"), restores.place()) as etcd:
+    with Node(programs.tool("etcd"), restores.place()) as etcd:
         etcd.start()
         snapshot, _ = etcd_snapshot(etcd)
         put(etcd, "state", "new")

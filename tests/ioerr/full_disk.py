@@ -6,8 +6,8 @@ import signal
 import subprocess
 import time
 
-from harness import ROOT, Loss, Server, Writers, verify
-from regent_test import Failed
+from harness import Loss, Server, Writers, verify
+from regent_test import Failed, programs
 from regent_test.clients import fetch, plain, text
 
 NO_SPACE = "mvcc: database space exceeded"
@@ -200,7 +200,7 @@ def goes_on(server):
 
 def full_disk_etcd(folder, options):
     """The control: what etcd does on the same disk. A put on the full disk must not be acknowledged."""
-    binary = os.path.join(os.environ.get("ETCD_TOOLS", os.path.join(ROOT, "out/tools")), "etcd")
+    binary = programs.tool("etcd")
     if not os.path.exists(binary):
         raise Failed(f"{binary} is missing; tests/tools/build etcd builds it")
     with SmallDisk(folder, "tmpfs", 128) as disk:

@@ -4,24 +4,20 @@ import json
 import random
 import shutil
 import subprocess
-import time
-from pathlib import Path
 
-from regent_test import Failed, processes
+from regent_test import ROOT, Failed, programs
 from regent_test.clients import Client, text
 from regent_test.ports import free_ports
+from regent_test.server_process import PATIENCE_SECONDS, ServerProcess
 
-ROOT = Path(__file__).resolve().parents[2]
-TOOLS = ROOT / "out/tools"
 WORK = ROOT / "out/model/source"
-PATIENCE_SECONDS = 120
 REFUSALS = ("etcdserver: corrupt cluster", "etcdserver: mvcc: database space exceeded")
 
 
 class EtcdCluster:
     def __init__(self, options, size, flags=()):
         self.options, self.flags, self.random = options, flags, random.Random(options.seed)
-        self.ports, self.processes = free_ports(size), []
+        self.ports, self.servers = free_ports(size), [ServerProcess(f"m{member}", WORK / f"m{member}.log") for member in range(size)]
         self.peers = [f"http://127.0.0.1:{port}" for port in free_ports(size)]
         shutil.rmtree(WORK, ignore_errors=True)
         WORK.mkdir(parents=True)
@@ -31,23 +27,20 @@ class EtcdCluster:
                 "--initial-cluster=" + ",".join(f"m{number}={url}" for number, url in enumerate(self.peers))]
 
     def close(self):
-        while self.processes:
-            processes.kill(self.processes.pop())
+        for server in self.servers:
+            server.kill()
 
     def restart(self, _=None):
         self.close()
         for member, port in enumerate(self.ports):
             flags = [f"--listen-peer-urls={self.peers[member]}", *(f"--{name}-client-urls=http://127.0.0.1:{port}" for name in ("listen", "advertise"))]
-            self.processes.append(processes.start([self.options.etcd, *self.identity(member), *flags, *self.flags], WORK / f"m{member}.log"))
-        deadline = time.monotonic() + PATIENCE_SECONDS
-        while not all(Client("127.0.0.1", port).get("ready") for port in self.ports):
-            if time.monotonic() > deadline:
-                raise Failed(f"etcd does not start: see {WORK}")
-            time.sleep(0.1)
+            self.servers[member].spawn([self.options.etcd, *self.identity(member), *flags, *self.flags])
+        for server, port in zip(self.servers, self.ports, strict=True):
+            server.await_ready(lambda port=port: Client("127.0.0.1", port).get("ready"), pause=0.1)
         return True
 
     def etcdctl(self, *words):
-        return subprocess.run([TOOLS / "etcdctl", f"--endpoints=127.0.0.1:{self.ports[0]}", *words], check=True, capture_output=True).stdout
+        return subprocess.run([programs.tool("etcdctl"), f"--endpoints=127.0.0.1:{self.ports[0]}", *words], check=True, capture_output=True).stdout
 
     def hash_at(self, revision):
         """The JSON gateway of etcd 3.4 lacks this call."""

@@ -5,11 +5,11 @@ import os
 import sqlite3
 import subprocess
 
-from regent_test import processes
+from regent_test import programs
 from regent_test.clients import text
-from regent_test.healing_nodes import PATIENCE_SECONDS, until
+from regent_test.healing_nodes import PATIENCE_SECONDS
 from regent_test.ports import free_ports
-from sides import TOOLS
+from regent_test.server_process import ServerProcess
 from stage import execute, succeeded
 
 HEALTH = text("/registry/health")
@@ -27,28 +27,24 @@ def change(key, revision, value=None, lease=0):
             "failure": [{"request_range": name}] if revision else []}
 
 
-class Kine:
+class Kine(ServerProcess):
     """Has the methods that Regent needs from the other side. Servers with the same `database` share their data."""
 
     def __init__(self, site, name="kine", database="state", socket=None):
-        self.name, self.file, self.log = name, site.folder / f"{database}.db", site.folder / f"{name}.log"
-        host, inside = (site.network.address(name), ["ip", "netns", "exec", name]) if site.network else ("127.0.0.1", [])
-        self.program = [*inside, os.environ.get("KINE", TOOLS / "kine")]
+        super().__init__(name, site.folder / f"{name}.log")
+        self.file, self.namespace = site.folder / f"{database}.db", site.network and name
+        host = site.network.address(name) if site.network else "127.0.0.1"
         self.address = f"unix://{socket}" if socket else f"tcp://{host}:{free_ports(1)[0]}"
-        self.first, self.urls, self.process = self, self.address.replace("tcp:", "http:"), None
-        site.callback(self.stop)
-        self.start()
+        self.first, self.urls = self, self.address.replace("tcp:", "http:")
+        site.enter_context(self).start()
 
     def start(self):
-        self.process = processes.start([*self.program, f"--listen-address={self.address}", "--metrics-bind-address=0",
-                                        f"--endpoint=sqlite://{self.file}?_journal=WAL&_busy_timeout=30000&_txlock=immediate"], self.log)
-        until(lambda: self.etcdctl("get", "/")[0] == 0, f"the start of {self.name}")
-
-    def stop(self):
-        processes.kill(self.process)
+        self.spawn([os.environ.get("KINE", programs.tool("kine")), f"--listen-address={self.address}", "--metrics-bind-address=0",
+                    f"--endpoint=sqlite://{self.file}?_journal=WAL&_busy_timeout=30000&_txlock=immediate"], namespace=self.namespace)
+        self.await_ready(lambda: self.etcdctl("get", "/")[0] == 0, pause=0.1)
 
     def etcdctl(self, *words):
-        return execute(TOOLS / "etcdctl", "--endpoints=" + self.urls, f"--command-timeout={PATIENCE_SECONDS}s", *words)
+        return execute(programs.tool("etcdctl"), "--endpoints=" + self.urls, f"--command-timeout={PATIENCE_SECONDS}s", *words)
 
     def ask(self, *words):
         return json.loads(succeeded(self.etcdctl(*words, "--write-out=json")))
@@ -57,7 +53,7 @@ class Kine:
         return self.ask("get", "/")["header"]["revision"]
 
     def create(self, key):
-        subprocess.run([TOOLS / "etcdctl", "--endpoints=" + self.urls, f"--command-timeout={PATIENCE_SECONDS}s", "txn"],
+        subprocess.run([programs.tool("etcdctl"), "--endpoints=" + self.urls, f"--command-timeout={PATIENCE_SECONDS}s", "txn"],
                        input=f'mod("{key}") = "0"\n\nput {key} direct\n\n\n', text=True, capture_output=True, check=True)
 
     def sql(self, script):

@@ -5,10 +5,10 @@ import re
 import time
 
 from load import Load
-from regent_test import processes
+from regent_test import processes, programs
 from regent_test.healing_nodes import until
 from regent_test.ports import free_ports
-from sides import QUIET, TOOLS, Etcd, Regent
+from sides import QUIET, Etcd, Regent
 from stage import refused, succeeded
 from unvisited import require
 
@@ -44,7 +44,7 @@ def whole_move(site):
 def unbroken_watch(member):
     """A watch of etcd's own client must get each revision once, and in order. Each must have one event."""
     log = member.site.folder / f"watch-{member.name}.log"
-    watch = processes.start([TOOLS / "etcdctl", "--endpoints=" + member.client_url, "watch", "", "--prefix", "--rev=2", "--write-out=json"], log)
+    watch = processes.start([programs.tool("etcdctl"), "--endpoints=" + member.client_url, "watch", "", "--prefix", "--rev=2", "--write-out=json"], log)
     member.site.callback(processes.kill, watch)
 
     def revisions():

@@ -5,8 +5,9 @@ import subprocess
 from pathlib import Path
 
 from canaries import must_fail
+from regent_test import programs
 from regent_test.healing_nodes import PATIENCE_SECONDS, until
-from sides import PASSWORD, TOOLS, Etcd, Regent
+from sides import PASSWORD, Etcd, Regent
 from stage import execute, refused, succeeded
 from unvisited import require
 
@@ -17,7 +18,7 @@ TRANSACTIONS = ["\nput private stolen\n\n\n", "\nget private\n\n\n", 'value("pri
 
 def require_denial(member, user, command, lines=""):
     """A watch that is wrongly allowed ends with its first event, because `false` fails."""
-    words = [TOOLS / "etcdctl", "--endpoints=" + member.client_url, f"--command-timeout={PATIENCE_SECONDS}s",
+    words = [programs.tool("etcdctl"), "--endpoints=" + member.client_url, f"--command-timeout={PATIENCE_SECONDS}s",
              f"--dial-timeout={PATIENCE_SECONDS}s", *member.site.credentials(user), *command.split()]
     done = subprocess.run(words, input=lines, capture_output=True, text=True, timeout=PATIENCE_SECONDS, check=False)
     is_denied = done.returncode != 0 and any(text in done.stderr for text in ("permission denied", "user name is empty", "user name not found"))

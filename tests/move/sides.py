@@ -1,20 +1,17 @@
 """The two sides of a move: an etcd cluster, and the Regent cluster that follows it."""
-import contextlib
 import json
 import random
 import re
 import shutil
-from pathlib import Path
 
 import certificates
-from members import ROOT, binary_of
-from regent_test import Failed, processes
+from regent_test import Failed, programs
 from regent_test.clients import Client
-from regent_test.healing_nodes import PATIENCE_SECONDS, until
+from regent_test.healing_nodes import PATIENCE_SECONDS, form_cluster, until
+from regent_test.runner import Workspace
 from stage import Node, execute, refused, succeeded
 from unvisited import require
 
-TOOLS = Path(ROOT, "out/tools")
 NEWEST = "3.7"
 ALL_KEYS = {"key": "AA==", "range_end": "AA=="}
 PASSWORD = "correct-horse-battery"  # of all users
@@ -35,10 +32,8 @@ class Server(Node):
         if not self.identity:
             super().start(*flags)
             return
-        inside = ["ip", "netns", "exec", self.name] if self.site.network else []
-        self.process = processes.start([
-            *inside, self.program, *self.identity, f"--listen-peer-urls={self.peer_url}", f"--listen-client-urls={self.client_url}",
-            f"--advertise-client-urls={self.client_url}", *self.flags, *flags], self.log)
+        self.spawn([self.program, *self.identity, f"--listen-peer-urls={self.peer_url}", f"--listen-client-urls={self.client_url}",
+                    f"--advertise-client-urls={self.client_url}", *self.flags, *flags], namespace=self.site.network and self.name)
 
     def client(self, timeout=PATIENCE_SECONDS):
         return Client(self.host, self.client_port, timeout)
@@ -51,9 +46,6 @@ class Server(Node):
 
     def revision(self):
         return self.ask("get", "nothing")["header"]["revision"]
-
-    def require_running(self):
-        require(self.running(), f"{self.name} has ended with {self.process.returncode}: see {self.log}")
 
 
 class Side:
@@ -74,7 +66,7 @@ class Side:
             if not member.running():
                 member.start()
         for member in self.members:
-            until(lambda one=member: one.require_running() or one.etcdctl("alarm", "list", "--command-timeout=3s")[0] == 0, f"the start of {member.name}")
+            member.await_ready(lambda one=member: one.etcdctl("alarm", "list", "--command-timeout=3s")[0] == 0, pause=0.1)
 
     def kill(self):
         for member in self.members:
@@ -84,7 +76,7 @@ class Side:
 class Etcd(Side):
     def __init__(self, site, size=1, version=NEWEST, flags=(), name="e"):
         self.suffix = "" if version == NEWEST else "-" + version
-        super().__init__(site, TOOLS / f"etcd{self.suffix}", [f"{name}{number + 1}" for number in range(size)], ("--bcrypt-cost=4", *flags))
+        super().__init__(site, programs.tool(f"etcd{self.suffix}"), [f"{name}{number + 1}" for number in range(size)], ("--bcrypt-cost=4", *flags))
         self.start_with_flags()
 
     def do(self, *commands):
@@ -108,7 +100,7 @@ class Etcd(Side):
         self.kill()
         for member in self.members:
             shutil.rmtree(member.data)
-            succeeded(execute(TOOLS / f"etcdutl{self.suffix}", "snapshot", "restore", file, *member.identity, *flags))
+            succeeded(execute(programs.tool(f"etcdutl{self.suffix}"), "snapshot", "restore", file, *member.identity, *flags))
         self.start()
 
 
@@ -116,18 +108,12 @@ class Regent(Side):
     """With `healing`, all nodes after the third are spares. Commands run on the last node."""
 
     def __init__(self, site, size=1, healing=False, flags=(), name="r"):
-        super().__init__(site, binary_of("regent"), [f"{name}{number + 1}" for number in range(size)], flags)
+        super().__init__(site, site.program, [f"{name}{number + 1}" for number in range(size)], flags)
         self.last = self.members[-1]
-        if not healing:
+        if healing:
+            form_cluster(self.members)
+        else:
             self.start_with_flags()
-            return
-        self.first.start()
-        self.first.settle()
-        self.first.regent("set", "standbys=0")
-        for member in self.members[1:]:
-            member.start("--join=" + self.first.token())
-            member.settle()
-        until(lambda: list(self.first.roles().values()).count("voter") == min(size, 3), "all voters")
 
     def move(self, command, *words):
         """Returns the exit code and what the command printed."""
@@ -192,15 +178,13 @@ def contents_of(member):
             "leases": {lease: (found["granted-ttl"], sorted(found["keys"] or [])) for lease, found in leases.items()}}
 
 
-class Site(contextlib.ExitStack):
-    """What both sides of a scenario share. All processes end with the `with` block."""
+class Site(Workspace):
+    """What both sides of a scenario share."""
 
-    def __init__(self, name, seed):
-        super().__init__()
-        self.folder, self.random = Path(ROOT, "out/move", name), random.Random(seed)
+    def __init__(self, name, seed, suite="move", disposable=()):
+        super().__init__(suite, name, disposable=disposable)
+        self.program, self.random = programs.under_test(), random.Random(seed)
         self.network, self.server_flags, self.has_users = None, [], False
-        shutil.rmtree(self.folder, ignore_errors=True)
-        self.folder.mkdir(parents=True)
 
     def use_tls(self):
         certificates.make_authority(self.folder)

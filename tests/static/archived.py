@@ -4,7 +4,7 @@ import subprocess
 
 import certificates
 from named_cluster import await_result
-from regent_test import processes
+from regent_test import processes, programs
 from regent_test.clients import Client
 from regent_test.object_stores import BUCKET, MinIO
 from roots import make_root
@@ -15,7 +15,7 @@ def archive_is_restored(program, work, logs):
     launcher, root, client = make_root(work, program), work / "root", Client("127.0.0.1", 2379)
 
     def regent(*words, code=0):
-        done = subprocess.run([launcher, *words], capture_output=True, text=True, timeout=300, env={}, check=False)
+        done = subprocess.run([launcher, *words], capture_output=True, text=True, timeout=300, env=programs.environment(), check=False)
         require(done.returncode == code, f"regent {' '.join(words)} exits with {done.returncode}: {done.stderr}")
         return done.stderr
 

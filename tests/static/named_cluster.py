@@ -11,8 +11,9 @@ import time
 import certificates
 from machines import target_in
 from operators import voters
-from regent_test import Failed, processes
+from regent_test import Failed
 from regent_test.clients import Client
+from regent_test.server_process import ServerProcess
 from roots import make_root
 
 KEYS = {f"key-{number}" for number in range(200)}
@@ -37,11 +38,11 @@ def answer_names(server):
         server.sendto(query[:2] + struct.pack(">5H", 0x8580, 1, known, 0, 0) + question + record, sender)
 
 
-class Node:
+class Node(ServerProcess):
     def __init__(self, number, program, work, logs):
-        self.name, self.address, self.process = f"n{number}", f"127.0.1.{number}", None
+        super().__init__(f"n{number}", logs / f"n{number}.log")
+        self.address, self.root = f"127.0.1.{number}", work / self.name / "root"
         self.launcher = make_root(work / self.name, program)
-        self.root, self.log = work / self.name / "root", logs / f"{self.name}.log"
         shutil.copytree(work / "pki", self.root / "pki")
         tls = ssl.create_default_context(cafile=work / "pki/ca.crt")
         tls.verify_flags &= ~ssl.VERIFY_X509_STRICT  # the test's authority names no usage of its key
@@ -49,12 +50,12 @@ class Node:
         self.client = Client(self.address, 2379, tls=tls)
 
     def start(self, *flags):
-        self.process = processes.start(
+        self.spawn(
             [self.launcher, "--self-healing", f"--name={self.name}", "--data-dir=/data", "--member-file-dir=/member", *flags,
              f"--listen-peer-urls=https://{self.address}:2380", f"--initial-advertise-peer-urls=https://{self.name}.site:2380",
              f"--listen-client-urls=https://{self.address}:2379,unix:///client.sock", f"--advertise-client-urls=https://{self.name}.site:2379",
              f"--listen-metrics-urls=http://{self.address}:2381", "--client-socket=/client.sock", "--client-socket-user=root",
-             "--cert-file=/pki/node.crt", "--key-file=/pki/node.key", "--trusted-ca-file=/pki/ca.crt", "--client-cert-auth"], self.log, env={})
+             "--cert-file=/pki/node.crt", "--key-file=/pki/node.key", "--trusted-ca-file=/pki/ca.crt", "--client-cert-auth"], env={})
 
     def command(self, *words):
         done = subprocess.run([self.launcher, *words, "--data-dir=/data"], capture_output=True, text=True, timeout=120, check=False)
@@ -81,11 +82,11 @@ def heal(first, second, third, spare):
     for key in KEYS:
         await_result(lambda key=key: spare.client.put(key, key * 1000), "a put through the spare")
 
-    processes.kill(first.process)
+    first.kill()
     spare.await_voters(second, third, spare)
     spare.await_data()
 
-    processes.kill(second.process)
+    second.kill()
     shutil.rmtree(second.root / "data")
     second.start()
     second.await_voters(second, third, spare)
@@ -103,4 +104,4 @@ def cluster_heals(program, work, logs):
         heal(*nodes)
     finally:
         for node in nodes:
-            processes.kill(node.process)
+            node.kill()

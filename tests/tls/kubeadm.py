@@ -11,7 +11,6 @@ the first node.
 
 Needs root. The last line is "kubeadm: N passed, N failed".
 """
-import argparse
 import os
 import re
 import shutil
@@ -31,9 +30,10 @@ import membership
 import network
 from canaries import must_fail
 from members import Cluster, Member, binary_of
-from regent_test import Failed, processes
+from regent_test import Failed, programs, runner
+from regent_test.runner import Case
 
-OWN_CODE = os.path.join(ROOT, "out/tools/kubeadm-etcd")
+OWN_CODE = programs.tool("kubeadm-etcd")
 # What kubeadm 1.36 writes to /etc/kubernetes/manifests/etcd.yaml. PKI and DATA are directories, which can be configured.
 COMMAND = """
 --advertise-client-urls=https://ADDRESS:2379 --cert-file=PKI/server.crt --client-cert-auth=true --data-dir=DATA
@@ -82,7 +82,7 @@ class Node(Member):
         self.launch([*line.split(), *flags])
 
     def launch(self, flags):
-        self.process = processes.start(["ip", "netns", "exec", self.name, self.binary, *flags], os.path.join(self.folder, "server.log"))
+        self.spawn([self.binary, *flags], namespace=self.name)
 
     def check_probes(self, patience=PROBE_PATIENCE):
         """Sends the probes from the node itself, as its kubelet does."""
@@ -177,7 +177,7 @@ def run_page(cluster):
     """Runs the commands of docs/kubeadm.md that use the running cluster, on its first node."""
     with open(os.path.join(ROOT, "docs/kubeadm.md"), encoding="utf-8") as page:
         [commands] = [block for block, _ in documentation.blocks(page.read()) if block.startswith("pki=")]
-    node, tools = cluster.members[0], os.path.join(ROOT, "out/tools")
+    node, tools = cluster.members[0], os.path.dirname(programs.tool("etcdctl"))
     done = subprocess.run(["ip", "netns", "exec", node.name, "bash", "-euc", commands.replace("/etc/kubernetes/pki/etcd", node.pki)],
                           env={**os.environ, "PATH": f"{tools}:{os.environ['PATH']}"}, capture_output=True, text=True, check=False)
     said = done.stdout + done.stderr
@@ -195,32 +195,16 @@ def play(server, name, kind=Node, **steps):
     return said
 
 
-def parse():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+def main():
+    parser = runner.parser("kubeadm", __doc__)
     parser.add_argument("--own-code", action="store_true")
     parser.add_argument("--control", action="store_true")
-    return parser.parse_args()
-
-
-def main():
-    options, refused, failed = parse(), network.enter(), 0
+    options = parser.parse_args()
     server = "etcd" if options.control else "regent"
-    cases = {"with kubeadm's requests": lambda: play(server, "kubeadm")}
-    if options.own_code:
-        cases["with kubeadm's own code"] = lambda: play(server, "kubeadm-own-code", NodeOfKubeadm, join=join, leave=leave)
-    for name, run in cases.items():
-        begun = time.monotonic()
-        try:
-            if refused:
-                raise Failed(refused)
-            said = run()
-            print(f"kubeadm: three nodes joined and left {name} in {time.monotonic() - begun:.1f} s. {said}", flush=True)
-        except (Failed, OSError, subprocess.SubprocessError) as failure:
-            failed += 1
-            print(f"kubeadm: FAILED {name}: {failure}\nreplay: tests/tls/run --only kubeadm"
-                  f"{' --tier full' if options.own_code else ''}{' --control' if options.control else ''}", flush=True)
-    print(f"kubeadm: {len(cases) - failed} passed, {failed} failed")
-    return 1 if failed else 0
+    cases = [Case("requests", lambda: play(server, "kubeadm")),
+             Case("own_code", lambda: play(server, "kubeadm-own-code", NodeOfKubeadm, join=join, leave=leave),
+                  excluded="" if options.own_code else "it needs --own-code")]
+    return runner.run(cases, options, prepare=lambda _: network.require_entered())
 
 
 if __name__ == "__main__":

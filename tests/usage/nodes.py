@@ -1,13 +1,11 @@
 """The nodes and the keys of a scenario."""
-import contextlib
 import json
 import os
-import shutil
-from pathlib import Path
 
-from members import ROOT, binary_of
+from regent_test import programs
 from regent_test.clients import text
-from regent_test.healing_nodes import until
+from regent_test.healing_nodes import form_cluster, until
+from regent_test.runner import Workspace
 from stage import Node
 
 PRIVATE = "private"  # is in the name of every key and namespace
@@ -39,28 +37,10 @@ def usage_of(node, *flags):
     return json.loads(node.regent("usage", "--json", *flags))
 
 
-class Nodes(contextlib.ExitStack):
-    """All processes end with the `with` block."""
-
-    def __init__(self, name):
-        super().__init__()
-        self.folder = Path(ROOT, "out/usage", name)
-        shutil.rmtree(self.folder, ignore_errors=True)
-        self.folder.mkdir(parents=True)
-
+class Nodes(Workspace):
     def start(self, count, *flags):
         """All nodes after the third are spares."""
-        first, *others = nodes = [self.enter_context(Node(binary_of("regent"), self.folder, f"n{n + 1}", flags)) for n in range(count)]
-        first.start()
-        first.settle()
-        first.regent("set", "standbys=0")
-        for node in others:
-            node.start("--join=" + first.token())
-            node.settle()
-        until(lambda: list(first.roles().values()).count("spare") == max(count - 3, 0), "the spares")
+        nodes = [self.enter_context(Node(programs.under_test(), self.folder, f"n{n + 1}", flags)) for n in range(count)]
+        form_cluster(nodes)
+        until(lambda: list(nodes[0].roles().values()).count("spare") == max(count - 3, 0), "the spares")
         return nodes
-
-    def remove_data(self):
-        for path in self.folder.iterdir():
-            if path.is_dir():
-                shutil.rmtree(path)

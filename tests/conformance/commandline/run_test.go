@@ -78,6 +78,9 @@ func run(t *testing.T, program string, line commandLine) outcome {
 	command := exec.CommandContext(ctx, program, arguments...)
 	command.Dir = folder
 	command.Env = append([]string{"PATH=" + os.Getenv("PATH")}, line.environment...)
+	for _, name := range []string{"ASAN_OPTIONS", "UBSAN_OPTIONS", "LSAN_OPTIONS"} {
+		command.Env = append(command.Env, name+"="+os.Getenv(name))
+	}
 	command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	out := &output{ready: make(chan struct{})}
 	command.Stdout, command.Stderr = out, out

@@ -1,4 +1,14 @@
-"""Ports, processes and clients for all Python suites. The script of a suite adds tests/support to sys.path."""
+"""The library of the tests with real processes. The script of a suite adds tests/support to sys.path.
+
+runner           the command line of a suite, its cases and their results
+programs         where the program under test and the tools are
+server_process   a server with its log; healing_nodes and object_stores build on it
+ports            ports that no other test uses
+clients          HTTP and etcd's JSON API
+"""
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[3]
 
 
 class Failed(Exception):

@@ -1,15 +1,13 @@
 """Self-healing nodes on the loopback interface, which join each other with a token."""
 import json
 import os
-import signal
 import subprocess
 import time
 
-from regent_test import Failed, processes
+from regent_test import Failed
 from regent_test.clients import Client
 from regent_test.ports import free_ports
-
-PATIENCE_SECONDS = 120  # only ends a test that hangs
+from regent_test.server_process import PATIENCE_SECONDS, ServerProcess
 
 
 def until(holds, what, pause=0.1):
@@ -22,33 +20,30 @@ def until(holds, what, pause=0.1):
     return result
 
 
-class HealingNode:
-    """The end of a `with` block kills it."""
+def form_cluster(nodes, *flags):
+    """Starts the first node with the flags, and lets the others join it. All nodes after the third become spares."""
+    first, *others = nodes
+    first.start(*flags)
+    first.settle()
+    first.regent("set", "standbys=0")
+    for node in others:
+        node.start("--join=" + first.token())
+        node.settle()
+    until(lambda: list(first.roles().values()).count("voter") == min(len(nodes), 3), "all voters")
 
+
+class HealingNode(ServerProcess):
     def __init__(self, program, folder, name, flags=()):
-        self.program, self.name, self.flags = program, name, flags
-        self.data, self.log = os.path.join(folder, name), os.path.join(folder, name + ".log")
+        super().__init__(name, os.path.join(folder, name + ".log"))
+        self.program, self.flags, self.data = program, flags, os.path.join(folder, name)
         self.client_port, self.peer_port, self.metrics_port = free_ports(3)
         self.client_url = f"http://127.0.0.1:{self.client_port}"
-        self.process = None
-
-    def __enter__(self):
-        return self
-
-    def __exit__(self, *unused):
-        processes.kill(self.process)
 
     def start(self, *flags):
-        self.process = processes.start([
+        self.spawn([
             self.program, "--self-healing", f"--name={self.name}", f"--data-dir={self.data}", f"--listen-client-urls={self.client_url}",
             f"--advertise-client-urls={self.client_url}", f"--listen-peer-urls=https://127.0.0.1:{self.peer_port}",
-            f"--listen-metrics-urls=http://127.0.0.1:{self.metrics_port}", *self.flags, *flags], self.log)
-
-    def stop(self, how=signal.SIGKILL):
-        return processes.end(self.process, how, PATIENCE_SECONDS)
-
-    def running(self):
-        return processes.running(self.process)
+            f"--listen-metrics-urls=http://127.0.0.1:{self.metrics_port}", *self.flags, *flags])
 
     def client(self, timeout=8):
         return Client("127.0.0.1", self.client_port, timeout)

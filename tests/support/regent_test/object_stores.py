@@ -9,7 +9,6 @@ import fcntl
 import hashlib
 import hmac
 import json
-import os
 import secrets
 import shutil
 import ssl
@@ -20,9 +19,10 @@ from pathlib import Path
 from typing import Self
 from xml.etree import ElementTree
 
-from regent_test import Failed, processes
+from regent_test import Failed, programs
 from regent_test.clients import NO_ANSWER, Connection
 from regent_test.ports import free_ports
+from regent_test.server_process import ServerProcess
 
 PACKAGES = {"minio": "minio-server=2025.01.20.14.49.07", "weed": "seaweedfs=4.18"}
 BUCKET, REGION = "backups", "us-east-1"
@@ -30,9 +30,8 @@ BUCKET, REGION = "backups", "us-east-1"
 
 def install(program: str) -> Path:
     """Returns the path of "minio" or "weed". The first call needs the network, so it must precede any network namespace."""
-    cache = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "regent")
-    prefix = cache / PACKAGES[program].replace("=", "-")
-    cache.mkdir(parents=True, exist_ok=True)
+    prefix = programs.CACHE / PACKAGES[program].replace("=", "-")
+    prefix.parent.mkdir(parents=True, exist_ok=True)
     with open(f"{prefix}.lock", "wb") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not (prefix / "complete").exists():
@@ -45,16 +44,16 @@ def install(program: str) -> Path:
     return prefix / "bin" / program
 
 
-class ObjectStore(abc.ABC):
+class ObjectStore(ServerProcess, abc.ABC):
     """`certificates` is a directory with ca.crt, store.crt and store.key, or None for plain HTTP."""
 
     def __init__(self, folder: Path, host: str = "127.0.0.1", certificates: Path | None = None) -> None:
         self.folder, self.host, self.certificates = Path(folder).absolute(), host, certificates
+        super().__init__(type(self).__name__, self.folder / "server.log")
         self.port, = free_ports(1)
         self.address = f"[{host}]:{self.port}" if ":" in host else f"{host}:{self.port}"
         self.endpoint = f"{'https' if certificates else 'http'}://{self.address}"
         self.credentials = self.folder / "credentials"
-        self.process: subprocess.Popen[bytes] | None = None
         shutil.rmtree(self.folder, ignore_errors=True)
         (self.folder / "data").mkdir(parents=True)
         self.change_credentials()
@@ -66,9 +65,6 @@ class ObjectStore(abc.ABC):
             self.stop()
             raise
         return self
-
-    def __exit__(self, *unused: object) -> None:
-        self.stop()
 
     def flags(self, prefix: str) -> list[str]:
         """For `regent archive start`."""
@@ -85,18 +81,15 @@ class ObjectStore(abc.ABC):
     def start(self) -> None:
         """Returns when the bucket takes objects."""
         command, variables = self.prepare()
-        self.process = processes.start(command, self.folder / "server.log", env={"HOME": str(self.folder), **variables})
-        end = time.monotonic() + 120
-        while processes.running(self.process) and time.monotonic() < end:
-            with contextlib.suppress(*NO_ANSWER):
-                if self.request("PUT")[0] in (200, 409) and self.request("PUT", "ready", bytes(4096))[0] == 200:
-                    self.delete("ready")
-                    return
-            time.sleep(0.2)
-        raise Failed(f"{type(self).__name__} does not start: see {self.folder}/server.log")
+        self.spawn(command, env={"HOME": str(self.folder), **variables})
+        self.await_ready(self.takes_objects, pause=0.2)
 
-    def stop(self) -> None:
-        processes.kill(self.process)
+    def takes_objects(self) -> bool:
+        with contextlib.suppress(*NO_ANSWER):
+            if self.request("PUT")[0] in (200, 409) and self.request("PUT", "ready", bytes(4096))[0] == 200:
+                self.delete("ready")
+                return True
+        return False
 
     @abc.abstractmethod
     def prepare(self) -> tuple[list[str], dict[str, str]]:

@@ -1,10 +1,14 @@
-"""Starts and ends servers. A process is a subprocess.Popen, or None if it was never started."""
+"""Starts and ends processes. A process is a subprocess.Popen, or None if it was never started."""
 import signal
 import subprocess
 
+from regent_test import programs
+
 
 def start(command, log_path, *, env=None, own_session=True):
-    """Appends the output to the log. A process in its own session gets no signals from the terminal."""
+    """Appends the output to the log. `env` replaces all variables except the options of the sanitizers. A process in its own
+    session gets no signals from the terminal."""
+    env = None if env is None else programs.environment(**env)
     with open(log_path, "ab") as log:
         return subprocess.Popen(command, stdout=log, stderr=log, env=env, start_new_session=own_session)
 

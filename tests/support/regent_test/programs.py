@@ -1,0 +1,25 @@
+"""Finds the programs that tests run."""
+import os
+from pathlib import Path
+
+from regent_test import ROOT
+
+CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "regent")  # outlives the clone
+SHIPPED, STATIC = "build/release/server/regent", "build/release/server/regent-static"
+SANITIZER_VARIABLES = ("ASAN_OPTIONS", "UBSAN_OPTIONS", "LSAN_OPTIONS")
+
+
+def under_test(default="build/release/tests/regent"):
+    """Returns the absolute path of Regent. The variable SERVER overrides the default."""
+    return os.path.abspath(os.environ.get("SERVER") or ROOT / default)
+
+
+def tool(name):
+    """Returns the absolute path of a program of tests/tools/build. The directory in ETCD_TOOLS is searched first."""
+    folder = os.environ.get("ETCD_TOOLS")
+    return os.path.abspath(Path(folder, name) if folder and Path(folder, name).exists() else ROOT / "out/tools" / name)
+
+
+def environment(**variables):
+    """Returns an environment with only these variables and the options of the sanitizers."""
+    return {name: os.environ[name] for name in SANITIZER_VARIABLES if name in os.environ} | variables
