@@ -125,9 +125,9 @@ def applied(member):
 
 
 @contextlib.contextmanager
-def throttled_disk(victim, milliseconds):
-    """Delays each fdatasync of the member."""
-    inject = f"inject=fdatasync:delay_enter={milliseconds * 1000}"
+def throttled_disk(victim, milliseconds, system_call="fdatasync"):
+    """Delays each such call of the member."""
+    inject = f"inject={system_call}:delay_enter={milliseconds * 1000}"
     with subprocess.Popen(["strace", "-f", "-e", inject, "-o", "/dev/null", "-p", str(victim.process.pid)], stderr=subprocess.DEVNULL) as tracer:
         try:
             yield

@@ -37,7 +37,7 @@ def attempt(member, method, token="", **message):
         except NO_ANSWER as error:
             return {"error": f"no answer: {error}"}
     answer = json.loads(body)
-    return answer if status == http.HTTPStatus.OK else {"error": answer["message"]}
+    return answer if status == http.HTTPStatus.OK else {"error": answer.get("error", answer)["message"]}  # a stream nests it
 
 
 def call(member, method, token="", **message):
