@@ -1,13 +1,29 @@
 # A fuzz target is a file with LLVMFuzzerTestOneInput. With REGENT_FUZZ (clang) it becomes fuzz_<name>. In builds without
-# sanitizers, <name>_replay_test.cc runs it with fixed inputs under gtest.
+# sanitizers, <name>_replay_test.cc runs it with fixed inputs under gtest. All those tests share one program, in which each
+# target's function has a name of its own.
+if(REGENT_FUZZ)
+  add_custom_target(fuzz_targets)
+  add_dependencies(fuzz_targets fuzz_request)
+elseif(NOT REGENT_SANITIZE)
+  regent_test(replay_tests)
+  set_target_properties(replay_tests PROPERTIES UNITY_BUILD OFF)
+endif()
+
 function(regent_fuzz name)
   cmake_parse_arguments(ARG "" "" "DEPS" ${ARGN})
   if(REGENT_FUZZ)
     add_executable(fuzz_${name} ${name}.cc)
     target_link_libraries(fuzz_${name} PRIVATE regent_flags ${ARG_DEPS})
     target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)
+    add_dependencies(fuzz_targets fuzz_${name})
   elseif(NOT REGENT_SANITIZE)
-    regent_test(${name}_replay_tests SOURCES ${name}.cc ${name}_replay_test.cc DEPS ${ARG_DEPS})
+    file(CONFIGURE OUTPUT ${name}_replay.cc @ONLY CONTENT [[
+#define LLVMFuzzerTestOneInput Fuzz_@name@
+#include "tests/fuzz/@name@.cc"
+#include "tests/fuzz/@name@_replay_test.cc"
+]])
+    target_sources(replay_tests PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/${name}_replay.cc)
+    target_link_libraries(replay_tests PRIVATE ${ARG_DEPS})
   endif()
 endfunction()
 
