@@ -107,8 +107,10 @@ BANNED = {
 ARCHITECTURE = "docs/architecture.md"
 PUT_FILES_MAX = 15  # that a reader has to open to follow a put
 
-SPLIT_SUITES = ("cluster", "distro")
-# Every `tests/run` has the first six, model and sim with fewer seeds. kubernetes is a part of conformance, and a
+SLOTS = 5
+LANE_MINUTES_MAX = 45
+NUMBERS_CHECKED_FROM = 16  # of .ci/slot
+# Every `tests/run` has the first four. kubernetes is a part of conformance, and a
 # benchmark needs an idle machine.
 SUITES_WITHOUT_SLOT = ("tidy", "unit", "config", "formats", "kubernetes", "bench")
 
@@ -379,15 +381,42 @@ def check_folder_table(tree):
 
 
 def check_slots(tree):
-    """CI runs every suite at its tier ci, and every part of one that is split."""
+    """CI runs every suite at its tier ci, once in SLOTS runs, and no lane is too long."""
     if "tests/run" not in tree.files:
         return
-    lines = re.findall(r'^(?:always=|  )"(.*)"$', tree.read(".ci/run"), re.M)
-    for suite in re.findall(r"^suite_(\w+)\(\)", tree.read("tests/run"), re.M):
-        parts = {(re.findall(r"--part (\d+/\d+)", line) or ["1/1"])[0] if suite in SPLIT_SUITES else "1/1"
-                 for line in lines if suite in line.split()}
-        if suite not in SUITES_WITHOUT_SLOT and (not parts or parts != {f"{k + 1}/{len(parts)}" for k in range(len(parts))}):
-            yield ".ci/run", 1, "slots", f"the suite {suite}, or a part of it, is in no slot"
+    suites = set(re.findall(r"^suite_(\w+)\(\)", tree.read("tests/run"), re.M)) - set(SUITES_WITHOUT_SLOT)
+    minutes = collections.Counter()
+    for number, line in enumerate(tree.read("tests/slots").splitlines(), 1):
+        if line.startswith("#"):
+            continue
+        row = re.fullmatch(r"(\d) +(waits|computes) +(\w+) +(\d+)", line)
+        if not row or int(row[1]) >= SLOTS or row[3] not in suites:
+            yield "tests/slots", number, "slots", f"expected a slot below {SLOTS}, a lane, a suite without another row, and minutes"
+            continue
+        suites.remove(row[3])
+        minutes[row[1], row[2]] += int(row[4])
+        if minutes[row[1], row[2]] > LANE_MINUTES_MAX:
+            yield "tests/slots", number, "slots", f"the lane takes more than {LANE_MINUTES_MAX} minutes"
+    for suite in sorted(suites):
+        yield "tests/slots", 1, "slots", f"the suite {suite} is in no slot"
+
+
+def check_slot_number(tree):
+    """Each change of .ci/slot adds one, and so do all changes that are not handed in yet. So no slot misses its turn."""
+    if ".ci/slot" not in tree.files:
+        return
+
+    def git(*words):
+        return subprocess.run(["git", "-C", tree.root, *words], capture_output=True, text=True, check=False).stdout
+
+    now = int(tree.read(".ci/slot"))
+    committed = re.findall(r"^\+(\d+)$", git("log", "--first-parent", "--patch", "--format=", "--no-color", "--", ".ci/slot"), re.M)
+    numbers = list(map(int, committed))
+    steps = [(before, after) for after, before in zip(numbers, numbers[1:]) if before >= NUMBERS_CHECKED_FROM]
+    steps += [(int(before), now) for before in committed[:1] + git("show", "@{upstream}:.ci/slot").split() if int(before) != now]
+    for before, after in steps:
+        if after != before + 1:
+            yield ".ci/slot", 1, "slots", f"the number goes from {before} to {after}; it must rise by exactly one"
 
 
 def check_format(tree):
@@ -431,7 +460,8 @@ RULES = {
     check_links: ("docs/planted.md", "[x](architecture.md#no-such-heading)\n"),
     check_way_of_a_put: (ARCHITECTURE, "\n## How a put is processed\n" + "| [x](x) | y |\n" * (PUT_FILES_MAX + 1)),
     check_folder_table: (ARCHITECTURE, "\n## Folders\n" + "".join(f"| `{f}` | x | `raft` |\n" for f in ARROWS)),
-    check_slots: ("tests/run", "suite_cluster() {\n", ".ci/run", 'slots=(\n  "cluster --part 1/2"\n)\n'),
+    check_slots: ("tests/run", "suite_cluster() {\n", "tests/slots", "5 waits cluster 35\n"),
+    check_slot_number: (".ci/slot", "999999\n"),
     check_format: ("raft/planted.cc", "int  x ;\n"),
 }
 
