@@ -1,5 +1,6 @@
 """Machines on which `regent init` and `regent join` run like on real ones. Each has a network namespace, a host name, and
 its own /etc/default, /etc/systemd/system, /usr/local/bin and /var/lib. A stand-in for systemctl starts the server."""
+import errno
 import http.client
 import json
 import os
@@ -55,9 +56,17 @@ class Machine:
         shutil.rmtree(self.folder, ignore_errors=True)
         for name in ("default", "units", "bin", "tools", "lib/regent"):
             os.makedirs(os.path.join(self.folder, name))
-        os.link(os.path.realpath(self.binary), self.folder + "/bin/regent")
+        self.install(self.binary)
         shutil.copy(os.path.join(ROOT, "tests/cluster/systemctl"), self.folder + "/tools/systemctl")
         os.symlink("/bin/true", self.folder + "/tools/systemd-sysusers")  # the machines share /etc/passwd with the host
+
+    def install(self, binary):
+        try:
+            os.link(os.path.realpath(binary), self.folder + "/bin/regent")
+        except OSError as error:
+            if error.errno != errno.EXDEV:
+                raise
+            shutil.copy(binary, self.folder + "/bin/regent")
 
     def command(self, *words):
         return ["ip", "netns", "exec", self.name, "unshare", "--uts", "bash", "-c", ENTER, "enter", self.name, *words]

@@ -29,29 +29,16 @@ ORDINARY = re.compile("no answer: |etcdserver: (leader changed|no leader|server 
 
 def build_older(commit=OLDER):
     """Returns the path of the program of this commit."""
-    folder = os.path.join(ROOT, "out/upgrade", commit[:7])
-    found = subprocess.run(["git", "-C", ROOT, "cat-file", "-e", commit + "^{commit}"], capture_output=True, text=True, check=False)
-    if found.returncode != 0:
-        raise Failed(f"the older program cannot be built, because this clone lacks its commit {commit[:7]}. If the clone is shallow, "
-                     f"run \"git fetch --unshallow\". git says: {found.stderr.strip()}")
-    if not os.path.exists(folder):
-        partial = f"{folder}.{os.getpid()}"
-        os.makedirs(partial)
-        archive = subprocess.run(["git", "-C", ROOT, "archive", commit], stdout=subprocess.PIPE, check=True).stdout
-        subprocess.run(["tar", "-x", "-C", partial], input=archive, check=True)
-        # Without optimisation, it compiles twice as fast.
-        subprocess.run(["sed", "-i", "s/-O2 -g1/-O0/", partial + "/CMakePresets.json"], check=True)
-        os.rename(partial, folder)
-    print(f"building the older program in {folder}; the first time, this takes about 4 minutes on two cores", flush=True)
-    if subprocess.run(["nice", "deploy/build", "release", "--lenient", "regent"], cwd=folder, check=False).returncode != 0:
-        raise Failed(f"the older program cannot be built: see {folder}/out/build-release.log")
-    return os.path.join(folder, "build/release/server/regent")
+    done = subprocess.run([ROOT / "tests/tools/release", commit], stdout=subprocess.PIPE, text=True, check=False)
+    if done.returncode != 0:
+        raise Failed(f"the program of {commit[:7]} cannot be built: see above")
+    return done.stdout.strip()
 
 
-def newest_format():
-    """Returns the newest command format that this program reads."""
-    with open(os.path.join(ROOT, "storage/disk/formats.h"), encoding="utf-8") as header:
-        return int(re.search(r"kCommandFormatNewest = (\d+);", header.read()).group(1))
+def newest_format(commit=None):
+    """Returns the newest command format that this program reads, or that of the commit."""
+    line = subprocess.check_output(["git", "-C", ROOT, "grep", "-h", "kCommandFormatNewest = ", *([commit] if commit else []), "--", "storage"], text=True)
+    return int(re.search(r"kCommandFormatNewest = (\d+);", line).group(1))
 
 
 def format_on_disk(member, program):
