@@ -1,23 +1,50 @@
 """Rolling upgrades of self-healing clusters that releases have made."""
 import argparse
+import contextlib
+import json
 import os
 import shutil
+import types
 
 from copies import STORE, lose_stores
 from damage import LOG, damage, zero
 from joining import etcdctl
 from load import Load
-from machines import SOCKET
+from machines import SOCKET, SocketClient
 from regent_test import programs
 from repairs import await_repair
 from space import KUBERNETES_KEY, QUOTA, write_until_refused
 from spares import copies_of, join_all, rows_of
 from unvisited import log_of, require, status_of, unvisited
-from upgrade import RAISING, build_older
+from upgrade import RAISING, build_older, newest_format
 
 RELEASE = "c97e74cd0cade15ef2b6108f7fa83e1adba68bec"
-LAST_RELEASE = "42324dd551980fcae9df9416a7bfe9d526b8715a"
+SECOND_RELEASE = "42324dd551980fcae9df9416a7bfe9d526b8715a"
+LAST_RELEASE = "ae94e0dd5087cc4a12089d82b42a30ff2deaea7c"  # 0.2.0
+ARCHIVE_FORMAT = 7  # kArchiveFormat
 LOGIN = "--user=root:secret"
+
+
+class RootClient(SocketClient):
+    """Logs in when the node asks for it."""
+
+    token = ""
+
+    def request(self, method, path, body=None, headers=None):
+        status, answer = super().request(method, path, body, {"Authorization": self.token} if self.token else {})
+        if b"user name is empty" not in answer and b"invalid auth token" not in answer:
+            return status, answer
+        status, answer = super().request("POST", "/v3/auth/authenticate", json.dumps({"name": "root", "password": "secret"}))
+        if status != 200:
+            return status, answer
+        self.token = json.loads(answer)["token"]
+        return super().request(method, path, body, {"Authorization": self.token})
+
+
+def load_of_root(machines):
+    def as_root(machine):
+        return types.SimpleNamespace(name=machine.name, running=machine.running, client=lambda timeout: RootClient(machine.client_socket, None, timeout))
+    return Load(types.SimpleNamespace(members=[as_root(machine) for machine in machines]), pause=0.2)
 
 
 def try_etcdctl(machine, *words):
@@ -32,7 +59,7 @@ def replace_program(site, machine, binary):
     """The unit and the settings stay those of the release."""
     site.stop(machine)
     os.remove(machine.folder + "/bin/regent")
-    os.link(os.path.realpath(binary), machine.folder + "/bin/regent")
+    machine.install(binary)
     site.switch_on(machine)
 
 
@@ -64,10 +91,19 @@ def upgrade_from_release(options):
 
 
 def upgrade_with_spares_and_users(options):
-    """After each node's upgrade, every node takes a user's write and refuses a stranger. The archive starts only after the last
-    one. At the end, a spare replaces a voter."""
-    release = argparse.Namespace(**vars(options) | {"binary": build_older(LAST_RELEASE)})
-    with unvisited(release, "upgrade_with_spares_and_users", 5) as site:
+    return upgrade_five_nodes(options, "upgrade_with_spares_and_users", LAST_RELEASE, load_of_root)
+
+
+def upgrade_from_second_release(options):
+    return upgrade_five_nodes(options, "upgrade_from_second_release", SECOND_RELEASE, lambda _: contextlib.nullcontext("no load"))
+
+
+def upgrade_five_nodes(options, scenario, commit, load_on):
+    """After each node's upgrade, every node takes a user's write and refuses a stranger. A newer command format comes only after
+    the last one, and so does the archive if the release lacks it. At the end, a spare replaces a voter."""
+    release = argparse.Namespace(**vars(options) | {"binary": build_older(commit)})
+    format_rises, lacks_archive = newest_format(commit) < newest_format(), newest_format(commit) < ARCHIVE_FORMAT
+    with unvisited(release, scenario, 5) as site:
         first, second, third, *spares = site.build(3)
         first.regent("set", "standbys=0")
         join_all(site, spares, first.token())
@@ -91,20 +127,22 @@ def upgrade_with_spares_and_users(options):
         etcdctl(first, "auth", "enable")
         check(site.machines)
         raises = count_raises(site)
-        for machine in second, spares[0], first, third, spares[1]:  # each version forwards to the other
-            if machine is spares[1]:
-                site.wait(lambda: status_of(first).get("format_held_by") == [rows_of(first)[spares[1].name]["id"]], "the name of the last spare")
-                require(count_raises(site) == raises, "the command format has risen, so the last spare could replace no member")
-            replace_program(site, machine, options.binary)
-            check(site.machines)
-            if machine is not spares[1]:
-                code, said = start_archive()
-                require(code == 1 and "upgrade" in said.lower(), f"beside an older node, regent archive start exits with {code}: {said}")
-                require(not status_of(second)["archive"] and not (site.folder / "site.archive").exists(), "a refused start has had an effect")
-        site.wait(lambda: count_raises(site) > raises, "the new command format")
+        with load_on(site.machines) as load:
+            for machine in second, spares[0], first, third, spares[1]:  # each version forwards to the other
+                if machine is spares[1] and format_rises:
+                    site.wait(lambda: status_of(first).get("format_held_by") == [rows_of(first)[spares[1].name]["id"]], "the name of the last spare")
+                    require(count_raises(site) == raises, "the command format has risen, so the last spare could replace no member")
+                replace_program(site, machine, options.binary)
+                check(site.machines)
+                if machine is not spares[1] and lacks_archive:
+                    code, said = start_archive()
+                    require(code == 1 and "upgrade" in said.lower(), f"beside an older node, regent archive start exits with {code}: {said}")
+                    require(not status_of(second)["archive"] and not (site.folder / "site.archive").exists(), "a refused start has had an effect")
+            if format_rises:
+                site.wait(lambda: count_raises(site) > raises, "the new command format")
         site.wait(lambda: start_archive()[0] == 0, "the start of the archive")
         lost = next(machine for machine in site.machines if machine.name in copies_of(first) and machine is not first)
         site.switch_off(lost)
         site.wait(lambda: len(copies_of(first) - {lost.name}) == 3, "the promotion of a spare")
         check([machine for machine in site.machines if machine is not lost])
-        return f"{len(written)} writes through 5 nodes"
+        return f"{len(written)} writes through 5 nodes; {load}"
