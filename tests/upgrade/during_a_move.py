@@ -51,7 +51,8 @@ class Writers:
 
     def await_each(self):
         for node, keys in self.acknowledged.items():
-            until(lambda keys=keys, goal=len(keys) + 5: len(keys) >= goal, f"writes through {node.name}")
+            goal = len(keys) + 5
+            until(lambda keys=keys, goal=goal: len(keys) >= goal, f"writes through {node.name}")
 
     def require_kept_by(self, server):
         """Each key has the revision that its client was told. So two sides cannot both have acknowledged a revision."""
