@@ -21,7 +21,6 @@ class ApplyQueue {
   explicit ApplyQueue(Index applied) : applied_(applied), handed_(applied) {}
 
   Index applied() const { return applied_; }
-  Index handed() const { return handed_; }  // the last index handed out
 
   // Hands out entries through `limit` while less than bytes_max of data is handed out and not yet applied.
   void TakeInto(Output& output, const Log& log, Index limit, Term term, uint64_t bytes_max);

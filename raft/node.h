@@ -60,12 +60,12 @@ struct Node {
     membership.Committed(commit);
   }
 
-  // Committed and durable entries stay in memory for slow peers. A node without peers keeps only the entries that it
-  // has not yet handed out for apply.
+  // Committed and durable entries stay in memory for slow peers. A node without peers keeps only the entries that are
+  // not applied yet, which its owner may still look at (Core::EntryAt).
   void TrimLog() {
     const Index durable = std::min(commit, durability.stable());
     if (IsAlone(membership.current(), id)) {
-      log.Trim(std::min(durable, apply.handed()), 0, options.memory_tail_entries_max);
+      log.Trim(std::min(durable, apply.applied()), 0, options.memory_tail_entries_max);
     } else {
       log.Trim(durable, options.memory_tail_bytes_max, options.memory_tail_entries_max);
     }

@@ -20,7 +20,7 @@ class SlowApplyTest : public ::testing::Test {
  protected:
   static constexpr api::LeaseId kLease{5};
 
-  SlowApplyTest() {
+  explicit SlowApplyTest(size_t members = 3) : cluster_(members) {
     EXPECT_TRUE(cluster_.Propose(leader_, api::LeaseGrantRequest{.id = kLease, .ttl = 2}).ok());
     EXPECT_TRUE(cluster_.Propose(leader_, api::PutRequest{.key = "lock", .lease = kLease}).ok());
     cluster_.RunFor(100ms);
@@ -45,7 +45,7 @@ class SlowApplyTest : public ::testing::Test {
     cluster_.RunFor(50ms);
   }
 
-  VirtualCluster cluster_{3};
+  VirtualCluster cluster_;
   const uint64_t leader_ = cluster_.AwaitLeader();
   const uint64_t follower_ = cluster_.AnyFollower();
 };
@@ -99,6 +99,18 @@ TEST_F(SlowApplyTest, ThePermissionToRenewIsCheckedWithoutTheApplyLoop) {
   cluster_.node(follower_).CheckLeases(collect, [](const absl::Status&) {});
   cluster_.RunFor(100ms);
   EXPECT_EQ(keys, "lock");
+}
+
+class LoneSlowApplyTest : public SlowApplyTest {
+ protected:
+  LoneSlowApplyTest() : SlowApplyTest(1) {}
+};
+
+TEST_F(LoneSlowApplyTest, ASingleNodeRenewsDuringASlowApply) {
+  cluster_.StallApply(leader_, 5s);
+  StartPut(leader_);
+  ExpectPromptRenewals(leader_, 6s);
+  EXPECT_EQ(cluster_.Count(leader_).value(), 2);
 }
 
 class PendingRevocationsTest : public ::testing::Test {
