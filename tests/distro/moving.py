@@ -20,8 +20,8 @@ def restore():
 
 
 @contextlib.contextmanager
-def running(program, unit, store, variant):
-    with booted(f"{program}_{store}", 1, variant=variant) as [host]:
+def running(program, unit, store, variant, scenario=""):
+    with booted(scenario or f"{program}_{store}", 1, variant=variant) as [host]:
         install(host, program, unit, store)
         host.run(f"systemctl enable --now {unit}; " + INSTALL.format("regent"))
         await_api(host)
@@ -71,7 +71,7 @@ def rke2(variant):
 def older_rke2(variant):
     save, stop, _ = steps("RKE2")
     serve_tls, settings = steps("Older versions of k3s and RKE2")
-    with running("rke2", "rke2-server", "etcd", variant) as host:
+    with running("rke2", "rke2-server", "etcd", variant, "older_rke2") as host:
         before = fill(host)
         host.run(save + stop + restore() + serve_tls)
         host.write("/etc/rancher/rke2/config.yaml.d/regent.yaml", settings)
