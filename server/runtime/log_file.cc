@@ -54,7 +54,10 @@ std::string TimeIn(const std::string& name, const NameParts& parts) {
 bool CopyCompressed(const std::string& from, const std::string& to) {
   const std::unique_ptr<FILE, int (*)(FILE*)> source(std::fopen(from.c_str(), "rbe"), &std::fclose);
   if (source == nullptr) return false;
-  const gzFile target = gzopen(to.c_str(), "wbe");
+  struct stat original {};
+  if (fstat(fileno(source.get()), &original) != 0) return false;
+  const gzFile target =
+      gzdopen(open(to.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, original.st_mode & 0777), "wb");
   if (target == nullptr) return false;
   std::vector<char> block(1 << 16);
   bool good = true;

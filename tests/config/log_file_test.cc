@@ -108,6 +108,7 @@ TEST_F(LogFileTest, MovedFilesAreCompressed) {
   ASSERT_EQ(names.size(), 2u);
   EXPECT_THAT(names[0], testing::EndsWith(".log.gz"));
   EXPECT_EQ(ReadCompressed(names[0]), "first\n");
+  EXPECT_EQ(fs::status(folder_ / names[0]).permissions(), fs::perms::owner_read | fs::perms::owner_write);
 }
 
 }  // namespace
