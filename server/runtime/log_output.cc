@@ -16,10 +16,17 @@
 
 namespace regent::server {
 
+namespace {
+
+constexpr size_t kLastLinesBytes = 16 << 10;  // what a slow output still gets at the end
+
+}  // namespace
+
 struct LogOutput::Queue {
   enum class Goal : uint8_t { kWritten, kEnded };
 
   void Run(Target target);
+  void DropOldest(size_t bytes_kept) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex);
   bool IsWritten() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex) { return lines.empty() && !busy_since.has_value(); }
   // False: the wait has ended because the output is too slow.
   bool AwaitWhileWorking(Goal goal) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex);
@@ -61,13 +68,22 @@ void LogOutput::Queue::Run(Target target) {
   written.NotifyAll();
 }
 
+void LogOutput::Queue::DropOldest(size_t bytes_kept) {
+  for (; bytes > bytes_kept && lines.size() > 1; lines.pop_front()) {
+    bytes -= lines.front().size();
+    ++dropped;
+  }
+}
+
+// The second half of the time belongs to the last lines, which say why the process ends.
 bool LogOutput::Queue::AwaitWhileWorking(Goal goal) {
-  const MonotonicTime latest = SteadyNow() + 2 * kWritePatience;
+  const MonotonicTime half = SteadyNow() + kWritePatience;
   while (goal == Goal::kEnded ? !has_ended : !IsWritten()) {
     const MonotonicTime now = SteadyNow();
-    const MonotonicTime until = std::min(latest, busy_since.value_or(now) + kWritePatience);
+    if (now >= half) DropOldest(kLastLinesBytes);
+    const MonotonicTime until = std::min(half + kWritePatience, busy_since.value_or(now) + kWritePatience);
     if (now >= until) return false;
-    written.WaitUntil(mutex, until);
+    written.WaitUntil(mutex, now < half ? std::min(half, until) : until);
   }
   return true;
 }
@@ -99,10 +115,7 @@ void LogOutput::Add(std::string line) {
   Queue& queue = *queue_;
   const MutexLock lock(queue.mutex);
   queue.bytes += queue.lines.emplace_back(std::move(line)).size();
-  for (; queue.bytes > kQueueBytesMax && queue.lines.size() > 1; queue.lines.pop_front()) {
-    queue.bytes -= queue.lines.front().size();
-    ++queue.dropped;
-  }
+  queue.DropOldest(kQueueBytesMax);
   queue.added.NotifyOne();
 }
 

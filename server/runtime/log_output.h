@@ -40,6 +40,7 @@ class LogOutput {
   // `line` ends with a newline. Never waits for the output.
   void Add(std::string line);
   // Waits until the queue is written, but not for an output that has stopped working, and for at most twice kWritePatience.
+  // After the first half of that time, all but the newest lines are dropped.
   void Flush();
   // Waits until the queue is written, however long that takes.
   void Drain();

@@ -1,5 +1,6 @@
 #include "server/runtime/server_log.h"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -8,7 +9,6 @@
 #include <csignal>
 #include <cstdlib>
 #include <exception>
-#include <set>
 #include <utility>
 
 #include "server/runtime/clock.h"
@@ -51,6 +51,13 @@ bool HasColors() {
 LogFormat DefaultFormat(int descriptor) {
   if (isatty(descriptor) == 0) return LogFormat::kJson;
   return HasColors() ? LogFormat::kColoredTerminal : LogFormat::kTerminal;
+}
+
+bool IsSameFile(int one, int other) {
+  struct stat first {
+  }, second{};
+  return fstat(one, &first) == 0 && fstat(other, &second) == 0 && first.st_dev == second.st_dev &&
+         first.st_ino == second.st_ino;
 }
 
 std::string DescribeGap(uint64_t dropped, LogFormat format) {
@@ -100,18 +107,13 @@ absl::StatusOr<std::unique_ptr<ServerLog>> ServerLog::Open(const Options& option
     const auto describe_gap = [format](uint64_t dropped) { return DescribeGap(dropped, format); };
     outputs.push_back({std::make_unique<LogOutput>(LogOutput::Target{std::move(write), describe_gap}), format});
   };
-  std::set<int> descriptors;
-  const auto add_stream = [&](int descriptor) {
-    if (!descriptors.insert(descriptor).second) return;
-    add(options.format.value_or(DefaultFormat(descriptor)),
-        [descriptor](std::string_view line) { return WriteAll(descriptor, line); });
-  };
+  bool has_stdout = false, has_stderr = false;
   const bool silent = std::count(options.outputs.begin(), options.outputs.end(), "/dev/null") > 0;
   for (const std::string& output : silent ? std::vector<std::string>() : options.outputs) {
     if (output == "stdout") {
-      add_stream(STDOUT_FILENO);
+      has_stdout = true;
     } else if (output == "default" || output == "stderr" || output == "systemd/journal") {
-      add_stream(STDERR_FILENO);
+      has_stderr = true;
     } else {
       absl::StatusOr<std::unique_ptr<LogFile>> file = LogFile::Open(output, options.rotation);
       if (!file.ok()) {
@@ -121,6 +123,15 @@ absl::StatusOr<std::unique_ptr<ServerLog>> ServerLog::Open(const Options& option
           [opened = *std::move(file)](std::string_view line) { return opened->Write(line); });
     }
   }
+  const auto add_stream = [&](int descriptor, bool repeats_on_stdout) {
+    add(options.format.value_or(DefaultFormat(descriptor)), [=](std::string_view line) {
+      return WriteAll(descriptor, line) && (!repeats_on_stdout || WriteAll(STDOUT_FILENO, line));
+    });
+  };
+  // Two threads would tear each other's long lines on one pipe.
+  const bool is_one_stream = has_stdout && has_stderr && IsSameFile(STDOUT_FILENO, STDERR_FILENO);
+  if (has_stderr) add_stream(STDERR_FILENO, is_one_stream);
+  if (has_stdout && !is_one_stream) add_stream(STDOUT_FILENO, /*repeats_on_stdout=*/false);
   return std::unique_ptr<ServerLog>(new ServerLog(options, std::move(outputs)));  // the constructor is private
 }
 

@@ -5,14 +5,19 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
+#include <chrono>
 #include <csignal>
+#include <cstdio>
 #include <cstdlib>
 #include <future>
 #include <memory>
 #include <string>
+#include <thread>
 #include <vector>
 
+#include "absl/strings/str_split.h"
 #include "server/runtime/server_log.h"
 
 namespace regent::server {
@@ -56,6 +61,22 @@ TEST(LogOutputTest, RefusedLinesAreCountedAndReportedWhenTheOutputWorksAgain) {
   EXPECT_THAT(got, ElementsAre("gap 2", "c", "d"));
 }
 
+TEST(LogOutputTest, ASlowOutputGetsTheLastLinesAtTheEnd) {
+  std::vector<std::string> got;
+  const auto write = [&](std::string_view line) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(20));
+    return !got.emplace_back(line.substr(0, line.find('.'))).empty();
+  };
+  LogOutput output({write, Gap});
+  for (int i = 0; i < 200; ++i) output.Add(std::to_string(i) + std::string(5000, '.'));
+  output.Add("the reason");
+  output.Flush();
+  output.Drain();
+  EXPECT_GT(output.dropped(), 100u);
+  EXPECT_THAT(got, testing::Contains(Gap(output.dropped())));
+  EXPECT_EQ(got.back(), "the reason");
+}
+
 TEST(LogOutputTest, ANonBlockingPipeGetsWholeLines) {
   std::array<int, 2> ends{};
   ASSERT_EQ(pipe(ends.data()), 0);
@@ -68,6 +89,30 @@ TEST(LogOutputTest, ANonBlockingPipeGetsWholeLines) {
   close(ends[0]);
   EXPECT_TRUE(writer.get());
   EXPECT_EQ(total, line.size());
+}
+
+TEST(ServerLogTest, StdoutAndStderrOnOnePipeGetWholeLines) {
+  std::array<int, 2> ends{};
+  ASSERT_EQ(pipe(ends.data()), 0);
+  ASSERT_GT(fcntl(ends[1], F_SETPIPE_SZ, 4096), 0);
+  auto reader = std::async(std::launch::async, [&] {
+    std::string text;
+    std::array<char, 1000> piece{};
+    for (ssize_t size = 0; (size = read(ends[0], piece.data(), piece.size())) > 0;) text.append(piece.data(), size);
+    return text;
+  });
+  std::fflush(nullptr);
+  const std::array<int, 2> before = {dup(STDOUT_FILENO), dup(STDERR_FILENO)};
+  dup2(ends[1], STDOUT_FILENO), dup2(ends[1], STDERR_FILENO), close(ends[1]);
+  const std::string message(20'000, 'x');
+  {
+    const auto log = ServerLog::Open({.outputs = {"stdout", "stderr"}});
+    for (int i = 0; i < 10; ++i) LOG(INFO) << message;
+  }
+  dup2(before[0], STDOUT_FILENO), dup2(before[1], STDERR_FILENO), close(before[0]), close(before[1]);
+  const std::vector<std::string> lines = absl::StrSplit(reader.get(), '\n', absl::SkipEmpty());
+  close(ends[0]);
+  EXPECT_EQ(std::ranges::count_if(lines, [&](const auto& line) { return line.ends_with('"' + message + "\"}"); }), 20);
 }
 
 // Replaces stderr with a full pipe that nobody reads, and opens the log.
