@@ -110,9 +110,10 @@ void Reads::Txn(api::TxnRequest request, MonotonicTime deadline, api::Done<api::
                    });
 }
 
+// Not on disk_pool_: a slow disk fills its queue with small reads, and a renewal must not wait behind them.
 void Reads::CheckLeases(api::LeasesCheck check, api::StatusDone done) {
   if (replica_.stopping.load(std::memory_order_relaxed)) return done(api::ErrStopped());
-  disk_pool_.Post([this, check = std::move(check), done = std::move(done)]() mutable {
+  pool_.Post([this, check = std::move(check), done = std::move(done)]() mutable {
     const std::shared_ptr<const storage::View> view = replica_.seams.state_machine.view();
     done(check([&view](api::LeaseId id, api::VisitKey visit) { view->VisitLeaseKeys(id, visit); }));
   });
