@@ -1,7 +1,12 @@
 # The whole program with sanitizers, for tests/sanitized/run.
 if(REGENT_SANITIZE AND TARGET regent_tested)
-  add_library(regent_report_files OBJECT report_files.cc)
-  target_compile_definitions(regent_report_files PRIVATE REGENT_REPORTS="${CMAKE_BINARY_DIR}/reports")
+  # The reports go to files: a cluster survives the crash of a node, so a test may pass despite a report. The options are compiled in,
+  # because tests start the program with environments of their own.
+  file(CONFIGURE OUTPUT report_files.cc @ONLY CONTENT [[
+extern "C" const char* __asan_default_options() { return "log_path=@CMAKE_BINARY_DIR@/reports/report"; }
+extern "C" const char* __ubsan_default_options() { return "log_path=@CMAKE_BINARY_DIR@/reports/report:print_stacktrace=1"; }
+]])
+  add_library(regent_report_files OBJECT ${CMAKE_CURRENT_BINARY_DIR}/report_files.cc)
   target_link_libraries(regent_tested PUBLIC regent_report_files)
   # As a shared library, UndefinedBehaviorSanitizer ignores log_path beside AddressSanitizer.
   target_link_options(regent_tested PRIVATE -static-libasan -static-libubsan)
