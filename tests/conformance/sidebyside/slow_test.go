@@ -165,13 +165,25 @@ func otherSlowRows() []slowRow {
 	}
 }
 
-// slowLines returns the log lines about slow requests, starting at an offset.
-func slowLines(t *testing.T, s *server.Server, offset int64) ([]map[string]any, int64) {
+const endOfLog = "end-of-log"
+
+// slowLines returns the log lines about the slow requests so far, starting at an offset. Regent writes its log in the
+// background, so the function first waits for the line of a request of its own, which must count as slow.
+func slowLines(t *testing.T, s *server.Server, client pb.KVClient, offset int64) ([]map[string]any, int64) {
 	t.Helper()
-	file := must(os.Open(s.Process().Log))(t)
-	defer file.Close()
-	must(file.Seek(offset, io.SeekStart))(t)
-	text := must(io.ReadAll(file))(t)
+	key := fmt.Sprint(endOfLog, time.Now().UnixNano())
+	must(client.Range(server.Context(t), &pb.RangeRequest{Key: []byte(key)}))(t)
+	last := regexp.MustCompile(slowStats + ".*" + key + ".*\n")
+	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(time.Millisecond) {
+		if text := must(os.ReadFile(s.Process().Log))(t)[offset:]; last.Match(text) {
+			return slowLinesIn(text), offset + int64(len(text))
+		}
+	}
+	t.Fatalf("the log has no line about the key %s", key)
+	return nil, 0
+}
+
+func slowLinesIn(text []byte) []map[string]any {
 	var lines []map[string]any
 	for _, line := range bytes.Split(text, []byte("\n")) {
 		var fields map[string]any
@@ -179,11 +191,12 @@ func slowLines(t *testing.T, s *server.Server, offset int64) ([]map[string]any, 
 			continue
 		}
 		request, _ := fields["request"].(string)
-		if !strings.Contains(request, "cluster_") { // etcd's own requests at startup
+		// etcd's own requests at startup name the cluster.
+		if !strings.Contains(request, "cluster_") && !bytes.Contains(line, []byte(endOfLog)) {
 			lines = append(lines, fields)
 		}
 	}
-	return lines, offset + int64(len(text))
+	return lines
 }
 
 var (
@@ -269,7 +282,7 @@ func TestSlowRequestsAreLoggedAsEtcdLogsThem(t *testing.T) {
 		status := must(clients[i].Status(server.Context(t), &pb.StatusRequest{}))(t)
 		clients[i].member = status.Header.MemberId
 		ids[i] = idBytes{proto.Size(status.Header) + 2, protowire.SizeVarint(status.Header.MemberId)}
-		_, offsets[i] = slowLines(t, s, 0)
+		_, offsets[i] = slowLines(t, s, clients[i], 0)
 		applies[i] = int64(slowApplies(t, s))
 	}
 	began := offsets
@@ -278,7 +291,7 @@ func TestSlowRequestsAreLoggedAsEtcdLogsThem(t *testing.T) {
 		for i, s := range both {
 			_, _ = row.call(server.Context(t), clients[i])
 			var found []map[string]any
-			found, offsets[i] = slowLines(t, s, offsets[i])
+			found, offsets[i] = slowLines(t, s, clients[i], offsets[i])
 			for _, fields := range found {
 				lines[i] = append(lines[i], comparableLine(t, fields, ids[i]))
 			}
@@ -310,11 +323,12 @@ func TestQuickRequestsAreNotLogged(t *testing.T) {
 	for _, row := range slowRows()[:10] {
 		_, _ = row.call(server.Context(t), client)
 	}
-	if lines, _ := slowLines(t, s, 0); len(lines) != 0 {
-		t.Errorf("there is %v", lines)
-	}
 	if count := slowApplies(t, s); count != 0 {
 		t.Errorf("%d slow requests are counted", count)
+	}
+	s.Stop() // which completes the log
+	if lines := slowLinesIn(must(os.ReadFile(s.Process().Log))(t)); len(lines) != 0 {
+		t.Errorf("there is %v", lines)
 	}
 }
 

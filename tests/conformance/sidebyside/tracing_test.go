@@ -28,9 +28,9 @@ func TestSlowRequestsAreLoggedWithTheirTraceID(t *testing.T) {
 		"00-\"" + id[1:] + "-0123456789abcdef-01": nil,
 		"00": nil,
 	} {
-		_, offset := slowLines(t, s, 0)
+		_, offset := slowLines(t, s, client, 0)
 		must(client.Range(metadata.AppendToOutgoingContext(server.Context(t), "traceparent", header), &pb.RangeRequest{Key: []byte("k")}))(t)
-		if lines, _ := slowLines(t, s, offset); len(lines) == 0 || lines[len(lines)-1]["trace id"] != want {
+		if lines, _ := slowLines(t, s, client, offset); len(lines) == 0 || lines[len(lines)-1]["trace id"] != want {
 			t.Errorf("%s gives %v", header, lines)
 		}
 	}
