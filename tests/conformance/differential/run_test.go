@@ -190,7 +190,7 @@ func (r *run) step() error {
 			return err
 		}
 		for _, s := range r.streams {
-			if err := s.settle(r.revision); err != nil {
+			if err := s.settle(r.connections[tested], r.revision, r.dialogue.compacted); err != nil {
 				return err
 			}
 		}

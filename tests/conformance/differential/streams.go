@@ -190,42 +190,73 @@ func (p *streamPair) barrier(revision int64) error {
 	}
 	p.seen = revision
 	return p.both(func(_ int, r *recorder) error {
-		mark := r.mark()
-		for end := time.Now().Add(watchPatience); time.Now().Before(end); {
-			if err := r.send(progressRequest()); err != nil {
-				return err
-			}
-			if r.await(mark, progressPause, isProgressOfAll(revision)) != nil {
-				counters.Add("progress awaited", 1)
-				return nil
-			}
+		if !r.awaitProgress(revision) {
+			return fmt.Errorf("no progress up to revision %d; the watches: %v", revision, p.live)
 		}
-		return fmt.Errorf("no progress up to revision %d; the watches: %v", revision, p.live)
+		counters.Add("progress awaited", 1)
+		return nil
 	})
 }
 
-// settle waits until both servers have sent the same number of events on a stream that has no barrier. A compaction before
-// that could cancel a watch of the server that is late.
-func (p *streamPair) settle(revision int64) error {
+// settle waits until both servers have sent all events on a stream that has no barrier. A compaction before that could cancel
+// a watch of the server that is late, or take the previous value from its event.
+func (p *streamPair) settle(connection *grpc.ClientConn, revision, compacted int64) error {
 	if !p.blocked(revision) {
 		return nil
 	}
-	for end := time.Now().Add(watchPatience); ; time.Sleep(time.Millisecond) {
-		got, want := countEvents(p.responses(tested)), countEvents(p.responses(etcd))
-		if got == want {
-			return nil
+	for id, w := range p.live {
+		if w.first() > revision {
+			continue
 		}
-		if time.Now().After(end) {
-			return fmt.Errorf("%s: %d events, etcd %d", p.name, got, want)
+		last, err := lastEventOf(connection, w, revision, compacted)
+		if err == nil && last != 0 {
+			err = p.awaitEvent(id, last)
+		}
+		if err != nil {
+			return err
 		}
 	}
+	return nil
 }
 
-func countEvents(responses []*pb.WatchResponse) (count int) {
-	for _, response := range responses {
-		count += len(response.Events)
+// lastEventOf returns the revision of the watch's last event that is not compacted, or 0. It repeats the watch on a stream of
+// its own, which does report progress.
+func lastEventOf(connection *grpc.ClientConn, w *watch, revision, compacted int64) (int64, error) {
+	r, err := openRecorder(connection)
+	if err != nil {
+		return 0, err
 	}
-	return count
+	defer r.cancel()
+	again := &pb.WatchCreateRequest{Key: w.request.Key, RangeEnd: w.request.RangeEnd, Filters: w.request.Filters,
+		StartRevision: max(w.first(), compacted)}
+	if err := r.send(createRequest(again)); err != nil {
+		return 0, err
+	}
+	if !r.awaitProgress(revision) {
+		return 0, fmt.Errorf("no progress up to revision %d for a copy of the watch %v", revision, w)
+	}
+	return lastRevision(r.recorded(), 0), nil
+}
+
+func (p *streamPair) awaitEvent(id, revision int64) error {
+	return p.both(func(side int, _ *recorder) error {
+		for end := time.Now().Add(watchPatience); lastRevision(p.responses(side), id) < revision; time.Sleep(time.Millisecond) {
+			if time.Now().After(end) {
+				return fmt.Errorf("watch %d has no event of revision %d", id, revision)
+			}
+		}
+		return nil
+	})
+}
+
+// lastRevision returns the revision of the watch's last event, or 0.
+func lastRevision(responses []*pb.WatchResponse, id int64) (last int64) {
+	for _, response := range responses {
+		if response.WatchId == id && len(response.Events) > 0 {
+			last = response.Events[len(response.Events)-1].Kv.ModRevision
+		}
+	}
+	return last
 }
 
 // nextStart returns the highest start revision of a watch that is not reached yet but can be; 0 if there is none. far
@@ -280,13 +311,7 @@ func (p *streamPair) resume(connections [2]*grpc.ClientConn) error {
 }
 
 func (p *streamPair) lastSeen(side int, w *watch) int64 {
-	last := max(w.first()-1, p.seen)
-	for _, response := range p.past[side] {
-		if response.WatchId == w.id && len(response.Events) > 0 {
-			last = max(last, response.Events[len(response.Events)-1].Kv.ModRevision)
-		}
-	}
-	return last
+	return max(w.first()-1, p.seen, lastRevision(p.past[side], w.id))
 }
 
 // compare compares the complete streams and returns the responses of the server under test. Without progress notifications,

@@ -83,6 +83,17 @@ func (r *recorder) await(mark int, patience time.Duration, wanted func(*pb.Watch
 	}
 }
 
+// awaitProgress asks for progress until all events up to the revision have been sent. It returns false at the timeout.
+func (r *recorder) awaitProgress(revision int64) bool {
+	mark := r.mark()
+	for end := time.Now().Add(watchPatience); time.Now().Before(end) && r.send(progressRequest()) == nil; {
+		if r.await(mark, progressPause, isProgressOfAll(revision)) != nil {
+			return true
+		}
+	}
+	return false
+}
+
 // awaitEnd waits for the end of the stream.
 func (r *recorder) awaitEnd() error {
 	deadline := time.After(callPatience)
