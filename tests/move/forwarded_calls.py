@@ -53,7 +53,10 @@ class Calls:
 
     def operation(self):
         make = self.pick([self.put, self.put, self.range, self.range, self.delete_range, self.txn])
-        return {"request_" + make.__name__: make()}
+        request = make()
+        if make == self.delete_range and request.get("range_end") == "AA==":  # a put of such a key would end etcd: docs/differences.md
+            request["range_end"] = text(b"\xff")
+        return {"request_" + make.__name__: request}
 
     def txn(self):
         parts = {"compare": self.compare, "success": self.operation, "failure": self.operation}
