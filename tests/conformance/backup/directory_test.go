@@ -66,7 +66,7 @@ func TestABackupOfADamagedStoreIsNotRestored(t *testing.T) {
 	t.Parallel()
 	old, restored := newNode(t), newNode(t)
 	random := rand.New(rand.NewSource(1))
-	old.start(t, server.Binary(), "--backup-dir="+t.TempDir())
+	old.start(t, server.Binary())
 	for key := range 1000 {
 		value := make([]byte, 300)
 		random.Read(value)
@@ -74,7 +74,10 @@ func TestABackupOfADamagedStoreIsNotRestored(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	succeed(t, server.Binary(), "backup", "--data-dir="+old.folder) // writes the table files
+	// Writes the table files, without deleted rows. RocksDB might compact those away at the next start, and find the damage itself.
+	if _, err := old.client.Defragment(server.Context(t), old.client.Endpoints()[0]); err != nil {
+		t.Fatal(err)
+	}
 	old.stop(t)
 	tables, err := filepath.Glob(filepath.Join(old.folder, "member", "*", "*.sst"))
 	if err != nil || len(tables) == 0 {
