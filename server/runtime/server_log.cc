@@ -54,8 +54,7 @@ LogFormat DefaultFormat(int descriptor) {
 }
 
 bool IsSameFile(int one, int other) {
-  struct stat first {
-  }, second{};
+  struct stat first = {}, second = {};
   return fstat(one, &first) == 0 && fstat(other, &second) == 0 && first.st_dev == second.st_dev &&
          first.st_ino == second.st_ino;
 }
