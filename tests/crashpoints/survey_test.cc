@@ -3,7 +3,10 @@
 #include <gtest/gtest.h>
 
 #include "server/start/survey.h"
+#include "storage/disk/applied_file.h"
 #include "storage/disk/checked_file.h"
+#include "storage/disk/hex.h"
+#include "storage/disk/layout.h"
 #include "storage/disk/stored_mode.h"
 #include "tests/support/memory_disk.h"
 
@@ -124,6 +127,19 @@ TEST_F(SurveyTest, OnlyDataThatTheClusterHasReplacedIsDeleted) {
   disk_.set_capacity(disk_.bytes_used());
   ASSERT_TRUE(DeleteReplacedData(disk_, settings_, DeleteWhen::kSpaceIsShort).ok());
   EXPECT_THAT(*disk_.List("/data"), ::testing::UnorderedElementsAre("member", "member-1", "member-2", "membership-1"));
+}
+
+// The node was on the other side of a split, whose recovery had skipped more terms.
+TEST_F(SurveyTest, FormerDataOfALaterTermThanTheClustersIsKept) {
+  const std::string aside = "/data/member-" + storage::ToHex(7);
+  ASSERT_TRUE(disk_.CreateFolder(aside).ok());
+  ASSERT_TRUE(WriteDamageRecord(disk_, aside, {DamageRecord::Kind::kReplaced, "x"}).ok());
+  const std::string applied = layout::In(aside, layout::kApplied);
+  ASSERT_TRUE(storage::WriteAppliedFile(disk_, applied, {{.member = 7, .term = 2005, .index = 1000}}).ok());
+  ASSERT_TRUE(DeleteReplacedData(disk_, settings_, DeleteWhen::kAlways, {{.first = {620}, .term = {1005}}}).ok());
+  EXPECT_TRUE(*disk_.Exists(aside));
+  ASSERT_TRUE(DeleteReplacedData(disk_, settings_, DeleteWhen::kAlways, {{.first = {620}, .term = {2005}}}).ok());
+  EXPECT_FALSE(*disk_.Exists(aside));
 }
 
 TEST(RepairDelay, GrowsFromTheFourthRepairToAnHourAndEndsAfterADay) {
