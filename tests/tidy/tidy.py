@@ -389,7 +389,7 @@ def check_slots(tree):
     for number, line in enumerate(tree.read("tests/slots").splitlines(), 1):
         if line.startswith("#"):
             continue
-        row = re.fullmatch(r"(\d) +(waits|computes) +(\w+) +(\d+)", line)
+        row = re.fullmatch(r"(\d) +(waits|computes) +(\w+) +~?(\d+)", line)
         if not row or int(row[1]) >= SLOTS or row[3] not in suites:
             yield "tests/slots", number, "slots", f"expected a slot below {SLOTS}, a lane, a suite without another row, and minutes"
             continue
