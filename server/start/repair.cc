@@ -86,11 +86,10 @@ absl::Status DeleteReplacedData(storage::Files& files, const Settings& settings,
     if (!record.has_value())
       files.RemoveEmptyFolder(folder).IgnoreError();  // a crash came after the record was deleted
     if (!record.has_value() || record->kind != DamageRecord::Kind::kReplaced) continue;
-    // Conflicts takes an entry of a later term for one that is still to come. But this data is older than `terms`.
+    // This data is older than `terms`, so none of its entries is still to come.
     const auto is_lost = [&](const storage::AppliedEntry& entry) {
-      const bool is_of_later_term = !terms.empty() && entry.term > terms.back().term.value;
       return name.ends_with(storage::ToHex(entry.member)) &&
-             (is_of_later_term || Conflicts(terms, {}, {{entry.term}, {entry.index}}));
+             Conflicts(terms, /*applied=*/{UINT64_MAX}, {{entry.term}, {entry.index}});
     };
     if (std::ranges::any_of(storage::ReadAppliedFile(files, layout::In(folder, layout::kApplied)), is_lost)) {
       LOG(ERROR) << "the former data of this node has writes that the cluster has lost, and is kept"
