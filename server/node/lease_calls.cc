@@ -98,10 +98,11 @@ void LeaseCalls::TryKeepAlive(api::LeaseId id, MonotonicTime deadline, api::Done
 void LeaseCalls::Renew(api::LeaseId id, MonotonicTime deadline, api::Done<api::LeaseKeepAliveResult> done) {
   if (PLANTED(replica_.options.mutants.renew_behind_apply))
     return ConfirmRenewal(id, ReadGate::Until::kApplied, deadline, std::move(done));
-  if (const std::optional<raft::Term> term = LedTerm()) ReadLog(*term);
+  const std::optional<raft::Term> term = LedTerm();
+  if (term.has_value()) ReadLog(*term);
   keeper_.Extend(id);
   const bool waits =
-      LedTerm() && revocations_.MayRevoke(id) && !PLANTED(replica_.options.mutants.renew_past_revocation);
+      term.has_value() && revocations_.MayRevoke(id) && !PLANTED(replica_.options.mutants.renew_past_revocation);
   ConfirmRenewal(id, waits ? ReadGate::Until::kApplied : ReadGate::Until::kLeaderIsConfirmed, deadline,
                  std::move(done));
 }

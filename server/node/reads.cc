@@ -114,7 +114,7 @@ void Reads::Txn(api::TxnRequest request, MonotonicTime deadline, api::Done<api::
 void Reads::CheckLeases(api::LeasesCheck check, api::StatusDone done) {
   if (replica_.stopping.load(std::memory_order_relaxed)) return done(api::ErrStopped());
   pool_.Post([this, check = std::move(check), done = std::move(done)]() mutable {
-    const std::shared_ptr<const storage::View> view = replica_.seams.state_machine.view();
+    const std::shared_ptr<const storage::View> view = View();
     done(check([&view](api::LeaseId id, api::VisitKey visit) { view->VisitLeaseKeys(id, visit); }));
   });
 }
