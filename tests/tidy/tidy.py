@@ -443,6 +443,7 @@ def check_format(tree):
             yield path, line, "format", "clang-format -i would change this file"
 
 
+# Each rule must object to its planted files, or to each set of them in a list.
 RULES = {
     check_arrows: ("raft/planted.h", '// x\n#pragma once\n#include "storage/engine/keys.h"\n'),
     check_cycles: ("server/a.cc", '#include "server/b.h"\n', "server/b.h", '#include "server/a.h"\n'),
@@ -460,7 +461,8 @@ RULES = {
     check_links: ("docs/planted.md", "[x](architecture.md#no-such-heading)\n"),
     check_way_of_a_put: (ARCHITECTURE, "\n## How a put is processed\n" + "| [x](x) | y |\n" * (PUT_FILES_MAX + 1)),
     check_folder_table: (ARCHITECTURE, "\n## Folders\n" + "".join(f"| `{f}` | x | `raft` |\n" for f in ARROWS)),
-    check_slots: ("tests/run", "suite_cluster() {\n", "tests/slots", "5 waits cluster 35\n"),
+    check_slots: [("tests/run", "suite_cluster() {\n", "tests/slots", rows)
+                  for rows in ("", f"0 waits cluster {LANE_MINUTES_MAX + 1}\n", f"{SLOTS} waits cluster 1\n0 waits cluster 1\n")],
     check_slot_number: (".ci/slot", "999999\n"),
     check_format: ("raft/planted.cc", "int  x ;\n"),
 }
@@ -471,7 +473,7 @@ def main():
     tree = Tree(os.path.abspath(root))
     passed = failed = 0
     for rule, planted in RULES.items():
-        if not list(rule(tree.with_files(*planted))):
+        if not all(list(rule(tree.with_files(*files))) for files in (planted if isinstance(planted, list) else [planted])):
             print(f"{SELF}:1: canary: {rule.__name__} does not find its planted violation")
             failed += 1
         else:
