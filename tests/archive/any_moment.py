@@ -1,11 +1,12 @@
 """Any revision and any second can be restored, although leaders were killed and the history was compacted."""
-import concurrent.futures
 import contextlib
+import functools
 import random
 import threading
 import time
 
 from canaries import must_fail
+from regent_test import threads
 from regent_test.clients import text
 from regent_test.healing_nodes import until
 from regent_test.object_stores import MinIO
@@ -24,16 +25,9 @@ class Recording:
         self.first = nodes[0].state().revision
         self.ranges, self.sent_at, self.answered_at = {}, {}, {}  # by revision
 
-    @contextlib.contextmanager
     def writing(self):
-        with concurrent.futures.ThreadPoolExecutor() as pool:
-            writers = [pool.submit(self.write, node, random.Random(self.chance.random())) for node in self.nodes]
-            try:
-                yield
-            finally:
-                self.stopping.set()
-            for writer in writers:
-                writer.result()
+        writers = [functools.partial(self.write, node, random.Random(self.chance.random())) for node in self.nodes]
+        return threads.beside(writers, self.stopping)
 
     def write(self, node, chance):
         with contextlib.closing(node.client()) as client:

@@ -1,6 +1,6 @@
 """A rolling upgrade in each phase of a live move (storage/cluster/move_state.h). The new program then ends the move."""
-import concurrent.futures
 import contextlib
+import functools
 import itertools
 import json
 import os
@@ -9,7 +9,7 @@ import threading
 from canaries import must_fail
 from from_kine import NO_FENCE
 from kine_server import Kine, change
-from regent_test import processes
+from regent_test import processes, threads
 from regent_test.clients import plain, text
 from regent_test.healing_nodes import until
 from release_upgrade import LAST_RELEASE
@@ -31,16 +31,8 @@ class Writers:
         self.nodes, self.stopping = nodes, threading.Event()
         self.acknowledged = {node: {} for node in nodes}  # the revision of each key
 
-    @contextlib.contextmanager
     def writing(self):
-        with concurrent.futures.ThreadPoolExecutor(len(self.nodes)) as pool:
-            writers = [pool.submit(self.write, node) for node in self.nodes]
-            try:
-                yield
-            finally:
-                self.stopping.set()
-            for writer in writers:
-                writer.result()
+        return threads.beside([functools.partial(self.write, node) for node in self.nodes], self.stopping)
 
     def write(self, node):
         with contextlib.closing(node.client(timeout=8)) as client:

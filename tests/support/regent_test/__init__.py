@@ -6,6 +6,7 @@ server_process   a server with its log; healing_nodes and object_stores build on
 ports            ports that no other test uses
 planting         a copy of the program with a planted bug
 clients          HTTP and etcd's JSON API
+threads          clients that work beside a test
 """
 from pathlib import Path
 
