@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -340,16 +341,26 @@ func LoopbackHost() string {
 	return fmt.Sprintf("127.%d.%d.%d", 16+rand.IntN(200), rand.IntN(256), 1+rand.IntN(254))
 }
 
-// FreePorts returns ports that are free at the moment.
+// Below the ports of the Python suites, and below those that the kernel gives to clients and to listeners on port 0.
+const firstPort, portCount = 12000, 10000
+
+var (
+	portOffset = rand.IntN(portCount)
+	portTurns  atomic.Int64
+)
+
+// FreePorts returns ports that are free at the moment. They are handed out in turn, so a server that is down keeps its own.
 func FreePorts(host string, count int) ([]int, error) {
 	var ports []int
-	for range count {
-		listener, err := net.Listen("tcp", host+":0")
-		if err != nil {
+	for failures := 0; len(ports) < count; {
+		port := firstPort + (portOffset+int(portTurns.Add(1)))%portCount
+		listener, err := net.Listen("tcp", fmt.Sprintf("%s:%d", host, port))
+		if err == nil {
+			listener.Close()
+			ports = append(ports, port)
+		} else if failures++; failures > 100 {
 			return nil, err
 		}
-		defer listener.Close()
-		ports = append(ports, listener.Addr().(*net.TCPAddr).Port)
 	}
 	return ports, nil
 }
