@@ -171,6 +171,14 @@ groups:
         annotations:
           summary: The Regent cluster {{ $labels.job }} is behind the source of its move.
           description: It cannot switch until it has caught up. Run "regent move status".
+      - alert: RegentMoveWarns
+        expr: max without (instance, pod, node) (regent_move_warnings) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The move of the Regent cluster {{ $labels.job }} needs attention.
+          description: Its source may refuse writes, lack its fence, or soon refuse the certificate. Run "regent move status".
       - alert: RegentMoveDiffers
         expr: max without (instance, pod, node) (regent_move_differs) == 1
         labels:

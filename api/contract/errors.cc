@@ -184,6 +184,8 @@ absl::Status ErrTooMuchWork(int64_t keys_max) {
                           std::to_string(keys_max) + " keys together: use fewer or smaller ranges in one request");
 }
 
+absl::Status ErrMoving() { return absl::Status(Code::kUnavailable, "etcdserver: the data is being moved"); }
+
 absl::Status ErrEventRefused() {
   return absl::Status(Code::kResourceExhausted,
                       "etcdserver: Kubernetes events are refused, because the store has reached 80% of its quota: "

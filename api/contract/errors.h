@@ -114,6 +114,9 @@ absl::Status ErrTooMuchWork(int64_t keys_max);
 // A Kubernetes event is refused, because the store is nearly full. etcd has no such rule.
 absl::Status ErrEventRefused();
 
+// A live move has refused a call without any effect, or has ended a stream, because the other side has or gets the newest data.
+absl::Status ErrMoving();
+
 // Errors of etcd's RPC library (grpc-go), which clients and tests also see.
 absl::Status ErrCallCanceled();            // the client cancelled or disconnected: "context canceled"
 absl::Status ErrCallDeadlineExceeded();    // the client's deadline passed: "context deadline exceeded"

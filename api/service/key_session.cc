@@ -65,6 +65,7 @@ class KeySession::Sink final : public WatchSink {
   Sink(std::shared_ptr<KeySession> session, uint64_t number) : session_(std::move(session)), number_(number) {}
 
   void Send(WatchMessage message) override {
+    has_begun_ = true;
     if (message.events.empty() && !message.canceled) return;
     std::vector<Change> changes;
     for (const SharedBytes& event : message.events) {
@@ -84,15 +85,21 @@ class KeySession::Sink final : public WatchSink {
   size_t unsent_bytes() const override { return session_->call_->unsent_bytes(); }
   bool MustWait() override { return session_->call_->MustWait(Call::Bulk::kEvents); }
 
+  // During a live move, a watch ends when its side does. The client of a stream would resume it, so the session does.
   void Finish(absl::Status status) override {
-    session_->serial_.Run([&session = *session_, number = number_, status = std::move(status)] {
-      if (number == session.watch_number_) session.Refuse(status);
+    constexpr int kFailedWatchesMax = 3;
+    session_->serial_.Run([&session = *session_, number = number_, has_begun = has_begun_, status = std::move(status)] {
+      if (number != session.watch_number_) return;
+      session.failed_watches_ = has_begun ? 0 : session.failed_watches_ + 1;
+      const bool has_moved = status == ErrMoving() || status == ErrTimeoutDueToConnectionLost();
+      has_moved&& session.failed_watches_ < kFailedWatchesMax ? session.OnChanges({}, {}) : session.Refuse(status);
     });
   }
 
  private:
   const std::shared_ptr<KeySession> session_;
   const uint64_t number_;
+  bool has_begun_ = false;
 };
 
 void KeySession::OnMessage(std::string_view message) {

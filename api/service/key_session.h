@@ -58,7 +58,7 @@ class KeySession : public std::enable_shared_from_this<KeySession> {
   virtual void Begin(std::string_view request) = 0;
   // The call has failed, or its client has gone, and no step is in progress.
   virtual void OnGivenUp() {}
-  // Changes of the watched keys, up to `revision`. If `changes` is empty, a compaction has ended the watch.
+  // Changes of the watched keys, up to `revision`. If `changes` is empty, a compaction or a live move has ended the watch.
   virtual void OnChanges(Revision /*revision*/, const std::vector<Change>& /*changes*/) {}
 
   // After an error, these fail the call and do not run `then`. It also does not run if the client has gone, except after
@@ -96,6 +96,7 @@ class KeySession : public std::enable_shared_from_this<KeySession> {
   std::optional<LeaderBoundStreams::Registration> leader_bound_;
   std::unique_ptr<WatchStream> watch_;
   uint64_t watch_number_ = 0;  // messages of earlier watches are ignored
+  int failed_watches_ = 0;     // in a row, before their first message
   bool has_request_ = false;
   bool is_writing_ = false;
   bool has_ended_ = false;

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <poll.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -56,14 +57,15 @@ std::vector<Command> MoveCommandTable() {
           {"move switch",
            "",
            "Stop etcd's writes, and answer all calls in this cluster.",
-           "It first checks that the hashes are equal, and that no client writes to etcd directly.\n",
-           {"--dry-run", "--quiet-time=", "--no-fence", "--source-is-gone", "--timeout="},
+           "It first checks that the hashes are equal, and that no client uses etcd directly.\n",
+           {"--dry-run", "--quiet-time=", "--no-fence", "--ignore-different-reads", "--source-is-gone",
+            "--ignore-other-members", "--timeout="},
            {}},
           {"move back",
            "[FILE]",
            "Stop all writes, and save a snapshot from which you restore etcd.",
            "Writes resume, on etcd, as soon as all its members run with that data.\n",
-           {"--wait", "--cancel", "--timeout="},
+           {"--dry-run", "--wait", "--cancel", "--timeout="},
            {}},
           {"move finish",
            "",
@@ -82,12 +84,16 @@ std::vector<FlagText> MoveFlagTexts() {
        {"--user=", "  --user=NAME            a user of etcd with the role root, unless the certificate names one\n"},
        {"--password-file=", "  --password-file=FILE   its password; /dev/stdin reads it from a pipe\n"},
        {"--json", "  --json                 print JSON\n"},
-       {"--dry-run", "  --dry-run              only check, and say what the switch would do\n"},
+       {"--dry-run", "  --dry-run              only check, and say what the command would do\n"},
        {"--quiet-time=",
         "  --quiet-time=TIME      for how long no client may have written to etcd directly (default 30s)\n"},
        {"--no-fence", "  --no-fence             needed for kine: accept that nothing stops its writes\n"},
+       {"--ignore-different-reads",
+        "  --ignore-different-reads\n                         switch although a compared read has differed\n"},
        {"--source-is-gone",
         "  --source-is-gone       etcd is lost for good: serve the copy, which may lack its last writes\n"},
+       {"--ignore-other-members",
+        "  --ignore-other-members with it: the members that --from does not name are lost, too\n"},
        {"--wait", "  --wait                 wait until the restored etcd accepts writes\n"},
        {"--cancel", "  --cancel               accept writes in this cluster again\n"},
        {"--timeout=", "  --timeout=TIME         how long the command waits (default 1h)\n"}});
@@ -114,6 +120,7 @@ class MoveClient {
 
  private:
   static constexpr int kPollMilliseconds = 200;
+  static constexpr Duration kLastingReason = std::chrono::seconds(3);
   static constexpr char kOlderServer[] = "the server runs an older version: upgrade and restart all nodes";
 
   absl::StatusOr<int> Status() {
@@ -135,21 +142,23 @@ class MoveClient {
 
   absl::Status Switch() {
     if (flags_.contains("source-is-gone")) {
-      return flags_.contains("dry-run") ? absl::InvalidArgumentError("--source-is-gone has no --dry-run")
-                                        : Order("switch?source-is-gone");
+      return flags_.contains("dry-run")
+                 ? absl::InvalidArgumentError("--source-is-gone has no --dry-run")
+                 : Order(flags_.contains("ignore-other-members") ? "switch?source-is-gone&ignore-other-members"
+                                                                 : "switch?source-is-gone");
     }
     const absl::StatusOr<std::chrono::nanoseconds> quiet =
         ParseDuration(flags_.try_emplace("quiet-time", "30s").first->second);
     if (!quiet.ok()) return absl::InvalidArgumentError(absl::StrCat("--quiet-time: ", quiet.status().message()));
     std::string choices;
-    for (const char* name : {"no-fence", "dry-run"}) {
+    for (const char* name : {"no-fence", "dry-run", "ignore-different-reads"}) {
       if (flags_.contains(name)) absl::StrAppend(&choices, "&", name);
     }
     REGENT_ASSIGN_OR_RETURN(
         const ControlResponse number,
         Send("POST", absl::StrCat("check?quiet=", std::chrono::ceil<std::chrono::seconds>(*quiet).count(), choices)));
     const std::string check = absl::StrCat("?check=", absl::StripAsciiWhitespace(number.body));
-    REGENT_RETURN_IF_ERROR(Await("verdict" + check));
+    REGENT_RETURN_IF_ERROR(Await("verdict" + check + choices));
     if (flags_.contains("dry-run")) {
       std::cout << "Nothing was changed.\n";
       return absl::OkStatus();
@@ -160,8 +169,17 @@ class MoveClient {
         absl::StrCat(status.message(), "\nThe switch may still take place: see regent move status."));
   }
 
+  absl::Status TryBack() {
+    if (words_.size() > 1 || flags_.contains("cancel") || flags_.contains("wait"))
+      return absl::InvalidArgumentError("--dry-run takes only a FILE");
+    REGENT_RETURN_IF_ERROR(Order("way-back", words_.empty() ? "FILE" : words_[0]));
+    std::cout << "Nothing was changed.\n";
+    return absl::OkStatus();
+  }
+
   // The file is created first, so that a wrong path stops no writes.
   absl::Status Back() {
+    if (flags_.contains("dry-run")) return TryBack();
     if (words_.size() + flags_.count("cancel") + flags_.count("wait") != 1)
       return absl::InvalidArgumentError("expected one of FILE, --wait and --cancel");
     if (words_.empty()) return flags_.contains("cancel") ? Order("cancel") : Await("following");
@@ -176,14 +194,17 @@ class MoveClient {
       saved = WriteFailure();
     unlink(partial.c_str());
     REGENT_RETURN_IF_ERROR(saved);
-    std::cout
-        << "Saved " << Printable(path)
-        << ". Stop all members of etcd, restore this file on each with etcdutl snapshot restore, and start them.\n"
-           "Writes then resume by themselves, on etcd. To wait for that, run: regent move back --wait\n";
+    std::cout << "Saved " << Printable(path)
+              << ". Stop all members of etcd, move their data away, restore this file as above, and start them.\n"
+                 "Writes then resume by themselves, on etcd. To wait for that, run: regent move back --wait\n";
     return absl::OkStatus();
   }
 
   absl::Status Save(int file) {
+    struct statvfs disk {};
+    const std::string free =
+        fstatvfs(file, &disk) == 0 && disk.f_blocks > 0 ? absl::StrCat("?free=", disk.f_bavail * disk.f_frsize) : "";
+    REGENT_RETURN_IF_ERROR(Order("way-back" + free, words_[0]));
     REGENT_RETURN_IF_ERROR(Order("back"));
     const TerminalLine line;
     for (uint64_t bytes = 0;;) {
@@ -200,14 +221,17 @@ class MoveClient {
                                            ". Run the command with another file"));
   }
 
-  absl::Status Order(const std::string& target) {
-    REGENT_ASSIGN_OR_RETURN(const ControlResponse response, Send("POST", target));
+  absl::Status Order(const std::string& target, std::string body = "") {
+    REGENT_ASSIGN_OR_RETURN(const ControlResponse response, Send("POST", target, std::move(body)));
     std::cout << response.body << std::flush;
     return absl::OkStatus();
   }
 
+  // A reason for the wait may need the operator, so one that lasts is printed whole, also for scripts.
   absl::Status Await(const std::string& target) {
     const TerminalLine line;
+    std::string last, printed;
+    MonotonicTime last_at;
     for (const MonotonicTime begun = SteadyNow();; poll(nullptr, 0, kPollMilliseconds)) {
       REGENT_ASSIGN_OR_RETURN(const ControlResponse response, Send("GET", target));
       const std::string progress(absl::StripAsciiWhitespace(response.body));
@@ -215,6 +239,12 @@ class MoveClient {
       if (response.status != kHttpInProgress) {
         std::cout << response.body << std::flush;
         return absl::OkStatus();
+      }
+      if (std::exchange(last, progress) != progress) last_at = SteadyNow();
+      if (target == "following" && SteadyNow() - last_at > kLastingReason &&
+          std::exchange(printed, progress) != progress) {
+        line.Show("");
+        std::cerr << "Waiting: " << progress << "\n";
       }
       if (SteadyNow() - begun > timeout_)
         return absl::AbortedError("it takes longer than --timeout: " + progress + ". See regent move status");

@@ -4,8 +4,10 @@
 
 #include <algorithm>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "api/contract/status_macros.h"
 #include "server/bucket/ca_certificates.h"
 #include "server/bucket/saved_text.h"
@@ -45,6 +47,15 @@ absl::StatusOr<std::string> ReadPassword(const std::string& path) {
   return lines[0];
 }
 
+// As for etcdctl's --endpoints, HOST:PORT is enough.
+std::string WithSchemes(const std::string& list, bool has_tls) {
+  std::vector<std::string> urls = absl::StrSplit(list, ',');
+  for (std::string& url : urls) {
+    if (!absl::StrContains(url, "/") && !url.starts_with("unix:")) url.insert(0, has_tls ? "https://" : "http://");
+  }
+  return absl::StrJoin(urls, ",");
+}
+
 }  // namespace
 
 absl::StatusOr<storage::MoveSource> ReadMoveSource(std::map<std::string, std::string> flags) {
@@ -53,7 +64,7 @@ absl::StatusOr<storage::MoveSource> ReadMoveSource(std::map<std::string, std::st
   if (flags["from"].find('@') != std::string::npos && !flags["from"].starts_with("unix:"))
     return absl::InvalidArgumentError(
         "--from takes no user or password: give the address where etcd or kine serves clients, not that of a database");
-  const absl::StatusOr<std::vector<Url>> urls = ParseUrls(flags["from"]);
+  const absl::StatusOr<std::vector<Url>> urls = ParseUrls(WithSchemes(flags["from"], !flags["cacert"].empty()));
   if (!urls.ok())
     return absl::InvalidArgumentError(
         absl::StrCat("--from: ", urls.status().message(), ". Write it like https://10.0.0.1:2379"));

@@ -1,5 +1,6 @@
 #include "server/control/describe_move.h"
 
+#include <algorithm>
 #include <array>
 
 #include "absl/strings/str_cat.h"
@@ -25,8 +26,10 @@ constexpr auto kPhaseWords = std::to_array<PhaseWords>({
     {"none", "there is no move", "To begin one on an empty cluster, run: regent move start --from=URL"},
     {"first_copy", "the cluster copies etcd's data", "Leave the clients on etcd until the copy is complete."},
     {"following", "the cluster follows etcd, which answers all calls",
-     "Point all clients at this cluster, one at a time. Then run: regent move switch",
-     "Point all clients at this cluster, one at a time. Then run: regent move switch --no-fence"},
+     "Point all clients at this cluster, one at a time. Then run: regent move switch\n"
+     "To give up the trial, point them at etcd again, and uninstall Regent on all nodes.",
+     "Point all clients at this cluster, one at a time. Then run: regent move switch --no-fence\n"
+     "To give up the trial, point them at kine again, and uninstall Regent on all nodes."},
     {"copying", "the cluster has fallen behind etcd's compaction, and copies its data again",
      "Wait for the copy. etcd answers all calls meanwhile.",
      "Wait for the copy. kine answers reads and writes meanwhile, but watches fail."},
@@ -62,7 +65,47 @@ std::string DirectWritesText(const storage::MoveRecord& move, KeyNames names) {
   return text;
 }
 
+std::span<const storage::SourceFinding> FindingsIn(const storage::MoveEvidence& evidence,
+                                                   const storage::MoveState& state) {
+  return evidence.judged == state ? std::span(evidence.findings) : std::span<const storage::SourceFinding>();
+}
+
+// What keeps the leader from going on.
+std::string ProblemOf(const storage::MoveRecord& move) {
+  const std::span<const storage::SourceFinding> findings = FindingsOf(move);
+  const auto found =
+      std::ranges::find_if(findings, [](const auto& one) { return one.warns && (one.stops || one.name == "fence"); });
+  return move.evidence.problem.empty() && found != findings.end() ? found->text : move.evidence.problem;
+}
+
 }  // namespace
+
+std::span<const storage::SourceFinding> FindingsOf(const storage::MoveRecord& move) {
+  return FindingsIn(move.evidence, move.state);
+}
+
+bool HasFinding(const storage::MoveRecord& move, std::string_view name) {
+  return std::ranges::count(FindingsOf(move), name, &storage::SourceFinding::name) > 0;
+}
+
+std::string FindingText(const storage::SourceFinding& finding, KeyNames names) {
+  if (finding.keys.empty() || names == KeyNames::kHidden) return Printable(finding.text);
+  return Printable(absl::StrCat(finding.text, " Its keys: ", absl::StrJoin(finding.keys, ", ")));
+}
+
+std::string FirstObstacle(const storage::MoveEvidence& evidence, const storage::MoveState& state, KeyNames names) {
+  const std::span<const storage::SourceFinding> findings = FindingsIn(evidence, state);
+  const auto obstacle = std::ranges::find_if(findings, &storage::SourceFinding::stops);
+  return obstacle == findings.end() ? "" : FindingText(*obstacle, names);
+}
+
+std::string MoveNoteLines(const storage::MoveRecord& move) {
+  std::string lines;
+  for (const storage::SourceFinding& finding : FindingsOf(move)) {
+    if (!finding.warns) absl::StrAppend(&lines, "Note: ", FindingText(finding, KeyNames::kShown), "\n");
+  }
+  return lines;
+}
 
 std::string AboutSource(const storage::MoveRecord& move, const std::string& sentence) {
   return absl::StrReplaceAll(sentence, {{"etcd", move.source.name()}});
@@ -81,6 +124,10 @@ std::string MovePhaseText(const storage::MoveRecord& move) {
 }
 
 std::string MoveAdvice(const storage::MoveRecord& move) {
+  if (move.state.phase == storage::MovePhase::kFollowing && (MoveDiffers(move) || !ProblemOf(move).empty()))
+    return "Do not switch yet, and point no more clients at this cluster: first remove the causes of the warnings.";
+  if (move.state.phase == storage::MovePhase::kServing && !MoveWarnings(move, KeyNames::kHidden).empty())
+    return "Heed the warnings first. regent move finish deletes them, and ends the way back.";
   const PhaseWords& words = WordsOf(move);
   return move.source.is_kine && words.kine_advice != nullptr ? words.kine_advice : AboutSource(move, words.advice);
 }
@@ -100,6 +147,7 @@ std::vector<std::pair<std::string, std::string>> MoveFactTexts(const storage::Mo
     facts.emplace_back("Lag", absl::StrCat(count(evidence.lag_ms), " ms for revision ", evidence.source_revision,
                                            ", at ", TimeText(evidence.at)));
   }
+  if (!move.state.IsIncomplete() && !evidence.copy.empty()) facts.emplace_back("New copy", Printable(evidence.copy));
   facts.emplace_back("Equal hashes",
                      evidence.equal_hashes == 0
                          ? "none compared yet"
@@ -127,8 +175,12 @@ std::vector<std::string> MoveWarnings(const storage::MoveRecord& move, KeyNames 
   }
   if (move.state.phase == storage::MovePhase::kLeaving)
     warnings.emplace_back("Writes are refused, because of regent move back.");
-  if (!evidence.problem.empty())
-    warnings.push_back(AboutSource(move, "The move from etcd waits: ") + Printable(evidence.problem));
+  bool has_problem = !evidence.problem.empty();
+  for (const storage::SourceFinding& finding : FindingsOf(move)) {
+    if (finding.warns) warnings.push_back(FindingText(finding, names));
+    has_problem &= !finding.text.ends_with(evidence.problem);
+  }
+  if (has_problem) warnings.push_back(AboutSource(move, "The move from etcd waits: ") + Printable(evidence.problem));
   return warnings;
 }
 
@@ -146,6 +198,12 @@ std::string MoveJson(const storage::MoveRecord& move, KeyNames names) {
     if (names == KeyNames::kShown) one.Text("key", Printable(write.key));
     writes.push_back(one.Number("at", write.at).Take());
   }
+  std::vector<std::string> findings;
+  for (const storage::SourceFinding& finding : FindingsOf(move)) {
+    JsonObject one;
+    one.Text("name", finding.name).Flag("warns", finding.warns).Flag("stops", finding.stops);
+    findings.push_back(one.Text("text", FindingText(finding, names)).Take());
+  }
   JsonObject object;
   object.Text("phase", WordsOf(move).name).Texts("from", move.source.urls).Text("version", move.source.version);
   object.Text("source", move.state.phase == storage::MovePhase::kNone ? "" : move.source.name());
@@ -155,7 +213,8 @@ std::string MoveJson(const storage::MoveRecord& move, KeyNames names) {
   object.Number("equal_hashes", evidence.equal_hashes).Number("hashed_revision", evidence.hashed_revision);
   object.Number("compared_reads", move.compared).Number("different_reads", move.different);
   object.Json("direct_writes", "[" + absl::StrJoin(writes, ",") + "]");
-  return object.Text("difference", Printable(evidence.difference)).Text("problem", Printable(evidence.problem)).Take();
+  object.Json("findings", evidence.judged == move.state ? "[" + absl::StrJoin(findings, ",") + "]" : "null");
+  return object.Text("difference", Printable(evidence.difference)).Text("problem", Printable(ProblemOf(move))).Take();
 }
 
 }  // namespace regent::server

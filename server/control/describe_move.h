@@ -1,7 +1,9 @@
 // The facts and sentences about a live move that the status, its page and `regent move` share. All functions are pure.
 #pragma once
 
+#include <span>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -22,5 +24,13 @@ std::vector<std::string> MoveWarnings(const storage::MoveRecord& move, KeyNames 
 std::string MoveLines(const storage::MoveRecord& move, KeyNames names);  // the phase and the facts
 std::string MoveJson(const storage::MoveRecord& move, KeyNames names);
 bool MoveDiffers(const storage::MoveRecord& move);
+
+// Of the leader's judgement of the source. There are none until it has judged the current state.
+std::span<const storage::SourceFinding> FindingsOf(const storage::MoveRecord& move);
+bool HasFinding(const storage::MoveRecord& move, std::string_view name);
+std::string FindingText(const storage::SourceFinding& finding, KeyNames names);
+std::string FirstObstacle(const storage::MoveEvidence& evidence, const storage::MoveState& state,
+                          KeyNames names);                   // or empty
+std::string MoveNoteLines(const storage::MoveRecord& move);  // the findings that are no warnings, with their keys
 
 }  // namespace regent::server

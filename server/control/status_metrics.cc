@@ -20,6 +20,7 @@ void SetMoveGauges(const storage::MoveRecord& move, Metrics& metrics) {
                                                                                                                  : 1);
   metrics.regent_move_lag_seconds.Set(move.state.TakesCopies() ? static_cast<double>(move.evidence.lag_ms) / 1000 : 0);
   metrics.regent_move_differs.Set(MoveDiffers(move) ? 1 : 0);
+  metrics.regent_move_warnings.Set(static_cast<double>(MoveWarnings(move, KeyNames::kHidden).size()));
 }
 
 void SetArchiveGauges(const ArchiveStatus& archive, Metrics& metrics) {

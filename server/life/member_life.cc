@@ -41,7 +41,7 @@ absl::StatusOr<std::unique_ptr<MemberLife>> MemberLife::Open(const Parts& parts,
   options.on_event = std::bind_front(&MemberLife::OnNodeEvent, &life);
   options.on_fatal = [&life](const std::string& why) { life.parts_.lifetime.Report(Failed{why}); };
   options.on_history = [&life](bool is_replaced) { life.archiver_->OnHistory(is_replaced); };
-  options.on_move = [&life](std::vector<int64_t> puts) { life.mover_->OnApplied(std::move(puts)); };
+  options.on_move = [&life](std::vector<std::string> reports) { life.mover_->OnApplied(std::move(reports)); };
   options.archive_status = [&life] { return life.archiver_->status(); };
   const NodeSeams seams{.raft_loop = loops.raft,
                         .log_loop = loops.log,
@@ -58,9 +58,10 @@ absl::StatusOr<std::unique_ptr<MemberLife>> MemberLife::Open(const Parts& parts,
                         .calls = loops.calls,
                         .disk_reads = loops.disk_reads};
   const Duration request_timeout = options.request_timeout();
+  const bool compacts = !options.compaction.off();
   REGENT_ASSIGN_OR_RETURN(life.node_, Node::Open(seams, std::move(options), storage.recovered));
   life.CreateArchiver(random.Next());
-  life.CreateMover(random.Next(), request_timeout);
+  life.CreateMover(random.Next(), request_timeout, compacts);
   return opened;
 }
 
@@ -82,7 +83,7 @@ void MemberLife::CreateArchiver(uint64_t seed) {
                       .defragment = [this] { node_->Defragment([](const absl::StatusOr<std::monostate>&) {}); }});
 }
 
-void MemberLife::CreateMover(uint64_t seed, Duration request_timeout) {
+void MemberLife::CreateMover(uint64_t seed, Duration request_timeout, bool compacts) {
   mover_ = std::make_unique<Mover>(MoveParts{.options = parts_.move,
                                              .node = *node_,
                                              .control = node_->control(),
@@ -93,8 +94,10 @@ void MemberLife::CreateMover(uint64_t seed, Duration request_timeout) {
                                              .files = *parts_.storage.files,
                                              .folder = parts_.storage.folder->snap_path(),
                                              .request_timeout = request_timeout,
+                                             .compacts = compacts,
                                              .seed = seed,
                                              .unix_seconds = [this] { return host_.UnixSeconds(); },
+                                             .command_format = [this] { return node_->command_format(); },
                                              .led_term = [this] { return node_->led_term(); },
                                              .propose = std::bind_front(&Node::ProposeOwn, node_.get())});
 }

@@ -67,7 +67,7 @@ class MemberLife {
   explicit MemberLife(const Parts& parts);
 
   void CreateArchiver(uint64_t seed);
-  void CreateMover(uint64_t seed, Duration request_timeout);
+  void CreateMover(uint64_t seed, Duration request_timeout, bool compacts);
   void StartNetwork();
   void OnNodeEvent(NodeEvent event);
   void OnRefused(Refused refused);

@@ -7,10 +7,12 @@
 #include "api/contract/status_macros.h"
 #include "glog/logging.h"
 #include "server/control/describe.h"
+#include "server/move/catch_up.h"
 #include "server/move/full_copy.h"
 #include "server/move/kine_keys.h"
 #include "server/move/move_lead.h"
 #include "server/move/move_routes.h"
+#include "server/move/source_version.h"
 #include "server/move/watched_revisions.h"
 
 namespace regent::server {
@@ -20,6 +22,10 @@ using storage::MovePhase;
 
 api::WatchCreate WatchOfKine(int64_t from) {
   return {.key = kKineKeys, .range_end = kKineWatchEnd, .start_revision = {from}};
+}
+
+int64_t StartOfWatch(const SourceMember& etcd, int64_t copied) {
+  return copied + (SourceVersion::Of(etcd.link->source().version).KeepsCompactedDeletes() ? 1 : 0);
 }
 
 absl::Status AddResponse(const absl::StatusOr<std::optional<std::string>>& response, WatchedRevisions& revisions) {
@@ -44,7 +50,8 @@ class Copier {
  private:
   static constexpr Duration kPause = std::chrono::milliseconds(200);
   static constexpr Duration kStallPatience = std::chrono::seconds(5);
-  static constexpr int64_t kBacklogRevisions = 100;
+  static constexpr Duration kMoment = std::chrono::milliseconds(500);
+  static constexpr int64_t kLagMillisecondsOfBacklog = 2000;
 
   absl::Status Step() {
     if (state_.phase == MovePhase::kServing && context_.record()->source.is_kine) {
@@ -55,6 +62,7 @@ class Copier {
     }
     if (!state_.TakesCopies() && !LacksUsers()) {
       lead_.With([](MoveNotes& notes) { notes.writers.Pause(); });
+      lead_.Note(MoveDuty::kCopier, absl::OkStatus());
       job_.WaitUntil([this] { return context_.state() != state_ || LacksUsers(); }, MoveJob::kPatience).IgnoreError();
       return absl::OkStatus();
     }
@@ -68,16 +76,19 @@ class Copier {
       return state_.phase == MovePhase::kFollowing ? lead_.ReportDifference(job_, state_, loss)
                                                    : absl::DataLossError(loss);
     }
-    if (state_.IsIncomplete() || LacksUsers()) return Copy(member, newest);
+    const bool lacks_keys = std::exchange(lacks_keys_, false) && state_.phase == MovePhase::kFollowing;
+    if (state_.IsIncomplete() || lacks_keys || LacksUsers())
+      return Copy(member, newest, state_.IsIncomplete() || lacks_keys);
     lead_.With([&](MoveNotes& notes) {
       notes.writers.Watch(newest, job_.Now());
-      notes.wants_hash = member.is_kine();  // after a power failure, SQLite may have used its last revisions again
+      notes.wants_hash |= member.is_kine();  // after a power failure, SQLite may have used its last revisions again
     });
-    absl::Status followed = Follow(member, own, newest);
+    absl::Status followed = CatchUpAndFollow(member, newest);
     if (member.link != context_.link.Load()) return absl::OkStatus();
-    if (!absl::IsOutOfRange(followed)) return followed;
+    if (!absl::IsOutOfRange(followed) || context_.state().phase != MovePhase::kFollowing) return followed;
     LOG(WARNING) << followed.message() << ": copying a snapshot";
-    return job_.Propose(storage::TransitionCommand(context_.state(), MovePhase::kCopying));
+    lacks_keys_ = true;
+    return absl::OkStatus();
   }
 
   bool LacksUsers() {
@@ -85,19 +96,34 @@ class Copier {
            lead_.With([](const MoveNotes& notes) { return notes.copies_done < notes.copies_wanted; });
   }
 
+  // OutOfRange: a full copy is needed, or costs less. After one, the watch gets its turn: the copy may have failed for lack of
+  // space, and a steady load would leave the same backlog each time.
+  absl::Status CatchUpAndFollow(const SourceMember& member, int64_t newest) {
+    if (member.is_kine()) return Follow(member, std::nullopt);
+    REGENT_ASSIGN_OR_RETURN(const CatchUp way,
+                            ChooseCatchUp(job_, member, StartOfWatch(member, context_.revision()), newest));
+    if (way == CatchUp::kSnapshot && !has_just_copied_)
+      return absl::OutOfRangeError("etcd's backlog has too many events for a watch");
+    if (way != CatchUp::kWatch) REGENT_RETURN_IF_ERROR(Follow(member, newest));
+    has_just_copied_ = false;
+    return Follow(member, std::nullopt);
+  }
+
   // One command takes all that has arrived while the last one was committed.
   //
-  // etcd sends a backlog in responses of up to 1,000 revisions, unless it may split them. But the time for that grows with the
-  // square of the number of events, to minutes for a large delete. So fragments are only for catching up.
-  absl::Status Follow(const SourceMember& member, int64_t from, int64_t newest) {
-    const bool is_behind = !member.is_kine() && newest - from > kBacklogRevisions;
+  // With a `goal`, it takes fragments until the store is at most a moment behind. Without, it ends when a backlog may build up.
+  absl::Status Follow(const SourceMember& member, std::optional<int64_t> goal) {
+    const auto goes_on = [this] { return context_.state().TakesCopies() && !LacksUsers(); };
+    if (!goes_on()) return absl::OkStatus();
+    const int64_t from = context_.revision();
     const std::string all(1, '\0');
-    const api::WatchCreate watch{.key = all, .range_end = all, .start_revision = {from}, .fragment = is_behind};
+    const api::WatchCreate watch{
+        .key = all, .range_end = all, .start_revision = {StartOfWatch(member, from)}, .fragment = goal.has_value()};
     SourceResponses responses(job_, member, kSourceWatch,
                               EncodeWatchRequest(member.is_kine() ? WatchOfKine(from) : watch));
     WatchedRevisions revisions(from, member.is_kine() ? WatchedRevisions::Of::kKine : WatchedRevisions::Of::kEtcd);
-    MonotonicTime sound_at = job_.Now();
-    while (context_.state().TakesCopies() && !LacksUsers() && !(is_behind && context_.revision() >= newest)) {
+    MonotonicTime sound_at = job_.Now(), goal_at = sound_at;
+    while (goes_on()) {
       const auto response = responses.Next(revisions.empty() ? kPause : Duration::zero());
       const bool is_idle = absl::IsDeadlineExceeded(response.status());
       if (!is_idle) {
@@ -115,8 +141,19 @@ class Copier {
         return absl::UnavailableError(member.url() + ": its watch has stalled");
       }
       lead_.Note(MoveDuty::kCopier, absl::OkStatus());
+      if (!goal.has_value() && !member.is_kine() && context_.revision() > from && (responses.was_full() || LagsFar()))
+        break;
+      if (!goal.has_value() || context_.revision() < *goal) continue;
+      const MonotonicTime set_at = std::exchange(goal_at, job_.Now());
+      REGENT_ASSIGN_OR_RETURN(goal, job_.ReadRevision(member));
+      if (goal_at - set_at < kMoment || *goal <= context_.revision()) break;
     }
     return absl::OkStatus();
+  }
+
+  bool LagsFar() {
+    return Lags() &&
+           lead_.With([](const MoveNotes& notes) { return notes.evidence.lag_ms; }) > kLagMillisecondsOfBacklog;
   }
 
   bool Lags() {
@@ -160,12 +197,16 @@ class Copier {
   }
 
   // A full copy costs the source and the link much, so the pause after a failure grows.
-  absl::Status Copy(const SourceMember& member, int64_t newest) {
+  absl::Status Copy(const SourceMember& member, int64_t newest, bool has_keys) {
     const uint64_t wanted = lead_.With([](const MoveNotes& notes) { return notes.copies_wanted; });
     pause_ = copy_pause_ = std::min<Duration>(2 * copy_pause_, std::chrono::minutes(1));
     const auto send = [this](const storage::SourceRevisions& revisions) { return Send(revisions); };
-    REGENT_RETURN_IF_ERROR(MakeFullCopy(job_, lead_, {member, newest, state_, send}));
-    lead_.With([wanted](MoveNotes& notes) { notes.copies_done = wanted; });
+    has_just_copied_ |= has_keys;
+    REGENT_RETURN_IF_ERROR(MakeFullCopy(job_, lead_, {member, newest, state_, has_keys, send}));
+    lead_.With([&](MoveNotes& notes) {
+      notes.copies_done = wanted;
+      notes.wants_hash |= has_keys;
+    });
     pause_ = copy_pause_ = kPause;
     return absl::OkStatus();
   }
@@ -189,6 +230,8 @@ class Copier {
   storage::MoveState state_;  // when the step began
   Duration pause_ = kPause, copy_pause_ = kPause;
   Duration stall_patience_ = kStallPatience;
+  bool lacks_keys_ = false;  // the next step makes a full copy
+  bool has_just_copied_ = false;
   bool has_watched_after_switch_ = false;
 };
 

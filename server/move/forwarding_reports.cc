@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "server/control/describe_move.h"
 #include "server/move/direct_writers.h"
 #include "server/move/kine_keys.h"
 #include "storage/disk/crc32c.h"
@@ -31,7 +32,14 @@ uint64_t ForwardingReports::DigestOf(const api::RangeRequest& request, const api
   return digest;
 }
 
+void ForwardingReports::OnRenewal(api::LeaseId id) {
+  const MutexLock lock(mutex_);
+  if (context_.ReadsFindings() && leases_.size() < kReportedPutsMax) leases_.insert(id.value);
+}
+
 void ForwardingReports::OnWrite(const api::WriteResult& result) {
+  if (const auto* grant = std::get_if<api::LeaseGrantResult>(&result))
+    OnRenewal(grant->id);  // its ID may be used again
   const auto* put = std::get_if<api::PutResult>(&result);
   const auto* txn = std::get_if<api::TxnResult>(&result);
   if (put == nullptr && (txn == nullptr || !HasPut(*txn))) return;
@@ -79,12 +87,19 @@ void ForwardingReports::Compare(const std::vector<Sample>& samples) {
   }
 }
 
+// Even an empty report tells a leader which is cut off from the source that it should hand over.
 void ForwardingReports::Report() {
+  const std::shared_ptr<SourceLink> link = context_.link.Load();
+  const bool is_wanted =
+      HasFinding(*context_.record(), kUnreachableSource) && link != nullptr && link->HasSoundMember();
   storage::MoveReport report;
   {
     const MutexLock lock(mutex_);
-    if ((report_.puts.empty() && report_.compared == 0) || is_reporting_.exchange(true)) return;
+    const bool is_empty = report_.puts.empty() && report_.compared == 0 && leases_.empty();
+    if ((is_empty && !is_wanted) || is_reporting_.exchange(true)) return;
     report = std::exchange(report_, {});
+    report.leases.assign(leases_.begin(), leases_.end());
+    leases_.clear();
   }
   const api::MoveRequest command =
       storage::MoveCommand(storage::MoveKind::kReport, {}, 0, storage::EncodeMoveReport(report));
@@ -93,6 +108,7 @@ void ForwardingReports::Report() {
     const MutexLock lock(mutex_);
     is_reporting_ = false;
     if (status.ok()) return;
+    if (leases_.size() < kReportedPutsMax) leases_.insert(report.leases.begin(), report.leases.end());
     if (report_.puts.size() + report.puts.size() < kReportedPutsMax)
       report_.puts.insert(report_.puts.end(), report.puts.begin(), report.puts.end());
     if (report.different == 0 || report_.different > 0) return;

@@ -1,10 +1,11 @@
-// Tells the cluster what this member has forwarded (storage::MoveReport): the revisions of its puts, and whether its own store
-// gives the same answer to one range in a hundred.
+// Tells the cluster what this member has forwarded (storage::MoveReport): the revisions of its puts, its renewals, and whether its
+// own store gives the same answer to one range in a hundred.
 //
 // Threads: any.
 #pragma once
 
 #include <atomic>
+#include <set>
 #include <vector>
 
 #include "server/move/move_context.h"
@@ -17,6 +18,7 @@ class ForwardingReports {
 
   // With the source's results.
   void OnWrite(const api::WriteResult& result);
+  void OnRenewal(api::LeaseId id);
   void OnRange(const api::RangeRequest& request, const api::RangeResult& result);
   // Call it twice a second.
   void Tick();
@@ -36,6 +38,7 @@ class ForwardingReports {
   std::atomic<bool> is_comparing_{false}, is_reporting_{false};
   Mutex mutex_;
   storage::MoveReport report_ ABSL_GUARDED_BY(mutex_);
+  std::set<int64_t> leases_ ABSL_GUARDED_BY(mutex_);  // for the next report
   std::vector<Sample> samples_ ABSL_GUARDED_BY(mutex_);
 };
 

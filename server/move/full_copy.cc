@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "api/contract/status_macros.h"
+#include "raft/planted_bug.h"
 #include "server/control/describe.h"
 #include "server/move/kine_lists.h"
 #include "storage/etcd_file/etcd_users.h"
@@ -18,7 +19,7 @@ class FullCopier {
 
   absl::Status Run() {
     REGENT_RETURN_IF_ERROR(context_.files.CreateFolder(context_.folder));
-    if (copy_.state.IsIncomplete()) lead_.With([](MoveNotes& notes) { notes.writers.Pause(); });
+    if (copy_.has_keys) lead_.With([](MoveNotes& notes) { notes.writers.Pause(); });
     return copy_.member.is_kine() ? CopyKine() : CopyEtcd();
   }
 
@@ -34,7 +35,10 @@ class FullCopier {
     REGENT_ASSIGN_OR_RETURN(const api::AuthState users, storage::ReadEtcdUsers(*reader));
     if (users.DiffersFrom(*context_.store.auth()))
       REGENT_RETURN_IF_ERROR(job_.Propose(storage::UsersCommand(copy_.state, users)));
-    if (!copy_.state.IsIncomplete()) return absl::OkStatus();
+    if (!copy_.has_keys) return absl::OkStatus();
+    REGENT_RETURN_IF_ERROR(BeginKeys([&](const storage::SnapshotCopy& into) {
+      return storage::FindOtherHistory(*reader, into, !copy_.state.IsIncomplete());
+    }));
     return CopyKeys(std::bind_front(storage::CopySnapshot, std::ref(*reader)));
   }
 
@@ -48,10 +52,29 @@ class FullCopier {
     };
     REGENT_RETURN_IF_ERROR(ListKine(job_, copy_.member, copy_.newest, add));
     REGENT_RETURN_IF_ERROR(list.Finish());
+    REGENT_RETURN_IF_ERROR(BeginKeys(
+        [&](const storage::SnapshotCopy& into) { return storage::FindOtherHistory(list, copy_.newest, into); }));
     return CopyKeys([&](const storage::SnapshotCopy& into, storage::SendRevisions send) -> Copied {
       REGENT_RETURN_IF_ERROR(storage::CopyKeyList(list, copy_.newest, into, send));
       return storage::CopiedSnapshot{.compacted = copy_.newest};
     });
+  }
+
+  // An incomplete store cannot become one that differs, because that may be restored and served.
+  absl::Status BeginKeys(absl::FunctionRef<absl::StatusOr<std::string>(const storage::SnapshotCopy&)> find_difference) {
+    const std::shared_ptr<const storage::Rows> rows = context_.store.view()->Freeze();
+    storage::SortedRows scratch = NewScratch("/move-keys");
+    REGENT_ASSIGN_OR_RETURN(const std::string difference, find_difference({*rows, scratch}));
+    if (!difference.empty() && !PLANTED(context_.options.mutants.copies_other_history)) {
+      if (!state_.IsIncomplete()) REGENT_RETURN_IF_ERROR(lead_.ReportDifference(job_, state_, difference));
+      lead_.With([&](MoveNotes& notes) { notes.evidence.difference = difference; });
+      return state_.IsIncomplete() ? absl::DataLossError(difference + ". Begin again with a new cluster")
+                                   : absl::AbortedError(difference);
+    }
+    if (state_.IsIncomplete()) return absl::OkStatus();
+    REGENT_RETURN_IF_ERROR(job_.Propose(storage::TransitionCommand(state_, storage::MovePhase::kCopying)));
+    state_.phase = storage::MovePhase::kCopying;
+    return absl::OkStatus();
   }
 
   absl::Status CopyKeys(absl::FunctionRef<Copied(const storage::SnapshotCopy&, storage::SendRevisions)> read) {
@@ -65,8 +88,8 @@ class FullCopier {
                             read({*rows, scratch, context_.options.batch_bytes}, send));
     if (copied.compacted > context_.store.view()->compacted().value)
       REGENT_RETURN_IF_ERROR(
-          job_.Propose(storage::MoveCommand(storage::MoveKind::kCompaction, copy_.state, copied.compacted)));
-    api::MoveRequest follow = storage::TransitionCommand(copy_.state, storage::MovePhase::kFollowing);
+          job_.Propose(storage::MoveCommand(storage::MoveKind::kCompaction, state_, copied.compacted)));
+    api::MoveRequest follow = storage::TransitionCommand(state_, storage::MovePhase::kFollowing);
     storage::MoveSource source = context_.record()->source;
     if (std::exchange(source.empty_row, copied.empty_row) != copied.empty_row)
       follow.data = storage::EncodeMoveSource(source);
@@ -131,6 +154,7 @@ class FullCopier {
   MoveLead& lead_;
   const FullCopy& copy_;
   MoveContext& context_ = job_.context();
+  storage::MoveState state_ = copy_.state;
 };
 
 }  // namespace

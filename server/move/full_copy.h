@@ -10,10 +10,12 @@ struct FullCopy {
   SourceMember member;
   int64_t newest = 0;  // its revision, read linearizably and after the store's
   storage::MoveState state;
+  bool has_keys = false;  // otherwise, only the users are copied
   storage::SendRevisions send;
 };
 
-// Copies the users. In an incomplete state, it also copies the keys, and then lets the cluster follow.
+// The store stays complete until the source's data has arrived, and has turned out to continue its history. If it does not, the
+// cluster differs. After a copy of the keys, it follows.
 absl::Status MakeFullCopy(MoveJob& job, MoveLead& lead, const FullCopy& copy);
 
 }  // namespace regent::server

@@ -1,19 +1,38 @@
 #include "server/move/grpc_source.h"
 
+#include <poll.h>
+
+#include <algorithm>
+
 #include "api/contract/errors.h"
 #include "server/config/url.h"
+#include "server/net/look_up.h"
 #include "server/runtime/pool.h"
 #include "server/spare/grpc_calls.h"
 
 namespace regent::server {
 namespace {
 
+bool AcceptsConnection(const SocketAddress& address) {
+  constexpr int kPatienceMilliseconds = 1000;
+  const absl::StatusOr<OwnedFd> socket = BeginConnect(address);
+  if (!socket.ok()) return false;
+  pollfd connected{.fd = socket->get(), .events = POLLOUT};
+  return poll(&connected, 1, kPatienceMilliseconds) == 1 && ConnectError(socket->get()) == 0;
+}
+
 class ChannelToEtcd final : public SourceChannel {
  public:
-  ChannelToEtcd(GrpcClient& client, std::shared_ptr<GrpcChannel> channel, const ResponseMemory& memory)
-      : client_(client), channel_(std::move(channel)), memory_(memory) {}
+  ChannelToEtcd(GrpcClient& client, SocketAddress address, const GrpcClient::EtcdTls* tls, const ResponseMemory& memory)
+      : client_(client), address_(std::move(address)), channel_(GrpcClient::OpenEtcd(address_, tls)), memory_(memory) {}
 
   bool is_connected() const override { return channel_->is_connected(); }
+  bool IsListening() override {
+    if (address_.is_unix) return AcceptsConnection(address_);
+    return std::ranges::any_of(
+        LookUp(address_.host).value_or(std::vector<std::string>()),
+        [this](const std::string& ip) { return AcceptsConnection({.host = ip, .port = address_.port}); });
+  }
   void Unary(const char* path, std::shared_ptr<api::Call> call, std::string_view request) override {
     ForwardUnary(client_, path, call, request)->Start(channel_);
   }
@@ -31,6 +50,7 @@ class ChannelToEtcd final : public SourceChannel {
 
  private:
   GrpcClient& client_;
+  const SocketAddress address_;
   const std::shared_ptr<GrpcChannel> channel_;
   const ResponseMemory& memory_;
 };
@@ -65,10 +85,8 @@ MoveOptions GrpcSource::Options() {
   const auto open = [this](const std::string& text, const storage::MoveSource& source) {
     const Url url = ParseUrl(text).value();
     const GrpcClient::EtcdTls tls{source.authorities, source.certificate, source.key};
-    GrpcClient& calls = client();
     const SocketAddress address{.is_unix = url.is_unix(), .host = url.host, .port = static_cast<uint16_t>(url.port)};
-    return std::make_shared<ChannelToEtcd>(calls, GrpcClient::OpenEtcd(address, url.is_secure() ? &tls : nullptr),
-                                           *memory_);
+    return std::make_shared<ChannelToEtcd>(client(), address, url.is_secure() ? &tls : nullptr, *memory_);
   };
   return {.open_channel = open,
           .new_worker = [](const std::string& name) { return std::make_shared<ThreadWorker>(name); }};

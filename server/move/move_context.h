@@ -10,7 +10,9 @@
 #include "api/service/backend.h"
 #include "server/members/cluster_status.h"
 #include "server/move/source_link.h"
+#include "server/move/source_verdict.h"
 #include "storage/disk/files.h"
+#include "storage/disk/formats.h"
 #include "storage/mvcc/published.h"
 #include "storage/state/move_commands.h"
 #include "storage/state/state_machine.h"
@@ -27,8 +29,10 @@ struct MoveParts {
   storage::Files& files;
   std::string folder;  // for temporary files
   Duration request_timeout{0};
+  bool compacts = false;  // automatically, when it serves
   uint64_t seed = 0;
   std::function<double()> unix_seconds;
+  std::function<uint8_t()> command_format;  // of the cluster
   // On the raft loop, as in Node:
   std::function<uint64_t()> led_term;
   std::function<void(api::WriteRequest, uint64_t term, api::StatusDone)> propose;
@@ -44,6 +48,7 @@ struct MoveContext : MoveParts {
   }
   storage::MoveState state() const { return record()->state; }
   int64_t revision() const { return store.view()->revision().value; }
+  bool ReadsFindings() const { return command_format() >= storage::kFindingsFormat; }  // all members do
   int64_t Seconds() const { return static_cast<int64_t>(unix_seconds()); }
 
   // `term`: the only one in which the command may take effect; 0: any.
@@ -54,8 +59,8 @@ struct MoveContext : MoveParts {
   }
 
   const std::shared_ptr<const storage::MoveRecord> none = std::make_shared<storage::MoveRecord>();
-  storage::Published<SourceLink> link;         // null: there is no move, or it has just begun
-  std::atomic<int64_t> forwarded_revision{0};  // the highest of a put that any member has reported
+  storage::Published<SourceLink> link;  // null: there is no move, or it has just begun
+  std::atomic<uint64_t> reports{0};     // how many of any member were applied
   std::atomic<bool> is_stopped{false};
 };
 
@@ -75,16 +80,6 @@ inline absl::StatusOr<SourceMember> ChooseSourceMember(const MoveContext& contex
       link != nullptr ? link->Choose() : absl::UnavailableError("not connected to the source yet");
   if (!index.ok()) return index.status();
   return SourceMember{std::move(link), *index};
-}
-
-// The numbers of this move's fences among the source's alarms.
-inline std::set<uint32_t> FencesIn(const api::AlarmResult& list, const storage::MoveRecord& record) {
-  std::set<uint32_t> fences;
-  for (const api::AlarmMember& alarm : list.alarms) {
-    const auto number = static_cast<uint32_t>(alarm.member_id);
-    if (alarm.alarm == api::AlarmType::kCorrupt && alarm.member_id == record.FenceId(number)) fences.insert(number);
-  }
-  return fences;
 }
 
 }  // namespace regent::server

@@ -1,14 +1,19 @@
 #include "server/move/move_endpoints.h"
 
+#include <algorithm>
+
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "api/contract/status_macros.h"
 #include "server/control/control_endpoints.h"
 #include "server/control/describe.h"
 #include "server/control/describe_move.h"
+#include "server/members/archive_status.h"
 #include "server/move/source_checks.h"
+#include "server/move/step_texts.h"
 #include "server/runtime/printable.h"
 #include "server/runtime/random.h"
+#include "storage/etcd_file/etcd_snapshot.h"
 
 namespace regent::server {
 namespace {
@@ -53,7 +58,9 @@ MoveEndpoints::Result MoveEndpoints::Dispatch(const HttpRequest& request) {
   if (route == "GET /move/following") return Following();
   if (route == "POST /move/check") return Check(request);
   if (route == "GET /move/verdict") return Verdict(request);
-  if (route == "POST /move/switch") return request.HasQuery("source-is-gone") ? SwitchWithoutSource() : Switch(request);
+  if (route == "POST /move/switch")
+    return request.HasQuery("source-is-gone") ? SwitchWithoutSource(request) : Switch(request);
+  if (route == "POST /move/way-back") return WayBack(request);
   if (route == "POST /move/back") return Back();
   if (route == "POST /move/piece") return Piece(request);
   if (route == "POST /move/cancel")
@@ -77,8 +84,28 @@ absl::Status MoveEndpoints::CheckConsent(const HttpRequest& request) const {
 
 std::string MoveEndpoints::Named(const std::string& text) const { return AboutSource(*record_, text); }
 
+// Findings hold for one state, so a new one has none at first. False: the leader has not judged it in time.
+bool MoveEndpoints::AwaitJudgement(Duration patience) {
+  const auto is_judged = [this] {
+    record_ = context_.record();
+    return record_->evidence.judged == record_->state || !context_.ReadsFindings();
+  };
+  return job_.WaitUntil(is_judged, context_.node.HasLeader() ? patience : Duration::zero()).ok();
+}
+
+absl::Status MoveEndpoints::CheckFindings() {
+  const storage::MoveState state = record_->state;
+  const bool is_judged = AwaitJudgement(3 * MoveJob::kPatience);
+  if (record_->state != state) return absl::AbortedError("the move has gone on: see regent move status");
+  if (!is_judged) return absl::UnavailableError(Named("the leader has not surveyed etcd yet: try again"));
+  const std::string obstacle = FirstObstacle(record_->evidence, state, KeyNames::kShown);
+  return obstacle.empty() ? absl::OkStatus() : absl::FailedPreconditionError(obstacle);
+}
+
 MoveEndpoints::Result MoveEndpoints::Status(const HttpRequest& request) {
+  const bool is_judged = AwaitJudgement(std::chrono::seconds(3));
   std::vector<std::string> warnings = MoveWarnings(*record_, KeyNames::kShown);
+  if (!is_judged) warnings.push_back(Named("The leader has not surveyed etcd in this phase yet."));
   if (!context_.node.HasLeader()) warnings.emplace_back("This node has no leader, so all of this may be outdated.");
   if (const std::shared_ptr<SourceLink> link = context_.link.Load(); link != nullptr && record_->state.TakesCopies()) {
     for (const std::string& failure : link->Failures())
@@ -86,7 +113,7 @@ MoveEndpoints::Result MoveEndpoints::Status(const HttpRequest& request) {
   }
   const int exit_code = warnings.empty() ? kExitDone : kExitNot;
   if (request.Query("format") == "json") return Answer({exit_code, MoveJson(*record_, KeyNames::kShown)});
-  std::string text = MoveLines(*record_, KeyNames::kShown);
+  std::string text = MoveLines(*record_, KeyNames::kShown) + MoveNoteLines(*record_);
   for (const std::string& warning : warnings) text += "Warning: " + warning + "\n";
   return Answer({exit_code, text + MoveAdvice(*record_)});
 }
@@ -114,70 +141,76 @@ MoveEndpoints::Result MoveEndpoints::Start(const HttpRequest& request) {
 }
 
 MoveEndpoints::Result MoveEndpoints::Following() {
+  std::string reason = FirstObstacle(record_->evidence, record_->state, KeyNames::kShown);
+  if (reason.empty() || record_->state.IsIncomplete()) reason = record_->evidence.problem;
   if (record_->state.IsIncomplete() || record_->state.phase == MovePhase::kLeaving)
-    return MoveInProgress(record_->evidence.problem.empty() ? MovePhaseText(*record_) : record_->evidence.problem);
+    return MoveInProgress(reason.empty() ? MovePhaseText(*record_) : reason);
   REGENT_RETURN_IF_ERROR(Require(MovePhase::kFollowing));
   const absl::StatusOr<SourceMember> member = ChooseSourceMember(context_);
   if (!member.ok()) return MoveInProgress(std::string(member.status().message()));
   const absl::StatusOr<api::AlarmResult> list =
       member->is_kine() ? api::AlarmResult() : job_.Ask(*member, AlarmOnSource({}));
   if (!list.ok()) return MoveInProgress(std::string(list.status().message()));
-  if (!FencesIn(*list, *record_).empty()) return MoveInProgress("lifting etcd's alarm");
-  if (record_->returned_fence != 0) {
-    return MoveDone(
-        "etcd accepts writes again, and this cluster follows it. Delete the saved file.\n"
-        "Point the clients at etcd to end the trial, or switch again.");
+  if (!FencesIn(list->alarms, *record_).empty())
+    return MoveInProgress(reason.empty() ? "lifting etcd's alarm" : reason);
+  if (record_->returned_fence != 0 && !list->alarms.empty()) return MoveInProgress(kSourceHasAlarm);
+  std::string warnings;
+  if (!AwaitJudgement(MoveJob::kPatience) || record_->state.phase != MovePhase::kFollowing)
+    return MoveInProgress(Named("surveying etcd"));
+  for (const storage::SourceFinding& finding : FindingsOf(*record_)) {
+    if (finding.warns && finding.name != "fence")
+      absl::StrAppend(&warnings, "Warning: ", FindingText(finding, KeyNames::kShown), "\n");
   }
-  return MoveDone(Named("The cluster follows etcd, and forwards its own clients' calls there.\n") +
+  if (record_->returned_fence != 0) {
+    return MoveDone(warnings +
+                    "etcd accepts writes again, and this cluster follows it. Delete the saved file.\n"
+                    "Point the clients at etcd to end the trial, or switch again.");
+  }
+  return MoveDone(Named("The cluster follows etcd, and forwards its own clients' calls there.\n") + warnings +
                   MoveAdvice(*record_));
 }
 
 // A member that does not respond would keep its watchers on the wrong side, and a recovery from it would lose the step.
-absl::Status MoveEndpoints::CheckCluster(MovePhase phase) {
+absl::StatusOr<ClusterStatus> MoveEndpoints::CheckCluster(MovePhase phase) {
   REGENT_RETURN_IF_ERROR(Require(phase));
   REGENT_ASSIGN_OR_RETURN(const ClusterStatus cluster, job_.ReadClusterStatus());
-  if (!cluster.alarms.empty()) return absl::FailedPreconditionError("this cluster has an alarm: see regent status");
+  // A cluster that is full may still go back.
+  const auto stops = [phase](const api::AlarmMember& one) {
+    return phase != MovePhase::kServing || one.alarm != api::AlarmType::kNoSpace;
+  };
+  if (std::ranges::any_of(cluster.alarms, stops))
+    return absl::FailedPreconditionError("this cluster has an alarm: see regent status");
   for (const MemberStatus& member : cluster.members) {
     if (!Responds(member) && member.id != cluster.member_id)
       return absl::UnavailableError(NameOf(cluster, member.id) + " does not respond: start it, or run regent remove");
   }
-  return absl::OkStatus();
+  return cluster;
 }
 
 MoveEndpoints::Result MoveEndpoints::Check(const HttpRequest& request) {
   const int64_t quiet = NumberInQuery(request, "quiet");
   if (quiet < 0 || quiet > kQuietSecondsMax)
     return absl::InvalidArgumentError("--quiet-time must be between 0s and 168h");
-  REGENT_RETURN_IF_ERROR(CheckCluster(MovePhase::kFollowing));
+  REGENT_RETURN_IF_ERROR(CheckCluster(MovePhase::kFollowing).status());
   if (!request.HasQuery("dry-run")) REGENT_RETURN_IF_ERROR(CheckConsent(request));
   REGENT_RETURN_IF_ERROR(job_.Propose(storage::MoveCommand(storage::MoveKind::kCheck, record_->state, quiet)));
   return MoveDone(std::to_string(context_.record()->check));
 }
 
 MoveEndpoints::Result MoveEndpoints::Verdict(const HttpRequest& request) {
-  REGENT_RETURN_IF_ERROR(CheckCluster(MovePhase::kFollowing));
+  REGENT_ASSIGN_OR_RETURN(const ClusterStatus cluster, CheckCluster(MovePhase::kFollowing));
   if (NumberInQuery(request, "check") != record_->check)
     return absl::AbortedError("another switch was ordered: see regent move status");
   if (record_->evidence.checked != record_->check)
     return MoveInProgress("watching for direct writes, and comparing the hashes");
   if (!record_->evidence.refusal.empty()) return absl::FailedPreconditionError(record_->evidence.refusal);
-  const std::string proof =
-      absl::StrCat("The hashes are equal at revision ", record_->evidence.hashed_revision,
-                   Named(", and no client has written to etcd directly for "), record_->quiet_seconds, " seconds.\n");
-  if (record_->source.is_kine) {
-    return MoveDone(
-        proof +
-        "The switch changes nothing in kine, and takes over only the keys below /. Later writes to kine are lost.\n"
-        "To undo it by hand, and lose the writes since the switch, stop all nodes of Regent for good, and restart the "
-        "clients on kine.");
+  if (record_->different > 0 && !request.HasQuery("ignore-different-reads")) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        Named("this cluster would have answered a read differently from etcd, for "), record_->different_key,
+        ". Compare both sides' answers, and if the difference is harmless, add --ignore-different-reads"));
   }
-  return MoveDone(absl::StrCat(
-      proof, "The switch raises the alarm CORRUPT on etcd, for the invented member ",
-      record_->FenceId(record_->state.fence + 1),
-      ". That damages nothing,\nbut etcd then refuses all writes and reports itself as unhealthy.\n"
-      "To return with all writes, run: regent move back FILE\n"
-      "To undo it by hand, and lose the writes since the switch, stop all nodes of Regent for good, and run on "
-      "etcd: etcdctl alarm disarm"));
+  REGENT_RETURN_IF_ERROR(CheckFindings());  // the check may be old
+  return MoveDone(SwitchText(*record_, cluster, context_.compacts));
 }
 
 MoveEndpoints::Result MoveEndpoints::Switch(const HttpRequest& request) {
@@ -200,7 +233,7 @@ MoveEndpoints::Result MoveEndpoints::Switch(const HttpRequest& request) {
                             ". Try again");
 }
 
-MoveEndpoints::Result MoveEndpoints::SwitchWithoutSource() {
+MoveEndpoints::Result MoveEndpoints::SwitchWithoutSource(const HttpRequest& request) {
   REGENT_RETURN_IF_ERROR(Require(MovePhase::kFollowing));
   const auto link = std::make_shared<SourceLink>(record_->source, context_.options, context_.loop);
   for (SourceMember member{link, 0}; member.index < link->size(); ++member.index) {
@@ -209,14 +242,29 @@ MoveEndpoints::Result MoveEndpoints::SwitchWithoutSource() {
       return absl::FailedPreconditionError(member.url() +
                                            " still answers: stop it for good, or switch without --source-is-gone");
   }
+  for (size_t member = 0; member < link->size(); ++member) {
+    if (!link->IsListening(member)) continue;
+    return absl::FailedPreconditionError(absl::StrCat(
+        record_->source.urls[member], Named(" refuses this cluster's calls, but still accepts connections, so etcd may "
+                                            "serve other clients. Stop it for good, or "
+                                            "repeat regent move start with valid credentials")));
+  }
+  const std::vector<storage::EtcdMember>& voters = record_->evidence.voters;
+  std::vector<std::string> unseen;
+  for (const storage::EtcdMember& voter : voters) {
+    if (!voter.has_url || voters.size() > link->size()) unseen.push_back(voter.name);
+  }
+  if (!unseen.empty() && !request.HasQuery("ignore-other-members")) {
+    return absl::FailedPreconditionError(
+        "the URLs do not lead to all members of etcd, so some may still serve. Make sure that " +
+        ListText(unseen, "and") + " cannot run again, and add --ignore-other-members");
+  }
   // Reports take a second to arrive, and the leader surveys the source every two.
-  const auto signs_of_life = [this] {
-    return std::pair(context_.record()->evidence.at, context_.forwarded_revision.load());
-  };
+  const auto signs_of_life = [this] { return std::pair(context_.record()->evidence.at, context_.reports.load()); };
   job_.Sleep(std::chrono::seconds(2));
   const auto before = signs_of_life();
   job_.Sleep(MoveJob::kPatience);
-  if (signs_of_life() != before)
+  if (signs_of_life() != before || HasFinding(*context_.record(), kRefusingSource))
     return absl::FailedPreconditionError(
         Named("etcd still answers another node: stop it for good, or switch without --source-is-gone"));
   return Change(
@@ -229,6 +277,8 @@ MoveEndpoints::Result MoveEndpoints::SwitchWithoutSource() {
 
 // The evidence is deleted, so this is the last chance to show a difference.
 MoveEndpoints::Result MoveEndpoints::Finish() {
+  REGENT_RETURN_IF_ERROR(Require(MovePhase::kServing));
+  REGENT_RETURN_IF_ERROR(CheckFindings());
   std::string text = MoveDiffers(*record_) ? MoveLines(*record_, KeyNames::kShown) : "";
   text += record_->source.is_kine
               ? "The move is finished. Make sure that kine is stopped: nothing watches it for writes any more."
@@ -238,11 +288,36 @@ MoveEndpoints::Result MoveEndpoints::Finish() {
   return Change(MovePhase::kServing, MovePhase::kNone, text);
 }
 
-MoveEndpoints::Result MoveEndpoints::Back() {
+absl::Status MoveEndpoints::CheckWayBack() {
   if (record_->state.phase != MovePhase::kLeaving) {
-    REGENT_RETURN_IF_ERROR(CheckCluster(MovePhase::kServing));
-    REGENT_RETURN_IF_ERROR(Change(MovePhase::kServing, MovePhase::kLeaving, "").status());
+    REGENT_ASSIGN_OR_RETURN(const ClusterStatus cluster, CheckCluster(MovePhase::kServing));
+    REGENT_RETURN_IF_ERROR(
+        storage::CheckWayBack(record_->source, cluster.archive != nullptr && cluster.archive->timeline != 0));
+    AwaitJudgement(MoveJob::kPatience);
+    for (const storage::SourceFinding& finding : FindingsOf(*record_)) {
+      if (finding.name == kExpiredCertificate) return absl::FailedPreconditionError(finding.text);
+    }
   }
+  REGENT_RETURN_IF_ERROR(context_.files.CreateFolder(context_.folder));
+  return storage::EtcdSnapshot::CheckRoom(*context_.store.view(), context_.files, context_.folder,
+                                          {.free_bytes_min = context_.options.free_bytes_min});
+}
+
+MoveEndpoints::Result MoveEndpoints::WayBack(const HttpRequest& request) {
+  REGENT_RETURN_IF_ERROR(CheckWayBack());
+  const int64_t bytes = context_.store.view()->logical_size(), free = NumberInQuery(request, "free");
+  if (free >= 0 && free < bytes) {
+    return absl::ResourceExhaustedError(absl::StrCat(request.body, " needs at least ",
+                                                     BytesText(static_cast<uint64_t>(bytes)), ", but its disk has ",
+                                                     BytesText(static_cast<uint64_t>(free)), ": choose another place"));
+  }
+  return MoveDone(WayBackText(*record_, bytes, context_.store.auth()->enabled, request.body));
+}
+
+MoveEndpoints::Result MoveEndpoints::Back() {
+  REGENT_RETURN_IF_ERROR(CheckWayBack());
+  if (record_->state.phase != MovePhase::kLeaving)
+    REGENT_RETURN_IF_ERROR(Change(MovePhase::kServing, MovePhase::kLeaving, "").status());
   snapshot_ = context_.node.OpenSnapshot();
   snapshot_state_ = context_.state();
   snapshot_offset_ = 0;

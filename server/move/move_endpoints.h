@@ -6,13 +6,15 @@
 //   GET  /move/following  succeeds when the cluster follows the source, and that takes writes
 //   POST /move/check      ?quiet=SECONDS   asks the leader whether the cluster may switch; answers with the number of this check
 //   GET  /move/verdict    ?check=NUMBER    says what the switch will do, or why it is refused
-//   POST /move/switch     ?check=NUMBER, or ?source-is-gone
+//   POST /move/switch     ?check=NUMBER, or ?source-is-gone, perhaps with &ignore-other-members
+//   POST /move/way-back   ?free=BYTES      checks the way back, and says how to restore the file that the body names
 //   POST /move/back       stops the writes, and begins a snapshot
 //   POST /move/piece      ?offset=BYTES    the next bytes of it; the last ones have the status 200
 //   POST /move/cancel     of the way back
 //   POST /move/finish
 //
-// With kine, a check needs &no-fence or &dry-run, and its switch needs &no-fence.
+// After compared reads have differed, a verdict and its switch need &ignore-different-reads. With kine, a check needs
+// &no-fence or &dry-run, and its switch needs &no-fence.
 //
 // Owner: one worker.
 #pragma once
@@ -42,15 +44,19 @@ class MoveEndpoints {
   Result Check(const HttpRequest& request);
   Result Verdict(const HttpRequest& request);
   Result Switch(const HttpRequest& request);
-  Result SwitchWithoutSource();
+  Result SwitchWithoutSource(const HttpRequest& request);
   Result Finish();
+  Result WayBack(const HttpRequest& request);
   Result Back();
   Result Piece(const HttpRequest& request);
   Result Change(storage::MovePhase from, storage::MovePhase to, const std::string& text);
   absl::Status Require(storage::MovePhase phase) const;
   absl::Status CheckConsent(const HttpRequest& request) const;
   std::string Named(const std::string& text) const;  // as AboutSource
-  absl::Status CheckCluster(storage::MovePhase phase);
+  absl::StatusOr<ClusterStatus> CheckCluster(storage::MovePhase phase);
+  absl::Status CheckWayBack();
+  bool AwaitJudgement(Duration patience);
+  absl::Status CheckFindings();
 
   MoveContext& context_;
   MoveJob job_;

@@ -49,9 +49,17 @@ absl::StatusOr<ClusterStatus> MoveJob::ReadClusterStatus() {
   return Await<ClusterStatus>([this](api::Done<ClusterStatus> done) { context_.control.ReadStatus(std::move(done)); });
 }
 
+// The link of the way back accepts any cluster, and is replaced only a moment after the state.
 absl::StatusOr<SourceMember> MoveJob::ChooseMember() {
-  for (int left = 25; left > 0 && !ChooseSourceMember(context_).ok(); --left) Sleep(std::chrono::milliseconds(20));
-  return ChooseSourceMember(context_);
+  for (int left = 25;; --left) {
+    absl::StatusOr<SourceMember> member = ChooseSourceMember(context_);
+    const std::shared_ptr<const storage::MoveRecord> record = context_.record();
+    if (member.ok() && record->state.phase != storage::MovePhase::kLeaving &&
+        member->link->source().cluster_id != record->source.cluster_id)
+      member = absl::UnavailableError("not connected to the source yet");
+    if (member.ok() || left == 0) return member;
+    Sleep(std::chrono::milliseconds(20));
+  }
 }
 
 absl::StatusOr<SourceMember> MoveJob::ConnectApart(const SourceMember& member) {
@@ -73,7 +81,7 @@ SourceResponses::SourceResponses(MoveJob& job, const SourceMember& member, const
   constexpr size_t kInboxBytesMax = 4 << 20;
   const auto on_message = [inbox = inbox_, worker = job.worker()](std::string message) {
     const MutexLock lock(inbox->mutex);
-    inbox->bytes += message.size();
+    if ((inbox->bytes += message.size()) > kInboxBytesMax) inbox->was_full = true;
     inbox->messages.push_back(std::move(message));
     worker->Wake();
   };

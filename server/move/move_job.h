@@ -100,6 +100,7 @@ class SourceResponses {
 
   // nullopt: the stream has ended with success. DeadlineExceeded: nothing has arrived in time.
   absl::StatusOr<std::optional<std::string>> Next(Duration patience);
+  bool was_full() const { return inbox_->was_full.load(); }  // so the source may have a backlog
 
  private:
   struct Inbox {
@@ -107,6 +108,7 @@ class SourceResponses {
     std::deque<std::string> messages ABSL_GUARDED_BY(mutex);
     std::optional<absl::Status> end ABSL_GUARDED_BY(mutex);
     std::atomic<size_t> bytes{0};
+    std::atomic<bool> was_full{false};
   };
 
   MoveJob& job_;

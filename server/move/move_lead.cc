@@ -1,10 +1,10 @@
 #include "server/move/move_lead.h"
 
+#include <algorithm>
 #include <cmath>
 
 #include "api/contract/status_macros.h"
 #include "glog/logging.h"
-#include "server/move/source_checks.h"
 
 namespace regent::server {
 
@@ -21,6 +21,12 @@ bool MoveLead::Note(MoveDuty duty, const absl::Status& status) {
   LOG_IF(WARNING, has_failed && problem.empty()) << "the move waits: " << status.message();
   problem = has_failed ? std::string(status.message().substr(0, kProblemBytesMax)) : "";
   return has_failed;
+}
+
+void MoveLead::OnReport(const storage::MoveReport& report, MonotonicTime now) {
+  const MutexLock lock(mutex_);
+  for (const int64_t revision : report.puts) notes_.writers.OnForwarded(revision);
+  for (const int64_t lease : report.leases) notes_.renewals.OnForwarded({lease}, now);
 }
 
 absl::Status MoveLead::ReportDifference(MoveJob& job, const storage::MoveState& state, const std::string& difference) {
@@ -40,10 +46,14 @@ storage::MoveEvidence MoveLead::Evidence(const MoveContext& context) {
   for (const std::string& problem : notes_.problems) {
     if (evidence.problem.empty()) evidence.problem = problem;
   }
-  if (evidence.problem.empty() && notes_.has_other_alarm && context.state().TakesCopies())
-    evidence.problem = kSourceHasAlarm;
-  if (notes_.newest_fence > context.state().fence && context.state().TakesCopies())
-    evidence.problem = "writes fail, because a recovery has lost the switch that fenced etcd: run regent move switch";
+  if (!context.ReadsFindings()) {
+    const auto warning = std::ranges::find_if(evidence.findings, &storage::SourceFinding::warns);
+    if (evidence.problem.empty() && warning != evidence.findings.end()) evidence.problem = warning->text;
+    evidence.judged = {};
+    evidence.findings.clear();
+    evidence.voters.clear();
+    evidence.quota_bytes = 0;
+  }
   const std::optional<MonotonicTime> since = notes_.writers.watched_since();
   evidence.watched_since = since.has_value() ? seconds_of(*since) : 0;
   evidence.direct_writes.clear();

@@ -1,8 +1,8 @@
 // The leader's duties in a live move, for one term. Each runs on a worker of its own until the lead is ended:
 //
 //   copier   brings the source's revisions and users into the store, by a watch or from a snapshot
-//   stepper  surveys the source, copies its leases, and carries out move_steps.h. It gives up the leadership if only
-//            other members reach kine
+//   stepper  surveys and judges the source, copies its leases, and carries out move_steps.h. It gives up the leadership
+//            if only other members reach the source
 //   prover   copies compactions, compares hashes, and decides whether the cluster may switch
 //
 // Threads: any.
@@ -13,6 +13,7 @@
 #include <optional>
 #include <string>
 
+#include "server/move/direct_renewals.h"
 #include "server/move/direct_writers.h"
 #include "server/move/move_job.h"
 
@@ -25,13 +26,12 @@ struct MoveNotes {
   storage::MoveEvidence evidence;       // without `problem` and the direct writes
   std::array<std::string, 3> problems;  // by MoveDuty
   DirectWriters writers;
+  DirectRenewals renewals;
   // For the users: a snapshot that begins while `copies_wanted` has a value sets `copies_done` to it.
   uint64_t copies_wanted = 0, copies_done = 0;
   bool wants_hash = false;  // before it is due
   // Of the last survey:
-  int64_t surveyed_check = 0;  // MoveRecord::check when it began
-  bool has_other_alarm = false;
-  uint32_t newest_fence = 0;
+  int64_t surveyed_check = 0;  // MoveRecord::check when it began, if it was complete
   bool has_same_users = false;
   // All members of the source have been restored with this fence, and are now as described.
   uint32_t restored_fence = 0;
@@ -50,6 +50,7 @@ class MoveLead {
   }
   // After each round of a duty. Returns whether it has failed, and was not just overtaken by a new state.
   bool Note(MoveDuty duty, const absl::Status& status);
+  void OnReport(const storage::MoveReport& report, MonotonicTime now);
   // Ends the following for good.
   absl::Status ReportDifference(MoveJob& job, const storage::MoveState& state, const std::string& difference);
   storage::MoveEvidence Evidence(const MoveContext& context);

@@ -17,6 +17,10 @@ struct MoveMutants {
   bool reads_past_fence = false;
   bool forwards_unchecked = false;
   bool fences_with_nospace = false;
+  bool trusts_urls = false;
+  bool trusts_leases = false;
+  bool ignores_other_fences = false;
+  bool copies_other_history = false;
   // With kine:
   bool answers_while_holding = false;
   bool keeps_late_writes = false;

@@ -19,6 +19,8 @@ class SourceChannel {
  public:
   virtual ~SourceChannel() = default;
   virtual bool is_connected() const = 0;  // a call connects it
+  // Whether something accepts connections at its address, even if no call succeeds. Blocks for a few seconds at most.
+  virtual bool IsListening() = 0;
   // Also for a stream with one request and one response.
   virtual void Unary(const char* path, std::shared_ptr<api::Call> call, std::string_view request) = 0;
   virtual std::unique_ptr<api::StreamHandler> Stream(const char* path, std::shared_ptr<api::Call> call) = 0;

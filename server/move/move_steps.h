@@ -3,13 +3,16 @@
 //
 //   phase       the survey shows                                 step
 //   holding     this fence, and the store's contents             propose serving
-//               anything else after the time limit               propose following
+//               an obstacle, or anything else after the limit    propose following
 //               not this fence                                   raise it. Writes that it refuses are routed again
 //               this fence, and other users                      propose following: only a snapshot has the passwords
 //               this fence, the store's revision, other leases   copy the leases
 //   serving     not this fence, as after `etcdctl alarm disarm`  raise it
+//               fences without effect                            renew them
 //   leaving     this fence and the store's keys everywhere       propose following
-//   the others  a fence up to this one                           lift it
+//               no effect of a fence                             raise or renew it: this one only if the source was restored
+//               this fence, and NOSPACE                          disarm that. The survey's own test of the quota raises it
+//   the others  a fence up to this one, and all writes           lift it
 //
 // At most one side accepts writes, even if the state and the survey are outdated, a former leader still acts, and steps take
 // effect late or twice. Two facts ensure that: a fence is lifted only after the log has given it up, and the cluster serves
@@ -37,27 +40,34 @@ struct StoreContents {
   bool operator==(const StoreContents&) const = default;
 };
 
-struct SourceSurvey {
+// As source_verdict.h judges a survey.
+struct SourceFacts {
   std::set<uint32_t> fences;
   // Read linearizably from the same member, and after the fences. So a fence in the survey has frozen these keys and leases.
   StoreContents contents;
   // Only for leaving: all members of the source show these fences, and the store's hash. Members that were not restored may
   // form a cluster of their own, whose fence must stay.
   bool is_unanimous = false;
+  // Tried after the fences were listed. In etcd 3.4 and 3.5, any change of the alarm NOSPACE ends their effect.
+  bool takes_writes = false;
+  bool was_restored = false;     // it has shown the fence of this way back
+  bool lacks_space = false;      // it has raised the alarm NOSPACE
+  bool may_lack_writes = false;  // it is behind the store, or not the only cluster at the URLs
+  bool has_obstacle = false;     // a finding stops the next step
 };
 
 struct MoveFacts {
   storage::MoveState state;
-  StoreContents store;                 // at the same entry as `state`
-  std::optional<SourceSurvey> survey;  // the last one
-  bool is_late = false;                // only for holding; it does not matter for safety
+  StoreContents store;                // at the same entry as `state`
+  std::optional<SourceFacts> survey;  // the last one
+  bool is_late = false;               // only for holding; it does not matter for safety
   bool is_kine = false;
 };
 
 struct MoveStep {
-  enum class Kind : uint8_t { kNothing, kRaise, kLift, kCopyLeases, kPropose };
+  enum class Kind : uint8_t { kNothing, kRaise, kLift, kRenew, kEndNoSpace, kCopyLeases, kPropose };
   Kind kind = Kind::kNothing;
-  uint32_t fence = 0;                                 // kRaise and kLift
+  uint32_t fence = 0;  // kRaise and kLift. kRenew lifts all of the survey, and raises this one
   storage::MovePhase to = storage::MovePhase::kNone;  // kPropose
   bool operator==(const MoveStep&) const = default;
 };

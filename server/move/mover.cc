@@ -18,16 +18,14 @@ std::shared_ptr<MoveLead> Mover::lead() {
 }
 
 // A snapshot can skip a whole move, but then no call has been routed by it.
-void Mover::OnApplied(std::vector<int64_t> forwarded_puts) {
+void Mover::OnApplied(std::vector<std::string> reports) {
   if (context_.store.move_record() != nullptr) has_moved_ = true;
   if (!has_moved_) return;
-  for (const int64_t revision : forwarded_puts)
-    context_.forwarded_revision = std::max(context_.forwarded_revision.load(), revision);
-  context_.loop.Post([this, puts = std::move(forwarded_puts)] {
+  context_.reports += reports.size();
+  context_.loop.Post([this, reports = std::move(reports)] {
     if (const std::shared_ptr<MoveLead> leading = lead()) {
-      leading->With([&](MoveNotes& notes) {
-        for (const int64_t revision : puts) notes.writers.OnForwarded(revision);
-      });
+      for (const std::string& report : reports)
+        leading->OnReport(storage::ParseMoveReport(report).value_or(storage::MoveReport()), context_.loop.Now());
     }
     Review();
   });

@@ -24,7 +24,7 @@ class Mover {
 
   api::Backend& backend() { return backend_; }
   // Call it at the start, and as NodeOptions::on_move.
-  void OnApplied(std::vector<int64_t> forwarded_puts);
+  void OnApplied(std::vector<std::string> reports);
   // For the paths of move_endpoints.h.
   void Handle(const HttpRequest& request, HttpDone done);
   // Ends the watches and the workers. Calls on the source are ended by the owner of the channels.

@@ -5,6 +5,7 @@
 #include "api/contract/status_macros.h"
 #include "api/contract/validate.h"
 #include "raft/planted_bug.h"
+#include "server/move/current_snapshot.h"
 #include "server/move/kine_keys.h"
 #include "server/move/routed_call.h"
 #include "server/move/routed_watch.h"
@@ -85,21 +86,6 @@ class WholeRange final : public api::SlicedRange {
   api::RangeResult result_;
 };
 
-class CompleteSnapshot final : public api::SnapshotStream {
- public:
-  explicit CompleteSnapshot(MoveContext& context) : context_(context), stream_(context.node.OpenSnapshot()) {}
-
-  void Next(size_t bytes, api::Done<api::SnapshotPiece> done) override {
-    if (context_.state().IsIncomplete())
-      return done(absl::FailedPreconditionError("the copy of etcd is incomplete: see regent move status"));
-    stream_->Next(bytes, std::move(done));
-  }
-
- private:
-  MoveContext& context_;
-  const std::unique_ptr<api::SnapshotStream> stream_;
-};
-
 }  // namespace
 
 // The revision first, because the move is published before it.
@@ -138,7 +124,7 @@ void MovingBackend::PrepareForKine(const api::WriteRequest& write, api::StatusDo
   if (grant->ttl > api::kLeaseTtlSecondsMax) return done(api::ErrLeaseTtlTooLarge());
   context_.Propose(storage::LeasesCommand(state, {{grant->ttl, grant->ttl}}), 0,
                    [done = std::move(done)](const absl::Status& status) mutable {
-                     done(absl::IsAborted(status) ? storage::ErrMoving() : status);
+                     done(absl::IsAborted(status) ? api::ErrMoving() : status);
                    });
 }
 
@@ -241,8 +227,16 @@ void MovingBackend::LeaseKeepAlive(api::LeaseId id, api::Done<api::LeaseKeepAliv
       !first.ok() || first->is_final ? answer(std::move(first)) : after_read(std::move(answer));
     });
   };
+  const auto source = [=, this](const SourceMember& member, MonotonicTime until,
+                                api::Done<api::LeaseKeepAliveResult> answer) {
+    auto noted = [=, this, answer = std::move(answer)](absl::StatusOr<api::LeaseKeepAliveResult> result) mutable {
+      if (result.ok()) reports_.OnRenewal(id);
+      answer(std::move(result));
+    };
+    member.link->Ask(member.index, RenewalOnSource(id), until, std::move(noted));
+  };
   RouteCall<api::LeaseKeepAliveResult>(context_, CallKind::kRead, MonotonicTime::max(), std::move(done),
-                                       {store, Asking(RenewalOnSource(id))});
+                                       {store, source});
 }
 
 void MovingBackend::LeaseTimeToLive(api::LeaseId id, bool keys, api::Done<api::LeaseTimeToLiveResult> done) {
@@ -291,8 +285,6 @@ void MovingBackend::Status(api::Done<api::StatusResult> done) {
   });
 }
 
-std::unique_ptr<api::SnapshotStream> MovingBackend::OpenSnapshot() {
-  return std::make_unique<CompleteSnapshot>(context_);
-}
+std::unique_ptr<api::SnapshotStream> MovingBackend::OpenSnapshot() { return OpenCurrentSnapshot(context_, *this); }
 
 }  // namespace regent::server

@@ -39,8 +39,7 @@ class MovingBackend final : public api::Backend {
   std::unique_ptr<api::WatchStream> OpenWatch(std::shared_ptr<api::WatchSink> sink) override;
   // With the source's version until the move is finished. kube-apiserver chooses its features by it.
   void Status(api::Done<api::StatusResult> done) override;
-  // Refused while a snapshot is copied: the store is incomplete then, and at first has no users to protect it.
-  std::unique_ptr<api::SnapshotStream> OpenSnapshot() override;
+  std::unique_ptr<api::SnapshotStream> OpenSnapshot() override;  // as in current_snapshot.h
 
   bool HasLeader() const override { return node_.HasLeader(); }
   bool ExpectsLeader() const override { return node_.ExpectsLeader(); }

@@ -3,6 +3,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "api/contract/status_macros.h"
+#include "raft/planted_bug.h"
+#include "server/control/describe_move.h"
 #include "server/move/kine_lists.h"
 #include "server/move/move_lead.h"
 #include "server/move/source_checks.h"
@@ -150,6 +152,7 @@ class Prover {
     if (own != theirs)
       return absl::StrCat("at revision ", at, ", ", member.url(), " has the hash ", theirs, ", and the copy ", own);
     lead_.With([&](MoveNotes& notes) {
+      if (record_->state.phase != MovePhase::kServing) notes.evidence.difference.clear();
       ++notes.evidence.equal_hashes;
       notes.evidence.hashed_revision = at;
       notes.evidence.hashed_at = context_.Seconds();
@@ -184,7 +187,13 @@ class Prover {
     REGENT_RETURN_IF_ERROR(AwaitNotes([&](const MoveNotes& notes) {
       const std::optional<MonotonicTime> since = notes.writers.watched_since();
       return notes.surveyed_check >= record_->check && since.has_value() &&
-             job_.Now() - *since >= quiet + DirectWriters::kGrace;
+             job_.Now() - *since >= quiet + DirectWriters::kGrace &&
+             (member.is_kine() || notes.renewals.Covers(quiet + DirectRenewals::kGrace));
+    }));
+    // A direct lease becomes a finding with the end of its survey.
+    REGENT_RETURN_IF_ERROR(AwaitNotes([this, covered = job_.Now()](const MoveNotes& notes) {
+      return PLANTED(context_.options.mutants.trusts_leases) ||
+             (!notes.renewals.IsUndecided(covered) && notes.renewals.Direct().empty());
     }));
     REGENT_RETURN_IF_ERROR(Compare(ChooseIdleMember(member)));
     if (!member.is_kine() && !SourceVersion::Of(record_->source.version).HasAuthStatus())
@@ -226,8 +235,9 @@ class Prover {
                           record_->quiet_seconds, " seconds: ", keys,
                           ". Point it at this cluster, and try again after that time. regent move status shows more");
     }
-    if (notes.surveyed_check >= record_->check && notes.has_other_alarm) return kSourceHasAlarm;
-    if (waited < MoveJob::kPatience) return "";
+    if (notes.surveyed_check < record_->check && waited < MoveJob::kPatience) return "";
+    std::string obstacle = FirstObstacle(notes.evidence, record_->state, KeyNames::kShown);
+    if (!obstacle.empty() || waited < MoveJob::kPatience) return obstacle;
     const std::string& of_copier = notes.problems[static_cast<size_t>(MoveDuty::kCopier)];
     return of_copier.empty() ? notes.problems[static_cast<size_t>(MoveDuty::kStepper)] : of_copier;
   }
@@ -235,11 +245,14 @@ class Prover {
   absl::Status FindRestore() {
     const uint32_t fence = record_->state.fence;
     const std::shared_ptr<SourceLink> link = context_.link.Load();
-    if (link == nullptr || lead_.With([fence](const MoveNotes& notes) { return notes.restored_fence == fence; }))
-      return absl::OkStatus();
+    const auto is_due = [&](const MoveNotes& notes) {
+      return notes.restored_fence != fence && notes.evidence.judged == record_->state &&
+             FirstObstacle(notes.evidence, record_->state, KeyNames::kHidden).empty();
+    };
+    if (link == nullptr || !lead_.With(is_due)) return absl::OkStatus();
     for (SourceMember member{link, 0}; member.index < link->size(); ++member.index) {
-      REGENT_ASSIGN_OR_RETURN(const api::AlarmResult alarms, job_.Ask(member, AlarmOnSource({})));
-      if (!FencesIn(alarms, *record_).contains(fence))
+      REGENT_ASSIGN_OR_RETURN(const api::AlarmResult list, job_.Ask(member, AlarmOnSource({})));
+      if (!FencesIn(list.alarms, *record_).contains(fence))
         return absl::UnavailableError(member.url() + " is not restored from the last file yet");
     }
     REGENT_ASSIGN_OR_RETURN(const IdentifiedSource found, IdentifySource(job_, link));
@@ -252,7 +265,7 @@ class Prover {
       if (is_equal) continue;
       job_.Sleep(seconds(5));
       return absl::DataLossError(member.url() +
-                                 " has other data: run regent move back again, and restore without --bump-revision");
+                                 " has other data: restore the last file again, without --bump-revision");
     }
     lead_.With([&](MoveNotes& notes) {
       notes.restored_fence = fence;

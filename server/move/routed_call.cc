@@ -34,9 +34,9 @@ void RoutedCall::Route() {
     case MoveRoute::kSource:
       return UseSource(state);
     case MoveRoute::kWait:
-      return RouteLater(storage::ErrMoving());
+      return RouteLater(api::ErrMoving());
     case MoveRoute::kUnavailable:
-      return Finish(storage::ErrMoving());
+      return Finish(api::ErrMoving());
   }
 }
 
@@ -44,8 +44,8 @@ void RoutedCall::Route() {
 void RoutedCall::UseStore(const storage::MoveState& routed) {
   AskStore([self = shared_from_this(), routed](const absl::Status& status) {
     const bool is_wrong =
-        self->kind_ == Kind::kWrite ? !status.ok() && status == storage::ErrMoving() : self->context_.state() != routed;
-    is_wrong ? self->RouteLater(storage::ErrMoving()) : self->Finish(status);
+        self->kind_ == Kind::kWrite ? !status.ok() && status == api::ErrMoving() : self->context_.state() != routed;
+    is_wrong ? self->RouteLater(api::ErrMoving()) : self->Finish(status);
   });
 }
 
@@ -86,8 +86,8 @@ void RoutedCall::ReadAfterFences(const SourceMember& member) {
   auto read = [self = shared_from_this(), member,
                record = context_.record()](const absl::StatusOr<api::AlarmResult>& alarms) {
     if (!alarms.ok()) return self->OnSourceAnswer(alarms.status());
-    if (record->salt == 0 || !MayReadFromSource(FencesIn(*alarms, *record), self->context_.options.mutants))
-      return self->RouteLater(storage::ErrMoving());
+    if (record->salt == 0 || !MayReadFromSource(FencesIn(alarms->alarms, *record), self->context_.options.mutants))
+      return self->RouteLater(api::ErrMoving());
     self->AskSource(member, std::bind_front(&RoutedCall::OnSourceAnswer, self));
   };
   member.link->Ask(member.index, AlarmOnSource({}), deadline_, std::move(read));
@@ -105,7 +105,7 @@ void RoutedCall::ConfirmKineAnswer(const absl::Status& answer) {
       case KineAnswer::kUndecided:
         return self->RunLater([self, answer] { self->ConfirmKineAnswer(answer); }, api::ErrTimeout());
       case KineAnswer::kVoid:
-        return self->RouteLater(storage::ErrMoving());
+        return self->RouteLater(api::ErrMoving());
       case KineAnswer::kUnknown:
         return self->Finish(api::ErrTimeout());
     }
@@ -117,7 +117,7 @@ void RoutedCall::ConfirmKineAnswer(const absl::Status& answer) {
 
 void RoutedCall::OnSourceAnswer(const absl::Status& status) {
   if (status.ok()) return Finish(status);
-  if (status == api::ErrCorrupt() || status == storage::ErrMoving()) return RouteLater(storage::ErrMoving());
+  if (status == api::ErrCorrupt() || status == api::ErrMoving()) return RouteLater(api::ErrMoving());
   const absl::Status error = ErrorForClient(status);
   const bool may_repeat = kind_ != Kind::kWrite && absl::IsUnavailable(error);
   may_repeat ? RouteLater(error) : Finish(error);

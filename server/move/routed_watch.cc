@@ -64,7 +64,7 @@ void RoutedWatch::Review() {
   Run([this](RoutedWatch&) {
     if (context_.is_stopped.load()) return End(api::ErrStopped());
     const MoveRoute route = RouteOfWatch(*context_.record(), context_.options.mutants);
-    if (route == MoveRoute::kUnavailable) return End(storage::ErrMoving());
+    if (route == MoveRoute::kUnavailable) return End(api::ErrMoving());
     if (store_ == nullptr && source_ == nullptr) return Connect();
     if (store_ != nullptr ? IsStoreSuperseded() : route == MoveRoute::kStore) Leave();
   });
@@ -152,18 +152,17 @@ void RoutedWatch::Send(api::WatchMessage message) {
 }
 
 void RoutedWatch::Deliver(api::WatchMessage message) {
-  if (store_ != nullptr && message.revision.value > own_revision_ && IsStoreSuperseded())
-    return End(storage::ErrMoving());
+  if (store_ != nullptr && message.revision.value > own_revision_ && IsStoreSuperseded()) return End(api::ErrMoving());
   const bool is_progress = message.watch_id == kNoWatchId && !message.created && !message.canceled;
   client_->Send(std::move(message));
-  if (is_progress && is_leaving_) End(storage::ErrMoving());
+  if (is_progress && is_leaving_) End(api::ErrMoving());
 }
 
 void RoutedWatch::Leave() {
   if (std::exchange(is_leaving_, true)) return;
-  if (!has_ordered_progress_) return End(storage::ErrMoving());
+  if (!has_ordered_progress_) return End(api::ErrMoving());
   Pass(api::WatchProgress());
-  context_.loop.PostAfter(kProgressPatience, [self = shared_from_this()] { self->Finish(storage::ErrMoving()); });
+  context_.loop.PostAfter(kProgressPatience, [self = shared_from_this()] { self->Finish(api::ErrMoving()); });
 }
 
 void RoutedWatch::Finish(absl::Status status) {

@@ -9,6 +9,7 @@
 #include "server/config/url.h"
 #include "server/control/describe.h"
 #include "server/move/kine_lists.h"
+#include "server/move/move_routes.h"
 #include "server/move/source_version.h"
 
 namespace regent::server {
@@ -118,20 +119,18 @@ absl::StatusOr<storage::MoveSource> CheckSource(MoveJob& job, storage::MoveSourc
     REGENT_RETURN_IF_ERROR(CheckKine(job, found.source));
     return found.source;
   }
-  if (record->state.phase == storage::MovePhase::kLeaving) {
-    // A cancelled way back fences the source, so a wrong URL must not make another cluster the source.
-    storage::MoveSource restored = found.source;
-    restored.cluster_id = record->source.cluster_id;
-    return restored;
-  }
+  REGENT_ASSIGN_OR_RETURN(const api::AlarmResult list, job.Ask({link, 0}, AlarmOnSource({})));
   if (record->state.phase != storage::MovePhase::kNone) {
-    if (found.source.cluster_id == record->source.cluster_id) return found.source;
+    // The way back can give the source a new ID. Any other etcd would be fenced.
+    const bool has_switched = RouteOfRead(record->state) == MoveRoute::kStore;
+    if (found.source.cluster_id == record->source.cluster_id ||
+        (has_switched && !FencesIn(list.alarms, *record).empty()))
+      return found.source;
     return absl::FailedPreconditionError(
         absl::StrCat("this cluster has copied the etcd cluster ", Hexadecimal(record->source.cluster_id),
                      ", but these URLs belong to ", Hexadecimal(found.source.cluster_id),
                      ": use a new Regent cluster for that one"));
   }
-  REGENT_ASSIGN_OR_RETURN(const api::AlarmResult list, job.Ask({link, 0}, AlarmOnSource({})));
   if (!list.alarms.empty()) return absl::FailedPreconditionError(kSourceHasAlarm);
   if (quota_bytes > 0 && found.used_bytes >= quota_bytes) {
     return absl::ResourceExhaustedError(absl::StrCat(

@@ -8,8 +8,6 @@
 
 namespace regent::server {
 
-inline constexpr char kSourceHasAlarm[] = "etcd has an alarm: see etcdctl alarm list, and remove its cause first";
-
 struct IdentifiedSource {
   storage::MoveSource source;  // with its cluster ID and version
   int64_t used_bytes = 0;

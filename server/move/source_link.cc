@@ -106,14 +106,23 @@ absl::StatusOr<size_t> SourceLink::Choose() {
       absl::StrCat("no member of ", source_.name(), " answers", causes.empty() ? " yet" : ": ", causes));
 }
 
-std::vector<std::string> SourceLink::Failures() {
+absl::Status SourceLink::FailureOf(size_t member) {
   const MutexLock lock(mutex_);
+  return health_[member].failures > 0 ? health_[member].last : absl::OkStatus();
+}
+
+std::vector<std::string> SourceLink::Failures() {
   std::vector<std::string> failures;
   for (size_t member = 0; member < size(); ++member) {
-    if (health_[member].failures > 0)
-      failures.push_back(absl::StrCat(source_.urls[member], ": ", health_[member].last.message()));
+    if (const absl::Status failure = FailureOf(member); !failure.ok())
+      failures.push_back(absl::StrCat(source_.urls[member], ": ", failure.message()));
   }
   return failures;
+}
+
+bool SourceLink::HasSoundMember() {
+  const MutexLock lock(mutex_);
+  return std::ranges::any_of(health_, [](const Health& one) { return one.last.ok(); });
 }
 
 void SourceLink::EndStreams() {

@@ -37,8 +37,10 @@ class SourceLink : public std::enable_shared_from_this<SourceLink> {
   void Probe();
   // The member for new calls, which stays the same while it works. Unavailable, with the cause: there is none.
   absl::StatusOr<size_t> Choose();
-  // "URL: cause" for each member whose last probe has failed.
-  std::vector<std::string> Failures();
+  absl::Status FailureOf(size_t member);  // of its last probe, if that has failed
+  std::vector<std::string> Failures();    // "URL: cause" for each of those
+  bool HasSoundMember();                  // whose last probe has succeeded
+  bool IsListening(size_t member) { return channels_[member]->IsListening(); }
   void EndStreams();
 
   template <typename Result>

@@ -25,6 +25,12 @@ struct SourceVersion {
   bool CanBeFenced() const { return HasFix(23, 5) && numbers < std::array{3, 8, 0}; }
   // In earlier ones, a progress notification can overtake events.
   bool HasOrderedProgress() const { return HasFix(31, 13); }
+  // Earlier ones drop the deletes at the compacted revision, without telling a watch that starts there.
+  bool KeepsCompactedDeletes() const { return HasFix(34, 16); }
+  // In earlier ones, a new alarm switches off the permissions for writes and for changes of users, until the member restarts.
+  bool ChecksPermissionsWhenFenced() const { return numbers > std::array{3, 5, 33}; }
+  // In earlier ones, the first alarm NOSPACE replaces the fence, and the end of the last one removes it.
+  bool KeepsFenceWhenFull() const { return numbers >= std::array{3, 6, 0}; }
   bool HasAuthStatus() const { return numbers >= std::array{3, 5, 0}; }
 
   bool HasFix(int in_3_4, int in_3_5) const {

@@ -81,11 +81,30 @@ api::CompactionResult CompactionIn(Fields of) { return {of.revision()}; }
 api::LeaseGrantResult GrantIn(Fields of) { return {of.revision(), {of.Number(2)}, of.Number(3)}; }
 api::LeaseRevokeResult RevokeIn(Fields of) { return {of.revision()}; }
 api::LeaseKeepAliveResult RenewalIn(Fields of) { return {of.revision(), of.Number(3)}; }
-SourceStatus StatusIn(Fields of) { return {of.Message(1).Unsigned(1), std::string(of.Bytes(2)), of.Number(9)}; }
+SourceLease LeaseIn(Fields of) { return {of.Message(1).Unsigned(4), of.Number(3), of.Number(4)}; }
 std::string TokenIn(Fields of) { return std::string(of.Bytes(2)); }
 uint64_t UsersVersionIn(Fields of) { return 2 * std::max<uint64_t>(of.Unsigned(3), 1) + (of.Flag(2) ? 1 : 0); }
 bool HasNames(Fields of) { return of.Has(2); }
 api::SnapshotPiece PieceIn(Fields of) { return {std::string(of.Bytes(3)), of.Unsigned(2)}; }
+
+SourceStatus StatusIn(Fields of) {
+  const ResponseFields header = of.Message(1);
+  return {header.Unsigned(1), header.Unsigned(2), std::string(of.Bytes(2)), of.Number(9), of.Number(3), of.Number(12)};
+}
+
+std::vector<api::Member> MembersIn(Fields of) {
+  std::vector<api::Member> members;
+  for (const std::string_view bytes : of.All(2)) {
+    const ResponseFields one = of.Inner(bytes);
+    const std::vector<std::string_view> peers = one.All(3), clients = one.All(4);
+    members.push_back({.id = one.Unsigned(1),
+                       .name = std::string(one.Bytes(2)),
+                       .peer_urls = {peers.begin(), peers.end()},
+                       .client_urls = {clients.begin(), clients.end()},
+                       .is_learner = one.Flag(5)});
+  }
+  return members;
+}
 
 api::HashKvResult HashIn(Fields of) {
   const int64_t at = of.Flag(4) ? of.Number(4) : of.revision().value;  // before etcd 3.6, only the header has it
@@ -205,6 +224,14 @@ SourceRequest<api::LeaseKeepAliveResult> RenewalOnSource(api::LeaseId id) {
 SourceRequest<api::LeaseTimeToLiveResult> TimeToLiveOnSource(api::LeaseId id, bool keys) {
   return {"/etcdserverpb.Lease/LeaseTimeToLive", NumbersMessage(id.value, keys),
           DecodeWith<api::LeaseTimeToLiveResult, TimeToLiveIn>};
+}
+
+SourceRequest<SourceLease> LeaseOnSource(api::LeaseId id) {
+  return {"/etcdserverpb.Lease/LeaseTimeToLive", NumbersMessage(id.value), DecodeWith<SourceLease, LeaseIn>};
+}
+
+SourceRequest<std::vector<api::Member>> MembersOnSource() {
+  return {"/etcdserverpb.Cluster/MemberList", "", DecodeWith<std::vector<api::Member>, MembersIn>};
 }
 
 SourceRequest<api::LeaseLeasesResult> LeasesOnSource() {

@@ -23,9 +23,15 @@ struct SourceRequest {
 };
 
 struct SourceStatus {
-  uint64_t cluster_id = 0;
+  uint64_t cluster_id = 0, member_id = 0;
   std::string version;
-  int64_t used_bytes = 0;
+  int64_t used_bytes = 0, file_bytes = 0;
+  int64_t quota_bytes = 0;  // 0 before etcd 3.6; negative: there is none
+};
+
+struct SourceLease {
+  uint64_t term = 0;                 // of the member that answers
+  int64_t ttl = 0, granted_ttl = 0;  // as in api::LeaseTimeToLiveResult
 };
 
 SourceRequest<api::RangeResult> RangeOnSource(const api::RangeRequest& range);
@@ -35,7 +41,9 @@ bool IsWriteOfSource(const api::WriteRequest& write);                           
 SourceRequest<api::WriteResult> WriteOnSource(const api::WriteRequest& write);  // REQUIRES: IsWriteOfSource
 SourceRequest<api::LeaseKeepAliveResult> RenewalOnSource(api::LeaseId id);
 SourceRequest<api::LeaseTimeToLiveResult> TimeToLiveOnSource(api::LeaseId id, bool keys);
+SourceRequest<SourceLease> LeaseOnSource(api::LeaseId id);
 SourceRequest<api::LeaseLeasesResult> LeasesOnSource();
+SourceRequest<std::vector<api::Member>> MembersOnSource();
 SourceRequest<api::AlarmResult> AlarmOnSource(const api::AlarmRequest& alarm);
 SourceRequest<SourceStatus> StatusOnSource();
 SourceRequest<api::HashKvResult> HashOnSource();  // at its newest revision

@@ -1,7 +1,6 @@
 // Turns the responses of a watch of all keys into whole revisions. Threads: one at a time.
 //
-// The watch must start at the store's revision, whose events are dropped here. From the next one, etcd 3.4 silently omits the
-// deletes at a compacted revision.
+// Events of the store's own revision are dropped here. A watch starts there unless SourceVersion::KeepsCompactedDeletes.
 #pragma once
 
 #include "server/move/source_wire.h"

@@ -10,12 +10,10 @@
 #include "server/net/openssl_handles.h"
 
 namespace regent::server {
+namespace {
 
-std::vector<int64_t> ExpiryDates(const std::string& path) {
+std::vector<int64_t> ReadExpiryDates(const BioHandle& input) {
   std::vector<int64_t> dates;
-  std::error_code ignored;
-  if (!std::filesystem::is_regular_file(path, ignored)) return dates;
-  const BioHandle input(BIO_new_file(path.c_str(), "re"));
   const auto no_password = [](char*, int, int, void*) { return 0; };
   while (input != nullptr) {
     const CertificateHandle certificate(PEM_read_bio_X509(input.get(), nullptr, no_password, nullptr));
@@ -25,6 +23,18 @@ std::vector<int64_t> ExpiryDates(const std::string& path) {
   }
   ERR_clear_error();
   return dates;
+}
+
+}  // namespace
+
+std::vector<int64_t> ExpiryDates(const std::string& path) {
+  std::error_code ignored;
+  if (!std::filesystem::is_regular_file(path, ignored)) return {};
+  return ReadExpiryDates(BioHandle(BIO_new_file(path.c_str(), "re")));
+}
+
+std::vector<int64_t> ExpiryDatesInText(std::string_view pem) {
+  return ReadExpiryDates(BioHandle(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size()))));
 }
 
 }  // namespace regent::server

@@ -60,6 +60,7 @@ class Node final : public api::Backend {
   void Stop(Loop::Task stopped);              // `stopped` runs on the log loop
 
   bool ready() const { return replica_.ready.load(std::memory_order_acquire); }
+  uint8_t command_format() const { return replica_.applier.command_format(); }  // of the cluster
   bool ShowsState() const override { return replica_.ShowsKeys(); }
   // While set, serializable reads of keys are linearizable: forwarded calls may have shown more than is applied here.
   void SetClientsAhead(bool are_ahead) { replica_.clients_are_ahead.store(are_ahead); }

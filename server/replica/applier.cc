@@ -125,7 +125,7 @@ void Applier::ApplyTurn(std::span<const raft::Entry> turn) {
   if (outcome.members_changed) events_.on_members();
   if (!outcome.logins.empty() && options_.on_logins) options_.on_logins(outcome.logins);
   if ((outcome.archive_changed || !outcome.compactions.empty()) && options_.on_history) options_.on_history(false);
-  if (outcome.move_changed && options_.on_move) options_.on_move(std::move(outcome.forwarded_puts));
+  if (outcome.move_changed && options_.on_move) options_.on_move(std::move(outcome.move_reports));
   applied_.store(state_machine_.applied().value);
   logical_bytes_.store(state_machine_.view()->logical_size(), std::memory_order_relaxed);
   if (applied_wanted_.load()) raft_loop_.Post([this] { events_.on_applied(); });

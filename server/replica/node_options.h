@@ -116,8 +116,8 @@ struct NodeOptions {
   // On the apply loop, before callers are answered and before the purge goes on: the archive's rows or the compacted revision
   // have changed, or a snapshot has replaced the store. May be null.
   std::function<void(bool is_replaced)> on_history;
-  // On the apply loop: the rows of a live move may have changed. Gets ApplyOutcome::forwarded_puts. May be null.
-  std::function<void(std::vector<int64_t>)> on_move;
+  // On the apply loop: the rows of a live move may have changed. Gets ApplyOutcome::move_reports. May be null.
+  std::function<void(std::vector<std::string>)> on_move;
   // On the raft loop: for ClusterStatus::archive. May be null.
   std::function<std::shared_ptr<const ArchiveStatus>()> archive_status;
   // On the raft loop: the memory and the load of this machine. The node knows its disk space itself. May be null.

@@ -129,6 +129,7 @@ struct Metrics {
   Single<Gauge> regent_move_lag_seconds{registry, "regent_move_lag_seconds", "How far the copy is behind etcd."};
   Single<Gauge> regent_move_differs{registry, "regent_move_differs",
                                     "1 if a hash or a compared read differed from etcd's."};
+  Single<Gauge> regent_move_warnings{registry, "regent_move_warnings", "How many warnings regent move status shows."};
 
   // ---- the archive (server/members/archive_status.h) -------------------------------------------------------------------
   Single<Gauge> regent_archive_enabled{registry, "regent_archive_enabled", "1 if the cluster has an archive."};

@@ -1,11 +1,20 @@
 #include "server/runtime/printable.h"
 
+#include <algorithm>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
 #include "server/runtime/json_log.h"
 
 namespace regent::server {
 namespace {
 
 enum class Layout : uint8_t { kReplace, kKeep };  // newlines and tabs
+
+bool NeedsNoQuotes(char c) {
+  return absl::ascii_isalnum(static_cast<unsigned char>(c)) ||
+         std::string_view("/._-:@").find(c) != std::string_view::npos;
+}
 
 std::string ReplaceControls(std::string_view text, Layout layout) {
   std::string printable;
@@ -38,6 +47,13 @@ PrintableStream::int_type PrintableStream::overflow(int_type character) {
   if (character == traits_type::eof()) return traits_type::not_eof(character);
   const char byte = traits_type::to_char_type(character);
   return xsputn(&byte, 1) == 1 ? character : traits_type::eof();
+}
+
+std::string QuoteForShell(std::string_view bytes) {
+  std::string text(bytes);
+  if (!text.empty() && std::ranges::all_of(text, NeedsNoQuotes)) return text;
+  if (Printable(text) == text && text.find('\'') == std::string::npos) return "'" + text + "'";
+  return "$'" + absl::CHexEscape(text) + "'";
 }
 
 }  // namespace regent::server

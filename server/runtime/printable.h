@@ -14,6 +14,8 @@ bool IsControlCharacter(uint32_t code);
 
 // Replaces control characters and bytes that are not UTF-8 by "?". The result is a single line.
 std::string Printable(std::string_view text);
+// Any bytes as one printable word for bash: a, 'a b' or $'a\x1b'.
+std::string QuoteForShell(std::string_view bytes);
 
 // While it exists, the stream writes only printable text, newlines and tabs. It does not buffer, so each insertion must
 // consist of whole characters. A name within a line still needs Printable, because it may contain a newline.

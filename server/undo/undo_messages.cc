@@ -16,11 +16,6 @@ namespace {
 constexpr std::array<std::string_view, 4> kStateNames = {"running", "done", "failed", "unknown"};
 constexpr size_t kShownKeyBytesMax = 512;
 
-bool NeedsNoQuotes(char c) {
-  return absl::ascii_isalnum(static_cast<unsigned char>(c)) ||
-         std::string_view("/._-:@").find(c) != std::string_view::npos;
-}
-
 absl::Status CheckScope(const UndoScope& scope) {
   if (scope.is_namespace && !IsNamespaceName(scope.name)) {
     return absl::InvalidArgumentError("--namespace " + QuoteKey(scope.name) +
@@ -94,13 +89,6 @@ std::optional<UndoReport> DecodeUndoReport(std::string_view text) {
   if (state == kStateNames.end() || !absl::SimpleAtoi(lines[1], &revision)) return std::nullopt;
   return UndoReport{static_cast<UndoReport::State>(state - kStateNames.begin()), revision, Printable(lines[2]),
                     std::string(text)};
-}
-
-std::string QuoteForShell(std::string_view bytes) {
-  std::string text(bytes);
-  if (!text.empty() && std::ranges::all_of(text, NeedsNoQuotes)) return text;
-  if (Printable(text) == text && text.find('\'') == std::string::npos) return "'" + text + "'";
-  return "$'" + absl::CHexEscape(text) + "'";
 }
 
 std::string QuoteKey(std::string_view key) {

@@ -54,9 +54,7 @@ struct UndoReport {
 std::string EncodeUndoReport(const UndoReport& report);
 std::optional<UndoReport> DecodeUndoReport(std::string_view text);
 
-// Any bytes as one printable word for bash: a, 'a b' or $'a\x1b'.
-std::string QuoteForShell(std::string_view bytes);
-// The same, but a long key is shortened.
+// As QuoteForShell, but a long key is shortened.
 std::string QuoteKey(std::string_view key);
 
 }  // namespace regent::server

@@ -23,10 +23,16 @@ void VisitMoveFields(Struct& of, Visit visit, [[maybe_unused]] HasMore has_more)
   } else if constexpr (std::is_same_v<Plain, MoveEvidence>) {
     visit(of.at, of.source_revision, of.lag_ms, of.equal_hashes, of.hashed_revision, of.hashed_at, of.watched_since,
           of.direct_writes, of.copy, of.problem, of.difference, of.hashed_fence, of.checked, of.refusal, of.abandoned);
+    if (has_more(of.judged.phase)) visit(of.judged.phase, of.judged.fence, of.findings, of.voters, of.quota_bytes);
+  } else if constexpr (std::is_same_v<Plain, SourceFinding>) {
+    visit(of.name, of.warns, of.stops, of.text, of.keys);
+  } else if constexpr (std::is_same_v<Plain, EtcdMember>) {
+    visit(of.name, of.peer_urls, of.has_url);
   } else if constexpr (std::is_same_v<Plain, DirectWrite>) {
     visit(of.key, of.at);
   } else {
     visit(of.puts, of.compared, of.different, of.different_key);
+    if (has_more(of.leases)) visit(of.leases);
   }
 }
 
@@ -42,7 +48,7 @@ void WriteMoveValue(std::string& out, const Value& value) {
   } else {
     VisitMoveFields(
         value, [&out](const auto&... fields) { (WriteMoveValue(out, fields), ...); },
-        [](int64_t first) { return first != 0; });
+        []<typename First>(const First& first) { return first != First(); });
   }
 }
 
@@ -59,7 +65,7 @@ void ReadMoveValue(RowReader& reader, Value& value) {
   } else {
     VisitMoveFields(
         value, [&reader](auto&... fields) { (ReadMoveValue(reader, fields), ...); },
-        [&reader](int64_t) { return !reader.rest().empty(); });
+        [&reader](const auto&) { return !reader.rest().empty(); });
   }
 }
 
@@ -87,7 +93,7 @@ std::string EncodeMoveReport(const MoveReport& report) { return EncodeMoveStruct
 bool ParseMoveRow(std::string_view row, std::string_view value, MoveRecord& record) {
   if (row == kMoveStateRow) return ParseMoveStruct(value, record) && record.state.phase <= MovePhase::kLeaving;
   if (row == kMoveSourceRow) return ParseMoveStruct(value, record.source);
-  return row == kMoveEvidenceRow && ParseMoveStruct(value, record.evidence);
+  return row == kMoveEvidenceRow && ParseMoveStruct(value, record.evidence = {});
 }
 
 std::optional<MoveReport> ParseMoveReport(std::string_view bytes) {

@@ -6,8 +6,8 @@
 //   row 'm' 'v' 'e'  -> MoveEvidence
 //
 // A struct is its fields in order. v, and any number: a varint. t, and any text: its length and its bytes. A list begins with its
-// length. Times are Unix seconds by the leader's clock. The fields about kine belong to command format 9, and are left out while the
-// first of them is 0. All functions are pure.
+// length. Times are Unix seconds by the leader's clock. The fields about kine belong to command format 9, and those marked so to format
+// 10. Each of these groups is left out while its first field is 0 or empty. All functions are pure.
 #pragma once
 
 #include <cstdint>
@@ -43,6 +43,23 @@ struct DirectWrite {
   bool operator==(const DirectWrite&) const = default;
 };
 
+// One result of server/move/source_verdict.h. With neither flag, it is a note.
+struct SourceFinding {
+  std::string name;  // for programs
+  bool warns = false;
+  bool stops = false;             // the next step: the switch, the end of the way back, or the finish
+  std::string text;               // sentences that say what to do
+  std::vector<std::string> keys;  // that it concerns. Only the control socket shows them
+  bool operator==(const SourceFinding&) const = default;
+};
+
+struct EtcdMember {
+  std::string name;
+  std::vector<std::string> peer_urls;
+  bool has_url = false;  // it has answered at a URL of the source
+  bool operator==(const EtcdMember&) const = default;
+};
+
 // What the leader has found out.
 struct MoveEvidence {
   int64_t at = 0;
@@ -58,14 +75,21 @@ struct MoveEvidence {
   int64_t checked = 0;                     // the last MoveRecord::check that has its verdict
   std::string refusal;                     // that verdict; empty: the cluster may switch
   std::string abandoned;                   // why the last switch was given up
+  // Format 10:
+  MoveState judged;  // the findings hold only in this state
+  std::vector<SourceFinding> findings;
+  std::vector<EtcdMember>
+      voters;               // when etcd has last shown them; they are needed on the way back, when it may be stopped
+  int64_t quota_bytes = 0;  // the smallest of theirs; 0: unknown
   bool operator==(const MoveEvidence&) const = default;
 };
 
-// What one member has forwarded since its last report.
+// What one member has forwarded since its last report. Each report shows that it reaches the source.
 struct MoveReport {
   std::vector<int64_t> puts;            // the revisions of writes that put a key
   int64_t compared = 0, different = 0;  // reads that it has repeated on its own store
   std::string different_key;
+  std::vector<int64_t> leases;  // granted or renewed. Format 10
 };
 
 struct MoveRecord {
@@ -84,6 +108,7 @@ struct MoveRecord {
 
   // The invented member for which a fence's alarm is raised.
   uint64_t FenceId(uint32_t fence) const { return uint64_t{salt} << 32 | fence; }
+  bool IsFenceId(uint64_t member) const { return member == FenceId(static_cast<uint32_t>(member)); }
 };
 
 std::string EncodeMoveState(const MoveRecord& record);

@@ -30,6 +30,7 @@ inline constexpr uint8_t kRowFormat = 1;                 // storage/engine/keys.
 // 7: the commands, rows and settings of the archive.
 // 8: the commands and rows of a live move.
 // 9: a live move from kine; the setting that refuses Kubernetes events; reports with the progress of copies.
+// 10: the findings about the source of a live move, and reports with renewed leases.
 inline constexpr uint8_t kRepairsFormat = 3;
 inline constexpr uint8_t kAuthFormat = 4;
 inline constexpr uint8_t kSparesFormat = 5;
@@ -40,7 +41,8 @@ inline constexpr uint8_t kMoveFormat = 8;
 inline constexpr uint8_t kKineFormat = 9;
 inline constexpr uint8_t kEventGuardFormat = 9;
 inline constexpr uint8_t kCopyReportsFormat = 9;
-inline constexpr uint8_t kCommandFormatNewest = 9;
+inline constexpr uint8_t kFindingsFormat = 10;
+inline constexpr uint8_t kCommandFormatNewest = 10;
 
 inline constexpr std::string_view kBackupFormat = "format 1\n";  // storage/backup/backup_folder.h
 

@@ -54,16 +54,22 @@ absl::StatusOr<std::unique_ptr<EtcdSnapshot>> EtcdSnapshot::Begin(std::shared_pt
                                                                   const SortedRows::Options& options) {
   REGENT_RETURN_IF_ERROR(files.CreateFolder(folder));
   std::unique_ptr<EtcdSnapshot> snapshot(new EtcdSnapshot(std::move(view), files, std::move(folder), options));
-  const auto bytes = static_cast<uint64_t>(std::max<int64_t>(snapshot->view_->logical_size(), 0));
-  REGENT_ASSIGN_OR_RETURN(const uint64_t free, files.FreeBytes(snapshot->folder_));
+  REGENT_RETURN_IF_ERROR(CheckRoom(*snapshot->view_, files, snapshot->folder_, options));
+  REGENT_RETURN_IF_ERROR(snapshot->CollectState());
+  snapshot->store_->Seek(CountRow(""));  // the versions follow
+  return snapshot;
+}
+
+absl::Status EtcdSnapshot::CheckRoom(const View& view, Files& files, const std::string& folder,
+                                     const SortedRows::Options& options) {
+  const auto bytes = static_cast<uint64_t>(std::max<int64_t>(view.logical_size(), 0));
+  REGENT_ASSIGN_OR_RETURN(const uint64_t free, files.FreeBytes(folder));
   if (bytes > options.run_bytes && free < bytes + options.free_bytes_min) {
     return absl::ResourceExhaustedError("a snapshot needs " + std::to_string((bytes + options.free_bytes_min) >> 20) +
                                         " MiB of free disk space in the data directory of this member, which has " +
                                         std::to_string(free >> 20) + " MiB");
   }
-  REGENT_RETURN_IF_ERROR(snapshot->CollectState());
-  snapshot->store_->Seek(CountRow(""));  // the versions follow
-  return snapshot;
+  return absl::OkStatus();
 }
 
 absl::Status EtcdSnapshot::Add(EtcdBucket bucket, std::string_view key, std::string_view value) {
@@ -94,17 +100,12 @@ absl::Status EtcdSnapshot::CollectState() {
     return absl::OkStatus();
   }));
   REGENT_RETURN_IF_ERROR(CollectMeta());
-  REGENT_RETURN_IF_ERROR(CollectClusterVersion());
+  REGENT_RETURN_IF_ERROR(CollectAlarmsAndVersion());
   REGENT_RETURN_IF_ERROR(CollectUsers());
   REGENT_RETURN_IF_ERROR(ForEach(kLeaseRows, [this](std::string_view id, std::string_view value) {
     const std::optional<int64_t> ttl = ParseLeaseTtl(value);
     CHECK(ttl.has_value()) << "the row of a lease is malformed";
     return Add(EtcdBucket::kLease, id, EncodeEtcdLease(static_cast<int64_t>(ReadBigEndian64(id)), *ttl));
-  }));
-  REGENT_RETURN_IF_ERROR(ForEach(kAlarmRows, [this](std::string_view alarm, std::string_view) {
-    return Add(EtcdBucket::kAlarm,
-               EncodeEtcdAlarm({.member_id = ReadBigEndian64(alarm), .alarm = static_cast<api::AlarmType>(alarm[8])}),
-               "");
   }));
   return CollectTombstones();
 }
@@ -130,7 +131,7 @@ absl::Status EtcdSnapshot::CollectMeta() {
 }
 
 // etcd 3.6 and 3.7 have the same rows, so a downgrade changes only the versions.
-absl::Status EtcdSnapshot::CollectClusterVersion() {
+absl::Status EtcdSnapshot::CollectAlarmsAndVersion() {
   bool is_downgraded = false;
   REGENT_RETURN_IF_ERROR(ForEach(std::string(kSettingRows) + api::kDowngradeSetting, [&](auto, auto) {
     is_downgraded = true;
@@ -141,12 +142,20 @@ absl::Status EtcdSnapshot::CollectClusterVersion() {
     CHECK(ParseMoveRow(std::string(kMoveRows).append(part), value, move)) << "a row of the move is malformed";
     return absl::OkStatus();
   }));
+  REGENT_RETURN_IF_ERROR(ForEach(kAlarmRows, [&](std::string_view row, std::string_view) {
+    const api::AlarmMember alarm{.member_id = ReadBigEndian64(row), .alarm = static_cast<api::AlarmType>(row[8])};
+    const bool is_own_quota = move.state.phase == MovePhase::kLeaving && alarm.alarm == api::AlarmType::kNoSpace;
+    return is_own_quota ? absl::OkStatus() : Add(EtcdBucket::kAlarm, EncodeEtcdAlarm(alarm), "");
+  }));
   std::string version = is_downgraded ? api::kDowngradeVersion : api::kClusterVersion;
   // On the way back, the file is for the source, which must not accept writes before the cluster follows it.
   if (move.state.phase == MovePhase::kLeaving) {
     version = move.source.version.substr(0, move.source.version.find('.', 2)) + ".0";
     const api::AlarmMember fence{move.FenceId(move.state.fence), api::AlarmType::kCorrupt};
     REGENT_RETURN_IF_ERROR(Add(EtcdBucket::kAlarm, EncodeEtcdAlarm(fence), ""));
+    // In these versions, the first alarm NOSPACE that is raised would replace the fence. Programs that judge the source lift both.
+    if (version < "3.6" && move.evidence.judged.phase != MovePhase::kNone)
+      REGENT_RETURN_IF_ERROR(Add(EtcdBucket::kAlarm, EncodeEtcdAlarm({fence.member_id, api::AlarmType::kNoSpace}), ""));
   }
   if (version >= "3.6") REGENT_RETURN_IF_ERROR(Add(EtcdBucket::kMeta, "storageVersion", version));
   REGENT_RETURN_IF_ERROR(Add(EtcdBucket::kCluster, "clusterVersion", version));

@@ -37,6 +37,9 @@ class EtcdSnapshot {
   // written, if the disk has too little free space for the whole store.
   static absl::StatusOr<std::unique_ptr<EtcdSnapshot>> Begin(std::shared_ptr<const View> view, Files& files,
                                                              std::string folder, const SortedRows::Options& options);
+  // That check alone. The folder must exist.
+  static absl::Status CheckRoom(const View& view, Files& files, const std::string& folder,
+                                const SortedRows::Options& options);
   ~EtcdSnapshot();
 
   // Copies about `bytes_max` of rows. Returns whether more are left. ResourceExhausted if the disk becomes full.
@@ -61,7 +64,7 @@ class EtcdSnapshot {
   absl::Status AddVersion(const EtcdRevision& revision, std::string_view value);
   absl::Status CollectState();
   absl::Status CollectMeta();
-  absl::Status CollectClusterVersion();
+  absl::Status CollectAlarmsAndVersion();
   absl::Status CollectUsers();
   absl::Status CollectMembers(const raft::Configuration& configuration);
   absl::Status CollectTombstones();

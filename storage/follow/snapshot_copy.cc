@@ -7,6 +7,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "api/contract/status_macros.h"
+#include "api/contract/wire.h"
+#include "storage/disk/crc32c.h"
 #include "storage/etcd_file/etcd_contents.h"
 #include "storage/mvcc/counters.h"
 #include "storage/mvcc/versions.h"
@@ -49,14 +51,70 @@ using VisitVersion = absl::FunctionRef<absl::Status(const EtcdVersion&)>;
 // Visits the snapshot's versions by position, and returns its last revision.
 using ReadVersions = absl::FunctionRef<absl::StatusOr<int64_t>(VisitVersion)>;
 
+int64_t RevisionOfStore(const Rows& store) {
+  std::string row;
+  return (store.Get(kCountersRow, &row) ? DecodeCounters(row) : Counters()).revision;
+}
+
+std::string LostData(int64_t revision, int64_t before) {
+  return absl::StrCat("the source is at revision ", revision, ", but had ", before,
+                      " before: it has lost data, or was restored");
+}
+
+// kine invents the other fields. Empty for a tombstone.
+std::string DigestOfVersion(std::string_view rest) {
+  return rest.empty() ? "" : std::to_string(Crc32c(api::DecodeKeyValueRest(rest).value_or(api::KeyValueRest()).value));
+}
+
+// A copy only adds the revisions above the store's. So the store must have each live key that is older, in the same version.
+absl::StatusOr<std::string> FindOtherVersion(ReadVersions read, const SnapshotCopy& copy) {
+  const int64_t revision = RevisionOfStore(copy.store);
+  if (revision <= 1) return "";
+  const auto add = [&copy](const EtcdVersion& version) {
+    return copy.scratch.Add(VersionRow(version.key, version.position), DigestOfVersion(version.rest));
+  };
+  REGENT_ASSIGN_OR_RETURN(const int64_t last, read(add));
+  if (last < revision) return LostData(last, revision);
+  REGENT_RETURN_IF_ERROR(copy.scratch.Finish());
+  VersionCursor own(copy.store.Iterate(std::string(1, kVersionRows + 1), Scope::kAll), std::string(1, kVersionRows),
+                    Through(revision));
+  bool has_own = true;
+  std::string prefix, own_prefix;
+  for (const std::unique_ptr<RowCursor> row = copy.scratch.Read(RowCursor::Values::kWhole);;) {
+    REGENT_ASSIGN_OR_RETURN(const bool has_row, row->Next());
+    if (!has_row) return "";
+    if (prefix == PrefixOfVersionRow(row->key())) continue;  // the newest version of a key comes first
+    prefix = PrefixOfVersionRow(row->key());
+    const int64_t changed = PositionOfVersionRow(row->key()).revision;
+    if (changed > revision || row->value().empty()) continue;
+    while (has_own && own_prefix < prefix) {
+      has_own = own.Next();
+      if (has_own) own_prefix = KeyPrefix(own.key());
+    }
+    if (own_prefix == prefix && own.position().revision == changed && DigestOfVersion(own.rest()) == row->value())
+      continue;
+    return absl::StrCat("the source has a key of revision ", changed,
+                        " that the copy has in another version at revision ", revision,
+                        ": it was restored from older data");
+  }
+}
+
+absl::StatusOr<int64_t> VisitKeyList(const SortedRows& list, int64_t revision, VisitVersion visit) {
+  for (const std::unique_ptr<RowCursor> row = list.Read(RowCursor::Values::kWhole);;) {
+    REGENT_ASSIGN_OR_RETURN(const bool has_row, row->Next());
+    if (!has_row) return revision;
+    const auto changed = static_cast<int64_t>(ReadBigEndian64(row->key()));
+    REGENT_RETURN_IF_ERROR(visit({{changed, 0}, row->key().substr(sizeof changed), row->value()}));
+  }
+}
+
 class SnapshotCopier {
  public:
   SnapshotCopier(ReadVersions read, int64_t compacted, const SnapshotCopy& copy, SendRevisions send)
       : read_(read), compacted_(compacted), copy_(copy), send_(send) {}
 
   absl::Status Run() {
-    std::string row;
-    const int64_t revision = (copy_.store.Get(kCountersRow, &row) ? DecodeCounters(row) : Counters()).revision;
+    const int64_t revision = RevisionOfStore(copy_.store);
     batch_ = {.after = revision, .through = revision};
     if (revision > 1 && compacted_ > revision) REGENT_RETURN_IF_ERROR(FindVanished(revision));
     const auto add = [this, revision](const EtcdVersion& version) -> absl::Status {
@@ -67,10 +125,7 @@ class SnapshotCopier {
     };
     REGENT_ASSIGN_OR_RETURN(int64_t last, read_(add));
     last = std::max(last, compacted_);
-    if (last < revision) {
-      return absl::FailedPreconditionError(absl::StrCat("the source is at revision ", last, ", but had ", revision,
-                                                        " before: it has lost data, or was restored"));
-    }
+    if (last < revision) return absl::FailedPreconditionError(LostData(last, revision));
     REGENT_RETURN_IF_ERROR(Complete(last));
     return batch_.through > batch_.after ? Send() : absl::OkStatus();
   }
@@ -141,6 +196,19 @@ absl::StatusOr<CopiedSnapshot> CopySnapshot(BoltReader& file, const SnapshotCopy
   return CopiedSnapshot{.compacted = compacted, .empty_row = last.empty};
 }
 
+// If etcd has only lost new keys, it looks as if it had deleted them. But --bump-revision leaves its mark.
+absl::StatusOr<std::string> FindOtherHistory(BoltReader& file, const SnapshotCopy& copy, bool is_complete) {
+  REGENT_ASSIGN_OR_RETURN(const int64_t compacted, ReadEtcdCompaction(file));
+  EtcdLastRows last;
+  const auto read = [&](VisitVersion visit) -> absl::StatusOr<int64_t> {
+    REGENT_ASSIGN_OR_RETURN(last, VisitEtcdVersions(file, visit));
+    return std::max(last.any, compacted);
+  };
+  REGENT_ASSIGN_OR_RETURN(std::string found, FindOtherVersion(read, copy));
+  if (!found.empty() || !is_complete || last.empty <= RevisionOfStore(copy.store)) return found;
+  return absl::StrCat("the source was restored, and its revision was raised to ", last.empty);
+}
+
 absl::Status AddToKeyList(const SourceChange& key, SortedRows& list) {
   std::string row;
   AppendBigEndian64(row, static_cast<uint64_t>(key.position.revision));
@@ -148,15 +216,12 @@ absl::Status AddToKeyList(const SourceChange& key, SortedRows& list) {
 }
 
 absl::Status CopyKeyList(const SortedRows& list, int64_t revision, const SnapshotCopy& copy, SendRevisions send) {
-  const auto read = [&](VisitVersion visit) -> absl::StatusOr<int64_t> {
-    for (const std::unique_ptr<RowCursor> row = list.Read(RowCursor::Values::kWhole);;) {
-      REGENT_ASSIGN_OR_RETURN(const bool has_row, row->Next());
-      if (!has_row) return revision;
-      const auto changed = static_cast<int64_t>(ReadBigEndian64(row->key()));
-      REGENT_RETURN_IF_ERROR(visit({{changed, 0}, row->key().substr(sizeof changed), row->value()}));
-    }
-  };
+  const auto read = [&](VisitVersion visit) { return VisitKeyList(list, revision, visit); };
   return SnapshotCopier(read, revision, copy, send).Run();
+}
+
+absl::StatusOr<std::string> FindOtherHistory(const SortedRows& list, int64_t revision, const SnapshotCopy& copy) {
+  return FindOtherVersion([&](VisitVersion visit) { return VisitKeyList(list, revision, visit); }, copy);
 }
 
 }  // namespace regent::storage

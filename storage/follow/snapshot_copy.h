@@ -9,6 +9,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
@@ -36,9 +37,14 @@ struct CopiedSnapshot {
 // older than the store.
 absl::StatusOr<CopiedSnapshot> CopySnapshot(BoltReader& file, const SnapshotCopy& copy, SendRevisions send);
 
+// Says how the file contradicts the store, as after a restore of the source from older data. A copy would then mix the two
+// histories. Empty: nothing shows that. `is_complete`: the store is not in the middle of a copy.
+absl::StatusOr<std::string> FindOtherHistory(BoltReader& file, const SnapshotCopy& copy, bool is_complete);
+
 // Adds a live key to `list`. No two keys may have the same revision.
 absl::Status AddToKeyList(const SourceChange& key, SortedRows& list);
 // As CopySnapshot, for the finished list of all live keys at `revision`. That is the compacted revision.
 absl::Status CopyKeyList(const SortedRows& list, int64_t revision, const SnapshotCopy& copy, SendRevisions send);
+absl::StatusOr<std::string> FindOtherHistory(const SortedRows& list, int64_t revision, const SnapshotCopy& copy);
 
 }  // namespace regent::storage

@@ -79,7 +79,7 @@ inline uint8_t NeededFormat(const Command& command) {
   if (const auto* setting = std::get_if<api::SettingRequest>(&body)) {
     return std::max<uint8_t>(FormatOfSetting(setting->name), command.caller.revision != 0 ? kAuthFormat : 0);
   }
-  if (const auto* move = std::get_if<api::MoveRequest>(&body)) return NamesKine(*move) ? kKineFormat : kMoveFormat;
+  if (const auto* move = std::get_if<api::MoveRequest>(&body)) return FormatOfMove(*move);
   if (std::holds_alternative<api::ArchiveRequest>(body)) return kArchiveFormat;
   if (NeedsSparesFormat(body)) return kSparesFormat;
   if (command.caller.revision != 0 || NeedsAuthFormat(body)) return kAuthFormat;

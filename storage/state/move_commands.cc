@@ -4,10 +4,21 @@
 #include <utility>
 
 #include "api/contract/auth_wire.h"
+#include "storage/disk/formats.h"
 #include "storage/disk/row_reader.h"
 #include "storage/disk/row_writer.h"
 
 namespace regent::storage {
+
+absl::Status ErrArchiveInMove() {
+  return absl::FailedPreconditionError("the cluster has an archive, which cannot follow etcd: run regent archive stop");
+}
+
+absl::Status CheckWayBack(const MoveSource& source, bool has_archive) {
+  if (!source.is_kine) return has_archive ? ErrArchiveInMove() : absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "there is no way back to kine, which cannot restore a snapshot: run regent move finish");
+}
 
 api::MoveRequest MoveCommand(MoveKind kind, const MoveState& seen, int64_t number, std::string data) {
   return {kind, static_cast<uint8_t>(seen.phase), seen.fence, number, std::move(data)};
@@ -17,10 +28,14 @@ api::MoveRequest TransitionCommand(const MoveState& seen, MovePhase to) {
   return MoveCommand(MoveKind::kTransition, seen, static_cast<int64_t>(to));
 }
 
-bool NamesKine(const api::MoveRequest& command) {
-  if (command.kind != MoveKind::kSource) return false;
+uint8_t FormatOfMove(const api::MoveRequest& command) {
   MoveRecord record;
-  return ParseMoveRow(kMoveSourceRow, command.data, record) && record.source.is_kine;
+  if (command.kind == MoveKind::kSource) ParseMoveRow(kMoveSourceRow, command.data, record);
+  if (command.kind == MoveKind::kEvidence) ParseMoveRow(kMoveEvidenceRow, command.data, record);
+  const bool has_leases =
+      command.kind == MoveKind::kReport && !ParseMoveReport(command.data).value_or(MoveReport()).leases.empty();
+  if (has_leases || record.evidence.judged.phase != MovePhase::kNone) return kFindingsFormat;
+  return record.source.is_kine ? kKineFormat : kMoveFormat;
 }
 
 api::MoveRequest RevisionsCommand(const SourceRevisions& revisions) {

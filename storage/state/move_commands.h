@@ -30,8 +30,9 @@ namespace regent::storage {
 using MoveKind = api::MoveRequest::Kind;
 using LeaseTtls = std::map<int64_t, int64_t>;  // by ID
 
-// The store has refused a write without any effect, because the source has or gets the newest data.
-inline absl::Status ErrMoving() { return absl::UnavailableError("etcdserver: the data is being moved"); }
+absl::Status ErrArchiveInMove();
+// Whether a cluster that serves may go back.
+absl::Status CheckWayBack(const MoveSource& source, bool has_archive);
 
 api::MoveRequest MoveCommand(MoveKind kind, const MoveState& seen, int64_t number, std::string data = "");
 api::MoveRequest TransitionCommand(const MoveState& seen, MovePhase to);
@@ -39,8 +40,8 @@ api::MoveRequest RevisionsCommand(const SourceRevisions& revisions);
 api::MoveRequest LeasesCommand(const MoveState& seen, const LeaseTtls& changes);
 api::MoveRequest UsersCommand(const MoveState& seen, const api::AuthState& users);
 
-// Whether it makes kine the source. All later commands of that move can rely on kKineFormat.
-bool NamesKine(const api::MoveRequest& command);
+// Of formats.h. Once kine is the source, all later commands of that move can rely on kKineFormat.
+uint8_t FormatOfMove(const api::MoveRequest& command);
 
 // nullopt: malformed.
 std::optional<SourceRevisions> RevisionsIn(const api::MoveRequest& command);

@@ -16,9 +16,6 @@ constexpr int64_t kRevisionsOfLostSource = 1'000'000'000;
 
 absl::Status MalformedMove() { return absl::InvalidArgumentError("a command of the move is malformed"); }
 absl::Status MoveWentOn() { return absl::AbortedError("the move has gone on in the meantime"); }
-absl::Status ArchiveRuns() {
-  return absl::FailedPreconditionError("the cluster has an archive, which cannot follow etcd: run regent archive stop");
-}
 
 absl::Status CopyRevisions(const api::MoveRequest& command, const MoveSource& source, const MovingStore::Entry& entry) {
   const std::optional<SourceRevisions> revisions = RevisionsIn(command);
@@ -61,9 +58,17 @@ absl::Status CopyLeases(const api::MoveRequest& command, const MovingStore::Entr
   return absl::OkStatus();
 }
 
+// As on etcd, only a new password ends a user's tokens.
 absl::Status CopyUsers(const api::MoveRequest& command, const MovingStore::Entry& entry) {
   std::optional<api::AuthState> users = UsersIn(command);
   if (!users.has_value()) return MalformedMove();
+  for (const auto& [name, before] : entry.users.state().users) {
+    const api::User* const after = users->FindUser(name);
+    if (after == nullptr || after->password_hash != before->password_hash) continue;
+    api::User kept = *after;
+    kept.tokens_since = before->tokens_since;
+    users->PutUser(name, std::move(kept));
+  }
   entry.users.Replace(*std::move(users), entry.mvcc);
   return absl::OkStatus();
 }
@@ -144,7 +149,7 @@ absl::StatusOr<int64_t> MovingStore::Execute(const api::MoveRequest& command, co
 
 absl::Status MovingStore::SetSource(const api::MoveRequest& command, const Entry& entry) {
   const bool is_start = state().phase == MovePhase::kNone;
-  if (is_start && entry.has_archive) return ArchiveRuns();
+  if (is_start && entry.has_archive) return ErrArchiveInMove();
   if (is_start && (entry.mvcc.revision() > 1 || entry.users.state().DiffersFrom({}))) {
     return absl::FailedPreconditionError(
         "this cluster has had keys or users, so it cannot get etcd's revisions: use a new cluster");
@@ -163,10 +168,7 @@ absl::StatusOr<int64_t> MovingStore::ChangePhase(const api::MoveRequest& command
   const MovePhase from = state().phase, to = static_cast<MovePhase>(static_cast<uint8_t>(command.number));
   const std::optional<MoveState> after = AfterTransition(state(), {state(), to});
   if (!after.has_value()) return MoveWentOn();
-  if (to == MovePhase::kLeaving && record_.source.is_kine)
-    return absl::FailedPreconditionError(
-        "there is no way back to kine, which cannot restore a snapshot: run regent move finish");
-  if (to == MovePhase::kLeaving && entry.has_archive) return ArchiveRuns();
+  if (to == MovePhase::kLeaving) REGENT_RETURN_IF_ERROR(CheckWayBack(record_.source, entry.has_archive));
   if (!command.data.empty()) REGENT_RETURN_IF_ERROR(SetRow(kMoveSourceRow, command.data, entry));
   entry.outcome.members_changed = true;
   if (to == MovePhase::kNone) {
@@ -188,8 +190,7 @@ absl::StatusOr<int64_t> MovingStore::ChangePhase(const api::MoveRequest& command
 absl::Status MovingStore::AddReport(const api::MoveRequest& command, const Entry& entry) {
   const std::optional<MoveReport> report = ParseMoveReport(command.data);
   if (!report.has_value()) return MalformedMove();
-  std::vector<int64_t>& puts = entry.outcome.forwarded_puts;
-  puts.insert(puts.end(), report->puts.begin(), report->puts.end());
+  entry.outcome.move_reports.push_back(command.data);
   record_.compared += report->compared;
   record_.different += report->different;
   if (report->different > 0) record_.different_key = report->different_key;

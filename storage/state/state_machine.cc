@@ -234,7 +234,7 @@ void Machine::ApplyConfiguration(const raft::Entry& entry, ApplyOutcome& outcome
 Machine::Result Machine::ApplyCommand(const Command& command, raft::Term term, ApplyOutcome& outcome) {
   if (absl::Status refused = RefusedByAlarm(command.body); !refused.ok()) return refused;
   if (command.leader_term != 0 && command.leader_term != term.value) return api::ErrLeaderChanged();
-  if (!move_.state().TakesWrites() && ChangesKeysOrLeases(command.body)) return ErrMoving();
+  if (!move_.state().TakesWrites() && ChangesKeysOrLeases(command.body)) return api::ErrMoving();
   REGENT_RETURN_IF_ERROR(move_.Admit(command.body));
   const auto keys_of = [this](api::LeaseId id, api::VisitKey visit) { VisitLeaseKeys(id, visit); };
   REGENT_RETURN_IF_ERROR(api::AuthorizeWrite(users_.state(), command.caller, command.body, keys_of));

@@ -64,9 +64,9 @@ struct ApplyOutcome {
   OperationCounts operations;
   size_t result_bytes = 0;  // of the key-values in `answers`
   bool alarms_changed = false;
-  bool archive_changed = false;         // the rows of storage/cluster/archive_rows.h
-  bool move_changed = false;            // the rows of storage/cluster/move_rows.h
-  std::vector<int64_t> forwarded_puts;  // as MoveReport::puts
+  bool archive_changed = false;           // the rows of storage/cluster/archive_rows.h
+  bool move_changed = false;              // the rows of storage/cluster/move_rows.h
+  std::vector<std::string> move_reports;  // each an encoded MoveReport
   // The list of members, which of them vote, the settings, the phase of a move, or the command format that the members must read.
   bool members_changed = false;
   // A request exceeded this member's quota (quota.h). It was applied as on every member, but its answer here is

@@ -7,7 +7,7 @@ from regent_test import Failed
 FOLDER = WORK / "alert_rules"
 PROMTOOL = FOLDER / "usr/bin/promtool"
 SOUND = {"enabled": 1, "restorable": 1, "age_seconds": 50, "interval_seconds": 60, "holes": 1, "failing": 0, "incident": 0, "has_leader": 1,
-         "regent_move_lag_seconds": 0, "regent_move_differs": 0, "regent_events_refused_total": 7}
+         "regent_move_lag_seconds": 0, "regent_move_differs": 0, "regent_move_warnings": 0, "regent_events_refused_total": 7}
 OFF = dict.fromkeys(SOUND, 0) | {"has_leader": 1}
 # What has changed on each member, for how many minutes, and the alert that then fires.
 CASES = [
@@ -25,6 +25,8 @@ CASES = [
     (OFF, OFF, 90, "ArchiveStopped"),
     ({"regent_move_lag_seconds": 60}, {}, 10, None),
     ({"regent_move_lag_seconds": 60}, {}, 20, "MoveLags"),
+    ({"regent_move_warnings": 1}, {}, 3, None),
+    ({"regent_move_warnings": 1}, {}, 10, "MoveWarns"),
     ({"regent_move_differs": 1}, {}, 2, "MoveDiffers"),
     ({"regent_events_refused_total": 9}, {}, 10, "RefusesEvents"),
     ({"regent_events_refused_total": 9}, {}, 20, None),

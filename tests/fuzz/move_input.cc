@@ -15,7 +15,8 @@ namespace {
 void ReadAsResponse(std::string_view input) {
   const auto decode = [input](const auto&... requests) { (requests.decode(input).IgnoreError(), ...); };
   decode(server::TxnOnSource({}), server::NoKeyOnSource(), server::LeasesOnSource(), server::AlarmOnSource({}),
-         server::TimeToLiveOnSource({}, true), server::StatusOnSource(), server::HashOnSource());
+         server::TimeToLiveOnSource({}, true), server::StatusOnSource(), server::HashOnSource(),
+         server::MembersOnSource(), server::LeaseOnSource({}));
   if (server::SourceVersion::Of(input).CanBeFenced() && input.find('3') == std::string_view::npos) std::abort();
   if (const auto range = server::NoKeyOnSource().decode(input);
       range.ok() && std::ssize(server::KeysIn(range->kvs)) != range->kvs.count())

@@ -1,4 +1,4 @@
-regent_test(move_tests OPTIMIZED SOURCES following_test.cc kine_test.cc move_steps_test.cc move_walk.cc DEPS regent_move)
+regent_test(move_tests OPTIMIZED SOURCES following_test.cc kine_test.cc move_steps_test.cc move_walk.cc source_verdict_test.cc DEPS regent_move)
 regent_always_optimize(move_tests)
 
 add_executable(source_model source_model_main.cc)

@@ -53,15 +53,27 @@ TEST(MoveWalk, FindsThePlantedBugs) {
 TEST(MoveSteps, NothingChangesTheSourceBeforeASwitch) {
   for (const MovePhase phase :
        {MovePhase::kFirstCopy, MovePhase::kFollowing, MovePhase::kCopying, MovePhase::kDiffers}) {
-    EXPECT_EQ(NextMoveStep({.state = {phase}, .survey = SourceSurvey{.fences = {1}}}), MoveStep());
+    EXPECT_EQ(NextMoveStep({.state = {phase}, .survey = SourceFacts{.fences = {1}}}), MoveStep());
   }
 }
 
 TEST(MoveSteps, ASourceThatWasGivenUpIsFencedWhenItReturns) {
   const MoveState following{MovePhase::kFollowing, 3};
   const MoveState serving = AfterTransition(following, {following, MovePhase::kServing}).value_or(following);
-  EXPECT_EQ(NextMoveStep({.state = serving, .survey = SourceSurvey{.fences = {3}}}),
+  EXPECT_EQ(NextMoveStep({.state = serving, .survey = SourceFacts{.fences = {3}}}),
             (MoveStep{MoveStep::Kind::kRaise, 4}));
+}
+
+TEST(MoveSteps, OnlyARestoredSourceGetsTheFenceOfTheWayBack) {
+  using enum MoveStep::Kind;
+  const auto step = [](const SourceFacts& source) {
+    return NextMoveStep({.state = {MovePhase::kLeaving, 4}, .survey = source});
+  };
+  EXPECT_EQ(step({.takes_writes = true}), (MoveStep{kRaise, 3}));
+  EXPECT_EQ(step({.takes_writes = true, .was_restored = true}), (MoveStep{kRaise, 4}));
+  EXPECT_EQ(step({.fences = {4}, .takes_writes = true, .was_restored = true}), (MoveStep{kRenew, 4}));
+  EXPECT_EQ(step({.fences = {3}, .lacks_space = true}), MoveStep());
+  EXPECT_EQ(step({.fences = {4}, .lacks_space = true}), MoveStep{kEndNoSpace});
 }
 
 TEST(MoveSteps, OnlyACompleteAndEqualCopyCanServe) {

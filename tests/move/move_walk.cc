@@ -51,7 +51,7 @@ class Walk {
   };
   struct Leader {
     size_t applied = 0;
-    std::optional<SourceSurvey> survey;
+    std::optional<SourceFacts> survey;
   };
 
   size_t Draw(size_t count) { return random_.Next() % count; }

@@ -83,6 +83,11 @@ class Etcd(Side):
         for command in commands:
             succeeded(self.first.etcdctl(*command.split()))
 
+    def set_flags(self, *flags):
+        """For the next start. A later flag overrides an earlier one."""
+        for member in self.members:
+            member.flags = (*member.flags, *flags)
+
     def enable_users(self):
         """Alice may use the keys below alice/, and Bob none."""
         self.do(*(f"user add {name}:{PASSWORD}" for name in ("root", "alice", "bob")), "role add root", "user grant-role root root",
@@ -97,11 +102,14 @@ class Etcd(Side):
             refused(member.etcdctl("put", "stray", "value"), "corrupt cluster")
 
     def restore(self, file, *flags):
+        self.restore_stopped(file, *flags)
+        self.start()
+
+    def restore_stopped(self, file, *flags):
         self.kill()
         for member in self.members:
             shutil.rmtree(member.data)
             succeeded(execute(programs.tool(f"etcdutl{self.suffix}"), "snapshot", "restore", file, *member.identity, *flags))
-        self.start()
 
 
 class Regent(Side):
@@ -132,6 +140,12 @@ class Regent(Side):
             return until(attempt, what, pause=0.3)
         except Failed as failure:
             raise Failed(f"{failure}: {self.move('status')[1]}") from None
+
+    def await_finding(self, name):
+        """Returns its text."""
+        def find(seen):
+            return next((finding["text"] for finding in seen.get("findings") or [] if finding["name"] == name), "")
+        return find(self.evidence(find, f"the finding {name}"))
 
     def await_phase(self, *phases):
         return self.evidence(lambda seen: seen["phase"] in phases, " or ".join(phases))["phase"]
@@ -187,9 +201,9 @@ class Site(Workspace):
         self.network, self.server_flags, self.has_users = None, [], False
 
     def use_tls(self):
-        certificates.make_authority(self.folder)
+        certificates.make_authority(self.folder, days=365)
         for name in "server", "root", "alice", "bob", "unknown":
-            certificates.issue(self.folder, name, ["127.0.0.1"])
+            certificates.issue(self.folder, name, ["127.0.0.1"], days=365)
         self.server_flags = [f"--cert-file={self.folder}/server.crt", f"--key-file={self.folder}/server.key",
                              f"--trusted-ca-file={self.folder}/ca.crt", "--client-cert-auth"]
 

@@ -19,7 +19,7 @@ add_library(regent_archived_site STATIC blocking_loop.cc simulated_bucket.cc his
                                         archive_faults.cc archive_run.cc site_run.cc)
 target_link_libraries(regent_archived_site PUBLIC regent_flags regent_site)
 # Sites that move from etcd or kine.
-add_library(regent_moving_site STATIC simulated_etcd.cc kine_clients.cc move_clients.cc move_run.cc)
+add_library(regent_moving_site STATIC simulated_etcd.cc forgotten_users.cc kine_clients.cc move_clients.cc move_run.cc)
 target_link_libraries(regent_moving_site PUBLIC regent_flags regent_archived_site regent_service)
 # Not a unit test: it is too slow without optimisation, and the sanitizers cannot follow the stacks of blocking_loop.h.
 add_executable(sim_archive_cases archive_cases_test.cc)

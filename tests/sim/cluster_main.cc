@@ -263,6 +263,7 @@ CounterFields KineMoveFields(MoveCounters& c) {
           {"abandoned", &c.abandoned},
           {"second-copies", &c.second_copies},
           {"finished", &c.finished},
+          {"older-restores", &c.older_restores},
           {"equal-hashes", &c.equal_hashes},
           {"compared-reads", &c.compared_reads},
           {"losses-survived", &c.losses_survived},
@@ -276,6 +277,9 @@ CounterFields EtcdMoveFields(MoveCounters& c) {
                                {"renewals", &c.clients.renewals},
                                {"denied", &c.clients.denied},
                                {"late-alarms", &c.late_alarms},
+                               {"refused-for-lock", &c.refused_for_lock},
+                               {"rivals", &c.rivals},
+                               {"restores-apart", &c.restores_apart},
                                {"returns", &c.returns},
                                {"cancels", &c.cancels}});
   return fields;

@@ -2,11 +2,14 @@
 
 #include <algorithm>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "server/control/describe_move.h"
 #include "server/move/mover.h"
+#include "tests/sim/forgotten_users.h"
 #include "tests/sim/kine_clients.h"
 #include "tests/sim/site_faults.h"
+#include "tests/sim/user_client.h"
 
 namespace regent::sim {
 namespace {
@@ -37,7 +40,7 @@ class MovingDays {
       }
       Settle();
     }
-    if (GoesOn()) Finish();
+    if (GoesOn()) seen_.phase == MovePhase::kFollowing&& site_.OneIn(4) ? RestoreOlderData() : Finish();
     counters_.clients = clients_.counters();
     counters_.late_alarms = etcd_.late_alarms();
     counters_.virtual_seconds = static_cast<uint64_t>((site_.now() - begun) / seconds(1));
@@ -56,6 +59,7 @@ class MovingDays {
     Installation& first = site_.Init();
     if constexpr (!kIsKine) {
       if (site_.OneIn(2)) clients_.EnableUsers();
+      if (site_.OneIn(4)) forgotten_.TakeLock();
     }
     site_.Command(first, absl::StrCat("/set?standbys=", site_.Draw(2)));
     const std::string token = site_.IssueToken(first);
@@ -74,6 +78,8 @@ class MovingDays {
     const Installation* const leader = FindLeader();
     if (leader == nullptr) return;
     const storage::MoveState before = std::exchange(seen_, RecordOf(*leader)->state);
+    if (seen_.phase == MovePhase::kServing && leader->node()->ready())
+      forgotten_.CheckServing(*leader->process()->storage()->state_machine);
     if (before == seen_) return;
     const bool has_left = before.phase == MovePhase::kLeaving;
     if (seen_.phase == MovePhase::kServing) ++(has_left ? counters_.cancels : counters_.switches);
@@ -131,8 +137,17 @@ class MovingDays {
     const server::HttpResponse number = Ask("POST /move/check?quiet=0" + consent);
     if (number.status != 200) return;
     const std::string check = absl::StrCat("?check=", std::stoi(number.body), consent);
-    for (int left = 30; left > 0 && Ask("GET /move/verdict" + check).status == 202; --left)
+    server::HttpResponse verdict;
+    for (int left = 40; left > 0 && (verdict = Ask("GET /move/verdict" + check)).status == 202; --left)
       site_.RunFor(milliseconds(300));
+    if (forgotten_.is_holding() && absl::StrContains(verdict.body, "Its keys: lock")) {
+      ++counters_.refused_for_lock;
+      if (!site_.OneIn(3)) forgotten_.StopHolder();
+    }
+    if (!kIsKine && !is_calm && verdict.status == 200 && site_.OneIn(6)) {
+      ++counters_.rivals;
+      forgotten_.SwitchRivalAfter(microseconds(site_.Draw(20'000)));
+    }
     has_switched_ = true;
     if (!is_calm && site_.OneIn(3)) site_.OneIn(3) ? ChangeUsers() : void(etcd_.faults().delays_alarms = true);
     clients_.Hurry();
@@ -157,10 +172,46 @@ class MovingDays {
     }
     if (fence <= restored_fence_) return;
     restored_fence_ = fence;
+    if (site_.OneIn(3)) RestoreApart(file);
     if (const absl::Status restored = etcd_.Restore(file); !restored.ok())
       Require("the file cannot be restored: " + restored.ToString());
     site_.RunFor(milliseconds(site_.Draw(1000)));
     if (site_.OneIn(6)) Ask("POST /move/cancel", "", seconds(0));
+  }
+
+  // Then the member in use restarts. The operator notices the mistake, and restores the file again.
+  void RestoreApart(const std::string& file) {
+    ++counters_.restores_apart;
+    CHECK(etcd_.Restore(file, SimulatedEtcd::Members::kApart).ok());
+    site_.RunFor(seconds(4));
+    etcd_.SwitchOff();
+    site_.RunFor(seconds(4));
+    etcd_.SwitchOn();
+    site_.RunFor(seconds(2));
+    Require(etcd_.TakesWritesTwice() ? "two copies of etcd take writes" : "");
+  }
+
+  // The clients see lost writes afterwards, so nothing else is checked.
+  void RestoreOlderData() {
+    constexpr int64_t kBump = 1'000'000;
+    const auto put = [this](const char* value) {
+      etcd_.node()->ProposeAs(UserClient::Root(), api::PutRequest{.key = "/setting", .value = value},
+                              MonotonicTime::max(), [](const auto&) {});
+      site_.RunFor(seconds(3));
+    };
+    ++counters_.older_restores;
+    put("old");
+    const storage::MemoryDisk backup = etcd_.Backup();
+    put("new");
+    const int64_t revision = etcd_.store().view()->revision().value;
+    const auto copied = [this] { return site_.leader().process()->storage()->state_machine->view()->revision().value; };
+    Require(site_.Await([&] { return std::string(copied() < revision ? "the copy lags" : ""); }, seconds(90)));
+    CHECK(etcd_.Restore(backup, kBump).ok());
+    const auto find = [this] {
+      return std::string(seen_.phase == MovePhase::kDiffers ? "" : "a restore stays unnoticed");
+    };
+    Require(site_.Await(find, seconds(90)));
+    Require(copied() >= kBump ? "the copy has mixed two histories" : "");
   }
 
   // ---- faults ----
@@ -226,7 +277,10 @@ class MovingDays {
       if constexpr (kIsKine) clients_.OnClusterLoss();
     }
     Require(clients_.violation());
+    Require(forgotten_.violation());
     Require(flaw);
+    Require(site_.Await([this] { return std::string(forgotten_.StopRival() ? "" : "the rival's fence stays"); },
+                        seconds(30)));
     asked_ = nullptr;
     if (seen_.phase == MovePhase::kLeaving && seen_.fence != restored_fence_) Ask("POST /move/cancel");
     if (GoesOn()) Require(site_.Await([this] { return FindUnrest(); }, seconds(90)));
@@ -243,8 +297,9 @@ class MovingDays {
       return "the copy differs: " + record->evidence.difference + record->different_key;
     if (seen_.phase == MovePhase::kServing)
       return !kIsKine && etcd_.store().Alarms().empty() ? "both sides take writes" : "";
-    if (seen_.phase != MovePhase::kFollowing || !record->evidence.problem.empty())
-      return "the move is stuck: " + server::MovePhaseText(*record) + ". " + record->evidence.problem;
+    const std::vector<std::string> warnings = server::MoveWarnings(*record, server::KeyNames::kShown);
+    if (seen_.phase != MovePhase::kFollowing || !warnings.empty())
+      return "the move is stuck: " + server::MovePhaseText(*record) + ". " + (warnings.empty() ? "" : warnings[0]);
     return etcd_.store().Alarms().empty() ? "" : "a fence is left";
   }
 
@@ -263,6 +318,9 @@ class MovingDays {
   }
 
   void Finish() {
+    forgotten_.StopHolder();
+    site_.RunFor(seconds(kIsKine ? 0 : 9));  // until its lease and other forgotten ones have ended
+    Require(forgotten_.violation());
     for (int left = 3; left > 0 && seen_.phase != MovePhase::kServing; --left) {
       person_.RemoveLostNodes(site_.leader());
       asked_ = nullptr;
@@ -288,6 +346,7 @@ class MovingDays {
   Site site_;
   SimulatedEtcd etcd_{site_, Clients::kSource};
   Clients clients_{site_, etcd_};
+  ForgottenUsers forgotten_{site_, etcd_};
   SiteOperator person_{site_};
   SiteFaults faults_{site_, person_};
   Installation* asked_ = nullptr;

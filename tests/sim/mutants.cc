@@ -151,6 +151,10 @@ constexpr Named kOfMoves[] = {
     {"forgets_leases", [](Mutants& mutants) -> bool& { return mutants.move.forgets_leases; }},
     {"forgets_users", [](Mutants& mutants) -> bool& { return mutants.move.forgets_users; }},
     {"reads_past_fence", [](Mutants& mutants) -> bool& { return mutants.move.reads_past_fence; }},
+    {"trusts_urls", [](Mutants& mutants) -> bool& { return mutants.move.trusts_urls; }},
+    {"trusts_leases", [](Mutants& mutants) -> bool& { return mutants.move.trusts_leases; }},
+    {"ignores_other_fences", [](Mutants& mutants) -> bool& { return mutants.move.ignores_other_fences; }},
+    {"copies_other_history", [](Mutants& mutants) -> bool& { return mutants.move.copies_other_history; }},
 };
 
 constexpr Named kOfKine[] = {
@@ -159,6 +163,7 @@ constexpr Named kOfKine[] = {
     {"repeats_copied_writes", [](Mutants& mutants) -> bool& { return mutants.move.repeats_copied_writes; }},
     {"watches_across_copy", [](Mutants& mutants) -> bool& { return mutants.move.watches_across_copy; }},
     {"serves_behind_kine", [](Mutants& mutants) -> bool& { return mutants.move.serves_behind; }},
+    {"copies_other_kine", [](Mutants& mutants) -> bool& { return mutants.move.copies_other_history; }},
     {"forgets_grants", [](Mutants& mutants) -> bool& { return mutants.move.forgets_leases; }},
 };
 

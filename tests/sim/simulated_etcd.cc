@@ -43,6 +43,20 @@ struct Connection {
 
 absl::Status ConnectionLost() { return absl::UnavailableError("the connection is lost"); }
 
+constexpr uint64_t kFirstMemberId = 0xe7cd0;
+
+// The header comes first. Its first value of a field counts.
+api::WireMessage WithClusterId(const api::WireMessage& message, uint64_t id) {
+  std::string whole, header, result;
+  for (const api::SharedBytes& piece : message) whole += *piece;
+  const std::optional<api::WireField> first = api::WireReader(whole).Next();
+  if (!first.has_value() || first->tag != api::BytesTag(1)) return message;
+  api::AppendUint64(header, 1, id);
+  api::AppendMessage(result, 1, header.append(first->bytes));
+  result.append(whole, static_cast<size_t>(first->bytes.data() + first->bytes.size() - whole.data()));
+  return {std::make_shared<const std::string>(std::move(result))};
+}
+
 api::Method AsKine(const api::Method& method) {
   if (method.path.starts_with("/etcdserverpb.KV/") || method.path.ends_with("/Watch")) return method;
   const auto answer = [path = method.path](const std::shared_ptr<api::Call>& call, std::string_view request) {
@@ -95,8 +109,12 @@ class SimulatedEtcd::Exchange final : public api::Call, public std::enable_share
       arrives_at_ = etcd_.wire_->Now() + std::chrono::milliseconds(etcd_.random_() % 10'000);
     }
     Travel([this, message = std::string(bytes)] {
-      const api::Method* const method = etcd_.FindMethod(path_);
+      const api::Method* const method = etcd_.FindMethod(on_->address, path_);
       if (method == nullptr) return Finish(ConnectionLost());
+      if (etcd_.kind_ == SourceKind::kEtcd && (path_.ends_with("/Status") || path_.ends_with("/MemberList"))) {
+        Send({std::make_shared<const std::string>(etcd_.DescribeMember(on_->address, path_.ends_with("/MemberList")))});
+        return Finish(absl::OkStatus());
+      }
       if (method->unary != nullptr) return method->unary(shared_from_this(), message);
       if (is_closed_) return;
       if (handler_ == nullptr) handler_ = method->stream(shared_from_this());
@@ -118,6 +136,7 @@ class SimulatedEtcd::Exchange final : public api::Call, public std::enable_share
   std::string_view certificate_name() const override { return api::kRootName; }
   size_t unsent_bytes() const override { return 0; }
   void Send(api::WireMessage message) override {
+    if (etcd_.IsOfTwin(on_->address)) message = WithClusterId(message, etcd_.cluster_id_);
     Travel([this, message = std::move(message)] {
       const bool is_lost = (etcd_.faults_.loses_responses && etcd_.random_() % 8 == 0) ||
                            (etcd_.faults_.stalls_watches && path_.ends_with("/Watch"));
@@ -171,7 +190,11 @@ class SimulatedEtcd::Channel final : public server::SourceChannel {
   Channel(SimulatedEtcd& etcd, Connection connection)
       : etcd_(etcd), connection_(std::make_shared<Connection>(std::move(connection))) {}
 
-  bool is_connected() const override { return etcd_.node() != nullptr; }
+  bool is_connected() const override { return etcd_.NodeAt(connection_->address) != nullptr; }
+  bool IsListening() override {
+    return is_connected() && !etcd_.faults_.is_silent[connection_->address] &&
+           etcd_.faults_.cut_off != connection_->machine;
+  }
   void Unary(const char* path, std::shared_ptr<api::Call> call, std::string_view request) override {
     Begin(path, std::move(call))->OnMessage(request);
   }
@@ -209,6 +232,7 @@ SimulatedEtcd::SimulatedEtcd(Site& site, SourceKind kind)
 
 SimulatedEtcd::~SimulatedEtcd() {
   SwitchOff();
+  if (twin_ != nullptr) twin_->SwitchOff();
   wire_->Kill();
 }
 
@@ -230,28 +254,69 @@ server::MoveOptions SimulatedEtcd::OptionsFor(const Installation& machine, Simul
       .mutants = site_.world().mutants.move};
 }
 
-server::Node* SimulatedEtcd::node() const {
-  return machine_.node() != nullptr && machine_.node()->ready() ? machine_.node() : nullptr;
+server::Node* SimulatedEtcd::node() const { return NodeAt(0); }
+
+server::Node* SimulatedEtcd::NodeAt(size_t address) const {
+  server::Node* const node = (IsOfTwin(address) ? *twin_ : machine_).node();
+  return node != nullptr && node->ready() ? node : nullptr;
 }
 
-const api::Method* SimulatedEtcd::FindMethod(const std::string& path) {
-  if (node() == nullptr) return nullptr;
-  if (methods_.empty()) {
+const api::Method* SimulatedEtcd::FindMethod(size_t address, const std::string& path) {
+  if (node() != nullptr) cluster_id_ = node()->CurrentHeader().cluster_id;
+  if (NodeAt(address) == nullptr) return nullptr;
+  std::map<std::string, api::Method>& methods = methods_[IsOfTwin(address) ? 1 : 0];
+  if (methods.empty()) {
     const api::ServiceOptions options{.now = [this] { return site_.now(); }, .credentials = credentials_.get()};
     for (const api::Method& method :
-         services_.emplace_back(std::make_unique<api::Services>(*node(), options))->Methods())
-      methods_[method.path] = kind_ == SourceKind::kKine ? AsKine(method) : method;
+         services_.emplace_back(std::make_unique<api::Services>(*NodeAt(address), options))->Methods())
+      methods[method.path] = kind_ == SourceKind::kKine ? AsKine(method) : method;
   }
-  return &methods_.at(path);
+  return &methods.at(path);
+}
+
+std::string SimulatedEtcd::DescribeMember(size_t address, bool with_list) const {
+  std::string header, response;
+  api::AppendUint64(header, 1, cluster_id_);
+  api::AppendUint64(header, 2, kFirstMemberId + (is_apart_ ? 0 : address));
+  api::AppendMessage(response, 1, header);
+  if (!with_list) api::AppendBytes(response, 2, "3.7.0");
+  for (size_t i = 0; with_list && i < (is_apart_ ? 1 : kAddresses); ++i) {
+    std::string member;
+    api::AppendUint64(member, 1, kFirstMemberId + i);
+    api::AppendBytes(member, 4, Source().urls[i]);
+    api::AppendMessage(response, 2, member);
+  }
+  return response;
+}
+
+bool SimulatedEtcd::TakesWritesTwice() const {
+  return is_apart_ && NodeAt(0) != nullptr && NodeAt(1) != nullptr && store().Alarms().empty() &&
+         twin_->process()->storage()->state_machine->Alarms().empty();
 }
 
 void SimulatedEtcd::SwitchOff() {
   for (const auto& exchange : std::exchange(running_, {})) exchange->Break();
-  methods_.clear();
+  methods_ = {};
   machine_.SwitchOff();
 }
 
-absl::Status SimulatedEtcd::Restore(const std::string& file) {
+absl::Status SimulatedEtcd::Restore(const storage::MemoryDisk& backup, int64_t bump_revision) {
+  SwitchOff();
+  if (std::exchange(is_apart_, false)) twin_->SwitchOff();
+  REGENT_RETURN_IF_ERROR(machine_.Restore(backup, bump_revision));
+  machine_.SwitchOn();
+  machine_.Enable();
+  return absl::OkStatus();
+}
+
+absl::Status SimulatedEtcd::Restore(const std::string& file, Members members) {
+  if (members == Members::kApart && twin_ == nullptr) {
+    twin_ = std::make_unique<Installation>(site_.world(), "twin");
+    twin_->plug().is_elsewhere = twin_->plug().is_isolated = true;
+    twin_->flags() = machine_.flags();
+    twin_->SwitchOn();
+    site_.RunFor(std::chrono::seconds(1));
+  }
   Disks scratch;
   REGENT_ASSIGN_OR_RETURN(const auto saved,
                           scratch.Open(storage::ParentOf(kDataDir) + "/saved", storage::OpenMode::kCreateNew));
@@ -261,10 +326,12 @@ absl::Status SimulatedEtcd::Restore(const std::string& file) {
   storage::MemoryEngine engine(rows);
   REGENT_RETURN_IF_ERROR(storage::ImportEtcdFile(*reader, engine, {}).status());
   REGENT_RETURN_IF_ERROR(engine.Flush());
-  SwitchOff();
-  REGENT_RETURN_IF_ERROR(machine_.Restore(*rows, 0));
-  machine_.SwitchOn();
-  machine_.Enable();
+  REGENT_RETURN_IF_ERROR(Restore(*rows, 0));
+  if (members == Members::kTogether) return absl::OkStatus();
+  REGENT_RETURN_IF_ERROR(twin_->Restore(*rows, 0));
+  twin_->SwitchOn();
+  twin_->Enable();
+  is_apart_ = true;
   return absl::OkStatus();
 }
 

@@ -12,12 +12,13 @@ class Valve(contextlib.AbstractContextManager):
 
     bytes_max     a connection is cut when it would carry more, so that small calls work and no copy completes
     closes_when   is asked before each piece. From its first true result, responses wait until `open` is called
+    changes       maps bytes to others of the same length, which replace them
     """
 
     def __init__(self, url):
         self.target, (port,) = ("127.0.0.1", int(url.rpartition(":")[2])), free_ports(1)
         self.urls, self.listener = f"http://127.0.0.1:{port}", socket.create_server(("127.0.0.1", port))
-        self.is_open = threading.Event()
+        self.is_open, self.changes = threading.Event(), {}
         self.open()
         threading.Thread(target=self.accept, daemon=True).start()
 
@@ -39,9 +40,9 @@ class Valve(contextlib.AbstractContextManager):
         with contextlib.suppress(OSError), near, socket.create_connection(self.target) as far:
             for end in near, far:
                 end.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-            requests = threading.Thread(target=relay, args=[near, far, lambda _: True], daemon=True)
+            requests = threading.Thread(target=relay, args=[near, far, lambda _: True, {}], daemon=True)
             requests.start()
-            relay(far, near, self.lets_pass)
+            relay(far, near, self.lets_pass, self.changes)
             requests.join()
 
     def lets_pass(self, total_bytes):
@@ -52,11 +53,13 @@ class Valve(contextlib.AbstractContextManager):
         return total_bytes <= self.bytes_max
 
 
-def relay(sender, receiver, lets_pass):
+def relay(sender, receiver, lets_pass, changes):
     """Ends both directions when either ends."""
     total_bytes = 0
     with contextlib.suppress(OSError):
         while (piece := sender.recv(1 << 16)) and lets_pass(total_bytes := total_bytes + len(piece)):
+            for old, new in changes.copy().items():
+                piece = piece.replace(old, new)
             receiver.sendall(piece)
     for end in sender, receiver:
         with contextlib.suppress(OSError):
