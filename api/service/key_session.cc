@@ -92,7 +92,8 @@ class KeySession::Sink final : public WatchSink {
       if (number != session.watch_number_) return;
       session.failed_watches_ = has_begun ? 0 : session.failed_watches_ + 1;
       const bool has_moved = status == ErrMoving() || status == ErrTimeoutDueToConnectionLost();
-      has_moved&& session.failed_watches_ < kFailedWatchesMax ? session.OnChanges({}, {}) : session.Refuse(status);
+      if (has_moved && session.failed_watches_ < kFailedWatchesMax) return session.OnChanges({}, {});
+      session.Refuse(status);
     });
   }
 

@@ -3,8 +3,7 @@
 //
 // etcd shows only the time that a lease has left. If that has grown between two samples, and no member reports a renewal within
 // kGrace, the lease is direct. It stays so until a member renews it, or its time is up. A crash can lose a report, so a single
-// renewal counts only for kMemory. An election renews all leases, so samples
-// of different terms are not compared.
+// renewal counts only for kMemory. An election renews all leases, so samples of different terms are not compared.
 //
 // It reads no clock. Threads: one at a time.
 #pragma once

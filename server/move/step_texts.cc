@@ -43,8 +43,7 @@ std::string SwitchText(const storage::MoveRecord& move, const ClusterStatus& clu
     return text +
            "The switch changes nothing in kine. Later writes to kine are lost, and nothing keeps a second cluster from "
            "switching.\nTo undo it by hand, and lose the writes since the switch, stop all nodes of Regent for good, "
-           "and "
-           "restart the clients on kine.";
+           "and restart the clients on kine.";
   }
   return absl::StrCat(
       text, "The switch raises the alarm CORRUPT on etcd, for the invented member ", move.FenceId(move.state.fence + 1),

@@ -1,16 +1,18 @@
 """A move must not stop the writes for longer than it says, and its status must show when it does."""
 import os
 import re
+import shlex
+import shutil
 import time
 from pathlib import Path
 
 from following import put_all
 from network import Network
-from regent_test import processes
+from regent_test import processes, programs
 from regent_test.clients import text
 from regent_test.healing_nodes import until
 from sides import QUIET, Etcd, Regent
-from stage import leader_of, refused, succeeded
+from stage import execute, leader_of, refused, succeeded
 from two_writers import for_versions, require_waiting
 from unvisited import require
 from valve import Valve
@@ -126,6 +128,40 @@ def written_before_the_return(site):
     return "fenced again, and restored again"
 
 
+def back_without_a_member(site):
+    etcd, regent = Etcd(site, 3), Regent(site)
+    regent.follow(etcd)
+    *others, lost = etcd.members
+    regent.switch()
+    lost.stop()
+    regent.await_finding("silent")
+    require(f"All members are needed. {lost.client_url}" in succeeded(regent.move("back", site.folder / "back.db")), "the lost member is not named")
+    etcd.restore_stopped(site.folder / "back.db")
+    for member in others:
+        member.start()
+    require_waiting(regent, lost.client_url, "repeat regent move start without it")
+    succeeded(regent.move("start", "--from=" + ",".join(member.client_url for member in others)))
+    succeeded(regent.move("back", "--wait"))
+    return f"etcd takes revision {etcd.first.put('after', '1')}"
+
+
+def member_that_never_started(site):
+    """etcd lists it without a name."""
+    etcd, regent = Etcd(site, 3, flags=["--strict-reconfig-check=false"]), Regent(site)
+    regent.follow(etcd)
+    etcd.do("member add e4 --peer-urls=http://127.0.0.1:9")
+    regent.await_finding("members")
+    regent.switch()
+    commands = re.findall(r"(?m)^  etcdutl (.*)DIR$", succeeded(regent.move("back", site.folder / "back.db")))
+    etcd.kill()
+    for member, command in zip(etcd.members, commands, strict=True):
+        shutil.rmtree(member.data)
+        succeeded(execute(programs.tool("etcdutl"), *shlex.split(command + member.data)))
+    etcd.start()
+    succeeded(regent.move("back", "--wait"))
+    return f"etcd takes revision {etcd.first.put('after', '1')}"
+
+
 def large_backlog(site):
     """One response with all of it would not fit into a node of 128 MiB."""
     puts, size = 95, 1_250_000
@@ -141,19 +177,49 @@ def large_backlog(site):
     return f"{peak >> 20} MiB; {regent.switch_and_compare(etcd)}"
 
 
-def backlog_of_deletes(site):
-    count, batch = 50_000, 5_000
-    etcd, regent = Etcd(site, flags=[f"--max-txn-ops={batch}"]), Regent(site)
+def etcd_with_events(site, count):
+    batch = 5_000
+    etcd = Etcd(site, flags=[f"--max-txn-ops={batch}"])
     for first in range(0, count, batch):
         put_all(etcd.first, (f"/registry/events/default/{number}" for number in range(first, first + batch)))
-    regent.follow(etcd)
-    regent.kill()
-    for number in range(150):
+    return etcd
+
+
+def delete_events(etcd, puts_before):
+    for number in range(puts_before):
         etcd.first.put(f"small/{number}", "value")
     etcd.first.call("kv/deleterange", key=text("/registry/"), range_end=text("/registry0"))
+
+
+def preferred_a_snapshot(regent):
+    return "too many events for a watch" in Path(regent.first.log).read_text()
+
+
+def backlog_of_deletes(site):
+    etcd, regent = etcd_with_events(site, 50_000), Regent(site)
+    regent.follow(etcd)
+    regent.kill()
+    delete_events(etcd, 150)
     regent.start()
     regent.await_copy(etcd)
-    require("too many events for a watch" in Path(regent.first.log).read_text(), "etcd had to split the delete into fragments")
+    require(preferred_a_snapshot(regent), "etcd had to split the delete into fragments")
+    return regent.switch_and_compare(etcd)
+
+
+def backlog_of_a_snapshot(site):
+    """Under a steady load, each further snapshot would leave such a backlog, too."""
+    etcd, regent = etcd_with_events(site, 20_000), Regent(site)
+    valve, pending = site.enter_context(Valve(etcd.urls)), [lambda: delete_events(etcd, 5)]
+
+    def lets_pass(total_bytes):
+        if total_bytes > 500_000 and pending:
+            pending.pop()()
+        return True
+
+    valve.lets_pass = lets_pass
+    regent.follow(valve)
+    regent.await_copy(etcd)
+    require(not pending and not preferred_a_snapshot(regent), "one snapshot has followed the other")
     return regent.switch_and_compare(etcd)
 
 
@@ -203,4 +269,5 @@ def key_without_its_lease(site):
 
 
 SCENARIOS = [key_without_its_lease, behind_a_balancer, fence_that_remains, back_when_full, *for_versions(back_beyond_the_quota, ("3.4", "3.5", "3.7")),
-             disarmed_early, written_before_the_return, large_backlog, backlog_of_deletes, leader_cut_off, snapshot_of_a_full_copy]
+             disarmed_early, written_before_the_return, back_without_a_member, member_that_never_started, large_backlog, backlog_of_deletes,
+             backlog_of_a_snapshot, leader_cut_off, snapshot_of_a_full_copy]

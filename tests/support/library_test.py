@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tests the library regent_test. It needs no built program, and leaves the verdict to unittest, because the runner is under test."""
+"""Tests the library regent_test, and the options of tests/run. It needs no built program, and leaves the verdict to unittest, because the runner is under test."""
 import os
 import subprocess
 import sys
@@ -68,6 +68,15 @@ class RunnerTest(unittest.TestCase):
 
     def test_cases_run_side_by_side(self):
         self.expect("--only meet --jobs 2", 0, "2 passed, 0 failed")
+
+
+class CommandTest(unittest.TestCase):
+    def test_options_that_a_suite_would_ignore_are_refused(self):
+        for arguments, reason in {"tidy --only x": "runs only as a whole", "sim --only x": "--only clusters", "unit move --only x": "needs one suite",
+                                  "move --tier quick": "tier quick is only for", "unit --seed": "needs a value", "--slot 5": "has no slot"}.items():
+            done = subprocess.run([HERE.parent / "run", *arguments.split()], capture_output=True, text=True, check=False, timeout=60)
+            self.assertEqual((done.returncode, done.stdout), (1, ""), arguments)
+            self.assertIn(reason, done.stderr)
 
 
 class ServerTest(unittest.TestCase):
