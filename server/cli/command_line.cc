@@ -45,7 +45,7 @@ std::string HelpText(const Command& command, std::span<const FlagText> texts) {
     lines += text;
     if (flag == "--data-dir=" || flag == "--control-socket=") continue;
     // The example value stands in the text: "  --timeout=60s    how long to wait".
-    const size_t end = text.find(' ', 2);
+    const size_t end = text.find_first_of(" \n", 2);
     help += " [" + std::string(text.substr(2, end - 2)) + "]";
   }
   help += "\n\n" + std::string(command.summary) + "\n" + std::string(command.details) + "\n" + lines;

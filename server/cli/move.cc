@@ -77,7 +77,7 @@ std::vector<Command> MoveCommandTable() {
 
 std::vector<FlagText> MoveFlagTexts() {
   return WithSocketFlags(
-      {{"--from=", "  --from=URL,...         the client URLs of all members of etcd. Every node must reach them\n"},
+      {{"--from=", "  --from=URL,...         the client URLs of all voters of etcd. Every node must reach them\n"},
        {"--cacert=", "  --cacert=FILE          the authority of etcd's certificates\n"},
        {"--cert=", "  --cert=FILE            a client certificate for etcd\n"},
        {"--key=", "  --key=FILE             its key\n"},

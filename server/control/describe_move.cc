@@ -127,7 +127,7 @@ std::string MoveAdvice(const storage::MoveRecord& move) {
   if (move.state.phase == storage::MovePhase::kFollowing && (MoveDiffers(move) || !ProblemOf(move).empty()))
     return "Do not switch yet, and point no more clients at this cluster: first remove the causes of the warnings.";
   if (move.state.phase == storage::MovePhase::kServing && !MoveWarnings(move, KeyNames::kHidden).empty())
-    return "Heed the warnings first. regent move finish deletes them, and ends the way back.";
+    return "Heed the warnings first, because regent move finish deletes them.";
   const PhaseWords& words = WordsOf(move);
   return move.source.is_kine && words.kine_advice != nullptr ? words.kine_advice : AboutSource(move, words.advice);
 }

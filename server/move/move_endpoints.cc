@@ -4,6 +4,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "api/contract/status_macros.h"
 #include "server/control/control_endpoints.h"
 #include "server/control/describe.h"
@@ -34,6 +35,14 @@ HttpResponse MoveInProgress(const std::string& text) {
 int64_t NumberInQuery(const HttpRequest& request, const char* name) {
   int64_t number = 0;
   return absl::SimpleAtoi(std::string(request.Query(name)), &number) ? number : -1;
+}
+
+std::string WarningLines(const storage::MoveRecord& record) {
+  std::string lines;
+  for (const storage::SourceFinding& finding : FindingsOf(record)) {
+    if (finding.warns) absl::StrAppend(&lines, "Warning: ", FindingText(finding, KeyNames::kShown), "\n");
+  }
+  return lines;
 }
 
 }  // namespace
@@ -71,7 +80,10 @@ MoveEndpoints::Result MoveEndpoints::Dispatch(const HttpRequest& request) {
 
 absl::Status MoveEndpoints::Require(MovePhase phase) const {
   if (record_->state.phase == phase) return absl::OkStatus();
-  return absl::FailedPreconditionError(MovePhaseText(*record_) + ". " + MoveAdvice(*record_));
+  const bool is_early = phase == MovePhase::kServing && record_->state.phase == MovePhase::kFollowing;
+  const std::string advice = is_early ? "This command is for the time after the switch. " : "";
+  return absl::FailedPreconditionError(MovePhaseText(*record_) + ". " + advice +
+                                       absl::StrReplaceAll(MoveAdvice(*record_), {{"\nTo", ". To"}}));
 }
 
 absl::Status MoveEndpoints::CheckConsent(const HttpRequest& request) const {
@@ -84,11 +96,13 @@ absl::Status MoveEndpoints::CheckConsent(const HttpRequest& request) const {
 
 std::string MoveEndpoints::Named(const std::string& text) const { return AboutSource(*record_, text); }
 
-// Findings hold for one state, so a new one has none at first. False: the leader has not judged it in time.
+// Findings hold for one state and one source, so a new one has none at first. False: the leader has not judged it in time.
 bool MoveEndpoints::AwaitJudgement(Duration patience) {
   const auto is_judged = [this] {
     record_ = context_.record();
-    return record_->evidence.judged == record_->state || !context_.ReadsFindings();
+    const storage::MoveEvidence& evidence = record_->evidence;
+    return record_->state.phase == MovePhase::kNone || !context_.ReadsFindings() ||
+           (evidence.judged == record_->state && evidence.judged_source == DigestOfSource(record_->source));
   };
   return job_.WaitUntil(is_judged, context_.node.HasLeader() ? patience : Duration::zero()).ok();
 }
@@ -134,8 +148,12 @@ MoveEndpoints::Result MoveEndpoints::Start(const HttpRequest& request) {
     status = job_.Propose(start);
   }
   REGENT_RETURN_IF_ERROR(status);
-  if (record_->state.phase != MovePhase::kNone)
-    return MoveDone("The cluster uses these URLs and credentials from now on.");
+  if (record_->state.phase != MovePhase::kNone) {
+    const std::string warnings = AwaitJudgement(MoveJob::kPatience)
+                                     ? WarningLines(*record_)
+                                     : "Warning: The leader has not tried them yet: see regent move status\n";
+    return MoveDone(warnings + "The cluster uses these URLs and credentials from now on.");
+  }
   return MoveInProgress("The cluster copies " + SourceText(source) +
                         ". That changes nothing there, and goes on without this command.");
 }
@@ -154,13 +172,10 @@ MoveEndpoints::Result MoveEndpoints::Following() {
   if (!FencesIn(list->alarms, *record_).empty())
     return MoveInProgress(reason.empty() ? "lifting etcd's alarm" : reason);
   if (record_->returned_fence != 0 && !list->alarms.empty()) return MoveInProgress(kSourceHasAlarm);
-  std::string warnings;
-  if (!AwaitJudgement(MoveJob::kPatience) || record_->state.phase != MovePhase::kFollowing)
+  if (!AwaitJudgement(MoveJob::kPatience) || record_->state.phase != MovePhase::kFollowing ||
+      HasFinding(*record_, "fence"))
     return MoveInProgress(Named("surveying etcd"));
-  for (const storage::SourceFinding& finding : FindingsOf(*record_)) {
-    if (finding.warns && finding.name != "fence")
-      absl::StrAppend(&warnings, "Warning: ", FindingText(finding, KeyNames::kShown), "\n");
-  }
+  const std::string warnings = WarningLines(*record_);
   if (record_->returned_fence != 0) {
     return MoveDone(warnings +
                     "etcd accepts writes again, and this cluster follows it. Delete the saved file.\n"

@@ -52,7 +52,7 @@ storage::MoveEvidence MoveLead::Evidence(const MoveContext& context) {
     evidence.judged = {};
     evidence.findings.clear();
     evidence.voters.clear();
-    evidence.quota_bytes = 0;
+    evidence.quota_bytes = evidence.judged_source = 0;
   }
   const std::optional<MonotonicTime> since = notes_.writers.watched_since();
   evidence.watched_since = since.has_value() ? seconds_of(*since) : 0;

@@ -20,13 +20,15 @@ constexpr size_t kSourceUrlsMax = 15;
 absl::Status WithSourceAdvice(const absl::Status& status, const SourceMember& member) {
   if (status.ok() || absl::IsAborted(status)) return status;
   const auto mentions = [&status](const char* text) { return absl::StrContains(status.message(), text); };
-  const char* advice = member.url().starts_with("http:")
-                           ? "Check that a voter of etcd serves clients there, and without TLS"
-                           : "Check that a voter of etcd serves clients there, that --cacert has signed its "
-                             "certificate for this address, and that it accepts --cert";
+  const char* advice =
+      member.url().starts_with("http:")
+          ? "Check that a voter of etcd serves clients there. With TLS, give --cacert, --cert and --key"
+          : "Check that a voter of etcd serves clients there, that --cacert has signed its "
+            "certificate for this address, and that it accepts --cert";
   if (member.url().starts_with("unix:"))
     advice = "Check that the socket exists on every node, and that Regent's user may use it";
   if (absl::IsUnimplemented(status)) advice = "Check that etcd or kine serves there. kine takes no --user";
+  if (mentions("not supported for learner")) advice = "Name only the members that vote";
   if (mentions("authentication failed")) advice = "Check --user and the password";
   if (mentions("permission denied") || mentions("user name"))
     advice =

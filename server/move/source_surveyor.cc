@@ -70,6 +70,8 @@ const SourceSurvey& SourceSurveyor::Take(std::shared_ptr<const storage::MoveReco
   absl::StatusOr<SourceMember> chosen = job_.ChooseMember();
   const std::shared_ptr<SourceLink> link = chosen.ok() ? chosen->link : context_.link.Load();
   if (std::exchange(link_, link) != link || before->check != record_->check || ShouldBeFenced()) urls_at_.reset();
+  const int64_t digest = DigestOfSource(record_->source);
+  survey_.source_digest = link_ != nullptr && DigestOfSource(link_->source()) == digest ? digest : 0;
   const bool is_due = !urls_at_.has_value() || (job_.Now() - *urls_at_ > kUrlsEvery && !Is(MovePhase::kHolding)) ||
                       (chosen.ok() && !survey_.member.has_value());
   if (is_due && link_ != nullptr) SurveyUrls();

@@ -125,7 +125,9 @@ class Judge {
       if (Is(MovePhase::kServing)) return;
       return void(
           Add(kUnreachableSource, Fault(), "The leader cannot ask ", name,
-              Is(MovePhase::kLeaving) ? ". If it runs with other URLs or passwords, repeat regent move start: " : ": ",
+              Is(MovePhase::kLeaving)
+                  ? ". Restore and start it. If it runs with other URLs or passwords, repeat regent move start: "
+                  : ": ",
               survey_.error));
     }
     for (const SurveyedUrl& url : survey_.urls) {
@@ -249,8 +251,9 @@ class Judge {
     }
     if (survey_.direct_leases.size() > ids.size()) ids.emplace_back("others");
     const char* advice =
-        "After a switch, two clients could hold its lock. Point it at this cluster. If it has stopped, wait, or run "
-        "etcdctl lease keep-alive --once here.";
+        "After a switch, two clients could hold its lock. Point it at this cluster. If it has stopped, wait for the "
+        "end "
+        "of the lease, or run etcdctl lease keep-alive --once ID against this cluster.";
     if (!reports_renewals) advice = "Forwarded renewals look the same until all nodes are upgraded.";
     if (Is(MovePhase::kServing))
       advice = "This cluster renews it, too, until the move is finished. Stop that client, or etcd.";

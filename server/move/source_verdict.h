@@ -46,6 +46,7 @@ struct DirectLease {
 };
 
 struct SourceSurvey {
+  int64_t source_digest = 0;    // as MoveEvidence::judged_source
   int64_t copied_revision = 0;  // of the store, before the source was asked
   std::vector<SurveyedUrl> urls;
   std::optional<SurveyedMember> member;

@@ -80,7 +80,9 @@ std::string WayBackText(const storage::MoveRecord& move, int64_t bytes, bool has
   }
   text += evidence.voters.empty() ? "etcd's members are not known. List them all in --initial-cluster"
                                   : "Give all of these flags";
-  text += ", or each member forms a cluster of its own. DIR is the member's data directory:\n";
+  text +=
+      ", or each member forms a cluster of its own. Use the tool of etcd's own version. DIR is the member's data "
+      "directory:\n";
   const char* const program =
       SourceVersion::Of(move.source.version) < SourceVersion::Of("3.5.0") ? "etcdctl" : "etcdutl";
   for (const storage::EtcdMember& voter : voters) {

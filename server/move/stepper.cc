@@ -113,6 +113,7 @@ class Stepper {
         LOG_IF(WARNING, is_new && finding.warns) << "the move needs attention: " << finding.text;
       }
       notes.evidence.judged = record_->state;
+      notes.evidence.judged_source = survey.source_digest;
       notes.evidence.findings = verdict.findings;
       if (!Is(MovePhase::kLeaving)) KeepVoters(survey.urls, notes.evidence);
       if (!verdict.facts.has_value() || verdict.facts->has_obstacle) notes.restored_fence = 0;

@@ -2,6 +2,7 @@
 
 #include <type_traits>
 
+#include "storage/disk/crc32c.h"
 #include "storage/disk/row_reader.h"
 #include "storage/disk/row_writer.h"
 
@@ -23,7 +24,8 @@ void VisitMoveFields(Struct& of, Visit visit, [[maybe_unused]] HasMore has_more)
   } else if constexpr (std::is_same_v<Plain, MoveEvidence>) {
     visit(of.at, of.source_revision, of.lag_ms, of.equal_hashes, of.hashed_revision, of.hashed_at, of.watched_since,
           of.direct_writes, of.copy, of.problem, of.difference, of.hashed_fence, of.checked, of.refusal, of.abandoned);
-    if (has_more(of.judged.phase)) visit(of.judged.phase, of.judged.fence, of.findings, of.voters, of.quota_bytes);
+    if (has_more(of.judged.phase))
+      visit(of.judged.phase, of.judged.fence, of.findings, of.voters, of.quota_bytes, of.judged_source);
   } else if constexpr (std::is_same_v<Plain, SourceFinding>) {
     visit(of.name, of.warns, of.stops, of.text, of.keys);
   } else if constexpr (std::is_same_v<Plain, EtcdMember>) {
@@ -89,6 +91,11 @@ std::string EncodeMoveState(const MoveRecord& record) { return EncodeMoveStruct(
 std::string EncodeMoveSource(const MoveSource& source) { return EncodeMoveStruct(source); }
 std::string EncodeMoveEvidence(const MoveEvidence& evidence) { return EncodeMoveStruct(evidence); }
 std::string EncodeMoveReport(const MoveReport& report) { return EncodeMoveStruct(report); }
+
+int64_t DigestOfSource(const MoveSource& source) {
+  const MoveSource open{.urls = source.urls, .authorities = source.authorities, .certificate = source.certificate};
+  return int64_t{Crc32c(EncodeMoveSource(open))} + 1;
+}
 
 bool ParseMoveRow(std::string_view row, std::string_view value, MoveRecord& record) {
   if (row == kMoveStateRow) return ParseMoveStruct(value, record) && record.state.phase <= MovePhase::kLeaving;

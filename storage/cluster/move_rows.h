@@ -78,9 +78,9 @@ struct MoveEvidence {
   // Format 10:
   MoveState judged;  // the findings hold only in this state
   std::vector<SourceFinding> findings;
-  std::vector<EtcdMember>
-      voters;               // when etcd has last shown them; they are needed on the way back, when it may be stopped
-  int64_t quota_bytes = 0;  // the smallest of theirs; 0: unknown
+  std::vector<EtcdMember> voters;  // as etcd has last shown them: on the way back, it may be stopped
+  int64_t quota_bytes = 0;         // the smallest of theirs; 0: unknown
+  int64_t judged_source = 0;       // DigestOfSource; 0: it changed during the survey
   bool operator==(const MoveEvidence&) const = default;
 };
 
@@ -113,6 +113,7 @@ struct MoveRecord {
 
 std::string EncodeMoveState(const MoveRecord& record);
 std::string EncodeMoveSource(const MoveSource& source);
+int64_t DigestOfSource(const MoveSource& source);  // of its URLs and certificates; not 0
 std::string EncodeMoveEvidence(const MoveEvidence& evidence);
 std::string EncodeMoveReport(const MoveReport& report);
 

@@ -25,7 +25,8 @@ def behind_a_balancer(site):
     refused(regent.move("switch", QUIET), "e2 and e3", "balancer")
     require("Do not switch" in refused(regent.move("status")).splitlines()[-1], "the advice ignores the warning")
     require(not etcd.alarms(), "a refused switch has fenced etcd")
-    regent.follow(etcd)
+    require("No URL leads" not in regent.follow(etcd) + regent.move("status")[1], "the warning outlasts its URL")
+    require("?" not in refused(regent.move("finish"), "after the switch"), "the advice is garbled")
     return regent.switch_and_compare(etcd)
 
 

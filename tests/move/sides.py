@@ -173,7 +173,7 @@ class Regent(Side):
         etcd.restore(file)
         file.unlink()
         succeeded(self.move("back", "--wait"))
-        require(not etcd.alarms(), "the way back has left a fence")
+        require(not etcd.alarms() and "alarm disarm" not in self.move("status")[1], "the way back has left a fence, or its warning")
 
     def switch_and_compare(self, etcd):
         """Without any load, both sides must then have the same keys, history and leases."""
