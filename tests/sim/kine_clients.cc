@@ -88,7 +88,7 @@ void KineClients::Delete(api::Backend& side) {
   if (changes_.empty()) return;
   const std::string key =
       std::next(changes_.rbegin(), static_cast<int>(random_() % std::min<size_t>(changes_.size(), 20)))->second;
-  if (key[0] == '-' || !doomed_.insert(key).second) return;
+  if (!key.starts_with("/key") || !doomed_.insert(key).second) return;
   Propose(side, api::TxnRequest{.success = {api::DeleteRangeRequest{.key = key}}},
           [this, key](const api::WriteResult& result) {
             const auto& txn = std::get<api::TxnResult>(result);

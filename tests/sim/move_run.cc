@@ -211,7 +211,7 @@ class MovingDays {
       return std::string(seen_.phase == MovePhase::kDiffers ? "" : "a restore stays unnoticed");
     };
     Require(site_.Await(find, seconds(90)));
-    Require(copied() >= kBump ? "the copy has mixed two histories" : "");
+    Require(copied() > revision + kBump / 2 ? "the copy has mixed two histories" : "");
   }
 
   // ---- faults ----
