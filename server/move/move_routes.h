@@ -10,6 +10,8 @@
 // kine has no fence: it goes on taking writes and expiring keys, at revisions that the cluster uses again. So the cluster is the
 // witness of every call, and is asked after kine has answered. If it does not hold the calls yet, a later switch will read kine's
 // revision after that answer, and copy all that the answer shows. Watches use the store, which has no revision that a switch drops.
+// For a write, the cluster is also asked before. kine reports success for the delete of a key that only the cluster has, with its last
+// revision, so its answer cannot show that the call began after the switch.
 #pragma once
 
 #include <cstdint>

@@ -52,6 +52,7 @@ void RoutedCall::UseStore(const storage::MoveState& routed) {
 void RoutedCall::UseSource(const storage::MoveState& routed) {
   const absl::StatusOr<SourceMember> member = ChooseSourceMember(context_);
   if (!member.ok()) return RouteLater(api::ErrTimeoutDueToConnectionLost());
+  if (member->is_kine() && kind_ == Kind::kWrite) return WriteToKine(*member, routed);
   if (member->is_kine()) return AskSource(*member, std::bind_front(&RoutedCall::ConfirmKineAnswer, shared_from_this()));
   if (kind_ != Kind::kRead) return AskSource(*member, std::bind_front(&RoutedCall::OnSourceAnswer, shared_from_this()));
   const bool asks_cluster = !std::exchange(cluster_is_slow_, false) && context_.node.HasLeader();
@@ -91,6 +92,15 @@ void RoutedCall::ReadAfterFences(const SourceMember& member) {
     self->AskSource(member, std::bind_front(&RoutedCall::OnSourceAnswer, self));
   };
   member.link->Ask(member.index, AlarmOnSource({}), deadline_, std::move(read));
+}
+
+void RoutedCall::WriteToKine(const SourceMember& member, const storage::MoveState& routed) {
+  auto write = [self = shared_from_this(), member, routed](const absl::Status& read) {
+    if (!read.ok()) return self->RouteLater(api::ErrTimeout());
+    if (self->context_.state() != routed) return self->RouteLater(api::ErrMoving());
+    self->AskSource(member, std::bind_front(&RoutedCall::ConfirmKineAnswer, self));
+  };
+  context_.node.AwaitState(api::Freshness::kLinearizable, deadline_, std::move(write));
 }
 
 // Among the errors, only those about revisions say something about the data.

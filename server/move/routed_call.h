@@ -33,6 +33,7 @@ class RoutedCall : public std::enable_shared_from_this<RoutedCall> {
   void UseSource(const storage::MoveState& routed);
   void ReadWithCluster(const SourceMember& member, const storage::MoveState& routed);
   void ReadAfterFences(const SourceMember& member);
+  void WriteToKine(const SourceMember& member, const storage::MoveState& routed);
   void ConfirmKineAnswer(const absl::Status& answer);
   void OnSourceAnswer(const absl::Status& status);
   void RouteLater(const absl::Status& otherwise);

@@ -13,7 +13,7 @@ from network import Network
 from regent_test.clients import plain, text
 from regent_test.healing_nodes import until
 from sides import QUIET, Etcd, Regent
-from stage import leader_of, refused, succeeded
+from stage import execute, leader_of, refused, succeeded
 from unvisited import require
 
 NO_FENCE = "--no-fence"
@@ -144,6 +144,36 @@ def kine_is_cut_off_from_the_leader(site):
     return f"{len(expected)} keys kept"
 
 
+def kine_behind_a_late_node(site):
+    """The node has missed the switch, and kine reports success for the delete of a key that it never had."""
+    site.network = site.enter_context(Network(["kine", "r1", "r2", "r3"]))
+    kine, regent = Kine(site), Regent(site, 3)
+    regent.follow(kine)
+    late = next(member for member in regent.members if member is not leader_of(regent.members))
+
+    def ask(method, route):
+        return succeeded(execute("curl", "--silent", "--fail-with-body", "--write-out", " %{http_code}", "--request", method, "--unix-socket",
+                                 f"{regent.last.data}/control.sock", f"http://localhost/move/{route}&no-fence"))
+
+    until(lambda: regent.move("switch", "--dry-run", QUIET)[0] == 0, "a dry run", pause=1)
+    check = ask("POST", "check?quiet=0").split()[0]
+    until(lambda: ask("GET", f"verdict?check={check}").endswith(" 200"), "the verdict")
+    for other in set(regent.members) - {late}:  # so late that the switch does not notice it
+        site.network.separate(late.name, other.name)
+    ask("POST", f"switch?check={check}")
+    created, before = write(regent.last, "/new", 0, ""), kine.revision()
+    with concurrent.futures.ThreadPoolExecutor() as pool, contextlib.closing(late.client()) as one, contextlib.closing(late.client()) as other:
+        deleted = pool.submit(one.post, "/v3/kv/txn", change("/new", created))
+        time.sleep(0.5)
+        pool.submit(other.post, "/v3/kv/txn", change("/late", 0, ""))
+        time.sleep(0.5)
+        site.network.heal()
+        answer = deleted.result()
+    require(answer is None or "kvs" not in regent.last.call("kv/range", key=text("/new")), f"the key has stayed after {answer}")
+    require(kine.revision() == before, "a write that began after the switch has reached kine")
+    return f"the delete has ended with {answer and answer['header']['revision'] or one.error}"
+
+
 def keep_creating(node, stopping, acknowledged):
     with contextlib.closing(node.client()) as client:
         for key in itertools.takewhile(lambda _: not stopping.wait(0.002), (f"/k/{threading.get_ident()}/{n}" for n in itertools.count())):
@@ -207,4 +237,4 @@ def kubernetes_on_kine(site):
 
 
 SCENARIOS = [kubernetes_on_kine, kine_keeps_revisions_and_leases, kine_overtakes_its_follower, kine_refusals, kine_loses_its_last_writes,
-             kine_is_cut_off_from_the_leader, kine_faults_under_load]
+             kine_is_cut_off_from_the_leader, kine_behind_a_late_node, kine_faults_under_load]
