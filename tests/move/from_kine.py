@@ -236,5 +236,5 @@ def kubernetes_on_kine(site):
     return f"switched in {milliseconds} ms; {len(durations)} requests, the longest took {max(durations):.2f} s"
 
 
-SCENARIOS = [kubernetes_on_kine, kine_keeps_revisions_and_leases, kine_overtakes_its_follower, kine_refusals, kine_loses_its_last_writes,
-             kine_is_cut_off_from_the_leader, kine_behind_a_late_node, kine_faults_under_load]
+SCENARIOS = [kubernetes_on_kine, kine_keeps_revisions_and_leases, kine_behind_a_late_node, kine_overtakes_its_follower, kine_refusals,
+             kine_loses_its_last_writes, kine_is_cut_off_from_the_leader, kine_faults_under_load]
