@@ -12,8 +12,8 @@ from kine_server import Kine, change, comparable
 from network import Network
 from regent_test.clients import plain, text
 from regent_test.healing_nodes import until
-from sides import QUIET, Etcd, Regent
-from stage import execute, leader_of, refused, succeeded
+from sides import QUIET, Etcd, Regent, ask_node
+from stage import leader_of, refused, succeeded
 from unvisited import require
 
 NO_FENCE = "--no-fence"
@@ -152,12 +152,13 @@ def kine_behind_a_late_node(site):
     late = next(member for member in regent.members if member is not leader_of(regent.members))
 
     def ask(method, route):
-        return succeeded(execute("curl", "--silent", "--fail-with-body", "--write-out", " %{http_code}", "--request", method, "--unix-socket",
-                                 f"{regent.last.data}/control.sock", f"http://localhost/move/{route}&no-fence"))
+        status, body = ask_node(regent.last, method, route + "&no-fence")
+        require(status in (200, 202), f"{route} has failed: {body}")
+        return status == 200 and body.decode()
 
     until(lambda: regent.move("switch", "--dry-run", QUIET)[0] == 0, "a dry run", pause=1)
-    check = ask("POST", "check?quiet=0").split()[0]
-    until(lambda: ask("GET", f"verdict?check={check}").endswith(" 200"), "the verdict")
+    check = ask("POST", "check?quiet=0").strip()
+    until(lambda: ask("GET", f"verdict?check={check}"), "the verdict")
     for other in set(regent.members) - {late}:  # so late that the switch does not notice it
         site.network.separate(late.name, other.name)
     ask("POST", f"switch?check={check}")

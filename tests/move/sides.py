@@ -1,5 +1,7 @@
 """The two sides of a move: an etcd cluster, and the Regent cluster that follows it."""
+import contextlib
 import json
+import os
 import random
 import re
 import shutil
@@ -10,7 +12,7 @@ from regent_test.clients import Client
 from regent_test.healing_nodes import PATIENCE_SECONDS, form_cluster, until
 from regent_test.runner import Workspace
 from stage import Node, execute, refused, succeeded
-from unvisited import require
+from unvisited import SocketClient, require
 
 NEWEST = "3.7"
 ALL_KEYS = {"key": "AA==", "range_end": "AA=="}
@@ -183,6 +185,15 @@ class Regent(Side):
         for member in self.members:
             require((found := contents_of(member)) == expected, f"{member.name} has {found}, but etcd {expected}")
         return f"equal hashes at revision {expected['revision']}"
+
+
+def ask_node(node, method, target):
+    folder = os.open(node.data, os.O_PATH)  # the path of the socket may be too long for an address
+    try:
+        with contextlib.closing(SocketClient(f"/proc/self/fd/{folder}/control.sock", None, 60)) as client:
+            return client.request(method, "/move/" + target)
+    finally:
+        os.close(folder)
 
 
 def contents_of(member):

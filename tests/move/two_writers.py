@@ -14,9 +14,9 @@ from kine_server import Kine
 from regent_test import processes, programs
 from regent_test.clients import text
 from regent_test.healing_nodes import until
-from sides import PASSWORD, QUIET, Etcd, Regent
+from sides import PASSWORD, QUIET, Etcd, Regent, ask_node
 from stage import execute, refused, succeeded
-from unvisited import SocketClient, require
+from unvisited import require
 from valve import Valve
 
 VERSIONS = ("3.4", "3.5", "3.6", "3.7")
@@ -211,15 +211,6 @@ def new_cluster_id(site):
     until(etcd.alarms, "the return of the fence")
     require(not other.alarms(), "an unrelated etcd was fenced")
     return "fenced under three IDs"
-
-
-def ask_node(node, method, target):
-    folder = os.open(node.data, os.O_PATH)  # the path of the socket may be too long for an address
-    try:
-        with contextlib.closing(SocketClient(f"/proc/self/fd/{folder}/control.sock", None, 60)) as client:
-            return client.request(method, "/move/" + target)
-    finally:
-        os.close(folder)
 
 
 def two_clusters(site):
