@@ -8,6 +8,7 @@ lost without an error on either side. This needs no kernel module.
 import os
 import subprocess
 import sys
+import threading
 
 from regent_test import Failed
 
@@ -55,12 +56,29 @@ def outside():
 
 class Network:
     """A namespace for each member, with the member's name, connected to the test by a bridge. Each scenario creates a
-    new network."""
+    new network. Names and addresses are fixed, so a second one waits for the end of the first."""
+
+    turn = threading.Lock()
 
     def __init__(self, names):
         self.names = names
 
     def __enter__(self):
+        self.turn.acquire()
+        try:
+            self.create()
+        except BaseException:
+            self.turn.release()
+            raise
+        return self
+
+    def __exit__(self, *unused):
+        try:
+            self.delete()
+        finally:
+            self.turn.release()
+
+    def create(self):
         ip("link", "add", "name", "cluster", "type", "bridge")
         ip("addr", "add", "10.77.0.254/24", "dev", "cluster")
         ip("link", "set", "cluster", "up")
@@ -72,9 +90,8 @@ class Network:
             ip("link", "set", "eth0", "up", namespace=name)
             ip("addr", "add", f"{self.address(name)}/24", "dev", "eth0", namespace=name)
         self.heal()
-        return self
 
-    def __exit__(self, *unused):
+    def delete(self):
         for name in self.names:
             ip("link", "delete", f"to-{name}")
             ip("netns", "delete", name)
