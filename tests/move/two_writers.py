@@ -5,6 +5,7 @@ import os
 import re
 import shlex
 import shutil
+import signal
 import subprocess
 import time
 
@@ -154,7 +155,7 @@ def permissions_behind_the_fence(site, version):
     is_named = ["lets any user" in succeeded(regent.move("switch", QUIET, *flags)) for flags in (["--dry-run"], [])]
     is_open = etcd.first.etcdctl("role", "add", "stolen", user="bob")[0] == 0
     require(is_named == [is_open] * 2, f"Bob can add a role: {is_open}. The dry run and the switch say so: {is_named}")
-    etcd.kill()
+    etcd.first.stop(signal.SIGTERM)  # killed before it has saved the alarm, etcd would raise it anew from its log
     etcd.start()
     refused(etcd.first.etcdctl("role", "add", "later", user="bob"), "permission denied")
     return "open until the restart" if is_open else "closed"
