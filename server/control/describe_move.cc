@@ -73,8 +73,8 @@ std::span<const storage::SourceFinding> FindingsIn(const storage::MoveEvidence& 
 // What keeps the leader from going on.
 std::string ProblemOf(const storage::MoveRecord& move) {
   const std::span<const storage::SourceFinding> findings = FindingsOf(move);
-  const auto found =
-      std::ranges::find_if(findings, [](const auto& one) { return one.warns && (one.stops || one.name == "fence"); });
+  const auto found = std::ranges::find_if(
+      findings, [](const auto& one) { return one.warns && (one.stops || one.name == kRemainingFence); });
   return move.evidence.problem.empty() && found != findings.end() ? found->text : move.evidence.problem;
 }
 

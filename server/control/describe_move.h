@@ -11,6 +11,9 @@
 
 namespace regent::server {
 
+// The name of the finding that a fence stops the source's writes, although the move does not need it.
+inline constexpr char kRemainingFence[] = "fence";
+
 // The cluster's status needs no login, so it names no keys.
 enum class KeyNames : uint8_t { kHidden, kShown };
 

@@ -173,7 +173,7 @@ MoveEndpoints::Result MoveEndpoints::Following() {
     return MoveInProgress(reason.empty() ? "lifting etcd's alarm" : reason);
   if (record_->returned_fence != 0 && !list->alarms.empty()) return MoveInProgress(kSourceHasAlarm);
   if (!AwaitJudgement(MoveJob::kPatience) || record_->state.phase != MovePhase::kFollowing ||
-      HasFinding(*record_, "fence"))
+      HasFinding(*record_, kRemainingFence))
     return MoveInProgress(Named("surveying etcd"));
   const std::string warnings = WarningLines(*record_);
   if (record_->returned_fence != 0) {

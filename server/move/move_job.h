@@ -19,6 +19,10 @@ class MoveJob {
  public:
   static constexpr Duration kPatience = std::chrono::seconds(5);
   static constexpr Duration kLongPatience = std::chrono::hours(1);  // for what reads a whole store
+  // While calls are held, clients wait for each answer.
+  static Duration PatienceIn(storage::MovePhase phase) {
+    return phase == storage::MovePhase::kHolding ? Duration(std::chrono::seconds(1)) : kPatience;
+  }
 
   // `term`: as for MoveContext::Propose. The worker must be woken after each change of the move's rows and of `is_ended`.
   MoveJob(MoveContext& context, std::shared_ptr<MoveWorker> worker, const std::atomic<bool>& is_ended, uint64_t term)

@@ -53,8 +53,6 @@ SourceSurveyor::SourceSurveyor(MoveJob& job, MoveLead& lead, SourceLeases& lease
   awaited_[record->evidence.source_revision] = job_.Now() - milliseconds(record->evidence.lag_ms);
 }
 
-Duration SourceSurveyor::Patience() const { return Is(MovePhase::kHolding) ? seconds(1) : MoveJob::kPatience; }
-
 const SourceSurvey& SourceSurveyor::Take(std::shared_ptr<const storage::MoveRecord> record) {
   const std::shared_ptr<const storage::MoveRecord> before = std::exchange(record_, std::move(record));
   if (before->state != record_->state) {
@@ -93,8 +91,8 @@ template <typename Result, typename Keep>
 void SourceSurveyor::AskUrls(const SourceRequest<Result>& request, Keep keep) {
   std::vector<SurveyedUrl>& urls = survey_.urls;
   const auto results = job_.AwaitAll<Result>(urls.size(), [&](size_t i, api::Done<Result> done) {
-    urls[i].error.empty() ? link_->Ask(i, request, job_.Now() + kUrlPatience, std::move(done))
-                          : done(absl::UnavailableError(urls[i].error));
+    Answers(urls[i]) ? link_->Ask(i, request, job_.Now() + kUrlPatience, std::move(done))
+                     : done(absl::UnavailableError(urls[i].error));
   });
   for (size_t i = 0; i < urls.size(); ++i) {
     const absl::Status kept = results.ok() ? keep(urls[i], (*results)[i]) : results.status();
@@ -123,8 +121,7 @@ void SourceSurveyor::SurveyUrls() {
       return is_refused.status();
     });
   }
-  if (!Is(MovePhase::kLeaving) &&
-      std::ranges::none_of(survey_.urls, [](const SurveyedUrl& url) { return url.error.empty(); })) {
+  if (!Is(MovePhase::kLeaving) && std::ranges::none_of(survey_.urls, Answers)) {
     for (size_t i = 0; i < link_->size() && !job_.is_ended(); ++i) survey_.urls[i].is_listening = link_->IsListening(i);
   }
   // A new state ends the calls, which says nothing about the source.
@@ -158,8 +155,7 @@ absl::Status SourceSurveyor::SurveyFence(SurveyedMember& seen) {
   const bool has_fence = fences.contains(record_->state.fence);
   if (Is(MovePhase::kLeaving) && has_fence) {
     for (const SurveyedUrl& url : survey_.urls) {
-      if (url.url == seen.url || (url.error.empty() && IsOneCluster(survey_.urls)))
-        survey_.restored_urls.insert(url.url);
+      if (url.url == seen.url || (Answers(url) && IsOneCluster(survey_.urls))) survey_.restored_urls.insert(url.url);
     }
     const api::AlarmMember guard{record_->FenceId(record_->state.fence), api::AlarmType::kNoSpace};
     const bool is_guarded = std::ranges::any_of(seen.alarms, [&](const api::AlarmMember& one) {

@@ -23,7 +23,7 @@ class SourceSurveyor {
   bool ShouldBeFenced() const {
     return !record_->source.is_kine && (Is(storage::MovePhase::kServing) || Is(storage::MovePhase::kLeaving));
   }
-  Duration Patience() const;
+  Duration Patience() const { return MoveJob::PatienceIn(record_->state.phase); }
   template <typename Result, typename Keep>
   void AskUrls(const SourceRequest<Result>& request, Keep keep);
   void SurveyUrls();

@@ -9,6 +9,7 @@
 #include "api/contract/hexadecimal.h"
 #include "raft/planted_bug.h"
 #include "server/control/describe.h"
+#include "server/control/describe_move.h"
 #include "server/move/source_version.h"
 #include "server/runtime/time_text.h"
 
@@ -26,8 +27,6 @@ constexpr char kNameAllMembers[] = "Repeat regent move start with the client URL
 constexpr char kLiftByHand[] = "run etcdctl alarm disarm with the URL of a member itself";
 
 enum class Weight : uint8_t { kNote, kWarns, kStops, kWarnsAndStops };
-
-bool Answers(const SurveyedUrl& url) { return url.error.empty(); }
 
 std::set<uint64_t> VotersAt(const SurveyedUrl& url) {
   std::set<uint64_t> voters;
@@ -136,7 +135,7 @@ class Judge {
                             : Is(MovePhase::kServing) ? Weight::kNote
                                                       : Weight::kWarns;
       if (Answers(url)) continue;
-      Add("silent", weight, url.url, " does not answer the leader (", url.error,
+      Add(kSilentUrl, weight, url.url, " does not answer the leader (", url.error,
           "). If it is lost for good, repeat regent move start without it.");
     }
   }
@@ -181,7 +180,7 @@ class Judge {
     const uint32_t fence = record_.state.fence;
     if (!survey_.member.has_value()) {
       if (fence <= survey_.lifted_fence) return;
-      Add("fence", Weight::kWarns, "A fence of this cluster may remain on etcd, and then all writes fail. ",
+      Add(kRemainingFence, Weight::kWarns, "A fence of this cluster may remain on etcd, and then all writes fail. ",
           kNameAllMembers, ", or ", kLiftByHand, ".");
       return;
     }
@@ -190,15 +189,16 @@ class Judge {
     if (Is(MovePhase::kHolding)) {
       if (survey_.member->takes_writes) Add("no_fence", Fault(), "etcd lists the fence, but takes writes.");
     } else if (*fences_.rbegin() > fence) {
-      Add("fence", Weight::kWarns,
+      Add(kRemainingFence, Weight::kWarns,
           "Writes fail, because a recovery has lost the switch that fenced etcd: run regent move switch");
     } else if (IsBehind() || IsSplit()) {
-      Add("fence", Fault(), survey_.member->url, " stays fenced, because it may lack writes: it is at revision ",
-          survey_.member->contents.revision, ", and the copy at ", survey_.copied_revision,
+      Add(kRemainingFence, Fault(), survey_.member->url,
+          " stays fenced, because it may lack writes: it is at revision ", survey_.member->contents.revision,
+          ", and the copy at ", survey_.copied_revision,
           ". Start the members that have them. To give up those writes, ", kLiftByHand, ".");
     } else {
-      Add("fence", Weight::kWarns, "Writes fail until this cluster has lifted its fence. If that lasts, ", kLiftByHand,
-          ".");
+      Add(kRemainingFence, Weight::kWarns, "Writes fail until this cluster has lifted its fence. If that lasts, ",
+          kLiftByHand, ".");
     }
   }
 
@@ -252,8 +252,7 @@ class Judge {
     if (survey_.direct_leases.size() > ids.size()) ids.emplace_back("others");
     const char* advice =
         "After a switch, two clients could hold its lock. Point it at this cluster. If it has stopped, wait for the "
-        "end "
-        "of the lease, or run etcdctl lease keep-alive --once ID against this cluster.";
+        "end of the lease, or run etcdctl lease keep-alive --once ID against this cluster.";
     if (!reports_renewals) advice = "Forwarded renewals look the same until all nodes are upgraded.";
     if (Is(MovePhase::kServing))
       advice = "This cluster renews it, too, until the move is finished. Stop that client, or etcd.";

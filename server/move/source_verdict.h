@@ -18,6 +18,7 @@ namespace regent::server {
 inline constexpr char kUnreachableSource[] = "unreachable";
 inline constexpr char kRefusingSource[] = "refuses";
 inline constexpr char kExpiredCertificate[] = "expired";
+inline constexpr char kSilentUrl[] = "silent";
 
 inline constexpr char kSourceHasAlarm[] = "etcd has an alarm: see etcdctl alarm list, and remove its cause first";
 
@@ -30,6 +31,7 @@ struct SurveyedUrl {
   std::vector<api::Member> members;
   bool takes_writes = false;  // tried only while it should be fenced
 };
+inline bool Answers(const SurveyedUrl& url) { return url.error.empty(); }
 
 // The member on which the next step acts. The fields were read in this order.
 struct SurveyedMember {

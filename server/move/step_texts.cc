@@ -69,7 +69,7 @@ std::string WayBackText(const storage::MoveRecord& move, int64_t bytes, bool has
         "etcd gets this cluster's users. If the move's own user has changed since the switch, repeat regent move start "
         "after the restore.\n";
   for (const storage::SourceFinding& finding : FindingsOf(move)) {
-    if (finding.name == "silent")
+    if (finding.name == kSilentUrl)
       absl::StrAppend(&text, "All members are needed. ", FindingText(finding, KeyNames::kHidden), "\n");
   }
   std::vector<storage::EtcdMember> voters = evidence.voters;

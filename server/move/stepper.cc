@@ -67,8 +67,6 @@ class Stepper {
   static constexpr int kStepsInARowMax = 10;  // a fence may stay without effect, beside another alarm CORRUPT
 
   bool Is(MovePhase phase) const { return record_->state.phase == phase; }
-  Duration Patience() const { return Is(MovePhase::kHolding) ? std::chrono::seconds(1) : MoveJob::kPatience; }
-
   // Clients wait from the start of the holding, so the fence comes before the first survey.
   absl::StatusOr<bool> Step(bool is_new) {
     if (is_new && Is(MovePhase::kHolding) && !record_->source.is_kine) {
@@ -187,7 +185,7 @@ class Stepper {
     api::AlarmRequest alarm{action, record_->FenceId(fence), api::AlarmType::kCorrupt};
     if (PLANTED(context_.options.mutants.fences_with_nospace)) alarm.alarm = api::AlarmType::kNoSpace;
     LOG(INFO) << (action == api::AlarmAction::kActivate ? "raising" : "lifting") << " fence " << fence << " on etcd";
-    return job_.Ask(member, AlarmOnSource(alarm), Patience()).status();
+    return job_.Ask(member, AlarmOnSource(alarm), MoveJob::PatienceIn(record_->state.phase)).status();
   }
 
   // The fence had no effect, or a recovery has lost the way back.

@@ -40,7 +40,11 @@ class MovingDays {
       }
       Settle();
     }
-    if (GoesOn()) seen_.phase == MovePhase::kFollowing&& site_.OneIn(4) ? RestoreOlderData() : Finish();
+    if (GoesOn() && seen_.phase == MovePhase::kFollowing && site_.OneIn(4)) {
+      RestoreOlderData();
+    } else if (GoesOn()) {
+      Finish();
+    }
     counters_.clients = clients_.counters();
     counters_.late_alarms = etcd_.late_alarms();
     counters_.virtual_seconds = static_cast<uint64_t>((site_.now() - begun) / seconds(1));
