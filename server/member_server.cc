@@ -161,6 +161,7 @@ absl::Status MemberServer::OpenLife(int64_t quota_bytes, std::vector<PeerUrl> pe
   MemberLife::Parts parts{settings_, storage_, parts_.lifetime, loops, metrics_, parts_.seed};
   parts.move = source_.Options();
   parts.archive.open_bucket = OpenBucket;
+  parts.archive.retry_pause = std::chrono::seconds(1);
   parts.archive.new_loop = [](const std::string& name) { return std::make_unique<Pool>(name, 1, kArchiveNiceness); };
   REGENT_ASSIGN_OR_RETURN(life_, MemberLife::Open(parts, std::move(options), std::move(peer_addresses)));
   return absl::OkStatus();
@@ -202,7 +203,7 @@ void MemberServer::HandleControl(const HttpRequest& request, HttpDone done) {
         [this, done = std::move(done)]() mutable { done(HttpResponse::Text(200, metrics_.registry.Text())); });
   }
   if (request.path == kUsagePath) return HandleUsage(request, std::move(done));
-  if (request.path == kUndoPath) return done(undo_->Handle(request));
+  if (request.path == kUndoPath || request.path == kFormerUndoPath) return done(undo_->Handle(request));
   if (request.path.starts_with("/archive/")) return archive_endpoints_->Handle(request, std::move(done));
   if (request.path.starts_with("/move/")) return life_->mover().Handle(request, std::move(done));
   control_->Handle(request, std::move(done));
@@ -314,7 +315,7 @@ absl::Status MemberServer::OpenFront(BoundAddresses addresses) {
 void MemberServer::AwaitPermission() {
   const auto permitted = std::make_shared<OwnedFd>(eventfd(0, EFD_CLOEXEC));
   if (permitted->get() < 0) return;  // too many descriptors: it stops without permission
-  node().AwaitPermission([permitted] { eventfd_write(permitted->get(), 1); });
+  life_->PrepareStop([permitted] { eventfd_write(permitted->get(), 1); });
   parts_.events.await(permitted->get());
 }
 

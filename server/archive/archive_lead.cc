@@ -14,6 +14,7 @@ using storage::SeriesKind;
 
 constexpr Duration kOneDay = std::chrono::seconds(kDaySeconds);
 constexpr std::chrono::seconds kRecently{300};
+constexpr int kIntervalsBetweenLooks = 8;  // at the base, and at each timeline
 
 Duration Doubled(Duration first, int times) { return std::min(first * (int64_t{1} << std::min(times, 17)), kOneDay); }
 
@@ -164,11 +165,41 @@ absl::Status ArchiveLead::CheckHoles(storage::Bucket& bucket) {
   return absl::OkStatus();
 }
 
+bool ArchiveLead::IsAuditDue(MonotonicTime now) const {
+  return !is_foreign_ && progress_.restorable.number != 0 && now >= next_audit_ &&
+         !PLANTED(options_.mutants.trusts_base);
+}
+
+// On a thin link, audits take at most a fifth of the time.
+absl::Status ArchiveLead::Audit(const Moment& moment, storage::Bucket& bucket) {
+  const absl::StatusOr<BaseAudit::Result> result = audit_.Step(bucket, timeline_, progress_);
+  const MonotonicTime begun = std::exchange(audit_begun_, std::nullopt).value_or(moment.now);
+  if (!result.ok() && !absl::IsDataLoss(result.status())) {
+    next_audit_ = moment.now + moment.interval();
+    if (!absl::IsUnavailable(result.status()) && !absl::IsCancelled(result.status()) && audit_refusal_.empty())
+      audit_refusal_ = std::string(result.status().message());
+    return result.status();
+  }
+  audit_refusal_.clear();
+  if (!result.ok()) {
+    OnDamage(moment, std::string(result.status().message()));
+  } else if (*result == BaseAudit::Result::kGoesOn) {
+    audit_begun_ = begun;
+    return absl::OkStatus();
+  } else if (*result == BaseAudit::Result::kLacksLog) {
+    progress_.checked = progress_.base;
+    CheckSoon();
+  }
+  next_audit_ = std::max(begun + kIntervalsBetweenLooks * moment.interval(), moment.now + 4 * (moment.now - begun));
+  return absl::OkStatus();
+}
+
 // A bucket that damages every base must not get them without a pause.
 void ArchiveLead::OnDamage(const Moment& moment, const std::string& what) {
   incident_ = "the archive was damaged, and gets a new base: " + what;
   progress_.restorable = {};
   progress_.verified_number = 0;
+  pruned_at_.reset();  // it finds the oldest base
   next_base_ = moment.now + Doubled(moment.interval(), damages_++) - moment.interval();
 }
 
@@ -176,6 +207,7 @@ void ArchiveLead::OnDamage(const Moment& moment, const std::string& what) {
 
 // Retention goes on while uploads fail, because the bucket may be full. After damage, it waits for a new base.
 std::optional<UpkeepJob> ArchiveLead::NextUpkeep(const Moment& moment, bool uploads_fail) {
+  if (std::exchange(interval_, moment.interval()) > moment.interval()) next_audit_ = next_survey_ = {};
   const bool awaits_base = uploads_fail ? progress_.restorable.number == 0 : needs_base();
   if (is_foreign_ || is_in_upkeep_ || !checked_at_.has_value() || awaits_base || moment.unix_seconds == 0)
     return std::nullopt;
@@ -197,12 +229,22 @@ std::optional<UpkeepJob> ArchiveLead::NextUpkeep(const Moment& moment, bool uplo
   if (PLANTED(options_.mutants.halves_keep)) job.keep_seconds /= 2;
   if (PLANTED(options_.mutants.deletes_nothing)) job.prunes = false;
   if (PLANTED(options_.mutants.verifies_across_holes)) job.progress.holes.clear();
-  is_in_upkeep_ = job.verifies || job.prunes;
+  if (!uploads_fail && moment.now >= next_survey_) job.timelines = timelines_;
+  is_in_upkeep_ = job.verifies || job.prunes || job.timelines.has_value();
   return is_in_upkeep_ ? std::optional(std::move(job)) : std::nullopt;
 }
 
 void ArchiveLead::OnUpkeep(const Moment& moment, const UpkeepJob& job, const UpkeepResult& result) {
   is_in_upkeep_ = false;
+  if (result.timelines.has_value()) {
+    timelines_ = *result.timelines;
+    // An idle cluster must show that it still runs.
+    if (IsReplaced(timelines_, timeline_, moment.state.newest.mark))
+      wants_mark_after_ = moment.state.newest.mark.number;
+  }
+  if (job.timelines.has_value())
+    next_survey_ =
+        moment.now + kIntervalsBetweenLooks * std::max<int64_t>(std::ssize(timelines_), 1) * moment.interval();
   if (absl::IsDataLoss(result.verified)) return OnDamage(moment, std::string(result.verified.message()));
   if (absl::IsCancelled(result.verified) || absl::IsCancelled(result.pruned)) return;
   if (job.verifies) verified_ = result.verified;
@@ -234,9 +276,11 @@ std::vector<api::ArchiveRequest> ArchiveLead::Requests(const storage::ArchiveSta
   if (incident_ == state.incident) incident_.clear();
   if (!incident_.empty()) requests.push_back({.kind = Kind::kIncident, .timeline = timeline_, .data = incident_});
   if (wants_mark_after_ == state.newest.mark.number) requests.push_back({.kind = Kind::kMark, .timeline = timeline_});
-  progress_.error = error;
+  progress_.error = error.empty() ? audit_refusal_ : error;
   progress_.warning = pruned_.ok() ? "" : "cannot delete old objects: " + std::string(pruned_.message());
   if (!verified_.ok()) progress_.warning = "cannot verify the archive: " + std::string(verified_.message());
+  if (const std::string rival = RivalText(timelines_, timeline_); !rival.empty())
+    progress_.warning = rival + (progress_.warning.empty() ? "" : "; " + progress_.warning);
   if (progress_ != state.progress)
     requests.push_back(
         {.kind = Kind::kProgress, .timeline = timeline_, .data = storage::EncodeArchiveProgress(progress_)});

@@ -14,6 +14,7 @@
 
 #include "server/archive/archive_options.h"
 #include "server/archive/archive_rules.h"
+#include "server/archive/base_audit.h"
 #include "server/archive/kept_history.h"
 #include "server/archive/spool.h"
 #include "server/archive/upkeep.h"
@@ -54,6 +55,10 @@ class ArchiveLead {
   // Lists the names since the last check. The error is that of the bucket.
   absl::Status Check(const Moment& moment, storage::Bucket& bucket);
 
+  bool IsAuditDue(MonotonicTime now) const;
+  // One step of base_audit.h. The error is that of the bucket.
+  absl::Status Audit(const Moment& moment, storage::Bucket& bucket);
+
   // Each job needs an OnUpkeep. The caller adds the key.
   std::optional<UpkeepJob> NextUpkeep(const Moment& moment, bool uploads_fail);
   void OnUpkeep(const Moment& moment, const UpkeepJob& job, const UpkeepResult& result);
@@ -81,6 +86,10 @@ class ArchiveLead {
   std::optional<MonotonicTime> checked_at_;
   MonotonicTime next_check_;
   int hole_checks_ = 0;  // since the last hole
+  BaseAudit audit_;
+  MonotonicTime next_audit_;
+  std::optional<MonotonicTime> audit_begun_;
+  std::string audit_refusal_;  // until a step succeeds
   MonotonicTime next_base_;
   int damages_ = 0;  // in a row
   bool is_in_upkeep_ = false;
@@ -89,6 +98,9 @@ class ArchiveLead {
   std::optional<MonotonicTime> pruned_at_;
   int failed_prunings_ = 0;  // in a row, because of an outage
   absl::Status verified_, pruned_;
+  TimelineEnds timelines_;
+  MonotonicTime next_survey_;
+  Duration interval_{0};  // by which that and the next audit were planned
 };
 
 }  // namespace regent::server

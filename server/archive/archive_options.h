@@ -29,6 +29,8 @@ struct ArchiveMutants {
   bool forks_at_each_term = false;
   bool verifies_across_holes = false;
   bool asks_on_raft_loop = false;
+  bool trusts_base = false;  // it is not audited
+  bool trusts_late_notes = false;
 };
 
 struct SpoolLimits {
@@ -45,6 +47,7 @@ struct ArchiveOptions {
   int64_t mark_bytes = 4 << 20;                    // so many new bytes do not wait for the interval
   uint64_t log_bytes_min = 16 << 20;               // a shorter log is no reason for a base
   Duration frozen_for = std::chrono::minutes(10);  // see kept_history.h
+  std::chrono::milliseconds retry_pause{0};        // of the upkeep; it is real time
   SpoolLimits spool;
   ArchiveMutants mutants;
 };

@@ -55,7 +55,40 @@ void Archiver::ReadSite() {
       Site{state->timeline, state->site, state->timeline == 0 ? NoArchive() : ParseSiteFile(state->site)}));
 }
 
+void Archiver::OnOffer(uint64_t member) {
+  if (uploader_ == nullptr || parts_.led_term() == 0) return;
+  orders_.offer = {member, parts_.raft_loop.Now()};
+  Review();
+}
+
+void Archiver::Flush(Loop::Task done) {
+  static constexpr Duration kFlushPatience = std::chrono::seconds(5);
+  if (history_.state()->timeline == 0 || !is_ready_.load()) return done();
+  parts_.raft_loop.Post([this, done = std::move(done)]() mutable {
+    const auto flushing =
+        std::make_shared<Flushing>(Flushing{parts_.raft_loop.Now() + kFlushPatience, std::move(done)});
+    orders_.is_flushing = true;
+    Review();
+    if (parts_.expects_leader())
+      MarkNow([flushing](const absl::StatusOr<uint64_t>& mark) { flushing->mark = mark.value_or(0); });
+    AwaitFlush(flushing);
+  });
+}
+
+void Archiver::AwaitFlush(const std::shared_ptr<Flushing>& flushing) {
+  const std::shared_ptr<const storage::ArchiveState> state = history_.state();
+  const bool has_ended =
+      flushing->mark.has_value() && (state->progress.restorable.number >= *flushing->mark || state->timeline == 0);
+  if (has_ended || !parts_.expects_leader() || parts_.raft_loop.Now() >= flushing->until) return flushing->done();
+  parts_.raft_loop.PostAfter(std::chrono::milliseconds(20), [this, flushing] { AwaitFlush(flushing); });
+}
+
 void Archiver::Stop() {
+  const std::shared_ptr<const storage::ArchiveState> state = history_.state();
+  const int64_t archived = state->progress.restorable.revision, own = parts_.store.view()->revision().value;
+  LOG_IF(WARNING, state->timeline != 0 && archived < own)
+      << "the archive ends at revision " << archived << ", and this member at " << own
+      << ". The rest is archived only while a quorum runs and reaches the bucket";
   CancelCalls();
   if (uploader_ == nullptr) return;
   loop_->Stop();
@@ -72,7 +105,7 @@ void Archiver::Tick() {
   const std::shared_ptr<const storage::ArchiveState> state = history_.state();
   is_ticking_ = state->timeline != 0;
   if (!is_ticking_) return;
-  parts_.raft_loop.PostAfter(marker_.Note(*state), [this] { Tick(); });
+  parts_.raft_loop.PostAfter(marker_.Note(*state, parts_.led_term()), [this] { Tick(); });
   Review();
   if (marker_.IsDue(*state, orders_.settings.interval_seconds, parts_.options.mark_bytes)) {
     ProposeAsLeader({.kind = RequestKind::kMark, .timeline = state->timeline}, orders_.term);
@@ -99,11 +132,13 @@ void Archiver::Review() {
     if (present.timeline != 0) {
       orders_.bucket = parts_.options.open_bucket(present.bucket);
       // A job makes thousands of requests, so one failure must not end it. After an outage, the leader repeats the whole job.
-      orders_.upkeep_bucket = WithRetries(parts_.options.open_bucket(present.bucket), /*first_pause=*/{});
+      orders_.upkeep_bucket =
+          WithRetries(parts_.options.open_bucket(present.bucket), {.first_pause = parts_.options.retry_pause});
     }
   }
   orders_.timeline = present.timeline;
   orders_.term = parts_.led_term();
+  orders_.may_offer = parts_.may_offer();
   orders_.is_ready = is_ready_.load();
   orders_.key = present.key;
   orders_.settings = parts_.settings();
@@ -118,9 +153,13 @@ void Archiver::CreateUploader() {
   const auto propose = [this](api::ArchiveRequest request, uint64_t term) {
     parts_.raft_loop.Post([this, request = std::move(request), term] { ProposeAsLeader(request, term); });
   };
-  uploader_ = std::make_unique<Uploader>(Uploader::Parts{parts_.options, *loop_, *upkeep_loop_, parts_.store,
-                                                         parts_.files, parts_.data_dir, history_, clock_,
-                                                         parts_.metrics, upload_, propose, parts_.defragment});
+  const auto offer = [this] { parts_.raft_loop.Post([this] { parts_.offer(); }); };
+  const auto hand_over = [this](uint64_t member) {
+    parts_.raft_loop.Post([this, member] { parts_.hand_over(member); });
+  };
+  uploader_ = std::make_unique<Uploader>(
+      Uploader::Parts{parts_.options, *loop_, *upkeep_loop_, parts_.store, parts_.files, parts_.data_dir, history_,
+                      clock_, parts_.metrics, upload_, propose, parts_.defragment, offer, hand_over});
 }
 
 // ---- commands ------------------------------------------------------------------------------------------------------
@@ -133,8 +172,11 @@ uint64_t Archiver::Draw() {
 void Archiver::Propose(api::ArchiveRequest request, uint64_t term, Done done) {
   if (request.kind == RequestKind::kMark) {
     request.number = Draw();
-    storage::MarkRow row = marker_.Next(*history_.state());
-    if (PLANTED(parts_.options.mutants.rounds_time_down) && !row.notes.empty()) --row.notes.front().second;
+    storage::MarkRow row = marker_.Next(*history_.state(), parts_.led_term());
+    if (PLANTED(parts_.options.mutants.trusts_late_notes))
+      std::erase_if(row.notes, [](const storage::TimeNote& note) { return note.second == 0; });
+    if (PLANTED(parts_.options.mutants.rounds_time_down) && !row.notes.empty() && row.notes.front().second > 0)
+      --row.notes.front().second;
     if (PLANTED(parts_.options.mutants.drops_notes)) row.notes.clear();
     if (PLANTED(parts_.options.mutants.asks_on_raft_loop)) orders_.bucket->List("", "", 1).IgnoreError();
     request.data = storage::EncodeMarkRow(row);

@@ -4,7 +4,7 @@
 //   apply loop     kept_history.h   publishes the archive's state, and freezes rows
 //   raft loop      marker.h         notes the seconds; the leader proposes marks
 //   archive loop   uploader.h       seals, spools and sends; archive_lead.h decides what
-//   upkeep loop    upkeep.h         verifies and deletes
+//   upkeep loop    upkeep.h         verifies, deletes, and looks for other timelines
 //
 // Owner: the raft loop, except where a function or ArchiveControl says otherwise.
 #pragma once
@@ -36,6 +36,10 @@ class Archiver final : public ArchiveControl {
     std::function<double()> unix_seconds;                // from any thread
     std::function<storage::ArchiveSettings()> settings;  // likewise
     std::function<uint64_t()> led_term;                  // as in Node
+    std::function<bool()> expects_leader;                // likewise
+    std::function<bool()> may_offer;                     // these three: as in LeadOffers
+    std::function<void()> offer;
+    std::function<void(uint64_t member)> hand_over;
     std::function<void(api::ArchiveRequest request, uint64_t term, Done done)> propose;
     std::function<void()> defragment;  // from any thread
   };
@@ -48,6 +52,10 @@ class Archiver final : public ArchiveControl {
   // On the apply loop: the node is ready, and NodeOptions::on_history.
   void OnReady();
   void OnHistory(bool is_replaced);
+  void OnOffer(uint64_t member);
+  // Before an orderly stop, which may be the last one of the cluster. `done` runs when the archive has the present changes or cannot
+  // get them, and after five seconds at most. From any thread.
+  void Flush(Loop::Task done);
   // Ends the calls to the bucket and the archiver's loops. Call it after the raft loop has ended.
   void Stop();
 
@@ -59,6 +67,13 @@ class Archiver final : public ArchiveControl {
   void MarkNow(absl::AnyInvocable<void(absl::StatusOr<uint64_t>)> done) override;
 
  private:
+  struct Flushing {
+    MonotonicTime until;
+    Loop::Task done;
+    std::optional<uint64_t> mark = std::nullopt;  // 0: there will be none
+  };
+
+  void AwaitFlush(const std::shared_ptr<Flushing>& flushing);
   void Tick();
   void Review();
   void CreateUploader();

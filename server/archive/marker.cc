@@ -12,13 +12,14 @@ constexpr double kNoteAt = 0.95;    // of each second, so that a late timer stil
 
 }  // namespace
 
-Duration Marker::Note(const storage::ArchiveState& state) {
+Duration Marker::Note(const storage::ArchiveState& state, uint64_t led_term) {
   const std::shared_ptr<const storage::View> view = store_.view();
   if (std::exchange(newest_, state.newest.mark) != state.newest.mark) {
     marked_at_ = noted_at_;
     grown_bytes_ = 0;
   }
   noted_at_ = loop_.Now();
+  if (std::exchange(led_term_, led_term) != led_term || led_term == 0) late_through_ = view->revision().value;
   grown_bytes_ += std::max<int64_t>(view->logical_size() - std::exchange(size_bytes_, view->logical_size()), 0);
   if (notes_.empty() || notes_.back().revision < view->revision().value)
     notes_.push_back({*noted_at_, view->revision().value});
@@ -40,7 +41,7 @@ bool Marker::IsDue(const storage::ArchiveState& state, int64_t interval_seconds,
          store_.view()->compacted().value > state.newest.mark.revision;
 }
 
-storage::MarkRow Marker::Next(const storage::ArchiveState& state) const {
+storage::MarkRow Marker::Next(const storage::ArchiveState& state, uint64_t led_term) const {
   storage::MarkRow row;
   row.mark = {.number = state.newest.mark.number + 1, .revision = store_.view()->revision().value};
   const MonotonicTime at = loop_.Now();
@@ -53,6 +54,9 @@ storage::MarkRow Marker::Next(const storage::ArchiveState& state) const {
   for (const Noted& note : notes_) {
     if (note.revision > state.newest.mark.revision) row.notes.push_back({second(note.at), note.revision});
   }
+  const int64_t late = led_term != led_term_ || led_term == 0 ? row.mark.revision : late_through_;
+  if (late > state.newest.mark.revision)
+    row.notes.insert(std::ranges::upper_bound(row.notes, late, {}, &storage::TimeNote::revision), {0, late});
   return row;
 }
 

@@ -33,7 +33,8 @@ absl::Status VerifyNewestBase(const UpkeepJob& job, storage::Bucket& bucket, con
                                  " is missing");
     older = listed.front().id.mark;
   }
-  return storage::VerifyBase(bucket, job.key, job.timeline, older, progress.base, scratch);
+  const absl::Status verified = storage::VerifyBase(bucket, job.key, job.timeline, older, progress.base, scratch);
+  return verified.code() == storage::kInColdStorage ? absl::DataLossError(verified.message()) : verified;
 }
 
 absl::Status DeleteBelow(storage::Bucket& bucket, uint64_t timeline, storage::SeriesKind kind, uint64_t number) {
@@ -74,6 +75,10 @@ UpkeepResult RunUpkeep(const UpkeepJob& job, storage::Bucket& bucket, const stor
   UpkeepResult result;
   if (job.verifies) result.verified = VerifyNewestBase(job, bucket, scratch);
   if (job.prunes && !absl::IsDataLoss(result.verified)) result.pruned = Prune(job, bucket, result.oldest);
+  if (job.timelines.has_value()) {
+    const absl::StatusOr<TimelineEnds> found = SurveyTimelines(bucket, job.timeline, *job.timelines);
+    if (found.ok()) result.timelines = *found;
+  }
   return result;
 }
 

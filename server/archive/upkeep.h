@@ -1,10 +1,11 @@
-// Verification and retention of the present timeline. It blocks for as long as the downloads take, so it runs as a job beside
-// the uploads.
+// Verification and retention of the present timeline, and the look at the others. It blocks for as long as the downloads take, so
+// it runs as a job beside the uploads.
 #pragma once
 
 #include <cstdint>
 #include <optional>
 
+#include "server/archive/other_timelines.h"
 #include "storage/archive/verify.h"
 #include "storage/cluster/archive_rows.h"
 
@@ -18,12 +19,14 @@ struct UpkeepJob {
   bool prunes = false;    // unless the verification finds damage
   int64_t keep_seconds = 0;
   int64_t now = 0;
+  std::optional<TimelineEnds> timelines;  // as last seen; nullopt: they are not surveyed
 };
 
 struct UpkeepResult {
   absl::Status verified;  // DataLoss: damage
   absl::Status pruned;
   std::optional<storage::Mark> oldest;  // the first base that is kept
+  std::optional<TimelineEnds> timelines;
 };
 
 UpkeepResult RunUpkeep(const UpkeepJob& job, storage::Bucket& bucket, const storage::ScratchFile& scratch);

@@ -6,6 +6,7 @@
 #include "api/contract/free_memory.h"
 #include "glog/logging.h"
 #include "raft/planted_bug.h"
+#include "storage/disk/hex.h"
 #include "storage/disk/layout.h"
 
 namespace regent::server {
@@ -17,6 +18,9 @@ constexpr Duration kRetryPauseMin = std::chrono::seconds(1);
 constexpr Duration kRetryPauseMax = std::chrono::minutes(1);
 constexpr int kRefusalPauses = 10;  // a refusal lasts longer than an outage, and each attempt costs traffic
 constexpr Duration kOutageMin = std::chrono::minutes(1);  // a shorter failure is no reason to list the bucket
+constexpr Duration kOfferDelay = std::chrono::seconds(10);
+constexpr Duration kOfferPauseOfFailed =
+    std::chrono::hours(1);  // all members may fail on objects that are larger than a probe
 constexpr Duration kStalledMax = std::chrono::hours(1);
 constexpr Duration kMeasurementPause = std::chrono::milliseconds(500);
 constexpr Duration kFullDiskPatience =
@@ -78,6 +82,8 @@ void Uploader::Obey(const UploadOrders& orders, const storage::ArchiveState& sta
     next_attempt_ = next_probe_ = {};
     if (lead_ != nullptr) lead_->CheckSoon();
   }
+  if (orders.offer.at != orders_.offer.at || orders.is_flushing != orders_.is_flushing) next_attempt_ = {};
+  if (!orders.may_offer || state.progress.error.empty()) leader_fails_since_.reset();
   orders_ = orders;
 }
 
@@ -195,6 +201,7 @@ bool Uploader::SealPart(Transfer& transfer) {
 bool Uploader::Send(const Moment& moment) {
   if (moment.now < next_attempt_) return false;
   if (lead_ != nullptr && SendAsLeader(*lead_, moment)) return true;
+  if (OfferToLead(moment)) return true;
   if (PLANTED(parts_.options.mutants.follower_keeps_spool) && lead_ == nullptr && error_.empty()) return false;
   if (const std::optional<storage::ObjectName> name = spool_.First()) return SendSpooled(moment, *name);
   if (error_.empty() && moment.now < next_probe_) return false;
@@ -216,6 +223,8 @@ bool Uploader::SendAsLeader(ArchiveLead& lead, const Moment& moment) {
   const bool is_turn_of_base = base_ != nullptr && lead.needs_base() && is_slow_ && was_log_;
   if (lead.IsCheckDue(moment.now)) {
     Ask([&] { return lead.Check(moment, *orders_.bucket); });
+  } else if (error_.empty() && lead.IsAuditDue(moment.now)) {
+    Ask([&] { return lead.Audit(moment, *orders_.bucket); });
   } else if (!is_turn_of_base && log_ != nullptr && !log_->object.empty() &&
              (!spooled.has_value() || log_->name < *spooled)) {
     SendPart(lead, moment, log_);
@@ -263,10 +272,42 @@ bool Uploader::SendSpooled(const Moment& moment, const storage::ObjectName& name
   return true;
 }
 
+bool Uploader::OfferToLead(const Moment& moment) {
+  if (!orders_.may_offer || moment.state.progress.error.empty()) return false;
+  if (!leader_fails_since_.has_value()) leader_fails_since_ = moment.now;
+  const Duration failing_for = moment.now - *leader_fails_since_;
+  if (failing_for < kOfferDelay || moment.now < next_offer_) return false;
+  next_offer_ = moment.now + std::clamp(failing_for / 2, kOfferDelay, kRefusalPauses * kRetryPauseMax);
+  const std::string probe = storage::ToHex(orders_.timeline) + "/probe-" +
+                            storage::ToHex(static_cast<uint64_t>(moment.now.time_since_epoch().count()));
+  if (!Ask([&] { return orders_.bucket->Put(probe, "This object may be deleted.\n"); })) return true;
+  parts_.offer();
+  orders_.bucket->Delete(probe).IgnoreError();
+  return true;
+}
+
+void Uploader::ConsiderOffer(MonotonicTime failure_begun) {
+  const auto& [member, at] = orders_.offer;
+  if (lead_ == nullptr || error_.empty() || at <= std::max(failing_since_, accepted_offer_) || failure_begun < at)
+    return;
+  LOG(WARNING) << "only other members can use the archive: handing over the leadership";
+  accepted_offer_ = at;
+  next_offer_ = parts_.loop.Now() + kOfferPauseOfFailed;
+  parts_.hand_over(member);
+}
+
+// A write-once bucket refuses an object whose earlier put had an effect, but no answer. Equal names mean equal changes.
 bool Uploader::Put(const storage::ObjectName& name, std::string_view object) {
+  const auto put = [&, text = name.Text()] {
+    absl::Status stored = orders_.bucket->Put(text, object);
+    if (stored.ok() || absl::IsUnavailable(stored) || absl::IsCancelled(stored)) return stored;
+    absl::StatusOr<std::string> there = orders_.bucket->Get(text, storage::kObjectBytesMax);
+    if (absl::IsUnavailable(there.status())) return there.status();
+    return there.ok() && storage::Unseal(orders_.key, text, *std::move(there)).ok() ? absl::OkStatus() : stored;
+  };
   put_at_ = parts_.loop.Now();
   was_log_ = name.series.kind == storage::SeriesKind::kLog;
-  if (!Ask([&] { return orders_.bucket->Put(name.Text(), object); })) return false;
+  if (!Ask(put)) return false;
   if (!orders_.bucket->answered_at().has_value())
     parts_.clock.OnAnswer(static_cast<int64_t>(parts_.clock.own()), {});  // it has no clock
   parts_.metrics.regent_archive_sent_bytes_total.Increment(object.size());
@@ -277,6 +318,7 @@ bool Uploader::Ask(absl::FunctionRef<absl::Status()> request) {
   const MonotonicTime begun = parts_.loop.Now();
   if (const absl::Status status = request(); !status.ok()) {
     Fail(status);
+    if (!absl::IsCancelled(status)) ConsiderOffer(begun);
     return false;
   }
   if (const std::optional<int64_t> time = orders_.bucket->answered_at()) {
@@ -299,8 +341,11 @@ void Uploader::Fail(const absl::Status& status) {
   if (absl::IsCancelled(status)) return;
   parts_.metrics.regent_archive_failures_total.Increment();
   if (error_.empty()) failing_since_ = now;
-  LOG_IF(WARNING, status.message() != error_) << "cannot use the archive: " << status.message();
-  error_ = std::string(status.message());
+  const auto cause = [](const std::string& text) { return text.substr(0, text.find(storage::kServerSays)); };
+  if (const std::string error(status.message()); cause(error) != cause(error_)) {
+    LOG(WARNING) << "cannot use the archive: " << error;
+    error_ = error;
+  }
   next_attempt_ = now + std::clamp((now - failing_since_) / 4, kRetryPauseMin,
                                    kRetryPauseMax * (absl::IsUnavailable(status) ? 1 : kRefusalPauses));
 }

@@ -4,7 +4,9 @@
 // a slow link fills the spool instead of losing history. A part that can be sent at once never touches the disk. A base is
 // never spooled: its frozen rows keep it, and it begins again after a change of the leader or an outage of an hour.
 //
-// Every member asks the bucket once a day, to learn its time, and to show whether this member could take over.
+// Every member asks the bucket once a day, to learn its time, and to show whether this member could take over. While the leader's
+// uploads fail, each voter tries a put of its own, and offers to lead if that succeeds. The leader hands over if it fails again
+// after the offer, so an outage of the bucket itself moves nothing.
 //
 // Owner: the archive loop, except where a function says otherwise.
 #pragma once
@@ -28,6 +30,12 @@ struct UploadOrders {
   uint64_t timeline = 0;  // 0: there is no archive, and no bucket
   uint64_t term = 0;      // 0: this member does not lead
   bool is_ready = false;  // it has replayed its log, so the timeline is not a past one
+  bool may_offer = false;
+  bool is_flushing = false;  // the member is about to stop
+  struct Offer {
+    uint64_t member = 0;
+    MonotonicTime at;
+  } offer;  // the last one that this member has got
   storage::ArchiveKey key;
   storage::ArchiveSettings settings;
   std::shared_ptr<storage::Bucket> bucket;
@@ -56,6 +64,8 @@ class Uploader {
     storage::Published<const UploadState>& shown;
     std::function<void(api::ArchiveRequest request, uint64_t term)> propose;
     std::function<void()> defragment;
+    std::function<void()> offer;
+    std::function<void(uint64_t member)> hand_over;
   };
 
   explicit Uploader(Parts parts);
@@ -87,6 +97,7 @@ class Uploader {
   bool Send(const Moment& moment);
   bool SendAsLeader(ArchiveLead& lead, const Moment& moment);
   bool SendSpooled(const Moment& moment, const storage::ObjectName& name);
+  bool OfferToLead(const Moment& moment);
 
   void SendPart(ArchiveLead& lead, const Moment& moment, std::unique_ptr<Transfer>& transfer);
   // These return whether they have succeeded.
@@ -94,6 +105,7 @@ class Uploader {
   bool Put(const storage::ObjectName& name, std::string_view object);
   bool Ask(absl::FunctionRef<absl::Status()> request);
   void Fail(const absl::Status& status);
+  void ConsiderOffer(MonotonicTime failure_begun);
 
   const Parts parts_;
   storage::Published<const UploadOrders> next_orders_;
@@ -122,6 +134,10 @@ class Uploader {
   MonotonicTime failing_since_;
   MonotonicTime next_attempt_;
   MonotonicTime next_probe_;
+
+  std::optional<MonotonicTime> leader_fails_since_;
+  MonotonicTime next_offer_;
+  MonotonicTime accepted_offer_;
 };
 
 }  // namespace regent::server

@@ -8,6 +8,7 @@
 #include "server/bucket/ca_certificates.h"
 #include "server/net/ip_address.h"
 #include "server/runtime/clock.h"
+#include "server/runtime/mutex.h"
 #include "server/runtime/time_text.h"
 
 namespace regent::server {
@@ -16,10 +17,52 @@ namespace {
 // The images keep the public CAs here. As the system's CAs, they could also vouch for clients and peers.
 constexpr const char* kBucketCasOfImages = "/usr/share/regent/bucket-ca-certificates.crt";
 
+absl::StatusOr<ContextHandle> MakeBucketContext(const std::string& ca_certificates) {
+  ContextHandle context(SSL_CTX_new(TLS_client_method()));
+  if (context == nullptr) return absl::UnavailableError("OpenSSL cannot create a context");
+  SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
+  SSL_CTX_set_options(context.get(), SSL_OP_NO_RENEGOTIATION);
+  SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
+  if (ca_certificates.empty()) {
+    SSL_CTX_set_default_verify_paths(context.get());
+    if (SSL_CTX_load_verify_file(context.get(), kBucketCasOfImages) != 1) ERR_clear_error();
+  } else {
+    REGENT_ASSIGN_OR_RETURN(const auto certificates, ParseCaCertificates(ca_certificates));
+    X509_STORE* const store = SSL_CTX_get_cert_store(context.get());
+    for (const CertificateHandle& certificate : certificates) X509_STORE_add_cert(store, certificate.get());
+    X509_STORE_set_flags(store,
+                         X509_V_FLAG_PARTIAL_CHAIN);  // as in curl and Go, a given certificate need not be a root
+  }
+  return context;
+}
+
+// The system's CAs take over a MiB, so the connections that one command opens at about the same time share them.
+absl::StatusOr<std::shared_ptr<SSL_CTX>> SharedBucketContext(const std::string& ca_certificates) {
+  constexpr Duration kSharedFor = std::chrono::minutes(1);
+  struct Last {
+    Mutex mutex;
+    std::string ca_certificates;
+    std::weak_ptr<SSL_CTX> context;
+    MonotonicTime made_at;
+  };
+  static Last& last = *new Last();
+  const MutexLock lock(last.mutex);
+  std::shared_ptr<SSL_CTX> context = last.context.lock();
+  if (context != nullptr && last.ca_certificates == ca_certificates && SteadyNow() < last.made_at + kSharedFor)
+    return context;
+  REGENT_ASSIGN_OR_RETURN(context, MakeBucketContext(ca_certificates));
+  last.ca_certificates = ca_certificates;
+  last.context = context;
+  last.made_at = SteadyNow();
+  return context;
+}
+
 }  // namespace
 
 absl::StatusOr<SslHandle> BucketTls::NewConnection() {
-  if (context_ == nullptr) REGENT_RETURN_IF_ERROR(MakeContext());
+  if (context_ == nullptr) {
+    REGENT_ASSIGN_OR_RETURN(context_, SharedBucketContext(ca_certificates_));
+  }
   SslHandle ssl(SSL_new(context_.get()));
   if (ssl == nullptr) return absl::UnavailableError("OpenSSL cannot create a connection");
   SSL_set_hostflags(ssl.get(), X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
@@ -68,26 +111,6 @@ absl::Status BucketTls::HandshakeFailure(const ByteStream& stream) const {
                                                 ? "give its CA with --cacert, or install the package ca-certificates"
                                                 : "give the CA that issued it with --cacert"));
   }
-}
-
-absl::Status BucketTls::MakeContext() {
-  ContextHandle context(SSL_CTX_new(TLS_client_method()));
-  if (context == nullptr) return absl::UnavailableError("OpenSSL cannot create a context");
-  SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
-  SSL_CTX_set_options(context.get(), SSL_OP_NO_RENEGOTIATION);
-  SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
-  if (ca_certificates_.empty()) {
-    SSL_CTX_set_default_verify_paths(context.get());
-    if (SSL_CTX_load_verify_file(context.get(), kBucketCasOfImages) != 1) ERR_clear_error();
-  } else {
-    REGENT_ASSIGN_OR_RETURN(const auto certificates, ParseCaCertificates(ca_certificates_));
-    X509_STORE* const store = SSL_CTX_get_cert_store(context.get());
-    for (const CertificateHandle& certificate : certificates) X509_STORE_add_cert(store, certificate.get());
-    X509_STORE_set_flags(store,
-                         X509_V_FLAG_PARTIAL_CHAIN);  // as in curl and Go, a given certificate need not be a root
-  }
-  context_ = std::move(context);
-  return absl::OkStatus();
 }
 
 }  // namespace regent::server

@@ -25,11 +25,9 @@ class BucketTls {
   absl::Status HandshakeFailure(const ByteStream& stream) const;
 
  private:
-  absl::Status MakeContext();
-
   const std::string host_;
   const std::string ca_certificates_;
-  ContextHandle context_;
+  std::shared_ptr<SSL_CTX> context_;
   std::unique_ptr<SSL_SESSION, OpensslDeleter<SSL_SESSION_free>> session_;
 };
 

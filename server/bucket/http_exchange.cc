@@ -11,6 +11,7 @@
 namespace regent::server {
 namespace {
 
+constexpr size_t kReadBytesMax = 32 << 10;  // a restore has many connections
 constexpr Duration kPatiencePerByte = std::chrono::milliseconds(10);
 
 class HttpTransfer {
@@ -19,7 +20,7 @@ class HttpTransfer {
       : stream_(stream),
         parser_(parser),
         waiter_(waiter),
-        buffer_(waiter.piece_bytes()),
+        buffer_(std::min(waiter.piece_bytes(), kReadBytesMax)),
         patience_(waiter.stall_max()) {}
 
   absl::Status Run(std::string_view head, std::string_view body) {

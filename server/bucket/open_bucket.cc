@@ -2,6 +2,7 @@
 
 #include "server/bucket/directory_bucket.h"
 #include "server/bucket/place.h"
+#include "server/bucket/read_ahead.h"
 #include "server/bucket/s3_bucket.h"
 
 namespace regent::server {
@@ -34,6 +35,12 @@ std::unique_ptr<storage::Bucket> OpenBucket(const BucketOptions& options) {
   if (!place.ok()) return std::make_unique<InvalidBucket>(place.status());
   const auto waiter = std::make_shared<BucketWaiter>(options.bytes_per_second);
   return IsS3(*place) ? OpenS3Bucket(*place, waiter, UnixSeconds) : OpenDirectoryBucket(place->to, waiter);
+}
+
+std::unique_ptr<storage::Bucket> OpenBucketForReading(const BucketOptions& options, RetryRules rules) {
+  std::unique_ptr<storage::Bucket> bucket = WithRetries(OpenBucket(options), std::move(rules));
+  if (options.bytes_per_second != 0) return bucket;
+  return WithReadAhead(std::move(bucket), [options] { return OpenBucket(options); });
 }
 
 }  // namespace regent::server

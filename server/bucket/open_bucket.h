@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 
+#include "server/bucket/retrying_bucket.h"
 #include "server/bucket/site_file.h"
 #include "storage/archive/bucket.h"
 
@@ -17,5 +18,7 @@ struct BucketOptions {
 
 // Never null, and does not block: the calls of the bucket report what is wrong with the place.
 std::unique_ptr<storage::Bucket> OpenBucket(const BucketOptions& options);
+// The same for commands that read much: with retries, and unless the rate is limited, as in read_ahead.h.
+std::unique_ptr<storage::Bucket> OpenBucketForReading(const BucketOptions& options, RetryRules rules = {});
 
 }  // namespace regent::server

@@ -1,6 +1,7 @@
 #include "server/bucket/s3_bucket.h"
 
 #include <algorithm>
+#include <array>
 #include <cstdlib>
 #include <utility>
 
@@ -10,6 +11,7 @@
 #include "server/bucket/s3_refusal.h"
 #include "server/bucket/s3_xml.h"
 #include "server/bucket/signature.h"
+#include "storage/archive/names.h"
 
 namespace regent::server {
 namespace {
@@ -18,6 +20,10 @@ constexpr size_t kPageNamesMax = 1000;
 constexpr size_t kPageBytesMax = 4 << 20;
 constexpr int kEmptyPagesMax = 1000;
 constexpr int64_t kHarmlessSkewSeconds = 60;
+
+// A bucket's policy may deny each put that lacks one of these. The objects are sealed anyway.
+constexpr char kEncryptionHeader[] = "x-amz-server-side-encryption";
+constexpr std::array<std::string_view, 3> kEncryptions = {"", "AES256", "aws:kms"};
 
 struct S3Action {
   const char* method;
@@ -46,20 +52,39 @@ class S3Bucket final : public storage::Bucket {
     S3Request request = RequestFor(name);
     request.headers["content-length"] = std::to_string(bytes.size());
     if (const std::string md5 = ContentMd5(bytes); !md5.empty()) request.headers["content-md5"] = md5;
-    REGENT_ASSIGN_OR_RETURN(const BucketResponse response, Send(kS3Put, request, kSmallResponseBytesMax, bytes));
-    // A captive portal or a web console answers anything with 200 and a page.
-    if (response.is_success() && response.body.empty() && !response.is_too_large) return absl::OkStatus();
-    return Refusal(kS3Put, response);
+    absl::Status refusal;
+    for (size_t tried = 0; tried < kEncryptions.size(); ++tried) {
+      const size_t encryption = (encryption_ + tried) % kEncryptions.size();
+      request.headers[kEncryptionHeader] = kEncryptions[encryption];
+      if (kEncryptions[encryption].empty()) request.headers.erase(kEncryptionHeader);
+      REGENT_ASSIGN_OR_RETURN(const BucketResponse response, Send(kS3Put, request, kSmallResponseBytesMax, bytes));
+      // A captive portal or a web console answers anything with 200 and a page.
+      if (response.is_success() && response.body.empty() && !response.is_too_large) {
+        encryption_ = encryption;
+        return absl::OkStatus();
+      }
+      refusal.Update(Refusal(kS3Put, response));
+      if (tried == 0 && ParseS3Error(response.body).code != "AccessDenied") break;
+    }
+    return refusal;
   }
 
   absl::StatusOr<std::string> Get(const std::string& name, size_t bytes_max) override {
     REGENT_ASSIGN_OR_RETURN(BucketResponse response, Send(kS3Get, RequestFor(name), bytes_max));
-    if (LacksObject(response)) return absl::NotFoundError("the object " + name + " is missing in " + place_.to);
+    if (LacksObject(response)) return Missing(name);
     if (response.status != 200) return Refusal(kS3Get, response);
     if (response.is_too_large)
       return absl::DataLossError(
           absl::StrCat("the object ", name, " is damaged: it has more than ", bytes_max, " bytes"));
     return std::move(response.body);
+  }
+
+  absl::Status Touch(const std::string& name) override {
+    S3Request request = RequestFor(name);
+    request.headers["range"] = "bytes=0-0";
+    REGENT_ASSIGN_OR_RETURN(const BucketResponse response, Send(kS3Get, request, 1));
+    if (LacksObject(response)) return Missing(name);
+    return response.is_success() ? absl::OkStatus() : Refusal(kS3Get, response);
   }
 
   // S3 may return fewer names than it has, even none, for example where many deleted versions lie.
@@ -76,6 +101,10 @@ class S3Bucket final : public storage::Bucket {
       REGENT_ASSIGN_OR_RETURN(const BucketResponse response, Send(kS3List, request, kPageBytesMax));
       const std::optional<S3Listing> listing = ParseS3Listing(response.body);
       if (!response.is_success() || !listing) return Refusal(kS3List, response);
+      if (listing->is_truncated && !IsInOrder(*listing))
+        return Failure(kS3List,
+                       absl::FailedPreconditionError(
+                           "the server does not list objects in the order of their names: use another kind of bucket"));
       if (after > prefix && !after.starts_with(prefix)) return storage::ListedPage{};
       storage::ListedPage page = PageOf(*listing, prefix, after, count_max);
       if (!page.objects.empty() || !page.has_more) return page;
@@ -95,6 +124,10 @@ class S3Bucket final : public storage::Bucket {
   void Cancel() override { waiter_->Cancel(); }
 
  private:
+  absl::Status Missing(const std::string& name) const {
+    return absl::NotFoundError("the object " + name + " is missing in " + place_.to);
+  }
+
   S3Request RequestFor(const std::string& name) const {
     return {.path = address_.bucket_path + "/" + address_.prefix + name};
   }
@@ -118,6 +151,17 @@ class S3Bucket final : public storage::Bucket {
       if (is_retry || response->status / 100 != 4 || std::abs(skew_seconds_ - signed_skew) <= kHarmlessSkewSeconds)
         return response;
     }
+  }
+
+  // Only the archive's own names count, because some servers sort a folder as if its name had no slash.
+  bool IsInOrder(const S3Listing& listing) const {
+    std::vector<storage::ObjectName> names;
+    for (const storage::ListedObject& object : listing.objects) {
+      if (!object.name.starts_with(address_.prefix)) continue;
+      if (const auto name = storage::ParseObjectName(object.name.substr(address_.prefix.size())))
+        names.push_back(*name);
+    }
+    return std::ranges::is_sorted(names);
   }
 
   storage::ListedPage PageOf(const S3Listing& listing, const std::string& prefix, const std::string& after,
@@ -155,6 +199,7 @@ class S3Bucket final : public storage::Bucket {
   BucketConnection connection_;
   int64_t skew_seconds_ = 0;  // the server's clock minus this machine's
   std::optional<int64_t> answered_at_;
+  size_t encryption_ = 0;  // of the last put that has succeeded
 };
 
 }  // namespace

@@ -29,17 +29,18 @@ constexpr auto kKnownRefusals = std::to_array<KnownRefusal>({
     {"ExpiredToken", kDenied, "the session token has expired: use credentials that do not expire"},
     {"InvalidToken", kDenied, "the session token is invalid: check the credentials"},
     {"InvalidTokenId", kDenied, "the session token is invalid: check the credentials"},
-    {"InvalidObjectState", kMisconfigured, "the object is in cold storage: restore it there first"},
+    {"InvalidObjectState", storage::kInColdStorage, "the object is in cold storage: restore it there first"},
     {"RequestTimeTooSkewed", kTransient, "this machine's clock differs from the bucket's: set the clock"},
     {"RequestTimeout", kTransient, "the upload was too slow: check the network and archive-rate"},
     {"BadDigest", kTransient, "the object was damaged in transit: check the network"},
     {"XAmzContentSHA256Mismatch", kTransient, "the object was damaged in transit: check the network"},
     {"IncompleteBody", kTransient, "the upload was interrupted: check the network"},
+    {"SlowDown", kTransient, "the server is overloaded"},
     {"OperationAborted", kTransient, "another request uses the same object"},
 });
 
 std::string ServerText(std::string text, const BucketPlace& place) {
-  constexpr size_t kShownBytesMax = 200;
+  constexpr size_t kShownBytesMax = 400;
   for (const std::string* secret : {&place.session_token, &place.secret_access_key, &place.access_key_id}) {
     if (!secret->empty()) absl::StrReplaceAll({{*secret, "***"}}, &text);
   }
@@ -51,10 +52,8 @@ bool IsAboutRegion(const BucketResponse& response, const S3Error& error) {
          error.code == "IllegalLocationConstraintException";
 }
 
-}  // namespace
-
-absl::Status ExplainS3Refusal(const BucketResponse& response, const BucketPlace& place, const std::string& permission) {
-  const S3Error error = ParseS3Error(response.body);
+absl::Status CauseOfRefusal(const BucketResponse& response, const S3Error& error, const BucketPlace& place,
+                            const std::string& permission) {
   for (const KnownRefusal& known : kKnownRefusals) {
     if (known.code == error.code) return {known.status, absl::StrCat(known.advice, " (", error.code, ")")};
   }
@@ -65,7 +64,9 @@ absl::Status ExplainS3Refusal(const BucketResponse& response, const BucketPlace&
   }
   const std::string code =
       absl::StrCat("HTTP ", response.status, error.code.empty() ? "" : " ", ServerText(error.code, place));
-  // These omit the server's message, which often names the object or the request, and so changes all the time.
+  if (response.status == 307)
+    return {kTransient,
+            "the server redirects for now, as for a new bucket: if that lasts, check the endpoint (" + code + ")"};
   if (response.status == 507)
     return {kTransient, "the server is out of disk space: free some, or lower archive-keep (" + code + ")"};
   if ((response.status >= 500 && response.status != 501) || response.status == 408 || response.status == 429 ||
@@ -76,8 +77,7 @@ absl::Status ExplainS3Refusal(const BucketResponse& response, const BucketPlace&
     return {kDenied, "access is denied: check the bucket's name, and grant " + permission + " to these credentials (" +
                          code + ")"};
   if (!error.code.empty() && error.code != "NoSuchKey") {
-    return {response.status == 403 ? kDenied : kMisconfigured,
-            "the server refuses the request: " + ServerText(error.message, place) + " (" + code + ")"};
+    return {response.status == 403 ? kDenied : kMisconfigured, "the server refuses the request (" + code + ")"};
   }
   if (response.status == 413)
     return {kMisconfigured, "the object is too large for a gateway: raise its limit for request bodies (" + code + ")"};
@@ -89,6 +89,15 @@ absl::Status ExplainS3Refusal(const BucketResponse& response, const BucketPlace&
           "the server does not answer like S3: check the endpoint's scheme, host and port, and leave the bucket's name "
           "out of it (" +
               code + ")"};
+}
+
+}  // namespace
+
+absl::Status ExplainS3Refusal(const BucketResponse& response, const BucketPlace& place, const std::string& permission) {
+  const S3Error error = ParseS3Error(response.body);
+  absl::Status cause = CauseOfRefusal(response, error, place, permission);
+  if (error.message.empty()) return cause;
+  return {cause.code(), absl::StrCat(cause.message(), storage::kServerSays, ServerText(error.message, place))};
 }
 
 }  // namespace regent::server

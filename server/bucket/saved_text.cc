@@ -40,6 +40,11 @@ std::string AsUtf8(std::string_view bytes) {
   return text;
 }
 
+bool IsComment(std::string_view rest) {
+  rest = TrimBlanks(rest);
+  return rest.empty() || rest[0] == '#' || rest[0] == ';';
+}
+
 }  // namespace
 
 std::vector<std::string> SavedLines(std::string_view bytes) {
@@ -64,10 +69,13 @@ std::string BareValue(std::string_view text) {
   using Quotes = std::pair<std::string_view, std::string_view>;
   text = TrimBlanks(text);
   for (const auto& [open, close] : {Quotes{"\"", "\""}, Quotes{"'", "'"}, Quotes{"“", "”"}, Quotes{"‘", "’"}}) {
-    const size_t end = text.rfind(close);
-    if (text.starts_with(open) && end != 0 && end != std::string_view::npos) {
-      return std::string(text.substr(open.size(), end - open.size()));
-    }
+    if (!text.starts_with(open)) continue;
+    // The first quote that a comment follows, unless the value is quoted as a whole.
+    size_t end = text.ends_with(close) ? text.size() - close.size() : text.find(close, open.size());
+    while (end != std::string_view::npos && !IsComment(text.substr(end + close.size())))
+      end = text.find(close, end + 1);
+    if (end == std::string_view::npos) end = text.rfind(close);
+    if (end != 0 && end != std::string_view::npos) return std::string(text.substr(open.size(), end - open.size()));
   }
   return std::string(TrimBlanks(text.substr(0, std::min({text.find(" #"), text.find("\t#"), text.find(" ;")}))));
 }

@@ -4,7 +4,9 @@
 #include <array>
 #include <set>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "api/contract/status_macros.h"
 #include "server/bucket/ca_certificates.h"
@@ -56,17 +58,40 @@ absl::Status ParseArchiveKey(const std::string& text, storage::ArchiveKey& key) 
 
 bool HasSiteContent(const std::string& line) { return !line.empty() && line[0] != '#' && line[0] != ';'; }
 
-// A field for passwords drops line breaks, or turns them into spaces. This restores them.
+// In a note, a label may precede it.
+bool IsHeaderLine(const std::string& line, const std::string& header) {
+  return HasSiteContent(line) && FoldedName(line.substr(0, line.find(" #"))).ends_with(FoldedName(header));
+}
+
+// A field for passwords drops line breaks, or turns them into spaces, and JSON escapes them. This restores them.
 std::vector<std::string> SiteLines(std::string_view text) {
   std::vector<std::string> lines = SavedLines(text);
-  if (std::count_if(lines.begin(), lines.end(), HasSiteContent) != 1) return lines;
+  const auto joined = std::ranges::find_if(lines, [](const std::string& line) {
+    return HasSiteContent(line) && absl::StrContains(FoldedName(line), "regentarchive") &&
+           absl::StrContains(line, "key = ");
+  });
+  if (joined == lines.end()) return lines;
   std::vector<std::pair<std::string, std::string>> breaks;
   const auto break_before = [&breaks](const std::string& start) { breaks.emplace_back(start, "\n" + start); };
-  for (const SiteField& field : kSiteFields) break_before(absl::StrCat(field.name, " = "));
-  break_before("key = ");
-  break_before("# Keep");
-  break_before(std::string(kCertificateBegin));
-  return SavedLines(absl::StrReplaceAll(*std::find_if(lines.begin(), lines.end(), HasSiteContent), breaks));
+  if (absl::StrContains(*joined, "\\nkey = ")) {
+    breaks = {{"\\n", "\n"}, {"\\r", ""}, {"\\/", "/"}, {"\\\"", "\""}, {"\\\\", "\\"}, {"\",", "\n"}};
+  } else {
+    for (const SiteField& field : kSiteFields) break_before(absl::StrCat(field.name, " = "));
+    break_before("key = ");
+    break_before("# Keep");
+    break_before(std::string(kCertificateBegin));
+  }
+  const std::vector<std::string> parts = SavedLines(absl::StrReplaceAll(*joined, breaks));
+  lines.insert(lines.erase(joined), parts.begin(), parts.end());
+  return lines;
+}
+
+// A password manager appends fields of its own, such as "URL: …".
+bool IsOfPasswordManager(const std::string& line) {
+  const std::optional<NamedValue> given = SplitNamedValue(line);
+  const auto is_named = [&](const SiteField& field) { return FoldedName(field.name) == given->name; };
+  return !given.has_value() ||
+         (line[line.find_first_of("=:")] == ':' && given->name != "key" && std::ranges::none_of(kSiteFields, is_named));
 }
 
 // Errors do not repeat an unknown name, because it may be a piece of a secret.
@@ -102,21 +127,30 @@ std::string FormatSiteFile(const SiteFile& site) {
 
 bool BeginsLikeSiteFile(std::string_view text) {
   const std::vector<std::string> lines = SavedLines(text);
-  const auto first = std::find_if(lines.begin(), lines.end(), HasSiteContent);
+  const auto first = std::ranges::find_if(lines, HasSiteContent);
   // A tar file begins with the name of a file and zeros.
-  return first != lines.end() && first->find('\0') == std::string::npos &&
-         FoldedName(*first).starts_with("regentarchive");
+  if (first == lines.end() || first->find('\0') != std::string::npos) return false;
+  const std::string note = absl::StrJoin(lines, "\n");
+  return FoldedName(*first).starts_with("regentarchive") ||
+         (!absl::StrContains(note, '\0') && absl::StrContains(note, "regent archive ") &&
+          absl::StrContains(note, "to = "));
 }
 
 absl::StatusOr<SiteFile> ParseSiteFile(std::string_view text) {
+  REGENT_ASSIGN_OR_RETURN(SiteFile site, ParseIncompleteSiteFile(text));
+  REGENT_ASSIGN_OR_RETURN(site.place, CompletePlace(site.place));
+  return site;
+}
+
+absl::StatusOr<SiteFile> ParseIncompleteSiteFile(std::string_view text) {
   if (text.size() > kSiteFileBytesMax) {
     return absl::InvalidArgumentError(
         absl::StrCat("a site file has at most ", kSiteFileBytesMax >> 10, " KiB: check that this is the right file"));
   }
   const std::vector<std::string> lines = SiteLines(text);
   const std::string format(storage::kSiteFileFormat);
-  auto line = std::find_if(lines.begin(), lines.end(), HasSiteContent);
-  if (line == lines.end() || FoldedName(BareValue(*line)) != FoldedName(format)) {
+  auto line = std::ranges::find_if(lines, [&format](const std::string& one) { return IsHeaderLine(one, format); });
+  if (line == lines.end()) {
     return absl::InvalidArgumentError("the first line is not \"" + format + "\": " +
                                       (BeginsLikeSiteFile(text)
                                            ? "if a later version of Regent wrote this site file, use that version"
@@ -129,7 +163,8 @@ absl::StatusOr<SiteFile> ParseSiteFile(std::string_view text) {
     if (is_in_certificate || line->starts_with(kCertificateBegin)) {
       site.place.ca_certificates += *line;
       is_in_certificate = !line->ends_with(kCertificateEnd);
-    } else if (HasSiteContent(*line)) {
+    } else if (HasSiteContent(*line) && !(seen.empty() && IsHeaderLine(*line, format)) &&
+               !(seen.contains("key") && IsOfPasswordManager(*line))) {
       const absl::Status parsed = ParseSiteLine(*line, seen, site);
       if (!parsed.ok())
         return absl::InvalidArgumentError(AtLine(line - lines.begin() + 1, std::string(parsed.message())));
@@ -142,7 +177,6 @@ absl::StatusOr<SiteFile> ParseSiteFile(std::string_view text) {
       return absl::InvalidArgumentError(
           absl::StrCat("the line \"", name, " = ...\" is missing: copy the whole site file again"));
   }
-  REGENT_ASSIGN_OR_RETURN(site.place, CompletePlace(site.place));
   return site;
 }
 

@@ -9,7 +9,8 @@
 //   key = 00010203-…-1c1d1e1f-FINGERPRINT
 //
 // The key has 8 groups of 8 hexadecimal digits. A ninth, its fingerprint, reveals typing errors. The key is written last, so a
-// file that is cut off is refused. saved_text.h says how else the text may be spelled.
+// file that is cut off is refused. saved_text.h says how else the text may be spelled. It may stand within a password manager's
+// note.
 #pragma once
 
 #include <string>
@@ -46,5 +47,7 @@ std::string FormatSiteFile(const SiteFile& site);
 bool BeginsLikeSiteFile(std::string_view text);
 // InvalidArgument, with the line and the cause, but without its secret. The place has passed CompletePlace.
 absl::StatusOr<SiteFile> ParseSiteFile(std::string_view text);
+// The same, but the place is as it is written.
+absl::StatusOr<SiteFile> ParseIncompleteSiteFile(std::string_view text);
 
 }  // namespace regent::server

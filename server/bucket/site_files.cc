@@ -13,6 +13,7 @@
 #include "server/bucket/ca_certificates.h"
 #include "server/bucket/credentials.h"
 #include "server/bucket/descriptor_io.h"
+#include "server/bucket/place.h"
 #include "server/net/socket.h"
 #include "server/runtime/printable.h"
 #include "server/runtime/system_error.h"
@@ -70,10 +71,29 @@ absl::StatusOr<std::string> ReadLimited(const std::string& path, size_t bytes_ma
                                                  " KiB: check that it is the right file"));
 }
 
-absl::StatusOr<SiteFile> ReadSiteFile(const std::string& path) {
-  REGENT_ASSIGN_OR_RETURN(const std::string text, ReadLimited(path, kSiteFileBytesMax));
-  absl::StatusOr<SiteFile> site = ParseSiteFile(text);
+bool IsPlaceFlag(std::string_view name) {
+  return name == "endpoint" || name == "region" || name == "credentials" || name == "cacert" || name == "proxy";
+}
+
+absl::StatusOr<BucketPlace> PlaceWithFlags(BucketPlace place, const PlaceFlags& flags) {
+  for (const auto& [flag, value] : flags) {
+    if (flag == "to") place.to = value;
+    if (flag == "endpoint") place.endpoint = value;
+    if (flag == "region") place.region = value;
+    if (flag == "proxy") place.proxy = value;
+    if (flag == "cacert") place.ca_certificates.clear();
+    if (flag == "cacert" && !value.empty()) REGENT_RETURN_IF_ERROR(ReadCaCertificates(value, place));
+  }
+  if (const auto file = flags.find("credentials"); file != flags.end())
+    REGENT_RETURN_IF_ERROR(ReadCredentials(file->second, place));
+  return CompletePlace(std::move(place));
+}
+
+absl::StatusOr<SiteFile> ReadSiteFile(const std::string& path, const PlaceFlags& flags) {
+  REGENT_ASSIGN_OR_RETURN(const std::string text, ReadLimited(path == "-" ? "/dev/stdin" : path, kSiteFileBytesMax));
+  absl::StatusOr<SiteFile> site = flags.empty() ? ParseSiteFile(text) : ParseIncompleteSiteFile(text);
   if (!site.ok()) return AboutFile(path, site.status());
+  REGENT_ASSIGN_OR_RETURN(site->place, PlaceWithFlags(site->place, flags));
   return site;
 }
 

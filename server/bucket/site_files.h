@@ -2,7 +2,9 @@
 // name the path.
 #pragma once
 
+#include <map>
 #include <string>
+#include <string_view>
 
 #include "absl/status/statusor.h"
 #include "server/bucket/site_file.h"
@@ -12,8 +14,15 @@ namespace regent::server {
 // Any file, or a pipe. InvalidArgument if it is larger.
 absl::StatusOr<std::string> ReadLimited(const std::string& path, size_t bytes_max);
 
-// NotFound if there is no such file. The path may be a pipe.
-absl::StatusOr<SiteFile> ReadSiteFile(const std::string& path);
+// Values of flags, by their names without dashes. Those that IsPlaceFlag knows, and "to", replace parts of a place. An empty
+// --cacert or --proxy removes the value.
+using PlaceFlags = std::map<std::string, std::string>;
+bool IsPlaceFlag(std::string_view name);
+// The result has passed CompletePlace.
+absl::StatusOr<BucketPlace> PlaceWithFlags(BucketPlace place, const PlaceFlags& flags);
+
+// NotFound if there is no such file. The path may be a pipe, or "-" for the standard input.
+absl::StatusOr<SiteFile> ReadSiteFile(const std::string& path, const PlaceFlags& flags = {});
 // Whether this is a regular file that begins like a site file, of any version. Reads only its beginning.
 bool IsSiteFile(const std::string& path);
 // Writes atomically and durably, with mode 0600. Replaces only a site file with the same key: otherwise AlreadyExists.

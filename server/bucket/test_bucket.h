@@ -10,8 +10,8 @@
 
 namespace regent::server {
 
-// Writes, reads, lists and deletes a small object. Blocks. Returns warnings for the operator: about a refused deletion, and
-// about a clock that differs from `now`, this machine's Unix seconds.
+// Writes, reads, lists in pages, and deletes a few small objects. Blocks. Returns warnings for the operator: about a refused
+// deletion, and about a clock that differs from `now`, this machine's Unix seconds.
 //
 // This also prepares a directory, which accepts objects only after a test: see object_directory.h.
 absl::StatusOr<std::vector<std::string>> TestBucket(storage::Bucket& bucket, int64_t now);

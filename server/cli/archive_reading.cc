@@ -147,8 +147,9 @@ absl::Status VerifyWholeArchive(const SiteArchive& archive, ReportForm form) {
 
 using ReadingAction = absl::Status (*)(const SiteArchive&, ReportForm);
 
-absl::Status WithArchiveOf(const std::string& path, ReadingAction action, ReportForm form) {
-  REGENT_ASSIGN_OR_RETURN(const SiteFile site, ReadSiteFile(path));
+absl::Status WithArchiveOf(const std::string& path, ReadingAction action, PlaceFlags flags) {
+  const ReportForm form = flags.erase("json") > 0 ? ReportForm::kJson : ReportForm::kText;
+  REGENT_ASSIGN_OR_RETURN(const SiteFile site, ReadSiteFile(path, flags));
   REGENT_ASSIGN_OR_RETURN(const SiteArchive archive, SiteArchive::Open(site));
   return action(archive, form);
 }
@@ -156,15 +157,20 @@ absl::Status WithArchiveOf(const std::string& path, ReadingAction action, Report
 SubCommand DescribeReading(std::string_view name, std::string_view help) {
   return {.name = name,
           .help = help,
-          .flags = {"--json"},
+          .flags = {"--json", "--credentials", "--endpoint", "--region", "--cacert", "--proxy"},
           .text = "Usage: regent " + std::string(name) + " FILE [--json]\n\n" + std::string(help) +
                   "\nFILE is the site file. The command needs no server, and changes nothing.\n\n"
-                  "  --json   print the result for programs\n\nExit code: 0 success, 1 failure, 2 wrong usage.\n"};
+                  "  --json   print the result for programs\n"
+                  "  --credentials FILE, --endpoint URL, --region NAME, --cacert FILE, --proxy URL\n"
+                  "           replace the values of the site file, as in regent archive start\n\nExit code: 0 success, "
+                  "1 failure, 2 wrong usage.\n"};
 }
 
 int RunReading(const SubCommand& command, ReadingAction action, const std::vector<std::string>& words) {
   const std::string_view name = command.name;
-  SplitArguments split = Split({.name = name, .flags = command.flags, .asks_server = false}, words);
+  const std::vector<std::string_view> flags = {
+      "--json", "--credentials=", "--endpoint=", "--region=", "--cacert=", "--proxy="};
+  SplitArguments split = Split({.name = name, .flags = flags, .asks_server = false}, words);
   if (split.help) {
     std::cout << command.text;
     return 0;
@@ -174,8 +180,7 @@ int RunReading(const SubCommand& command, ReadingAction action, const std::vecto
     std::cerr << UsageErrorText(name, split.error);
     return 2;
   }
-  absl::Status status =
-      WithArchiveOf(split.words[0], action, split.flags.empty() ? ReportForm::kText : ReportForm::kJson);
+  absl::Status status = WithArchiveOf(split.words[0], action, {split.flags.begin(), split.flags.end()});
   if (!std::cout.flush()) status.Update(absl::InternalError("cannot write to the standard output"));
   if (status.ok()) return 0;
   std::cerr << "regent " << name << ": " << Printable(std::string(status.message())) << "\n";

@@ -24,7 +24,7 @@
 namespace regent::server {
 namespace {
 
-using ArchiveFlags = std::map<std::string, std::string>;
+using ArchiveFlags = PlaceFlags;
 
 constexpr std::chrono::minutes kFirstBaseTimeout{10};
 constexpr std::chrono::minutes kBucketTestTimeout{5};  // the server's calls to the bucket fail earlier
@@ -71,20 +71,6 @@ std::vector<FlagText> ArchiveChangeFlags(const std::string& name) {
        {"--yes", "  --yes            stop even if the last changes cannot be archived\n"},
        {"--timeout=", name == "stop" ? "  --timeout=30s    how long to wait for the last changes\n"
                                      : "  --timeout=10m    how long to wait for the first base\n"}});
-}
-
-// An empty --cacert or --proxy removes the value.
-absl::StatusOr<BucketPlace> PlaceWithFlags(BucketPlace place, const ArchiveFlags& flags) {
-  for (const auto& [flag, value] : flags) {
-    if (flag == "to") place.to = value;
-    if (flag == "endpoint") place.endpoint = value;
-    if (flag == "region") place.region = value;
-    if (flag == "proxy") place.proxy = value;
-    if (flag == "cacert") place.ca_certificates.clear();
-    if (flag == "cacert" && !value.empty()) REGENT_RETURN_IF_ERROR(ReadCaCertificates(value, place));
-    if (flag == "credentials") REGENT_RETURN_IF_ERROR(ReadCredentials(value, place));
-  }
-  return CompletePlace(std::move(place));
 }
 
 // Returns the text of a success. FailedPrecondition: the server has changed nothing. Unavailable: no server answers.
@@ -139,9 +125,16 @@ std::string WarnOfLocalDisk(const std::string& to) {
   return "Warning: " + Printable(to) + " is not a network mount, so the archive is lost with this machine.\n";
 }
 
+std::string WarnOfPlace(const BucketPlace& place) {
+  if (place.session_token.empty()) return WarnOfLocalDisk(place.to);
+  return "Warning: These credentials have a session token, so they expire, usually within hours. Uploads and restores "
+         "then fail. Use an access key that does not expire.\n";
+}
+
 absl::Status PrintNewSite(const ArchiveFlags& flags) {
   SiteFile site{.key = storage::ArchiveKey::Generate()};
   REGENT_ASSIGN_OR_RETURN(site.place, PlaceWithFlags({}, flags));
+  if (IsS3(site.place)) std::cerr << WarnOfPlace(site.place);
   if (!(std::cout << FormatSiteFile(site) << std::flush)) return absl::DataLossError("cannot write the output");
   return absl::OkStatus();
 }
@@ -180,7 +173,7 @@ absl::Status StartFromFile(const std::string& path, const ArchiveFlags& flags, c
     return {begun.status().code(), std::string(begun.status().message()) + "\nKeep " + Printable(path) +
                                        ", which has been written, and run the command again."};
   }
-  std::cout << *begun << WarnOfLocalDisk(site.place.to) << (stored.ok() ? "Updated " : "Wrote ") << Printable(path)
+  std::cout << *begun << WarnOfPlace(site.place) << (stored.ok() ? "Updated " : "Wrote ") << Printable(path)
             << ". It has the key and the credentials, and nothing can be restored without it.\n"
                "Keep a copy in a safe place at another site. For Kubernetes, also keep its CAs, sa.key and the\n"
                "encryption configuration there: the archive does not contain them.\n"
@@ -233,7 +226,7 @@ int RunArchiveChange(const std::string& name, const std::vector<std::string>& wo
 
 absl::Status StartArchive(const std::string& socket, const SiteFile& site, std::chrono::seconds timeout) {
   REGENT_ASSIGN_OR_RETURN(const std::string begun, PostSite(socket, "/archive/start", site));
-  std::cout << begun << WarnOfLocalDisk(site.place.to) << std::flush;
+  std::cout << begun << WarnOfPlace(site.place) << std::flush;
   return AwaitFirstBase(socket, site, timeout);
 }
 

@@ -30,10 +30,10 @@ Command UndoCommand() {
       .arguments = "",
       .summary = "Bring back a deleted namespace, or the deleted keys under a prefix.",
       .details =
-          "Without --yes, it only prints its plan. It changes no existing key, and skips keys that had a lease. By\n"
+          "Without --yes, it only prints its plan. It changes no existing key, and skips those that would do harm. By\n"
           "default, it takes the keys from just before the namespace last began to terminate, or from just before\n"
           "the last deletion under the prefix. After an interruption, the command can be repeated.\n",
-      .flags = {"--namespace=", "--prefix=", "--time=", "--revision=", "--yes"},
+      .flags = {"--namespace=", "--prefix=", "--time=", "--revision=", "--force", "--take-back=", "--yes"},
       .words = {}};
 }
 
@@ -43,6 +43,9 @@ std::vector<FlagText> UndoFlagTexts() {
       {"--prefix=", "  --prefix=P       instead, all keys that begin with P\n"},
       {"--time=", "  --time=T         take the keys of this time, such as 2026-01-02T03:04:05Z or \"10m ago\"\n"},
       {"--revision=", "  --revision=R     instead, take the keys of this revision\n"},
+      {"--force", "  --force          go on where the plan only suspects harm, as it explains\n"},
+      {"--take-back=",
+       "  --take-back=A-B  delete the keys that an undo has created at these revisions; it prints them\n"},
       {"--yes", "  --yes            write the keys\n"},
   });
 }
@@ -66,14 +69,32 @@ absl::StatusOr<UndoOrder> ParseUndoArguments(SplitArguments split, ControlReques
   return ParseUndoOrder(split.flags);
 }
 
-std::string UndoCommandLine(UndoOrder order, const ControlRequest& server) {
-  order.writes = true;
+std::string UndoCommandLine(const UndoOrder& order, const ControlRequest& server) {
   UndoFields flags = FieldsOfOrder(order);
   if (!server.data_dir.empty()) flags.emplace_back("data-dir", server.data_dir);
   if (!server.socket.empty()) flags.emplace_back("control-socket", server.socket);
   std::string line = "regent archive undo";
   for (const auto& [name, value] : flags) line += " --" + name + (value.empty() ? "" : " " + QuoteForShell(value));
   return line;
+}
+
+void PrintNextCommands(const UndoOrder& planned, UndoSpan span, bool is_done, const ControlRequest& server) {
+  UndoOrder again = planned;
+  again.writes = true;
+  again.resumed = {};
+  if (!planned.writes) {
+    if (is_done)
+      std::cout << "\nNothing was written. To carry out this plan, run:\n  " << UndoCommandLine(again, server) << "\n";
+    return;
+  }
+  if (!planned.takes_back()) {
+    const UndoOrder back{.scope = planned.scope, .revision = planned.revision, .taken_back = span};
+    std::cout << "To take it back, also without the API server, run:\n  " << UndoCommandLine(back, server) << "\n"
+              << std::flush;
+  }
+  if (is_done) return;
+  std::cerr << (planned.takes_back() ? "To go on" : "The created keys stay. To create any that are missing")
+            << ", run:\n  " << UndoCommandLine(again, server) << "\n";
 }
 
 // Follows a job to its end. SIGINT and SIGTERM cancel the job; a second signal ends the process.
@@ -85,6 +106,7 @@ class UndoClient {
   absl::StatusOr<UndoReport> Run();
   // The order with the revision of its plan; null if there is no plan that writes a key.
   const UndoOrder* planned() const { return is_planned_ ? &order_ : nullptr; }
+  UndoSpan span() const { return span_; }
 
  private:
   absl::StatusOr<UndoReport> Follow();
@@ -93,6 +115,7 @@ class UndoClient {
 
   const std::string socket_;
   UndoOrder order_;
+  UndoSpan span_;
   std::string job_;
   sigset_t signals_{};
   bool has_answer_ = false;
@@ -110,7 +133,8 @@ absl::StatusOr<UndoReport> UndoClient::Run() {
     if (is_interrupted_ || restarts == kUndoRestartsMax) {
       return UndoReport{.state = UndoReport::State::kFailed, .note = "the job was lost with its member"};
     }
-    std::cerr << "The job was lost with its member. Starting again with the keys that are still absent.\n";
+    std::cerr << "The job was lost with its member. Starting again with the same plan.\n";
+    order_.resumed = span_ = {span_.first};
   }
 }
 
@@ -123,6 +147,7 @@ absl::StatusOr<UndoReport> UndoClient::Follow() {
     if (report->revision != 0) {
       order_.revision = report->revision;
       order_.time.reset();
+      span_ = report->span;
       is_planned_ = true;
     }
     if (report->output.size() > printed) {
@@ -149,7 +174,9 @@ absl::StatusOr<UndoReport> UndoClient::Ask(const char* method, const UndoFields&
     REGENT_RETURN_IF_ERROR(response.status());
     has_answer_ = true;
     if (std::optional<UndoReport> report = DecodeUndoReport(response->body)) return *std::move(report);
-    if (response->status == kNotFound) return absl::UnimplementedError("the server has no undo: upgrade all nodes");
+    if (response->status == kNotFound)
+      return absl::UnimplementedError(
+          "the server runs an older version, which cannot check an undo: upgrade all nodes");
     if (response->status != kTryAgain || !may_wait) {
       return absl::UnavailableError(response->body.substr(0, response->body.find('\n')));
     }
@@ -182,15 +209,12 @@ int RunArchiveUndo(const std::vector<std::string>& words, const std::map<std::st
   }
   UndoClient client(FindControlSocket(server, environment), *order);
   const absl::StatusOr<UndoReport> report = client.Run();
-  const std::string line = client.planned() != nullptr ? UndoCommandLine(*client.planned(), server) : "";
-  if (report.ok() && report->state == UndoReport::State::kDone) {
-    if (!order->writes && !line.empty())
-      std::cout << "\nNothing was written. To carry out this plan, run:\n  " << line << "\n";
-    return kExitDone;
-  }
-  std::cerr << "regent archive undo: " << (report.ok() ? report->note : std::string(report.status().message())) << "\n";
-  if (order->writes && !line.empty())
-    std::cerr << "The created keys stay. To create any that are missing, run:\n  " << line << "\n";
+  const bool is_done = report.ok() && report->state == UndoReport::State::kDone;
+  if (!is_done)
+    std::cerr << "regent archive undo: " << (report.ok() ? report->note : std::string(report.status().message()))
+              << "\n";
+  if (client.planned() != nullptr) PrintNextCommands(*client.planned(), client.span(), is_done, server);
+  if (is_done) return kExitDone;
   return report.ok() ? kExitNot : kExitNoAnswer;
 }
 

@@ -51,7 +51,8 @@ const std::array<Command, 2>& SetupTable() {
         .details =
             "Writes the settings to /etc/default/regent, starts the system service, and prints the command that\n"
             "adds another machine.\n",
-        .flags = {"--name=", "--zone=", "--restore=", "--time=", "--revision=", "--timeline="},
+        .flags = {"--name=", "--zone=", "--restore=", "--time=", "--revision=", "--timeline=", "--rehearsal",
+                  "--credentials=", "--endpoint=", "--region=", "--cacert=", "--proxy="},
         .words = {},
         .asks_server = false},
        {.name = "join",
@@ -72,6 +73,12 @@ constexpr auto kSetupFlags = std::to_array<FlagText>({
     {"--time=", "  --time=TIME         restore this second, such as 2026-01-02T03:04:05Z or \"10m ago\"\n"},
     {"--revision=", "  --revision=N        restore this revision; by default, the newest one\n"},
     {"--timeline=", "  --timeline=ID       restore from this timeline; regent archive list shows them\n"},
+    {"--rehearsal", "  --rehearsal         only try the restore: write nothing to the archive, and do not archive\n"},
+    {"--credentials=", "  --credentials=FILE  instead of those in the site file\n"},
+    {"--endpoint=", "  --endpoint=URL      instead of that in the site file\n"},
+    {"--region=", "  --region=NAME       likewise\n"},
+    {"--cacert=", "  --cacert=FILE       likewise\n"},
+    {"--proxy=", "  --proxy=URL         likewise\n"},
     {"--move-data-aside", "  --move-data-aside   keep the data of this machine's former cluster beside the new data\n"},
 });
 
@@ -99,7 +106,9 @@ class Setup {
   absl::Status Configure();
   absl::Status Start();
   absl::Status KeepCluster();
-  absl::Status Archive() { return site_.has_value() ? ArchiveRestoredService(*site_, settings_) : absl::OkStatus(); }
+  absl::Status Archive() {
+    return site_.has_value() ? ArchiveRestoredService(plan_.restore, *site_, settings_) : absl::OkStatus();
+  }
   void PrintResult();
 
  private:
@@ -425,7 +434,8 @@ SetupPlan PlanSetup(std::string_view name, const std::vector<std::string>& argum
     if (flag == "move-data-aside") plan.moves_data_aside = true;
     if (flag == "name") plan.name = value;
     if (flag == "zone") plan.zone = value;
-    if (flag == "restore" || IsTargetOption(flag)) plan.restore[flag] = value;
+    if (flag == "restore" || flag == "rehearsal" || IsTargetOption(flag) || IsPlaceFlag(flag))
+      plan.restore[flag] = value;
     const bool is_valid = (flag != "name" && flag != "zone") || (!value.empty() && IsPlain(value));
     if (!is_valid) plan.error = "--" + flag + " must consist of letters, digits, \".\", \"_\" and \"-\"";
   }
@@ -463,7 +473,8 @@ int RunSetup(std::string_view name, const std::vector<std::string>& arguments) {
   if (!HasSystemd() && !plan.restore.empty()) {
     const std::string in = std::string(" --data-dir=") + kDataDirectory;
     return Fail(name, "this machine has no systemd. These commands do the same:\n  regent restore FILE --self-healing" +
-                          in + "\n  regent --self-healing" + in + " &\n  regent archive start FILE" + in);
+                          in + "\n  regent --self-healing" + in + " &" +
+                          (plan.restore.contains("rehearsal") ? "" : "\n  regent archive start FILE" + in));
   }
   if (!HasSystemd()) {
     return Fail(name,

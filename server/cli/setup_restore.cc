@@ -1,5 +1,6 @@
 #include "server/cli/setup_restore.h"
 
+#include <algorithm>
 #include <chrono>
 #include <ctime>
 #include <iostream>
@@ -48,7 +49,8 @@ absl::StatusOr<Settings> SettingsAfterInit(const EnvironmentFile& file, const st
 std::string NoteOfInit(const RestoreFlags& flags, const SiteFile& site, const std::string& name) {
   std::string note = "key " + storage::ToHex(site.key.Fingerprint(), 8) + "\nname " + Printable(name) + "\n";
   for (const auto& [flag, value] : flags) {
-    if (IsTargetOption(flag)) note.append(flag).append(" ").append(Printable(value)).append("\n");
+    if (IsTargetOption(flag) || flag == "rehearsal")
+      note.append(flag).append(" ").append(Printable(value)).append("\n");
   }
   return note;
 }
@@ -70,7 +72,8 @@ absl::StatusOr<storage::RestoreTarget> TargetOfInit(const RestoreFlags& flags) {
   storage::RestoreTarget target;
   for (const auto& [flag, value] : flags) {
     if (!flags.contains("restore")) return absl::InvalidArgumentError("--" + flag + " needs --restore");
-    if (value.empty()) return absl::InvalidArgumentError("--" + flag + " needs a value");
+    if (value.empty() && flag != "rehearsal" && !IsPlaceFlag(flag))
+      return absl::InvalidArgumentError("--" + flag + " needs a value");
     if (IsTargetOption(flag)) REGENT_RETURN_IF_ERROR(SetTargetOption(flag, value, std::time(nullptr), target));
   }
   return target;
@@ -79,7 +82,9 @@ absl::StatusOr<storage::RestoreTarget> TargetOfInit(const RestoreFlags& flags) {
 absl::StatusOr<SiteFile> RestoreForService(const RestoreFlags& flags, const EnvironmentFile& settings,
                                            const std::string& name, const Surveyed& found) {
   RestoreArguments arguments{.source = flags.at("restore")};
-  REGENT_ASSIGN_OR_RETURN(SiteFile site, ReadSiteFile(arguments.source));
+  PlaceFlags place = flags;
+  std::erase_if(place, [](const auto& flag) { return !IsPlaceFlag(flag.first); });
+  REGENT_ASSIGN_OR_RETURN(SiteFile site, ReadSiteFile(arguments.source, place));
   REGENT_ASSIGN_OR_RETURN(arguments.target, TargetOfInit(flags));
   REGENT_ASSIGN_OR_RETURN(arguments.settings, SettingsAfterInit(settings, name));
   arguments.note = NoteOfInit(flags, site, name);
@@ -109,13 +114,25 @@ absl::StatusOr<SiteFile> RestoreForService(const RestoreFlags& flags, const Envi
   return site;
 }
 
-absl::Status ArchiveRestoredService(const SiteFile& site, const EnvironmentFile& settings) {
+absl::Status ArchiveRestoredService(const RestoreFlags& flags, const SiteFile& site, const EnvironmentFile& settings) {
   const std::string data_dir = DirectoryIn(settings, "ETCD_DATA_DIR", kDataDirectory);
-  const absl::Status started = StartArchive(ControlSocketPath(data_dir, DirectoryIn(settings, "ETCD_CONTROL_SOCKET")),
-                                            site, kRestoredBasePatience);
-  if (!started.ok()) {
-    return {started.code(), "the data is restored and Regent is running, but new changes are not archived yet: " +
-                                std::string(started.message()) + "\nThe same command continues from here."};
+  if (flags.contains("rehearsal")) {
+    std::cout << "This is a rehearsal: the archive is unchanged, and this cluster has none.\n";
+  } else {
+    const absl::Status started = StartArchive(ControlSocketPath(data_dir, DirectoryIn(settings, "ETCD_CONTROL_SOCKET")),
+                                              site, kRestoredBasePatience);
+    if (!started.ok()) {
+      return {started.code(), "the data is restored and Regent is running, but new changes are not archived yet: " +
+                                  std::string(started.message()) + "\nThe same command continues from here."};
+    }
+    std::cout << "This cluster has begun a new timeline, which later restores prefer. If it is only a rehearsal, note "
+                 "the timeline in "
+                 "regent status, run regent archive stop, and delete the folder of that name from the bucket.\n";
+    if (std::ranges::any_of(flags, [](const auto& flag) { return IsPlaceFlag(flag.first); })) {
+      std::cout << "The site file lacks the values that you gave for the bucket. To update it, give them to regent "
+                   "archive start FILE. "
+                   "Then replace its copies.\n";
+    }
   }
   return storage::PosixFiles().Remove(layout::In(layout::MemberFolder(data_dir), kRestoreNote));
 }

@@ -6,14 +6,14 @@
 #include <map>
 #include <string>
 
-#include "server/bucket/site_file.h"
+#include "server/bucket/site_files.h"
 #include "server/cli/service_settings.h"
 #include "server/start/survey.h"
 #include "storage/archive/restore_plan.h"
 
 namespace regent::server {
 
-// Values of flags, by their names without dashes: "restore", and those of archive_target.h.
+// Values of flags, by their names without dashes: "restore", "rehearsal", and those of archive_target.h and site_files.h.
 using RestoreFlags = std::map<std::string, std::string>;
 
 // InvalidArgument: the flags are wrong.
@@ -23,7 +23,7 @@ absl::StatusOr<storage::RestoreTarget> TargetOfInit(const RestoreFlags& flags);
 absl::StatusOr<SiteFile> RestoreForService(const RestoreFlags& flags, const EnvironmentFile& settings,
                                            const std::string& name, const Surveyed& found);
 
-// Begins a new timeline, and waits for its first base. REQUIRES: the service runs.
-absl::Status ArchiveRestoredService(const SiteFile& site, const EnvironmentFile& settings);
+// Begins a new timeline, and waits for its first base, unless it is a rehearsal. REQUIRES: the service runs.
+absl::Status ArchiveRestoredService(const RestoreFlags& flags, const SiteFile& site, const EnvironmentFile& settings);
 
 }  // namespace regent::server

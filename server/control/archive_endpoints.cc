@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "server/bucket/retrying_bucket.h"
 #include "server/config/duration.h"
 #include "server/control/await_status.h"
 #include "server/control/control_endpoints.h"
@@ -100,10 +101,11 @@ void ArchiveEndpoints::Check(const SiteFile& site, BucketTester::Done done) {
     if (status.archive != nullptr && !status.archive->settings.proxy.empty())
       options.place.proxy = status.archive->settings.proxy;
     const std::string failure = NameOf(status, status.member_id) + " cannot use " + site.place.to + ": ";
-    tester_.Test(open_(options), [failure, done = std::move(done)](const BucketTester::Result& tested) mutable {
-      if (tested.ok()) return done(tested);
-      done(absl::Status(tested.status().code(), failure + CauseOf(tested.status())));
-    });
+    tester_.Test(WithRetries(open_(options)),
+                 [failure, done = std::move(done)](const BucketTester::Result& tested) mutable {
+                   if (tested.ok()) return done(tested);
+                   done(absl::Status(tested.status().code(), failure + CauseOf(tested.status())));
+                 });
   };
   AwaitStatus(control_, loop_, kNewClusterPatience, is_ready, std::move(test));
 }

@@ -41,12 +41,14 @@ const std::string& ArchiveError(const ArchiveStatus& archive) {
 
 std::string RestorableText(const ArchiveStatus& archive, bool has_quorum) {
   if (!IsRestorable(archive)) {
-    return "the first base is not complete yet" +
+    return (archive.progress.base.number == 0 ? "the first base is not complete yet"
+                                              : "not restorable until a new base is complete") +
            (archive.base_sent_bytes == 0 ? "" : " (" + BytesText(archive.base_sent_bytes) + " sent)");
   }
   if (!has_quorum) return "restorable at least up to revision " + std::to_string(archive.progress.restorable.revision);
   return "restorable up to " + (archive.age_seconds == 0 ? "now" : SecondsText(archive.age_seconds) + " ago") +
-         " (revision " + std::to_string(archive.progress.restorable.revision) + ")";
+         " (revision " + std::to_string(archive.progress.restorable.revision) + ")" +
+         (archive.progress.error.empty() ? "" : ", as far as the bucket could be checked");
 }
 
 std::vector<std::pair<std::string, std::string>> ArchiveFacts(const ArchiveStatus& archive, const std::string& member) {

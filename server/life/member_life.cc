@@ -42,6 +42,7 @@ absl::StatusOr<std::unique_ptr<MemberLife>> MemberLife::Open(const Parts& parts,
   options.on_fatal = [&life](const std::string& why) { life.parts_.lifetime.Report(Failed{why}); };
   options.on_history = [&life](bool is_replaced) { life.archiver_->OnHistory(is_replaced); };
   options.on_move = [&life](std::vector<std::string> reports) { life.mover_->OnApplied(std::move(reports)); };
+  options.on_offer_to_lead = [&life](uint64_t member) { life.archiver_->OnOffer(member); };
   options.archive_status = [&life] { return life.archiver_->status(); };
   const NodeSeams seams{.raft_loop = loops.raft,
                         .log_loop = loops.log,
@@ -79,6 +80,10 @@ void MemberLife::CreateArchiver(uint64_t seed) {
                       .unix_seconds = [this] { return host_.UnixSeconds(); },
                       .settings = [this] { return node_->directory().view()->settings.archive; },
                       .led_term = [this] { return node_->led_term(); },
+                      .expects_leader = [this] { return node_->ExpectsLeader(); },
+                      .may_offer = [this] { return node_->lead_offers().MayOffer(); },
+                      .offer = [this] { node_->lead_offers().Offer(); },
+                      .hand_over = [this](uint64_t member) { node_->lead_offers().Accept({member}); },
                       .propose = std::bind_front(&Node::ProposeOwn, node_.get()),
                       .defragment = [this] { node_->Defragment([](const absl::StatusOr<std::monostate>&) {}); }});
 }
@@ -103,6 +108,10 @@ void MemberLife::CreateMover(uint64_t seed, Duration request_timeout, bool compa
 }
 
 ArchiveControl& MemberLife::archive() { return *archiver_; }
+
+void MemberLife::PrepareStop(Loop::Task may_stop) {
+  archiver_->Flush([this, may_stop = std::move(may_stop)]() mutable { node_->AwaitPermission(std::move(may_stop)); });
+}
 
 void MemberLife::StopArchive() { archiver_->Stop(); }
 

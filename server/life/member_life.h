@@ -58,6 +58,8 @@ class MemberLife {
   void Start(Events events);
   // For ControlEndpoints::Recover: the next process carries out the request.
   void Recover(absl::AnyInvocable<void(absl::Status)> done);
+  // Before Node::Stop: archives the last changes, and then waits as Node::AwaitPermission.
+  void PrepareStop(Loop::Task may_stop);
   // Call it after Node::Stop, or instead of Start.
   void StopNetwork();
   // Call it after the raft loop has ended.

@@ -40,6 +40,7 @@
 #include "server/node/space_keeper.h"
 #include "server/replica/auto_compactor.h"
 #include "server/replica/command_format.h"
+#include "server/replica/lead_offers.h"
 #include "server/replica/peer_standing.h"
 #include "server/replica/proposer.h"
 #include "server/replica/replica.h"
@@ -112,6 +113,7 @@ class Node final : public api::Backend {
   absl::Status CheckPeerFormat(raft::NodeId peer, uint8_t readable) const { return format_.CheckPeer(peer, readable); }
   PeerStanding StandingOf(raft::NodeId peer, uint8_t readable) const;
 
+  LeadOffers lead_offers() { return LeadOffers(replica_); }
   // On the raft loop: the term in which this member acts as the leader (0: none), and Proposer::ProposeOwn.
   uint64_t led_term() const { return leadership_.leads() && !replica_.stopping.load() ? replica_.driver.term() : 0; }
   void ProposeOwn(api::WriteRequest body, uint64_t term, absl::AnyInvocable<void(absl::Status)> done) {

@@ -226,6 +226,7 @@ void Node::OnNote(raft::NodeId from, PeerNote note) {
     if (const auto* answer = std::get_if<StopAnswer>(&note)) membership_.stop_permission.OnAnswer(*answer);
     if (const auto* request = std::get_if<CopyRequest>(&note)) OnCopyRequest(from, *request);
     if (const auto* end = std::get_if<SnapshotEnd>(&note); end != nullptr && !end->installed) scrub_.Hurry();
+    if (std::holds_alternative<OfferToLead>(note) && options_.on_offer_to_lead) options_.on_offer_to_lead(from.value);
     comparison_.OnNote(from, note);
     leases_.OnNote(from, note);
     snapshots_.OnNote(from, note);

@@ -39,6 +39,7 @@ enum class NoteKind : uint8_t {
   kCopyRequest = 15,
   kReportWithOffer,
   kReportWithCopies,
+  kOfferToLead,
 };
 
 // ---- encoding ------------------------------------------------------------------------------------------------------
@@ -112,6 +113,7 @@ struct NoteWriter {
     AppendVarint(out, note.number);
     AppendEnum(out, note.installed);
   }
+  void operator()(const OfferToLead& /*note*/) const { AppendEnum(out, NoteKind::kOfferToLead); }
   void operator()(const StopRequest& note) const {
     AppendEnum(out, NoteKind::kStopRequest);
     AppendVarint(out, note.number);
@@ -307,7 +309,7 @@ struct NoteReader {
 
 PeerNote ReadNote(NoteReader& reader) {
   // The elements of a braced list are evaluated in order.
-  switch (reader.EnumByte(NoteKind::kReportWithCopies)) {
+  switch (reader.EnumByte(NoteKind::kOfferToLead)) {
     case NoteKind::kForwardedWrites:
       return ForwardedWrites{.commands = reader.Texts()};
     case NoteKind::kWriteRefused:
@@ -341,6 +343,8 @@ PeerNote ReadNote(NoteReader& reader) {
       return reader.ReportWithCopies();
     case NoteKind::kCopyRequest:
       return CopyRequest{.base = {{reader.Position()}, {reader.Position()}}, .problem = reader.Text()};
+    case NoteKind::kOfferToLead:
+      return OfferToLead();
     case NoteKind::kStopRequest:
       return StopRequest{.number = reader.Varint()};
     case NoteKind::kStopAnswer:

@@ -118,6 +118,8 @@ struct NodeOptions {
   std::function<void(bool is_replaced)> on_history;
   // On the apply loop: the rows of a live move may have changed. Gets ApplyOutcome::move_reports. May be null.
   std::function<void(std::vector<std::string>)> on_move;
+  // On the raft loop: this member has sent an OfferToLead. May be null.
+  std::function<void(uint64_t member)> on_offer_to_lead;
   // On the raft loop: for ClusterStatus::archive. May be null.
   std::function<std::shared_ptr<const ArchiveStatus>()> archive_status;
   // On the raft loop: the memory and the load of this machine. The node knows its disk space itself. May be null.

@@ -176,8 +176,13 @@ struct CopyRequest {
   bool operator==(const CopyRequest&) const = default;
 };
 
-using PeerNote =
-    std::variant<ForwardedWrites, WriteRefused, LeaseQuestion, LeaseAnswer, SnapshotOffer, SnapshotFetch, SnapshotPiece,
-                 SnapshotEnd, MemberReport, StopRequest, StopAnswer, HashQuestion, HashAnswer, CopyRequest>;
+// To a leader that cannot use the archive's bucket, from a voter that can. Only for members that read command format 11.
+struct OfferToLead {
+  bool operator==(const OfferToLead&) const = default;
+};
+
+using PeerNote = std::variant<ForwardedWrites, WriteRefused, LeaseQuestion, LeaseAnswer, SnapshotOffer, SnapshotFetch,
+                              SnapshotPiece, SnapshotEnd, MemberReport, StopRequest, StopAnswer, HashQuestion,
+                              HashAnswer, CopyRequest, OfferToLead>;
 
 }  // namespace regent::server

@@ -71,6 +71,7 @@ struct Replica {
   // transfer failed. On the raft loop.
   void HandOver(Loop::Task then);
   void HandOverTo(raft::NodeId successor, Loop::Task then);
+  Fitness FitnessOf(raft::NodeId member) const { return fitness_of_(member); }
 
   // Writes everything to the log that was accepted before RaftDriver::CloseIntake. `then` runs on the raft loop. On the
   // raft loop.

@@ -217,6 +217,22 @@ absl::StatusOr<NewNode> DescribeInFreePlace(const Settings& settings) {
   return node;
 }
 
+// Several members restore at different times, but need the same revision.
+int64_t ChooseBump(const SiteArchive& archive, const RestoreArguments& arguments, size_t members) {
+  constexpr double kClockErrorMax = 60;
+  const int64_t by_time = storage::BumpByTime(archive.catalog.highest, archive.listed_at);
+  const char* const risk =
+      "If a cluster was restored from this archive before, and did not archive, its revisions repeat. ";
+  if (members == 1 && archive.listed_at + kClockErrorMax < static_cast<double>(archive.catalog.highest.time)) {
+    std::cerr << "regent restore: warning: the clock is behind the archive's last change. " << risk
+              << "To prevent that, set the clock, and restore again\n";
+  } else if (members > 1 && arguments.bump_revision == 0) {
+    std::cerr << "regent restore: warning: " << risk << "To prevent that, restore all members with --bump-revision "
+              << by_time << " --mark-compacted\n";
+  }
+  return std::max(arguments.bump_revision, members == 1 ? by_time : storage::kArchiveRevisionBump);
+}
+
 absl::Status Restore(const RestoreArguments& arguments) {
   if (arguments.if_exists && access(arguments.source.c_str(), F_OK) != 0 && errno == ENOENT) {
     std::cout << "nothing is restored, because " << Printable(arguments.source) << " does not exist\n";
@@ -226,12 +242,16 @@ absl::Status Restore(const RestoreArguments& arguments) {
   if (arguments.list && is_site_file)
     return absl::InvalidArgumentError("for a site file, use regent archive list " + arguments.source);
   if (arguments.list) return List(arguments.source);
-  if (is_site_file || arguments.target != storage::RestoreTarget()) {
-    const absl::StatusOr<SiteFile> site = ReadSiteFile(arguments.source);
+  std::error_code ignored;
+  const bool is_pipe = arguments.source == "-" || std::filesystem::is_fifo(arguments.source, ignored);
+  if (is_site_file || is_pipe || arguments.target != storage::RestoreTarget() || !arguments.place.empty()) {
+    const absl::StatusOr<SiteFile> site = ReadSiteFile(arguments.source, arguments.place);
     if (site.ok()) return RestoreFromArchive(*site, arguments);
     if (is_site_file) return site.status();
-    return absl::InvalidArgumentError("--time, --revision and --timeline need the site file of an archive: " +
-                                      std::string(site.status().message()));
+    return absl::InvalidArgumentError(
+        (is_pipe ? "only a site file can come from a pipe: "
+                 : "--time, --revision, --timeline and the flags for a bucket need the site file of an archive: ") +
+        std::string(site.status().message()));
   }
   REGENT_ASSIGN_OR_RETURN(const NewNode node, DescribeInFreePlace(arguments.settings));
   REGENT_ASSIGN_OR_RETURN(const std::optional<storage::FoundBackup> found, ChooseBackup(arguments, node));
@@ -253,10 +273,9 @@ absl::Status RestoreFromArchive(const SiteFile& site, const RestoreArguments& ar
         "--revision " +
         std::to_string(plan.revision));
   }
-  const storage::ArchiveImportOptions options{
-      .bump_revision = std::max(arguments.bump_revision, storage::kArchiveRevisionBump),
-      .rounds_revision = node.members.size() > 1,
-      .version = std::string(kRegentVersion)};
+  const storage::ArchiveImportOptions options{.bump_revision = ChooseBump(archive, arguments, node.members.size()),
+                                              .rounds_revision = node.members.size() > 1,
+                                              .version = std::string(kRegentVersion)};
   const DeferredSignals signals([&archive] { archive.bucket->Cancel(); });
   return CreateNode(arguments, node, [&](const ImportTarget& target) {
     const TerminalLine line;

@@ -37,6 +37,10 @@ std::optional<int64_t> ParseCount(std::string_view text) {
 
 absl::Status SetOwnOption(std::string_view name, const std::string& value, RestoreArguments& arguments) {
   if (IsTargetOption(name)) return SetTargetOption(name, value, std::time(nullptr), arguments.target);
+  if (IsPlaceFlag(name)) {
+    arguments.place[std::string(name)] = value;
+    return absl::OkStatus();
+  }
   const std::optional<int64_t> number = ParseCount(value);
   if (!number.has_value())
     return absl::InvalidArgumentError("--" + std::string(name) + ": \"" + value + "\" is not a valid number");
@@ -79,7 +83,7 @@ ParsedRestore ParseRestore(const std::vector<std::string>& words) {
       is_on = value != "false";
       continue;
     }
-    if (!IsIn(kServerFlags, name) && !IsIn(kNumbers, name) && !IsTargetOption(name))
+    if (!IsIn(kServerFlags, name) && !IsIn(kNumbers, name) && !IsTargetOption(name) && !IsPlaceFlag(name))
       return RefuseRestore("unknown flag " + words[i]);
     if (!joined && i + 1 == words.size()) return RefuseRestore("--" + std::string(name) + " needs a value");
     if (!joined) value = words[++i];
@@ -118,11 +122,13 @@ std::string RestoreHelp() {
          "The source is never changed. Read the warnings: they say if data may be missing.\n"
          "\n"
          "If FILE is the site file of an archive, the newest state is restored, or the one that these flags choose.\n"
-         "The revision is then always increased by at least a billion.\n"
+         "The revision is then always increased by at least a billion. A site file may come from a pipe, or as -.\n"
          "\n"
          "  --time TIME          a second, such as 2026-01-02T03:04:05Z or \"10m ago\"\n"
          "  --revision N         a revision\n"
          "  --timeline ID        one of several timelines; regent archive list FILE shows them\n"
+         "  --credentials FILE, --endpoint URL, --region NAME, --cacert FILE, --proxy URL\n"
+         "                       replace the values of the site file, as in regent archive start\n"
          "\n"
          "  --list               only list the backups in BACKUPS\n"
          "  --if-exists          succeed without a restore if FILE does not exist, as in an init container\n"
@@ -138,8 +144,8 @@ std::string RestoreHelp() {
          "  --initial-advertise-peer-urls URL,...\n"
          "                       the peer URLs of this member. Default: http://localhost:2380\n"
          "  --bump-revision N    increase the revision by N, so that it exceeds all revisions that clients have seen.\n"
-         "                       Kubernetes needs this. A billion is enough, or two billion for a backup from before\n"
-         "                       an earlier restore\n"
+         "                       Kubernetes needs this. A billion is enough. For a backup from before an earlier\n"
+         "                       restore, add the revision at which that one began\n"
          "  --mark-compacted     required with --bump-revision: reads and watches at older revisions fail\n"
          "  --skip-hash-check    accept a file without a hash, such as a copy of member/snap/db\n"
          "\n"
@@ -150,9 +156,27 @@ SubCommand RestoreCommand() {
   return {.name = "restore",
           .help = "Create a data directory from a snapshot, backup or archive.",
           .words = {},
-          .flags = {"--data-dir", "--wal-dir", "--name", "--initial-cluster", "--initial-cluster-token",
-                    "--initial-advertise-peer-urls", "--bump-revision", "--mark-compacted", "--skip-hash-check",
-                    "--self-healing", "--list", "--if-exists", "--time", "--revision", "--timeline", "--help"},
+          .flags = {"--data-dir",
+                    "--wal-dir",
+                    "--name",
+                    "--initial-cluster",
+                    "--initial-cluster-token",
+                    "--initial-advertise-peer-urls",
+                    "--bump-revision",
+                    "--mark-compacted",
+                    "--skip-hash-check",
+                    "--self-healing",
+                    "--list",
+                    "--if-exists",
+                    "--time",
+                    "--revision",
+                    "--timeline",
+                    "--credentials",
+                    "--endpoint",
+                    "--region",
+                    "--cacert",
+                    "--proxy",
+                    "--help"},
           .text = RestoreHelp()};
 }
 

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "server/bucket/site_files.h"
 #include "server/config/help.h"
 #include "server/config/settings.h"
 #include "storage/archive/restore_plan.h"
@@ -20,6 +21,7 @@ struct RestoreArguments {
   bool list = false;              // only list the backups in `source`
   bool if_exists = false;         // a missing `source` is no error
   storage::RestoreTarget target;  // in an archive
+  PlaceFlags place;               // of an archive
   std::string note;               // lines for the file kRestoreNote (restore.h); empty: none
 };
 

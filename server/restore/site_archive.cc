@@ -1,19 +1,36 @@
 #include "server/restore/site_archive.h"
 
 #include <algorithm>
+#include <cmath>
+#include <iostream>
 #include <utility>
 
 #include "server/bucket/open_bucket.h"
-#include "server/bucket/retrying_bucket.h"
+#include "server/runtime/clock.h"
 
 namespace regent::server {
+namespace {
+
+constexpr int kRetriesOfOutage = 33;
+constexpr double kAgreeingClockSeconds = 5;
+
+}  // namespace
 
 absl::StatusOr<SiteArchive> SiteArchive::Open(const SiteFile& site) {
   const TerminalLine line;
   line.Show("listing " + site.place.to);
-  std::unique_ptr<storage::Bucket> bucket = WithRetries(OpenBucket({.place = site.place}));
+  const auto tell = [](const absl::Status& cause) {
+    TerminalLine().Show("");
+    std::cerr << "Trying again for 15 minutes: " << cause.message() << "\n";
+  };
+  std::unique_ptr<storage::Bucket> bucket =
+      OpenBucketForReading({.place = site.place}, {.retries = kRetriesOfOutage, .on_outage = tell});
   absl::StatusOr<storage::Catalog> catalog = storage::ReadCatalog(*bucket, site.key);
-  if (catalog.ok()) return SiteArchive{site, std::move(bucket), *std::move(catalog)};
+  double now = UnixSeconds();
+  if (const auto shown = bucket->answered_at();
+      shown && std::abs(static_cast<double>(*shown) - now) > kAgreeingClockSeconds)
+    now = static_cast<double>(*shown);
+  if (catalog.ok()) return SiteArchive{site, std::move(bucket), *std::move(catalog), now};
   return absl::Status(catalog.status().code(),
                       "cannot read " + site.place.to + ": " + std::string(catalog.status().message()));
 }

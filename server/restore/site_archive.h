@@ -14,8 +14,9 @@ namespace regent::server {
 
 struct SiteArchive {
   SiteFile site;
-  std::unique_ptr<storage::Bucket> bucket;  // retries after short outages
+  std::unique_ptr<storage::Bucket> bucket;  // once it has answered, it outlasts an outage of 15 minutes
   storage::Catalog catalog;
+  double listed_at = 0;  // Unix seconds, by the bucket's clock if that differs from this machine's
 
   // Errors name the place.
   static absl::StatusOr<SiteArchive> Open(const SiteFile& site);

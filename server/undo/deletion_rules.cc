@@ -1,5 +1,7 @@
 #include "server/undo/deletion_rules.h"
 
+#include "server/undo/kubernetes_keys.h"
+
 namespace regent::server {
 
 std::optional<DeletionClue> ClueOf(const UndoScope& scope, const storage::ArchivedChange& change) {

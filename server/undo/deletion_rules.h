@@ -12,7 +12,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "server/undo/kubernetes_keys.h"
+#include "server/undo/kubernetes_object.h"
 #include "server/undo/undo_messages.h"
 #include "storage/archive/archive_reader.h"
 

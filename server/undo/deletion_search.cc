@@ -1,10 +1,13 @@
 #include "server/undo/deletion_search.h"
 
+#include <algorithm>
 #include <optional>
 #include <vector>
 
 #include "api/contract/status_macros.h"
 #include "server/undo/deletion_rules.h"
+#include "server/undo/kubernetes_keys.h"
+#include "server/undo/undo_rules.h"
 
 namespace regent::server {
 namespace {
@@ -84,6 +87,33 @@ absl::StatusOr<int64_t> FindDeletion(const storage::ArchiveSource& source, const
   if (search.rules().state() == DeletionRules::State::kFound) return search.rules().revision();
   return absl::NotFoundError(WhyNoDeletion(search.rules().state(), scope, history.marks[index].mark()) +
                              ". Name a moment at which the keys existed, with --time or --revision");
+}
+
+absl::StatusOr<EarlierRemovals> FindEarlierRemovals(const storage::ArchiveSource& source,
+                                                    const storage::RestorePlan& target, const UndoScope& scope) {
+  constexpr int64_t kWindowSeconds = 900;
+  const std::vector<storage::ArchivedMark>& marks = target.marks;
+  EarlierRemovals removed;
+  const auto note = [&](const storage::ArchivedChange& change) {
+    if (change.position.revision > target.revision || !scope.Contains(change.key)) return absl::OkStatus();
+    if (!IsRemoval(change.key, change.rest.empty() ? std::nullopt : std::optional(change.kv.value))) {
+      removed.revisions.erase(std::string(change.key));
+      if (!change.rest.empty() && change.kv.version == 1 && IsRemoval(change.key, std::nullopt)) removed.begun = 0;
+    } else if (removed.revisions.size() < kEarlierRemovalsMax) {
+      const bool is_new = removed.revisions.emplace(change.key, change.position.revision).second;
+      if (is_new && removed.begun == 0) removed.begun = change.position.revision;
+    }
+    return absl::OkStatus();
+  };
+  size_t first = marks.size() - 1;  // a mark has at least a second
+  while (first > 1 && marks.size() - first < kWindowSeconds &&
+         marks[first - 1].mark().time >= marks.back().mark().time - kWindowSeconds)
+    --first;
+  for (size_t index = std::max<size_t>(first, 1); index < marks.size(); ++index) {
+    const absl::Status read = ReadLog(source, marks[index].log, marks[index - 1].mark().revision, note).status();
+    if (!absl::IsDataLoss(read)) REGENT_RETURN_IF_ERROR(read);
+  }
+  return removed;
 }
 
 }  // namespace regent::server

@@ -1,45 +1,10 @@
 #include "server/undo/kubernetes_keys.h"
 
-#include <nlohmann/json.hpp>
-#include <optional>
-
-#include "api/contract/wire.h"
-
 namespace regent::server {
 namespace {
 
 constexpr size_t kNamespaceBytesMax = 63;
 constexpr size_t kGroupBytesMax = 253;
-constexpr std::string_view kProtobufMagic("k8s\0", 4);
-constexpr int kRawField = 2;                // of runtime.Unknown
-constexpr int kMetadataField = 1;           // of Namespace
-constexpr int kDeletionTimestampField = 9;  // of ObjectMeta
-
-// Empty: the field is absent. nullopt: the message is absent or malformed.
-std::optional<std::string_view> SubMessage(std::optional<std::string_view> message, int number) {
-  if (!message.has_value() || message->empty()) return std::nullopt;
-  std::string_view found;
-  api::WireReader reader(*message);
-  while (const std::optional<api::WireField> field = reader.Next()) {
-    if (field->tag == api::BytesTag(number)) found = field->bytes;
-  }
-  if (reader.malformed()) return std::nullopt;
-  return found;
-}
-
-NamespacePhase PhaseInProtobuf(std::string_view envelope) {
-  const auto time = SubMessage(SubMessage(SubMessage(envelope, kRawField), kMetadataField), kDeletionTimestampField);
-  if (!time.has_value()) return NamespacePhase::kUnreadable;
-  return time->empty() ? NamespacePhase::kActive : NamespacePhase::kTerminating;
-}
-
-NamespacePhase PhaseInJson(std::string_view text) {
-  const nlohmann::json object = nlohmann::json::parse(text, nullptr, /*allow_exceptions=*/false);
-  const auto metadata = object.find("metadata");
-  if (metadata == object.end() || !metadata->is_object()) return NamespacePhase::kUnreadable;
-  const auto time = metadata->find("deletionTimestamp");
-  return time == metadata->end() || time->is_null() ? NamespacePhase::kActive : NamespacePhase::kTerminating;
-}
 
 }  // namespace
 
@@ -56,6 +21,11 @@ bool IsResourceName(std::string_view name) {
 bool IsNamespaceName(std::string_view name) {
   return !name.empty() && name.size() <= kNamespaceBytesMax && name.front() != '-' && name.back() != '-' &&
          name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == std::string_view::npos;
+}
+
+std::string KeyOfObject(std::string_view resource, std::string_view space, std::string_view name) {
+  std::string key(kRegistryPrefix);
+  return key.append(resource).append("/").append(space).append(space.empty() ? "" : "/").append(name);
 }
 
 std::string NamespaceKey(std::string_view name) { return "/registry/namespaces/" + std::string(name); }
@@ -84,9 +54,5 @@ std::string_view NamespaceOfKey(std::string_view key) {
 }
 
 bool IsInNamespace(std::string_view key, std::string_view name) { return !name.empty() && NamespaceOfKey(key) == name; }
-
-NamespacePhase PhaseOfNamespace(std::string_view value) {
-  return value.starts_with(kProtobufMagic) ? PhaseInProtobuf(value.substr(kProtobufMagic.size())) : PhaseInJson(value);
-}
 
 }  // namespace regent::server

@@ -1,6 +1,9 @@
 #include "server/undo/live_keys.h"
 
+#include <algorithm>
+
 #include "api/contract/errors.h"
+#include "api/contract/key_range.h"
 #include "api/contract/status_macros.h"
 #include "api/contract/wire.h"
 #include "server/undo/kubernetes_keys.h"
@@ -20,45 +23,78 @@ absl::Status LiveKeys::CatchUp() {
   return {status.code(), "cannot read from the cluster: " + std::string(status.message()) + ". See regent status"};
 }
 
-absl::StatusOr<api::RangeResult> LiveKeys::Read(api::RangeRequest request) {
+absl::StatusOr<std::vector<UndoKey>> LiveKeys::Read(api::RangeRequest request) {
   request.serializable = true;
-  return progress_.Await<absl::StatusOr<api::RangeResult>>(
-      [&](auto done) { backend_.Range(std::move(request), kRequestTimeoutOfNode, std::move(done)); });
+  REGENT_ASSIGN_OR_RETURN(const api::RangeResult found,
+                          progress_.Await<absl::StatusOr<api::RangeResult>>([&](auto done) {
+                            backend_.Range(std::move(request), kRequestTimeoutOfNode, std::move(done));
+                          }));
+  std::string encoded;
+  for (const std::string& chunk : found.kvs.chunks()) encoded += chunk;
+  std::vector<UndoKey> keys;
+  for (api::WireReader reader(encoded); const std::optional<api::WireField> field = reader.Next();) {
+    const std::string_view key = api::WireReader(field->bytes).Next().value_or(api::WireField()).bytes;
+    REGENT_ASSIGN_OR_RETURN(const api::KeyValueRest kv,
+                            api::DecodeKeyValueRest(field->bytes.substr(api::KeyValueSize(key, ""))));
+    keys.push_back(
+        {std::string(key), std::string(kv.value), kv.create_revision.value, kv.version, kv.lease.value != 0});
+  }
+  return keys;
 }
 
-absl::StatusOr<bool> LiveKeys::Exists(std::string_view key) {
-  REGENT_ASSIGN_OR_RETURN(const api::RangeResult found, Read({.key = std::string(key), .count_only = true}));
-  return found.count > 0;
+absl::StatusOr<std::optional<UndoKey>> LiveKeys::Find(std::string_view key) {
+  REGENT_ASSIGN_OR_RETURN(std::vector<UndoKey> found, Read({.key = std::string(key)}));
+  return found.empty() ? std::nullopt : std::optional(std::move(found.front()));
+}
+
+absl::Status LiveKeys::Visit(const std::string& prefix, absl::FunctionRef<bool(const UndoKey&)> visit) {
+  constexpr int64_t kPageKeys = 8;  // each may have over a MiB
+  for (std::string first = prefix;;) {
+    REGENT_ASSIGN_OR_RETURN(const std::vector<UndoKey> page,
+                            Read({.key = first, .range_end = api::PrefixEnd(prefix), .limit = kPageKeys}));
+    if (!std::ranges::all_of(page, visit) || std::ssize(page) < kPageKeys) return absl::OkStatus();
+    first = page.back().key + '\0';
+  }
 }
 
 absl::StatusOr<bool> LiveKeys::IsTerminating(std::string_view name) {
-  const std::string key = NamespaceKey(name);
-  REGENT_ASSIGN_OR_RETURN(const api::RangeResult found, Read({.key = key}));
-  std::string encoded;
-  for (const std::string& chunk : found.kvs.chunks()) encoded += chunk;
-  const std::optional<api::WireField> field = api::WireReader(encoded).Next();
-  if (!field.has_value()) return false;
-  REGENT_ASSIGN_OR_RETURN(const api::KeyValueRest kv,
-                          api::DecodeKeyValueRest(field->bytes.substr(api::KeyValueSize(key, ""))));
-  const NamespacePhase phase = PhaseOfNamespace(kv.value);
+  REGENT_ASSIGN_OR_RETURN(const std::optional<UndoKey> found, Find(NamespaceKey(name)));
+  if (!found.has_value()) return false;
+  const NamespacePhase phase = PhaseOfNamespace(found->value);
   if (phase != NamespacePhase::kUnreadable) return phase == NamespacePhase::kTerminating;
   // An interrupted undo may also leave a namespace without the account, but at version 1.
-  REGENT_ASSIGN_OR_RETURN(const bool has_account, Exists(DefaultAccountKey(name)));
-  return kv.version > 1 && !has_account;
+  REGENT_ASSIGN_OR_RETURN(const std::optional<UndoKey> account, Find(DefaultAccountKey(name)));
+  return found->version > 1 && !account.has_value();
 }
 
-absl::StatusOr<bool> LiveKeys::Create(std::string_view key, std::string_view value) {
+absl::StatusOr<int64_t> LiveKeys::Create(std::span<const UndoKey> keys) {
+  api::TxnRequest txn;
+  for (const UndoKey& one : keys) {
+    txn.compare.push_back({.target = api::Compare::Target::kCreate, .key = one.key, .number = 0});
+    txn.success.emplace_back(api::PutRequest{.key = one.key, .value = one.value});
+  }
+  return Propose(txn);
+}
+
+absl::StatusOr<int64_t> LiveKeys::Delete(const UndoKey& key) {
+  api::TxnRequest txn;
+  txn.compare.push_back({.target = api::Compare::Target::kCreate, .key = key.key, .number = key.create_revision});
+  txn.success.emplace_back(api::DeleteRangeRequest{.key = key.key});
+  return Propose(txn);
+}
+
+absl::StatusOr<int64_t> LiveKeys::Propose(const api::TxnRequest& txn) {
   const auto propose = [&](auto done) {
-    api::TxnRequest txn;
-    txn.compare.push_back({.target = api::Compare::Target::kCreate, .key = std::string(key), .number = 0});
-    txn.success.emplace_back(api::PutRequest{.key = std::string(key), .value = std::string(value)});
     const std::shared_ptr<const api::AuthState> auth = backend_.auth();
-    backend_.ProposeAs(auth->enabled ? api::Identity{api::kRootName, auth->revision} : api::Identity{}, std::move(txn),
+    backend_.ProposeAs(auth->enabled ? api::Identity{api::kRootName, auth->revision} : api::Identity{}, txn,
                        kRequestTimeoutOfNode, std::move(done));
   };
   while (true) {
     const auto result = progress_.Await<absl::StatusOr<api::WriteResult>>(propose);
-    if (result.ok()) return std::get<api::TxnResult>(*result).succeeded;
+    if (result.ok()) {
+      const auto& done = std::get<api::TxnResult>(*result);
+      return done.succeeded ? done.revision.value : 0;
+    }
     // A change of the users has overtaken the write, which had no effect.
     if (result.status() != api::ErrAuthOldRevision()) return result.status();
   }

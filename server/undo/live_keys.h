@@ -5,27 +5,34 @@
 #pragma once
 
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "api/service/backend.h"
 #include "server/undo/undo_progress.h"
+#include "server/undo/undo_rules.h"
 
 namespace regent::server {
 
-class LiveKeys {
+class LiveKeys final : public PresentKeys {
  public:
   LiveKeys(api::Backend& backend, UndoProgress& progress) : backend_(backend), progress_(progress) {}
 
   // Later reads see all that the cluster has acknowledged before this call.
   absl::Status CatchUp();
-  absl::StatusOr<bool> Exists(std::string_view key);
+  int64_t revision() const { return backend_.CurrentHeader().revision.value; }
+  absl::StatusOr<std::optional<UndoKey>> Find(std::string_view key) override;
+  absl::Status Visit(const std::string& prefix, absl::FunctionRef<bool(const UndoKey&)> visit) override;
   absl::StatusOr<bool> IsTerminating(std::string_view name);  // of a namespace
-  // One transaction. False: the key exists, and is unchanged.
-  absl::StatusOr<bool> Create(std::string_view key, std::string_view value);
+  // Both make one transaction, and return its revision. 0: a key exists, or has another create_revision, so nothing has changed.
+  absl::StatusOr<int64_t> Create(std::span<const UndoKey> keys);
+  absl::StatusOr<int64_t> Delete(const UndoKey& key);
 
  private:
-  absl::StatusOr<api::RangeResult> Read(api::RangeRequest request);
+  absl::StatusOr<std::vector<UndoKey>> Read(api::RangeRequest request);
+  absl::StatusOr<int64_t> Propose(const api::TxnRequest& txn);
 
   api::Backend& backend_;
   UndoProgress& progress_;

@@ -18,7 +18,9 @@ HttpResponse UndoEndpoint::Handle(const HttpRequest& request) {
   }
   const MutexLock lock(mutex_);
   if (stopped_) return HttpResponse::Text(503, "the member is stopping");
-  return {200, {{"Content-Type", "text/plain; charset=utf-8"}}, EncodeUndoReport(Report(request))};
+  UndoReport report = Report(request);
+  if (request.path == kFormerUndoPath) report.span = {};
+  return {200, {{"Content-Type", "text/plain; charset=utf-8"}}, EncodeUndoReport(report)};
 }
 
 UndoReport UndoEndpoint::Report(const HttpRequest& request) {

@@ -1,9 +1,11 @@
 // Runs a member's undo jobs, one at a time. Each has a thread of low priority, which ends with it. The archive's key stays in
 // the process.
 //
-//   POST /archive/undo?job=ID&namespace=N&revision=R&yes    starts the job, unless it has this ID; see UndoFields
-//   GET  /archive/undo?job=ID                               polls it
-//   POST /archive/undo?job=ID&cancel                        cancels it
+//   POST PATH?job=ID&namespace=N&revision=R&yes    starts the job, unless it has this ID; see UndoFields
+//   GET  PATH?job=ID                               polls it
+//   POST PATH?job=ID&cancel                        cancels it
+//
+// PATH is one of those in undo_messages.h.
 //
 // The client chooses the ID, so it can repeat a request whose response was lost. Each response is an UndoReport. A spare may
 // turn to another member, which reports the job as unknown.

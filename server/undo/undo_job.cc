@@ -3,16 +3,15 @@
 #include <algorithm>
 #include <vector>
 
-#include "api/contract/errors.h"
 #include "api/contract/status_macros.h"
 #include "glog/logging.h"
-#include "server/bucket/retrying_bucket.h"
 #include "server/runtime/json_log.h"
 #include "server/undo/deletion_rules.h"
 #include "server/undo/deletion_search.h"
+#include "server/undo/endangered_volumes.h"
 #include "server/undo/kubernetes_keys.h"
 #include "server/undo/live_keys.h"
-#include "server/undo/undo_plan.h"
+#include "server/undo/undo_writer.h"
 #include "storage/disk/hex.h"
 
 namespace regent::server {
@@ -20,8 +19,6 @@ namespace {
 
 constexpr std::chrono::milliseconds kUploadPollInterval{50};
 constexpr std::chrono::seconds kUploadErrorPatience{15};  // an error in the status may be outdated
-constexpr int kObservedSeconds = 30;
-constexpr storage::SortedRows::Options kCreationSort{.run_bytes = 4 << 20, .read_bytes = 4 << 20};
 
 // Changes after the last mark cannot matter for an earlier target.
 bool IsTargetArchived(const UndoOrder& order, const storage::Mark& restorable) {
@@ -31,16 +28,10 @@ bool IsTargetArchived(const UndoOrder& order, const storage::Mark& restorable) {
 // Within a log, this is the second in which the next change was made.
 absl::StatusOr<int64_t> TimeOfTarget(const storage::ArchiveSource& source, const storage::RestorePlan& target) {
   if (target.time != 0 || target.reaches_last_mark) return target.time;
-  REGENT_ASSIGN_OR_RETURN(const storage::SeriesEnd end, ReadSeriesEnd(source, target.marks.back().log));
+  REGENT_ASSIGN_OR_RETURN(storage::SeriesEnd end, ReadSeriesEnd(source, target.marks.back().log));
+  std::erase_if(end.notes, [](const storage::TimeNote& note) { return note.second == 0; });
   const auto later = std::ranges::upper_bound(end.notes, target.revision, {}, &storage::TimeNote::revision);
   return later == end.notes.end() ? target.marks.back().mark().time : later->second - 1;
-}
-
-absl::Status WhyNotCreated(std::string_view key, const absl::Status& error) {
-  const std::string why = error == api::ErrNoSpace()
-                              ? "the quota or a disk is full. Free space or raise --quota-backend-bytes"
-                              : std::string(error.message());
-  return {error.code(), "stopped at " + QuoteKey(key) + ": " + why + ". See regent status"};
 }
 
 class UndoJob {
@@ -56,18 +47,16 @@ class UndoJob {
   absl::Status Run();
 
  private:
-  using Values = storage::RowCursor::Values;
-  using VisitKey = absl::FunctionRef<absl::Status(uint64_t index, std::string_view key, std::string_view value)>;
-
   absl::Status RefuseTerminating();
   absl::StatusOr<storage::Mark> ArchiveLatestChanges();
   absl::StatusOr<storage::Catalog> ListOwnHistory(const storage::Mark& newest);
   absl::StatusOr<storage::RestorePlan> ChooseTarget();
-  absl::Status MakePlan();
-  absl::Status AddToPlan(const storage::ArchivedChange& change, UndoPlan& plan);
-  absl::Status Write();
-  absl::Status Observe();
-  absl::Status VisitAbsent(const std::string& activity, Values values, VisitKey visit);
+  // Returns the target as a text.
+  absl::StatusOr<std::string> ReadKeys(const storage::RestorePlan& target,
+                                       absl::FunctionRef<absl::Status(const UndoKey&)> visit);
+  absl::Status MakePlan(const storage::RestorePlan& target, UndoWriter& writer);
+  absl::Status OfferEarlierTarget(const storage::RestorePlan& target);
+  absl::Status TakeBack(const storage::RestorePlan& target);
 
   const UndoParts& parts_;
   const UndoOrder& order_;
@@ -76,22 +65,23 @@ class UndoJob {
   UndoProgress& progress_;
   const storage::ArchiveSource source_;
   LiveKeys live_{parts_.backend, progress_};
-  storage::SortedRows absent_{parts_.scratch.files, parts_.scratch.path, kCreationSort};  // create_revision:8 key
-  std::vector<bool> is_created_;                                                          // for each row
-  KeySample too_large_;
 };
 
 absl::Status UndoJob::Run() {
+  if (!order_.takes_back()) REGENT_RETURN_IF_ERROR(RefuseTerminating());
+  REGENT_ASSIGN_OR_RETURN(const storage::RestorePlan target, ChooseTarget());
+  if (order_.takes_back()) return TakeBack(target);
+  UndoWriter writer(parts_.scratch, live_, progress_);
+  const int64_t first = order_.resumed.first != 0 ? order_.resumed.first : live_.revision() + 1;
+  REGENT_RETURN_IF_ERROR(MakePlan(target, writer));
+  if (writer.count() > 0) progress_.SetPlanned(target.revision, {first});
+  REGENT_RETURN_IF_ERROR(OfferEarlierTarget(target));
+  if (writer.count() == 0) progress_.Print("\nThere is nothing to create.\n");
+  if (writer.count() == 0 || !order_.writes) return absl::OkStatus();
   REGENT_RETURN_IF_ERROR(RefuseTerminating());
-  REGENT_RETURN_IF_ERROR(MakePlan());
-  if (absent_.count() == 0) progress_.Print("\nThere is nothing to create.\n");
-  if (absent_.count() == 0 || !order_.writes) return absl::OkStatus();
-  REGENT_RETURN_IF_ERROR(RefuseTerminating());
-  REGENT_RETURN_IF_ERROR(Write());
-  REGENT_RETURN_IF_ERROR(Observe());
-  if (too_large_.count() == 0) return absl::OkStatus();
-  return absl::InvalidArgumentError("too large to write: " + KeyCountText(too_large_.count()) +
-                                    ". Raise this member's --max-request-bytes");
+  REGENT_RETURN_IF_ERROR(writer.Create());
+  progress_.SetPlanned(target.revision, {first, std::max(first, live_.revision())});
+  return writer.Check();
 }
 
 absl::Status UndoJob::RefuseTerminating() {
@@ -168,107 +158,112 @@ absl::StatusOr<storage::RestorePlan> UndoJob::ChooseTarget() {
                                ". Undo reads only the current timeline; regent archive list shows all");
 }
 
-absl::Status UndoJob::MakePlan() {
-  REGENT_ASSIGN_OR_RETURN(const storage::RestorePlan target, ChooseTarget());
+absl::StatusOr<std::string> UndoJob::ReadKeys(const storage::RestorePlan& target,
+                                              absl::FunctionRef<absl::Status(const UndoKey&)> visit) {
   REGENT_ASSIGN_OR_RETURN(const int64_t time, TimeOfTarget(source_, target));
-  const std::string moment = storage::MarkText({.revision = target.revision, .time = time});
+  std::string moment = storage::MarkText({.revision = target.revision, .time = time});
   storage::ArchiveSource source = source_;
   source.progress = [this, total = target.DownloadBytes(), read = uint64_t{0}](uint64_t bytes) mutable {
     read += bytes;
     progress_.Show("Reading the archive: " + std::to_string(100 * read / (std::max(total, read) + 1)) + "%");
     return progress_.Check();
   };
-  UndoPlan plan(scope_);
   const storage::ReplayOptions options{.range = {std::string(scope_.Prefix()), api::PrefixEnd(scope_.Prefix())}};
-  const auto add = [&](const storage::ArchivedChange& change) { return AddToPlan(change, plan); };
+  const auto take = [&](const storage::ArchivedChange& change) {
+    if (!scope_.Contains(change.key)) return absl::OkStatus();
+    if (const auto clue = ClueOf(scope_, change); clue.has_value() && clue->phase == NamespacePhase::kTerminating) {
+      return absl::FailedPreconditionError(scope_.Text() + " was already terminating at revision " +
+                                           std::to_string(clue->revision) + ". Name an earlier target, or none");
+    }
+    return visit({std::string(change.key), std::string(change.kv.value), change.kv.create_revision.value,
+                  change.kv.version, change.kv.lease.value != 0});
+  };
   REGENT_ASSIGN_OR_RETURN(const storage::ReplayedState state,
-                          ReplayArchive(source, target, parts_.scratch, options, add));
-  REGENT_RETURN_IF_ERROR(absent_.Finish());
-  if (plan.empty()) {
-    return absl::NotFoundError(scope_.Text() + " had no keys at " + moment + ". Check the name and the target");
-  }
+                          ReplayArchive(source, target, parts_.scratch, options, take));
   for (const auto* warnings : {&target.warnings, &state.warnings}) {
     for (const std::string& warning : *warnings) progress_.Print("Warning: " + warning + "\n");
   }
-  if (absent_.count() > 0) progress_.SetRevision(target.revision);
+  return moment;
+}
+
+absl::Status UndoJob::MakePlan(const storage::RestorePlan& target, UndoWriter& writer) {
+  UndoPlan plan(scope_);
+  UndoRules rules(live_, order_.is_forced, order_.resumed);
+  SortedKeys candidates(parts_.scratch);
+  const auto judge = [&](const UndoKey& key) -> absl::Status {
+    REGENT_ASSIGN_OR_RETURN(const UndoVerdict verdict, rules.Judge(key));
+    if (verdict.fate == UndoFate::kCreate) return candidates.Add("", key);
+    plan.Add(key.key, verdict);
+    return absl::OkStatus();
+  };
+  REGENT_ASSIGN_OR_RETURN(const std::string moment, ReadKeys(target, judge));
+  rules.Finish();
+  REGENT_RETURN_IF_ERROR(candidates.Finish());
+  const auto conclude = [&](std::string_view, const UndoKey& key) -> absl::Status {
+    REGENT_ASSIGN_OR_RETURN(const UndoVerdict verdict, rules.Conclude(key));
+    plan.Add(key.key, verdict);
+    return verdict.fate == UndoFate::kCreate ? writer.Add(key, verdict) : absl::OkStatus();
+  };
+  REGENT_RETURN_IF_ERROR(candidates.Visit("Planning", progress_, conclude));
+  if (plan.empty())
+    return absl::NotFoundError(scope_.Text() + " had no keys at " + moment + ". Check the name and the target");
   progress_.Print("Plan for " + scope_.Text() + " as of " + moment + ":\n\n" + plan.Text());
   return absl::OkStatus();
 }
 
-absl::Status UndoJob::AddToPlan(const storage::ArchivedChange& change, UndoPlan& plan) {
-  if (!scope_.Contains(change.key)) return absl::OkStatus();
-  if (const auto clue = ClueOf(scope_, change); clue.has_value() && clue->phase == NamespacePhase::kTerminating) {
-    return absl::FailedPreconditionError(scope_.Text() + " was already terminating at revision " +
-                                         std::to_string(clue->revision) + ". Name an earlier target, or none");
+absl::Status UndoJob::OfferEarlierTarget(const storage::RestorePlan& target) {
+  progress_.Show("Searching for deletions shortly before the target");
+  REGENT_ASSIGN_OR_RETURN(const EarlierRemovals removed, FindEarlierRemovals(source_, target, scope_));
+  KeySample last, earlier;
+  for (const auto& [key, revision] : removed.revisions) {
+    removed.begun != 0 && revision >= removed.begun ? last.Add(key)
+                                                    : earlier.Add(key, "--revision " + std::to_string(revision - 1));
   }
-  REGENT_ASSIGN_OR_RETURN(const bool exists, live_.Exists(change.key));
-  if (exists || change.kv.lease.value != 0) {
-    plan.Add(change.key, exists ? UndoPlan::Fate::kExists : UndoPlan::Fate::kLeased);
-    return absl::OkStatus();
-  }
-  plan.Add(change.key, UndoPlan::Fate::kCreate);
-  std::string row;
-  storage::AppendBigEndian64(row, static_cast<uint64_t>(change.kv.create_revision.value));
-  return absent_.Add(row.append(change.key), change.kv.value);
-}
-
-absl::Status UndoJob::Write() {
-  KeySample appeared;
-  uint64_t count = 0;
-  const auto create = [&](uint64_t, std::string_view key, std::string_view value) {
-    const absl::StatusOr<bool> created = live_.Create(key, value);
-    is_created_.push_back(created.value_or(false));
-    if (created.status() == api::ErrRequestTooLarge()) {
-      too_large_.Add(key);
-    } else if (!created.ok()) {
-      return WhyNotCreated(key, created.status());
-    } else if (*created) {
-      ++count;
-    } else {
-      appeared.Add(key);
-    }
-    return absl::OkStatus();
-  };
-  absl::Status written = VisitAbsent("Writing", Values::kWhole, create);
-  LOG(INFO) << "created keys from the archive" << Field("scope", scope_.Text()) << Field("keys", count);
-  progress_.Print(appeared.Text("Created by a client in the meantime, and left unchanged") +
-                  too_large_.Text("Too large to write") + "\nCreated " + std::to_string(count) + " of " +
-                  KeyCountText(absent_.count()) + ".\n");
-  return written;
-}
-
-absl::Status UndoJob::Observe() {
-  if (std::find(is_created_.begin(), is_created_.end(), true) == is_created_.end()) return absl::OkStatus();
-  progress_.Print("Checking in " + std::to_string(kObservedSeconds) + " s that the keys stay. Ctrl-C skips this.\n");
-  for (int left = kObservedSeconds; left > 0; --left) {
-    progress_.Show(std::to_string(left) + " s left");
-    if (!progress_.Pause(std::chrono::seconds(1)).ok()) {
-      progress_.Print("Skipped the check.\n");
-      return absl::OkStatus();
-    }
-  }
-  REGENT_RETURN_IF_ERROR(live_.CatchUp());
-  KeySample vanished;
-  const auto check = [&](uint64_t index, std::string_view key, std::string_view) -> absl::Status {
-    REGENT_ASSIGN_OR_RETURN(const bool exists, live_.Exists(key));
-    if (is_created_[index] && !exists) vanished.Add(key);
-    return absl::OkStatus();
-  };
-  REGENT_RETURN_IF_ERROR(VisitAbsent("Checking", Values::kSizesOnly, check));
-  const std::string after = "After " + std::to_string(kObservedSeconds) + " s, ";
-  progress_.Print(vanished.count() == 0 ? after + "all created keys still exist.\n"
-                                        : vanished.Text(after + "deleted again by a client or a controller"));
+  progress_.Print(last.Text("Deleted shortly before the target. For the moment before that, use --revision " +
+                            std::to_string(removed.begun - 1)) +
+                  earlier.Text("Deleted earlier in that quarter of an hour, with the targets that have them"));
   return absl::OkStatus();
 }
 
-absl::Status UndoJob::VisitAbsent(const std::string& activity, Values values, VisitKey visit) {
-  const std::unique_ptr<storage::RowCursor> cursor = absent_.Read(values);
-  for (uint64_t index = 0;; ++index) {
-    REGENT_ASSIGN_OR_RETURN(const bool has_row, cursor->Next());
-    if (!has_row) return absl::OkStatus();
-    progress_.Show(activity + ": " + std::to_string(index) + " of " + KeyCountText(absent_.count()));
-    REGENT_RETURN_IF_ERROR(visit(index, cursor->key().substr(sizeof(uint64_t)), cursor->value()));
-  }
+// Later keys go first, so the order is the reverse of the undo's.
+absl::Status UndoJob::TakeBack(const storage::RestorePlan& target) {
+  SortedKeys created(parts_.scratch);
+  KeySample deleted, kept, frames;
+  REGENT_ASSIGN_OR_RETURN(const EndangeredVolumes volumes, EndangeredVolumes::Find(live_));
+  const auto judge = [&](const UndoKey& key) -> absl::Status {
+    REGENT_ASSIGN_OR_RETURN(const std::optional<UndoKey> present, live_.Find(key.key));
+    if (!present.has_value() || !order_.taken_back.Contains(present->create_revision)) return absl::OkStatus();
+    if (!IsSameObject(key, *present) || (IsFrame(key.key) && !order_.is_forced)) {
+      (IsSameObject(key, *present) ? frames : kept).Add(key.key);
+      return absl::OkStatus();
+    }
+    if (const std::string volume = volumes.DependingOn(*present); !volume.empty() && !order_.is_forced) {
+      return absl::FailedPreconditionError(
+          "without " + QuoteKey(key.key) + ", Kubernetes may delete the data of " + QuoteKey(volume) +
+          ". Give that the policy Retain, or take back fewer keys with --prefix. --force accepts the risk");
+    }
+    deleted.Add(key.key);
+    std::string order;
+    storage::AppendBigEndian64(order, ~static_cast<uint64_t>(present->create_revision));
+    return created.Add(order, {.key = key.key, .create_revision = present->create_revision});
+  };
+  REGENT_ASSIGN_OR_RETURN(const std::string moment, ReadKeys(target, judge));
+  progress_.Print("Plan for taking back the undo of " + scope_.Text() + " as of " + moment + ":\n" +
+                  deleted.Text("To delete") + kept.Text("Changed or made again by a client, and left as they are") +
+                  frames.Text("Left, because other objects may need them. Delete them with kubectl, or add --force") +
+                  (created.count() == 0 ? "\nThere is nothing to take back.\n" : ""));
+  if (created.count() > 0) progress_.SetPlanned(target.revision, {});
+  if (created.count() == 0 || !order_.writes) return absl::OkStatus();
+  REGENT_RETURN_IF_ERROR(created.Finish());
+  uint64_t count = 0;
+  REGENT_RETURN_IF_ERROR(created.Visit("Deleting", progress_, [&](std::string_view, const UndoKey& key) {
+    const absl::StatusOr<int64_t> revision = live_.Delete(key);
+    count += revision.value_or(0) != 0 ? 1 : 0;
+    return revision.status();
+  }));
+  LOG(INFO) << "took back an undo" << Field("scope", scope_.Text()) << Field("keys", count);
+  progress_.Print("\nDeleted " + std::to_string(count) + " of " + KeyCountText(created.count()) + ".\n");
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -280,7 +275,7 @@ absl::Status RunUndoJob(const UndoParts& parts, const UndoOrder& order, UndoProg
     return absl::FailedPreconditionError(
         "the cluster has no archive. Undo can only bring back keys that were deleted after regent archive start");
   }
-  const std::shared_ptr<storage::Bucket> bucket = WithRetries(OpenBucket(access->bucket));
+  const std::shared_ptr<storage::Bucket> bucket = OpenBucketForReading(access->bucket);
   progress.SetBucket(bucket);
   return UndoJob(parts, order, *access, *bucket, progress).Run();
 }

@@ -1,9 +1,7 @@
-// One run of `regent archive undo`. It archives the latest changes, chooses the target, reads the keys and prints the plan. If
-// the order says so, it then creates the absent keys, and checks that they stay.
+// One run of `regent archive undo`. It archives the latest changes, chooses the target, reads the keys and prints the plan of
+// undo_rules.h. If the order says so, undo_writer.h then carries that out. Nothing is written until all keys have been read.
 //
-// The keys are written in the order of their former create_revision, each after the one before is committed. An owner thus
-// exists before its dependents, which Kubernetes' garbage collector would delete otherwise. This also holds after an
-// interruption, and if two members run the same job. Nothing is written until all keys have been read from the archive.
+// An undo is taken back with the same scope and target: that deletes the keys within its span that are as the archive has them.
 #pragma once
 
 #include "api/service/backend.h"

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "server/undo/undo_messages.h"
+#include "server/undo/undo_rules.h"
 
 namespace regent::server {
 
@@ -18,7 +19,7 @@ class KeySample {
  public:
   static constexpr uint64_t kShownMax = 20;
 
-  void Add(std::string_view key);
+  void Add(std::string_view key, std::string_view detail = "");
   uint64_t count() const { return count_; }
   std::string Text(std::string_view heading) const;  // a paragraph; empty if there are no keys
 
@@ -29,21 +30,22 @@ class KeySample {
 
 class UndoPlan {
  public:
-  enum class Fate : uint8_t { kCreate, kExists, kLeased };
   static constexpr size_t kGroupsMax = 100;
 
   explicit UndoPlan(UndoScope scope) : scope_(std::move(scope)) {}
 
   // REQUIRES: the scope contains the key.
-  void Add(std::string_view key, Fate fate);
+  void Add(std::string_view key, const UndoVerdict& verdict);
   bool empty() const { return groups_.empty(); }
   // A table by Kubernetes' resource, or else by the first folder after the prefix. Samples of the keys follow.
   std::string Text() const;
 
  private:
   const UndoScope scope_;
-  std::map<std::string, std::array<uint64_t, 3>> groups_;  // counts by Fate
-  std::array<KeySample, 3> samples_;                       // by Fate
+  std::map<std::string, std::array<uint64_t, 4>> groups_;  // counts by column
+  std::map<UndoFate, KeySample> samples_;
+  KeySample warned_;
+  uint64_t replaceable_ = 0, hidden_ = 0;
 };
 
 }  // namespace regent::server

@@ -36,9 +36,10 @@ void UndoProgress::Print(const std::string& lines) {
   report_.output += lines;
 }
 
-void UndoProgress::SetRevision(int64_t revision) {
+void UndoProgress::SetPlanned(int64_t revision, UndoSpan span) {
   const MutexLock lock(mutex_);
   report_.revision = revision;
+  report_.span = span;
 }
 
 void UndoProgress::SetBucket(std::weak_ptr<storage::Bucket> bucket) {

@@ -30,7 +30,7 @@ class UndoProgress : public std::enable_shared_from_this<UndoProgress> {
   // For the job:
   void Show(std::string note);
   void Print(const std::string& lines);
-  void SetRevision(int64_t revision);
+  void SetPlanned(int64_t revision, UndoSpan span);       // as in UndoReport
   void SetBucket(std::weak_ptr<storage::Bucket> bucket);  // a later Cancel also ends its calls
   void End(const absl::Status& result);
 

@@ -97,6 +97,16 @@ absl::StatusOr<int64_t> RevisionAbove(int64_t highest, const ArchiveImportOption
 
 }  // namespace
 
+// The first term also grows while the former cluster still archives. The second one grows if the archive's revisions are ahead of it.
+int64_t BumpByTime(const Mark& highest, double now) {
+  static constexpr double kRevisionsPerSecond = 1e6, kFirstSecond = 1'767'225'600, kSecondsMax = 1e11;
+  const auto since = [now](double then) {
+    return static_cast<int64_t>(kRevisionsPerSecond * std::clamp(now - then, 0.0, kSecondsMax));
+  };
+  const double archived_at = std::max(static_cast<double>(highest.time), kFirstSecond);
+  return std::max(since(kFirstSecond) - highest.revision, kArchiveRevisionBump + since(archived_at));
+}
+
 absl::StatusOr<ImportedArchive> ImportArchive(const ArchiveSource& source, const RestorePlan& plan,
                                               const ScratchFile& scratch, Engine& engine,
                                               const ArchiveImportOptions& options) {

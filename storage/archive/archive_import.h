@@ -30,6 +30,10 @@ struct ArchiveImportOptions {
   std::string version;  // of this program, for the row of the command format
 };
 
+// A restored cluster may serve without archiving, so the archive does not know all revisions that clients have seen. This bump
+// grows faster with the time `now` than any cluster's revision, so a later restore begins above an earlier one.
+int64_t BumpByTime(const Mark& highest, double now);
+
 struct ImportedArchive {
   int64_t revision = 0;  // of the new store
   uint64_t keys = 0;

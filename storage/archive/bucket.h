@@ -3,9 +3,9 @@
 // Names are relative to the archive's prefix. They consist of letters, digits, '-' and '/', and no name is a folder of another.
 // All calls block, and fail when they make no progress for a while. A call that has failed may still take effect, also later.
 //
-// Errors: NotFound only from Get, for the object itself. Unavailable: it may help to try again. Cancelled: after Cancel.
-// PermissionDenied, FailedPrecondition and others: an operator must act. The messages name the cause, are printable, contain no
-// secret, and stay the same while the cause does.
+// Errors: NotFound and kInColdStorage only from Get and Touch, for the object itself. Unavailable: it may help to try again.
+// Cancelled: after Cancel. PermissionDenied, FailedPrecondition and others: an operator must act. The messages name the cause, are
+// printable, and contain no secret. Up to kServerSays, they stay the same while the cause does.
 //
 // Threads: one at a time, but any thread may call Cancel.
 #pragma once
@@ -19,6 +19,9 @@
 #include "absl/status/statusor.h"
 
 namespace regent::storage {
+
+inline constexpr absl::StatusCode kInColdStorage = absl::StatusCode::kUnimplemented;
+inline constexpr char kServerSays[] = ". The server says: ";
 
 struct ListedObject {
   std::string name;
@@ -35,10 +38,17 @@ class Bucket {
  public:
   virtual ~Bucket() = default;
 
-  // Creates or replaces the object, atomically and durably.
+  // Creates or replaces the object, atomically and durably. A write-once bucket refuses to replace it.
   virtual absl::Status Put(const std::string& name, std::string_view bytes) = 0;
   // DataLoss, before anything is downloaded, if the object has more than `bytes_max` bytes.
   virtual absl::StatusOr<std::string> Get(const std::string& name, size_t bytes_max) = 0;
+  // Whether Get would begin to deliver the object.
+  virtual absl::Status Touch(const std::string& name) {
+    const absl::Status read = Get(name, 0).status();
+    return absl::IsDataLoss(read) ? absl::OkStatus() : read;
+  }
+  // A hint: a Get of this object will follow those of the earlier hints.
+  virtual void Expect(const ListedObject& /*object*/) {}
   // The first names above `after` that begin with `prefix`, which need not end at a slash: at most `count_max`.
   virtual absl::StatusOr<ListedPage> List(const std::string& prefix, const std::string& after, size_t count_max) = 0;
   // Also OK if there is no such object.

@@ -108,7 +108,8 @@ absl::StatusOr<Catalog> MakeCatalog(const std::vector<Series>& listed, uint32_t 
     archived.base.id = {timeline, SeriesKind::kBase, mark};
     archived.log.id = {timeline, SeriesKind::kLog, mark};
     (kind == SeriesKind::kBase ? archived.base : archived.log) = series;
-    catalog.highest_revision = std::max(catalog.highest_revision, mark.revision);
+    if (std::tie(mark.revision, mark.time) > std::tie(catalog.highest.revision, catalog.highest.time))
+      catalog.highest = mark;
     catalog.bytes += series.bytes;
   }
   catalog.foreign_timelines = foreign.size();
@@ -136,6 +137,10 @@ absl::StatusOr<Catalog> MakeCatalog(const std::vector<Series>& listed, uint32_t 
 absl::StatusOr<Catalog> ReadCatalog(Bucket& bucket, const ArchiveKey& key) {
   REGENT_ASSIGN_OR_RETURN(const std::vector<Series> listed, ListSeries(bucket, ""));
   return MakeCatalog(listed, key.Fingerprint());
+}
+
+bool Replaces(const Mark& begin, const Mark& end) {
+  return end.time != 0 && end.time <= begin.time && end.revision <= begin.revision;
 }
 
 std::string SecondText(int64_t second) {

@@ -41,7 +41,7 @@ struct ArchiveHistory {
 
 struct Catalog {
   std::vector<ArchiveHistory> histories;  // of this key, by the time of their last marks
-  int64_t highest_revision = 0;           // that any of them names
+  Mark highest;                           // the last one with the highest revision
   uint64_t bytes = 0;
   size_t foreign_timelines = 0;  // of other keys
   // If names with one mark ID differ in other fields, some were renamed. The histories have one spelling, and these the rest.
@@ -52,6 +52,9 @@ struct Catalog {
 // ResourceExhausted: above kBranchesMax.
 absl::StatusOr<Catalog> MakeCatalog(const std::vector<Series>& listed, uint32_t fingerprint);
 absl::StatusOr<Catalog> ReadCatalog(Bucket& bucket, const ArchiveKey& key);
+
+// Whether a timeline that begins with one mark replaces another timeline that ends with the other: by both time and revision.
+bool Replaces(const Mark& begin, const Mark& end);
 
 // Texts for operators.
 std::string SecondText(int64_t second);             // "2026-01-02T03:04:05Z", or "unknown time" for 0

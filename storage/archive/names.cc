@@ -94,4 +94,33 @@ absl::StatusOr<std::vector<Series>> ListSeries(Bucket& bucket, uint64_t timeline
   return ListAfter(bucket, SeriesFolder(timeline, kind), NumberPrefix(timeline, kind, first), last);
 }
 
+absl::StatusOr<std::optional<ObjectName>> FirstName(Bucket& bucket, uint64_t timeline, SeriesKind kind,
+                                                    uint64_t first) {
+  for (std::string after = NumberPrefix(timeline, kind, first);;) {
+    REGENT_ASSIGN_OR_RETURN(const ListedPage page, bucket.List(SeriesFolder(timeline, kind), after, 1));
+    if (page.objects.empty()) return std::nullopt;
+    after = page.objects.front().name;
+    if (const std::optional<ObjectName> name = ParseObjectName(after)) return name;
+  }
+}
+
+absl::Status CheckPaging(Bucket& bucket, const std::string& common, const std::vector<std::string>& stored) {
+  REGENT_ASSIGN_OR_RETURN(ListedPage page, bucket.List("", "", 1));
+  bool goes_on = !page.objects.empty() && page.objects.front().name <= stored.front();
+  auto next = stored.begin();
+  std::string after = common;
+  for (size_t count = 1; goes_on && next != stored.end(); ++count) {
+    REGENT_ASSIGN_OR_RETURN(page, bucket.List("", after, count));
+    for (const ListedObject& object : page.objects) {
+      if (next != stored.end() && object.name == *next) ++next;
+      after = object.name;
+    }
+    goes_on = page.has_more && next != stored.end() && after < *next;
+  }
+  if (next == stored.end()) return absl::OkStatus();
+  return absl::DataLossError(
+      "the bucket stores objects, but does not list them all in the order of their names, so a restore would not find "
+      "them. Use another kind of bucket than one like a directory bucket of S3 Express");
+}
+
 }  // namespace regent::storage

@@ -7,6 +7,8 @@
 //   * a base has the keys that are live at the mark;
 //   * a log has all changes after the previous mark, up to this one. The first mark of a timeline has no log.
 //
+// Readers skip all other names, such as those of probes.
+//
 // Equal names mean equal changes, so two members may write the same object, and need no lock. Two marks with the same number
 // in one timeline belong to different histories.
 #pragma once
@@ -64,5 +66,11 @@ absl::StatusOr<std::vector<Series>> ListSeries(Bucket& bucket, const std::string
 // Those with the numbers from `first` to `last`.
 absl::StatusOr<std::vector<Series>> ListSeries(Bucket& bucket, uint64_t timeline, SeriesKind kind, uint64_t first,
                                                uint64_t last = UINT64_MAX);
+// The first name of this kind from the number `first` on, with a single request as a rule.
+absl::StatusOr<std::optional<ObjectName>> FirstName(Bucket& bucket, uint64_t timeline, SeriesKind kind, uint64_t first);
+
+// Lists as a restore does, without a prefix, but in tiny pages. DataLoss: these do not have the `stored` names in their order.
+// REQUIRES: those ascend, and begin with `common`, which few other names do.
+absl::Status CheckPaging(Bucket& bucket, const std::string& common, const std::vector<std::string>& stored);
 
 }  // namespace regent::storage

@@ -12,6 +12,8 @@
 namespace regent::storage {
 namespace {
 
+constexpr size_t kExpectedLogs = 64;
+
 // The changes of the log, by key and then by position.
 //
 //   row KeyPrefix(key) EventRow(position) -> hash:v ttl:s rest
@@ -91,7 +93,11 @@ class BaseReplay {
           change.position.revision <= plan_.revision && api::RangeContains(range_.key, range_.range_end, change.key);
       return counts ? log_.Add(change) : absl::OkStatus();
     };
-    for (size_t index = base_ + 1; index < plan_.marks.size(); ++index) {
+    for (size_t index = base_ + 1, expected = index; index < plan_.marks.size(); ++index) {
+      for (; expected < std::min(index + kExpectedLogs, plan_.marks.size()); ++expected) {
+        const Series& log = plan_.marks[expected].log;
+        if (log.parts == 1) source_.bucket.Expect({log.Part(0).Text(), log.bytes});
+      }
       const Mark& before = plan_.marks[index - 1].mark();
       absl::StatusOr<SeriesEnd> end = ReadLog(source_, plan_.marks[index].log, before.revision, add);
       if (absl::IsDataLoss(end.status())) {

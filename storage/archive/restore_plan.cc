@@ -18,6 +18,7 @@ struct HistoryPoint {
   bool is_at_mark = true;
   int64_t revision = 0;
   int64_t time = 0;
+  int64_t revision_max = 0;  // that the store may have had instead, because the notes are not exact
 };
 
 HistoryPoint PointAtMark(const ArchiveHistory& history, size_t index) {
@@ -114,6 +115,7 @@ absl::StatusOr<HistoryPoint> LatestPointUpTo(const ArchiveSource& source, const 
   const auto offer = [&](const HistoryPoint& point) {
     if (point.time > 0 && point.time <= second && point.time >= best.time) best = point;
   };
+  int64_t revision_max = 0;
   bool was_later = false;  // whether the last known time is after `second`
   for (size_t index = 0; index < history.marks.size(); ++index) {
     const ArchivedMark& archived = history.marks[index];
@@ -126,11 +128,13 @@ absl::StatusOr<HistoryPoint> LatestPointUpTo(const ArchiveSource& source, const 
       for (const TimeNote& note : end.value_or(SeriesEnd()).notes) {
         if (note.revision <= history.marks[index - 1].mark().revision) continue;
         offer({.index = index, .is_at_mark = false, .revision = note.revision, .time = note.second});
+        if (note.second == 0) revision_max = note.revision;
       }
     }
     offer(PointAtMark(history, index));
     was_later = is_later;
   }
+  best.revision_max = revision_max;
   return best;
 }
 
@@ -144,6 +148,13 @@ absl::StatusOr<RestorePlan> PlanSecond(const ArchiveSource& source, const Archiv
     return RefuseTarget(history, next, {.time = second});
   }
   RestorePlan plan = PlanUpTo(history, point);
+  if (point.revision_max > point.revision) {
+    plan.warnings.push_back("a member restarted or the leader changed around " + SecondText(second) +
+                            ", so the state of that second lies between revision " + std::to_string(point.revision) +
+                            ", which is taken, and revision " + std::to_string(point.revision_max) +
+                            ". For a later one of these, use --revision");
+    plan.revision_max = point.revision_max;
+  }
   bool is_doubtful = is_after_mark && marks[next].mark().time == 0;
   for (size_t index = 0; index < marks.size(); ++index) {
     const int64_t time = marks[index].mark().time;
@@ -179,10 +190,7 @@ bool MayHaveTarget(const ArchiveHistory& history, const RestoreTarget& target) {
 }
 
 bool BeginsAfter(const ArchiveHistory& later, const ArchiveHistory& earlier) {
-  const Mark& begin = later.marks.front().mark();
-  const Mark& end = earlier.marks.back().mark();
-  return later.timeline != earlier.timeline && end.time != 0 && end.time <= begin.time &&
-         end.revision <= begin.revision;
+  return later.timeline != earlier.timeline && Replaces(later.marks.front().mark(), earlier.marks.back().mark());
 }
 
 Histories WithoutReplaced(const Histories& all) {
@@ -232,8 +240,17 @@ absl::StatusOr<RestorePlan> PlanAmong(const ArchiveSource& source, const Histori
   if (histories.size() == 1) return PlanIn(source, *histories.front(), target);
   Histories candidates = histories;
   std::erase_if(candidates, [&](const ArchiveHistory* one) { return !MayHaveTarget(*one, target); });
-  absl::StatusOr<RestorePlan> plan = candidates.empty() ? absl::OutOfRangeError("no timeline has this state")
-                                                        : PlanInAll(source, WithoutReplaced(candidates), target);
+  const Histories latest = WithoutReplaced(candidates);
+  absl::StatusOr<RestorePlan> plan =
+      candidates.empty() ? absl::OutOfRangeError("no timeline has this state") : PlanInAll(source, latest, target);
+  std::erase_if(candidates, [&](const ArchiveHistory* one) { return std::ranges::count(latest, one) > 0; });
+  if (plan.ok() && !candidates.empty()) {
+    plan->warnings.push_back(
+        "the timeline " + ToHex(plan->history) +
+        " was chosen, because it began after the last change of the others. If it comes from a rehearsal, "
+        "choose another one: " +
+        ChoicesText(candidates));
+  }
   if (!absl::IsOutOfRange(plan.status())) return plan;
   return absl::OutOfRangeError(std::string(plan.status().message()) + ". In this archive, " + ChoicesText(histories));
 }
@@ -252,7 +269,7 @@ absl::StatusOr<RestorePlan> PlanInCatalog(const ArchiveSource& source, const Cat
   }
   REGENT_ASSIGN_OR_RETURN(RestorePlan plan, PlanAmong(source, restorable, target));
   plan.is_by_revision = target.revision.has_value();
-  plan.highest_revision = catalog.highest_revision;
+  plan.highest_revision = catalog.highest.revision;
   for (const ArchiveHistory* history : without_base) {
     plan.warnings.push_back(MissingBaseText(*history) + ". Its changes up to " +
                             MarkText(history->marks.back().mark()) + " are left out");

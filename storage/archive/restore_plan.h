@@ -5,8 +5,8 @@
 //   a revision  that revision, with the users of the last mark that does not exceed it
 //   a time      the note or mark with the latest time up to that second; of several, the last one
 //
-// A timeline replaces another one if it began after the other's last mark, by both time and revision. If several histories
-// remain and differ at the target, the operator must choose.
+// A timeline that is replaced (catalog.h) is passed over, with a warning. If several histories remain and differ at the target, the
+// operator must choose.
 #pragma once
 
 #include <cstdint>
@@ -29,7 +29,8 @@ struct RestoreTarget {
 struct RestorePlan {
   uint64_t history = 0;  // ArchiveHistory::id
   int64_t revision = 0;
-  int64_t time = 0;  // at which the store had this revision; 0: unknown
+  int64_t time = 0;          // at which the store had this revision; 0: unknown
+  int64_t revision_max = 0;  // that the store may have had at the target's time; 0: the notes are exact
   // They follow each other. The first has a complete base, and the others have complete logs.
   std::vector<ArchivedMark> marks;
   bool reaches_last_mark = true;  // otherwise the state lies within the last log

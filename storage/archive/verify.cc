@@ -9,6 +9,8 @@
 namespace regent::storage {
 namespace {
 
+constexpr uint32_t kPagedPartsMax = 6;
+
 absl::Status IgnoreChange(const ArchivedChange&) { return absl::OkStatus(); }
 
 // Replays the base of the first mark and the logs of the others. If the last mark has a base, its index must agree.
@@ -164,6 +166,10 @@ absl::Status VerifyBase(Bucket& bucket, const ArchiveKey& key, uint64_t timeline
                         const ScratchFile& scratch) {
   const ArchiveSource source{bucket, key};
   REGENT_ASSIGN_OR_RETURN(const Series base, FindBase(bucket, timeline, newer));
+  std::vector<std::string> first_parts;
+  for (uint32_t part = 0; part < std::min(base.parts, kPagedPartsMax); ++part)
+    first_parts.push_back(base.Part(part).Text());
+  REGENT_RETURN_IF_ERROR(CheckPaging(bucket, NumberPrefix(timeline, SeriesKind::kBase, newer.number), first_parts));
   REGENT_RETURN_IF_ERROR(ReadBase(source, base, {}, IgnoreChange).status());
   if (older.number == 0) return absl::OkStatus();
   REGENT_ASSIGN_OR_RETURN(std::vector<ArchivedMark> marks, FindChain(bucket, timeline, older, newer));

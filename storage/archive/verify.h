@@ -12,8 +12,8 @@
 
 namespace regent::storage {
 
-// Reads the base `newer` back, and compares it with its totals. If `older` is a mark, it also replays that base and the log
-// between the two, which must lead to the same totals. It takes about 10 MiB of memory.
+// Finds the base `newer` as a restore would, reads it back, and compares it with its totals. If `older` is a mark, it also replays
+// that base and the log between the two, which must lead to the same totals. It takes about 10 MiB of memory.
 //
 // DataLoss: an object is damaged or missing, or the totals differ; the message names the object. Other errors say nothing
 // about the archive.

@@ -54,7 +54,8 @@ struct Mark {
   auto operator<=>(const Mark&) const = default;
 };
 
-// The store had reached `revision` when this second began.
+// The store had reached `revision` when this second began. The second 0 says that the revisions up to this one may be older than
+// the other notes of the mark tell.
 struct TimeNote {
   int64_t second = 0;
   int64_t revision = 0;
@@ -91,7 +92,7 @@ struct ArchiveProgress {
   int64_t oldest = 0;            // the time of the oldest base
   uint64_t verified_number = 0;  // of the last base that has passed the verification; 0: none
   int64_t verified_at = 0;       // the last success
-  std::string warning;           // why verification or retention cannot do their work
+  std::string warning;           // why verification or retention cannot do their work, or about another timeline
   bool operator==(const ArchiveProgress&) const = default;
 };
 

@@ -31,6 +31,7 @@ inline constexpr uint8_t kRowFormat = 1;                 // storage/engine/keys.
 // 8: the commands and rows of a live move.
 // 9: a live move from kine; the setting that refuses Kubernetes events; reports with the progress of copies.
 // 10: the findings about the source of a live move, and reports with renewed leases.
+// 11: the note in which a voter offers to lead, because it reaches the archive.
 inline constexpr uint8_t kRepairsFormat = 3;
 inline constexpr uint8_t kAuthFormat = 4;
 inline constexpr uint8_t kSparesFormat = 5;
@@ -42,7 +43,8 @@ inline constexpr uint8_t kKineFormat = 9;
 inline constexpr uint8_t kEventGuardFormat = 9;
 inline constexpr uint8_t kCopyReportsFormat = 9;
 inline constexpr uint8_t kFindingsFormat = 10;
-inline constexpr uint8_t kCommandFormatNewest = 10;
+inline constexpr uint8_t kOffersFormat = 11;
+inline constexpr uint8_t kCommandFormatNewest = 11;
 
 inline constexpr std::string_view kBackupFormat = "format 1\n";  // storage/backup/backup_folder.h
 

@@ -1,4 +1,4 @@
-regent_test(archive_undo_tests SOURCES undo_test.cc DEPS regent_undo)
+regent_test(archive_undo_tests SOURCES undo_rules_test.cc undo_test.cc DEPS regent_undo)
 if(REGENT_RPC AND REGENT_ROCKSDB)
   regent_test(archive_operating_tests SOURCES operating_test.cc DEPS regent_cli regent_entrance)
 endif()

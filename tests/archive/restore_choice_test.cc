@@ -93,6 +93,7 @@ TEST_F(ArchiveReading, ATimelineReplacesOnlyOneThatHadEnded) {
   for (int count = 0; count < 10; ++count) later.Put("key", "");
   MarkAtTimes(later, {30, 40});
   EXPECT_EQ(Plan({}).value().history, later.timeline);
+  EXPECT_THAT(Plan({}).value().warnings, ElementsAre(HasSubstr("--timeline " + ToHex(former.timeline))));
   EXPECT_EQ(Plan({.time = 15}).value().history, former.timeline);
   EXPECT_EQ(Plan({.revision = 3}).value().highest_revision, 13);
   EXPECT_THAT(Refusal({.time = 25}), AllOf(HasSubstr("revision 3 "), HasSubstr("revision 12 ")));
@@ -111,6 +112,18 @@ TEST_F(ArchiveReading, TimelinesOfOtherKeysAreIgnored) {
   EXPECT_THAT(Refusal({}), HasSubstr("wrong key"));
   ArchivedStore(bucket).PutAndMark("key", 10);
   EXPECT_EQ(Plan({}).value().highest_revision, 2);
+}
+
+TEST(BumpByTime, ALaterRestoreBeginsAboveAnEarlierOne) {
+  constexpr int64_t kNow = 1'800'000'000, kFastWrites = 500'000;
+  const auto restored = [](int64_t revision, int64_t time, int64_t now) {
+    return revision + BumpByTime({.revision = revision, .time = time}, static_cast<double>(now));
+  };
+  const int64_t first = restored(7, kNow, kNow + 60);
+  EXPECT_GT(restored(7, kNow, kNow + 61), first + kFastWrites);
+  EXPECT_GT(restored(9, kNow + 61, kNow + 61), first + kFastWrites) << "the former cluster still archives";
+  EXPECT_GT(restored(first, kNow + 60, kNow + 71), restored(first, kNow + 60, kNow + 70) + kFastWrites);
+  EXPECT_EQ(restored(7, kNow, 0), 7 + kArchiveRevisionBump);
 }
 
 TEST_F(ArchiveReading, MembersAgreeAlthoughTheArchiveGrows) {

@@ -5,11 +5,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "server/bucket/open_bucket.h"
+#include "server/bucket/read_ahead.h"
 #include "server/bucket/retrying_bucket.h"
 #include "server/bucket/signature.h"
 #include "server/bucket/site_files.h"
 #include "server/bucket/test_bucket.h"
 #include "tests/archive/bucket_testing.h"
+#include "tests/archive/map_bucket.h"
 #include "tests/archive/scripted_server.h"
 #include "tests/support/certificates.h"
 
@@ -91,12 +93,14 @@ TEST(S3Client, ExplainsBadResponses) {
            {Reply(206, "a"), kFailedPrecondition, "like S3"},
            {Reply(502, std::string(1 << 20, 'a')), kUnavailable, "HTTP 502"},
            {Refuse(503, "SlowDown"), kUnavailable, "SlowDown"},
+           {Refuse(307, "TemporaryRedirect"), kUnavailable, "redirects"},
+           {Refuse(403, "InvalidObjectState"), storage::kInColdStorage, "cold storage"},
            {Refuse(404, "NoSuchBucket"), kFailedPrecondition, "does not exist"},
            {Refuse(403, "AccessDenied"), kPermissionDenied, "s3:GetObject"},
            {Refuse(400, "AuthorizationHeaderMalformed", "<Region>eu-1</Region>"), kFailedPrecondition, "region eu-1"},
            {"HTTP/1.1 301 X\r\nx-amz-bucket-region: eu-2\r\n\r\n", kFailedPrecondition, "region eu-2"},
            {Refuse(400, "Odd", "<Message>hush\nt0ken&#x9b;</Message>"), kFailedPrecondition,
-            ": ***?***? (HTTP 400 Odd)"},
+            "(HTTP 400 Odd). The server says: ***?***?"},
            {Reply(404, "<!DOCTYPE a [<!ENTITY e 'NoSuchKey'>]><Error><Code>&e;</Code></Error>"), kFailedPrecondition,
             "like S3"}}) {
     EXPECT_THAT(BucketAt(Always(response))->Get("a", 100).status(), FailsWith(code, cause)) << response.substr(0, 200);
@@ -160,28 +164,61 @@ TEST(S3Client, RetriesOnlyTransientFailuresAndNotForever) {
     ++requests;
     peer.Answer(number == 4 ? Refuse(403, "AccessDenied") : Reply(503));
   });
-  const auto bucket = WithRetries(BucketAt(server), std::chrono::milliseconds(1));
+  const auto bucket = WithRetries(BucketAt(server), {.first_pause = std::chrono::milliseconds(1)});
   for (const auto& [code, total] : {std::pair{kUnavailable, 3}, {kPermissionDenied, 5}, {kUnavailable, 11}}) {
     EXPECT_EQ(bucket->Delete("a").code(), code);
     EXPECT_EQ(requests, total);
   }
 }
 
-TEST(S3Client, TheTestOfABucketToleratesOnlyARefusedDeletion) {
-  const ScriptedServer server([](ScriptedPeer& peer, int number) {
-    const std::string put = peer.Answer(Reply(200));
-    const std::string body = put.substr(put.find("\r\n\r\n") + 4);
-    const size_t key_at = put.find("p/");
-    const std::string listed = absl::StrCat("<Contents><Key>", put.substr(key_at, put.find(" HTTP") - key_at),
-                                            "</Key><Size>", body.size(), "</Size></Contents>");
-    peer.Answer(Reply(200, number == 2 ? "other" : body));
-    peer.Answer(ListReply("false", number == 1 ? "" : listed));
-    peer.Answer(Refuse(403, "AccessDenied"));
-  });
-  EXPECT_THAT(TestBucket(*BucketAt(server), kExampleTime).value(),
-              ::testing::ElementsAre(HasSubstr("s3:DeleteObject")));
-  for (const char* cause : {"does not list it", "does not return it"})
-    EXPECT_THAT(TestBucket(*BucketAt(server), kExampleTime).status(), FailsWith(kFailedPrecondition, cause));
+struct FlawedBucket final : storage::Bucket {
+  enum class Flaw : uint8_t { kRefusesDeletes, kReturnsOther, kListsNothing, kCannotPage };
+  explicit FlawedBucket(Flaw own) : flaw(own) {}
+
+  absl::Status Put(const std::string& name, std::string_view bytes) override { return sound.Put(name, bytes); }
+  absl::StatusOr<std::string> Get(const std::string& name, size_t bytes_max) override {
+    return flaw == Flaw::kReturnsOther ? "other" : sound.Get(name, bytes_max);
+  }
+  absl::StatusOr<storage::ListedPage> List(const std::string& prefix, const std::string& after,
+                                           size_t count_max) override {
+    if (flaw == Flaw::kListsNothing) return storage::ListedPage();
+    storage::ListedPage page = sound.List(prefix, after, count_max).value();
+    page.has_more &= flaw != Flaw::kCannotPage;
+    return page;
+  }
+  absl::Status Delete(const std::string& /*name*/) override { return absl::PermissionDeniedError("s3:DeleteObject"); }
+  std::optional<int64_t> answered_at() const override { return std::nullopt; }
+  void Cancel() override {}
+
+  const Flaw flaw;
+  storage::MapBucket sound;
+};
+
+TEST(BucketTest, ToleratesOnlyARefusedDeletion) {
+  using enum FlawedBucket::Flaw;
+  FlawedBucket write_once(kRefusesDeletes);
+  EXPECT_THAT(TestBucket(write_once, kExampleTime).value(), ::testing::ElementsAre(HasSubstr("s3:DeleteObject")));
+  for (const auto& [flaw, cause] : {std::pair{kReturnsOther, "does not return it"},
+                                    {kListsNothing, "does not list it"},
+                                    {kCannotPage, "order of their names"}}) {
+    FlawedBucket bucket(flaw);
+    EXPECT_THAT(TestBucket(bucket, kExampleTime).status(), FailsWith(kFailedPrecondition, cause));
+  }
+}
+
+TEST(ReadAhead, ReturnsEachObjectAlthoughHintsAreWrongOrDownloadsFail) {
+  const auto open = [](size_t gets_max) {
+    auto bucket = std::make_unique<storage::MapBucket>();
+    for (int i = 0; i < 500; ++i) bucket->objects[std::to_string(i)] = std::string(i * 100, 'x');
+    bucket->gets_max = gets_max;
+    return bucket;
+  };
+  const auto bucket = WithReadAhead(open(SIZE_MAX), [&open] { return open(5); });
+  for (uint64_t i = 0; i < 600; ++i) bucket->Expect({std::to_string(i), i * 100});
+  for (size_t i = 0; i < 500; i += 1 + i % 3)
+    ASSERT_EQ(bucket->Get(std::to_string(i), SIZE_MAX).value().size(), i * 100);
+  EXPECT_EQ(bucket->Get("7", SIZE_MAX).value().size(), 700U);
+  EXPECT_EQ(bucket->Get("550", SIZE_MAX).status().code(), kNotFound);
 }
 
 class S3Tls : public ::testing::Test {

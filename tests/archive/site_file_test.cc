@@ -50,6 +50,17 @@ TEST(SiteFileText, SurvivesEditorsAndPasswordManagers) {
   for (size_t size = 0; size + 1 < text.size(); ++size) EXPECT_FALSE(ParseSiteFile(text.substr(0, size)).ok()) << size;
 }
 
+TEST(SiteFileText, IsFoundInANote) {
+  const std::string text = FormatSiteFile(ExampleSite());
+  for (const std::string& note :
+       {"hush\nuser: me\n\n" + text + "\nURL: https://a/?b=c\nTags", "Regent archive 1\nNotes: \"" + text + "\"\n",
+        R"({"name":"shop","notes":")" + absl::StrReplaceAll(text, {{"\n", "\\n"}}) + R"(","type":2})"}) {
+    EXPECT_TRUE(BeginsLikeSiteFile(note) && ParseSiteFile(note).value_or(SiteFile()) == ExampleSite()) << note;
+  }
+  EXPECT_THAT(ParseSiteFile(text + "prxy = a").status(), FailsWith(kInvalid, "unknown"));
+  EXPECT_THAT(ParseSiteFile(text + text).status(), FailsWith(kInvalid, "same name"));
+}
+
 TEST(SiteFileText, IsReadAsUtf16) {
   const std::u16string text =
       u"\ufeffregent archive 1\r\nto = /Köln 🏭\r\nkey = "
@@ -116,7 +127,10 @@ TEST(BucketCredentials, AreReadAsToolsWriteThem) {
         "// saved\n{\"accessKey\": \" 007 \", \"secretKey\": \"a/b=\"}", "Access Key: 007\nSecret Key: a/b=\n",
         "\ufeffAccess key ID,Secret access key\r\n007,a/b=\r\n",
         "sep=;\nUser name;Password;Access key ID;Secret access key\nme;\"x;\"\"\";007;\"a/b=\"\n;;;\n",
-        R"({"url":"http://console:9001","accessKey":"007","secretKey":"a\/b=","api":"s3v4"})",
+        "export AWS_ACCESS_KEY_ID=007;\nAWS_SECRET_ACCESS_KEY='a/b=' # it's mine",
+        "set \"AWS_ACCESS_KEY_ID=007\"\n$Env:AWS_SECRET_ACCESS_KEY = \"a/b=\";",
+        "[default]\nregion=\n[only]\naccess_key=007\nsecret_key=a/b=",
+        R"({"accessKey":"007","secretKey":"a\/b=","api":"s3v4"})",
         R"({"AccessKey": {"AccessKeyId": "007", "SecretAccessKey": "a/b=", "SessionToken": null}})"}) {
     BucketPlace place{.session_token = "former"};
     EXPECT_EQ(ParseCredentials(text, place), absl::OkStatus()) << text;
@@ -132,14 +146,36 @@ TEST(BucketCredentials, FillOnlyWhatTheFlagsLeaveOpen) {
   EXPECT_TRUE(place == (BucketPlace{"", "http://e", "flag", "a", "b", "c"}));
 }
 
+TEST(BucketCredentials, TheUrlOfMinioIsTheEndpointUnlessItIsTheConsole) {
+  const std::string text = R"({"url": "http://store:9000PATH", "accessKey": "a", "secretKey": "b"})";
+  const std::string console = absl::StrReplaceAll(text, {{"PATH", "/api/v1/service-account-credentials"}});
+  BucketPlace place;
+  EXPECT_THAT(ParseCredentials(console, place), FailsWith(kInvalid, "--endpoint"));
+  EXPECT_EQ(ParseCredentials(absl::StrReplaceAll(text, {{"PATH", ""}}), place), absl::OkStatus());
+  EXPECT_EQ(ParseCredentials(console, place), absl::OkStatus());
+  EXPECT_EQ(place.endpoint, "http://store:9000");
+}
+
 TEST(BucketCredentials, AreNotGuessed) {
-  for (const auto& [text, cause] : {std::pair{"", "no access key ID"},
-                                    {"access_key=a", "without its secret"},
-                                    {"[a]\naccess_key=a\n[b]\naccess_key=b", "several"},
-                                    {"Access key ID,Secret access key\na,b\nc,d", "several"},
-                                    {"access_key=a\naccess_key=b", "line 2"},
-                                    {"{\"accessKey\":", "JSON"},
-                                    {"kind: Secret", "decoded"}}) {
+  for (const auto& [text, cause] :
+       {std::pair{"", "no access key ID"},
+        {"access_key=a", "without its secret"},
+        {"[a]\naccess_key=a\n[b]\naccess_key=b", "several"},
+        {"Access key ID,Secret access key\na,b\nc,d", "several"},
+        {"access_key=a\naccess_key=b", "line 2"},
+        {"{\"accessKey\":", "JSON"},
+        {"[default]\nsso_session=a\n[b]\naccess_key=b\nsecret_key=c", "SSO"},
+        {"[default]\nrole_arn=a\nsource_profile=b\n[b]\naccess_key=b\nsecret_key=c", "a role"},
+        {"access_key=a\nsecret_key=${SECRET}", "line 2: the value refers"},
+        {"access_key=\"$KEY\"\nsecret_key=b", "line 1: the value refers"},
+        {"ACCESS_KEY=a\nSECRET_KEY=\"b$c\"", "line 2: the value refers"},
+        {"ACCESS_KEY=$key\nSECRET_KEY=b", "line 1: the value refers"},
+        {"ACCESS_KEY=a; # note\nSECRET_KEY=b", "end the value earlier"},
+        {"export ACCESS_KEY=a \\\nSECRET_KEY=b", "end the value earlier"},
+        {"ACCESS_KEY=a\nSECRET_KEY=b && echo done", "end the value earlier"},
+        {"access_key=a; secret_key=b", "several assignments"},
+        {"access_key='a' secret_key='b'", "further quotes"},
+        {"kind: Secret", "decoded"}}) {
     BucketPlace place;
     EXPECT_THAT(ParseCredentials(text, place), FailsWith(kInvalid, cause));
   }

@@ -1,6 +1,7 @@
-"""regent archive undo, without Kubernetes. The scenario lost_site of tests/distro has the real controllers."""
+"""regent archive undo, without Kubernetes. undo_objects.py has the real controllers."""
 import base64
 import os
+import re
 import signal
 import time
 
@@ -35,6 +36,11 @@ class Running:
 
 def undo_without_check(stage, node, *flags):
     return Running(stage, node, *flags).reach("Checking in").end(signal.SIGINT)
+
+
+def way_back(said):
+    """Returns the flag that takes back the undo which has printed this."""
+    return "--take-back=" + re.search(r"--take-back (\S+)", said)[1]
 
 
 def by_creation(node, keys):
@@ -83,7 +89,7 @@ def undo_namespace(stage):
     must_fail(lambda: expect(node, REGISTRY, sorted(before)), "order differ")
     node.call("kv/deleterange", key=text(dependent))
     refused(node.run("archive", "undo", "--namespace=shop"), "another undo")
-    expect_words(succeeded(running.end()), f"deleted again by a client or a controller (1 key):\n  {dependent}\n")
+    refused(running.end(), f"deleted again by a client or a controller (1 key):\n  {dependent}\n", "differs from the plan")
     expect_words(succeeded(undo_without_check(stage, node, "--namespace=shop")), "Created 1 of 1")
     expect(node, REGISTRY, before)
     return f"{len(before)} keys"
@@ -112,6 +118,10 @@ def undo_prefix(stage):
     expect_words(said, "Created 2 of 2", "all created keys still exist")
     succeeded(node.etcdctl("--user=root:word", "auth", "disable"))
     expect(node, COMPARED, [(prefix + b"3", text("later")), *before[:2]])
+    node.call("kv/deleterange", key=text(prefix + b"3"))
+    node.put(prefix + b"3", b"3")
+    expect_words(node.regent("archive", "undo", flag, f"--time=@{second}", way_back(said), "--yes"), "Deleted 2 of 2 keys")
+    expect(node, COMPARED, before[2:])
     return plan.splitlines()[-1].strip()
 
 
@@ -140,6 +150,20 @@ def undo_beyond_limits(stage):
     return "a large value, the quota, and a stop"
 
 
+def undo_across_a_crash(stage):
+    """A client replaces a key, and the new job must still compare the result with the first plan."""
+    node, = archiving(stage)
+    for name in "ab":
+        node.put("k/" + name, "former")
+    node.call("kv/deleterange", **COMPARED)
+    running = Running(stage, node, "--prefix=k/").reach("Checking in")
+    node.call("kv/deleterange", key=text("k/b"))
+    node.put("k/b", "other")
+    node.stop()
+    node.start()
+    return refused(running.reach("Created 1 of 2").end(signal.SIGINT), "differs from the plan in 1 key").splitlines()[-1]
+
+
 def undo_through_spare(stage):
     """The keys exceed the memory for sorting. First the command is interrupted, then the member that runs the job is killed."""
     *members, spare = archiving(stage, 4)
@@ -153,9 +177,9 @@ def undo_through_spare(stage):
     expect(spare, COMPARED, before[:written])
     running = Running(stage, spare, "--prefix=k/").reach("Plan for")
     next(node for node in members if "undo" in execute("ps", "-T", "-o", "comm=", str(node.process.pid))[1].split()).stop()
-    expect_words(succeeded(running.reach("Checking in").end(signal.SIGINT)), "Starting again")
+    expect_words(succeeded(running.reach("Checking in").end(signal.SIGINT)), "Starting again", f"Created {MANY - written} of {MANY - written}")
     expect(spare, COMPARED, before)
     return f"interrupted after {written} of {MANY} keys"
 
 
-SCENARIOS = [undo_namespace, undo_prefix, undo_beyond_limits, undo_through_spare]
+SCENARIOS = [undo_namespace, undo_prefix, undo_beyond_limits, undo_across_a_crash, undo_through_spare]

@@ -85,19 +85,20 @@ TEST(UndoMessages, KeysBecomePrintableWords) {
 
 TEST(UndoPlanText, CountsByResource) {
   UndoPlan plan({.is_namespace = true, .name = "shop"});
-  plan.Add("/registry/pods/shop/a", UndoPlan::Fate::kCreate);
-  plan.Add("/registry/pods/shop/b", UndoPlan::Fate::kCreate);
-  plan.Add("/registry/pods/shop/c", UndoPlan::Fate::kExists);
-  plan.Add("/registry/events/shop/d", UndoPlan::Fate::kLeased);
-  EXPECT_THAT(plan.Text(), HasSubstr("       0       0       1  events\n       2       1       0  pods\n"));
-  EXPECT_THAT(plan.Text(), HasSubstr("unchanged (1 key):\n  /registry/pods/shop/c\n"));
+  plan.Add("/registry/pods/shop/a", {UndoFate::kCreate});
+  plan.Add("/registry/pods/shop/b", {UndoFate::kCreate});
+  plan.Add("/registry/pods/shop/c", {UndoFate::kMadeAgain, "in \x1b"});
+  plan.Add("/registry/events/shop/d", {UndoFate::kLeased});
+  EXPECT_THAT(plan.Text(),
+              HasSubstr("       0       0       0       1  events\n       2       0       1       0  pods\n"));
+  EXPECT_THAT(plan.Text(), HasSubstr("deleted (1 key):\n  /registry/pods/shop/c: in ?\n"));
   EXPECT_THAT(plan.Text(), HasSubstr("lease (1 key):\n  /registry/events/shop/d\n"));
 }
 
 TEST(UndoPlanText, StaysShortForManyKeys) {
   UndoPlan plan({.name = "/app"});
-  for (int i = 0; i < 10'000; ++i) plan.Add("/app/" + std::to_string(i) + "/a", UndoPlan::Fate::kCreate);
-  EXPECT_THAT(plan.Text(), HasSubstr("9900       0       0  (others)"));
+  for (int i = 0; i < 10'000; ++i) plan.Add("/app/" + std::to_string(i) + "/a", {UndoFate::kCreate});
+  EXPECT_THAT(plan.Text(), HasSubstr("9900       0       0       0  (others)"));
   EXPECT_THAT(plan.Text(), HasSubstr("and 9980 more"));
   EXPECT_LT(plan.Text().size(), 5000U);
 }

@@ -95,6 +95,7 @@ def measure_upkeep(server, store):
     """Forces bases until the logs have been listed, verified and deleted. Returns the bytes for each log, and for a base."""
     server.regent("set", "archive-interval=1s")
     server.archive(lambda seen: seen["age_seconds"] == 0)
+    server.regent("set", f"archive-interval={IDLE_SECONDS}s")  # audits become rare; the uploads have counted them
     logs, rounds = store.logs(), []
     time.sleep(QUIET_SECONDS)
     while len(rounds) < 3 or logs.keys() & store.logs().keys():

@@ -151,3 +151,6 @@ def repeated_restore(variant):
         require("has a node already" in (said := host.run(f"! {init} 2>&1")), said)
         host.run("systemctl stop regent; rm -r /var/lib/regent/*; systemctl start regent || true; regent init --restore site.archive")
         require(status(host)["archive"]["restorable_revision"] > 2 * 10**9, "the node that has lost its disk is not restored")
+        objects = host.run("systemctl stop regent; rm -r /var/lib/regent/*; find /var/backups/regent")
+        require("This is a rehearsal" in (said := host.run("regent init --restore site.archive --rehearsal")), said)
+        require(status(host)["archive"] is None and host.run("find /var/backups/regent") == objects, "the rehearsal has written to the archive")

@@ -1,4 +1,4 @@
-// Takes arbitrary bytes as a key, a Namespace object and a report of an undo job.
+// Takes arbitrary bytes as a key, an object of each kind that undo decodes, and a report of an undo job.
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>
@@ -9,6 +9,36 @@
 #include "server/runtime/printable.h"
 #include "server/undo/kubernetes_keys.h"
 #include "server/undo/undo_messages.h"
+#include "server/undo/undo_plan.h"
+
+namespace regent::server {
+namespace {
+
+struct NoPresentKeys final : PresentKeys {
+  absl::StatusOr<std::optional<UndoKey>> Find(std::string_view /*key*/) override { return std::nullopt; }
+  absl::Status Visit(const std::string& /*prefix*/, absl::FunctionRef<bool(const UndoKey&)> /*visit*/) override {
+    return absl::OkStatus();
+  }
+};
+
+void PlanAsEachKind(std::string_view value) {
+  NoPresentKeys present;
+  UndoRules rules(present, value.size() % 2 == 0);
+  std::vector<UndoKey> kept;
+  for (const char* path :
+       {"services/specs/a/b", "persistentvolumes/b", "persistentvolumeclaims/a/b", "configmaps/a/b", "jobs/a/b",
+        "namespaces/a", "apiextensions.k8s.io/customresourcedefinitions/b.c.d", "c.d/b/a/b"}) {
+    const UndoKey key{std::string(kRegistryPrefix) + path, std::string(value)};
+    if (rules.Judge(key).value().fate == UndoFate::kCreate) kept.push_back(key);
+  }
+  rules.Finish();
+  UndoPlan plan({.name = "/"});
+  for (const UndoKey& key : kept) plan.Add(key.key, rules.Conclude(key).value());
+  if (plan.Text().find('\x1b') != std::string::npos) std::abort();
+}
+
+}  // namespace
+}  // namespace regent::server
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   namespace server = regent::server;
@@ -17,6 +47,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (server::IsInNamespace(input, "a") && (server::IsInNamespace(input, "b") || server::IsInNamespace(input, "ab"))) {
     std::abort();
   }
+  server::PlanAsEachKind(input);
   const bool is_read = server::PhaseOfNamespace(input) != server::NamespacePhase::kUnreadable;
   if (is_read && input.starts_with("k8s:")) std::abort();
   const std::optional<server::UndoReport> report = server::DecodeUndoReport(input);

@@ -110,6 +110,7 @@ TEST(NoteCodecTest, NotesRoundTripAndAnythingElseIsRefused) {
       StopRequest{.number = ~uint64_t{0}},
       StopAnswer{.number = 300, .yes = true},
       StopAnswer{},
+      OfferToLead{},
       HashQuestion{.number = 300, .revision = INT64_MAX, .compacted = 7},
       HashAnswer{.number = 300, .hash = UINT32_MAX, .compacted = 7, .revision = INT64_MAX},
       HashAnswer{.outcome = HashAnswer::Outcome::kFailed}};

@@ -67,7 +67,7 @@ class ArchivedSite : public ::testing::Test {
     return objects().lower_bound(storage::NumberPrefix(status().timeline, kind, number))->first;
   }
   void ChangeLeader(Duration pause) {
-    archive_->causes().late_notes = true;
+    archive_->causes().disturbed = true;
     Installation& former = leader();
     former.SwitchOff();
     site_.RunFor(pause);
@@ -131,12 +131,29 @@ TEST_F(ArchivedSite, TheSpoolsOfTwoLeadersBridgeMoreMarksThanTheStoreKeeps) {
 TEST_F(ArchivedSite, AFormerLeadersSpoolClosesAHoleAfterTheNextBase) {
   Build({.settings = {.interval_seconds = 1}, .limits = {.frozen_for = seconds(20)}});
   archive_->causes().dropped_history = true;
-  faults().down_for = {leader().name()};
+  faults().is_down = true;
   site_.RunFor(seconds(60));
+  faults() = {.down_for = {leader().name()}};
   ChangeLeader(seconds(10));
   ASSERT_EQ(status().progress.holes.size(), 1U);
   faults() = {};
   site_.RunFor(seconds(60));
+  EXPECT_THAT(status().progress.holes, IsEmpty());
+}
+
+TEST_F(ArchivedSite, TheLeadershipMovesOnlyIfAnotherVoterReachesTheBucket) {
+  Build({.settings = {.interval_seconds = 4}, .limits = {}});
+  const uint64_t term = leader().node()->led_term();
+  for (const BucketFaults& outage : {BucketFaults{.is_down = true, .hangs = true}, {.refuses_puts = true}}) {
+    faults() = outage;
+    site_.RunFor(minutes(5));
+    faults() = {};
+    archive_->AwaitComplete();
+  }
+  EXPECT_EQ(leader().node()->led_term(), term);
+  faults() = {.down_for = {leader().name()}, .hangs = true};
+  site_.RunFor(minutes(3));
+  EXPECT_LT(status().age_seconds, 10);
   EXPECT_THAT(status().progress.holes, IsEmpty());
 }
 
@@ -163,12 +180,13 @@ TEST_F(ArchivedSite, RetentionFreesAFullBucket) {
   archive_->AwaitComplete();
 }
 
-TEST_F(ArchivedSite, ADayOfAQuietClusterTakesOneRequestForEachMark) {
+TEST_F(ArchivedSite, ADayOfAQuietClusterTakesOneRequestForEachMarkAndSixInEightIntervals) {
   Build(WithDefaults(minutes(5)), 1);
   site_.RunFor(hours(25));
   EXPECT_GT(status().newest.number, 200U);
-  EXPECT_LT(bucket().requests, status().newest.number + 25);
-  EXPECT_LT(bucket().listed, 2 * status().newest.number);
+  constexpr uint64_t kLooks = 25 * 60 / 8;
+  EXPECT_LT(bucket().requests, status().newest.number + 6 * kLooks + 35);
+  EXPECT_LT(bucket().listed, 2 * status().newest.number + 4 * kLooks);
 }
 
 // Each failure made the leader list the bucket twice before it sent anything.
@@ -176,7 +194,7 @@ TEST_F(ArchivedSite, SingleFailuresCostNoLists) {
   Build({.settings = {.interval_seconds = 4}, .limits = {}}, 1);
   faults().fails_one_in = 3;
   site_.RunFor(minutes(10));
-  EXPECT_LT(bucket().requests, 2 * status().newest.number);
+  EXPECT_LT(bucket().requests, (2 + 6 / 8.0 * 1.5) * static_cast<double>(status().newest.number));
   EXPECT_LT(status().age_seconds, 20);
 }
 
@@ -221,7 +239,7 @@ TEST_F(ArchivedSite, ACloneOnTheSamePrefixGetsAnotherTimeline) {
 
 TEST_F(ArchivedSite, ARecoveryThatLosesArchivedWritesBeginsATimeline) {
   Build({});
-  archive_->causes().second_history = archive_->causes().late_notes = true;
+  archive_->causes().second_history = archive_->causes().disturbed = true;
   site_.ExpectHistories();
   const uint64_t timeline = status().timeline;
   ASSERT_EQ(site_.FindFlaw(), "");

@@ -34,6 +34,8 @@ bool HasWholeBaseBefore(storage::Bucket& bucket, uint64_t timeline, uint64_t num
                              &storage::Series::is_complete);
 }
 
+bool IsProbe(const std::string& name) { return absl::StrContains(name, "/probe-"); }
+
 bool IsInSpan(const storage::RestoreTarget& target, const storage::RestorableSpan& span) {
   if (target.revision.has_value()) return span.from.revision <= target.revision && target.revision <= span.to.revision;
   return span.from.time != 0 && span.from.time <= target.time && target.time < span.to.time;
@@ -50,6 +52,7 @@ ArchiveChecker::ArchiveChecker(Parts parts) : parts_(std::move(parts)) {
 // ---- objects -------------------------------------------------------------------------------------------------------
 
 void ArchiveChecker::OnPut(const std::string& text, const std::string& bytes) {
+  if (IsProbe(text)) return;
   const std::optional<storage::ObjectName> name = storage::ParseObjectName(text);
   const absl::StatusOr<std::string> records = storage::Unseal(parts_.site.key, text, bytes);
   if (!name.has_value() || !records.ok() || absl::StrContains(bytes, ArchiveLoad::kPlainText))
@@ -77,6 +80,7 @@ void ArchiveChecker::OnPut(const std::string& text, const std::string& bytes) {
 }
 
 void ArchiveChecker::OnDelete(const std::string& text) {
+  if (IsProbe(text)) return;
   const storage::SeriesId series = storage::ParseObjectName(text).value_or(storage::ObjectName()).series;
   const bool is_base = series.kind == storage::SeriesKind::kBase;
   std::set<storage::Mark>& bases = bases_[series.timeline];
@@ -96,26 +100,43 @@ void ArchiveChecker::OnState(const storage::ArchiveState& state) {
   if (state.timeline == 0) return;
   const storage::ArchiveProgress& progress = state.progress;
   if (!state.incident.empty() && incidents_.insert(state.incident).second) ++counters_.incidents;
+  storage::ArchiveProgress& before = progress_[state.timeline];
+  // A base overtakes the logs that a full spool has refused, even if other spools then bring those that made it necessary.
+  const int64_t overtaken = causes_.full_spool ? before.restorable.revision : INT64_MAX;
   for (const storage::ArchiveHole& hole : progress.holes) {
-    if (hole_ends_.insert(hole.to).second) effects_.holes.insert(hole.from.revision);
+    if (hole_ends_.insert(hole.to).second) effects_.holes.insert(std::min(hole.from.revision, overtaken));
   }
   counters_.holes = hole_ends_.size();
-  storage::ArchiveProgress& before = progress_[state.timeline];
   if (std::tie(progress.base, progress.restorable) <= std::tie(before.base, before.restorable)) return;
   LOG(INFO) << "== restorable: mark " << progress.restorable.number << " of " << state.newest.mark.number << ", base "
             << progress.base.number << ", holes: " << progress.holes.size();
   if (progress.base != before.base) OnNewBase(state, before);
   counters_.verifications += progress.verified_number > before.verified_number ? 1 : 0;
   before = progress;
-  if (!effects_.unrestorable.empty() || progress.restorable.number == 0) return;
+  if (effects_.unrestorable.empty() && progress.restorable.number != 0 && !IsRestorable(state.timeline, progress))
+    effects_.unrestorable = absl::StrCat("mark ", progress.restorable.number, " is called restorable, but is not");
+}
+
+bool ArchiveChecker::IsRestorable(uint64_t timeline, const storage::ArchiveProgress& progress) {
   const auto list = [&](storage::SeriesKind kind) {
-    return storage::ListSeries(*bucket_, state.timeline, kind, progress.base.number).value();
+    return storage::ListSeries(*bucket_, timeline, kind, progress.base.number).value();
   };
   std::vector<storage::Series> listed = list(storage::SeriesKind::kBase);
   std::ranges::copy(list(storage::SeriesKind::kLog), std::back_inserter(listed));
+  std::erase_if(listed,
+                [this](const storage::Series& one) { return parts_.bucket.cold().contains(one.Part(0).Text()); });
   const auto catalog = storage::MakeCatalog(listed, parts_.site.key.Fingerprint());
-  if (!catalog.ok() || FindRestorable(*catalog, progress.restorable) == nullptr)
-    effects_.unrestorable = absl::StrCat("mark ", progress.restorable.number, " is called restorable, but is not");
+  return catalog.ok() && FindRestorable(*catalog, progress.restorable) != nullptr;
+}
+
+// Without damage, OnState checks each new progress at once.
+void ArchiveChecker::CheckStatus(const server::ArchiveStatus& status, bool is_undisturbed) {
+  const storage::ArchiveProgress& progress = status.progress;
+  const bool claims = progress.restorable.number != 0 && progress.error.empty();
+  if (!claims || !is_undisturbed || !causes_.damage || causes_.hidden_damage || IsRestorable(status.timeline, progress))
+    true_at_ = parts_.clock.Now();
+  if (parts_.clock.Now() - true_at_ > 10 * seconds(status.settings.interval_seconds))
+    Broken(absl::StrCat("mark ", progress.restorable.number, " is still called restorable after ten intervals"));
 }
 
 void ArchiveChecker::OnNewBase(const storage::ArchiveState& state, const storage::ArchiveProgress& before) {
@@ -129,7 +150,11 @@ void ArchiveChecker::OnNewBase(const storage::ArchiveState& state, const storage
 void ArchiveChecker::CheckCauses() {
   const BucketCounters& bucket = parts_.bucket.counters();
   // An object is written, read by two verifications, and deleted. Each failure may cost a check and a verification.
-  if (bucket.requests > 200 + 6 * changes_.size() + 10 * bucket.failures + 4 * bucket.refusals)
+  // In eight intervals, each cluster looks at its base with four requests, and at the timelines with two.
+  const auto looks =
+      static_cast<uint64_t>((parts_.clock.Now() - begun_) / seconds(8 * parts_.settings.interval_seconds));
+  if (bucket.requests > 200 + 6 * (changes_.size() + looks * (causes_.second_history ? 2 : 1)) + 10 * bucket.failures +
+                            4 * bucket.refusals)
     Broken(absl::StrCat(bucket.requests, " requests for ", changes_.size(), " objects"));
   if (causes_.second_history) return;
   if (progress_.size() > causes_.starts) Broken("a timeline begins without a cause");
@@ -192,9 +217,13 @@ void ArchiveChecker::CheckRestore(const storage::Catalog& catalog, const storage
   const MonotonicTime second(seconds(*target.time) - SimulatedBucket::kEpoch);
   if (state->began > second + (causes_.wrong_clock ? kBucketClockError : Duration()))
     Broken(absl::StrCat(what, " has the later revision ", restored->revision));
-  const bool is_exact = !causes_.late_notes && !causes_.wrong_clock && catalog.histories.size() == 1 &&
+  const bool is_exact = !causes_.wrong_clock && catalog.histories.size() == 1 &&
                         std::ranges::any_of(history.spans, std::bind_front(IsInSpan, target));
-  if (is_exact && state->ended < second - kNoteDelayMax)
+  const bool is_warned =
+      restored->revision_max != 0 &&
+      (parts_.histories.ReachedAt(restored->revision_max + 1) >= second - kNoteDelayMax ||
+       parts_.histories.ReachedAt(restored->revision_max + 1) == parts_.histories.ReachedAt(restored->revision_max));
+  if (is_exact && state->ended < second - kNoteDelayMax && !is_warned)
     Broken(absl::StrCat(what, " has only revision ", restored->revision));
 }
 
@@ -208,10 +237,11 @@ absl::StatusOr<ArchiveChecker::Restored> ArchiveChecker::Restore(const storage::
       storage::ImportArchive(source, plan, {disks, absl::StrCat(kDataDir, "/sorted")}, *engine, {.version = "1.0.0"})
           .status());
   const std::unique_ptr<storage::StateMachine> store = storage::StateMachine::Open(engine, {}).value();
-  if (store->view()->revision().value <= catalog.highest_revision) Broken("a restore uses revisions again");
+  if (store->view()->revision().value <= catalog.highest.revision) Broken("a restore uses revisions again");
   if (!parts_.histories.HasUsers(*store->auth())) Broken("a restore yields users that never existed");
   counters_.with_users += store->auth()->users.empty() ? 0 : 1;
-  Restored restored{plan.revision, Histories::KeysOf(*store->view()), Histories::UsersOf(*store->auth())};
+  Restored restored{plan.revision, plan.revision_max, Histories::KeysOf(*store->view()),
+                    Histories::UsersOf(*store->auth())};
   CheckLeases(restored.keys, *store);
   return restored;
 }

@@ -18,6 +18,7 @@ const std::array<ArchiveFaults::Kind, ArchiveFaults::kKinds> ArchiveFaults::kTab
     {"thin-links", 2, &ArchiveFaults::ThinLink},
     {"mended-buckets", 2, &ArchiveFaults::MendBucket},
     {"damaged-objects", 2, &ArchiveFaults::DamageObject},
+    {"lifecycle-rules", 3, &ArchiveFaults::ExpireOldObjects},
     {"wrong-clocks", 3, &ArchiveFaults::ShiftClocks},
     {"lost-leaders", 4, &ArchiveFaults::LoseLeader, true},
     {"cut-off-leaders", 3, &ArchiveFaults::CutLeaderOff, true},
@@ -74,7 +75,9 @@ void ArchiveFaults::FailSomeRequests() { Trouble().fails_one_in = 2 + site_.Draw
 
 void ArchiveFaults::RefusePuts() { archive_.bucket().faults().refuses_puts = true; }
 
-void ArchiveFaults::RefuseDeletes() { archive_.bucket().faults().refuses_deletes = true; }
+void ArchiveFaults::RefuseDeletes() {
+  archive_.bucket().faults().refuses_deletes = archive_.bucket().faults().refuses_replacing = true;
+}
 
 void ArchiveFaults::ThinLink() {
   archive_.causes().unseen_base = true;
@@ -87,7 +90,7 @@ void ArchiveFaults::MendBucket() { archive_.bucket().faults() = {}; }
 void ArchiveFaults::DamageObject() {
   SimulatedBucket::Objects& objects = archive_.bucket().objects();
   if (objects.empty() || !archive_.setup().has_frequent_bases()) return;
-  archive_.causes().damage = true;
+  archive_.causes().damage = archive_.causes().hidden_damage = true;
   if (site_.OneIn(10)) return objects.clear();
   const uint64_t back = site_.Draw(site_.OneIn(2) ? objects.size() : 5) % objects.size();
   const auto object = std::prev(objects.end(), static_cast<ptrdiff_t>(back + 1));
@@ -97,6 +100,20 @@ void ArchiveFaults::DamageObject() {
   } else {
     ++object->second[site_.Draw(object->second.size())];
   }
+}
+
+// All objects up to some mark, or only the large ones, which are those of the bases.
+void ArchiveFaults::ExpireOldObjects() {
+  archive_.causes().damage = true;
+  const uint64_t last = archive_.Status().progress.base.number + site_.Draw(4);
+  const bool deletes = site_.OneIn(2), spares_logs = site_.OneIn(2);
+  std::erase_if(archive_.bucket().objects(), [&](const auto& object) {
+    const std::optional<storage::ObjectName> name = storage::ParseObjectName(object.first);
+    if (!name.has_value() || name->series.mark.number > last) return false;
+    if (spares_logs && name->series.kind == storage::SeriesKind::kLog) return false;
+    if (!deletes) archive_.bucket().cold().insert(object.first);
+    return deletes;
+  });
 }
 
 // ---- machines ------------------------------------------------------------------------------------------------------

@@ -11,7 +11,7 @@ namespace regent::sim {
 
 class ArchiveFaults {
  public:
-  static constexpr size_t kKinds = 17;
+  static constexpr size_t kKinds = 18;
   using Counts = std::array<uint64_t, kKinds>;
   static const char* NameOf(size_t kind) { return kTable[kind].name; }
 
@@ -43,6 +43,7 @@ class ArchiveFaults {
   void ThinLink();
   void MendBucket();
   void DamageObject();
+  void ExpireOldObjects();
   void ShiftClocks();
   void LoseLeader();
   void CutLeaderOff();

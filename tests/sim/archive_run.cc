@@ -99,7 +99,7 @@ class ArchiveDays {
     } else {
       is_disturbed_ |= faults_.InjectOne();
     }
-    archive_.causes().late_notes |= is_disturbed_;
+    archive_.causes().disturbed |= is_disturbed_;
     site_.RunFor(pause);
     archive_.checker().CheckRestores(2);
     if (is_disturbed_ || counters_.site_faults > 0) return;

@@ -140,6 +140,8 @@ constexpr Named kOfArchives[] = {
     {"base_at_each_term", [](Mutants& mutants) -> bool& { return mutants.archive.base_at_each_term; }},
     {"forks_at_each_term", [](Mutants& mutants) -> bool& { return mutants.archive.forks_at_each_term; }},
     {"verifies_across_holes", [](Mutants& mutants) -> bool& { return mutants.archive.verifies_across_holes; }},
+    {"trusts_base", [](Mutants& mutants) -> bool& { return mutants.archive.trusts_base; }},
+    {"trusts_late_notes", [](Mutants& mutants) -> bool& { return mutants.archive.trusts_late_notes; }},
     {"asks_on_raft_loop", [](Mutants& mutants) -> bool& { return mutants.archive.asks_on_raft_loop; }},
 };
 

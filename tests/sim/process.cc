@@ -238,7 +238,7 @@ void Process::Stop(const Ending& ending) {
     spare_->Stop();
     return parts_.on_exit(ending);
   }
-  node()->AwaitPermission([this, ending] {
+  member_->PrepareStop([this, ending] {
     main_->Post(
         [this, ending] { node()->Stop([this, ending] { main_->Post([this, ending] { parts_.on_exit(ending); }); }); });
   });

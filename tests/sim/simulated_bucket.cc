@@ -19,6 +19,7 @@ class SimulatedBucket::Direct final : public storage::Bucket {
   absl::StatusOr<std::string> Get(const std::string& name, size_t bytes_max) override {
     const auto found = store_.objects_.find(name);
     if (found == store_.objects_.end()) return absl::NotFoundError("there is no object " + name);
+    if (store_.cold_.contains(name)) return absl::Status(storage::kInColdStorage, "the object is in cold storage");
     if (found->second.size() > bytes_max) return absl::DataLossError("the object " + name + " is too large");
     return found->second;
   }
@@ -56,6 +57,7 @@ class SimulatedBucket::Remote final : public storage::Bucket {
     const auto put = [&store = store_, name, copy = std::string(bytes)] { store.Store(name, copy); };
     REGENT_RETURN_IF_ERROR(Send(bytes.size(), put));
     if (store_.faults_.refuses_puts) return Refuse("the bucket is full");
+    if (store_.faults_.refuses_replacing && store_.objects_.contains(name)) return Refuse("the object is locked");
     LOG(INFO) << "== put " << name;
     put();
     if (store_.clock_ == BucketClock::kInPuts) answered_at_ = store_.UnixSeconds();
@@ -171,6 +173,7 @@ void SimulatedBucket::Store(const std::string& name, const std::string& bytes) {
   ++counters_.puts;
   on_put(name, bytes);
   objects_[name] = bytes;
+  cold_.erase(name);
 }
 
 void SimulatedBucket::Erase(const std::string& name) {

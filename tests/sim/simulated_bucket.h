@@ -26,7 +26,13 @@ struct BucketFaults {
   bool fails_with_effect = false;  // a put or a delete that fails happens nevertheless, up to kLateMax later
   bool refuses_puts = false;
   bool refuses_deletes = false;
+  bool refuses_replacing = false;
   uint64_t bytes_per_second = 0;  // 0: no limit
+
+  // Whether this machine's requests succeed at once.
+  bool Spare(const std::string& machine) const {
+    return !is_down && !down_for.contains(machine) && fails_one_in == 0 && bytes_per_second == 0;
+  }
 };
 
 struct BucketCounters {
@@ -55,6 +61,7 @@ class SimulatedBucket {
 
   BucketFaults& faults() { return faults_; }
   Objects& objects() { return objects_; }
+  std::set<std::string>& cold() { return cold_; }  // objects that are listed, but cannot be read
   const BucketCounters& counters() const { return counters_; }
   int64_t UnixSeconds() const;  // the true time
 
@@ -71,6 +78,7 @@ class SimulatedBucket {
   BlockingLoop* running_ = nullptr;
   BucketFaults faults_;
   Objects objects_;
+  std::set<std::string> cold_;
   BucketCounters counters_;
 };
 

@@ -60,11 +60,19 @@ void SiteArchive::Act() {
   site_.loop().PostAfter(setup_.pause, [this] { Act(); });
   for (Installation* machine : site_.all()) Look(*machine);
   if (clone_ != nullptr) Look(*clone_);
+  const Installation* const leader = site_.all().empty() ? nullptr : FindLeader();
+  const uint64_t term = leader == nullptr ? 0 : leader->node()->led_term();
+  const bool goes_on = std::exchange(led_term_, term) == term && term != 0;
+  if (leader == nullptr || !bucket_.faults().Spare(leader->name())) bucket_fails_at_ = site_.now();
+  const bool may_hang = site_.now() < bucket_fails_at_ + SimulatedBucket::kTimeout && bucket_.counters().failures > 0;
+  checker_.CheckStatus(leader == nullptr ? server::ArchiveStatus() : Status(),
+                       goes_on && !may_hang && site_.now() > bucket_fails_at_);
 }
 
 void SiteArchive::Look(Installation& machine) {
   if (machine.node() == nullptr) return;
   spooled_max_ = std::max(spooled_max_, SpoolOf(machine).size());
+  causes().full_spool = spooled_max_ == setup_.limits.spool.objects_max;
   if (spooled_max_ > setup_.limits.spool.objects_max)
     site_.verdict().Broken("the spool of " + machine.name() + " exceeds its limit");
   if (machine.node()->led_term() == 0) return;
@@ -108,7 +116,7 @@ absl::Status SiteArchive::Start() {
   }
   site_.RunFor(std::chrono::milliseconds(100));
   LOG(INFO) << "== regent archive start";
-  causes().starts += Status().timeline == 0 || causes().late_notes ? 1 : 0;
+  causes().starts += Status().timeline == 0 || causes().disturbed ? 1 : 0;
   return Order([this](server::ArchiveControl& archive, auto done) { archive.Begin(site_file_, std::move(done)); });
 }
 
@@ -175,7 +183,8 @@ std::string SiteArchive::FindFlaw() {
     const std::shared_ptr<const server::ArchiveStatus> status = machine->process()->archive().status();
     if (status == nullptr) return machine->name() + " has no archive";
     const storage::ArchiveProgress& progress = status->progress;
-    if (const std::string text = status->error + progress.error + progress.warning; !text.empty())
+    const bool is_excused = progress.warning.starts_with("another timeline") && checker_.MayHaveRival();
+    if (const std::string text = status->error + progress.error + (is_excused ? "" : progress.warning); !text.empty())
       return machine->name() + " reports: " + text;
     if (status->age_seconds != 0)
       return absl::StrCat(machine->name(), " reports an age of ", status->age_seconds, " s");

@@ -77,6 +77,8 @@ class SiteArchive {
   std::map<const Installation*, int64_t> lacked_;  // as in Histories::Record; never iterated
   Installation* clone_ = nullptr;
   size_t spooled_max_ = 0;
+  uint64_t led_term_ = 0;
+  MonotonicTime bucket_fails_at_;  // lately, for the leader
   bool is_paused_ = false;
 };
 

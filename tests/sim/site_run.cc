@@ -77,7 +77,7 @@ class BadDays {
     };
     if (seed_ % kArchiveOneIn == 0 && format >= storage::kArchiveFormat) {
       archive_ = std::make_unique<SiteArchive>(site_, ArchiveSetup{.seed = seed_, .pause = seconds(1)});
-      archive_->causes().late_notes = true;
+      archive_->causes().disturbed = true;
     }
     Installation& first = site_.Init();
     site_.Command(first, absl::StrCat("/set?standbys=", site_.OneIn(2) ? 0 : site_.Draw(3)));

@@ -1,0 +1,213 @@
+"""regent archive undo beside the real API server and controller manager."""
+import base64
+import json
+import os
+import re
+import shutil
+import tempfile
+import time
+
+from kubernetes import TOKEN, ApiServer
+from regent_test import processes, programs
+from regent_test.clients import text
+from regent_test.healing_nodes import until
+from regent_test.ports import free_ports
+from stage import refused, succeeded
+from undo import Running, archiving, expect_words, undo_without_check, way_back
+from unvisited import require
+
+RUNS = 20
+TEMPLATE = {"metadata": {"labels": {"app": "db"}}, "spec": {"containers": [{"name": "db", "image": "absent"}]}}
+WORKLOAD = {"selector": {"matchLabels": {"app": "db"}}, "template": TEMPLATE}
+STORAGE = {"accessModes": ["ReadWriteOnce"], "storageClassName": ""}
+CLAIM = STORAGE | {"resources": {"requests": {"storage": "1Mi"}}}
+
+
+class ControlPlane:
+    def __init__(self, stage, *key_names):
+        self.stage, (self.node,) = stage, archiving(stage)
+        self.server = ApiServer(stage.folder, self.node.client_url, free_ports(1)[0])
+        self.server.command.append("--service-cluster-ip-range=10.96.0.0/16")
+        if key_names:
+            self.server.command.append(f"--encryption-provider-config={stage.folder}/encryption.json")
+            self.use_keys(*key_names)
+        self.client = stage.enter_context(self.server).client()
+        config = {"apiVersion": "v1", "kind": "Config", "current-context": "c", "users": [{"name": "c", "user": {"token": TOKEN}}],
+                  "clusters": [{"name": "c", "cluster": {"server": f"https://127.0.0.1:{self.server.port}", "insecure-skip-tls-verify": True}}],
+                  "contexts": [{"name": "c", "context": {"cluster": "c", "user": "c"}}]}
+        (stage.folder / "kubeconfig").write_text(json.dumps(config))
+        command = [programs.tool("kube-controller-manager"), f"--kubeconfig={stage.folder}/kubeconfig", "--leader-elect=false", "--secure-port=0",
+                   "--kube-api-qps=1000", "--kube-api-burst=1000", f"--flex-volume-plugin-dir={stage.scratch}"]
+        stage.callback(processes.kill, processes.start(command, stage.folder / "controllers.log"))
+
+    def use_keys(self, *names):
+        keys = [{"name": name, "secret": text(name.ljust(32))} for name in names]
+        resources = [{"resources": ["secrets"], "providers": [{"aescbc": {"keys": keys}}]}]
+        (self.stage.folder / "encryption.json").write_text(json.dumps({"apiVersion": "apiserver.config.k8s.io/v1", "kind": "EncryptionConfiguration", "resources": resources}))
+
+    def restart(self):
+        self.server.__exit__()
+        self.client = self.server.__enter__().client()
+
+    def call(self, method, path, body=None):
+        """`path` is like "shop/secrets/name", with nothing before the first slash for an object of the cluster. None: it is absent."""
+        space, resource = path.split("/", 1)
+        group = "apis/apps/v1" if resource.startswith(("statefulsets", "deployments")) else "api/v1"
+        status, answer = self.client.call(method, f"/{group}/{f'namespaces/{space}/' if space else ''}{resource}", body)
+        require(status in (200, 201, 202) or (status, method) == (404, "GET"), f"{method} {path}: {status} {answer}")
+        return None if status == 404 else json.loads(answer)
+
+    def get(self, path):
+        return self.call("GET", path)
+
+    def create(self, path, **fields):
+        collection, name = path.rsplit("/", 1)
+        made = self.call("POST", collection, fields | {"metadata": {"name": name} | fields.get("metadata", {})})
+        if collection == "/namespaces":
+            until(lambda: self.get(f"{name}/serviceaccounts/default"), "the account")
+        return made
+
+    def update(self, path, change):
+        found = self.get(path)
+        del found["metadata"]["resourceVersion"]
+        change(found)
+        self.call("PUT", path, found)
+
+    def delete(self, *paths):
+        for path in paths:
+            self.call("DELETE", path)
+        until(lambda: not any(map(self.get, paths)), f"the end of {paths}", pause=0.3)
+
+    def uids(self, *paths):
+        return {path: (found := self.get(path)) and found["metadata"]["uid"] for path in paths}
+
+    def plan(self, *flags):
+        return self.node.regent("archive", "undo", *flags)
+
+    def undo(self, *flags):
+        return succeeded(undo_without_check(self.stage, self.node, *flags))
+
+
+def undo_after_rotation(stage):
+    cluster = ControlPlane(stage, "old")
+    cluster.create("/namespaces/shop")
+    for path in "shop/secrets/password", "default/secrets/other":
+        cluster.create(path, stringData={"word": "first"})
+    cluster.delete("/namespaces/shop")
+    expect_words(cluster.plan("--namespace=shop"), "Encryption hides the owners, addresses and volumes of 1 key")
+    cluster.use_keys("new", "old")
+    cluster.restart()
+    cluster.update("default/secrets/other", lambda secret: None)
+    cluster.use_keys("new")
+    said = cluster.undo("--namespace=shop")
+    cluster.restart()
+    expect_words(said, "/registry/secrets/shop/password: no present object of its kind is encrypted with aescbc:v1:old")
+    forced = cluster.undo("--namespace=shop", "--force")
+    until(lambda: cluster.client.call("GET", "/api/v1/secrets")[0] != 200, "the harm of the forced undo")
+    cluster.server.__exit__()
+    expect_words(cluster.node.regent(*forced.splitlines()[-1].split()[1:], "--yes"), "/registry/secrets/shop/password", "Deleted 1 of 1")
+    cluster.restart()
+    require([one["metadata"]["name"] for one in cluster.get("/secrets")["items"]] == ["other"], "the Secret has stayed")
+    return "skipped, forced, and taken back"
+
+
+def undo_volume(stage):
+    """Kubernetes deletes the files of such a volume only below /tmp."""
+    cluster, folder = ControlPlane(stage), tempfile.mkdtemp(dir="/tmp")
+    stage.callback(shutil.rmtree, folder, ignore_errors=True)
+    cluster.create("/namespaces/shop")
+    cluster.create("/persistentvolumes/disk", metadata={"annotations": {"pv.kubernetes.io/provisioned-by": "kubernetes.io/host-path"}},
+                   spec=STORAGE | {"capacity": {"storage": "1Mi"}, "hostPath": {"path": folder}, "persistentVolumeReclaimPolicy": "Delete"})
+    cluster.create("shop/persistentvolumeclaims/data", spec=CLAIM)
+
+    def is_bound():
+        return cluster.get("shop/persistentvolumeclaims/data")["status"]["phase"] == "Bound"
+
+    until(is_bound, "the binding")
+    cluster.delete("/namespaces/shop")
+    until(lambda: not cluster.get("/persistentvolumes/disk") and not os.path.exists(folder), "the end of the volume")
+    os.mkdir(folder)
+    plan, prefix = cluster.plan("--namespace=shop"), "--prefix=/registry/persistentvolumes/disk"
+    target = "--revision=" + re.search(r"as of revision (\d+)", plan)[1]
+    expect_words(succeeded(Running(stage, cluster.node, prefix, target).end()), "first bring back the claim data in the namespace shop")
+    expect_words(succeeded(Running(stage, cluster.node, prefix).end()), "already deleting", "For the moment before that")
+    expect_words(plan, "its volume is absent")
+    back = way_back(cluster.undo("--namespace=shop"))
+    expect_words(succeeded(Running(stage, cluster.node, prefix, target).end()), "all created keys still exist")
+    until(is_bound, "the new binding")
+    refused(cluster.node.run("archive", "undo", "--namespace=shop", target, back, "--yes"), "may delete the data")
+    require(os.path.exists(folder), "Kubernetes has deleted the files again")
+    return "bound again"
+
+
+def build_database(cluster, space, policy):
+    """Returns the paths of what must return."""
+    cluster.create(f"/namespaces/{space}")
+    cluster.create(f"{space}/secrets/password", stringData={"word": "first"})
+    cluster.create(f"{space}/statefulsets/db", spec=WORKLOAD | {
+        "replicas": 1, "podManagementPolicy": "Parallel", "volumeClaimTemplates": [{"metadata": {"name": "data"}, "spec": CLAIM}],
+        "persistentVolumeClaimRetentionPolicy": {"whenDeleted": policy}})
+    for number in range(200):
+        cluster.create(f"{space}/podtemplates/t{number}", template=TEMPLATE)
+    uid = cluster.create(f"{space}/deployments/young", spec=WORKLOAD | {"replicas": 0})["metadata"]["uid"]
+    owner = {"apiVersion": "apps/v1", "kind": "Deployment", "name": "young", "uid": uid}
+    cluster.update(f"{space}/secrets/password", lambda secret: secret["metadata"].update(ownerReferences=[owner]))
+    cluster.update(f"{space}/statefulsets/db", lambda database: database["spec"].update(replicas=2))
+    until(lambda: cluster.get(f"{space}/pods/db-1"), "the second pod")
+    return [f"{space}/{path}" for path in ("persistentvolumeclaims/data-db-0", "persistentvolumeclaims/data-db-1", "secrets/password", "serviceaccounts/default")]
+
+
+def undo_before_controllers(stage):
+    """Every second StatefulSet owns its claims."""
+    cluster, spaces = ControlPlane(stage), [f"shop{number}" for number in range(RUNS)]
+    before = cluster.uids(*(path for number, space in enumerate(spaces) for path in build_database(cluster, space, ["Retain", "Delete"][number % 2])))
+    cluster.delete(*(f"/namespaces/{space}" for space in spaces))
+    for space in spaces[1:]:
+        cluster.undo("--namespace=" + space)
+    succeeded(Running(stage, cluster.node, "--namespace=" + spaces[0]).end())
+    lost = [path for path, uid in cluster.uids(*before).items() if uid != before[path]]
+    require(all(before.values()) and not lost, f"controllers have replaced or deleted {lost}")
+    cluster.delete("/namespaces/shop0")
+    running = Running(stage, cluster.node, "--namespace=shop0").reach("Checking in")
+    cluster.delete("shop0/secrets/password")
+    cluster.create("shop0/secrets/password", stringData={"word": "second"})
+    refused(running.end(), "differs from the plan", "/registry/secrets/shop0/password")
+    return f"{RUNS} of {RUNS} runs"
+
+
+def undo_taken_address(stage):
+    cluster = ControlPlane(stage)
+    cluster.create("/namespaces/shop")
+    spec = {"type": "NodePort", "clusterIP": "10.96.0.77", "ports": [{"port": 80, "nodePort": 30077}]}
+    cluster.create("shop/services/web", spec=spec)
+    cluster.create("shop/services/free", spec={"ports": [{"port": 80}]})
+    cluster.delete("/namespaces/shop")
+    cluster.create("default/services/other", spec=spec)
+    said = cluster.undo("--namespace=shop")
+    require(not cluster.get("shop/services/web") and cluster.get("shop/services/free"), "the wrong Services have returned")
+    expect_words(said, "shop/web: default/other has the cluster IP 10.96.0.77; default/other has the node port 30077")
+    return "skipped"
+
+
+def undo_emptied_namespace(stage):
+    cluster = ControlPlane(stage)
+    cluster.create("/namespaces/shop")
+    cluster.create("shop/configmaps/unrelated")
+    cluster.delete("shop/configmaps/unrelated")
+    cluster.create("shop/secrets/password", stringData={"word": "first", "user": "same"})
+    cluster.create("shop/deployments/web", spec=WORKLOAD)
+    time.sleep(1)
+    cluster.delete("shop/deployments/web", "shop/secrets/password")
+    cluster.delete("/namespaces/shop")
+    offer = re.search(r"For the moment before that, use --revision (\d+)", plan := cluster.plan("--namespace=shop"))
+    require(offer, f"the plan offers no earlier moment: {plan}")
+    cluster.create("/namespaces/shop")
+    cluster.create("shop/secrets/password", stringData={"word": "second", "user": "same"})
+    said = cluster.undo("--namespace=shop", "--revision=" + offer[1])
+    expect_words(said, "Made again", "/registry/secrets/shop/password: differs in word\n")
+    require("second" not in said and text("second") not in said, "the plan shows a password")
+    require(cluster.get("shop/deployments/web") and base64.b64decode(cluster.get("shop/secrets/password")["data"]["word"]) == b"second", "the result differs")
+    return offer[0]
+
+
+SCENARIOS = [undo_before_controllers, undo_after_rotation, undo_volume, undo_taken_address, undo_emptied_namespace]
