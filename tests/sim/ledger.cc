@@ -84,4 +84,10 @@ void Ledger::OnDestroyed(const Numbers& left, MonotonicTime recent) {
   std::erase_if(copied_, [&](const auto& one) { return !left.contains(one.first) || one.second >= recent; });
 }
 
+void Ledger::OnRolledBack(MonotonicTime image_at) {
+  std::erase_if(copied_, [image_at](const auto& one) {
+    return one.second >= image_at && one.second < image_at + std::chrono::milliseconds(100);
+  });
+}
+
 }  // namespace regent::sim

@@ -48,6 +48,8 @@ class Ledger {
   uint64_t FindUncopied(const Numbers& found) const;
   // A fault has destroyed data. Nodes cannot know that they have the last copy of a write that was acknowledged since `recent`.
   void OnDestroyed(const Numbers& left, MonotonicTime recent);
+  // A disk has gone back to an image. That may have a write which was not committed yet, and which a new leader then overwrites.
+  void OnRolledBack(MonotonicTime image_at);
 
  private:
   uint64_t begun_ = 0, acknowledged_ = 0;

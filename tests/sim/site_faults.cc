@@ -265,6 +265,7 @@ void SiteFaults::LoseBothDisks() {
 
 void SiteFaults::TakeImages() {
   images_.clear();
+  images_at_ = site_.now();
   breaks_at_images_ = person_.breaks();
   for (Installation* machine : site_.all()) images_.emplace_back(machine, machine->disks().OnlySynced());
 }
@@ -283,6 +284,7 @@ void SiteFaults::RollBack() {
     harm_.undoes_order |= breaks_at_images_ != person_.breaks();
     NoteLoss(harm_.without_log, *machine);
     site_.Destroy(*machine, [target = machine, old = image, only] { target->RollBack(*old, only); });
+    site_.clients().ledger().OnRolledBack(images_at_);
   }
   for (Installation* machine : chosen) machine->SwitchOn();
 }

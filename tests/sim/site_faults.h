@@ -113,6 +113,7 @@ class SiteFaults {
   Installation* last_ = nullptr;
   bool blocks_handicapped_ = false;
   std::vector<std::pair<Installation*, std::shared_ptr<Disks>>> images_;  // of one moment
+  MonotonicTime images_at_;
   uint64_t breaks_at_images_ = 0;
   Site::Machines dead_;
   Site::Machines absent_;
