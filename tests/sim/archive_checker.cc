@@ -113,8 +113,11 @@ void ArchiveChecker::OnState(const storage::ArchiveState& state) {
   if (progress.base != before.base) OnNewBase(state, before);
   counters_.verifications += progress.verified_number > before.verified_number ? 1 : 0;
   before = progress;
-  if (effects_.unrestorable.empty() && progress.restorable.number != 0 && !IsRestorable(state.timeline, progress))
+  if (progress.restorable.number == 0 || IsRestorable(state.timeline, progress)) {
+    true_at_ = parts_.clock.Now();
+  } else if (effects_.unrestorable.empty()) {
     effects_.unrestorable = absl::StrCat("mark ", progress.restorable.number, " is called restorable, but is not");
+  }
 }
 
 bool ArchiveChecker::IsRestorable(uint64_t timeline, const storage::ArchiveProgress& progress) {
