@@ -335,7 +335,13 @@ class MovingDays {
     const auto record = RecordOf(site_.leader());
     counters_.equal_hashes = static_cast<uint64_t>(record->evidence.equal_hashes);
     counters_.compared_reads = static_cast<uint64_t>(record->compared);
-    const server::HttpResponse finished = Ask("POST /move/finish");
+    server::HttpResponse finished = Ask("POST /move/finish");
+    // A former leader may have renewed the leases for a way back that was cancelled. The operator does as the refusal says.
+    if (counters_.cancels > 0 && finished.body.starts_with("A client renews a lease")) {
+      etcd_.SwitchOff();
+      site_.RunFor(seconds(15));
+      finished = Ask("POST /move/finish");
+    }
     Require(finished.status == 200 ? "" : "the move cannot be finished: " + finished.body);
     if (GoesOn()) CheckData();
     ++counters_.finished;
