@@ -35,8 +35,12 @@ Verdict JudgeTestimony(const Testimony& own, const Testimony& other, const Witne
   // A recovery on the small side of a partition must not stop the majority (left_behind.h), so both sides only report it.
   if (other.mark.left_behind != own.mark.left_behind) {
     if (!own.has_leader || !other.has_leader || !facts.is_ready) return Verdict::kNothing;
-    if (other.mark.recovered_in < own.mark.recovered_in) return facts.is_member ? Verdict::kNothing : Verdict::kOlder;
-    // This member may be about to apply the recovery. Or the recovered node has an old disk, and is still listed here.
+    // One of two members may be about to apply the recovery. Or the recovered node has an old disk, and is still listed.
+    if (other.mark.recovered_in < own.mark.recovered_in) {
+      if (!facts.is_member) return Verdict::kOlder;
+      const bool awaits_data = other.mark.entry == raft::LogEnd{};
+      return awaits_data ? Verdict::kNothing : Verdict::kLagsOrOlder;
+    }
     return facts.is_member ? Verdict::kLagsOrOtherRecovery : Verdict::kOtherRecovery;
   }
   if (!facts.has_known_key) return Verdict::kNothing;

@@ -114,8 +114,10 @@ TEST(JudgeTestimony, TwoLeadersWithDifferentRecoveriesReportEachOther) {
   EXPECT_EQ(JudgeTestimony(recovered, other, {.is_ready = true}), Verdict::kOlder);
   EXPECT_EQ(JudgeTestimony(other, recovered, {.is_ready = true}), Verdict::kOtherRecovery);
   EXPECT_EQ(JudgeTestimony(other, recovered, {}), Verdict::kNothing) << "it may still replay the time before";
-  EXPECT_EQ(JudgeTestimony(recovered, other, {.is_member = true, .is_ready = true}), Verdict::kNothing);
+  EXPECT_EQ(JudgeTestimony(recovered, other, {.is_member = true, .is_ready = true}), Verdict::kLagsOrOlder);
   EXPECT_EQ(JudgeTestimony(other, recovered, {.is_member = true, .is_ready = true}), Verdict::kLagsOrOtherRecovery);
+  other.mark = {};
+  EXPECT_EQ(JudgeTestimony(recovered, other, {.is_member = true, .is_ready = true}), Verdict::kNothing);
 }
 
 TEST(JudgeTestimony, ReportsWhatRunsOrHasStoppedOnTheOtherSide) {

@@ -174,6 +174,25 @@ TEST_F(FoundFaults, OldImagesThatKnowNoPresentNodeAreReported) {
               ::testing::Contains(::testing::Field(&server::OtherHistory::kind, server::OtherHistory::Kind::kOlder)));
 }
 
+TEST_F(FoundFaults, ARecoveredNodeThatGoesBackToTheFormerVotersIsReported) {
+  Build(0);
+  const Images images = TakeImagesOfMembers();
+  Installation& survivor = *images[0].first;
+  images[1].first->SwitchOff();
+  images[2].first->SwitchOff();
+  site_.RunFor(seconds(6));
+  ASSERT_TRUE(site_.Command(survivor, "/recover?yes").has_value());
+  site_.RunFor(seconds(5));
+  Installation &first = site_.Add(), &second = site_.Add();
+  for (Installation* added : {&first, &second}) site_.Join(*added, site_.IssueToken(survivor));
+  site_.RunFor(seconds(30));
+  ASSERT_EQ(site_.StatusOf(first).value().failure_tolerance, 1);
+  RollBack(images);
+  site_.RunFor(seconds(40));
+  EXPECT_THAT(site_.StatusOf(first).value().other_histories,
+              ::testing::Contains(::testing::Field(&server::OtherHistory::kind, server::OtherHistory::Kind::kOlder)));
+}
+
 TEST_F(FoundFaults, AMemberThatCannotReturnKeepsItsKey) {
   Build(0);
   const Site::Machines machines = site_.InOrder();
