@@ -26,9 +26,11 @@ class Gatekeeper {
   // `by` has refused this member.
   Reaction OnRefused(raft::NodeId by, RefusalReason reason, bool has_leader, MonotonicTime now);
 
-  // Whether the messages of an accepted peer count. A restored member only learns from the answer to its own hello whether
-  // the peer comes from the same restore.
-  bool ListensTo(absl::FunctionRef<bool()> peer_has_accepted) const { return !own_.restored || peer_has_accepted(); }
+  // Whether the messages of an accepted peer count. A member of a restored cluster, also one that has joined it, only learns
+  // from the answer to its own hello whether the peer comes from the same restore.
+  bool ListensTo(absl::FunctionRef<bool()> peer_has_accepted) const {
+    return (!own_.restored && own_.origin == 0) || peer_has_accepted();
+  }
 
   Incarnations& incarnations() { return incarnations_; }
   Copies& copies() { return copies_; }

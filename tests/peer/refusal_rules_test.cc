@@ -58,6 +58,13 @@ TEST(RefusalRules, AMemberWithASuccessorIsRefusedBeforeAndAfterItsRemoval) {
   EXPECT_EQ(refusal(false), RefusalReason::kUnknownMember) << "it may be a successor that is not applied here yet";
 }
 
+TEST(Gatekeeper, AMemberThatJoinedARestoredClusterListensOnlyToThoseThatAcceptIt) {
+  const Gatekeeper joined({.origin = 5});
+  EXPECT_FALSE(joined.ListensTo([] { return false; }));
+  EXPECT_TRUE(joined.ListensTo([] { return true; }));
+  EXPECT_TRUE(Gatekeeper({}).ListensTo([] { return false; }));
+}
+
 TEST(Gatekeeper, AMemberOfAnEarlierRestoreIsRefusedUntilItIsRestoredAgain) {
   Gatekeeper gatekeeper(kRestoredMember);
   gatekeeper.incarnations().SetMembers({{.id = 1}, {.id = 2}});

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "server/peer/gatekeeper.h"
 #include "tests/sim/installation.h"
@@ -65,7 +66,9 @@ class Disasters {
     if (!OneIn(3)) return;
     ++counters_.repeated_restores;
     StopAll();
+    is_repeated_ = true;
     RestoreMajority(newer, older);
+    is_repeated_ = false;
   }
 
   void Force() {
@@ -124,6 +127,16 @@ class Disasters {
 
   // The operator follows the advice in the logs.
   void RestoreTheRest(const Backup& backup) {
+    // The others have met a member that was stopped afterwards, so they would refuse its next data directory.
+    const auto was_refused = [this](Installation* one) {
+      return may_be_refused_.contains(one) && !chosen_.contains(one);
+    };
+    if (std::ranges::any_of(all_, was_refused)) {
+      StopAll();
+      chosen_.clear();
+      keys_ = backup.keys;
+    }
+    may_be_refused_.clear();
     for (Installation* one : all_) {
       if (!chosen_.contains(one)) Require(*one, RestoreWhileOff(*one, backup));
     }
@@ -222,6 +235,7 @@ class Disasters {
     counters_.starts_refused += one.node() == nullptr ? 1 : 0;
     if (one.node() == nullptr || one.process()->storage()->joining.empty()) return;
     ++counters_.empty_joined;
+    if (is_repeated_) may_be_refused_.insert(&one);
     chosen_.insert(&one);
   }
   void StartTheRest() {
@@ -238,6 +252,9 @@ class Disasters {
   }
   // No supervisor starts it again.
   void OnExit(Installation& one, const server::Ending& ending) {
+    // It cannot tell a member that is left over from the same restore from one that knows of data that it has lost.
+    if (may_be_refused_.contains(&one) && absl::StrContains(ending.reason, "already been bootstrapped"))
+      chosen_.erase(&one);
     if (chosen_.contains(&one)) verdict_.Broken(one.name() + " ends: " + ending.reason);
     one.Disable();
   }
@@ -245,7 +262,8 @@ class Disasters {
   void OnHeard(Installation* from, Installation* to) {
     if (chosen_.contains(from) == chosen_.contains(to)) return;
     // The gatekeeper stands behind the port.
-    const server::Gatekeeper gatekeeper({.restored = to->process()->storage()->facts.restored});
+    const storage::NodeFacts& facts = to->process()->storage()->facts;
+    const server::Gatekeeper gatekeeper({.origin = facts.origin, .restored = facts.restored});
     if (!gatekeeper.ListensTo([&] { return to->plug().port->ConnectedSince({from->id()}).has_value(); })) return;
     verdict_.Broken(to->name() + " accepts messages from " + from->name() + ", which has other data");
   }
@@ -273,6 +291,9 @@ class Disasters {
   std::vector<Installation*> all_;
   std::set<Installation*> chosen_;  // never iterated: its order differs between runs
   int64_t keys_ = 0;                // that the chosen ones must have
+  bool is_repeated_ = false;        // the backup is restored for the second time
+  // Those that have then started without data (docs/limits.md).
+  std::set<Installation*> may_be_refused_;
 };
 
 }  // namespace
