@@ -58,7 +58,7 @@ absl::Status UndoWriter::Add(const UndoKey& key, const UndoVerdict& verdict) {
 
 absl::Status UndoWriter::Create() {
   REGENT_RETURN_IF_ERROR(keys_.Finish());
-  const absl::Status written = Write();
+  absl::Status written = Write();
   const auto created = created_at_.size() - static_cast<size_t>(std::ranges::count(created_at_, 0));
   LOG(INFO) << "created keys from the archive" << Field("keys", created);
   progress_.Print(overtaken_.Text("Made by a client or a controller in the meantime, and left as they are") +

@@ -159,7 +159,7 @@ TEST_F(UndoRulesTest, OwnersAreFoundByTheirDefinitionsOrAreCalledUnknown) {
 TEST_F(UndoRulesTest, NothingComesWithoutItsNamespace) {
   Archive("namespaces/owned", OwnedBy("ClusterRole", "tenant", "rbac.authorization.k8s.io/v1"));
   Live("namespaces/ending", Object("ending", R"(, "deletionTimestamp": "2026-01-02T03:04:05Z")"));
-  for (const std::string space : {"a", "owned", "ending", "absent"}) Archive("secrets/" + space + "/in-" + space);
+  for (const char* space : {"a", "owned", "ending", "absent"}) Archive(absl::StrCat("secrets/", space, "/in-", space));
   EXPECT_THAT(Plan(), ElementsAre("in-a"));
   EXPECT_EQ(verdicts_["secrets/owned/in-owned"].fate, kWaiting);
 }
