@@ -15,6 +15,7 @@ from regent_test import Failed
 
 READER = Path(__file__).with_name("read_archive.py")
 PLACE = "/bucket"  # in the site file of a fixture
+START_OF_2026 = 1_767_225_600  # from which a restore counts a million revisions a second
 
 
 def require(holds, what):
@@ -82,10 +83,11 @@ def check_archive(program, folder, states):
         second = max(int(second) for second, reached in read["seconds"].items() if reached == int(revision))
         for target in f"--revision={revision}", f"--time=@{second}":
             with Node(program, tempfile.mkdtemp(dir=folder)) as node:
+                by_time = 10**6 * (int(time.time()) - 1 - START_OF_2026)
                 execute(program, "restore", site, target, *node.membership())
                 node.start()
                 require(served(node)[1] == expected, f"{target}: {differences(expected, served(node)[1])}")
-                require(put(node, "changing", "new") == revisions[-1] + 10**9 + 1, "the revision is not raised")
+                require(put(node, "changing", "new") > max(revisions[-1] + 10**9, by_time), "the revision is not raised")
 
 
 def check_damage(program, folder, states):
