@@ -25,7 +25,7 @@ constexpr std::string_view kTokens[] = {"/", "\n", "'", "\x1b", "[", "1e999", "s
 TEST(FuzzUndoInput, MutantsAreReadOrRefused) {
   std::mt19937_64 random(3);
   for (const std::string_view seed : kSeeds) {
-    for (int i = 0; i < 4'000; ++i) {
+    for (int i = 0; i < 25'000; ++i) {
       const std::string input = Mutate(std::string(seed), {.seeds = kSeeds, .tokens = kTokens}, random);
       ASSERT_EQ(LLVMFuzzerTestOneInput(reinterpret_cast<const uint8_t*>(input.data()), input.size()), 0);
     }
