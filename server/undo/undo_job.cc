@@ -57,6 +57,7 @@ class UndoJob {
   absl::Status MakePlan(const storage::RestorePlan& target, UndoWriter& writer);
   absl::Status OfferEarlierTarget(const storage::RestorePlan& target);
   absl::Status TakeBack(const storage::RestorePlan& target);
+  absl::Status Delete(SortedKeys& keys);
 
   const UndoParts& parts_;
   const UndoOrder& order_;
@@ -254,16 +255,27 @@ absl::Status UndoJob::TakeBack(const storage::RestorePlan& target) {
                   (created.count() == 0 ? "\nThere is nothing to take back.\n" : ""));
   if (created.count() > 0) progress_.SetPlanned(target.revision, {});
   if (created.count() == 0 || !order_.writes) return absl::OkStatus();
-  REGENT_RETURN_IF_ERROR(created.Finish());
-  uint64_t count = 0;
-  REGENT_RETURN_IF_ERROR(created.Visit("Deleting", progress_, [&](std::string_view, const UndoKey& key) {
-    const absl::StatusOr<int64_t> revision = live_.Delete(key);
-    count += revision.value_or(0) != 0 ? 1 : 0;
-    return revision.status();
+  return Delete(created);
+}
+
+// A key that is gone already counts as deleted.
+absl::Status UndoJob::Delete(SortedKeys& keys) {
+  REGENT_RETURN_IF_ERROR(keys.Finish());
+  KeySample replaced;
+  REGENT_RETURN_IF_ERROR(keys.Visit("Deleting", progress_, [&](std::string_view, const UndoKey& key) -> absl::Status {
+    REGENT_ASSIGN_OR_RETURN(const int64_t revision, live_.Delete(key));
+    if (revision != 0) return absl::OkStatus();
+    REGENT_ASSIGN_OR_RETURN(const std::optional<UndoKey> present, live_.Find(key.key));
+    if (present.has_value()) replaced.Add(key.key);
+    return absl::OkStatus();
   }));
+  const uint64_t count = keys.count() - replaced.count();
   LOG(INFO) << "took back an undo" << Field("scope", scope_.Text()) << Field("keys", count);
-  progress_.Print("\nDeleted " + std::to_string(count) + " of " + KeyCountText(created.count()) + ".\n");
-  return absl::OkStatus();
+  progress_.Print("\nDeleted " + std::to_string(count) + " of " + KeyCountText(keys.count()) + ".\n" +
+                  replaced.Text("Made again by a client meanwhile, and left"));
+  if (replaced.count() == 0) return absl::OkStatus();
+  return absl::AbortedError("the result differs from the plan in " + KeyCountText(replaced.count()) +
+                            ", as listed above. Stop what makes them, and delete them yourself");
 }
 
 }  // namespace

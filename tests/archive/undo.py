@@ -182,4 +182,21 @@ def undo_through_spare(stage):
     return f"interrupted after {written} of {MANY} keys"
 
 
-SCENARIOS = [undo_namespace, undo_prefix, undo_beyond_limits, undo_across_a_crash, undo_through_spare]
+def take_back_loses_a_race(stage):
+    """The first key is deleted last, so a client has the time of all other deletions to replace it."""
+    node, = archiving(stage)
+    for first in range(0, MANY, 100):
+        node.call("kv/txn", success=[{"request_put": {"key": text(f"k/{number:05}")}} for number in range(first, first + 100)])
+    node.call("kv/deleterange", **COMPARED)
+    said = succeeded(undo_without_check(stage, node, "--prefix=k/"))
+    target = "--revision=" + re.search(r"as of revision (\d+)", said)[1]
+    running = Running(stage, node, "--prefix=k/", target, way_back(said)).reach("Plan for")
+    for key in ("k/00000", "k/00001"):
+        node.call("kv/deleterange", key=text(key))
+    node.put("k/00000", "other")
+    said = refused(running.end(), "Made again by a client meanwhile, and left (1 key):\n  k/00000", "differs from the plan in 1 key")
+    expect(node, COMPARED, [(b"k/00000", text("other"))])
+    return said.splitlines()[-1]
+
+
+SCENARIOS = [undo_namespace, undo_prefix, undo_beyond_limits, undo_across_a_crash, undo_through_spare, take_back_loses_a_race]
