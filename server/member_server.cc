@@ -10,16 +10,16 @@
 #include "api/contract/hexadecimal.h"
 #include "api/contract/limits.h"
 #include "api/contract/status_macros.h"
-#include "api/service/services.h"
 #include "server/control/archive_endpoints.h"
 #include "server/control/control_endpoints.h"
 #include "server/control/status_metrics.h"
 #include "server/fixed_metrics.h"
+#include "server/forward/entrance.h"
 #include "server/front/front.h"
+#include "server/life/member_calls.h"
 #include "server/life/member_life.h"
 #include "server/life/member_options.h"
 #include "server/life/spare_life.h"
-#include "server/move/grpc_source.h"
 #include "server/move/mover.h"
 #include "server/net/socket.h"
 #include "server/node/directory_backups.h"
@@ -31,8 +31,6 @@
 #include "server/runtime/mutex.h"
 #include "server/runtime/pool.h"
 #include "server/runtime/thread_loop.h"
-#include "server/spare/detour.h"
-#include "server/spare/entrance.h"
 #include "server/spare_server.h"
 #include "server/undo/undo_endpoint.h"
 #include "server/usage/usage_endpoint.h"
@@ -49,20 +47,20 @@ constexpr int kPasswordThreads = 2;
 constexpr int kPasswordNiceness = 10;
 constexpr int kArchiveNiceness = 10;
 constexpr int kUsageNiceness = 10;
+constexpr int kUndoNiceness = 5;
 constexpr uint64_t kLinksOfBackups = UINT64_MAX;    // a number that no snapshot gets
 constexpr std::chrono::seconds kBackupPatience{5};  // for the disk call that a backup has begun
 
-// The others only check the URLs in the report of a member.
-MemberLinks::Options LinksToOthers(const Settings& settings, uint64_t self, const ClusterView& cluster) {
-  std::vector<ListedMember> others = ToListed(cluster.members);
-  std::erase_if(others, [self](const ListedMember& member) { return member.id == self; });
-  SpareReport report;
-  report.peer_urls = UrlTexts(settings.initial_advertise_peer_urls);
-  return {.self = self,
-          .members = std::move(others),
-          .history = cluster.history,
-          .election_timeout = settings.election_timeout,
-          .describe = [report] { return report; }};
+MoveOptions MakeMoveOptions(GrpcClient& client, Upstream& upstream) {
+  const auto open = [&client](const std::string& text, const storage::MoveSource& source) {
+    const Url url = ParseUrl(text).value();
+    const GrpcClient::EtcdTls tls{source.authorities, source.certificate, source.key};
+    const SocketAddress address{.is_unix = url.is_unix(), .host = url.host, .port = static_cast<uint16_t>(url.port)};
+    return client.OpenEtcd(address, url.is_secure() ? &tls : nullptr);
+  };
+  return {.open_channel = open,
+          .new_worker = [](const std::string& name) { return NewThreadWorker(name); },
+          .upstream = &upstream};
 }
 
 class MemberServer final : public NodeServer {
@@ -75,11 +73,9 @@ class MemberServer final : public NodeServer {
  private:
   absl::Status OpenLife(int64_t quota_bytes, std::vector<PeerUrl> peer_addresses);
   absl::Status OpenFront(BoundAddresses addresses);
-  void OpenEntrance();
-  absl::Status OpenDetour();
+  absl::Status OpenCalls();
   void OpenBackups();
-  void HandleControl(const HttpRequest& request, HttpDone done);
-  void HandleUsage(const HttpRequest& request, HttpDone done);
+  void AddRoutes();
   void RefreshMetrics(absl::AnyInvocable<void()> done);
   void ServeAlone();
   void ServeClients();
@@ -89,7 +85,7 @@ class MemberServer final : public NodeServer {
   bool StopThreads();
   Node& node() { return life_->node(); }
   int64_t QuotaBytes() { return node().directory().quota_bytes(); }
-  bool WasSpare() const { return storage_.was_spare && storage_.member_file.has_value(); }
+  bool WasSpare() const { return MemberCalls::ForwardsAtFirst(storage_); }
 
   const Parts parts_;
   const Settings& settings_ = parts_.settings;
@@ -105,7 +101,9 @@ class MemberServer final : public NodeServer {
   Pool disk_reads_{"reads", kDiskReadThreads};
   Pool passwords_{"passwords", kPasswordThreads, kPasswordNiceness};
   Pool usage_loop_{"usage", 1, kUsageNiceness};
-  GrpcSource source_{parts_.response_memory};
+  ThreadLoop forwarding_{{.name = "forwarding"}};  // the pools may wait for the disk
+  Upstream upstream_{forwarding_, MakeUpstreamLimits(settings_, parts_.response_memory)};
+  GrpcClient grpc_{parts_.response_memory};
   std::unique_ptr<MemberLife> life_;
   std::unique_ptr<Logins> logins_;
   std::unique_ptr<DirectoryBackups> backups_;  // null: without --backup-dir
@@ -118,9 +116,9 @@ class MemberServer final : public NodeServer {
   std::unique_ptr<ArchiveEndpoints> archive_endpoints_;
   std::unique_ptr<UndoEndpoint> undo_;
   std::unique_ptr<StatusMetrics> status_metrics_;
-  std::unique_ptr<api::Services> services_;
+  Routes routes_;
+  std::unique_ptr<MemberCalls> served_;
   std::unique_ptr<Entrance> entrance_;
-  std::unique_ptr<Detour> detour_;  // null: the members do not know each other by their keys
   std::unique_ptr<Front> front_;
   Mutex stop_mutex_;  // Stop may be called while the node becomes ready
   bool stopped_ ABSL_GUARDED_BY(stop_mutex_) = false;
@@ -137,9 +135,7 @@ absl::Status MemberServer::Open(BoundAddresses addresses, int64_t quota_bytes, L
     return opened;
   }
   life_->Start({.on_ready = [this] { BeginServing(); }, .on_http2 = std::bind_front(&Entrance::Add, entrance_.get())});
-  if (parts_.control_socket != nullptr) {
-    parts_.control_socket->Serve(std::bind_front(&MemberServer::HandleControl, this));
-  }
+  if (parts_.control_socket != nullptr) parts_.control_socket->Serve(routes_.HandlerFor(Routes::Asker::kOperator));
   front_->ServeMetrics();
   if (WasSpare()) ServeClients();
   return absl::OkStatus();
@@ -149,17 +145,15 @@ absl::Status MemberServer::OpenLife(int64_t quota_bytes, std::vector<PeerUrl> pe
   NodeOptions options = MakeNodeOptions(settings_, quota_bytes, storage_);
   FitToMachine(settings_, options);
   options.response_memory = parts_.response_memory;
-  options.on_leader_lost = [this] { services_->LeaderLost(); };
+  options.on_leader_lost = [this] { served_->services().LeaderLost(); };
   options.on_waiting_for_quorum = [this] { ServeAlone(); };
-  options.on_slow_disk = [this](bool is_slow) {
-    if (detour_ != nullptr) detour_->OnSlowDisk(is_slow);
-  };
+  options.on_slow_disk = [this](bool is_slow) { served_->OnSlowDisk(is_slow); };
   options.on_logins = [this](const std::vector<api::Login>& logins) {
-    if (services_->has_caught_up()) logins_->OnApplied(logins);  // earlier logins may have expired long ago
+    if (served_->services().has_caught_up()) logins_->OnApplied(logins);  // earlier logins may have expired long ago
   };
   const MemberLife::Loops loops{raft_loop_, log_loop_, apply_loop_, watch_loop_, background_, &calls_, &disk_reads_};
   MemberLife::Parts parts{settings_, storage_, parts_.lifetime, loops, metrics_, parts_.seed};
-  parts.move = source_.Options();
+  parts.move = MakeMoveOptions(grpc_, upstream_);
   parts.archive.open_bucket = OpenBucket;
   parts.archive.retry_pause = std::chrono::seconds(1);
   parts.archive.new_loop = [](const std::string& name) { return std::make_unique<Pool>(name, 1, kArchiveNiceness); };
@@ -186,8 +180,7 @@ void MemberServer::ServeAlone() {
 void MemberServer::BeginServing() {
   const MutexLock lock(stop_mutex_);
   if (stopped_) return;
-  services_->CatchUp();
-  if (detour_ != nullptr) detour_->OnReady();
+  served_->OnReady();
   if (!std::exchange(serves_clients_, true)) front_->ServeClients();
   if (backups_ != nullptr) backups_->Start();
   usage_monitor_.Start();
@@ -196,23 +189,24 @@ void MemberServer::BeginServing() {
   parts_.events.on_serving(LocalClientUrls(front_->client_addresses()));
 }
 
-// For requests from the control socket, also that of a spare.
-void MemberServer::HandleControl(const HttpRequest& request, HttpDone done) {
-  if (request.path == "/metrics") {
-    return RefreshMetrics(
+void MemberServer::AddRoutes() {
+  control_->AddTo(routes_);
+  archive_endpoints_->AddTo(routes_);
+  life_->mover().AddTo(routes_);
+  const auto metrics = [this](const HttpRequest&, HttpDone done) {
+    RefreshMetrics(
         [this, done = std::move(done)]() mutable { done(HttpResponse::Text(200, metrics_.registry.Text())); });
-  }
-  if (request.path == kUsagePath) return HandleUsage(request, std::move(done));
-  if (request.path == kUndoPath || request.path == kFormerUndoPath) return done(undo_->Handle(request));
-  if (request.path.starts_with("/archive/")) return archive_endpoints_->Handle(request, std::move(done));
-  if (request.path.starts_with("/move/")) return life_->mover().Handle(request, std::move(done));
-  control_->Handle(request, std::move(done));
-}
-
-void MemberServer::HandleUsage(const HttpRequest& request, HttpDone done) {
-  if (!node().ShowsState())
-    return done(HttpResponse::Text(503, "this member has not caught up yet: try again, or ask another node"));
-  usage_loop_.Post([this, request, done = std::move(done)]() mutable { done(usage_endpoint_.Handle(request)); });
+  };
+  routes_.Add({"GET, HEAD, POST", "/metrics", metrics});
+  const auto usage = [this](const HttpRequest& request, HttpDone done) {
+    done(node().ShowsState()
+             ? usage_endpoint_.Handle(request)
+             : HttpResponse::Text(503, "this member has not caught up yet: try again, or ask another node"));
+  };
+  routes_.Add({"GET", kUsagePath, usage, &usage_loop_});
+  for (const char* path : {kUndoPath, kFormerUndoPath})
+    routes_.Add(
+        {"GET, POST", path, [this](const HttpRequest& request, HttpDone done) { done(undo_->Handle(request)); }});
 }
 
 // Writing the page takes milliseconds, which the raft loop must not wait for.
@@ -220,40 +214,26 @@ void MemberServer::RefreshMetrics(absl::AnyInvocable<void()> done) {
   status_metrics_->Refresh([this, done = std::move(done)]() mutable { calls_.Post(std::move(done)); });
 }
 
-void MemberServer::OpenEntrance() {
-  const auto control = [this](std::string_view key, ControlCall call, HttpDone done) {
-    call.request.headers.emplace_back(kAskedNode, Hexadecimal(node().directory().view()->OwnerOf(key)));
-    call.only_reads ? control_->HandleRead(call.request, std::move(done))
-                    : HandleControl(call.request, std::move(done));
-  };
-  Entrance::Parts parts{.engine = MakeEngineOptions(settings_, services_->Methods()),
-                        .health = node(),
-                        .admits = [this](std::string_view key) { return node().directory().view()->OwnerOf(key) != 0; },
-                        .on_report = std::bind_front(&Node::OnSpareReport, &node()),
-                        .on_control = control};
+// The files are read now, because the disk may hang when they are needed.
+absl::Status MemberServer::OpenCalls() {
+  OpenMemberChannel open;
+  if (IsKeyed(settings_) || WasSpare()) {
+    REGENT_ASSIGN_OR_RETURN(open, ChannelsToMembers(parts_, grpc_));
+  }
+  served_ = std::make_unique<MemberCalls>(
+      MemberCalls::Parts{settings_,
+                         storage_,
+                         *life_,
+                         *logins_,
+                         metrics_,
+                         {forwarding_, upstream_, std::move(open), settings_.election_timeout, parts_.seed},
+                         [this] { return MakeLinkOptions(settings_, storage_, parts_.seed, MakeCapacityMeter()); },
+                         routes_});
+  Entrance::Parts parts{.engine = MakeEngineOptions(settings_, served_->ForNodes()),
+                        .admits = std::bind_front(&Relay::Admits, &served_->relay())};
   parts.engine.response_memory = parts_.response_memory;
   parts.engine.request_memory = parts_.request_memory;
   entrance_ = std::make_unique<Entrance>(std::move(parts), metrics_);
-}
-
-// The files are read now, because the disk may hang when they are needed.
-absl::Status MemberServer::OpenDetour() {
-  REGENT_ASSIGN_OR_RETURN(Forwarder::Options options, MakeForwarderOptions(parts_));
-  const auto forwarding = [this, options]() mutable {
-    options.links = LinksToOthers(settings_, storage_.facts.identity.node_id, *node().directory().view());
-    return options;
-  };
-  const auto catch_up = [this](api::StatusDone done) {
-    node().AwaitState(api::Freshness::kLinearizable, MonotonicTime::max(), std::move(done));
-  };
-  detour_ = std::make_unique<Detour>(
-      Detour::Parts{.forwarding = forwarding,
-                    .set_clients_ahead = std::bind_front(&Node::SetClientsAhead, &node()),
-                    .catch_up = catch_up,
-                    .on_forwarding = [this](bool forwards) { metrics_.regent_forwarding.Set(forwards ? 1 : 0); }});
-  if (!WasSpare()) return absl::OkStatus();
-  options.links = MakeLinkOptions(settings_, storage_, parts_.seed, MakeCapacityMeter());
-  detour_->BeginWithoutData(std::move(options));
   return absl::OkStatus();
 }
 
@@ -276,14 +256,6 @@ void MemberServer::OpenBackups() {
 }
 
 absl::Status MemberServer::OpenFront(BoundAddresses addresses) {
-  api::ServiceOptions service_options;
-  service_options.max_request_bytes = settings_.max_request_bytes;
-  service_options.max_txn_ops = settings_.max_txn_ops;
-  service_options.request_timeout = api::kRequestTimeoutBase + 2 * settings_.election_timeout;
-  service_options.now = SteadyNow;
-  service_options.credentials = logins_.get();
-  service_options.is_peer_url = [](const std::string& text) { return ParseUrl(text).ok(); };
-  services_ = std::make_unique<api::Services>(life_->mover().backend(), service_options);
   OpenBackups();
   certificates_ = std::make_unique<CertificateWatch>(settings_, background_, UnixSeconds, metrics_);
   control_ = std::make_unique<ControlEndpoints>(
@@ -291,20 +263,21 @@ absl::Status MemberServer::OpenFront(BoundAddresses addresses) {
       certificates_.get(), &life_->archive(), std::bind_front(&UsageMonitor::Read, &usage_monitor_));
   archive_endpoints_ = std::make_unique<ArchiveEndpoints>(node().control(), life_->archive(), calls_, OpenBucket);
   undo_ = std::make_unique<UndoEndpoint>(
-      UndoParts{node(), life_->archive(), {*storage_.files, storage_.folder->snap_path() + "/undo"}});
+      UndoParts{node(), life_->archive(), {*storage_.files, storage_.folder->snap_path() + "/undo"}},
+      NewThreadWorker("undo", kUndoNiceness));
+  AddRoutes();
   status_metrics_ = std::make_unique<StatusMetrics>(node().control(), metrics_);
   metrics_.registry.BeforeScrape([this] { node().RefreshMetrics(); });
   CollectProcessMetrics(metrics_);
-  OpenEntrance();
-  if (IsKeyed(settings_) || WasSpare()) REGENT_RETURN_IF_ERROR(OpenDetour());
-  Front::Parts parts{.methods = detour_ != nullptr ? detour_->Wrap(services_->Methods()) : services_->Methods(),
+  REGENT_RETURN_IF_ERROR(OpenCalls());
+  Front::Parts parts{.methods = served_->ForClients(),
                      .health = node(),
                      .calls = calls_,
                      .client_addresses = std::move(addresses.clients),
                      .metrics_addresses = std::move(addresses.metrics),
                      .response_memory = parts_.response_memory,
                      .request_memory = parts_.request_memory};
-  parts.status = [this](const HttpRequest& request, HttpDone done) { control_->HandleRead(request, std::move(done)); };
+  parts.status = routes_.HandlerFor(Routes::Asker::kReader);
   parts.refresh_metrics = std::bind_front(&MemberServer::RefreshMetrics, this);
   REGENT_ASSIGN_OR_RETURN(front_, Front::Open(settings_, std::move(parts), metrics_));
   PublishMember(storage_, metrics_);
@@ -338,20 +311,22 @@ bool MemberServer::Stop() {
 }
 
 void MemberServer::StopNode() {
-  if (services_->WithdrawContenders().wait_for(api::kRequestTimeoutBase) != std::future_status::ready)
+  if (served_->services().WithdrawContenders().wait_for(api::kRequestTimeoutBase) != std::future_status::ready)
     LOG(WARNING) << "cannot remove the keys of waiting Lock and Campaign calls: they stay until their leases expire";
   entrance_->Shutdown();
-  if (detour_ != nullptr) detour_->Stop();
+  forwarding_.Stop();
+  served_->StopForwarding();
   logins_->Stop();
   std::promise<void> stopped;
   node().Stop([&stopped] { stopped.set_value(); });
   stopped.get_future().wait();
   life_->mover().Stop();
-  source_.Stop();
+  grpc_.Stop();
 }
 
 bool MemberServer::StopThreads() {
-  for (ThreadLoop* loop : {&raft_loop_, &log_loop_, &apply_loop_, &watch_loop_}) loop->Stop();
+  for (ThreadLoop* loop : {&raft_loop_, &log_loop_, &apply_loop_, &watch_loop_, &forwarding_}) loop->Stop();
+  grpc_.Stop();
   life_->StopArchive();
   const bool is_complete = backups_ == nullptr || backups_->Stop(kBackupPatience);
   LOG_IF(WARNING, !is_complete) << "the disk of --backup-dir does not respond: stopping without waiting for it";

@@ -79,8 +79,8 @@ uint64_t UsableMemoryBytes(const Settings& settings) {
 void FitIntoMemory(const Settings& settings, NodeOptions& options) {
   const MemoryPlan memory = PlanMemory(settings);
   options.raft.memory_tail_bytes_max = memory.Share(options.raft.memory_tail_bytes_max);
-  for (size_t* bytes :
-       {&options.watch.recent_bytes_max, &options.watch.waiting_bytes_max, &options.watch.kept_bytes_max})
+  for (size_t* bytes : {&options.watch.recent_bytes_max, &options.watch.waiting_bytes_max,
+                        &options.watch.kept_bytes_max, &options.named_writes_bytes_max})
     *bytes = memory.Share(*bytes);
   // The transport holds a copy for each follower that is slow.
   options.raft.in_flight_bytes_max =
@@ -96,6 +96,11 @@ void FitIntoMemory(const Settings& settings, NodeOptions& options) {
 }
 
 }  // namespace
+
+UpstreamLimits MakeUpstreamLimits(const Settings& settings, std::shared_ptr<const ResponseMemory> responses) {
+  const uint64_t usable = UsableMemoryBytes(settings);
+  return {.call_bytes_max = usable / 4, .response_bytes_max = usable / 3, .responses = std::move(responses)};
+}
 
 std::function<Capacity()> MakeCapacityMeter() {
   return [meter = std::make_shared<MachineLoadMeter>()] {

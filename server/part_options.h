@@ -5,6 +5,7 @@
 
 #include "server/config/memory_plan.h"
 #include "server/config/settings.h"
+#include "server/forward/upstream.h"
 #include "server/replica/node_options.h"
 #include "server/start/node_storage.h"
 #include "storage/disk/data_folder.h"
@@ -23,6 +24,8 @@ StorageParts MakeStorageParts(const Settings& settings, int64_t quota_bytes, std
 
 // Adds what depends on the memory and the load of this machine.
 void FitToMachine(const Settings& settings, NodeOptions& options);
+
+UpstreamLimits MakeUpstreamLimits(const Settings& settings, std::shared_ptr<const ResponseMemory> responses);
 
 // The function returns the memory and the load of this machine, without the disk space. From any thread.
 std::function<Capacity()> MakeCapacityMeter();

@@ -186,6 +186,8 @@ absl::Status ErrTooMuchWork(int64_t keys_max) {
 
 absl::Status ErrMoving() { return absl::Status(Code::kUnavailable, "etcdserver: the data is being moved"); }
 
+absl::Status ErrWriteNotRun() { return absl::Status(Code::kUnavailable, "regent: the forwarded write had no effect"); }
+
 absl::Status ErrEventRefused() {
   return absl::Status(Code::kResourceExhausted,
                       "etcdserver: Kubernetes events are refused, because the store has reached 80% of its quota: "

@@ -117,6 +117,9 @@ absl::Status ErrEventRefused();
 // A live move has refused a call without any effect, or has ended a stream, because the other side has or gets the newest data.
 absl::Status ErrMoving();
 
+// Between nodes: a named write has no effect, and never will.
+absl::Status ErrWriteNotRun();
+
 // Errors of etcd's RPC library (grpc-go), which clients and tests also see.
 absl::Status ErrCallCanceled();            // the client cancelled or disconnected: "context canceled"
 absl::Status ErrCallDeadlineExceeded();    // the client's deadline passed: "context deadline exceeded"

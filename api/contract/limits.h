@@ -41,6 +41,9 @@ inline constexpr int64_t kLeaseTtlSecondsMax = 9'000'000'000;
 
 // The server gives up on a request after this time plus two election timeouts, or earlier at the client's deadline.
 inline constexpr std::chrono::milliseconds kRequestTimeoutBase{5000};
+constexpr std::chrono::nanoseconds RequestTimeout(std::chrono::nanoseconds election_timeout) {
+  return kRequestTimeoutBase + 2 * election_timeout;
+}
 
 // --quota-backend-bytes.
 inline constexpr int64_t kQuotaBytesDefault = 2LL * 1024 * 1024 * 1024;

@@ -1,6 +1,5 @@
 #include "api/contract/permissions.h"
 
-#include <array>
 #include <memory>
 #include <set>
 #include <variant>
@@ -10,64 +9,6 @@
 
 namespace regent::api {
 namespace {
-
-using RuleKind = MethodRule::Kind;
-using RuleUsers = MethodRule::Users;
-
-constexpr auto kMethodRules = std::to_array<MethodRule>({
-    {"/etcdserverpb.KV/Range", RuleKind::kByRequest},
-    {"/etcdserverpb.KV/RangeStream", RuleKind::kByRequest},
-    {"/etcdserverpb.KV/Put", RuleKind::kByRequest},
-    {"/etcdserverpb.KV/DeleteRange", RuleKind::kByRequest},
-    {"/etcdserverpb.KV/Txn", RuleKind::kByRequest},
-    {"/etcdserverpb.KV/Compact", RuleKind::kRoot, RuleUsers::kCluster},
-    {"/etcdserverpb.Watch/Watch", RuleKind::kByRequest, RuleUsers::kCluster},
-    {"/etcdserverpb.Lease/LeaseGrant", RuleKind::kUser, RuleUsers::kCluster},
-    {"/etcdserverpb.Lease/LeaseRevoke", RuleKind::kUser, RuleUsers::kCluster},
-    {"/etcdserverpb.Lease/LeaseTimeToLive", RuleKind::kUser},
-    {"/etcdserverpb.Lease/LeaseLeases", RuleKind::kUser},
-    {"/etcdserverpb.Lease/LeaseKeepAlive", RuleKind::kByRequest, RuleUsers::kCluster},
-    {"/etcdserverpb.Cluster/MemberList", RuleKind::kUser},
-    {"/etcdserverpb.Cluster/MemberAdd", RuleKind::kRoot, RuleUsers::kCluster},
-    {"/etcdserverpb.Cluster/MemberRemove", RuleKind::kRoot, RuleUsers::kCluster},
-    {"/etcdserverpb.Cluster/MemberUpdate", RuleKind::kRoot, RuleUsers::kCluster},
-    {"/etcdserverpb.Cluster/MemberPromote", RuleKind::kRoot, RuleUsers::kCluster},
-    {"/etcdserverpb.Maintenance/Status", RuleKind::kUser, RuleUsers::kAny},
-    {"/etcdserverpb.Maintenance/Defragment", RuleKind::kRoot, RuleUsers::kAny},
-    {"/etcdserverpb.Maintenance/Alarm", RuleKind::kByRequest, RuleUsers::kCluster},
-    {"/etcdserverpb.Maintenance/Hash", RuleKind::kRoot},
-    {"/etcdserverpb.Maintenance/HashKV", RuleKind::kRoot},
-    {"/etcdserverpb.Maintenance/Snapshot", RuleKind::kRoot},
-    {"/etcdserverpb.Maintenance/MoveLeader", RuleKind::kRoot},
-    {"/etcdserverpb.Maintenance/Downgrade", RuleKind::kRoot, RuleUsers::kCluster},
-    {"/etcdserverpb.Auth/Authenticate", RuleKind::kOpen},
-    {"/etcdserverpb.Auth/AuthStatus", RuleKind::kByRequest},
-    {"/etcdserverpb.Auth/AuthEnable", RuleKind::kByRequest},
-    {"/etcdserverpb.Auth/AuthDisable", RuleKind::kByRequest},
-    {"/etcdserverpb.Auth/UserAdd", RuleKind::kByRequest},
-    {"/etcdserverpb.Auth/UserGet", RuleKind::kByRequest},
-    {"/etcdserverpb.Auth/UserList", RuleKind::kByRequest},
-    {"/etcdserverpb.Auth/UserDelete", RuleKind::kByRequest},
-    {"/etcdserverpb.Auth/UserChangePassword", RuleKind::kByRequest},
-    {"/etcdserverpb.Auth/UserGrantRole", RuleKind::kByRequest},
-    {"/etcdserverpb.Auth/UserRevokeRole", RuleKind::kByRequest},
-    {"/etcdserverpb.Auth/RoleAdd", RuleKind::kByRequest},
-    {"/etcdserverpb.Auth/RoleGet", RuleKind::kByRequest},
-    {"/etcdserverpb.Auth/RoleList", RuleKind::kByRequest},
-    {"/etcdserverpb.Auth/RoleDelete", RuleKind::kByRequest},
-    {"/etcdserverpb.Auth/RoleGrantPermission", RuleKind::kByRequest},
-    {"/etcdserverpb.Auth/RoleRevokePermission", RuleKind::kByRequest},
-    {"/v3lockpb.Lock/Lock", RuleKind::kByRequest},
-    {"/v3lockpb.Lock/Unlock", RuleKind::kByRequest},
-    {"/v3electionpb.Election/Campaign", RuleKind::kByRequest},
-    {"/v3electionpb.Election/Proclaim", RuleKind::kByRequest},
-    {"/v3electionpb.Election/Leader", RuleKind::kByRequest},
-    {"/v3electionpb.Election/Observe", RuleKind::kByRequest},
-    {"/v3electionpb.Election/Resign", RuleKind::kByRequest},
-    {"/grpc.health.v1.Health/Check", RuleKind::kOpen, RuleUsers::kAny},
-    {"/grpc.health.v1.Health/List", RuleKind::kOpen, RuleUsers::kAny},
-    {"/grpc.health.v1.Health/Watch", RuleKind::kOpen, RuleUsers::kAny},
-});
 
 bool IsRoot(const AuthState& state, const Identity& caller) { return Authorize(state, caller, Need::kRoot).ok(); }
 
@@ -165,19 +106,10 @@ absl::Status Authorize(const AuthState& state, const Identity& caller, Need need
   return user->HasRole(kRootName) || keys.Covers(key, range_end) ? absl::OkStatus() : ErrPermissionDenied();
 }
 
-std::span<const MethodRule> AllMethodRules() { return kMethodRules; }
-
-std::optional<MethodRule> RuleOf(std::string_view path) {
-  for (const MethodRule& rule : kMethodRules) {
-    if (rule.path == path) return rule;
-  }
-  return std::nullopt;
-}
-
 absl::Status AuthorizeMethod(const AuthState& state, const Identity& caller, const std::optional<MethodRule>& rule) {
   if (!rule.has_value()) return ErrPermissionDenied();
-  if (rule->kind == RuleKind::kUser) return Authorize(state, caller, Need::kUser);
-  return rule->kind == RuleKind::kRoot ? Authorize(state, caller, Need::kRoot) : absl::OkStatus();
+  if (rule->kind == MethodRule::Kind::kUser) return Authorize(state, caller, Need::kUser);
+  return rule->kind == MethodRule::Kind::kRoot ? Authorize(state, caller, Need::kRoot) : absl::OkStatus();
 }
 
 absl::Status AuthorizeWrite(const AuthState& state, const Identity& caller, const WriteRequest& request,

@@ -14,6 +14,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "api/contract/auth_state.h"
+#include "api/contract/methods.h"
 #include "api/contract/requests.h"
 
 namespace regent::api {
@@ -30,26 +31,6 @@ enum class Need : uint8_t {
 absl::Status Authorize(const AuthState& state, const Identity& caller, Need need, std::string_view key = {},
                        std::string_view range_end = {});
 
-// What a method needs before its handler runs.
-struct MethodRule {
-  enum class Kind : uint8_t {
-    kOpen,
-    kUser,
-    kRoot,
-    kByRequest,  // the handler or the state machine calls one of the functions below
-  };
-  // How new the users and roles of a member must be, after its start, before it decides.
-  enum class Users : uint8_t {
-    kAny,      // the call reveals no keys, and operators need it on a member without a quorum
-    kOwn,      // as before the start. The call shows only data of that time, or is checked again later
-    kCluster,  // as in the cluster. The effect of the call would outlast the member's catching up
-  };
-  std::string_view path;
-  Kind kind = Kind::kRoot;
-  Users users = Users::kOwn;
-};
-std::optional<MethodRule> RuleOf(std::string_view path);
-std::span<const MethodRule> AllMethodRules();
 // A method without a rule is refused, even to root.
 absl::Status AuthorizeMethod(const AuthState& state, const Identity& caller, const std::optional<MethodRule>& rule);
 

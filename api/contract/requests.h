@@ -266,6 +266,7 @@ inline const char* IncidentName(IncidentRequest::Kind kind) {
 struct Identity {
   std::string user;
   uint64_t revision = 0;  // the AuthState::revision at which the credentials were valid; 0: the caller has shown none
+  WriteName name = {};    // of a forwarded write; also without authentication
   bool operator==(const Identity&) const = default;
 };
 

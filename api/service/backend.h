@@ -209,6 +209,21 @@ class Backend : public Health {
   // index unless every range is serializable.
   virtual void ReadTxn(TxnRequest request, MonotonicTime deadline, Done<TxnResult> done) = 0;
 
+  // The same three for a client, whose call lives until `done` has run. A backend that asks another server stops when the client
+  // has gone, and may let the transfer of a large response outlast `deadline`.
+  virtual void RangeFor(const Call& /*client*/, RangeRequest&& request, MonotonicTime deadline,
+                        Done<RangeResult>&& done) {
+    Range(std::move(request), deadline, std::move(done));
+  }
+  virtual void OpenRangeFor(const Call& /*client*/, RangeRequest&& request, MonotonicTime deadline,
+                            Done<std::unique_ptr<SlicedRange>>&& done) {
+    OpenRange(std::move(request), deadline, std::move(done));
+  }
+  virtual void ReadTxnFor(const Call& /*client*/, TxnRequest&& request, MonotonicTime deadline,
+                          Done<TxnResult>&& done) {
+    ReadTxn(std::move(request), deadline, std::move(done));
+  }
+
   virtual void LeaseKeepAlive(LeaseId id, Done<LeaseKeepAliveResult> done) = 0;
   virtual void LeaseTimeToLive(LeaseId id, bool keys, Done<LeaseTimeToLiveResult> done) = 0;
   virtual void LeaseLeases(Done<LeaseLeasesResult> done) = 0;

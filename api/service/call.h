@@ -85,8 +85,12 @@ class Call {
   // Streams only: while the input is paused, flow control stops the client. Messages that are on their way still arrive.
   virtual void PauseInput(bool) {}
 
-  // Only for Method::watches_cancellation, and only inside its function: `cancelled` runs if the call ends unanswered.
-  virtual void WhenCancelled(const std::function<void()>& /*cancelled*/) {}
+  // Whether the client has gone, so that nobody waits for the answer. A unary call knows it only with
+  // Method::watches_cancellation.
+  virtual bool is_cancelled() const { return false; }
+
+  // Only a node that forwards the call gives it one.
+  virtual WriteName write_name() const { return {}; }
 };
 
 // One open stream. The engine owns it and destroys it after OnDone has returned.

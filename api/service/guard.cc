@@ -125,6 +125,8 @@ class WaitingStream : public std::enable_shared_from_this<WaitingStream> {
 
 Method Guard(ServiceContext& context, Method method) {
   Method guarded{.path = method.path, .kind = method.kind, .unary = nullptr, .stream = nullptr};
+  const MethodFacts* const facts = FactsOf(method.path);
+  guarded.watches_cancellation = facts != nullptr && facts->may_be_large;
   const auto shared = std::make_shared<const GuardedMethod>(
       GuardedMethod{.context = context, .inner = std::move(method), .rule = RuleOf(guarded.path)});
   if (guarded.kind == Method::Kind::kUnary) {

@@ -19,6 +19,7 @@ inline void ProposeFor(ServiceContext& context, const Call& call, WriteRequest r
     return context.backend().Reject(std::move(request), caller.status(),
                                     [done = std::move(done)](absl::Status why) mutable { done(std::move(why)); });
   }
+  caller->name = call.write_name();
   context.backend().ProposeAs(*std::move(caller), std::move(request), deadline, std::move(done));
 }
 

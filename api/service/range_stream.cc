@@ -120,8 +120,8 @@ class RangeStream : public StreamHandler {
     if (request.count_only || request.sort_target != SortTarget::kKey) return AskWhole(std::move(request));
     auto open = [&context = context_, sender = sender_](const std::shared_ptr<Call>& call, RangeRequest range,
                                                         ReadPermit<RangeRequest> permit) {
-      context.backend().OpenRange(
-          std::move(range), context.Deadline(*call),
+      context.backend().OpenRangeFor(
+          *call, std::move(range), context.Deadline(*call),
           [sender, permit = std::move(permit)](absl::StatusOr<std::unique_ptr<SlicedRange>> slices) mutable {
             if (!slices.ok()) return sender->call().Finish(slices.status());
             sender->Begin(*std::move(slices), std::move(permit));

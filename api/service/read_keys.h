@@ -65,15 +65,16 @@ void ReadKeys(ServiceContext& context, std::shared_ptr<Call> call, Request reque
   constexpr bool kIsRange = std::is_same_v<Request, RangeRequest>;
   using Result = absl::StatusOr<std::conditional_t<kIsRange, RangeResult, TxnResult>>;
   auto read = [&context, then](std::shared_ptr<Call> of, Request what, ReadPermit<Request> permit) {
-    const MonotonicTime deadline = context.Deadline(*of);
+    const Call& client = *of;
+    const MonotonicTime deadline = context.Deadline(client);
     auto done = [&context, then, of = std::move(of), permit = std::move(permit)](Result result) {
       const absl::Status confirmed = permit.Confirm(context, *of);
       then(*of, confirmed.ok() ? std::move(result) : Result(confirmed));
     };
     if constexpr (kIsRange) {
-      context.backend().Range(std::move(what), deadline, std::move(done));
+      context.backend().RangeFor(client, std::move(what), deadline, std::move(done));
     } else {
-      context.backend().ReadTxn(std::move(what), deadline, std::move(done));
+      context.backend().ReadTxnFor(client, std::move(what), deadline, std::move(done));
     }
   };
   WhenPermitted(context, std::move(call), std::move(request), std::move(read),

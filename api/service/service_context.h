@@ -33,7 +33,7 @@ namespace regent::api {
 struct ServiceOptions {
   size_t max_request_bytes = kMaxRequestBytesDefault;  // of a log entry
   size_t max_txn_ops = kMaxTxnOpsDefault;
-  std::chrono::steady_clock::duration request_timeout = kRequestTimeoutBase + std::chrono::seconds(2);
+  std::chrono::steady_clock::duration request_timeout = RequestTimeout(std::chrono::seconds(1));
   std::function<MonotonicTime()> now;  // required; services read no clock
   Credentials* credentials = nullptr;  // required; must outlive the services
   // Returns whether a URL is valid as a peer URL.

@@ -207,6 +207,8 @@ absl::StatusOr<std::string> ConfigurationJson(const api::MessageJson& printer, s
 absl::StatusOr<std::string> RequestJson(const api::MessageJson& printer, const storage::Command& command) {
   REGENT_ASSIGN_OR_RETURN(std::string json, std::visit(CommandPrinter(printer, command.leader_term), command.body));
   if (command.caller.revision != 0) json.insert(json.size() - 1, ",\"user\":" + JsonString(command.caller.user));
+  if (command.caller.name.id != 0)
+    json.insert(json.size() - 1, ",\"born\":" + std::to_string(command.caller.name.born));
   return json;
 }
 

@@ -57,15 +57,16 @@ std::string UnarchivedText(const ArchiveStatus& archive) {
 
 }  // namespace
 
-void ArchiveEndpoints::Handle(const HttpRequest& request, HttpDone done) {
-  const std::string route = request.method + " " + request.path;
-  if (route == "POST /archive/test" || route == "POST /archive/start") return Start(request, std::move(done));
-  if (route == "GET /archive/base")
-    return done(Answer(DescribeFirstBase(archive_.status().get(), request.Query("key"))));
-  if (route != "POST /archive/stop") {
-    return done(HttpResponse::Text(
-        404, "there is no " + Printable(route) + "; use POST for /archive/test, /archive/start and /archive/stop"));
-  }
+void ArchiveEndpoints::AddTo(Routes& routes) {
+  for (const char* path : {"/archive/test", "/archive/start"})
+    routes.Add({"POST", path, std::bind_front(&ArchiveEndpoints::Start, this)});
+  routes.Add({"GET", "/archive/base", [this](const HttpRequest& request, HttpDone done) {
+                done(Answer(DescribeFirstBase(archive_.status().get(), request.Query("key"))));
+              }});
+  routes.Add({"POST", "/archive/stop", std::bind_front(&ArchiveEndpoints::StopArchive, this)});
+}
+
+void ArchiveEndpoints::StopArchive(const HttpRequest& request, HttpDone done) {
   absl::StatusOr<std::chrono::nanoseconds> timeout = kArchiveStopTimeout;
   if (request.HasQuery("timeout")) timeout = ParseDuration(request.Query("timeout"));
   if (!timeout.ok()) return done(Answer({kExitNoAnswer, CauseOf(timeout.status())}));

@@ -18,7 +18,7 @@
 #include "server/archive/archive_control.h"
 #include "server/control/bucket_tester.h"
 #include "server/control/operator_commands.h"
-#include "server/rpc/http/http_message.h"
+#include "server/control/routes.h"
 
 namespace regent::server {
 
@@ -34,7 +34,7 @@ class ArchiveEndpoints {
   ArchiveEndpoints(ClusterControl& control, ArchiveControl& archive, Loop& loop, Open open)
       : control_(control), archive_(archive), loop_(loop), open_(std::move(open)) {}
 
-  void Handle(const HttpRequest& request, HttpDone done);
+  void AddTo(Routes& routes);
 
   // As BucketTester::Stop. Call it before the member stops.
   bool Stop(Duration patience) { return tester_.Stop(patience); }
@@ -46,6 +46,7 @@ class ArchiveEndpoints {
   };
 
   void Start(const HttpRequest& request, HttpDone done);
+  void StopArchive(const HttpRequest& request, HttpDone done);
   void Check(const SiteFile& site, BucketTester::Done done);
   absl::Status CheckSameArchive(const SiteFile& site) const;
   // `text` is the answer after a success.

@@ -1,5 +1,5 @@
 // Tests buckets for `regent archive start` in the server, whose user, sandbox and network are those of the archiver. The tests
-// block, so they run in turn on a thread of their own, which begins with the first one.
+// block, so they run in turn on a worker.
 //
 // Threads: any.
 #pragma once
@@ -12,7 +12,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "server/runtime/mutex.h"
-#include "server/runtime/pool.h"
+#include "server/runtime/worker.h"
 #include "storage/archive/bucket.h"
 
 namespace regent::server {
@@ -24,22 +24,20 @@ class BucketTester {
 
   static constexpr size_t kPendingMax = 4;
 
-  // Calls `done` on the thread, or at once if the test is refused: beyond kPendingMax, and after Stop.
+  // Calls `done` on the worker, or at once if the test is refused: beyond kPendingMax, and after Stop.
   void Test(std::shared_ptr<storage::Bucket> bucket, Done done);
 
-  // Cancels all tests, which then do not call `done`, and waits for them. False: a call hangs in the kernel, as on a dead
-  // network file system, so the process must end without destroying this object.
+  // Cancels all tests, which then do not call `done`. Otherwise as Worker::Stop.
   bool Stop(Duration patience);
 
  private:
-  absl::StatusOr<Pool*> Admit(const std::shared_ptr<storage::Bucket>& bucket);
+  absl::Status Admit(const std::shared_ptr<storage::Bucket>& bucket);
   bool IsStopped();
 
   Mutex mutex_;
-  Condition ended_;
   std::set<std::shared_ptr<storage::Bucket>> pending_ ABSL_GUARDED_BY(mutex_);
   bool is_stopped_ ABSL_GUARDED_BY(mutex_) = false;
-  std::unique_ptr<Pool> thread_ ABSL_GUARDED_BY(mutex_);
+  const std::shared_ptr<Worker> worker_ = NewThreadWorker("bucket-test");
 };
 
 }  // namespace regent::server

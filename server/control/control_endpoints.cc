@@ -36,6 +36,10 @@ std::string NodeOf(const HttpRequest& request) {
   return std::string(request.Query("node").empty() ? request.Header(kAskedNode).value_or("") : request.Query("node"));
 }
 
+OperatorCommands::Confirmed ConfirmationIn(const HttpRequest& request) {
+  return request.HasQuery("yes") ? OperatorCommands::Confirmed::kYes : OperatorCommands::Confirmed::kNo;
+}
+
 absl::StatusOr<const MemberStatus*> MemberOf(const HttpRequest& request, const ClusterStatus& status) {
   if (const std::string node = NodeOf(request); !node.empty()) return FindMember(status, node);
   for (const MemberStatus& member : status.members) {
@@ -98,12 +102,6 @@ HttpResponse WithExit(int exit_code, std::string type, std::string body) {
           std::move(body)};
 }
 
-HttpResponse RefuseMethod(std::string allowed) {
-  HttpResponse response = HttpResponse::Text(405, "use the method " + allowed);
-  response.headers.emplace_back("Allow", std::move(allowed));
-  return response;
-}
-
 HttpResponse Answer(const CommandAnswer& answer) {
   // A refusal is a single line, and usually quotes the request.
   const std::string text = answer.exit_code == kExitNoAnswer ? Printable(answer.text) : answer.text;
@@ -113,31 +111,23 @@ HttpResponse Answer(const CommandAnswer& answer) {
   return response;
 }
 
-void ControlEndpoints::HandleRead(const HttpRequest& request, HttpDone done) {
-  if (request.method != "GET" && request.method != "HEAD") return done(RefuseMethod("GET"));
-  if (request.HasQuery("wait")) return done(Refuse("only the control socket supports wait"));
-  Status(request, std::move(done));
-}
-
-void ControlEndpoints::Handle(const HttpRequest& request, HttpDone done) {
-  const std::string& path = request.path;
-  if (path == "/status" || (path == "/" && request.IsFromBrowser())) {
-    if (request.method != "GET" && request.method != "HEAD") return done(RefuseMethod("GET"));
-    return request.HasQuery("wait") ? Await(request, std::move(done)) : StatusAfterStart(request, std::move(done));
+void ControlEndpoints::AddTo(Routes& routes) {
+  const auto status = [this](const HttpRequest& request, HttpDone done) {
+    request.HasQuery("wait") ? Await(request, std::move(done)) : StatusAfterStart(request, std::move(done));
+  };
+  for (const char* path : {"/status", "/"}) {
+    routes.Add({"GET, HEAD", path, status});
+    routes.Add({"GET, HEAD", path, std::bind_front(&ControlEndpoints::Status, this), nullptr, Routes::Asker::kReader});
   }
-  if (path == "/backup") return Backup(request, std::move(done));
-  if (path == "/drain" || path == "/undrain" || path == "/remove" || path == "/set" || path == "/recover" ||
-      path == "/confirm" || path == "/token" || path == "/token/revoke") {
-    return request.method == "POST" ? Change(request, std::move(done)) : done(RefuseMethod("POST"));
-  }
-  done(HttpResponse::Text(404, "there is no " + Printable(path) +
-                                   "; the paths are /status, /drain, /undrain, /remove, /set, /token, /token/revoke, "
-                                   "/archive/start, /archive/stop, /backup, /usage, /metrics, /confirm and /recover"));
+  routes.Add({"GET, POST", "/backup", std::bind_front(&ControlEndpoints::Backup, this)});
+  AddCommands(routes);
 }
 
 void ControlEndpoints::Status(const HttpRequest& request, HttpDone done) {
-  control_.ReadStatus(
-      [this, request, done = std::move(done)](const ClusterStatus& status) mutable { done(Render(request, status)); });
+  if (request.HasQuery("wait")) return done(Refuse("only the control socket supports wait"));
+  control_.ReadStatus([this, request, done = std::move(done)](const ClusterStatus& status) mutable {
+    loop_.Post([this, request, status, done = std::move(done)]() mutable { done(Render(request, status)); });
+  });
 }
 
 // A node that has just started has not heard from the others yet, and would report that there is no quorum.
@@ -211,22 +201,34 @@ void ControlEndpoints::Await(const HttpRequest& request, HttpDone done) {
       });
 }
 
-void ControlEndpoints::Change(const HttpRequest& request, HttpDone done) {
-  auto answer = [done = std::move(done)](const CommandAnswer& result) mutable { done(Answer(result)); };
-  absl::StatusOr<std::chrono::nanoseconds> timeout = kTimeoutDefault;
-  if (request.HasQuery("timeout")) timeout = ParseDuration(request.Query("timeout"));
-  if (!timeout.ok()) return answer({kExitNoAnswer, std::string(timeout.status().message())});
-  const std::string node = NodeOf(request);
-  if (request.path == "/drain") return commands_.Drain(node, *timeout, std::move(answer));
-  if (request.path == "/undrain") return commands_.Undrain(node, std::move(answer));
-  if (request.path == "/confirm") return commands_.Confirm(std::move(answer));
-  if (request.path == "/set") return Set(request, std::move(answer));
-  if (request.path == "/token") return Token(request, std::move(answer));
-  if (request.path == "/token/revoke") return RevokeTokens(control_, loop_, std::move(answer));
-  const auto confirmed = request.HasQuery("yes") ? OperatorCommands::Confirmed::kYes : OperatorCommands::Confirmed::kNo;
-  if (request.path == "/recover") return BeginRecovery(confirmed, std::move(answer));
-  if (request.Query("node").empty()) return answer({kExitNoAnswer, "name the node to remove"});
-  commands_.Remove(node, *timeout, confirmed, std::move(answer));
+void ControlEndpoints::AddCommands(Routes& routes) {
+  using Done = OperatorCommands::Done;
+  const auto add = [&routes](std::string_view path, std::function<void(const HttpRequest&, Duration, Done)> run) {
+    const auto handle = [run = std::move(run)](const HttpRequest& request, HttpDone done) {
+      absl::StatusOr<std::chrono::nanoseconds> timeout = kTimeoutDefault;
+      if (request.HasQuery("timeout")) timeout = ParseDuration(request.Query("timeout"));
+      if (!timeout.ok()) return done(Refuse(std::string(timeout.status().message())));
+      run(request, *timeout, [done = std::move(done)](const CommandAnswer& result) mutable { done(Answer(result)); });
+    };
+    routes.Add({"POST", path, handle});
+  };
+  add("/drain", [this](const HttpRequest& request, Duration timeout, Done done) {
+    commands_.Drain(NodeOf(request), timeout, std::move(done));
+  });
+  add("/undrain",
+      [this](const HttpRequest& request, Duration, Done done) { commands_.Undrain(NodeOf(request), std::move(done)); });
+  add("/remove", [this](const HttpRequest& request, Duration timeout, Done done) {
+    if (request.Query("node").empty()) return done({kExitNoAnswer, "name the node to remove"});
+    commands_.Remove(NodeOf(request), timeout, ConfirmationIn(request), std::move(done));
+  });
+  add("/set", [this](const HttpRequest& request, Duration, Done done) { Set(request, std::move(done)); });
+  add("/token", [this](const HttpRequest& request, Duration, Done done) { Token(request, std::move(done)); });
+  add("/token/revoke",
+      [this](const HttpRequest&, Duration, Done done) { RevokeTokens(control_, loop_, std::move(done)); });
+  add("/confirm", [this](const HttpRequest&, Duration, Done done) { commands_.Confirm(std::move(done)); });
+  add("/recover", [this](const HttpRequest& request, Duration, Done done) {
+    BeginRecovery(ConfirmationIn(request), std::move(done));
+  });
 }
 
 void ControlEndpoints::BeginRecovery(OperatorCommands::Confirmed confirmed, OperatorCommands::Done done) {
@@ -258,11 +260,9 @@ void ControlEndpoints::Token(const HttpRequest& request, OperatorCommands::Done 
 }
 
 void ControlEndpoints::Backup(const HttpRequest& request, HttpDone done) {
-  const bool is_list = request.method == "GET";
-  if (!is_list && request.method != "POST") return done(RefuseMethod("GET, POST"));
   if (backups_ == nullptr) return done(Answer(WhyNoBackups()));
   const BackupForm form = request.Query("format") == "json" ? BackupForm::kJson : BackupForm::kText;
-  if (is_list) return done(Answer(DescribeBackups(backups_->status(), form)));
+  if (request.method == "GET") return done(Answer(DescribeBackups(backups_->status(), form)));
   backups_->Make([form, done = std::move(done)](const absl::StatusOr<MadeBackup>& made) mutable {
     done(Answer(DescribeBackup(made, form)));
   });

@@ -29,6 +29,7 @@
 
 #include "server/control/certificate_watch.h"
 #include "server/control/operator_commands.h"
+#include "server/control/routes.h"
 #include "server/control/usage_status.h"
 #include "server/members/backup_control.h"
 #include "server/members/cluster_status.h"
@@ -42,7 +43,6 @@ inline constexpr char kAskedNode[] = "regent-asked-node";
 // The response of a command.
 HttpResponse Answer(const CommandAnswer& answer);
 HttpResponse WithExit(int exit_code, std::string type, std::string body);  // `type` is the content type
-HttpResponse RefuseMethod(std::string allowed);
 
 class ControlEndpoints {
  public:
@@ -65,15 +65,13 @@ class ControlEndpoints {
         commands_(control, loop, archive),
         begun_(loop.Now()) {}
 
-  // For HttpHandler. Neither function blocks, and both may be called from any thread.
-  void Handle(const HttpRequest& request, HttpDone done);      // everything
-  void HandleRead(const HttpRequest& request, HttpDone done);  // only what is safe for everyone who can read metrics
+  void AddTo(Routes& routes);
 
  private:
   void Status(const HttpRequest& request, HttpDone done);
   void StatusAfterStart(const HttpRequest& request, HttpDone done);
   void Await(const HttpRequest& request, HttpDone done);
-  void Change(const HttpRequest& request, HttpDone done);
+  void AddCommands(Routes& routes);
   void Set(const HttpRequest& request, OperatorCommands::Done done);
   void Token(const HttpRequest& request, OperatorCommands::Done done);
   void Backup(const HttpRequest& request, HttpDone done);

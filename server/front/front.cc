@@ -52,7 +52,7 @@ HttpEndpoints::Options MakeHttpOptions(const Settings& settings) {
                                    .storage = api::kStorageVersion,
                                    .regent = std::string(kRegentVersion)};
   };
-  options.request_timeout = api::kRequestTimeoutBase + 2 * settings.election_timeout;
+  options.request_timeout = api::RequestTimeout(settings.election_timeout);
   options.cors = settings.cors;
   options.host_whitelist = settings.host_whitelist;
   options.command_line = settings.command_line;

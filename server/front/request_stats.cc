@@ -14,6 +14,7 @@
 #include "api/contract/request_text.h"
 #include "api/contract/wire.h"
 #include "api/service/decode.h"
+#include "api/service/wrapped_call.h"
 #include "server/front/trace_id.h"
 #include "server/runtime/clock.h"
 #include "server/runtime/json_log.h"
@@ -106,10 +107,10 @@ Volume VolumeOf(Kind kind, const api::WireMessage& answer) {
   return volume;
 }
 
-class MeasuredCall final : public api::Call {
+class MeasuredCall final : public api::WrappedCall {
  public:
   MeasuredCall(std::shared_ptr<api::Call> call, const std::string& path, std::string_view request, Duration expected)
-      : call_(std::move(call)), path_(path), expected_(expected), begun_(SteadyNow()) {
+      : WrappedCall(std::move(call)), path_(path), expected_(expected), begun_(SteadyNow()) {
     if (request.size() <= kKeptRequestBytesMax) {
       request_ = request;
     } else {
@@ -117,12 +118,6 @@ class MeasuredCall final : public api::Call {
     }
   }
 
-  std::optional<std::string_view> Metadata(std::string_view key) const override { return call_->Metadata(key); }
-  api::MonotonicTime deadline() const override { return call_->deadline(); }
-  std::string_view peer() const override { return call_->peer(); }
-  std::string_view certificate_name() const override { return call_->certificate_name(); }
-  size_t unsent_bytes() const override { return call_->unsent_bytes(); }
-  void WhenCancelled(const std::function<void()>& cancelled) override { call_->WhenCancelled(cancelled); }
   void Send(api::WireMessage message) override { answer_ = std::move(message); }
   void SendFrom(std::unique_ptr<api::MessageSource> source) override { source_ = std::move(source); }
   void Finish(absl::Status status) override {
@@ -162,7 +157,6 @@ class MeasuredCall final : public api::Call {
                  << TraceId{Metadata("traceparent").value_or("")};
   }
 
-  const std::shared_ptr<api::Call> call_;
   const std::string& path_;  // owned by the method, which outlives its calls
   const Duration expected_;
   const MonotonicTime begun_;

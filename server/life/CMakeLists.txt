@@ -1,1 +1,1 @@
-regent_library(regent_life DEPS regent_archive regent_move regent_start regent_node regent_links regent_control)
+regent_library(regent_life DEPS regent_archive regent_move regent_start regent_node regent_forward regent_service regent_control)

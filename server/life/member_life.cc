@@ -89,6 +89,12 @@ void MemberLife::CreateArchiver(uint64_t seed) {
 }
 
 void MemberLife::CreateMover(uint64_t seed, Duration request_timeout, bool compacts) {
+  const auto rank = [this] {
+    const std::shared_ptr<const ClusterView> cluster = node_->directory().view();
+    return std::ranges::count_if(cluster->members, [this](const api::Member& member) {
+      return member.id < parts_.storage.facts.identity.node_id;
+    });
+  };
   mover_ = std::make_unique<Mover>(MoveParts{.options = parts_.move,
                                              .node = *node_,
                                              .control = node_->control(),
@@ -101,6 +107,7 @@ void MemberLife::CreateMover(uint64_t seed, Duration request_timeout, bool compa
                                              .request_timeout = request_timeout,
                                              .compacts = compacts,
                                              .seed = seed,
+                                             .rank = rank,
                                              .unix_seconds = [this] { return host_.UnixSeconds(); },
                                              .command_format = [this] { return node_->command_format(); },
                                              .led_term = [this] { return node_->led_term(); },

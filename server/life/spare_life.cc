@@ -4,9 +4,9 @@
 
 #include "api/contract/hexadecimal.h"
 #include "server/config/version.h"
+#include "server/life/role_rules.h"
 #include "server/peer/address_rules.h"
 #include "server/runtime/json_log.h"
-#include "server/spare/role_rules.h"
 #include "server/start/joining_node.h"
 
 namespace regent::server {
@@ -53,16 +53,16 @@ MemberLinks::Options SpareLife::Connect(MemberLinks::Options options) {
   return options;
 }
 
-void SpareLife::Start(MemberLinks& links, std::vector<PeerUrl> listen) {
+void SpareLife::Start(MemberLinks& links, MemberLinks::Options options, std::vector<PeerUrl> listen) {
   links_ = &links;
   parts_.lifetime.SetRole(
       {.node_id = file_.node_id, .is_spare = true, .last = [this] { return LastKnowledge{CurrentFile()}; }});
+  links.Start(Connect(std::move(options)));
   absl::StatusOr<std::unique_ptr<SpareWitness>> witness =
       SpareWitness::Open(settings_, parts_.storage, std::move(listen), links, parts_.metrics);
   LOG_IF(WARNING, !witness.ok()) << "this spare cannot tell returning members of a later history: " << witness.status();
   if (witness.ok()) witness_ = *std::move(witness);
   parts_.loop.PostAfter(kAskAfter * settings_.election_timeout, [this] { Watch(); });
-  links.Start();
 }
 
 void SpareLife::Stop() {

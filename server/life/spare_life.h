@@ -1,7 +1,7 @@
 // A spare from the end of its start to the end of its process, without its clients. The server and the simulation both run it.
 //
 // It keeps the member file up to date, deletes the data of its time as a member when the cluster has enough copies, and reports
-// when it is called or removed (server/spare/role_rules.h). If no member accepts it, it asks as a node that joins would.
+// when it is called or removed (server/life/role_rules.h). If no member accepts it, it asks as a node that joins would.
 //
 // Owner: the loop in Parts, which waits for the disk. Stop that, and drain the host's questions, before this is destroyed.
 #pragma once
@@ -11,8 +11,8 @@
 #include <memory>
 #include <vector>
 
+#include "server/forward/member_links.h"
 #include "server/life/spare_witness.h"
-#include "server/spare/member_links.h"
 #include "server/start/applicant.h"
 #include "server/start/ending.h"
 #include "server/start/node_storage.h"
@@ -42,14 +42,13 @@ class SpareLife {
 
   SpareLife(const Parts& parts, Events events);
 
-  // The next three run on any thread. Adds this object's part to the options of its links.
-  MemberLinks::Options Connect(MemberLinks::Options options);
-  // Binds `listen`, and starts the links.
-  void Start(MemberLinks& links, std::vector<PeerUrl> listen);
+  // Both run on any thread. Binds `listen`, and starts the links.
+  void Start(MemberLinks& links, MemberLinks::Options options, std::vector<PeerUrl> listen);
   // Closes the peer port. Nothing is reported or written afterwards.
   void Stop();
 
  private:
+  MemberLinks::Options Connect(MemberLinks::Options options);
   void OnAnswer(const SpareAnswer& answer);
   void Watch();
   void AskCluster();

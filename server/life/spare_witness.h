@@ -7,8 +7,8 @@
 
 #include "absl/status/statusor.h"
 #include "server/config/settings.h"
+#include "server/forward/member_links.h"
 #include "server/peer/tcp_transport.h"
-#include "server/spare/member_links.h"
 #include "server/start/node_storage.h"
 
 namespace regent::server {

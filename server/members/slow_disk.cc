@@ -37,7 +37,8 @@ bool IsDiskSlow(const DiskFacts& facts, MonotonicTime now) {
 
 void SlowDisk::Tick() {
   const MonotonicTime now = replica_.seams.raft_loop.Now();
-  if (Measure(now)) {
+  is_slow_now_ = Measure(now);
+  if (is_slow_now_) {
     if (!std::exchange(slow_at_, now).has_value()) Announce();
     return HandOver(now);
   }

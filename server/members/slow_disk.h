@@ -37,6 +37,7 @@ class SlowDisk {
   // Call it at every heartbeat interval. Reports changes to NodeOptions::on_slow_disk.
   void Tick();
   bool holds_up_clients() const { return slow_at_.has_value(); }
+  bool is_slow_now() const { return is_slow_now_; }
 
  private:
   bool Measure(MonotonicTime now) const;
@@ -46,7 +47,8 @@ class SlowDisk {
   Replica& replica_;
   const MemberReports& reports_;
   std::optional<MonotonicTime> slow_at_;  // the last time
-  MonotonicTime hand_over_at_;            // not earlier
+  bool is_slow_now_ = false;
+  MonotonicTime hand_over_at_;  // not earlier
 };
 
 }  // namespace regent::server

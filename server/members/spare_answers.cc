@@ -31,17 +31,23 @@ void SpareAnswers::OnReport(std::string key, SpareReport report, SpareDone done)
 
 SpareAnswer SpareAnswers::Answer(const ClusterView& cluster, uint64_t id, const SpareReport& report) const {
   const VotersView view = parts_.views.Voters(cluster);
+  const bool is_able = parts_.replica.ready.load() && view.leader != raft::kNobody &&
+                       parts_.reports.Judge({parts_.replica.options.member_id}).able && !parts_.slow_disk.is_slow_now();
   SpareAnswer answer{.is_member = FindMember(cluster.members, id) != nullptr,
                      .zone = cluster.settings.Of(id).zone(),
-                     .serves = parts_.replica.ready.load() && view.leader != raft::kNobody &&
-                               parts_.reports.Judge({parts_.replica.options.member_id}).able &&
-                               !parts_.slow_disk.holds_up_clients(),
+                     .serves = is_able && !parts_.slow_disk.holds_up_clients(),
                      .failure_tolerance = static_cast<uint64_t>(std::max(0, parts_.views.ToleranceOf(view))),
                      .healing = cluster.healing,
                      .has_auth = parts_.replica.seams.state_machine.auth()->enabled,
                      .is_downgraded = cluster.settings.is_downgraded,
                      .alarms = cluster.alarms,
                      .history = cluster.history};
+  answer.recovers = is_able && !answer.serves;
+  // A write that may go to the source of a move leaves no trace in the log. Only an empty store can begin one.
+  const storage::StateMachine& store = parts_.replica.seams.state_machine;
+  if (parts_.replica.applier.command_format() >= storage::kNamedWritesFormat && store.view()->revision().value > 1 &&
+      store.move_record() == nullptr)
+    answer.applied = parts_.replica.applier.applied().value;
   for (const MemberView& seen : view.members) {
     const api::Member* const member = FindMember(cluster.members, seen.id.value);
     if (member == nullptr || member->key.empty() || member->id == id) continue;

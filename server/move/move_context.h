@@ -31,6 +31,7 @@ struct MoveParts {
   Duration request_timeout{0};
   bool compacts = false;  // automatically, when it serves
   uint64_t seed = 0;
+  std::function<uint64_t()> rank;  // of this member in the list of all
   std::function<double()> unix_seconds;
   std::function<uint8_t()> command_format;  // of the cluster
   // On the raft loop, as in Node:

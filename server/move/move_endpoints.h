@@ -29,7 +29,7 @@ namespace regent::server {
 
 class MoveEndpoints {
  public:
-  MoveEndpoints(MoveContext& context, std::shared_ptr<MoveWorker> worker)
+  MoveEndpoints(MoveContext& context, std::shared_ptr<Worker> worker)
       : context_(context), job_(context, std::move(worker), context.is_stopped, 0) {}
 
   HttpResponse Handle(const HttpRequest& request);

@@ -1,4 +1,4 @@
-// Waiting, for a task on a MoveWorker. Every wait ends with Cancelled when the member stops or the job is ended.
+// Waiting, for a task on a Worker. Every wait ends with Cancelled when the member stops or the job is ended.
 //
 // Owner: that task.
 #pragma once
@@ -25,11 +25,11 @@ class MoveJob {
   }
 
   // `term`: as for MoveContext::Propose. The worker must be woken after each change of the move's rows and of `is_ended`.
-  MoveJob(MoveContext& context, std::shared_ptr<MoveWorker> worker, const std::atomic<bool>& is_ended, uint64_t term)
+  MoveJob(MoveContext& context, std::shared_ptr<Worker> worker, const std::atomic<bool>& is_ended, uint64_t term)
       : context_(context), worker_(std::move(worker)), is_ended_(is_ended), term_(term) {}
 
   MoveContext& context() const { return context_; }
-  const std::shared_ptr<MoveWorker>& worker() const { return worker_; }
+  const std::shared_ptr<Worker>& worker() const { return worker_; }
   MonotonicTime Now() const { return context_.loop.Now(); }
   bool is_ended() const { return is_ended_.load(); }
 
@@ -89,7 +89,7 @@ class MoveJob {
 
  private:
   MoveContext& context_;
-  const std::shared_ptr<MoveWorker> worker_;
+  const std::shared_ptr<Worker> worker_;
   const std::atomic<bool>& is_ended_;
   const uint64_t term_;
   std::optional<storage::MoveState> expected_;

@@ -64,8 +64,9 @@ void Mover::ReviewLink(const storage::MoveRecord& record) {
   if (record.state.phase == storage::MovePhase::kLeaving) source.cluster_id = 0;
   const std::shared_ptr<SourceLink> former = context_.link.Load();
   if (former != nullptr && former->source() == source) return;
-  const auto link =
-      source.urls.empty() ? nullptr : std::make_shared<SourceLink>(source, context_.options, context_.loop);
+  const auto link = source.urls.empty()
+                        ? nullptr
+                        : std::make_shared<SourceLink>(source, context_.options, context_.loop, context_.rank());
   context_.link.Store(link);
   if (link != nullptr) link->Probe();
   if (former != nullptr) former->EndStreams();
@@ -105,10 +106,12 @@ void Mover::PublishEvidence(MoveLead& lead) {
 
 void Mover::WakeWorkers() {
   const MutexLock lock(mutex_);
-  for (const std::shared_ptr<MoveWorker>& worker : workers_) {
+  for (const std::shared_ptr<Worker>& worker : workers_) {
     if (worker != nullptr) worker->Wake();
   }
 }
+
+void Mover::AddTo(Routes& routes) { routes.Add({"GET, POST", "/move/", std::bind_front(&Mover::Handle, this)}); }
 
 void Mover::Handle(const HttpRequest& request, HttpDone done) {
   const MutexLock lock(mutex_);
@@ -122,7 +125,7 @@ void Mover::Handle(const HttpRequest& request, HttpDone done) {
 }
 
 void Mover::Stop() {
-  std::array<std::shared_ptr<MoveWorker>, kDuties + 1> workers;
+  std::array<std::shared_ptr<Worker>, kDuties + 1> workers;
   std::unique_ptr<MoveEndpoints> endpoints;
   {
     const MutexLock lock(mutex_);
@@ -133,8 +136,8 @@ void Mover::Stop() {
   }
   WakeWorkers();
   backend_.ReviewWatches();
-  for (const std::shared_ptr<MoveWorker>& worker : workers) {
-    if (worker != nullptr) worker->Stop();
+  for (const std::shared_ptr<Worker>& worker : workers) {
+    if (worker != nullptr) worker->Stop(Duration::max());
   }
 }
 

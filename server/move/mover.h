@@ -8,14 +8,14 @@
 #include <memory>
 #include <vector>
 
+#include "server/control/routes.h"
 #include "server/move/moving_backend.h"
-#include "server/rpc/http/http_message.h"
 
 namespace regent::server {
 
 class MoveEndpoints;
 class MoveLead;
-class MoveWorker;
+class Worker;
 
 class Mover {
  public:
@@ -26,11 +26,12 @@ class Mover {
   // Call it at the start, and as NodeOptions::on_move.
   void OnApplied(std::vector<std::string> reports);
   // For the paths of move_endpoints.h.
-  void Handle(const HttpRequest& request, HttpDone done);
+  void AddTo(Routes& routes);
   // Ends the watches and the workers. Calls on the source are ended by the owner of the channels.
   void Stop();
 
  private:
+  void Handle(const HttpRequest& request, HttpDone done);
   static constexpr size_t kDuties = 3;
 
   void Tick();
@@ -47,7 +48,7 @@ class Mover {
   std::atomic<bool> has_moved_{false}, is_publishing_{false};
 
   Mutex mutex_;
-  std::array<std::shared_ptr<MoveWorker>, kDuties + 1> workers_ ABSL_GUARDED_BY(mutex_);  // the last one for commands
+  std::array<std::shared_ptr<Worker>, kDuties + 1> workers_ ABSL_GUARDED_BY(mutex_);  // the last one for commands
   std::shared_ptr<MoveLead> lead_ ABSL_GUARDED_BY(mutex_);
   std::unique_ptr<MoveEndpoints> endpoints_ ABSL_GUARDED_BY(mutex_);
 

@@ -5,6 +5,7 @@
 #include "api/contract/status_macros.h"
 #include "api/contract/validate.h"
 #include "raft/planted_bug.h"
+#include "server/forward/attempt_rules.h"
 #include "server/move/current_snapshot.h"
 #include "server/move/kine_keys.h"
 #include "server/move/routed_call.h"
@@ -57,10 +58,11 @@ void RouteCall(MoveContext& context, CallKind kind, MonotonicTime deadline, api:
 }
 
 template <typename Result>
-auto Asking(SourceRequest<Result> request) {
-  return [request = std::move(request)](const SourceMember& member, MonotonicTime until, api::Done<Result> done) {
-    member.link->Ask(member.index, request, until, std::move(done));
-  };
+auto Asking(SourceRequest<Result> request, SourceLink::OfClient client = {}) {
+  return
+      [request = std::move(request), client](const SourceMember& member, MonotonicTime until, api::Done<Result> done) {
+        member.link->Ask(member.index, request, until, std::move(done), client);
+      };
 }
 
 // The leader answers for leases, so only a read tells this member whether the source has them.
@@ -108,7 +110,8 @@ void MovingBackend::ProposeAs(api::Identity caller, api::WriteRequest request, M
     };
     auto send = [member, write, until, noted = std::move(noted)](const absl::Status& permitted) mutable {
       if (!permitted.ok()) return noted(permitted);
-      member.link->Ask(member.index, WriteOnSource(*write), until, std::move(noted));
+      member.link->Ask(member.index, WriteOnSource(*write), until, std::move(noted),
+                       SourceLink::OfClient{.shape = ShapeOf(*write), .writes = true});
     };
     member.is_kine() ? PrepareForKine(*write, std::move(send)) : Authorize(member, caller, write, std::move(send));
   };
@@ -155,36 +158,8 @@ void MovingBackend::Authorize(const SourceMember& member, const api::Identity& c
                    std::move(with_keys));
 }
 
-// Each response is held as a whole, so lists take turns. The request timeout is too short for the transfer of a large one.
-void MovingBackend::AskForRange(const SourceMember& member, const api::RangeRequest& range, MonotonicTime until,
-                                api::Done<api::RangeResult> done) {
-  static constexpr Duration kTransferTime = std::chrono::minutes(1);
-  constexpr size_t kListsAtOnce = 2;
-  constexpr int64_t kKeysOfSmallRange = 10;
-  if (range.range_end.empty() || range.count_only || (range.limit > 0 && range.limit <= kKeysOfSmallRange))
-    return member.link->Ask(member.index, RangeOnSource(range), until, std::move(done));
-  auto ended = [this, done = std::move(done)](absl::StatusOr<api::RangeResult> result) mutable {
-    done(std::move(result));
-    EndList();
-  };
-  // A list that has waited until its deadline does not load the source. That also bounds the queue.
-  Loop::Task ask = [this, member, request = RangeOnSource(range), until, ended = std::move(ended)]() mutable {
-    if (context_.loop.Now() >= until + kTransferTime) return ended(api::ErrTimeout());
-    member.link->Ask(member.index, std::move(request), until + kTransferTime, std::move(ended));
-  };
-  if (const MutexLock lock(mutex_); ++lists_ > kListsAtOnce) return waiting_lists_.push_back(std::move(ask));
-  ask();
-}
-
-void MovingBackend::EndList() {
-  const MutexLock lock(mutex_);
-  --lists_;
-  if (waiting_lists_.empty()) return;
-  context_.loop.Post(std::move(waiting_lists_.front()));
-  waiting_lists_.pop_front();
-}
-
-void MovingBackend::Range(api::RangeRequest request, MonotonicTime deadline, api::Done<api::RangeResult> done) {
+void MovingBackend::RouteRange(const api::Call* client, api::RangeRequest&& request, MonotonicTime deadline,
+                               api::Done<api::RangeResult>&& done) {
   if (IsSettled()) return node_.Range(std::move(request), deadline, std::move(done));
   const auto store = [=, this](auto answer) { node_.Range(request, deadline, std::move(answer)); };
   const auto source = [=, this](const SourceMember& member, MonotonicTime until, api::Done<api::RangeResult> answer) {
@@ -192,30 +167,30 @@ void MovingBackend::Range(api::RangeRequest request, MonotonicTime deadline, api
       if (result.ok()) reports_.OnRange(request, *result);
       answer(std::move(result));
     };
-    AskForRange(member, request, until, std::move(noted));
+    Asking(RangeOnSource(request), {client, ShapeOf(request)})(member, until, std::move(noted));
   };
   RouteCall<api::RangeResult>(context_, KindOfRead(request.serializable), deadline, std::move(done), {store, source});
 }
 
-void MovingBackend::OpenRange(api::RangeRequest request, MonotonicTime deadline,
-                              api::Done<std::unique_ptr<api::SlicedRange>> done) {
-  using Slices = std::unique_ptr<api::SlicedRange>;
+void MovingBackend::RouteSlices(const api::Call* client, api::RangeRequest&& request, MonotonicTime deadline,
+                                api::Done<Slices>&& done) {
   if (IsSettled()) return node_.OpenRange(std::move(request), deadline, std::move(done));
   const auto store = [=, this](auto answer) { node_.OpenRange(request, deadline, std::move(answer)); };
-  const auto source = [this, request](const SourceMember& member, MonotonicTime until, api::Done<Slices> answer) {
+  const auto source = [client, request](const SourceMember& member, MonotonicTime until, api::Done<Slices> answer) {
     auto whole = [answer = std::move(answer)](absl::StatusOr<api::RangeResult> result) mutable {
       result.ok() ? answer(Slices(std::make_unique<WholeRange>(*std::move(result)))) : answer(result.status());
     };
-    AskForRange(member, request, until, std::move(whole));
+    Asking(RangeOnSource(request), {client, ShapeOf(request)})(member, until, std::move(whole));
   };
   RouteCall<Slices>(context_, KindOfRead(request.serializable), deadline, std::move(done), {store, source});
 }
 
-void MovingBackend::ReadTxn(api::TxnRequest request, MonotonicTime deadline, api::Done<api::TxnResult> done) {
+void MovingBackend::RouteTxn(const api::Call* client, api::TxnRequest&& request, MonotonicTime deadline,
+                             api::Done<api::TxnResult>&& done) {
   if (IsSettled()) return node_.ReadTxn(std::move(request), deadline, std::move(done));
   const auto store = [=, this](auto answer) { node_.ReadTxn(request, deadline, std::move(answer)); };
   RouteCall<api::TxnResult>(context_, KindOfRead(api::IsSerializable(request)), deadline, std::move(done),
-                            {store, Asking(TxnOnSource(request))});
+                            {store, Asking(TxnOnSource(request), {client, ShapeOf(request)})});
 }
 
 void MovingBackend::LeaseKeepAlive(api::LeaseId id, api::Done<api::LeaseKeepAliveResult> done) {
@@ -233,7 +208,7 @@ void MovingBackend::LeaseKeepAlive(api::LeaseId id, api::Done<api::LeaseKeepAliv
       if (result.ok()) reports_.OnRenewal(id);
       answer(std::move(result));
     };
-    member.link->Ask(member.index, RenewalOnSource(id), until, std::move(noted));
+    member.link->Ask(member.index, RenewalOnSource(id), until, std::move(noted), SourceLink::OfClient());
   };
   RouteCall<api::LeaseKeepAliveResult>(context_, CallKind::kRead, MonotonicTime::max(), std::move(done),
                                        {store, source});

@@ -10,7 +10,6 @@
 #pragma once
 
 #include <atomic>
-#include <deque>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -23,16 +22,35 @@ class RoutedWatch;
 
 class MovingBackend final : public api::Backend {
  public:
+  using Slices = std::unique_ptr<api::SlicedRange>;
+
   MovingBackend(MoveContext& context, ForwardingReports& reports) : context_(context), reports_(reports) {}
 
   void ReviewWatches();  // as RoutedWatch::Review
 
   void ProposeAs(api::Identity caller, api::WriteRequest request, MonotonicTime deadline,
                  api::Done<api::WriteResult> done) override;
-  void Range(api::RangeRequest request, MonotonicTime deadline, api::Done<api::RangeResult> done) override;
-  void OpenRange(api::RangeRequest request, MonotonicTime deadline,
-                 api::Done<std::unique_ptr<api::SlicedRange>> done) override;
-  void ReadTxn(api::TxnRequest request, MonotonicTime deadline, api::Done<api::TxnResult> done) override;
+  void Range(api::RangeRequest request, MonotonicTime deadline, api::Done<api::RangeResult> done) override {
+    RouteRange(nullptr, std::move(request), deadline, std::move(done));
+  }
+  void RangeFor(const api::Call& client, api::RangeRequest&& request, MonotonicTime deadline,
+                api::Done<api::RangeResult>&& done) override {
+    RouteRange(&client, std::move(request), deadline, std::move(done));
+  }
+  void OpenRange(api::RangeRequest request, MonotonicTime deadline, api::Done<Slices> done) override {
+    RouteSlices(nullptr, std::move(request), deadline, std::move(done));
+  }
+  void OpenRangeFor(const api::Call& client, api::RangeRequest&& request, MonotonicTime deadline,
+                    api::Done<Slices>&& done) override {
+    RouteSlices(&client, std::move(request), deadline, std::move(done));
+  }
+  void ReadTxn(api::TxnRequest request, MonotonicTime deadline, api::Done<api::TxnResult> done) override {
+    RouteTxn(nullptr, std::move(request), deadline, std::move(done));
+  }
+  void ReadTxnFor(const api::Call& client, api::TxnRequest&& request, MonotonicTime deadline,
+                  api::Done<api::TxnResult>&& done) override {
+    RouteTxn(&client, std::move(request), deadline, std::move(done));
+  }
   void LeaseKeepAlive(api::LeaseId id, api::Done<api::LeaseKeepAliveResult> done) override;
   void LeaseTimeToLive(api::LeaseId id, bool keys, api::Done<api::LeaseTimeToLiveResult> done) override;
   void LeaseLeases(api::Done<api::LeaseLeasesResult> done) override;
@@ -71,9 +89,12 @@ class MovingBackend final : public api::Backend {
 
  private:
   bool IsSettled();
-  void AskForRange(const SourceMember& member, const api::RangeRequest& range, MonotonicTime until,
-                   api::Done<api::RangeResult> done);
-  void EndList();
+  void RouteRange(const api::Call* client, api::RangeRequest&& request, MonotonicTime deadline,
+                  api::Done<api::RangeResult>&& done);
+  void RouteSlices(const api::Call* client, api::RangeRequest&& request, MonotonicTime deadline,
+                   api::Done<Slices>&& done);
+  void RouteTxn(const api::Call* client, api::TxnRequest&& request, MonotonicTime deadline,
+                api::Done<api::TxnResult>&& done);
   void PrepareForKine(const api::WriteRequest& write, api::StatusDone done);
   void Authorize(const SourceMember& member, const api::Identity& caller,
                  std::shared_ptr<const api::WriteRequest> write, api::StatusDone done);
@@ -84,8 +105,6 @@ class MovingBackend final : public api::Backend {
   std::atomic<bool> is_settled_{false};
   Mutex mutex_;
   std::vector<std::weak_ptr<RoutedWatch>> watches_ ABSL_GUARDED_BY(mutex_);  // some have ended
-  size_t lists_ ABSL_GUARDED_BY(mutex_) = 0;                                 // on the source, or waiting for their turn
-  std::deque<Loop::Task> waiting_lists_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace regent::server

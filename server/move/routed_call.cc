@@ -4,17 +4,18 @@
 
 #include "absl/strings/match.h"
 #include "api/contract/errors.h"
+#include "server/forward/attempt_rules.h"
 #include "server/move/move_routes.h"
 
 namespace regent::server {
 namespace {
 
-constexpr Duration kRoutePauseMax = std::chrono::milliseconds(50);
 constexpr Duration kWitnessPatience = std::chrono::milliseconds(250);  // then the source is the witness
 
 // gRPC's own errors would name the source's addresses, and etcd's clients do not know them.
 absl::Status ErrorForClient(const absl::Status& status) {
   if (absl::IsDeadlineExceeded(status)) return api::ErrTimeout();
+  if (status == api::ErrCallCanceled()) return status;
   const bool is_of_connection = absl::IsUnavailable(status) || absl::IsCancelled(status) || absl::IsInternal(status);
   return is_of_connection && !absl::StartsWith(status.message(), "etcdserver: ") ? api::ErrTimeoutDueToConnectionLost()
                                                                                  : status;
@@ -129,19 +130,20 @@ void RoutedCall::OnSourceAnswer(const absl::Status& status) {
   if (status.ok()) return Finish(status);
   if (status == api::ErrCorrupt() || status == api::ErrMoving()) return RouteLater(api::ErrMoving());
   const absl::Status error = ErrorForClient(status);
-  const bool may_repeat = kind_ != Kind::kWrite && absl::IsUnavailable(error);
-  may_repeat ? RouteLater(error) : Finish(error);
+  RunLater([self = shared_from_this()] { self->Route(); }, error,
+           absl::IsUnavailable(error) ? Outcome::kUnknown : Outcome::kAnswered);
 }
 
 void RoutedCall::RouteLater(const absl::Status& otherwise) {
   RunLater([self = shared_from_this()] { self->Route(); }, otherwise);
 }
 
-void RoutedCall::RunLater(Loop::Task task, const absl::Status& otherwise) {
-  if (context_.is_stopped.load()) return Finish(api::ErrStopped());
-  pause_ = std::min(2 * pause_, kRoutePauseMax);
-  if (context_.loop.Now() + pause_ >= deadline_) return Finish(otherwise);
-  context_.loop.PostAfter(pause_, std::move(task));
+void RoutedCall::RunLater(Loop::Task task, const absl::Status& otherwise, Outcome outcome) {
+  const std::optional<Duration> pause =
+      PauseBeforeRepeat(kind_ == Kind::kWrite ? CallEffect::kWrite : CallEffect::kRead, outcome, ++attempts_,
+                        deadline_ - context_.loop.Now());
+  if (!pause.has_value()) return Finish(otherwise);
+  context_.is_stopped.load() ? Finish(api::ErrStopped()) : void(context_.loop.PostAfter(*pause, std::move(task)));
 }
 
 }  // namespace regent::server

@@ -6,6 +6,7 @@
 
 #include <memory>
 
+#include "server/forward/attempt_rules.h"
 #include "server/move/move_context.h"
 
 namespace regent::server {
@@ -37,12 +38,12 @@ class RoutedCall : public std::enable_shared_from_this<RoutedCall> {
   void ConfirmKineAnswer(const absl::Status& answer);
   void OnSourceAnswer(const absl::Status& status);
   void RouteLater(const absl::Status& otherwise);
-  void RunLater(Loop::Task task, const absl::Status& otherwise);
+  void RunLater(Loop::Task task, const absl::Status& otherwise, Outcome outcome = Outcome::kRefusedWithoutEffect);
 
   MoveContext& context_;
   const Kind kind_;
   const MonotonicTime deadline_;
-  Duration pause_ = std::chrono::milliseconds(2);
+  int attempts_ = 0;
   bool cluster_is_slow_ = false;
 };
 

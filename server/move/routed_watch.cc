@@ -2,6 +2,7 @@
 
 #include "absl/strings/match.h"
 #include "api/contract/errors.h"
+#include "server/forward/attempt_rules.h"
 #include "server/move/move_routes.h"
 #include "server/move/source_version.h"
 
@@ -92,6 +93,8 @@ void RoutedWatch::Connect() {
   } else {
     const absl::StatusOr<SourceMember> member = ChooseSourceMember(context_);
     if (route != MoveRoute::kSource || !member.ok()) return;
+    claim_ = context_.options.upstream->ClaimStream();
+    if (claim_ == nullptr) return End(ErrNoRoomForStream());
     has_ordered_progress_ = SourceVersion::Of(member->link->source().version).HasOrderedProgress();
     const auto on_message = [self](std::string bytes) {
       self->Run([bytes = std::move(bytes)](RoutedWatch& watch) { watch.OnSourceMessage(bytes); });
@@ -177,6 +180,7 @@ void RoutedWatch::End(const absl::Status& status) {
 void RoutedWatch::Close() {
   is_closed_ = true;
   store_.reset();
+  claim_.reset();
   if (source_ != nullptr) std::exchange(source_, nullptr)->OnDone();
 }
 

@@ -52,6 +52,7 @@ class RoutedWatch final : public api::WatchSink, public std::enable_shared_from_
   api::Serial serial_;
   std::unique_ptr<api::WatchStream> store_;  // at most one of the two is set
   std::unique_ptr<api::StreamHandler> source_;
+  std::shared_ptr<void> claim_;  // of the memory for source_
   bool has_ordered_progress_ = true;
   uint32_t returned_fence_ = 0;            // when it began on the store
   int64_t copied_revision_ = 0;            // likewise

@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "api/contract/errors.h"
 #include "api/contract/hexadecimal.h"
+#include "server/forward/attempt_rules.h"
 
 namespace regent::server {
 namespace {
@@ -16,32 +17,29 @@ constexpr Duration kProbePatience = std::chrono::seconds(2);
 constexpr Duration kLoginPatience = std::chrono::seconds(5);
 constexpr int kFailuresOfHang = 2;
 
-class CallOnSource final : public api::Call {
+// Takes the messages of a stream.
+class StreamReceiver final : public api::Call {
  public:
-  CallOnSource(std::string token, MonotonicTime deadline, SourceLink::Receiver receiver)
-      : token_(std::move(token)), deadline_(deadline), receiver_(std::move(receiver)) {}
+  explicit StreamReceiver(SourceLink::Receiver receiver) : receiver_(std::move(receiver)) {}
 
-  // A stream on a member without a leader would stay silent for ever.
-  std::optional<std::string_view> Metadata(std::string_view key) const override {
-    if (key == "hasleader" && deadline_ == MonotonicTime::max()) return "true";
-    return key == "token" && !token_.empty() ? std::optional<std::string_view>(token_) : std::nullopt;
-  }
-  MonotonicTime deadline() const override { return deadline_; }
-  void Send(api::WireMessage message) override {
-    std::string whole;
-    whole.reserve(api::SizeBytes(message));
-    for (api::SharedBytes& piece : message) whole += *std::exchange(piece, nullptr);
-    receiver_.on_message(std::move(whole));
-  }
+  std::optional<std::string_view> Metadata(std::string_view) const override { return std::nullopt; }
+  MonotonicTime deadline() const override { return MonotonicTime::max(); }
+  void Send(api::WireMessage message) override { receiver_.on_message(JoinPieces(std::move(message))); }
   void Finish(absl::Status status) override { receiver_.on_end(std::move(status)); }
   size_t unsent_bytes() const override { return 0; }
   bool MustWait(Bulk) override { return receiver_.is_full(); }
 
  private:
-  const std::string token_;
-  const MonotonicTime deadline_;
   SourceLink::Receiver receiver_;
 };
+
+// A stream on a member without a leader would stay silent for ever.
+CallHeader HeaderOnSource(const char* path, MonotonicTime deadline, const std::string& token) {
+  CallHeader header{path, deadline};
+  if (deadline == MonotonicTime::max()) header.metadata.emplace_back("hasleader", "true");
+  if (!token.empty()) header.metadata.emplace_back("token", token);
+  return header;
+}
 
 // Older versions of etcd give the last one another code and prefix.
 bool IsAboutToken(const absl::Status& status) {
@@ -52,32 +50,71 @@ bool IsAboutToken(const absl::Status& status) {
 
 }  // namespace
 
-SourceLink::SourceLink(storage::MoveSource source, const MoveOptions& options, const Loop& clock)
+SourceLink::SourceLink(storage::MoveSource source, const MoveOptions& options, const Loop& clock, uint64_t preferred)
     : source_(std::move(source)),
       clock_(clock),
+      options_(options),
+      preferred_(preferred % (std::max<size_t>(size(), 2) - 1)),
       health_(source_.urls.size()),
+      chosen_(preferred_),
       tokens_(source_.urls.size(), source_.user.empty() ? std::optional<std::string>("") : std::nullopt),
       awaiting_login_(source_.urls.size()) {
   for (const std::string& url : source_.urls) channels_.push_back(options.open_channel(url, source_));
 }
 
+std::shared_ptr<Channel> SourceLink::channel(size_t member) {
+  const MutexLock lock(mutex_);
+  return channels_[member];
+}
+
 void SourceLink::Probe() {
+  const MonotonicTime now = clock_.Now();
   for (size_t member = 0; member < size(); ++member) {
+    bool is_due = false, is_silent = false;
     {
       const MutexLock lock(mutex_);
-      if (clock_.Now() < health_[member].probe_at) continue;
-      health_[member].probe_at = MonotonicTime::max();
+      Health& health = health_[member];
+      is_silent = HasFailed({health.asked_at, channels_[member]->heard(), kProbePatience / 2}, now);
+      if (is_silent) health.asked_at.reset();
+      is_due = now >= health.probe_at;
+      if (is_due) health.probe_at = MonotonicTime::max();
+      if (is_due) health.asked_at = now;
     }
-    Ask(member, NoKeyOnSource(), clock_.Now() + kProbePatience,
-        [self = shared_from_this(), member](const auto& read) { self->OnProbed(member, read.status()); });
+    if (is_silent) TryNewChannel(member);
+    if (!is_due) continue;
+    Ask(member, NoKeyOnSource(), now + kProbePatience,
+        [self = shared_from_this(), member, now](const auto& read) { self->OnProbed(member, now, read.status()); });
   }
 }
 
-void SourceLink::OnProbed(size_t member, const absl::Status& status) {
+// The name may have a new address, while nothing closes the former connection. The calls on that end by themselves.
+void SourceLink::TryNewChannel(size_t member) {
+  const std::shared_ptr<Channel> former = channel(member), fresh = options_.open_channel(source_.urls[member], source_);
+  const SourceRequest<api::RangeResult> read = NoKeyOnSource();
+  auto done = [self = shared_from_this(), member, former, fresh, heard = former->heard()](const auto& answer) {
+    const bool is_ours =
+        answer.ok() && (self->source_.cluster_id == 0 || ClusterIdIn(JoinPieces(*answer)) == self->source_.cluster_id);
+    if (!is_ours || former->heard() != heard) return;
+    if (const MutexLock lock(self->mutex_); self->channels_[member] == former) self->channels_[member] = fresh;
+    former->Abort(Channel::Calls::kStreams);
+  };
+  std::string token;
+  if (const MutexLock lock(mutex_); tokens_[member].has_value()) token = *tokens_[member];
+  fresh->Unary(HeaderOnSource(read.path, clock_.Now() + kProbePatience, token), read.message, std::move(done));
+}
+
+void SourceLink::OnProbed(size_t member, MonotonicTime asked_at, const absl::Status& status) {
   bool hangs = false;
   {
     const MutexLock lock(mutex_);
     Health& health = health_[member];
+    // The answer may only have waited behind a large response.
+    if (absl::IsDeadlineExceeded(status) && health.last.ok() &&
+        !HasFailed({asked_at, channels_[member]->heard(), kProbePatience / 2}, clock_.Now())) {
+      health.probe_at = clock_.Now();
+      return;
+    }
+    if (member == preferred_ && status.ok()) chosen_ = member;
     const bool is_slow = absl::IsDeadlineExceeded(status) || absl::IsUnavailable(status);
     health = {.last = status,
               .failures = status.ok() ? 0 : std::min(health.failures + 1, kFailuresOfHang),
@@ -88,7 +125,7 @@ void SourceLink::OnProbed(size_t member, const absl::Status& status) {
     hangs = health.failures == kFailuresOfHang &&
             std::ranges::any_of(health_, [](const Health& one) { return one.last.ok(); });
   }
-  if (hangs) channels_[member]->Abort(SourceChannel::Calls::kAll);
+  if (hangs) channel(member)->Abort(Channel::Calls::kAll);
 }
 
 // A source that is overloaded fails all probes, and must still get the calls.
@@ -126,7 +163,7 @@ bool SourceLink::HasSoundMember() {
 }
 
 void SourceLink::EndStreams() {
-  for (const std::shared_ptr<SourceChannel>& channel : channels_) channel->Abort(SourceChannel::Calls::kStreams);
+  for (size_t member = 0; member < size(); ++member) channel(member)->Abort(Channel::Calls::kStreams);
 }
 
 std::unique_ptr<api::StreamHandler> SourceLink::Open(size_t member, const char* path, Receiver receiver) {
@@ -135,8 +172,8 @@ std::unique_ptr<api::StreamHandler> SourceLink::Open(size_t member, const char* 
     const MutexLock lock(mutex_);
     token = tokens_[member].value_or("");
   }
-  return channels_[member]->Stream(path,
-                                   std::make_shared<CallOnSource>(token, MonotonicTime::max(), std::move(receiver)));
+  return channel(member)->Stream(HeaderOnSource(path, MonotonicTime::max(), token),
+                                 std::make_shared<StreamReceiver>(std::move(receiver)));
 }
 
 void SourceLink::SendAsUser(const std::shared_ptr<Question>& question) {
@@ -174,23 +211,41 @@ void SourceLink::LogIn(size_t member) {
     }
     for (const auto& question : waiting) token.ok() ? self->SendAsUser(question) : question->done(token.status());
   };
-  Send({member, login.path, login.message, clock_.Now() + kLoginPatience, nullptr}, "", std::move(done));
+  Send({member, login.path, std::make_shared<const std::string>(login.message), clock_.Now() + kLoginPatience, nullptr},
+       "", std::move(done));
 }
 
 void SourceLink::Send(const Question& question, const std::string& token, api::Done<std::string> done) {
-  const auto response = std::make_shared<std::string>();
-  auto on_end = [response, expected = source_.cluster_id, done = std::move(done)](const absl::Status& status) mutable {
-    if (!status.ok()) return done(status);
-    if (const uint64_t id = ClusterIdIn(*response); expected != 0 && id != 0 && id != expected) {
+  auto on_end = [expected = source_.cluster_id,
+                 done = std::move(done)](absl::StatusOr<api::WireMessage> pieces) mutable {
+    if (!pieces.ok()) return done(pieces.status());
+    std::string response = JoinPieces(*std::move(pieces));
+    if (const uint64_t id = ClusterIdIn(response); expected != 0 && id != 0 && id != expected) {
       return done(absl::FailedPreconditionError(
           absl::StrCat("it belongs to the cluster ", Hexadecimal(id), ", not to ", Hexadecimal(expected))));
     }
-    done(std::move(*response));
+    done(std::move(response));
   };
-  Receiver receiver{.on_message = [response](std::string bytes) { *response = std::move(bytes); },
-                    .on_end = std::move(on_end)};
-  channels_[question.member]->Unary(
-      question.path, std::make_shared<CallOnSource>(token, question.deadline, std::move(receiver)), question.message);
+  CallHeader header = HeaderOnSource(question.path, question.deadline, token);
+  if (!question.client.has_value()) {
+    channel(question.member)->Unary(header, *question.message, std::move(on_end));
+    return;
+  }
+  // The source cannot be told a limit, so two unknown lists come at a time.
+  Upstream& upstream = *options_.upstream;
+  const auto [client, shape, writes] = *question.client;
+  const size_t unknown = writes ? Upstream::kFirstWriteTurnBytes : upstream.turn_bytes_max() / 2;
+  const size_t turn = shape == 0 ? 0 : upstream.ExpectedBytes(shape).value_or(unknown);
+  if (turn != 0 && client != nullptr) header.deadline = std::min(client->deadline(), header.deadline + kTransferTime);
+  upstream.Start({.channel = channel(question.member),
+                  .header = std::move(header),
+                  .request = question.message,
+                  .client = client,
+                  .shape = shape,
+                  .turn_bytes = turn},
+                 [on_end = std::move(on_end)](Upstream::Fate, absl::StatusOr<api::WireMessage> pieces) mutable {
+                   on_end(std::move(pieces));
+                 });
 }
 
 }  // namespace regent::server

@@ -145,13 +145,13 @@ class Node final : public api::Backend {
   void StopApply(Loop::Task stopped);
 
   // Writes (node_calls.cc).
-  void ProposeGrantWithoutId(api::LeaseGrantRequest grant, MonotonicTime deadline, api::Done<api::WriteResult> done);
+  void ProposeGrantWithoutId(api::LeaseGrantRequest grant, api::WriteName name, MonotonicTime deadline,
+                             api::Done<api::WriteResult> done);
   void ProposeMemberWithoutId(api::MemberAddRequest add, MonotonicTime deadline, api::Done<api::WriteResult> done);
   void ProposeWhenReadable(api::Identity caller, api::WriteRequest request, MonotonicTime patience,
                            MonotonicTime deadline, api::Done<api::WriteResult> done);
   void Submit(api::Identity caller, api::WriteRequest request, MonotonicTime deadline,
               api::Done<api::WriteResult> done);
-  api::Done<api::WriteResult> AfterPurge(api::Revision revision, api::Done<api::WriteResult> done);
 
   const NodeSeams seams_;
   const NodeOptions options_;

@@ -4,10 +4,12 @@
 #include <variant>
 
 #include "api/contract/errors.h"
+#include "api/contract/wire.h"
 #include "raft/configuration.h"
 #include "raft/planted_bug.h"
 #include "server/members/event_guard.h"
 #include "server/node/node.h"
+#include "storage/cluster/healing_records.h"
 #include "storage/disk/formats.h"
 #include "storage/state/command_kind.h"
 #include "storage/state/quota.h"
@@ -38,6 +40,32 @@ absl::Status GuardEvents(const api::WriteRequest& request, const Replica& replic
   return api::ErrEventRefused();
 }
 
+// A physical compaction is answered after its purge, on the apply loop.
+api::Done<api::WriteResult> AfterPurge(Replica& replica, api::Revision revision, api::Done<api::WriteResult> done) {
+  return [&replica, revision, done = std::move(done)](absl::StatusOr<api::WriteResult> result) mutable {
+    if (!result.ok()) return done(std::move(result));
+    replica.purger.AnswerWhenPurged(revision, *std::move(result), std::move(done));
+  };
+}
+
+// They do not count for the size of a request, which must not depend on the node that takes it.
+size_t NameBytes(const api::WriteName& name) {
+  return name.id == 0 ? 0 : 1 + api::VarintSize(name.id) + api::VarintSize(name.born);
+}
+
+// Steps 2 and 3 of server/replica/named_writes.h.
+void AskForWrite(Replica& replica, Proposer& proposer, api::WriteName name, MonotonicTime deadline,
+                 api::Done<api::WriteResult> done) {
+  auto find = [&replica, name, done = std::move(done)](const absl::StatusOr<api::WriteResult>& fenced) mutable {
+    fenced.ok() ? replica.applier.FindWrite(name, std::move(done)) : done(fenced.status());
+  };
+  if (PLANTED(replica.options.mutants.repeats_without_fence)) return find(api::WriteResult());
+  RaftDriver::Request fence =
+      proposer.ForClient(api::SettingRequest{storage::kWriteFenceRecord, std::to_string(name.born + 1)},
+                         replica.Bounded(deadline), std::move(find));
+  if (const absl::Status status = replica.driver.Propose(fence); !status.ok()) fence.proposal.done(status);
+}
+
 }  // namespace
 
 // ---- writes --------------------------------------------------------------------------------------------------------
@@ -45,6 +73,10 @@ absl::Status GuardEvents(const api::WriteRequest& request, const Replica& replic
 void Node::ProposeAs(api::Identity caller, api::WriteRequest request, api::MonotonicTime deadline,
                      api::Done<api::WriteResult> done) {
   if (replica_.stopping.load(std::memory_order_relaxed)) return done(api::ErrStopped());
+  if (const auto* compaction = std::get_if<api::CompactionRequest>(&request);
+      compaction != nullptr && compaction->physical)
+    done = AfterPurge(replica_, compaction->revision, std::move(done));
+  if (caller.name.asks) return AskForWrite(replica_, proposer_, caller.name, deadline, std::move(done));
   if (absl::Status guarded = GuardEvents(request, replica_, directory()); !guarded.ok()) return done(guarded);
   // Writes that wait for disk space already take memory. Refuse further ones with the error that the alarm would give.
   if (replica_.log.waits_for_space() && storage::QuotaCost(request) > 0) return done(api::ErrNoSpace());
@@ -55,12 +87,9 @@ void Node::ProposeAs(api::Identity caller, api::WriteRequest request, api::Monot
   deadline = replica_.Bounded(deadline);
   if (auto* grant = std::get_if<api::LeaseGrantRequest>(&request)) {
     grant->ttl = std::max(grant->ttl, options_.lease_ttl_min());
-    if (grant->id.value == 0) return ProposeGrantWithoutId(*grant, deadline, std::move(done));
+    if (grant->id.value == 0) return ProposeGrantWithoutId(*grant, caller.name, deadline, std::move(done));
   } else if (auto* add = std::get_if<api::MemberAddRequest>(&request); add != nullptr && add->id == 0) {
     return ProposeMemberWithoutId(std::move(*add), deadline, std::move(done));
-  } else if (const auto* compaction = std::get_if<api::CompactionRequest>(&request);
-             compaction != nullptr && compaction->physical) {
-    done = AfterPurge(compaction->revision, std::move(done));
   } else if (storage::NeedsAuthFormat(request)) {
     const MonotonicTime patience = std::min(deadline, seams_.raft_loop.Now() + 2 * options_.election_timeout);
     return ProposeWhenReadable(std::move(caller), std::move(request), patience, deadline, std::move(done));
@@ -84,8 +113,9 @@ void Node::ProposeWhenReadable(api::Identity caller, api::WriteRequest request, 
 
 void Node::Submit(api::Identity caller, api::WriteRequest request, MonotonicTime deadline,
                   api::Done<api::WriteResult> done) {
+  const size_t name_bytes = NameBytes(caller.name);
   RaftDriver::Request made = proposer_.ForClient(std::move(request), deadline, std::move(done), std::move(caller));
-  if (made.command.size() > options_.request_bytes_max) {
+  if (made.command.size() - name_bytes > options_.request_bytes_max) {
     const Duration took = seams_.raft_loop.Now() - made.proposal.begun;
     replica_.request_metrics.request.Observe(made.proposal.kind, false, took);
     return made.proposal.done(api::ErrRequestTooLarge());
@@ -106,14 +136,14 @@ void Node::Reject(api::WriteRequest request, absl::Status why, absl::AnyInvocabl
 
 // The id is drawn on the raft loop, where the existing ids are known. (Another lease may be granted under the same id
 // meanwhile. The chance is one in 2^63, and apply answers "lease already exists".)
-void Node::ProposeGrantWithoutId(api::LeaseGrantRequest grant, MonotonicTime deadline,
+void Node::ProposeGrantWithoutId(api::LeaseGrantRequest grant, api::WriteName name, MonotonicTime deadline,
                                  api::Done<api::WriteResult> done) {
-  seams_.raft_loop.Post([this, grant, deadline, done = std::move(done)]() mutable {
+  seams_.raft_loop.Post([this, grant, name, deadline, done = std::move(done)]() mutable {
     if (replica_.stopping.load()) return done(api::ErrStopped());
     do {
       grant.id.value = static_cast<int64_t>(proposer_.random().Next() >> 1);
     } while (grant.id.value == 0 || leases_.keeper().Exists(grant.id));
-    replica_.driver.ProposeHere(proposer_.ForClient(grant, deadline, std::move(done)));
+    replica_.driver.ProposeHere(proposer_.ForClient(grant, deadline, std::move(done), {.name = name}));
     replica_.driver.Turn();
   });
 }
@@ -128,14 +158,6 @@ void Node::ProposeMemberWithoutId(api::MemberAddRequest add, MonotonicTime deadl
     replica_.driver.ProposeHere(proposer_.ForClient(std::move(add), deadline, std::move(done)));
     replica_.driver.Turn();
   });
-}
-
-// A physical compaction is answered after its purge, on the apply loop.
-api::Done<api::WriteResult> Node::AfterPurge(api::Revision revision, api::Done<api::WriteResult> done) {
-  return [this, revision, done = std::move(done)](absl::StatusOr<api::WriteResult> result) mutable {
-    if (!result.ok()) return done(std::move(result));
-    replica_.purger.AnswerWhenPurged(revision, *std::move(result), std::move(done));
-  };
 }
 
 // ---- reads, leases, watches ----------------------------------------------------------------------------------------

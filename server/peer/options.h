@@ -91,7 +91,7 @@ struct TransportEvents {
   std::function<PeerPageFacts()> page_facts;
   // A node wants to join with a token. `done` may run on any thread. If null, such requests are refused.
   std::function<void(JoinRequest, JoinDone done)> on_join;
-  // A process has completed a TLS handshake for HTTP/2, as spares do (server/spare/entrance.h). `key`: its own. If null, such
+  // A process has completed a TLS handshake for HTTP/2, as spares do (server/forward/entrance.h). `key`: its own. If null, such
   // connections are closed.
   std::function<void(ByteStream stream, const std::string& key)> on_http2;
   // Returns the answer to a question about the history (testimony.h); empty: none. `key`: of the node that asks. May be null.

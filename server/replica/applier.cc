@@ -148,6 +148,7 @@ void Applier::Replace(std::shared_ptr<storage::Engine> engine) {
   logical_bytes_.store(state_machine_.view()->logical_size(), std::memory_order_relaxed);
   metrics_.server_proposals_applied_total.Set(static_cast<double>(state_machine_.applied().value));
   events_.on_alarms();
+  named_writes_.OnSkipped(state_machine_.applied().value);
   proposals_.OnSkipped(state_machine_.applied_term());
   purger_.Kick();
   RunWaiters();
@@ -156,6 +157,7 @@ void Applier::Replace(std::shared_ptr<storage::Engine> engine) {
 void Applier::Answer(std::vector<storage::Answer> answers, bool over_quota) {
   std::vector<api::Done<api::WriteResult>> refused;
   for (storage::Answer& answer : answers) {
+    if (answer.name != 0) named_writes_.Add(answer);
     if (answer.request.node != options_.member_id) continue;
     if (over_quota && absl::IsResourceExhausted(answer.result.status())) {
       if (auto done = proposals_.Take(answer.request.sequence)) refused.push_back(std::move(done));
@@ -172,6 +174,10 @@ void Applier::WhenApplied(raft::Index index, Loop::Task task) {
     index_waiters_.push_back({index, std::move(task)});
     RunWaiters();
   });
+}
+
+void Applier::FindWrite(api::WriteName name, api::Done<api::WriteResult> done) {
+  loop_.Post([this, name, done = std::move(done)]() mutable { done(named_writes_.Find(name)); });
 }
 
 void Applier::WhenTermApplied(raft::Term term, Loop::Task task) {

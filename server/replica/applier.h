@@ -17,6 +17,7 @@
 #include <span>
 #include <vector>
 
+#include "server/replica/named_writes.h"
 #include "server/replica/node_options.h"
 #include "server/replica/proposals.h"
 #include "server/replica/purger.h"
@@ -57,6 +58,8 @@ class Applier {
 
   // `task` runs on the apply loop once the index, or an entry of this or a later term, is applied.
   void WhenApplied(raft::Index index, Loop::Task task);
+  // As NamedWrites::Find. From any thread.
+  void FindWrite(api::WriteName name, api::Done<api::WriteResult> done);
   void WhenTermApplied(raft::Term term, Loop::Task task);
 
   raft::Index applied() const { return {applied_.load()}; }
@@ -120,6 +123,7 @@ class Applier {
   std::vector<raft::Entry> turn_;
   std::vector<RefusedProposal> refused_;  // answered after turn_, so that a refusal does not split it
   Proposals proposals_;
+  NamedWrites named_writes_{options_.named_writes_bytes_max, applied_.load()};
   std::vector<Waiter<raft::Index>> index_waiters_;
   std::vector<Waiter<raft::Term>> term_waiters_;
 };

@@ -9,6 +9,15 @@
 namespace regent::server {
 
 struct NodeMutants {
+  bool repeats_unknown_write = false;  // a forwarding node does not ask what has become of it
+  bool repeats_without_fence = false;  // a member says that a write has not run, although it still may
+  bool names_no_write = false;
+  bool ignores_recovered = false;       // a member whose disk was slow a short while ago gets no waiting call
+  bool detour_reads_old_state = false;  // a member that forwards answers serializable reads as ever
+  bool stream_skips_event = false;      // a forwarded stream loses its second response
+  bool list_outlives_client = false;
+  bool waits_for_hung_member = false;  // calls stay with a member that says that it does not serve
+  bool relay_drops_caller = false;
   bool acknowledge_before_persisted = false;    // the log reports a step durable before writing it
   bool acknowledge_after_failed_write = false;  // a disk error is ignored
   bool lease_expires_early = false;             // a lease lives only half its TTL

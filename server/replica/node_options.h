@@ -140,8 +140,9 @@ struct NodeOptions {
   NodeMutants mutants;
 
   int64_t UnixSeconds() const { return unix_seconds ? static_cast<int64_t>(unix_seconds()) : 0; }
-  // As etcd's request timeout: kRequestTimeoutBase and two election timeouts.
-  Duration request_timeout() const { return api::kRequestTimeoutBase + 2 * election_timeout; }
+  size_t named_writes_bytes_max = 16 << 20;  // see named_writes.h
+
+  Duration request_timeout() const { return api::RequestTimeout(election_timeout); }
   // In seconds; a shorter TTL is raised to it.
   int64_t lease_ttl_min() const { return (3 * election_timeout.count() / 2 + 999) / 1000; }
 };

@@ -1,4 +1,4 @@
-// What a spare tells every member once per election timeout, and the answer. server/spare carries both.
+// What a spare tells every member once per election timeout, and the answer. server/forward carries both.
 #pragma once
 
 #include <cstdint>
@@ -51,7 +51,9 @@ struct SpareAnswer {
   bool has_auth = false;
   bool is_downgraded = false;
   std::vector<api::AlarmMember> alarms;
-  KnownHistory history;  // unknown if the member runs an earlier version
+  KnownHistory history;   // unknown if the member runs an earlier version
+  bool recovers = false;  // it would serve, but its disk was slow a short while ago
+  uint64_t applied = 0;   // for api::WriteName::born; 0: writes get no names
 };
 
 using SpareDone = absl::AnyInvocable<void(absl::StatusOr<SpareAnswer>)>;

@@ -120,7 +120,8 @@ absl::Status JoinSteps::JoinAnew(absl::StatusOr<JoinAnswer> answer) {
 // The member file changes before the identity, which would otherwise outdate it.
 absl::Status JoinSteps::Succeed(JoinAnswer answer) {
   if (answer.is_spare) return RememberSpare(answer);
-  opened_.was_spare = found_.is_spare;
+  opened_.was_spare =
+      found_.is_spare || (found_.owner.has_value() && found_.owner->identity.node_id == answer.member_id);
   if (found_.owner.has_value() && found_.owner->identity.node_id != answer.member_id) {
     facts_.repair = Repair::kAgreed;  // an earlier attempt took too long, and received nothing
     return absl::OkStatus();

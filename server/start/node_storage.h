@@ -39,7 +39,7 @@ struct NodeStorage {
   storage::NodeFacts facts;               // ids: from the data directory if it has some, else newly assigned
   std::optional<MemberFile> member_file;  // as the start has found or left it
   bool is_spare = false;                  // only the folder is open, and holds the lock
-  bool was_spare = false;                 // until this start
+  bool was_spare = false;                 // until this start, or one that has received no data
 };
 
 // What a node's storage is built from. Tests replace single parts.

@@ -1,5 +1,4 @@
-// Runs a member's undo jobs, one at a time. Each has a thread of low priority, which ends with it. The archive's key stays in
-// the process.
+// Runs a member's undo jobs, one at a time. The archive's key stays in the process.
 //
 //   POST PATH?job=ID&namespace=N&revision=R&yes    starts the job, unless it has this ID; see UndoFields
 //   GET  PATH?job=ID                               polls it
@@ -16,7 +15,6 @@
 #include <chrono>
 #include <memory>
 #include <string>
-#include <thread>
 #include <utility>
 
 #include "server/rpc/http/http_message.h"
@@ -27,26 +25,25 @@ namespace regent::server {
 
 class UndoEndpoint {
  public:
-  explicit UndoEndpoint(UndoParts parts) : parts_(std::move(parts)) {}
+  UndoEndpoint(UndoParts parts, std::shared_ptr<Worker> worker)
+      : parts_(std::move(parts)), worker_(std::move(worker)) {}
 
   HttpResponse Handle(const HttpRequest& request);  // does not block
 
-  // Cancels the job, and refuses further ones. It must precede the destructor if a request was handled. False: the job hangs
-  // in a call to a disk, so neither this object nor its parts may be destroyed.
+  // Cancels the job, and refuses further ones. Otherwise as Worker::Stop.
   bool Stop(std::chrono::nanoseconds patience);
 
  private:
   UndoReport Report(const HttpRequest& request) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   absl::Status Start(const HttpRequest& request) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  bool Join(std::chrono::nanoseconds patience) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const UndoParts parts_;
+  const std::shared_ptr<Worker> worker_;
   Mutex mutex_;
   bool stopped_ ABSL_GUARDED_BY(mutex_) = false;
   // Of the last job:
   std::string id_ ABSL_GUARDED_BY(mutex_);
   std::shared_ptr<UndoProgress> progress_ ABSL_GUARDED_BY(mutex_);
-  std::thread thread_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace regent::server

@@ -99,7 +99,7 @@ absl::Status UndoJob::RefuseTerminating() {
 // Returns the newest restorable mark.
 absl::StatusOr<storage::Mark> UndoJob::ArchiveLatestChanges() {
   progress_.Show("Waiting for the latest changes to reach the archive");
-  const api::MonotonicTime begun = SteadyNow();
+  const api::MonotonicTime begun = progress_.Now();
   std::optional<uint64_t> awaited;
   while (true) {
     const std::shared_ptr<const ArchiveStatus> status = parts_.archive.status();
@@ -108,7 +108,7 @@ absl::StatusOr<storage::Mark> UndoJob::ArchiveLatestChanges() {
     }
     const storage::Mark& restorable = status->progress.restorable;
     if (IsTargetArchived(order_, restorable) || restorable.number >= awaited.value_or(UINT64_MAX)) return restorable;
-    if (!status->progress.error.empty() && SteadyNow() - begun > kUploadErrorPatience) {
+    if (!status->progress.error.empty() && progress_.Now() - begun > kUploadErrorPatience) {
       return absl::UnavailableError("the latest changes do not reach the archive: " + status->progress.error +
                                     ". Repair that, or name a target up to " + storage::MarkText(restorable));
     }

@@ -4,7 +4,7 @@ namespace regent::server {
 
 UndoReport UndoProgress::Poll() {
   const MutexLock lock(mutex_);
-  polled_ = SteadyNow();
+  polled_ = Now();
   return report_;
 }
 
@@ -13,17 +13,15 @@ void UndoProgress::Cancel() {
   {
     const MutexLock lock(mutex_);
     cancelled_ = absl::CancelledError("interrupted");
-    changed_.NotifyAll();
     bucket = bucket_.lock();
   }
+  worker_->Wake();
   if (bucket != nullptr) bucket->Cancel();
 }
 
-bool UndoProgress::AwaitEnd(std::chrono::nanoseconds patience) {
-  const api::MonotonicTime deadline = SteadyNow() + patience;
+bool UndoProgress::is_running() {
   const MutexLock lock(mutex_);
-  while (report_.state == UndoReport::State::kRunning && SteadyNow() < deadline) changed_.WaitUntil(mutex_, deadline);
-  return report_.state != UndoReport::State::kRunning;
+  return report_.state == UndoReport::State::kRunning;
 }
 
 void UndoProgress::Show(std::string note) {
@@ -51,23 +49,18 @@ void UndoProgress::End(const absl::Status& result) {
   const MutexLock lock(mutex_);
   report_.state = result.ok() ? UndoReport::State::kDone : UndoReport::State::kFailed;
   report_.note = std::string((absl::IsCancelled(result) && !cancelled_.ok() ? cancelled_ : result).message());
-  changed_.NotifyAll();
 }
 
 absl::Status UndoProgress::Check() {
   const MutexLock lock(mutex_);
-  if (SteadyNow() - polled_ > kAbandonedAfter) {
+  if (Now() - polled_ > kAbandonedAfter) {
     cancelled_.Update(absl::CancelledError("interrupted, because the command stopped asking for the progress"));
   }
   return cancelled_;
 }
 
 absl::Status UndoProgress::Pause(std::chrono::nanoseconds time) {
-  const api::MonotonicTime deadline = SteadyNow() + time;
-  {
-    const MutexLock lock(mutex_);
-    while (cancelled_.ok() && SteadyNow() < deadline) changed_.WaitUntil(mutex_, deadline);
-  }
+  for (const MonotonicTime until = Now() + time; Check().ok() && Now() < until;) worker_->Block(until - Now());
   return Check();
 }
 

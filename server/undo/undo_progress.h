@@ -2,7 +2,7 @@
 //
 // A job is cancelled by Cancel, or when it has not been polled for kAbandonedAfter, as after a kill of the command.
 //
-// Threads: any. Only the job's thread waits.
+// Threads: any. Only the job's worker waits.
 #pragma once
 
 #include <chrono>
@@ -12,8 +12,8 @@
 #include <utility>
 
 #include "api/service/backend.h"
-#include "server/runtime/clock.h"
 #include "server/runtime/mutex.h"
+#include "server/runtime/worker.h"
 #include "server/undo/undo_messages.h"
 #include "storage/archive/bucket.h"
 
@@ -23,11 +23,14 @@ class UndoProgress : public std::enable_shared_from_this<UndoProgress> {
  public:
   static constexpr std::chrono::seconds kAbandonedAfter{30};
 
+  explicit UndoProgress(std::shared_ptr<Worker> worker) : worker_(std::move(worker)) {}
+
   UndoReport Poll();
   void Cancel();
-  bool AwaitEnd(std::chrono::nanoseconds patience);  // returns whether the job has ended
+  bool is_running();
 
   // For the job:
+  MonotonicTime Now() const { return worker_->Now(); }
   void Show(std::string note);
   void Print(const std::string& lines);
   void SetPlanned(int64_t revision, UndoSpan span);       // as in UndoReport
@@ -43,23 +46,26 @@ class UndoProgress : public std::enable_shared_from_this<UndoProgress> {
     if (absl::Status status = Check(); !status.ok()) return status;
     const auto slot = std::make_shared<std::optional<Result>>();
     call([self = shared_from_this(), slot](Result result) {
-      const MutexLock lock(self->mutex_);
-      slot->emplace(std::move(result));
-      self->changed_.NotifyAll();
+      {
+        const MutexLock lock(self->mutex_);
+        slot->emplace(std::move(result));
+      }
+      self->worker_->Wake();
     });
-    const MutexLock lock(mutex_);
-    while (!slot->has_value() && cancelled_.ok()) changed_.Wait(mutex_);
-    if (!slot->has_value()) return cancelled_;
-    return std::move(**slot);
+    for (;; worker_->Block(kAbandonedAfter)) {
+      const MutexLock lock(mutex_);
+      if (slot->has_value()) return std::move(**slot);
+      if (!cancelled_.ok()) return cancelled_;
+    }
   }
 
  private:
+  const std::shared_ptr<Worker> worker_;
   Mutex mutex_;
-  Condition changed_;
   UndoReport report_ ABSL_GUARDED_BY(mutex_);
   std::weak_ptr<storage::Bucket> bucket_ ABSL_GUARDED_BY(mutex_);
   absl::Status cancelled_ ABSL_GUARDED_BY(mutex_);
-  api::MonotonicTime polled_ ABSL_GUARDED_BY(mutex_) = SteadyNow();
+  api::MonotonicTime polled_ ABSL_GUARDED_BY(mutex_) = Now();
 };
 
 }  // namespace regent::server

@@ -7,7 +7,6 @@
 namespace regent::server {
 
 HttpResponse UsageEndpoint::Handle(const HttpRequest& request) {
-  if (request.method != "GET") return RefuseMethod("GET");
   const absl::StatusOr<UsageQuery> query = ParseUsageQuery(request.query);
   if (!query.ok()) return Answer({kExitNoAnswer, std::string(query.status().message())});
   const std::string_view format = request.Query("format");

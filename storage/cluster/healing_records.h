@@ -32,6 +32,8 @@ inline constexpr char kQuotaRecord[] = "quota";
 inline constexpr char kAutomaticAlarmRecord[] = "automatic-alarm";
 inline constexpr char kTermsRecord[] = "terms";
 inline constexpr char kRaisedRecord[] = "revisions-raised";
+// A named write that was born before this log index has no effect (server/replica/named_writes.h). It only rises.
+inline constexpr char kWriteFenceRecord[] = "write-fence";
 inline constexpr std::string_view kIncidentRecords = "incident/";
 inline constexpr std::string_view kRetiredRecords = "retired/";
 inline constexpr std::string_view kSpareRecords = "spare/";

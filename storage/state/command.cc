@@ -1,6 +1,7 @@
 // The encoding of a command.
 //
-//   command   = format:1 node:v sequence:v leader_term:v [caller] body
+//   command   = format:1 node:v sequence:v leader_term:v [name] [caller] body
+//   name      = 31 id:v born:v                              (format 12; the id is not 0)
 //   caller    = 26 user revision:v                          (format 4; the revision is not 0)
 //   body      = kind:1 fields
 //     put            = 1   key value lease:s flags:1      (flags: 1 prev_kv, 2 ignore_value, 4 ignore_lease)
@@ -78,7 +79,7 @@ uint8_t Flags(bool first, bool second = false, bool third = false, bool fourth =
 // The size of an encoding, or slightly more. A buffer that grows while it is written has up to twice the size of a large
 // value, and the log keeps commands in memory.
 struct SizeAbout {
-  static constexpr size_t kHeaderBytes = 32;
+  static constexpr size_t kHeaderBytes = 48;
   static constexpr size_t kNumbersBytes = 24;  // of one operation or compare
 
   size_t operator()(const api::PutRequest& put) const { return kNumbersBytes + put.key.size() + put.value.size(); }
@@ -274,6 +275,9 @@ std::string EncodeCommand(const Command& command) {
   writer.Varint(command.request.node);
   writer.Varint(command.request.sequence);
   writer.Varint(command.leader_term);
+  if (const api::WriteName& name = command.caller.name; name.id != 0) {
+    writer.EnumByte(Kind::kWriteName), writer.Varint(name.id), writer.Varint(name.born);
+  }
   if (command.caller.revision != 0) {
     writer.EnumByte(Kind::kCaller), writer.Bytes(command.caller.user), writer.Varint(command.caller.revision);
   }

@@ -71,6 +71,10 @@ class CommandReader {
 
   api::Identity Caller() {
     api::Identity caller;
+    if (rest_.starts_with(static_cast<char>(Kind::kWriteName))) {
+      Byte(), caller.name.id = Varint(), caller.name.born = Varint();
+      if (caller.name.id == 0) Fail();
+    }
     if (!rest_.starts_with(static_cast<char>(Kind::kCaller))) return caller;
     Byte(), caller.user = Bytes(), caller.revision = Varint();
     if (caller.revision == 0) Fail();
@@ -81,6 +85,7 @@ class CommandReader {
     switch (EnumByte(Kind::kMove)) {
       case Kind::kRange:
       case Kind::kCaller:
+      case Kind::kWriteName:
         return Fail(), api::PutRequest{};
       case Kind::kPut:
         return Put();

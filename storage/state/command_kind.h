@@ -46,6 +46,7 @@ enum class CommandKind : uint8_t {
   kMemberToSpare = 28,
   kArchive = 29,
   kMove = 30,
+  kWriteName = 31,  // precedes the caller
 };
 
 template <typename... Requests>
@@ -73,6 +74,7 @@ inline bool NeedsSparesFormat(const api::WriteRequest& body) {
 
 inline uint8_t NeededFormat(const Command& command) {
   const api::WriteRequest& body = command.body;
+  if (command.caller.name.id != 0) return kNamedWritesFormat;
   if (const auto* raise = std::get_if<api::FormatRaiseRequest>(&body)) {
     return std::max<uint8_t>(raise->format, 2);  // no cluster has to be raised to 1
   }

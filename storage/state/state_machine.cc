@@ -135,7 +135,8 @@ class Machine final : public StateMachine {
   bool HasAutomaticAlarm() const { return cluster_->settings().contains(kAutomaticAlarmRecord); }
   void SkipRevisions(int64_t count, ApplyOutcome& outcome);
   void RecordTerm(const raft::Entry& entry, ApplyOutcome& outcome);
-  void AdoptQuota() { quota_bytes_ = QuotaOf(options_.quota_bytes, options_.quota_is_default, cluster_->settings()); }
+  void AdoptSettings();
+  Result RaiseWriteFence(const std::string& value, ApplyOutcome& outcome);
   bool HasAlarm(api::AlarmType type) const;
   int64_t LogicalBytes() const;
   void Digest(DigestKind kind, uint64_t first, uint64_t second);
@@ -152,6 +153,7 @@ class Machine final : public StateMachine {
   ArchiveState archive_;
   MovingStore move_;
   int64_t quota_bytes_ = 0;
+  uint64_t write_fence_ = 0;
   raft::Term term_;  // of the entry that is being applied
   std::shared_ptr<SharedState> shared_;
   Published<const View> view_;
@@ -182,12 +184,34 @@ void Machine::ApplyEntry(const raft::Entry& entry, ApplyOutcome& outcome) {
     outcome.answers.push_back({.request = command.request,
                                .result = ApplyCommand(command, entry.term, outcome),
                                .kind = command.body.index(),
-                               .count = expiry == nullptr ? 1 : expiry->ids.size()});
+                               .count = expiry == nullptr ? 1 : expiry->ids.size(),
+                               .name = command.caller.name.id,
+                               .index = entry.index.value});
   }
   if (format_.number >= kRepairsFormat && (format < kRepairsFormat || entry.term != applied_term()))
     RecordTerm(entry, outcome);
-  if (outcome.members_changed) AdoptQuota();
+  if (write_fence_ > entry.index.value) {  // a restore has brought it from another log
+    cluster_->Set({.name = kWriteFenceRecord, .value = ""});
+    outcome.members_changed = true;
+  }
+  if (outcome.members_changed) AdoptSettings();
   mvcc_->EndEntry(entry.index.value, entry.term.value);
+}
+
+void Machine::AdoptSettings() {
+  quota_bytes_ = QuotaOf(options_.quota_bytes, options_.quota_is_default, cluster_->settings());
+  write_fence_ = static_cast<uint64_t>(NumberIn(cluster_->settings(), kWriteFenceRecord));
+}
+
+// A fence ahead of the log would stop all named writes.
+Machine::Result Machine::RaiseWriteFence(const std::string& value, ApplyOutcome& outcome) {
+  const auto fence = static_cast<uint64_t>(NumberIn({{kWriteFenceRecord, value}}, kWriteFenceRecord));
+  if (fence > applied().value + 1) return api::ErrTimeoutDueToConnectionLost();
+  if (fence > write_fence_) {
+    cluster_->Set({.name = kWriteFenceRecord, .value = value});
+    outcome.members_changed = true;
+  }
+  return api::MembersResult{.revision = {mvcc_->revision()}};
 }
 
 void Machine::RecordTerm(const raft::Entry& entry, ApplyOutcome& outcome) {
@@ -234,6 +258,10 @@ void Machine::ApplyConfiguration(const raft::Entry& entry, ApplyOutcome& outcome
 Machine::Result Machine::ApplyCommand(const Command& command, raft::Term term, ApplyOutcome& outcome) {
   if (absl::Status refused = RefusedByAlarm(command.body); !refused.ok()) return refused;
   if (command.leader_term != 0 && command.leader_term != term.value) return api::ErrLeaderChanged();
+  if (command.caller.name.id != 0 && command.caller.name.born < write_fence_) return api::ErrWriteNotRun();
+  if (const auto* fence = std::get_if<api::SettingRequest>(&command.body);
+      fence != nullptr && fence->name == kWriteFenceRecord)
+    return RaiseWriteFence(fence->value, outcome);
   if (!move_.state().TakesWrites() && ChangesKeysOrLeases(command.body)) return api::ErrMoving();
   REGENT_RETURN_IF_ERROR(move_.Admit(command.body));
   const auto keys_of = [this](api::LeaseId id, api::VisitKey visit) { VisitLeaseKeys(id, visit); };
@@ -489,7 +517,7 @@ void Machine::Load(std::shared_ptr<Engine> engine) {
   users_.Load(*engine, options_);
   archive_ = LoadArchive(*engine);
   move_.Load(*engine);
-  AdoptQuota();
+  AdoptSettings();
   const absl::Status readable = CheckReadable(format_, options_.command_format_max);
   CHECK(readable.ok()) << readable.message();
   shared_ = std::make_shared<SharedState>();

@@ -38,8 +38,10 @@ struct MoveRecord;  // storage/cluster/move_rows.h
 struct Answer {
   RequestId request;
   absl::StatusOr<api::WriteResult> result;
-  size_t kind = 0;   // the index of the command's alternative in WriteRequest
-  size_t count = 1;  // how many requests the command stands for: for an expiry, the number of leases
+  size_t kind = 0;     // the index of the command's alternative in WriteRequest
+  size_t count = 1;    // how many requests the command stands for: for an expiry, the number of leases
+  uint64_t name = 0;   // as api::WriteName::id
+  uint64_t index = 0;  // of the entry, if it has a name
 };
 
 // A granted or revoked lease, in the order of the log. The lease keeper uses these changes to track the deadlines.

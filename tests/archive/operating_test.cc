@@ -16,7 +16,8 @@
 #include "server/control/status_metrics.h"
 #include "server/control/status_page.h"
 #include "server/control/status_text.h"
-#include "server/spare/spare_wire.h"
+#include "server/forward/spare_wire.h"
+#include "server/runtime/pool.h"
 #include "tests/control/clusters.h"
 #include "tests/control/fake_control.h"
 
@@ -75,11 +76,12 @@ class ArchiveCommandsTest : public ::testing::Test {
   void SetUp() override {
     fs::create_directory(bucket_);
     socket_ = ControlSocket::Open(folder_, metrics_).value();
+    endpoints_.AddTo(routes_);
+    others_.AddTo(routes_);
     socket_->Serve([this](const HttpRequest& request, HttpDone done) {
       // Each request passes a spare.
       const HttpRequest passed = DecodeControlCall(EncodeControlCall(request, false)).value_or(ControlCall()).request;
-      passed.path.starts_with("/archive/") ? endpoints_.Handle(passed, std::move(done))
-                                           : others_.Handle(passed, std::move(done));
+      routes_.Handle(Routes::Asker::kOperator, passed, std::move(done));
     });
   }
   void TearDown() override {
@@ -109,6 +111,7 @@ class ArchiveCommandsTest : public ::testing::Test {
   ArchiveEndpoints endpoints_{control_, archive_, loop_,
                               [this](const BucketOptions&) { return OpenBucket({.place = {.to = bucket_}}); }};
   ControlEndpoints others_{control_, loop_, [] { return 0.0; }, nullptr, nullptr, nullptr, &archive_};
+  Routes routes_;
   std::unique_ptr<ControlSocket> socket_;
 };
 
@@ -234,9 +237,9 @@ TEST_F(ArchiveCommandsTest, WrongArgumentsAreNamed) {
 
 TEST_F(ArchiveCommandsTest, OtherPortsCannotStopIt) {
   int status = 0;
-  others_.HandleRead({.method = "POST", .path = "/archive/stop"},
-                     [&](const HttpResponse& got) { status = got.status; });
-  EXPECT_EQ(status, 405);
+  routes_.Handle(Routes::Asker::kReader, {.method = "POST", .path = "/archive/stop"},
+                 [&](const HttpResponse& got) { status = got.status; });
+  EXPECT_EQ(status, 404);
 }
 
 class HangingBucket final : public storage::Bucket {

@@ -25,12 +25,15 @@ class Clients:
     def __init__(self):
         self.lock = threading.Lock()
         self.answered, self.errors = collections.Counter(), collections.Counter()
+        self.slowest = 0, ""  # the seconds of a call, and its client
 
     def repeat(self, member, name, path, body, stopping):
         client = member.client(timeout=allowed(10))
         while not stopping.is_set():
+            begun = time.monotonic()
             answer = client.post(path, body)
             with self.lock:
+                self.slowest = max(self.slowest, (time.monotonic() - begun, name))
                 if answer is None:
                     self.errors[f"{path}: {client.error}"] += 1
                 else:

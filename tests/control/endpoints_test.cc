@@ -28,9 +28,12 @@ HttpRequest Request(const std::string& method, const std::string& target, const 
 
 class ControlEndpointsTest : public ::testing::Test {
  protected:
+  ControlEndpointsTest() { endpoints_.AddTo(routes_); }
+
   void Ask(const HttpRequest& request) {
     response_.reset();
-    endpoints_.Handle(request, [this](HttpResponse response) { response_ = std::move(response); });
+    routes_.Handle(Routes::Asker::kOperator, request,
+                   [this](HttpResponse response) { response_ = std::move(response); });
   }
   // Waits for the response in virtual time. Returns the exit code and the body: "0 n1 has …".
   std::string Get(const std::string& target) { return AskFor("GET", target); }
@@ -57,6 +60,7 @@ class ControlEndpointsTest : public ::testing::Test {
                                 done(absl::OkStatus());
                               },
                               &backups_};
+  Routes routes_;
   std::optional<HttpResponse> response_;
   int recoveries_ = 0;
 };
@@ -100,12 +104,14 @@ TEST_F(ControlEndpointsTest, OnlyBrowsersGetThePage) {
 }
 
 TEST_F(ControlEndpointsTest, ReadersOfMetricsCanChangeAndAwaitNothing) {
-  for (const HttpRequest& request : {Request("POST", "/status"), Request("GET", "/status?wait=ha")}) {
-    endpoints_.HandleRead(request, [](HttpResponse response) { EXPECT_GE(response.status, 400); });
-  }
-  EXPECT_EQ(control_.reads, 0);
-  endpoints_.HandleRead(Request("GET", "/status"), [](HttpResponse response) { EXPECT_EQ(response.status, 200); });
+  using enum Routes::Asker;
+  std::vector<int> statuses;
+  const auto note = [&](const HttpResponse& response) { statuses.push_back(response.status); };
+  for (const char* path : {"/status", "/drain"}) routes_.Handle(kReader, Request("POST", path), note);
+  for (const char* query : {"/status?wait=ha", "/status"}) routes_.Handle(kReader, Request("GET", query), note);
   EXPECT_THAT(Get("/drain"), StartsWith("405"));
+  EXPECT_THAT(statuses, ::testing::ElementsAre(405, 404, 400, 200));
+  EXPECT_EQ(control_.reads, 1);
   EXPECT_THAT(control_.changes, IsEmpty());
 }
 
@@ -449,7 +455,9 @@ TEST_F(ControlEndpointsTest, AFailedBackupSaysWhy) {
   Ask(Request("GET", "/", "Accept: text/html\r\n"));
   EXPECT_THAT(response_->body, HasSubstr("The last attempt failed: the disk is &lt;full&gt;"));
   ControlEndpoints without{control_, *loop_, [] { return static_cast<double>(kNow); }, nullptr, nullptr};
-  without.Handle(Request("POST", "/backup"), [](HttpResponse response) {
+  Routes routes;
+  without.AddTo(routes);
+  routes.Handle(Routes::Asker::kOperator, Request("POST", "/backup"), [](HttpResponse response) {
     EXPECT_THAT(Shown(response), StartsWith("1 this server makes no backups: start it with --backup-dir=DIR"));
   });
 }

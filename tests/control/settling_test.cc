@@ -18,8 +18,11 @@ TEST(SettlingTest, ANewClusterWaitsAMomentForHealing) {
     ControlEndpoints endpoints(
         control, *loop, [] { return 0.0; }, nullptr, nullptr);
     HttpResponse response;
-    endpoints.Handle({.method = "GET", .path = "/status", .query = {{"wait", "settled"}, {"timeout", "1s"}}},
-                     [&](HttpResponse got) { response = std::move(got); });
+    Routes routes;
+    endpoints.AddTo(routes);
+    routes.Handle(Routes::Asker::kOperator,
+                  {.method = "GET", .path = "/status", .query = {{"wait", "settled"}, {"timeout", "1s"}}},
+                  [&](HttpResponse got) { response = std::move(got); });
     scheduler.RunFor(std::chrono::seconds(2));
     ASSERT_FALSE(response.headers.empty());
     EXPECT_EQ(response.headers.back().second, "0");

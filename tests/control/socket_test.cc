@@ -39,7 +39,8 @@ class ControlSocketTest : public ::testing::Test {
     socket_ = *std::move(opened);
   }
   void Serve() {
-    socket_->Serve([this](const HttpRequest& request, HttpDone done) { endpoints_.Handle(request, std::move(done)); });
+    if (!std::exchange(has_routes_, true)) endpoints_.AddTo(routes_);
+    socket_->Serve(routes_.HandlerFor(Routes::Asker::kOperator));
   }
 
   struct Run {
@@ -63,6 +64,8 @@ class ControlSocketTest : public ::testing::Test {
   FakeControl control_{Replaced()};
   ThreadLoop loop_{{.name = "calls"}};
   ControlEndpoints endpoints_{control_, loop_, [] { return static_cast<double>(kNow); }, nullptr, nullptr};
+  Routes routes_;
+  bool has_routes_ = false;
   std::unique_ptr<ControlSocket> socket_;
 };
 

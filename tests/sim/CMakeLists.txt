@@ -10,21 +10,25 @@ add_library(regent_sim STATIC run.cc canaries.cc cluster_run.cc counters.cc heal
 target_link_libraries(regent_sim PUBLIC regent_flags regent_network regent_node regent_memory_engine
                                         regent_test_support glog::glog)
 # Machines that run a node's whole life.
-add_library(regent_site STATIC disks.cc file_engine.cc narrator.cc wires.cc peer_port.cc simulated_host.cc process.cc installation.cc ledger.cc site_clients.cc life_checker.cc site.cc
-                               site_operator.cc site_faults.cc disaster_run.cc repair_run.cc spare_run.cc)
+add_library(regent_site STATIC disks.cc file_engine.cc narrator.cc wires.cc peer_port.cc simulated_channel.cc simulated_host.cc process.cc installation.cc ledger.cc site_clients.cc life_checker.cc site.cc
+                               site_operator.cc site_faults.cc disaster_run.cc repair_run.cc spare_run.cc client_call.cc node_client.cc forwarding_run.cc
+                               histories.cc)
 target_link_libraries(regent_site PUBLIC regent_flags regent_sim regent_life)
 regent_test(life_tests SOURCES endings_test.cc found_faults_test.cc site_checks_test.cc DEPS regent_site)
 # Sites with an archive.
-add_library(regent_archived_site STATIC blocking_loop.cc simulated_bucket.cc histories.cc archive_load.cc archive_checker.cc site_archive.cc
+add_library(regent_archived_site STATIC blocking_loop.cc simulated_bucket.cc archive_load.cc archive_checker.cc site_archive.cc
                                         archive_faults.cc archive_run.cc site_run.cc)
 target_link_libraries(regent_archived_site PUBLIC regent_flags regent_site)
 # Sites that move from etcd or kine.
 add_library(regent_moving_site STATIC simulated_etcd.cc forgotten_users.cc kine_clients.cc move_clients.cc move_run.cc)
 target_link_libraries(regent_moving_site PUBLIC regent_flags regent_archived_site regent_service)
-# Not a unit test: it is too slow without optimisation, and the sanitizers cannot follow the stacks of blocking_loop.h.
+# Not unit tests: they are too slow without optimisation, and the sanitizers cannot follow the stacks of blocking_loop.h.
 add_executable(sim_archive_cases archive_cases_test.cc)
 target_link_libraries(sim_archive_cases PRIVATE regent_archived_site GTest::gmock GTest::gtest GTest::gtest_main)
 regent_precompile(sim_archive_cases regent_test_headers)
+add_executable(sim_route_cases route_cases_test.cc)
+target_link_libraries(sim_route_cases PRIVATE regent_moving_site GTest::gmock GTest::gtest GTest::gtest_main)
+regent_precompile(sim_route_cases regent_test_headers)
 add_executable(sim main.cc)
 target_link_libraries(sim PRIVATE regent_sim)
 add_executable(sim_cluster cluster_main.cc)

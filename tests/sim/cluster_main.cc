@@ -6,7 +6,8 @@
 // sim_cluster --disasters ...                 restores and forced clusters instead of these faults (disaster_run.h)
 // sim_cluster --repairs ...                   faults that a cluster heals by itself (repair_run.h)
 // sim_cluster --spares ...                    more machines than copies (spare_run.h)
-// sim_cluster --verbose ...                   prints the log lines of --disasters, --repairs, --spares, --site, --archive, --move or --kine
+// sim_cluster --forwarding ...                clients on every node, while one machine after the other fails (forwarding_run.h)
+// sim_cluster --verbose ...                   prints the log lines of --disasters and of all kinds after it
 // sim_cluster --site ...                      a random mix of all faults and of an operator's commands (site_run.h)
 // sim_cluster --archive ...                   a site with an archive, and faults of its bucket and clocks (archive_run.h)
 // sim_cluster --move ...                      a live move from etcd, with faults at each step (move_run.h)
@@ -26,6 +27,7 @@
 #include "tests/sim/cluster_run.h"
 #include "tests/sim/counters.h"
 #include "tests/sim/disaster_run.h"
+#include "tests/sim/forwarding_run.h"
 #include "tests/sim/move_run.h"
 #include "tests/sim/narrator.h"
 #include "tests/sim/repair_run.h"
@@ -176,6 +178,40 @@ int SpareMain(const std::vector<std::string_view>& canaries, const Mutants& muta
   return runs.Run(seed, seeds, jobs);
 }
 
+CounterFields ForwardingFields(ForwardingCounters& c) {
+  return {{"own", &c.clients.own},
+          {"through-spares", &c.clients.through_spares},
+          {"without-data", &c.clients.without_data},
+          {"by-detour", &c.clients.by_detour},
+          {"events", &c.clients.events},
+          {"resumed", &c.clients.resumed},
+          {"renewals", &c.clients.renewals},
+          {"locks", &c.clients.locks},
+          {"denied", &c.clients.denied},
+          {"cancelled", &c.clients.cancelled},
+          {"hiccups", &c.hiccups},
+          {"hangs", &c.hangs},
+          {"power-losses", &c.power_losses},
+          {"kills", &c.kills},
+          {"cuts", &c.cuts},
+          {"promotions", &c.promotions}};
+}
+
+int ForwardingMain(const std::vector<std::string_view>& canaries, const Mutants& mutants, uint64_t seed, uint64_t seeds,
+                   uint64_t jobs) {
+  if (!canaries.empty()) {
+    return RunCanaries(canaries, seed, kCanarySeeds,
+                       [](const Mutants& planted, uint64_t one) { return RunForwarding(one, planted).broken; });
+  }
+  const SeedRuns<ForwardingResult> runs{
+      .run = [&](uint64_t one) { return RunForwarding(one, mutants); },
+      .fields = ForwardingFields,
+      .vacuous =
+          [](const ForwardingCounters& c) { return std::string(c.clients.through_spares == 0 ? "no calls" : ""); },
+      .replay = "sim_cluster --forwarding"};
+  return runs.Run(seed, seeds, jobs);
+}
+
 CounterFields SiteFields(SiteCounters& c) {
   CounterFields fields = {{"healed", &c.healed},         {"mended", &c.mended},
                           {"losses", &c.losses},         {"splits", &c.splits},
@@ -307,6 +343,7 @@ struct SiteKind {
 };
 constexpr SiteKind kSiteKinds[] = {{"--repairs", RepairMain, RepairMutantNames},
                                    {"--spares", SpareMain, SpareMutantNames},
+                                   {"--forwarding", ForwardingMain, ForwardingMutantNames},
                                    {"--site", SiteMain, SiteMutantNames},
                                    {"--archive", ArchiveMain, ArchiveMutantNames},
                                    {"--move", MoveMain<SourceKind::kEtcd>, MoveMutantNames},
@@ -374,7 +411,7 @@ int Main(int argc, char** argv) {
       std::fprintf(stderr,
                    "usage: sim_cluster [--seeds N] [--ops N] [--seed S] [--jobs N] [--trace N] [--mutant NAME] "
                    "[--verbose] [--canaries [--quick]] [--disasters] [--repairs] [--spares] [--site] [--archive] "
-                   "[--move] [--kine]\n");
+                   "[--move] [--kine] [--forwarding]\n");
       return EXIT_FAILURE;
     }
   }

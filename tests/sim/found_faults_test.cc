@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "tests/sim/client_call.h"
 #include "tests/sim/site.h"
 
 namespace regent::sim {
@@ -106,6 +107,21 @@ TEST_F(FoundFaults, AMemberWithoutDataRaisesNoAlarmThatStays) {
   ASSERT_TRUE(added.node() != nullptr && !added.node()->ready());
   for (Installation* voter : voters) voter->disks().Free(Disks::Which::kData);
   EXPECT_EQ(FindLastingFlaw(), "");
+}
+
+TEST_F(FoundFaults, APromotedSpareForwardsUntilItHasTheDataAlsoAfterARestart) {
+  Build(1);
+  Installation& promoted = *site_.spares()[0];
+  promoted.plug().accepts_no_connections = true;
+  ASSERT_TRUE(site_.Command(promoted, "/set?standbys=1").has_value());
+  for (int left = 600; left > 0 && promoted.node() == nullptr; --left) site_.RunFor(std::chrono::milliseconds(100));
+  for (int restarts = 0; restarts < 3; ++restarts, promoted.Kill()) {
+    site_.RunFor(seconds(5));
+    ASSERT_TRUE(promoted.node() != nullptr && !promoted.node()->ready());
+    const auto read = ClientCall::Start(promoted.process(), {"/etcdserverpb.KV/Range", "\x0a\x01k"});
+    site_.RunFor(seconds(1));
+    EXPECT_EQ(read->status(), absl::OkStatus()) << restarts;
+  }
 }
 
 TEST_F(FoundFaults, AReturningMemberAsksForTheNewLeaderAtNewAddresses) {

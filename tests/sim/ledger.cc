@@ -5,7 +5,9 @@
 #include <string_view>
 
 #include "absl/strings/str_cat.h"
+#include "api/contract/key_range.h"
 #include "api/contract/wire.h"
+#include "server/move/source_wire.h"
 
 namespace regent::sim {
 namespace {
@@ -64,6 +66,15 @@ Ledger::Numbers Ledger::MissingIn(const storage::View& store, const Numbers& wri
     if (!found.ok() || found->count != 1) missing.insert(number);
   }
   return missing;
+}
+
+bool Ledger::HasRepeated(const storage::View& store) {
+  const std::string prefix(kKeyPrefix);
+  const api::RangeResult all =
+      store.Range({.key = prefix, .range_end = api::PrefixEnd(prefix), .keys_only = true}).value();
+  return std::ranges::any_of(server::KeysIn(all.kvs), [](const storage::SourceChange& key) {
+    return api::DecodeKeyValueRest(key.rest).value().version > 1;
+  });
 }
 
 void Ledger::ContinueWith(const storage::View& store) {

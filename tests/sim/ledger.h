@@ -41,6 +41,7 @@ class Ledger {
   // The writes that every member must have.
   const Numbers& kept() const { return kept_; }
   static Numbers MissingIn(const storage::View& store, const Numbers& writes);
+  static bool HasRepeated(const storage::View& store);  // a write has taken effect twice
   // Goes on with the history of this store, whatever was acknowledged before. The lost writes still need a copy.
   void ContinueWith(const storage::View& store);
 

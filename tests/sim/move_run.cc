@@ -22,7 +22,7 @@ using storage::MovePhase;
 template <typename Clients>
 class MovingDays {
  public:
-  MovingDays(uint64_t seed, const Mutants& mutants) : site_(seed, mutants) {}
+  MovingDays(uint64_t seed, const Mutants& mutants) : has_hung_disks_(seed % 8 == 0), site_(seed, mutants) {}
   ~MovingDays() { site_.Close(); }
 
   MoveResult Run() {
@@ -36,6 +36,7 @@ class MovingDays {
         Operate();
         site_.RunFor(microseconds(site_.Draw(site_.OneIn(4) ? 300'000 : 30'000)));
         if (!site_.OneIn(4)) Strike();
+        if (has_hung_disks_) faults_.HangDisk();
         site_.RunFor(milliseconds(site_.Draw(6000)));
       }
       Settle();
@@ -116,7 +117,7 @@ class MovingDays {
     if (asked_ == nullptr || asked_->node() == nullptr) return *response;
     server::HttpRequest request{.method = route.substr(0, route.find(' ')), .body = body};
     CHECK(server::ParseHttpTarget(route.substr(route.find(' ') + 1), request));
-    asked_->process()->mover().Handle(request, [response, route](const server::HttpResponse& answer) {
+    asked_->process()->Command(request, [response, route](const server::HttpResponse& answer) {
       LOG_IF(INFO, answer.status != 202 && !route.starts_with("POST /move/piece"))
           << "== " << route << ": " << answer.body.substr(0, 150);
       *response = answer;
@@ -352,6 +353,7 @@ class MovingDays {
     if (!flaw.empty() && GoesOn()) site_.verdict().Broken(flaw);
   }
 
+  const bool has_hung_disks_;
   MoveCounters counters_;
   Site site_;
   SimulatedEtcd etcd_{site_, Clients::kSource};

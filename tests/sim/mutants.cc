@@ -109,6 +109,18 @@ constexpr Named kOfRepairs[] = {
     {"replace_running_member", [](Mutants& mutants) -> bool& { return mutants.node.accept_copied_machine; }},
 };
 
+constexpr Named kOfForwarding[] = {
+    {"repeats_unknown_write", [](Mutants& mutants) -> bool& { return mutants.node.repeats_unknown_write; }},
+    {"repeats_without_fence", [](Mutants& mutants) -> bool& { return mutants.node.repeats_without_fence; }},
+    {"names_no_write", [](Mutants& mutants) -> bool& { return mutants.node.names_no_write; }},
+    {"ignores_recovered", [](Mutants& mutants) -> bool& { return mutants.node.ignores_recovered; }},
+    {"waits_for_hung_member", [](Mutants& mutants) -> bool& { return mutants.node.waits_for_hung_member; }},
+    {"relay_drops_caller", [](Mutants& mutants) -> bool& { return mutants.node.relay_drops_caller; }},
+    {"detour_reads_old_state", [](Mutants& mutants) -> bool& { return mutants.node.detour_reads_old_state; }},
+    {"stream_skips_event", [](Mutants& mutants) -> bool& { return mutants.node.stream_skips_event; }},
+    {"list_outlives_client", [](Mutants& mutants) -> bool& { return mutants.node.list_outlives_client; }},
+};
+
 constexpr Named kOfSites[] = {
     {"restart_repeats_orders", [](Mutants& mutants) -> bool& { return mutants.node.restart_repeats_orders; }},
     {"ignore_told_recovery", [](Mutants& mutants) -> bool& { return mutants.node.ignore_told_recovery; }},
@@ -337,6 +349,7 @@ std::vector<std::string_view> ClusterMutantNames() { return NamesOf(kOfClusters)
 std::vector<std::string_view> DisasterMutantNames() { return NamesOf(kOfDisasters); }
 std::vector<std::string_view> RepairMutantNames() { return NamesOf(kOfRepairs); }
 std::vector<std::string_view> SpareMutantNames() { return NamesOf(kOfSpares); }
+std::vector<std::string_view> ForwardingMutantNames() { return NamesOf(kOfForwarding); }
 std::vector<std::string_view> SiteMutantNames() { return NamesOf(kOfSites); }
 std::vector<std::string_view> ArchiveMutantNames() { return NamesOf(kOfArchives); }
 std::vector<std::string_view> MoveMutantNames() { return NamesOf(kOfMoves); }
@@ -347,7 +360,7 @@ bool Plant(std::string_view name, Mutants* mutants) {
        {std::span<const Named>(kOfSingleNodes), std::span<const Named>(kOfClusters),
         std::span<const Named>(kOfDisasters), std::span<const Named>(kOfRepairs), std::span<const Named>(kOfSpares),
         std::span<const Named>(kOfSites), std::span<const Named>(kOfArchives), std::span<const Named>(kOfMoves),
-        std::span<const Named>(kOfKine)}) {
+        std::span<const Named>(kOfKine), std::span<const Named>(kOfForwarding)}) {
     for (const Named& mutant : table) {
       if (mutant.name == name) return mutant.flag(*mutants) = true;
     }

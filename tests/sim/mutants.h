@@ -37,13 +37,14 @@ struct Mutants {
 // The mutants for a single node, and those that need a cluster.
 std::vector<std::string_view> MutantNames();
 std::vector<std::string_view> ClusterMutantNames();
-std::vector<std::string_view> DisasterMutantNames();  // disaster_run.h
-std::vector<std::string_view> RepairMutantNames();    // repair_run.h
-std::vector<std::string_view> SpareMutantNames();     // spare_run.h
-std::vector<std::string_view> SiteMutantNames();      // site_run.h
-std::vector<std::string_view> ArchiveMutantNames();   // archive_run.h
-std::vector<std::string_view> MoveMutantNames();      // move_run.h
-std::vector<std::string_view> KineMutantNames();      // move_run.h, with kine
+std::vector<std::string_view> DisasterMutantNames();    // disaster_run.h
+std::vector<std::string_view> RepairMutantNames();      // repair_run.h
+std::vector<std::string_view> SpareMutantNames();       // spare_run.h
+std::vector<std::string_view> ForwardingMutantNames();  // forwarding_run.h
+std::vector<std::string_view> SiteMutantNames();        // site_run.h
+std::vector<std::string_view> ArchiveMutantNames();     // archive_run.h
+std::vector<std::string_view> MoveMutantNames();        // move_run.h
+std::vector<std::string_view> KineMutantNames();        // move_run.h, with kine
 // False: no mutant has this name.
 bool Plant(std::string_view name, Mutants* mutants);
 

@@ -6,6 +6,7 @@
 #include "api/contract/status_macros.h"
 #include "glog/logging.h"
 #include "server/life/member_options.h"
+#include "server/move/mover.h"
 #include "server/start/joining_node.h"
 #include "tests/sim/file_engine.h"
 #include "tests/sim/machine.h"
@@ -13,20 +14,6 @@
 namespace regent::sim {
 
 using server::Ending;
-
-class Process::Channel final : public server::MemberChannel {
- public:
-  Channel(std::string to, std::string with_key) : address(std::move(to)), key(std::move(with_key)) {}
-
-  // A machine that has lost its power closes no connection.
-  bool is_connected() const override { return plug != nullptr && (!port.expired() || !plug->has_power); }
-  MonotonicTime heard() const override { return heard_at; }
-
-  const std::string address, key;
-  const Plug* plug = nullptr;
-  std::weak_ptr<PeerPort*> port;
-  MonotonicTime heard_at;
-};
 
 server::ParsedFlags Process::Parse(const std::vector<std::string>& arguments, const std::string& host_name,
                                    const std::string& address, storage::Files& files, server::StartedBy started_by,
@@ -55,6 +42,7 @@ Process::Process(Parts parts, server::Settings settings)
 }
 
 Process::~Process() {
+  for (const std::function<void()>& close : before_end_) close();
   host_->KillLoops();
   if (member_ != nullptr) member_->StopArchive();
 }
@@ -111,39 +99,43 @@ absl::Status Process::RunMember() {
     for (char& byte : secret) byte = static_cast<char>(random());
     return secret;
   };
+  options.on_leader_lost = [this] { member_calls_->services().LeaderLost(); };
+  options.on_slow_disk = [this](bool is_slow) { member_calls_->OnSlowDisk(is_slow); };
   parts_.traits.adjust(options);
+  server::MoveOptions move = parts_.traits.move(*host_);
+  move.upstream = &upstream_;
   server::ArchiveOptions archive = parts_.traits.archive(*host_);
   archive.mutants = world_.mutants.archive;
   const server::MemberLife::Loops loops{*loops_[0], *loops_[1], *loops_[2], *loops_[3], *loops_[4]};
-  REGENT_ASSIGN_OR_RETURN(
-      member_, server::MemberLife::Open({settings_, *storage_, lifetime_, loops, metrics_, world_.random(),
-                                         world_.mutants.peer, std::move(archive), parts_.traits.move(*host_)},
-                                        std::move(options), {}));
+  REGENT_ASSIGN_OR_RETURN(member_,
+                          server::MemberLife::Open({settings_, *storage_, lifetime_, loops, metrics_, world_.random(),
+                                                    world_.mutants.peer, std::move(archive), std::move(move)},
+                                                   std::move(options), {}));
   control_ = std::make_unique<server::ControlEndpoints>(
       node()->control(), *main_, [this] { return host_->UnixSeconds(); },
       [this](auto done) { member_->Recover(std::move(done)); }, nullptr, nullptr, &member_->archive());
-  std::shared_ptr<SimulatedLoop> forwarding;
-  if (storage_->was_spare && storage_->member_file.has_value()) {
-    forwarding = loops_.emplace_back(host_->NewSimulatedLoop("forwarding"));
-    links_ = std::make_unique<server::MemberLinks>(MakeLinkOptions(), MakeCarrier(), *forwarding);
-    links_->Start();
-  }
-  const auto on_ready = [forwarding] {
-    if (forwarding != nullptr) forwarding->Kill();
-  };
-  member_->Start({.on_ready = on_ready, .on_http2 = [](server::ByteStream, const std::string&) {}});
+  control_->AddTo(routes_);
+  member_->mover().AddTo(routes_);
+  member_calls_ = std::make_unique<server::MemberCalls>(
+      server::MemberCalls::Parts{settings_, *storage_, *member_, credentials_, metrics_, MakeForwarderParts(),
+                                 [this] { return MakeLinkOptions(); }, routes_});
+  for_clients_ = member_calls_->ForClients();
+  for_nodes_ = member_calls_->ForNodes();
+  member_->Start(
+      {.on_ready = [this] { member_calls_->OnReady(); }, .on_http2 = [](server::ByteStream, const std::string&) {}});
   return absl::OkStatus();
 }
 
 // ---- as a spare ----------------------------------------------------------------------------------------------------
 
 void Process::RunSpare() {
-  for (const char* name : {"keeper", "forwarding"}) loops_.push_back(host_->NewSimulatedLoop(name));
+  loops_.push_back(host_->NewSimulatedLoop("keeper"));
   spare_ = std::make_unique<server::SpareLife>(
       server::SpareLife::Parts{settings_, *storage_, lifetime_, *loops_[0], metrics_, world_.mutants.node},
       server::SpareLife::Events{.on_serving = [] {}, .on_waiting_for_quorum = [] {}});
-  links_ = std::make_unique<server::MemberLinks>(spare_->Connect(MakeLinkOptions()), MakeCarrier(), *loops_[1]);
-  spare_->Start(*links_, {});
+  spare_calls_ = std::make_unique<server::SpareCalls>(MakeForwarderParts(), metrics_);
+  for_clients_ = spare_calls_->forwarder().Methods();
+  spare_->Start(spare_calls_->forwarder().links(), MakeLinkOptions(), {});
 }
 
 server::MemberLinks::Options Process::MakeLinkOptions() {
@@ -157,61 +149,51 @@ server::MemberLinks::Options Process::MakeLinkOptions() {
   return options;
 }
 
-server::MemberLinks::Carrier Process::MakeCarrier() {
-  return {.open = [](const server::SocketAddress& address, const std::string& key,
-                     Duration) { return std::make_shared<Channel>(address.host, key); },
-          .report =
-              [this](const server::MemberLinks::Channel& channel, const server::SpareReport& report,
-                     MonotonicTime deadline, server::SpareDone done) {
-                Report(std::static_pointer_cast<Channel>(channel), report, deadline, std::move(done));
-              }};
+server::Forwarder::Parts Process::MakeForwarderParts() {
+  const auto member_at = [&world = world_](const Plug& plug) -> CalledMember* { return world.process_at(plug); };
+  return {*forwarding_,
+          upstream_,
+          SimulatedChannels({world_.wires, parts_.plug, running(), host_->key().Read(), member_at}),
+          settings_.election_timeout,
+          world_.random(),
+          world_.mutants.node};
 }
 
-// As server/spare/entrance.h, a member admits only the keys of its cluster.
-void Process::Report(const std::shared_ptr<Channel>& channel, const server::SpareReport& report, MonotonicTime deadline,
-                     server::SpareDone done) {
-  const auto answer = [running = running(), done = std::make_shared<server::SpareDone>(std::move(done))](
-                          absl::StatusOr<server::SpareAnswer> result) {
-    if (!running.expired()) (*done)(std::move(result));
-  };
-  const auto failed = [answer] { answer(absl::UnavailableError("the member does not answer")); };
-  const auto serve = [=, &world = world_, own = host_->key().Read()](PeerPort& port, const Wires::Reply& reply) {
-    const Process* const member = world.process_at(port.plug());
-    server::Node* const node = member == nullptr ? nullptr : member->node();
-    if (node == nullptr || port.key() != channel->key || node->directory().view()->OwnerOf(own) == 0)
-      return reply(failed);
-    node->OnSpareReport(
-        own, report,
-        [=, &world, plug = &port.plug(), at = port.running()](const absl::StatusOr<server::SpareAnswer>& got) {
-          if (at.expired()) return;
-          reply([=, &world] {
-            channel->plug = plug;
-            channel->port = at;
-            channel->heard_at = world.scheduler.now();
-            answer(got);
-          });
-        });
-  };
-  world_.wires.Ask(parts_.plug, channel->address, deadline - world_.scheduler.now(), serve, failed);
+// ---- calls ---------------------------------------------------------------------------------------------------------
+
+const api::Method* Process::FindForClient(std::string_view path) {
+  const auto method = std::ranges::find(for_clients_, path, &api::Method::path);
+  return method == for_clients_.end() ? nullptr : &*method;
+}
+
+const api::Method* Process::FindForNode(std::string_view key, std::string_view path) {
+  if (member_calls_ == nullptr || !member_calls_->relay().Admits(key)) return nullptr;
+  has_relayed_ |= path.ends_with("/Range");
+  return &*std::ranges::find(for_nodes_, path, &api::Method::path);
+}
+
+bool Process::has_served() {
+  return has_served_ |= is_spare() ? spare_calls_->HasLeader() : node() != nullptr && (node()->ready() || forwards());
 }
 
 Process* Process::Server() {
-  if (node() != nullptr && (links_ == nullptr || node()->ready())) return this;
-  const auto channel = links_ == nullptr ? nullptr : std::static_pointer_cast<Channel>(links_->ChannelForCall());
-  if (channel == nullptr || channel->port.expired() || channel->plug->address != channel->address) return nullptr;
-  return world_.wires.Passes(parts_.plug, *channel->plug) ? world_.process_at(*channel->plug) : nullptr;
+  if (node() != nullptr) return this;
+  const Plug* const plug = is_spare() ? PlugOf(spare_calls_->forwarder().links().Choose().channel.get()) : nullptr;
+  return plug != nullptr && world_.wires.Passes(parts_.plug, *plug) ? world_.process_at(*plug) : nullptr;
 }
 
 // ---- commands and the end ------------------------------------------------------------------------------------------
 
-void Process::Command(const std::string& target, std::function<void(int, const std::string&)> done) {
-  server::HttpRequest request{.method = "POST"};
-  CHECK(server::ParseHttpTarget(target, request)) << target;
-  control_->Handle(request, [running = running(), done = std::move(done)](const server::HttpResponse& response) {
-    for (const auto& [name, value] : response.headers) {
-      if (name == "Regent-Exit" && !running.expired()) done(std::stoi(value), response.body);
-    }
-  });
+void Process::Command(const server::HttpRequest& request, std::function<void(const server::HttpResponse&)> done) {
+  auto answer = [running = running(), done = std::move(done)](const server::HttpResponse& response) {
+    if (!running.expired()) done(response);
+  };
+  is_spare() ? spare_calls_->HandleControl(request, /*only_reads=*/false, std::move(answer))
+             : routes_.Handle(server::Routes::Asker::kOperator, request, std::move(answer));
+}
+
+void Process::HangDisk(Duration time) {
+  if (node() != nullptr) loops_[1]->Stall(time);
 }
 
 void Process::FailRead() { lifetime_.Report(server::Damaged{server::Damage::kRead, "a block has a wrong checksum"}); }

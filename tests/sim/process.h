@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <random>
@@ -10,12 +11,15 @@
 #include <vector>
 
 #include "server/control/control_endpoints.h"
-#include "server/life/member_life.h"
+#include "server/life/member_calls.h"
+#include "server/life/spare_calls.h"
 #include "server/life/spare_life.h"
 #include "server/start/start_settings.h"
 #include "server/start/starter.h"
 #include "tests/sim/disks.h"
 #include "tests/sim/mutants.h"
+#include "tests/sim/only_certificates.h"
+#include "tests/sim/simulated_channel.h"
 #include "tests/sim/simulated_host.h"
 
 namespace regent::sim {
@@ -37,6 +41,7 @@ struct Traits {
   bool has_different_data = false;                          // its hashes differ from those of the other members
   std::function<server::Capacity()> capacity = [] { return server::Capacity(); };
   std::function<void(server::NodeOptions&)> adjust = [](server::NodeOptions&) {};
+  server::UpstreamLimits upstream;
   Duration clock_offset{0};  // the wall clock minus the virtual time. It may change while a process runs
   std::function<server::ArchiveOptions(SimulatedHost&)> archive = [](SimulatedHost&) {
     return server::ArchiveOptions();
@@ -46,7 +51,7 @@ struct Traits {
   std::function<void(server::NodeStorage&)> on_started = [](server::NodeStorage&) {};
 };
 
-class Process {
+class Process final : public CalledMember {
  public:
   struct Parts {
     World& world;
@@ -63,7 +68,7 @@ class Process {
                                    const Mutants& mutants);
 
   Process(Parts parts, server::Settings settings);
-  ~Process();  // not in one of its own tasks
+  ~Process() override;  // not in one of its own tasks
 
   // As SIGTERM.
   void Terminate();
@@ -82,22 +87,28 @@ class Process {
   std::string obstacle() const { return storage_ == nullptr ? starter_->obstacle() : ""; }
   // The process whose node answers the calls of this one's clients; null: none.
   Process* Server();
-  server::HistoryMark seen_history() const { return links_->history().mark; }  // REQUIRES: is_spare()
+  server::HistoryMark seen_history() const {
+    return spare_calls_->forwarder().links().history().mark;
+  }  // REQUIRES: is_spare()
   std::weak_ptr<void> running() const { return host_->running(); }
-  // An operator's command to a member, such as "/set?voters=5". `done` gets the exit code and the output.
-  void Command(const std::string& target, std::function<void(int exit_code, const std::string& text)> done);
+  // An operator's request on the control socket. `done` runs only while the process does. REQUIRES: storage()
+  void Command(const server::HttpRequest& request, std::function<void(const server::HttpResponse&)> done);
+  void HangDisk(Duration time);  // that of the log; nothing happens to a spare
+
+  const api::Method* FindForClient(std::string_view path);                   // null: it takes no calls yet
+  bool forwards() const { return metrics_.regent_forwarding.value() != 0; }  // as a member
+  bool has_served();                                                         // it could, at some time
+  bool has_relayed() const { return has_relayed_; }                          // a read of another node
+  const api::Method* FindForNode(std::string_view key, std::string_view path) override;
+  void BeforeEnd(std::function<void()> close) override { before_end_.push_back(std::move(close)); }
 
  private:
-  class Channel;
-
   server::StorageParts MakeStorageParts();
   void OnStarted(absl::StatusOr<std::unique_ptr<server::NodeStorage>> storage);
   absl::Status RunMember();
   void RunSpare();
   server::MemberLinks::Options MakeLinkOptions();
-  server::MemberLinks::Carrier MakeCarrier();
-  void Report(const std::shared_ptr<Channel>& channel, const server::SpareReport& report, MonotonicTime deadline,
-              server::SpareDone done);
+  server::Forwarder::Parts MakeForwarderParts();
   void OnEnd(const server::Ending& ending);
   void Stop(const server::Ending& ending);
 
@@ -111,11 +122,18 @@ class Process {
   server::Lifetime lifetime_;
   std::unique_ptr<server::Starter> starter_;
   std::unique_ptr<server::NodeStorage> storage_;
-  std::unique_ptr<server::MemberLinks> links_;  // of a spare, and of a member that was one and is still catching up
+  const std::shared_ptr<SimulatedLoop> forwarding_ = host_->NewSimulatedLoop("forwarding");
+  server::Upstream upstream_{*forwarding_, parts_.traits.upstream};
+  OnlyCertificates credentials_;
+  std::unique_ptr<server::SpareCalls> spare_calls_;
   std::unique_ptr<server::SpareLife> spare_;
   std::unique_ptr<server::MemberLife> member_;
   std::unique_ptr<server::ControlEndpoints> control_;
-  bool is_stopping_ = false;
+  server::Routes routes_;
+  std::unique_ptr<server::MemberCalls> member_calls_;
+  std::vector<api::Method> for_clients_, for_nodes_;
+  std::vector<std::function<void()>> before_end_;
+  bool is_stopping_ = false, has_served_ = false, has_relayed_ = false;
 };
 
 }  // namespace regent::sim

@@ -6,29 +6,23 @@
 #include "api/contract/wire.h"
 #include "storage/etcd_file/etcd_import.h"
 #include "tests/sim/blocking_loop.h"
+#include "tests/sim/only_certificates.h"
 
 namespace regent::sim {
 namespace {
 
-class OnlyCertificates final : public api::Credentials {
- public:
-  void Hash(std::string, MonotonicTime, api::Done<std::string> done) override { done(api::ErrStopped()); }
-  void LogIn(std::shared_ptr<const api::AuthState>, std::string, std::string, MonotonicTime,
-             api::Done<std::string> done) override {
-    done(api::ErrStopped());
-  }
-  uint64_t IndexOf(std::string_view) const override { return 0; }
-  std::optional<api::Identity> Identify(std::string_view, const api::AuthState&) override { return std::nullopt; }
-};
-
-class SimulatedWorker final : public server::MoveWorker {
+class SimulatedWorker final : public server::Worker {
  public:
   explicit SimulatedWorker(std::unique_ptr<server::StoppableLoop> loop) : loop_(std::move(loop), running_) {}
 
   void Post(Loop::Task task) override { loop_.Post(std::move(task)); }
   void Block(Duration duration) override { loop_.Block(duration); }
   void Wake() override { loop_.Wake(); }
-  void Stop() override { loop_.Stop(); }
+  MonotonicTime Now() const override { return loop_.Now(); }
+  bool Stop(Duration) override {
+    loop_.Stop();
+    return true;
+  }
 
  private:
   BlockingLoop* running_ = nullptr;
@@ -39,6 +33,22 @@ struct Connection {
   const Installation* machine = nullptr;
   size_t address = 0;
   std::weak_ptr<void> running;
+  mutable MonotonicTime heard = {};
+};
+
+class UnaryReceiver final : public api::Call {
+ public:
+  explicit UnaryReceiver(api::Done<api::WireMessage> done) : done_(std::move(done)) {}
+
+  std::optional<std::string_view> Metadata(std::string_view) const override { return std::nullopt; }
+  MonotonicTime deadline() const override { return MonotonicTime::max(); }
+  size_t unsent_bytes() const override { return 0; }
+  void Send(api::WireMessage message) override { response_ = std::move(message); }
+  void Finish(absl::Status status) override { status.ok() ? done_(std::move(response_)) : done_(status); }
+
+ private:
+  api::Done<api::WireMessage> done_;
+  api::WireMessage response_;
 };
 
 absl::Status ConnectionLost() { return absl::UnavailableError("the connection is lost"); }
@@ -78,13 +88,9 @@ api::Method AsKine(const api::Method& method) {
 // One call: the client's stream on one side, and the source's call on the other. Messages keep their order.
 class SimulatedEtcd::Exchange final : public api::Call, public std::enable_shared_from_this<Exchange> {
  public:
-  Exchange(SimulatedEtcd& etcd, std::shared_ptr<const Connection> on, std::string path,
+  Exchange(SimulatedEtcd& etcd, std::shared_ptr<const Connection> on, const server::CallHeader& header,
            std::shared_ptr<api::Call> client)
-      : etcd_(etcd),
-        on_(std::move(on)),
-        path_(std::move(path)),
-        client_(std::move(client)),
-        until_(client_->deadline()) {}
+      : etcd_(etcd), on_(std::move(on)), path_(header.path), client_(std::move(client)), until_(header.deadline) {}
 
   bool is_over() const { return is_closed_ && client_ == nullptr; }
   bool IsOn(const Connection& connection, bool only_streams) const {
@@ -141,6 +147,7 @@ class SimulatedEtcd::Exchange final : public api::Call, public std::enable_share
       const bool is_lost = (etcd_.faults_.loses_responses && etcd_.random_() % 8 == 0) ||
                            (etcd_.faults_.stalls_watches && path_.ends_with("/Watch"));
       if (is_lost || on_->running.expired()) return End(ConnectionLost());
+      on_->heard = etcd_.wire_->Now();
       if (const std::shared_ptr<api::Call> client = client_) client->Send(message);
     });
   }
@@ -185,7 +192,7 @@ class SimulatedEtcd::Exchange final : public api::Call, public std::enable_share
   bool is_cut_ = false, is_closed_ = false;
 };
 
-class SimulatedEtcd::Channel final : public server::SourceChannel {
+class SimulatedEtcd::Channel final : public server::Channel {
  public:
   Channel(SimulatedEtcd& etcd, Connection connection)
       : etcd_(etcd), connection_(std::make_shared<Connection>(std::move(connection))) {}
@@ -195,11 +202,18 @@ class SimulatedEtcd::Channel final : public server::SourceChannel {
     return is_connected() && !etcd_.faults_.is_silent[connection_->address] &&
            etcd_.faults_.cut_off != connection_->machine;
   }
-  void Unary(const char* path, std::shared_ptr<api::Call> call, std::string_view request) override {
-    Begin(path, std::move(call))->OnMessage(request);
+  MonotonicTime heard() const override { return connection_->heard; }
+  void Ping() override {}  // a message takes no time to transfer
+  Cancel Unary(const server::CallHeader& header, std::string_view request, api::Done<api::WireMessage> done) override {
+    const std::shared_ptr<Exchange> exchange = Begin(header, std::make_shared<UnaryReceiver>(std::move(done)));
+    exchange->OnMessage(request);
+    return [weak = std::weak_ptr(exchange)] {
+      if (const auto running = weak.lock()) running->Break();
+    };
   }
-  std::unique_ptr<api::StreamHandler> Stream(const char* path, std::shared_ptr<api::Call> call) override {
-    return std::make_unique<api::SharedHandler<Exchange>>(Begin(path, std::move(call)));
+  std::unique_ptr<api::StreamHandler> Stream(const server::CallHeader& header,
+                                             std::shared_ptr<api::Call> call) override {
+    return std::make_unique<api::SharedHandler<Exchange>>(Begin(header, std::move(call)));
   }
   void Abort(Calls which) override {
     for (const auto& exchange : etcd_.running_) {
@@ -208,9 +222,9 @@ class SimulatedEtcd::Channel final : public server::SourceChannel {
   }
 
  private:
-  std::shared_ptr<Exchange> Begin(const char* path, std::shared_ptr<api::Call> call) {
+  std::shared_ptr<Exchange> Begin(const server::CallHeader& header, std::shared_ptr<api::Call> call) {
     std::erase_if(etcd_.running_, [](const auto& exchange) { return exchange->is_over(); });
-    etcd_.running_.emplace_back(std::make_shared<Exchange>(etcd_, connection_, path, std::move(call)))->Begin();
+    etcd_.running_.emplace_back(std::make_shared<Exchange>(etcd_, connection_, header, std::move(call)))->Begin();
     return etcd_.running_.back();
   }
 

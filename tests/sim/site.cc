@@ -113,10 +113,16 @@ std::optional<server::ClusterStatus> Site::StatusOf(Installation& machine) {
 }
 
 std::optional<std::string> Site::Command(Installation& machine, const std::string& target, Duration patience) {
-  if (machine.node() == nullptr) return std::nullopt;
+  if (machine.node() == nullptr && !machine.is_spare()) return std::nullopt;
   const auto answer = std::make_shared<std::optional<std::pair<int, std::string>>>();
   const std::weak_ptr<void> running = machine.process()->running();
-  machine.process()->Command(target, [answer](int code, const std::string& text) { *answer = {code, text}; });
+  server::HttpRequest request{.method = "POST"};
+  CHECK(server::ParseHttpTarget(target, request)) << target;
+  machine.process()->Command(request, [answer](const server::HttpResponse& response) {
+    for (const auto& [name, value] : response.headers) {
+      if (name == "Regent-Exit") *answer = {std::stoi(value), response.body};
+    }
+  });
   const MonotonicTime until = now() + patience;
   while (!answer->has_value() && !running.expired() && now() < until && !verdict_.broken()) RunFor(milliseconds(20));
   const auto [code, text] = answer->value_or(std::pair(-1, ""));
@@ -249,6 +255,8 @@ std::string Site::FindContradiction() {
     if (machine->node() == nullptr || !machine->node()->ready()) continue;
     const Ledger::Numbers missing = Ledger::MissingIn(*machine->process()->storage()->state_machine->view(), expected);
     if (!missing.empty()) return absl::StrCat(machine->name(), " lacks the acknowledged write ", *missing.begin());
+    if (Ledger::HasRepeated(*machine->process()->storage()->state_machine->view()))
+      return "a write has taken effect twice";
   }
   return ledger.acknowledged() == acknowledged ? "no write succeeds" : "";
 }

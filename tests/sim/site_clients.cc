@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "server/move/source_wire.h"
+#include "tests/sim/client_call.h"
 
 namespace regent::sim {
 
@@ -81,22 +83,23 @@ void SiteClients::Look(Installation& machine) {
 
 std::string SiteClients::Write(Installation& machine) {
   const Ledger::Write write = ledger_.Begin();
-  Process* const server = machine.process() == nullptr ? nullptr : machine.process()->Server();
-  if (server == nullptr || server->node() == nullptr) return Ledger::KeyOf(write.number);
-  const Installation* const member = *std::ranges::find(machines_, server, &Installation::process);
+  if (machine.process() == nullptr || machine.process()->storage() == nullptr) return Ledger::KeyOf(write.number);
   const bool is_forwarded = machine.is_spare();
   const server::HistoryMark seen = is_forwarded ? memory_[&machine].seen_before : server::HistoryMark();
-  const auto done = [=, this, &machine, running = server->running()](const absl::StatusOr<api::WriteResult>& result) {
-    if (!result.ok() || running.expired()) return;
-    ledger_.OnAcknowledged(write, std::get<api::TxnResult>(*result), loop_->Now());
-    memory_[member].acknowledged_at = loop_->Now();
+  const auto request = server::WriteOnSource(Ledger::RequestOf(write));
+  const auto done = [=, this, &machine](ClientCall& call) {
+    if (!call.status()->ok()) return;
+    ledger_.OnAcknowledged(write, std::get<api::TxnResult>(request.decode(call.responses.at(0)).value()), loop_->Now());
     counters_.through_spares += is_forwarded ? 1 : 0;
+    const Process* const server = machine.process()->Server();
+    if (server == nullptr || server->node() == nullptr) return;
+    memory_[*std::ranges::find(machines_, server, &Installation::process)].acknowledged_at = loop_->Now();
     if (is_forwarded && step_back_.empty() && server::IsBehind(server->node()->directory().view()->history.mark, seen))
       step_back_ = "the spare " + machine.name() + " goes back to an older history";
   };
-  const bool has_users = !server->node()->auth()->users.empty();
-  server->node()->ProposeAs(has_users ? UserClient::Root() : api::Identity(), Ledger::RequestOf(write),
-                            loop_->Now() + seconds(2), done);
+  ClientCall::Start(
+      machine.process(),
+      {.path = request.path, .message = request.message, .deadline = loop_->Now() + seconds(2), .on_end = done});
   return Ledger::KeyOf(write.number);
 }
 

@@ -92,6 +92,14 @@ void SiteFaults::InjectOne() {
   (this->*kTable[kind].inject)();
 }
 
+void SiteFaults::HangDisk() {
+  const Installation& machine = *site_.InOrder()[site_.Draw(site_.all().size())];
+  if (machine.process() == nullptr) return;
+  LOG(INFO) << "== the disk of " << machine.name() << " hangs";
+  NoteOutage();
+  machine.process()->HangDisk(milliseconds(site_.Draw(site_.OneIn(2) ? 2000 : 15'000)));
+}
+
 void SiteFaults::End(bool keep_handicap) {
   site_.wires().Heal();
   for (Installation* machine : site_.all()) {

@@ -49,6 +49,7 @@ class SiteFaults {
   bool MayInject(std::string_view kind) const;
   void Begin();  // REQUIRES: the site is whole
   void InjectOne();
+  void HangDisk();  // beside those, for less time than would end the process
   // A person has acted, or writes may be lost. The machines that are absent may have no place afterwards.
   void NoteBreak() { absent_missed_break_ |= !absent_.empty(); }
   void NoteOutage() { harm_.had_outage = true; }  // for a fault of the caller

@@ -42,6 +42,7 @@ class BadDays {
         site_.BeginStep(10 * round + left);
         const milliseconds pause(site_.Draw(site_.OneIn(4) ? 60'000 : 6'000));
         faults_.InjectOne();
+        if (seed_ % kHungDisksOneIn == 0) faults_.HangDisk();
         site_.RunFor(pause);
       }
       site_.BeginStep(10 * round + 9);
@@ -57,6 +58,7 @@ class BadDays {
  private:
   static constexpr uint64_t kRounds = 3;
   static constexpr uint64_t kArchiveOneIn = 5;
+  static constexpr uint64_t kHungDisksOneIn = 8;
   static constexpr int kMendsMax = 4;
   static constexpr Duration kPatience = minutes(3);
   static constexpr Duration kUnfinishedJoin = minutes(10);  // until the cluster gives up waiting for it

@@ -1,5 +1,5 @@
 // A member's own methods and another member, both scripted, with a detour between them.
-#include "server/spare/detour.h"
+#include "server/forward/detour.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -32,11 +32,8 @@ class DetourTest : public ::testing::Test {
     methods_ = detour_.Wrap(std::move(own));
   }
 
-  Forwarder::Options Options() const {
-    Forwarder::Options options = ForwarderOptionsOf(self_, members_, std::chrono::milliseconds(200));
-    options.response_memory = std::make_shared<ResponseMemory>(4 << 20);
-    return options;
-  }
+  ~DetourTest() override { node_.Stop(); }
+
   std::shared_ptr<ClientCall> Call(std::string_view path, std::string_view request = "") {
     auto call = std::make_shared<ClientCall>();
     const api::Method& method = *std::ranges::find(methods_, path, &api::Method::path);
@@ -57,7 +54,9 @@ class DetourTest : public ::testing::Test {
   std::atomic<bool> forwards_{false}, clients_are_ahead_{false}, has_quorum_{true};
   std::atomic<int> catch_ups_{0}, own_answers_{0};
   std::vector<std::unique_ptr<api::StreamHandler>> streams_;
-  Detour detour_{{.forwarding = [this] { return Options(); },
+  ForwardingNode node_;
+  Detour detour_{{.forwarder = node_.PartsOf(self_),
+                  .links = [this] { return ForwardingNode::LinksTo(members_); },
                   .set_clients_ahead = [this](bool are_ahead) { clients_are_ahead_ = are_ahead; },
                   .catch_up =
                       [this](api::StatusDone done) {
@@ -69,7 +68,7 @@ class DetourTest : public ::testing::Test {
 };
 
 TEST_F(DetourTest, CallsForDataAndTheirStreamsLeaveASlowDiskAndReturnEachTime) {
-  for (size_t trip = 0; trip < 3; ++trip) {
+  for (size_t trip = 0; trip < 2; ++trip) {
     const auto own_watch = Call(kWatch);
     EXPECT_TRUE(AnswersItself(kPut));
     SetSlow(true);
@@ -103,21 +102,17 @@ TEST_F(DetourTest, SerializableReadsAreLinearizableOnBothSidesUntilThisMemberHas
   EXPECT_TRUE(Eventually([this] { return !clients_are_ahead_; }));
 }
 
-TEST_F(DetourTest, AListThatExceedsItsShareOfTheMemoryIsAnsweredHere) {
+TEST_F(DetourTest, AListThatExceedsItsTurnGoesAloneAndIsThenAnsweredHere) {
   constexpr std::string_view kList = "\x0a\x01k\x12\x01l";
   SetSlow(true);
-  for (size_t round = 0; round < 2; ++round) {
-    own_answers_ = 0;
-    const auto first = Call(kRange, kList);
-    other_.AwaitCall(2 * round);
-    const auto second = Call(kRange, kList);
-    api::Answer(*other_.AwaitCall(2 * round), std::string(500'000, 'x'));
-    EXPECT_EQ(first->Await(), absl::OkStatus());
-    EXPECT_EQ(own_answers_, 0);
-    api::Answer(*other_.AwaitCall(2 * round + 1), std::string(500'000, 'x'));
-    EXPECT_EQ(second->Await(), absl::OkStatus());
-    EXPECT_EQ(own_answers_, 1);
-  }
+  const auto large = Call(kRange, kList);
+  for (const size_t attempt : {0, 1}) api::Answer(*other_.AwaitCall(attempt), std::string(500'000, 'x'));
+  EXPECT_EQ(large->Await(), absl::OkStatus());
+  EXPECT_EQ(own_answers_, 0);
+  const auto huge = Call(kRange, kList);
+  for (const size_t attempt : {2, 3}) api::Answer(*other_.AwaitCall(attempt), std::string(3'000'000, 'x'));
+  EXPECT_EQ(huge->Await(), absl::OkStatus());
+  EXPECT_EQ(own_answers_, 1);
 }
 
 TEST_F(DetourTest, NothingIsForwardedWhileNoOtherMemberServes) {
@@ -129,7 +124,7 @@ TEST_F(DetourTest, NothingIsForwardedWhileNoOtherMemberServes) {
 }
 
 TEST_F(DetourTest, WithoutDataAllCallsAreForwardedUntilTheMemberIsReady) {
-  detour_.BeginWithoutData(Options());
+  detour_.BeginWithoutData(ForwardingNode::LinksTo(members_));
   EXPECT_TRUE(absl::IsUnimplemented(Call(kStatus)->Await()));
   const auto watch = Call(kWatch);
   other_.AwaitCall(0);

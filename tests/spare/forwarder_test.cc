@@ -1,5 +1,5 @@
 // A forwarder and the entrances of members with scripted methods, over TLS on the loopback interface.
-#include "server/spare/forwarder.h"
+#include "server/forward/forwarder.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -16,10 +16,12 @@ class ForwarderTest : public ::testing::Test {
  protected:
   ForwarderTest() { members_.push_back(first_.listed()); }
 
-  void Start(Duration request_timeout = std::chrono::minutes(1)) {
+  ~ForwarderTest() override { node_.Stop(); }
+
+  void Start() {
     first_.members = second_.members = &members_;
-    forwarder_.emplace(ForwarderOptionsOf(spare_, members_, request_timeout));
-    forwarder_->links().Start();
+    forwarder_.emplace(node_.PartsOf(spare_));
+    forwarder_->links().Start(ForwardingNode::LinksTo(members_));
     methods_ = forwarder_->Methods();
   }
   const api::Method& Find(std::string_view path) { return *std::ranges::find(methods_, path, &api::Method::path); }
@@ -46,6 +48,7 @@ class ForwarderTest : public ::testing::Test {
   const Identity spare_{"spare"};
   std::vector<ListedMember> members_;
   Member first_{1, spare_.key}, second_{2, spare_.key};
+  ForwardingNode node_;
   std::optional<Forwarder> forwarder_;
   std::vector<api::Method> methods_;
 };
@@ -78,13 +81,13 @@ TEST_F(ForwarderTest, TheMemberSeesTheCallerAndTheDeadlineAndTheClientItsError) 
 
 TEST_F(ForwarderTest, AMemberWithAnotherKeyGetsNothing) {
   members_[0].key = second_.listed().key;
-  Start(milliseconds(1));
-  EXPECT_EQ(Put()->Await(), api::ErrTimeout());
+  Start();
+  EXPECT_EQ(Put(SteadyNow() + milliseconds(300))->Await(), api::ErrTimeout());
   EXPECT_EQ(first_.reports + first_.calls(), 0U);
 }
 
 TEST_F(ForwarderTest, ARemovedSpareLosesItsStreamsAndGetsNoFurtherCall) {
-  Start(milliseconds(1));
+  Start();
   ASSERT_TRUE(Eventually([this] { return forwarder_->links().answer() != nullptr; }));
   const auto watch = std::make_shared<ClientCall>();
   const auto handler = Find(kWatch).stream(watch);
@@ -92,11 +95,11 @@ TEST_F(ForwarderTest, ARemovedSpareLosesItsStreamsAndGetsNoFurtherCall) {
   first_.admits = false;
   call->Send({std::make_shared<const std::string>("secret")});
   EXPECT_TRUE(absl::IsUnavailable(watch->Await()));
-  EXPECT_TRUE(absl::IsUnavailable(Put()->Await()));
+  EXPECT_FALSE(Put(SteadyNow() + milliseconds(300))->Await().ok());
   EXPECT_EQ(std::pair(watch->unsent.load(), first_.calls()), std::pair(size_t{0}, size_t{1}));
 }
 
-TEST_F(ForwarderTest, AWriteIsNotSentAgainWhenItsMemberFails) {
+TEST_F(ForwarderTest, AWriteWithoutANameIsNotSentAgainWhenItsMemberFails) {
   StartWithBoth();
   const auto put = Put();
   first_.AwaitCall(0);
@@ -130,7 +133,7 @@ TEST_F(ForwarderTest, ARepeatedReadEndsWithAnErrorOfItsOwnOrWhenItIsCancelledOrT
   const auto cancelled = Range();
   first_.AwaitCall(1)->Finish(api::ErrStopped());
   first_.AwaitCall(2);
-  cancelled->cancel();
+  cancelled->has_gone = true;
   EXPECT_EQ(cancelled->Await(), api::ErrCallCanceled());
   const auto stopped = Range();
   first_.AwaitCall(3);
@@ -138,12 +141,31 @@ TEST_F(ForwarderTest, ARepeatedReadEndsWithAnErrorOfItsOwnOrWhenItIsCancelledOrT
   EXPECT_EQ(stopped->Await(), api::ErrStopped());
 }
 
-TEST_F(ForwarderTest, AReadIsNotRepeatedAfterTheRequestTimeout) {
-  Start(Duration::zero());
-  ASSERT_TRUE(Eventually([this] { return forwarder_->links().answer() != nullptr; }));
+TEST_F(ForwarderTest, ANamedWriteIsAskedForAndRunsAgainOnlyIfItHadNoEffect) {
+  first_.applied = second_.applied = 7;
+  StartWithBoth();
+  const auto put = Put();
+  api::WriteName name = first_.AwaitCall(0)->write_name();
+  EXPECT_TRUE(name.id != 0 && name.born == 7 && !name.asks);
+  first_.Stop();
+  name.asks = true;
+  EXPECT_EQ(second_.AwaitCall(0)->write_name(), name);
+  second_.applied = 9;
+  second_.AwaitCall(0)->Finish(api::ErrWriteNotRun());
+  const api::WriteName next = second_.AwaitCall(1)->write_name();
+  EXPECT_TRUE(next.id != name.id && next.born == 9 && !next.asks);
+  second_.AwaitCall(1)->Finish(api::ErrLeaderChanged());
+  second_.AwaitCall(2)->Finish(api::ErrInvalidAuthToken());
+  EXPECT_EQ(put->Await(), api::ErrTimeoutDueToConnectionLost());
+}
+
+TEST_F(ForwarderTest, AWaitingReadLeavesAMemberThatSaysThatItDoesNotServe) {
+  StartWithBoth();
   const auto range = Range();
-  first_.AwaitCall(0)->Finish(api::ErrStopped());
-  EXPECT_EQ(range->Await(), api::ErrStopped());
+  first_.AwaitCall(0);
+  first_.serves = false;
+  api::Answer(*second_.AwaitCall(0), "response");
+  EXPECT_EQ(range->Await(), absl::OkStatus());
 }
 
 TEST_F(ForwarderTest, AStreamLeavesAMemberThatIsCutOff) {
@@ -159,7 +181,9 @@ TEST_F(ForwarderTest, AStreamLeavesAMemberThatIsCutOff) {
 TEST_F(ForwarderTest, ACancelledCallEndsOnTheMemberOrNeverReachesIt) {
   first_.admits = false;
   Start();
-  Put()->cancel();
+  const auto put = Put();
+  put->has_gone = true;
+  EXPECT_EQ(put->Await(), api::ErrCallCanceled());
   first_.admits = true;
   const auto handler = Find(kWatch).stream(std::make_shared<ClientCall>());
   handler->OnMessage("early");

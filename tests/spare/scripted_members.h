@@ -9,12 +9,15 @@
 #include <thread>
 
 #include "api/contract/errors.h"
+#include "server/forward/entrance.h"
+#include "server/forward/forwarder.h"
+#include "server/forward/grpc_client.h"
+#include "server/forward/relay.h"
 #include "server/net/public_key.h"
 #include "server/net/self_certificate.h"
 #include "server/peer/tcp_transport.h"
 #include "server/runtime/clock.h"
-#include "server/spare/entrance.h"
-#include "server/spare/forwarder.h"
+#include "server/runtime/thread_loop.h"
 #include "tests/api/fakes.h"
 
 namespace regent::server {
@@ -52,12 +55,12 @@ struct ClientCall final : api::Call {
   MonotonicTime deadline() const override { return until; }
   void Send(api::WireMessage message) override { unsent += api::SizeBytes(message); }
   void Finish(absl::Status given) override {
-    status = std::move(given);
+    if (!has_status.exchange(true)) status = std::move(given);
     ++finishes;
   }
   size_t unsent_bytes() const override { return unsent; }
   void PauseInput(bool pause) override { is_paused = pause; }
-  void WhenCancelled(const std::function<void()>& cancelled) override { cancel = cancelled; }
+  bool is_cancelled() const override { return has_gone; }
   absl::Status Await() {
     return Eventually([this] { return finishes > 0; }) ? status : absl::DataLossError("no status");
   }
@@ -66,7 +69,7 @@ struct ClientCall final : api::Call {
   std::atomic<size_t> unsent{0};
   std::atomic<int> finishes{0};
   std::atomic<bool> is_paused{false};
-  std::function<void()> cancel;
+  std::atomic<bool> has_gone{false}, has_status{false};
   absl::Status status;
 };
 
@@ -83,16 +86,15 @@ class Member {
           Keep(std::move(call));
           return std::make_unique<Stream>(*this);
         }};
-    entrance_.emplace(
-        Entrance::Parts{.engine = {.methods = {put, range, watch}},
-                        .health = backend_,
-                        .admits = [this, spare_key](std::string_view key) { return admits && key == spare_key; },
-                        .on_report =
-                            [this](const std::string&, const SpareReport&, SpareDone done) {
-                              ++reports;
-                              done(SpareAnswer{.serves = serves, .members = *members});
-                            }},
-        metrics_);
+    const auto admit = [this, spare_key](std::string_view key) { return admits && key == spare_key; };
+    relay_.emplace(Relay::Parts{.health = backend_,
+                                .admits = admit,
+                                .on_report = [this](const std::string&, const SpareReport&, SpareDone done) {
+                                  ++reports;
+                                  done(SpareAnswer{.serves = serves, .members = *members, .applied = applied});
+                                }});
+    entrance_.emplace(Entrance::Parts{.engine = {.methods = relay_->Methods({put, range, watch})}, .admits = admit},
+                      metrics_);
     const TlsOptions tls{.certificate_file = SelfCertificatePath(identity_.folder),
                          .key_file = SelfKeyPath(identity_.folder),
                          .hosts = PinnedKeys(),
@@ -126,6 +128,7 @@ class Member {
 
   const std::vector<ListedMember>* members = nullptr;
   std::atomic<bool> admits{true}, serves{true};
+  std::atomic<uint64_t> applied{0};
   std::atomic<size_t> reports{0}, received_bytes{0}, half_closes{0}, ended_streams{0};
 
  private:
@@ -147,6 +150,7 @@ class Member {
   const Identity identity_;
   Metrics metrics_;
   api::FakeBackend backend_;
+  std::optional<Relay> relay_;
   std::optional<Entrance> entrance_;
   std::unique_ptr<TcpTransport> transport_;
   Mutex mutex_;
@@ -154,16 +158,25 @@ class Member {
   std::string last_request_;
 };
 
-inline Forwarder::Options ForwarderOptionsOf(const Identity& node, const std::vector<ListedMember>& members,
-                                             Duration request_timeout) {
-  std::ostringstream certificate;
-  certificate << std::ifstream(SelfCertificatePath(node.folder)).rdbuf();
-  return {.links = {.members = members,
-                    .election_timeout = std::chrono::seconds(1),
-                    .describe = [] { return SpareReport(); }},
-          .certificate = certificate.str(),
-          .private_key = ReadSelfKey(node.folder),
-          .request_timeout = request_timeout};
-}
+// Call Stop before its forwarder is destroyed.
+struct ForwardingNode {
+  Forwarder::Parts PartsOf(const Identity& node) {
+    std::ostringstream certificate;
+    certificate << std::ifstream(SelfCertificatePath(node.folder)).rdbuf();
+    return {loop, upstream, client.ToMembers(certificate.str(), ReadSelfKey(node.folder)), std::chrono::seconds(1), 1};
+  }
+  static MemberLinks::Options LinksTo(const std::vector<ListedMember>& members) {
+    return {.members = members, .election_timeout = std::chrono::seconds(1), .describe = [] { return SpareReport(); }};
+  }
+  void Stop() {
+    loop.Stop();
+    client.Stop();
+  }
+
+  const UpstreamLimits limits{.responses = std::make_shared<ResponseMemory>(4 << 20)};
+  ThreadLoop loop{{.name = "forwarding"}};
+  Upstream upstream{loop, limits};
+  GrpcClient client{limits.responses};
+};
 
 }  // namespace regent::server

@@ -1,4 +1,4 @@
-#include "server/spare/spare_wire.h"
+#include "server/forward/spare_wire.h"
 
 #include <gtest/gtest.h>
 
@@ -11,11 +11,12 @@ namespace {
 TEST(SpareWire, AClientPassesOnItsTraceButNoLimitForTheResponse) {
   using Pairs = decltype(ForwardedCaller::metadata);
   api::FakeCall call;
-  const auto forwarded = [&call] { return DecodeCaller(EncodeCaller(call)).value_or(ForwardedCaller()).metadata; };
+  const auto forwarded = [&call] { return DecodeCaller(EncodeCaller(&call)).value_or(ForwardedCaller()).metadata; };
   call.metadata = {{"traceparent", "t"}, {"regent-response-bytes-max", "1"}};
   EXPECT_EQ(forwarded(), (Pairs{{"traceparent", "t"}}));
-  call.metadata = {{std::string(kOwnResponseBytesMaxKey), "2"}};
-  EXPECT_EQ(forwarded(), (Pairs{{"regent-response-bytes-max", "2"}}));
+  const ForwardedCaller named = DecodeCaller(EncodeCaller(nullptr, {7, 8, true}, 2)).value_or(ForwardedCaller());
+  EXPECT_EQ(named.metadata, (Pairs{{"regent-response-bytes-max", "2"}}));
+  EXPECT_TRUE(named.write_name.id == 7 && named.write_name.born == 8 && named.write_name.asks);
 }
 
 TEST(SpareWire, AReportAndItsAnswerKeepTheirFields) {

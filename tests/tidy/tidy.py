@@ -63,17 +63,17 @@ ARROWS = {
     "server/rpc/json": ["server/rpc/grpc", "server/rpc/http", "server/runtime", "api/contract", "api/service"],
     "server/front": ["server/rpc", "server/config", "server/net", "server/runtime", "storage/disk", "api/contract", "api/service"],
     "server/peer": ["server/replica", "server/config", "server/net", "server/runtime", "raft", "storage", "api/contract"],
-    "server/spare": ["server/peer", "server/rpc", "server/replica", "server/net", "server/runtime", "raft", "api/contract", "api/service"],
+    "server/forward": ["server/peer", "server/rpc", "server/replica", "server/net", "server/runtime", "raft", "api/contract", "api/service"],
     "server/control": ["server/archive", "server/bucket", "storage/archive",
                        "server/members", "server/peer", "server/front", "server/rpc/http", "server/config", "server/net", "server/runtime",
                        "storage/cluster", "storage/disk", "api/contract"],
-    "server/move": ["server/control", "server/spare", "server/members", "server/rpc/http", "server/config", "server/net", "server/runtime", "raft",
+    "server/move": ["server/control", "server/forward", "server/members", "server/rpc/http", "server/config", "server/net", "server/runtime", "raft",
                     "storage", "api/contract", "api/service"],
     "server/restore": ["server/bucket", "server/net", "server/members", "server/config", "server/runtime", "raft", "storage", "api/contract"],
     "server/start": ["server/restore", "server/peer", "server/members", "server/replica", "server/config", "server/net", "server/runtime", "raft",
                      "storage", "api/contract"],
-    "server/life": ["server/archive", "server/move", "server/start", "server/control", "server/spare", "server/peer", "server/node", "server/members", "server/replica",
-                    "server/config", "server/net", "server/runtime", "raft", "storage/disk", "api/contract"],
+    "server/life": ["server/archive", "server/move", "server/start", "server/control", "server/forward", "server/peer", "server/node", "server/members", "server/replica",
+                    "server/config", "server/net", "server/runtime", "raft", "storage/disk", "api/contract", "api/service"],
     "server/linking": ["storage/disk"],
     "server/undo": ["server/archive", "server/bucket", "server/rpc/http", "server/runtime", "storage", "api/contract", "api/service"],
     "server/usage": ["server/undo", "server/control", "server/members", "server/rpc/http", "server/runtime", "storage", "api/contract"],
@@ -83,6 +83,7 @@ ARROWS = {
 ARROWS["server"] = list(ARROWS)
 
 # Word → where it may stand. Time, scheduling and chance enter at their seams alone.
+SIMULATED, REAL_TIME = r"server/(forward|move|undo|life)/(?!grpc_)", r"\b(SteadyNow|ThreadLoop|std::j?thread)\b"
 BANNED = {
     r"system_clock": ["server/runtime/", "tests/"],
     r"steady_clock::now": ["server/runtime/", "tests/"],
@@ -91,7 +92,7 @@ BANNED = {
     r"\bstd::atomic_(load|store|exchange)\b": [],  # of a shared_ptr it is deprecated: storage/mvcc/published.h
     r"\brocksdb/": ["storage/engine/rocks_", "tests/support/rocks_disk.cc"],
     r"<boost/": ["server/rpc/http/web_socket.cc", "server/bucket/response_parser.cc"],
-    r"\bgrpcpp/": ["server/rpc/grpc/grpc_", "server/spare/grpc_", "tests/"],
+    r"\bgrpcpp/": ["server/rpc/grpc/grpc_", "server/forward/grpc_", "tests/"],
     # A process ends in main.cc, or on the fatal path. A running node leaves messages for the next one only through ending.cc.
     r"\b(_?exit|_Exit|quick_exit|execv\w*|raise)\(": ["server/main.cc", "server/fatal.cc", "storage/engine/rocks_engine.cc",
                                                      "server/cli/child_process.cc", "tests/"],
@@ -287,6 +288,8 @@ def check_banned_words(tree):
                 text = line if word.startswith(r"\bTODO") else strip_comment(line)
                 if re.search(word, text) and not any(path.startswith(place) for place in places):
                     yield path, number, "banned", f"'{re.search(word, text).group(0)}' may stand only in {places or 'no file'}"
+            if re.match(SIMULATED, path) and (found := re.search(REAL_TIME, strip_comment(line))):
+                yield path, number, "banned", f"'{found.group(0)}' would keep the simulation from running this file: take a loop or a worker"
 
 
 def check_pure_raft(tree):
@@ -453,7 +456,7 @@ RULES = {
     check_class_ceilings: ("raft/planted.cc", "".join(f"void {name}::F() {{}}\n" * (size + 1) for name, size in CLASS_CEILINGS.items())),
     check_file_length: ("raft/planted.cc", "void F() {}\n" * (FILE_LINES_MAX + 1)),
     check_function_length: ("raft/planted.cc", "void F() {\n" + "  ++x;\n" * (FUNCTION_LINES_MAX + 1) + "}\n"),
-    check_banned_words: ("storage/planted.cc", "auto now = std::chrono::system_clock::now();\n"),
+    check_banned_words: [("storage/planted.cc", "auto now = std::chrono::system_clock::now();\n"), ("server/undo/planted.cc", "std::thread job;\n")],
     check_pure_raft: ("raft/planted.cc", "#include <mutex>\n"),
     check_tests_registered: ("tests/raft/planted_test.cc", "\n"),
     check_headers: ("raft/planted.h", "#pragma once\n"),

@@ -106,7 +106,6 @@ TEST_F(UsageServingTest, TheFifthClientWaitsUntilOthersAreAbandoned) {
 TEST_F(UsageServingTest, RefusesWrongRequests) {
   EXPECT_EQ(Ask("by=size").status, 400);
   EXPECT_EQ(Ask("format=xml").status, 400);
-  EXPECT_EQ(Ask("", "POST").status, 405);
 }
 
 TEST_F(UsageServingTest, AStoreWithSpaceIsScannedOnlyForThePageAndAfterAChange) {

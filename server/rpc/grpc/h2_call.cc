@@ -81,6 +81,7 @@ void CallEvent::Run() {
     case Kind::kSent:
       return stream->handler->OnSent();
     case Kind::kDone:
+      if (const std::shared_ptr<api::Call> open = stream->call.lock()) static_cast<H2Call&>(*open).OnCancelled();
       stream->handler->OnDone();
       stream->handler.reset();
       return;

@@ -89,10 +89,8 @@ class H2Call final : public api::Call {
   }
   bool MustWait(Bulk bulk) override;
   void PauseInput(bool paused) override;
-  void WhenCancelled(const std::function<void()>& cancelled) override { cancelled_ = cancelled; }
-  void OnCancelled() const {
-    if (cancelled_) cancelled_();
-  }  // on the engine thread
+  bool is_cancelled() const override { return is_cancelled_.load(std::memory_order_relaxed); }
+  void OnCancelled() { is_cancelled_.store(true, std::memory_order_relaxed); }
   // Unary calls, before the handler runs. The request counts for as long as the handlers keep the call.
   void Hold(RequestMemory::Claim claim) { claim_ = std::move(claim); }
 
@@ -103,7 +101,7 @@ class H2Call final : public api::Call {
   std::optional<api::WireMessage> answer_;      // unary calls: kept until Finish, to be sent with the status
   std::unique_ptr<api::MessageSource> source_;  // unary calls: used instead of answer_
   std::atomic<bool> finished_{false};
-  std::function<void()> cancelled_;
+  std::atomic<bool> is_cancelled_{false};
 };
 
 // The handler of an open stream, until OnDone. Used only by the engine thread.

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "api/contract/methods.h"
 #include "server/runtime/clock.h"
 
 namespace regent::server {
@@ -18,14 +19,11 @@ constexpr std::array<std::string_view, 17> kCodeNames = {
 
 // Engines treat all streams alike. Only the metric's label distinguishes bidirectional streams from server streams.
 std::string_view TypeLabel(const api::Method& method) {
-  if (method.kind == api::Method::Kind::kUnary) return "unary";
-  // These calls are streams only inside the server (api/service/key_session.h).
-  const bool is_session = method.path.starts_with("/v3lockpb.") || method.path.starts_with("/v3electionpb.");
-  if (is_session && !method.path.ends_with("/Observe")) return "unary";
-  for (const std::string_view path : {"/etcdserverpb.Watch/Watch", "/etcdserverpb.Lease/LeaseKeepAlive"}) {
-    if (method.path == path) return "bidi_stream";
-  }
-  return "server_stream";
+  const api::MethodFacts* const facts = api::FactsOf(method.path);
+  using Shape = api::MethodFacts::Shape;
+  const Shape shape = facts == nullptr ? Shape::kServerStream : facts->shape;
+  if (method.kind == api::Method::Kind::kUnary || shape == Shape::kWaits) return "unary";
+  return shape == Shape::kBidirectional ? "bidi_stream" : "server_stream";
 }
 
 // The two parts of "/package.Service/Method"; both are empty if the path is malformed.

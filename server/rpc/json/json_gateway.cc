@@ -14,6 +14,7 @@
 #include "api/contract/errors.h"
 #include "api/contract/limits.h"
 #include "api/contract/message_json.h"
+#include "api/contract/methods.h"
 #include "api/contract/proto/auth.pb.h"
 #include "api/contract/proto/cluster.pb.h"
 #include "api/contract/proto/election.pb.h"
@@ -84,12 +85,15 @@ class JsonGateway::Served::HttpCall final : public JsonCall {
   ~HttpCall() override { Finish(absl::UnavailableError("etcdserver: server stopped")); }
 
   void Send(api::WireMessage message) override {
-    if (!Reserve(api::SizeBytes(message))) return Finish(api::ErrResponseDropped());
+    if (const size_t bytes = api::SizeBytes(message); !Reserve(bytes)) {
+      const api::MethodFacts* const facts = api::FactsOf(endpoint_.method->method.path);
+      const bool only_reads = facts != nullptr && facts->effect == api::MethodFacts::Effect::kReads;
+      return Finish(only_reads ? RefusalOfRead(bytes) : api::ErrResponseDropped());
+    }
     for (const api::SharedBytes& piece : message) answer_ += *piece;
   }
   void SendFrom(std::unique_ptr<api::MessageSource> source) override {
-    if (!Reserve(source->size_bytes()))
-      return Finish(IsTooLarge(source->size_bytes()) ? api::ErrResponseTooLarge() : api::ErrNoResponseMemory());
+    if (!Reserve(source->size_bytes())) return Finish(RefusalOfRead(source->size_bytes()));
     while (answer_.size() < source->size_bytes()) {
       for (const api::SharedBytes& piece : source->Next()) answer_ += *piece;
     }
@@ -105,6 +109,9 @@ class JsonGateway::Served::HttpCall final : public JsonCall {
 
  private:
   bool IsTooLarge(size_t bytes) const { return bytes > served_->memory_->response_bytes_max() / 2; }
+  absl::Status RefusalOfRead(size_t bytes) const {
+    return IsTooLarge(bytes) ? api::ErrResponseTooLarge() : api::ErrNoResponseMemory();
+  }
   bool Reserve(size_t bytes) {
     const bool is_exceeded = served_->memory_->pressure() == ResponseMemory::Pressure::kExceeded;
     if (IsTooLarge(bytes) || (is_exceeded && bytes > api::kSmallResponseBytes)) return false;
