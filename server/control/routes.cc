@@ -9,12 +9,15 @@
 #include "server/runtime/printable.h"
 
 namespace regent::server {
+namespace {
 
 HttpResponse RefuseMethod(std::string allowed) {
   HttpResponse response = HttpResponse::Text(405, "use the method " + allowed);
   response.headers.emplace_back("Allow", std::move(allowed));
   return response;
 }
+
+}  // namespace
 
 void Routes::Handle(Asker asker, const HttpRequest& request, HttpDone done) const {
   const auto row = std::ranges::find_if(rows_, [&](const Row& one) {

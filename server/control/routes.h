@@ -13,8 +13,6 @@
 
 namespace regent::server {
 
-HttpResponse RefuseMethod(std::string allowed);
-
 class Routes {
  public:
   // kOperator has come through a control socket, also that of a spare. kReader is anybody who can read the metrics.
