@@ -2,6 +2,7 @@
 import concurrent.futures
 import contextlib
 import re
+import threading
 import time
 from pathlib import Path
 
@@ -14,6 +15,20 @@ from unvisited import require
 from valve import Valve
 
 SMALL_LIST = {"key": text("small/"), "range_end": text("small0")}
+
+
+class ThinValve(Valve):
+    """Each connection carries a megabyte of responses in a second."""
+
+    def __init__(self, url):
+        self.is_thin, self.passed = False, threading.local()
+        super().__init__(url)
+
+    def lets_pass(self, total_bytes):
+        if self.is_thin:
+            time.sleep((total_bytes - getattr(self.passed, "bytes", 0)) / 1e6)
+        self.passed.bytes = total_bytes
+        return True
 
 
 def calls_of(member, method):
@@ -55,9 +70,9 @@ def list_over_a_thin_link(site):
     etcd, regent = Etcd(site), Regent(site)
     for number in range(30):
         etcd.first.put(f"large/{number}", "x" * 1_000_000)
-    regent.follow(valve := site.enter_context(Valve(etcd.urls)))
+    regent.follow(valve := site.enter_context(ThinValve(etcd.urls)))
     regent.await_copy(etcd)
-    valve.bytes_per_second, puts, begun = 1e6, 0, time.monotonic()
+    valve.is_thin, puts, begun = True, 0, time.monotonic()
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
         whole = pool.submit(regent.first.etcdctl, "get", "", "--prefix", "--command-timeout=120s")
         while not whole.done():

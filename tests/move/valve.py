@@ -3,7 +3,6 @@ import contextlib
 import math
 import socket
 import threading
-import time
 
 from regent_test.ports import free_ports
 
@@ -14,7 +13,6 @@ class Valve(contextlib.AbstractContextManager):
     bytes_max     a connection is cut when it would carry more, so that small calls work and no copy completes
     closes_when   is asked before each piece. From its first true result, responses wait until `open` is called
     changes       maps bytes to others of the same length, which replace them
-    bytes_per_second   of each connection
     """
 
     def __init__(self, url, host="127.0.0.1", port=None):
@@ -30,7 +28,7 @@ class Valve(contextlib.AbstractContextManager):
         self.listener.close()
 
     def open(self):
-        self.bytes_max, self.bytes_per_second, self.closes_when = math.inf, math.inf, lambda: False
+        self.bytes_max, self.closes_when = math.inf, lambda: False
         self.is_open.set()
 
     def accept(self):
@@ -42,13 +40,12 @@ class Valve(contextlib.AbstractContextManager):
         with contextlib.suppress(OSError), near, socket.create_connection(self.target) as far:
             for end in near, far:
                 end.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-            requests = threading.Thread(target=relay, args=[near, far, lambda *_: True, {}], daemon=True)
+            requests = threading.Thread(target=relay, args=[near, far, lambda _: True, {}], daemon=True)
             requests.start()
             relay(far, near, self.lets_pass, self.changes)
             requests.join()
 
-    def lets_pass(self, piece_bytes, total_bytes):
-        time.sleep(piece_bytes / self.bytes_per_second)
+    def lets_pass(self, total_bytes):
         condition = self.closes_when
         if self.is_open.is_set() and condition() and condition is self.closes_when:
             self.is_open.clear()
@@ -60,7 +57,7 @@ def relay(sender, receiver, lets_pass, changes):
     """Ends both directions when either ends."""
     total_bytes = 0
     with contextlib.suppress(OSError):
-        while (piece := sender.recv(1 << 16)) and lets_pass(len(piece), total_bytes := total_bytes + len(piece)):
+        while (piece := sender.recv(1 << 16)) and lets_pass(total_bytes := total_bytes + len(piece)):
             for old, new in changes.copy().items():
                 piece = piece.replace(old, new)
             receiver.sendall(piece)
