@@ -5,6 +5,7 @@
 #include <optional>
 #include <string_view>
 
+#include "absl/status/status.h"
 #include "api/contract/methods.h"
 #include "api/contract/requests.h"
 #include "server/runtime/loop.h"

@@ -60,7 +60,7 @@ def nodes_spread_over_members(site):
         before = [calls_of(member, "Put") for member in etcd.members]
         for node in regent.members:
             node.put("key", "value")
-        return [calls_of(member, "Put") - count for member, count in zip(etcd.members, before)] == [2, 1, 0]
+        return [calls_of(member, "Put") - count for member, count in zip(etcd.members, before, strict=True)] == [2, 1, 0]
 
     until(spread, "two members in use", pause=0.5)
     return "three nodes use two members"

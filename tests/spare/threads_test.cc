@@ -70,7 +70,7 @@ TEST(ForwardingThreads, EachCallEndsExactlyOnce) {
   const MemberLinks::Options links{
       .members = members, .election_timeout = kElectionTimeout, .describe = [] { return SpareReport(); }};
   Detour detour{{.forwarder = {loop, upstream, open, kElectionTimeout, 1},
-                 .links = [&] { return links; },
+                 .links = [&] { return MemberLinks::Options(links); },
                  .set_clients_ahead = [](bool) {},
                  .catch_up = [](api::StatusDone done) { done(absl::OkStatus()); }}};
   const auto own = [](const std::shared_ptr<api::Call>& call, std::string_view) { call->Finish(absl::OkStatus()); };
