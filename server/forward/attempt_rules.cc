@@ -12,6 +12,7 @@ namespace regent::server {
 namespace {
 
 constexpr int64_t kKeysOfSmallResponse = 10;
+constexpr size_t kDecodedOperationsMax = 1024;  // a decoded operation needs far more memory than an encoded one
 
 uint64_t MixShape(uint64_t shape, uint64_t more) { return (shape * 31 + more) | 1; }
 
@@ -29,7 +30,9 @@ struct OperationShape {
   uint64_t operator()(const api::RangeRequest& range) const { return ShapeOf(range); }
   uint64_t operator()(const api::PutRequest&) const { return 0; }
   uint64_t operator()(const api::DeleteRangeRequest& erase) const { return ShapeOfDeletion(erase); }
-  uint64_t operator()(const std::shared_ptr<const api::TxnRequest>& nested) const { return ShapeOf(*nested); }
+  uint64_t operator()(const std::shared_ptr<const api::TxnRequest>& nested) const {
+    return nested == nullptr ? 0 : ShapeOf(*nested);
+  }
 };
 
 }  // namespace
@@ -85,7 +88,7 @@ CallNeeds NeedsOf(const api::MethodFacts& method, std::string_view request) {
   if (!method.may_be_large) return small;
   if (method.effect == Effect::kByRequest) {
     api::TxnRequest txn;
-    if (!api::Decode(request, SIZE_MAX, txn).ok()) return small;
+    if (!api::Decode(request, kDecodedOperationsMax, txn).ok()) return small;
     return {!api::IsReadOnly(txn), ShapeOf(txn), api::IsSerializable(txn)};
   }
   if (method.effect == Effect::kWrites) {

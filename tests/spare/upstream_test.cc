@@ -105,6 +105,12 @@ TEST(AttemptRules, OnlyValuesMakeAResponseLarge) {
   EXPECT_NE(ShapeOf(txn), 0U);
 }
 
+TEST(AttemptRules, AnOperationWithoutARequestIsLeftToTheMember) {
+  using namespace std::string_view_literals;
+  for (const std::string_view txn : {"\x12\x00"sv, "\x1a\x00"sv, "\x12\x04\x22\x02\x12\x00"sv})
+    EXPECT_EQ(NeedsOf(*api::FactsOf("/etcdserverpb.KV/Txn"), txn).shape, 0U);
+}
+
 TEST(NamedWrites, TheyDenyAWriteOnlyIfTheyHaveSeenAllSinceItsBirth) {
   NamedWrites writes(600, /*applied=*/10);
   EXPECT_TRUE(absl::IsNotFound(writes.Find({1, 9}).status()));
