@@ -38,7 +38,7 @@ constexpr const char* kTroubleNames[] = {"None",       "NoPermission", "PassedDe
                                          "LostBefore", "LostAfter",    "Oversized",      "FullQueue"};
 
 constexpr char kAnswered[] = "answered", kUnanswered[] = "unanswered", kUnavailable[] = "unavailable";
-using Endings = std::map<std::string_view, std::string>;  // by path
+using CallResults = std::map<std::string_view, std::string>;  // by path
 
 bool IsMove(Way way) { return way == Way::kEtcd || way == Way::kKine; }
 bool Is(const Facts& method, std::string_view name) {
@@ -94,7 +94,7 @@ class Stage {
   Stage(Way way, Trouble trouble) : way_(way), trouble_(trouble) {}
   ~Stage() { site_.Close(); }
 
-  Endings Play() {
+  CallResults Play() {
     Build();
     if (site_.verdict().broken()) return {{"", site_.verdict().what()}};
     Installation* const target = FindTarget();
@@ -110,7 +110,7 @@ class Stage {
     }
     if (trouble_ == Trouble::kLostAfter) Lose(target, /*loses_power=*/true);
     site_.RunFor(seconds(9));
-    Endings endings;
+    CallResults endings;
     for (const auto& [path, call] : calls) endings[path] = EndingOf(*call);
     return endings;
   }
@@ -232,11 +232,11 @@ TEST_P(Routes, EachMethodEndsAsOnASoundMember) {
   FLAGS_minloglevel = google::FATAL;
   const auto way = static_cast<Way>(std::get<0>(GetParam()));
   const auto trouble = static_cast<Trouble>(std::get<1>(GetParam()));
-  static const Endings kUsual = Stage(Way::kOwnNode, Trouble::kNone).Play();
-  static const Endings kRefused = Stage(Way::kOwnNode, Trouble::kNoPermission).Play();
+  static const CallResults kUsual = Stage(Way::kOwnNode, Trouble::kNone).Play();
+  static const CallResults kRefused = Stage(Way::kOwnNode, Trouble::kNoPermission).Play();
   ASSERT_EQ(kUsual.at("/etcdserverpb.KV/Put"), kAnswered);
   ASSERT_EQ(kRefused.at("/etcdserverpb.KV/Put"), api::ErrPermissionDenied().ToString());
-  const Endings& usual = trouble == Trouble::kNoPermission && way != Way::kKine ? kRefused : kUsual;
+  const CallResults& usual = trouble == Trouble::kNoPermission && way != Way::kKine ? kRefused : kUsual;
   for (const auto& [path, ending] : Stage(way, trouble).Play()) {
     ASSERT_FALSE(path.empty()) << ending;
     const std::string expected = Expected(way, trouble, *api::FactsOf(path), usual.at(path));
