@@ -166,7 +166,8 @@ bool Core::Contradicts(const Message& message) const {
 ProposeResult Core::Propose(Bytes data, NodeId origin) {
   const ProposeResult result = ProposeBatch({&data, 1});
   const auto* proposed = std::get_if<Proposed>(&result);
-  if (proposed != nullptr && origin != kNobody) std::get<Leader>(state_->role).OnAwaited(origin, proposed->index);
+  if (proposed != nullptr && origin != kNobody)
+    std::get<Leader>(state_->role).OnAwaited(state_->node, origin, proposed->index);
   return result;
 }
 
@@ -301,6 +302,18 @@ bool Core::suspects_leader() const {
 }
 
 // Output.
+
+bool Core::HasDeferred() const {
+  const auto* leader = std::get_if<Leader>(&state_->role);
+  return leader != nullptr && leader->has_deferred();
+}
+
+void Core::SendDeferred() {
+  auto* leader = std::get_if<Leader>(&state_->role);
+  if (leader == nullptr) return;
+  leader->SendDeferred(state_->node);
+  state_->changed = true;
+}
 
 bool Core::HasOutput() const { return state_->changed; }
 

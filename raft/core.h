@@ -80,6 +80,12 @@ class Core {
   // reached. Otherwise `id` appears later in Output::reads or Output::reads_failed.
   bool ReadIndex(ReadId id);
 
+  // With defers_for_learners, a leader keeps back the entries and commit indexes for learners on which no caller has waited for an
+  // election timeout, so that they receive, sync and apply larger batches. The owner must call SendDeferred soon after
+  // HasDeferred has turned true.
+  bool HasDeferred() const;
+  void SendDeferred();
+
   bool HasOutput() const;
   Output TakeOutput();  // may be empty
 

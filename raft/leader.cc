@@ -26,6 +26,13 @@ bool NeedsCommitIndex(const Node& node, const Progress& peer) {
   return node.commit == node.log.last_index() || peer.commit_sent < std::max(peer.awaited, node.membership.index());
 }
 
+// A learner that catches up, or has yet to learn of a new configuration, does not wait.
+bool MayDefer(const Node& node, NodeId id, const Progress& peer) {
+  return node.options.defers_for_learners && peer.urgent_ticks == 0 && peer.state == Progress::State::kReplicate &&
+         peer.next >= node.log.first_in_memory() && peer.commit_sent >= node.membership.index() &&
+         !IsVoter(node.membership.current(), id);
+}
+
 uint64_t DataBytes(const std::vector<Entry>& entries) {
   uint64_t bytes = 0;
   for (const Entry& entry : entries) bytes += entry.data.size();
@@ -55,9 +62,10 @@ void Leader::AddPeers(const Node& node, Index next) {
 
 bool Leader::Tick(Node& node) {
   TickTransfer(node);
+  for (auto& [id, peer] : peers_) peer.urgent_ticks -= peer.urgent_ticks > 0 ? 1 : 0;
   if (++heartbeat_ticks_ >= node.options.heartbeat_ticks) {
     heartbeat_ticks_ = 0;
-    SendHeartbeats(node);
+    for (const auto& [id, peer] : peers_) SendHeartbeat(node, id, peer);
   }
   if (++quorum_ticks_ < node.options.election_ticks) return true;
   quorum_ticks_ = 0;
@@ -74,10 +82,8 @@ bool Leader::HeardQuorum(Node& node) {
   return heard > 0;
 }
 
-void Leader::SendHeartbeats(Node& node) {
-  for (auto& [id, peer] : peers_) {
-    node.SendNow(id, Heartbeat{.commit = std::min(peer.match, node.commit), .context = reads_.context()});
-  }
+void Leader::SendHeartbeat(Node& node, NodeId to, const Progress& peer) {
+  node.SendNow(to, Heartbeat{.commit = std::min(peer.match, node.commit), .context = reads_.context()});
 }
 
 bool Leader::Append(Node& node, std::span<Bytes> batch) {
@@ -264,9 +270,11 @@ void Leader::OnPeerGone(NodeId id) {
   found->second.ProbeFrom(Index{found->second.match.value + 1});  // messages in flight are lost
 }
 
-void Leader::OnAwaited(NodeId id, Index index) {
-  if (const auto peer = peers_.find(id); peer != peers_.end())
-    peer->second.awaited = std::max(peer->second.awaited, index);
+void Leader::OnAwaited(const Node& node, NodeId id, Index index) {
+  const auto peer = peers_.find(id);
+  if (peer == peers_.end()) return;
+  peer->second.awaited = std::max(peer->second.awaited, index);
+  peer->second.urgent_ticks = node.options.election_ticks;
 }
 
 void Leader::AdvanceCommit(Node& node) {
@@ -296,9 +304,25 @@ void Leader::AdvanceCommit(Node& node) {
 void Leader::Flush(Node& node) {
   AdvanceConfiguration(node);
   FlushReads(node);
-  for (auto& [id, peer] : peers_) SendAppends(node, id, peer);
+  has_deferred_ = false;
+  for (auto& [id, peer] : peers_) {
+    if (!MayDefer(node, id, peer)) {
+      SendAppends(node, id, peer);
+    } else if (peer.nudge || NeedsCommitIndex(node, peer) ||
+               (peer.next <= node.log.last_index() && peer.MaySendEntries(node.options))) {
+      has_deferred_ = true;
+    }
+  }
   DropPeers(node);
   AskTransferee(node);
+}
+
+void Leader::SendDeferred(Node& node) {
+  for (auto& [id, peer] : peers_) {
+    if (!MayDefer(node, id, peer)) continue;
+    peer.nudge |= peer.next <= node.log.last_index() && peer.MaySendEntries(node.options);  // awaits no step
+    SendAppends(node, id, peer);
+  }
 }
 
 void Leader::SendAppends(Node& node, NodeId to, Progress& peer) {
@@ -367,7 +391,10 @@ void Leader::FlushReads(Node& node) {
     const auto* remote = std::get_if<LeaderReads::Remote>(&origin);
     return PLANTED(node.mutants.read_without_quorum) || IsQuorum(node, remote == nullptr ? node.id : remote->node);
   }));
-  if (reads_.StartRound(node.commit)) SendHeartbeats(node);
+  if (!reads_.StartRound(node.commit)) return;
+  for (const auto& [id, peer] : peers_) {
+    if (IsVoter(node.membership.current(), id)) SendHeartbeat(node, id, peer);
+  }
 }
 
 // True if this leader and one other node form a quorum.
@@ -390,7 +417,7 @@ void Leader::Answer(Node& node, const std::vector<LeaderReads::Confirmed>& confi
       node.pending.reads.push_back({.id = *id, .index = read.index});
     } else {
       const auto& remote = std::get<LeaderReads::Remote>(read.origin);
-      OnAwaited(remote.node, read.index);
+      OnAwaited(node, remote.node, read.index);
       node.SendNow(remote.node, ReadIndexReply{.round = remote.round, .index = read.index});
     }
   }

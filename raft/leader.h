@@ -4,11 +4,12 @@
 // Inputs only change state. Flush then creates the messages to the other nodes, once for all inputs since the last
 // Output.
 //
-// Under load, messages are saved in two ways:
+// Under load, messages are saved in three ways:
 //   * New entries wait for each other while both this node and the follower are busy with earlier ones. They leave when either
 //     is done, or with any other append.
 //   * While further entries are uncommitted, a later append announces the commit index, unless a caller on that follower waits
 //     for it. The next commit or heartbeat ends that delay.
+//   * A learner without callers gets its appends only when the owner asks for it (Core::HasDeferred).
 //
 // Configuration changes: a configuration, and the nodes in it, take effect when its entry is appended. When a joint
 // entry is committed, Flush appends the entry that ends the joint configuration, even if an earlier leader appended the
@@ -59,11 +60,13 @@ class Leader {
   void OnFetched(Node& node, const LogFetch& fetch, FetchResult result);
   void OnSnapshotReported(NodeId peer, bool sent, Index index);
   void OnPeerGone(NodeId peer);
-  void OnAwaited(NodeId peer, Index index);  // see Progress::awaited
+  void OnAwaited(const Node& node, NodeId peer, Index index);  // see Progress::awaited
 
   // Commits the entries that a quorum holds. Also called when local entries have become durable.
   void AdvanceCommit(Node& node);
   void Flush(Node& node);
+  bool has_deferred() const { return has_deferred_; }  // as of the last Flush
+  void SendDeferred(Node& node);
   std::vector<ReadId> FailReads() { return reads_.FailAll(); }
 
   const std::map<NodeId, Progress>& peers() const { return peers_; }
@@ -90,7 +93,7 @@ class Leader {
   void SendEmpty(Node& node, NodeId to, Progress& peer);
   void FetchFor(Node& node, NodeId to, Progress& peer);
   void NeedSnapshot(Node& node, NodeId to, Progress& peer);
-  void SendHeartbeats(Node& node);
+  void SendHeartbeat(Node& node, NodeId to, const Progress& peer);
   bool HeardQuorum(Node& node);
   void FlushReads(Node& node);
   static bool IsQuorum(const Node& node, NodeId with);
@@ -104,6 +107,7 @@ class Leader {
   uint64_t uncommitted_bytes_ = 0;  // data of this term's uncommitted entries
   uint32_t heartbeat_ticks_ = 0;
   uint32_t quorum_ticks_ = 0;
+  bool has_deferred_ = false;
 };
 
 }  // namespace regent::raft

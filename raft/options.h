@@ -16,7 +16,8 @@ struct CoreOptions {
   uint32_t peer_gone_ticks_max = 1;  // after PeerGone(leader), campaign after 0 to this many ticks
 
   bool pre_vote = true;
-  bool check_quorum = true;  // a leader without a quorum steps down; nodes that hear from it ignore candidates
+  bool check_quorum = true;          // a leader without a quorum steps down; nodes that hear from it ignore candidates
+  bool defers_for_learners = false;  // see Core::HasDeferred
 
   uint64_t step_bytes_max = 16 << 20;           // data of one durable step (at least one entry)
   uint64_t append_message_bytes_max = 1 << 20;  // data of one AppendRequest (at least one entry)

@@ -31,10 +31,11 @@ struct Progress {
   };
 
   State state = State::kProbe;
-  Index match;        // acknowledged as durable on the node
-  Index next;         // the next entry to send
-  Index commit_sent;  // the newest commit index that an append carried to it
-  Index awaited;      // a caller on the node waits until this entry is committed
+  Index match;                // acknowledged as durable on the node
+  Index next;                 // the next entry to send
+  Index commit_sent;          // the newest commit index that an append carried to it
+  Index awaited;              // a caller on the node waits until this entry is committed
+  uint32_t urgent_ticks = 0;  // while above 0, callers have waited on the node lately, so more will probably follow
   bool probe_out = false;
   bool nudge = false;  // send an append even if it is empty: the node may have missed the last one
   bool recently_heard = false;

@@ -17,6 +17,7 @@ namespace {
 
 constexpr size_t kForwardBytesMax = 1 << 20;  // of one note; its last command may exceed it
 constexpr size_t kHeldMax = 10'000;
+constexpr Duration kLearnersWaitMax = std::chrono::milliseconds(9);
 
 // Why the leader did not append a write. ErrLeaderChanged: the next leader may take it.
 absl::Status ErrorOf(const raft::ProposeResult& refused) {
@@ -28,6 +29,7 @@ raft::CoreOptions CoreOptionsOf(const NodeOptions& options) {
   raft::CoreOptions core = options.raft;
   core.heartbeat_ticks = 1;
   core.peer_gone_ticks_max = 0;  // LeaderWatch waits instead
+  core.defers_for_learners = true;
   core.election_ticks = static_cast<uint32_t>(std::max<int64_t>(
       2, options.election_timeout.count() / std::max<int64_t>(1, options.heartbeat_interval.count())));
   return core;
@@ -85,7 +87,9 @@ absl::Status RaftDriver::Propose(Request& request) {
 
 void RaftDriver::TakeIntake() {
   intake_waits_ = !applier_.HasTakenAll();
-  if (!intake_waits_) TakeRest();
+  if (intake_waits_) return;
+  intake_.TakeMore(taken_);
+  Gather();
 }
 
 void RaftDriver::OnApplierTookAll() {
@@ -94,12 +98,34 @@ void RaftDriver::OnApplierTookAll() {
 
 void RaftDriver::TakeRest() {
   intake_waits_ = false;
-  intake_.Take(taken_);
+  intake_.TakeMore(taken_);
+  ProposeGathered();
+}
+
+void RaftDriver::OnForwarded(raft::NodeId from, ForwardedWrites writes) {
+  received_.emplace_back(from, std::move(writes));
+  Gather();
+}
+
+void RaftDriver::Gather() {
+  if (core_.role() != raft::Role::kLeader) return ProposeGathered();
+  size_t gathered = taken_.size();
+  for (const auto& [from, writes] : received_) gathered += writes.commands.size();
+  const Duration wait = pace_.OnGathered(gathered, core_.last_index().value - core_.commit().value, loop_.Now());
+  if (wait == Duration::zero()) return ProposeGathered();
+  if (gather_timer_ == Loop::TimerId::kNone) gather_timer_ = loop_.PostAfter(wait, [this] { ProposeGathered(); });
+}
+
+void RaftDriver::ProposeGathered() {
+  if (gather_timer_ != Loop::TimerId::kNone) loop_.Cancel(std::exchange(gather_timer_, Loop::TimerId::kNone));
+  const raft::Index before = core_.last_index();
+  for (auto& [from, writes] : std::exchange(received_, {})) ProposeReceived(from, std::move(writes));
   for (Request& request : taken_) {
     intake_bytes_.fetch_sub(request.command.size());
     ProposeHere(std::move(request));
   }
   taken_.clear();
+  if (core_.last_index() > before) pace_.OnBatch(core_.last_index(), loop_.Now());
   Turn();
 }
 
@@ -212,7 +238,7 @@ void RaftDriver::SendForwards() {
 
 // Checks each command before proposing it: if apply could not decode an entry, every member would stop. A member that waits
 // for a snapshot might never see the entry of its client's write. After a refusal, it sends the write again.
-void RaftDriver::OnForwarded(raft::NodeId from, ForwardedWrites writes) {
+void RaftDriver::ProposeReceived(raft::NodeId from, ForwardedWrites writes) {
   const bool needs_snapshot = std::ranges::any_of(
       core_.peers(), [from](const raft::PeerStatus& peer) { return peer.id == from && peer.needs_snapshot; });
   for (std::string& command : writes.commands) {
@@ -230,7 +256,6 @@ void RaftDriver::OnForwarded(raft::NodeId from, ForwardedWrites writes) {
     }
     transport_.Tell(from, std::move(refused));
   }
-  Turn();
 }
 
 void RaftDriver::OnRefused(const WriteRefused& refused) {
@@ -418,8 +443,16 @@ void RaftDriver::Turn() {
     }
     if (!forwards_.empty()) SendForwards();
   } while (core_.HasOutput());
+  if (core_.HasDeferred() && !std::exchange(learners_wait_, true))
+    loop_.PostAfter(kLearnersWaitMax, [this] { SendDeferred(); });
   Publish();
   in_turn_ = false;
+}
+
+void RaftDriver::SendDeferred() {
+  learners_wait_ = false;
+  core_.SendDeferred();
+  Turn();
 }
 
 void RaftDriver::Send(std::vector<raft::Message> messages) {
@@ -448,6 +481,7 @@ void RaftDriver::Handle(raft::Output output) {
   for (const raft::SnapshotToSend& wanted : output.snapshots) events_.on_snapshot_wanted(wanted);
   if (!output.apply.empty()) {
     handed_ = output.apply.back().index;
+    pace_.OnCommitted(handed_, loop_.Now());
     for (const raft::Entry& entry : output.apply) handed_bytes_ += entry.data.size();
     settling_.Apply(std::move(output.apply), std::exchange(fresh_, {}));
   }

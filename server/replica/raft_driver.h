@@ -10,7 +10,7 @@
 // Everything that arrives while the log syncs goes into the next step (group commit). New writes are taken only when
 // the apply loop has begun with everything committed before. An earlier sync would not give earlier answers, and larger
 // steps cost less. So there are at most as many syncs as turns of the apply loop, and each sync runs beside the turn
-// before it.
+// before it. Where writes overlap, a leader also gathers them for a moment (batch_pace.h).
 //
 // A member that does not lead forwards its writes to the leader (peer_note.h). The answer comes with the entry, through
 // its own log. Writes that find no leader, or one that is handing over, wait here until their deadline. Proposals says
@@ -25,10 +25,12 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "raft/core.h"
 #include "server/replica/applier.h"
+#include "server/replica/batch_pace.h"
 #include "server/replica/leader_watch.h"
 #include "server/replica/log_driver.h"
 #include "server/replica/node_options.h"
@@ -149,6 +151,9 @@ class RaftDriver {
 
  private:
   void TakeIntake();
+  void Gather();
+  void ProposeGathered();
+  void ProposeReceived(raft::NodeId from, ForwardedWrites writes);
   void Stamp(Request& request) const;
   void Fail(Request request, const absl::Status& why);
   void HandCallers();
@@ -160,6 +165,7 @@ class RaftDriver {
   void GiveUpLeader();
   void Handle(raft::Output output);
   void Send(std::vector<raft::Message> messages);
+  void SendDeferred();
   void OnRole(const raft::RoleChange& change);
   void ReportApplied();
   void ReviewWaiting();
@@ -178,18 +184,21 @@ class RaftDriver {
   const Events events_;
 
   Mailbox<Request> intake_;
-  std::atomic<size_t> intake_bytes_{0};  // of the commands in intake_
+  std::atomic<size_t> intake_bytes_{0};  // of the commands in intake_ and taken_
   std::atomic<uint64_t> commit_{0}, last_index_{0}, term_{0}, leader_{0};
 
   // Owned by the raft loop:
   raft::Core core_;
   LeaderWatch leader_watch_;
   Settling settling_;
-  std::vector<Request> taken_;     // buffer of TakeIntake
-  std::vector<Request> held_;      // no leader can take them now
-  size_t held_bytes_ = 0;          // of their commands
-  std::vector<Request> forwards_;  // requests of this turn, to be sent to the leader
-  std::vector<Proposal> fresh_;    // proposed, but their callers are not yet given to the applier
+  BatchPace pace_;
+  Loop::TimerId gather_timer_ = Loop::TimerId::kNone;
+  std::vector<std::pair<raft::NodeId, ForwardedWrites>> received_;  // gathered for the next batch, from other members
+  std::vector<Request> taken_;                                      // likewise, from intake_
+  std::vector<Request> held_;                                       // no leader can take them now
+  size_t held_bytes_ = 0;                                           // of their commands
+  std::vector<Request> forwards_;                                   // requests of this turn, to be sent to the leader
+  std::vector<Proposal> fresh_;  // proposed, but their callers are not yet given to the applier
   std::vector<raft::Message> after_persist_;
   struct Transfer {
     raft::NodeId to;
@@ -207,8 +216,9 @@ class RaftDriver {
   bool in_turn_ = false;
   bool intake_waits_ = false;  // for the applier; only OnApplierTookAll continues the intake
   bool applied_wanted_ = false;
-  size_t handed_bytes_ = 0;  // given to the applier since it last had nothing left to apply
-  raft::Index handed_;       // the last entry given to the applier
+  bool learners_wait_ = false;  // a timer will call SendDeferred
+  size_t handed_bytes_ = 0;     // given to the applier since it last had nothing left to apply
+  raft::Index handed_;          // the last entry given to the applier
   uint32_t ticks_without_leader_ = 0;
   std::atomic<bool> had_leader_lately_{false};
 };

@@ -34,6 +34,14 @@ class Mailbox {
     into.swap(items_);
   }
 
+  // Like Take, but behind the items that `into` has.
+  void TakeMore(std::vector<T>& into) {
+    MutexLock lock(mutex_);
+    if (into.empty()) return into.swap(items_);
+    for (T& item : items_) into.push_back(std::move(item));
+    items_.clear();
+  }
+
   // Removes and returns the items that `selects` returns true for. If none is left, the next Add returns kFirst again.
   template <typename Select>
   std::vector<T> TakeIf(Select selects) {

@@ -74,6 +74,7 @@ void Cluster::Start(Host& host, size_t tail_entries) {
 
 void Cluster::Tick(uint64_t id, uint32_t times) {
   for (uint32_t i = 0; i < times; ++i) core(id).Tick();
+  if (core(id).HasDeferred()) core(id).SendDeferred();
   Check();
 }
 

@@ -30,6 +30,7 @@ ClusterOptions RandomCluster(Random& random, const ExploreOptions& options) {
   core.election_ticks = 4 + static_cast<uint32_t>(random.Below(4));
   core.pre_vote = random.Below(4) != 0;
   core.check_quorum = random.Below(4) != 0;
+  core.defers_for_learners = options.seed % 2 == 0;
   // Both small limits, which are reached, and large ones, which are not.
   if (random.Below(2) == 0) core.append_message_bytes_max = 1 + random.Below(40);
   if (random.Below(2) == 0) core.in_flight_messages_max = 1 + static_cast<uint32_t>(random.Below(4));

@@ -92,7 +92,7 @@ TEST(Reads, ALearnerThatAsksProvesNothing) {
   bench.Step(4, 1, ReadIndexRequest{.round = 9});
   const Output output = bench.Drain();
   EXPECT_TRUE(Bodies<ReadIndexReply>(output.send).empty());
-  EXPECT_EQ(Bodies<Heartbeat>(output.send).size(), 3u);
+  EXPECT_EQ(Bodies<Heartbeat>(output.send).size(), 2u) << "a round of the voters";
 }
 
 TEST(Reads, ThatComeDuringARoundShareTheNextOneAndAnOldAnswerDoesNotConfirmIt) {
