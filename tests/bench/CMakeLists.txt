@@ -13,6 +13,9 @@ if(REGENT_RPC)
   endforeach()
 endif()
 
+add_executable(bench_delay EXCLUDE_FROM_ALL delay_main.cc)
+target_link_libraries(bench_delay PRIVATE regent_flags)
+
 # Measures the store alone, on RocksDB in a fresh directory.
 if(TARGET regent_rocks_engine)
   add_executable(store_bench store_bench.cc)

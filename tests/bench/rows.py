@@ -20,13 +20,14 @@ class Group:
     """Rows that are measured one after the other on one server. `prepare` fills the server first. `seconds` is the
     estimated duration for one side on an idle machine. `pairs_max` limits the pairs of slow rows. `members` is the
     cluster size. `with_tls` means that clients use TLS with certificates. `with_kine`: kine runs, too.
-    `with_peer_tls`: members use TLS between each other, even if clients do not."""
+    `with_peer_tls`: members use TLS between each other, even if clients do not. `make_servers` takes a binary and a folder,
+    and replaces the servers that the other options describe."""
 
     def __init__(self, rows, seconds, prepare=None, pairs_max=None, flags=(), members=1, with_tls=False, with_kine=False,
-                 with_peer_tls=False):
+                 with_peer_tls=False, make_servers=None):
         self.rows, self.seconds, self.prepare, self.pairs_max, self.flags = rows, seconds, prepare, pairs_max, list(flags)
         self.members, self.with_tls, self.with_kine = members, with_tls, with_kine
-        self.with_peer_tls = with_peer_tls
+        self.with_peer_tls, self.make_servers = with_peer_tls, make_servers
 
     def pairs(self, sizes):
         return min(sizes.pairs, self.pairs_max or sizes.pairs)
@@ -40,16 +41,18 @@ def all_groups(sizes):
     import idle_rows
     import key_rows
     import kubernetes_rows
+    import kwok_rows
     import latency_rows
     import lease_rows
     import list_rows
     import nodes_rows
+    import site_rows
     import size_rows
     import slow_disk_rows
     import tls_rows
     import watch_rows
     modules = (key_rows, latency_rows, list_rows, watch_rows, size_rows, lease_rows, idle_rows, kubernetes_rows,
-               cluster_rows, tls_rows, backup_rows, failover_rows, nodes_rows, slow_disk_rows)
+               cluster_rows, tls_rows, backup_rows, failover_rows, nodes_rows, slow_disk_rows, site_rows, kwok_rows)
     groups = [group for module in modules for group in module.groups(sizes)]
     return sorted(groups, key=lambda group: int(group.rows[0].number))
 

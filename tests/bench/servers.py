@@ -88,6 +88,10 @@ class Running(ServerProcess):
     def memory_peak(self):
         return memory.Peak(self.process.pid)
 
+    def cpu_seconds(self):
+        with open(f"/proc/{self.process.pid}/stat") as file:
+            return sum(map(int, file.read().rpartition(")")[2].split()[11:13])) / os.sysconf("SC_CLK_TCK")
+
     def written_bytes(self):
         """The number of bytes that this process has written to the disk."""
         with open(f"/proc/{self.process.pid}/io") as file:
@@ -237,7 +241,7 @@ class RunningCluster:
         while True:
             try:
                 etcdctl(self.members[0].endpoint, "member", "add", f"m{len(self.members)}", *how,
-                        f"--peer-urls=http://127.0.0.1:{member.peer_port}")
+                        f"--peer-urls={self.peer_url(member)}")
                 break
             except Failed:  # etcd requires that the members have been connected for five seconds
                 if time.monotonic() > end:
@@ -250,7 +254,7 @@ class RunningCluster:
     def remove_last(self):
         member = self.members.pop()
         listed = etcdctl(self.members[0].endpoint, "member", "list").splitlines()
-        [own] = [line for line in listed if f"http://127.0.0.1:{member.peer_port}" in line]
+        [own] = [line for line in listed if self.peer_url(member) in line]
         etcdctl(self.members[0].endpoint, "member", "remove", own.split(",")[0])
         member.__exit__()
 

@@ -32,6 +32,7 @@ class Sizes:
         self.lease_lead = 10 if quick else 60
         self.renewals = 10_000 if quick else 50_000
         self.idle_connections = 1_000 if quick else 10_000
+        self.kwok_seconds = 20 if quick else 620
         self.objects = 200 if quick else 10_000
 
     def settings(self):

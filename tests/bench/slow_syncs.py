@@ -39,15 +39,21 @@ def filter_this_thread() -> int:
     return int(listener)
 
 
+def launch_filtered(launch: Callable[[], None]) -> int:
+    """Returns the descriptor that reports the syncs of the process that `launch` starts."""
+    with concurrent.futures.ThreadPoolExecutor(1) as filtered:  # a thread cannot drop its filter
+        listener = filtered.submit(filter_this_thread).result()
+        filtered.submit(launch).result()
+    return listener
+
+
 class SlowSyncs:
     """Controls the syncs of the process that `launch` starts, until it ends. They pass at once until `slow_down`."""
 
     def __init__(self, launch: Callable[[], None]) -> None:
         self.delay_seconds, self.delayed = 0.0, 0
         self.healed = threading.Event()
-        with concurrent.futures.ThreadPoolExecutor(1) as filtered:  # a thread cannot drop its filter
-            self.listener = filtered.submit(filter_this_thread).result()
-            filtered.submit(launch).result()
+        self.listener = launch_filtered(launch)
         threading.Thread(target=self.supervise, daemon=True).start()
 
     def slow_down(self, seconds: float) -> None:
