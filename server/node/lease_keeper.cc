@@ -160,8 +160,20 @@ std::vector<api::LeaseId> LeaseKeeper::ByExpiry() const {
 
 void LeaseKeeper::Tick(bool has_leader) {
   const MonotonicTime now = loop_.Now();
-  if (!has_leader) leaderless_ += now - leaderless_at_.value_or(now);
-  leaderless_at_ = has_leader ? std::nullopt : std::optional(now);
+  leaderless_ += has_leader || had_leader_ ? Overslept(now) : now - ticked_at_.value_or(now);
+  ticked_at_ = now;
+  had_leader_ = has_leader;
+}
+
+// A process that wakes up may run other tasks before its next tick.
+MonotonicTime LeaseKeeper::Now() const {
+  const MonotonicTime now = loop_.Now();
+  return now - leaderless_ - Overslept(now);
+}
+
+Duration LeaseKeeper::Overslept(MonotonicTime now) const {
+  if (leading_.has_value()) return Duration::zero();
+  return std::max(now - ticked_at_.value_or(now) - options_.election_timeout, Duration::zero());
 }
 
 void LeaseKeeper::MakeCheckpoints(absl::FunctionRef<bool(api::LeaseId)> may_end) {

@@ -62,7 +62,8 @@ class LeaseKeeper {
   void Follow();
   // While frozen, no lease expires. Afterwards, each has its full TTL, as under a new leader.
   void SetFrozen(bool is_frozen);
-  // Call it at every heartbeat interval. Time without a leader does not count, because no client could renew in it.
+  // Call it at every heartbeat interval. Time without a leader does not count, because no client could renew in it. Nor does
+  // a follower's sleep beyond an election timeout, in which there may have been none.
   void Tick(bool has_leader);
   // Proposes some of the checkpoints that are due, at most once a second. `may_end`: whether an unapplied entry may revoke the lease,
   // so that the checkpoint could meet another one with its ID.
@@ -113,7 +114,8 @@ class LeaseKeeper {
   };
   static_assert(sizeof(Lease) == 16);
 
-  MonotonicTime Now() const { return loop_.Now() - leaderless_; }  // of all deadlines
+  MonotonicTime Now() const;  // of all deadlines
+  Duration Overslept(MonotonicTime now) const;
   void Add(const storage::LeaseInfo& info);
   void Remove(api::LeaseId id);
   void OnCheckpoint(api::LeaseId id, int64_t remaining);
@@ -140,8 +142,9 @@ class LeaseKeeper {
   std::optional<raft::Term> leading_;  // the term that this node leads; nullopt: it does not lead
   uint64_t leadership_ : 22 = 0;       // how often this node has become the leader
   MonotonicTime leading_since_;
-  std::optional<MonotonicTime> leaderless_at_;  // the last tick, if no leader was known then
-  Duration leaderless_{0};                      // in total
+  std::optional<MonotonicTime> ticked_at_;
+  bool had_leader_ = false;  // at the last tick
+  Duration leaderless_{0};   // in total
   bool stopped_ = false;
   bool is_frozen_ = false;
   absl::btree_map<api::LeaseId, Lease> leases_;

@@ -74,6 +74,18 @@ TEST(LeaseCheckpoints, EndWhenAMemberThatHasMissedARenewalContinuesAlone) {
   }
 }
 
+TEST(LeaseCheckpoints, ASleepOfTheNextLeaderDoesNotCount) {
+  VirtualCluster cluster(3);
+  const uint64_t leader = cluster.AwaitLeader();
+  ASSERT_TRUE(cluster.Propose(leader, api::LeaseGrantRequest{.id = {1}, .ttl = 61}).ok());
+  cluster.RunFor(14s);
+  for (const uint64_t id : {1, 2, 3}) id == leader ? cluster.Crash(id) : cluster.Pause(id, 50s);
+  cluster.RunFor(53s);
+  Node& next = cluster.node(cluster.AwaitLeader());
+  const auto ask = [&](auto done) { next.LeaseTimeToLive({1}, false, std::move(done)); };
+  EXPECT_NEAR(cluster.Await<api::LeaseTimeToLiveResult>(ask).value().ttl, 44, 4);
+}
+
 TEST(LeaseCheckpoints, PlantedBugsAreFound) {
   EXPECT_EQ(RenewAmongChangingLeaders(1, {.makes_no_checkpoint = true}), "a lease does not expire");
   EXPECT_EQ(RenewAmongChangingLeaders(1, {.renews_past_checkpoint = true}), "a lease ends early");
