@@ -110,7 +110,7 @@ bool MemberViews::HoldsWithout(VotersView view, raft::NodeId id) const {
   for (MemberView& member : view.members) {
     if (member.id == id) member.able = false;
   }
-  return ToleranceOf(std::move(view)) >= 0;
+  return IsStoppable(view, id) && ToleranceOf(std::move(view)) >= 0;
 }
 
 bool MemberViews::IsGone(uint64_t id) const {

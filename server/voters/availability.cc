@@ -23,34 +23,41 @@ int CountSpareVoters(const VotersView& view, Votes votes, Able able) {
 bool Votes(const MemberView& member) { return member.votes; }
 bool IsAble(const MemberView& member) { return member.able; }
 
+bool AreLinked(const MemberView& one, const MemberView& other) {
+  return std::ranges::count(one.silent, other.id) == 0 && std::ranges::count(other.silent, one.id) == 0;
+}
+
+// Whether one of the able voters reaches a majority.
+template <typename Votes, typename Able>
+bool CanElect(const VotersView& view, Votes votes, Able able) {
+  return std::ranges::any_of(view.members, [&](const MemberView& leader) {
+    const auto follows = [&](const MemberView& member) { return able(member) && AreLinked(leader, member); };
+    return votes(leader) && able(leader) && CountSpareVoters(view, votes, follows) >= 0;
+  });
+}
+
 }  // namespace
 
 int FailureTolerance(const VotersView& view) { return CountSpareVoters(view, Votes, IsAble); }
 
 std::optional<std::pair<raft::NodeId, raft::NodeId>> FindMissingLink(const VotersView& view) {
   if (FailureTolerance(view) < 1) return std::nullopt;
-  const auto hears = [](const MemberView& one, const MemberView& other) {
-    return std::ranges::find(one.silent, other.id) == one.silent.end();
-  };
   for (const MemberView& failed : view.members) {
-    if (!failed.votes) continue;
-    std::optional<std::pair<raft::NodeId, raft::NodeId>> missing;
-    const auto could_lead = [&](const MemberView& leader) {
-      const auto follows = [&](const MemberView& member) {
-        if (!member.able || member.id == failed.id) return false;
-        const bool linked = hears(leader, member) && hears(member, leader);
-        if (!linked && !missing.has_value()) missing = {leader.id, member.id};
-        return linked;
-      };
-      return leader.votes && leader.able && leader.id != failed.id && CountSpareVoters(view, Votes, follows) >= 0;
+    if (!failed.votes || IsStoppable(view, failed.id)) continue;
+    const auto remains = [&](const MemberView& member) {
+      return member.votes && member.able && member.id != failed.id;
     };
-    if (std::ranges::none_of(view.members, could_lead)) return missing;
+    for (const MemberView& one : view.members) {
+      for (const MemberView& other : view.members) {
+        if (remains(one) && remains(other) && !AreLinked(one, other)) return std::pair(one.id, other.id);
+      }
+    }
   }
   return std::nullopt;
 }
 
 bool IsStoppable(const VotersView& view, raft::NodeId id) {
-  return CountSpareVoters(view, Votes, [id](const MemberView& member) { return member.able && member.id != id; }) >= 0;
+  return CanElect(view, Votes, [id](const MemberView& member) { return member.able && member.id != id; });
 }
 
 std::map<std::string, bool> FindSurvivableZones(const VotersView& view) {
@@ -59,7 +66,7 @@ std::map<std::string, bool> FindSurvivableZones(const VotersView& view) {
     const std::string& zone = candidate.zone;
     if (zone.empty() || zones.contains(zone)) continue;
     const auto able = [&zone](const MemberView& member) { return member.able && member.zone != zone; };
-    zones[zone] = CountSpareVoters(view, Votes, able) >= 0;
+    zones[zone] = CanElect(view, Votes, able);
   }
   return zones;
 }
@@ -71,7 +78,7 @@ std::string_view Text(Block block) {
     case Block::kNoQuorum:
       return "the quorum is lost";
     case Block::kNoNewQuorum:
-      return "too few of the new voters respond and are in sync";
+      return "too few of the new voters respond, are in sync and reach each other";
     case Block::kFailure:
       return "a voter does not respond or is not in sync, and this change would not help";
   }
@@ -86,11 +93,12 @@ Permission MayChange(const VotersView& view, const Choice& choice, const VotersM
   const int after = CountSpareVoters(view, chosen, IsAble);
   const bool all_able =
       std::ranges::all_of(view.members, [](const MemberView& member) { return !member.votes || member.able; });
+  const bool keeps_leader = std::ranges::binary_search(choice.voters, view.leader);
   Permission permission{.raises_tolerance = after > before};
   const bool checked = !PLANTED(mutants.ignore_majorities);
   if (checked && before < 0) {
     permission.blocked_by = Block::kNoQuorum;
-  } else if (checked && after < 0) {
+  } else if (checked && (after < 0 || (!keeps_leader && !CanElect(view, chosen, IsAble)))) {
     permission.blocked_by = Block::kNoNewQuorum;
   } else if (!permission.raises_tolerance && !all_able) {
     permission.blocked_by = Block::kFailure;

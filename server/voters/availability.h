@@ -29,7 +29,7 @@ inline bool HasQuorum(const VotersView& view) { return FailureTolerance(view) >=
 // majority. nullopt: there are none, or the cluster survives no failure anyway.
 std::optional<std::pair<raft::NodeId, raft::NodeId>> FindMissingLink(const VotersView& view);
 
-// True if the quorum remains when this member stops now.
+// True if the quorum remains when this member stops now: one of the other able voters reaches a majority.
 bool IsStoppable(const VotersView& view, raft::NodeId id);
 
 // Zone → whether the quorum remains when the whole zone fails. Members without a zone are not listed.
@@ -38,7 +38,7 @@ std::map<std::string, bool> FindSurvivableZones(const VotersView& view);
 enum class Block : uint8_t {
   kNone,
   kNoQuorum,     // no majority of today's voters is able
-  kNoNewQuorum,  // no majority of the new voters is able
+  kNoNewQuorum,  // no majority of the new voters is able, or they need a new leader and cannot elect one
   kFailure,      // a voter is not able, and the change does not raise the failure tolerance
 };
 

@@ -123,6 +123,18 @@ TEST(RemovalTest, RefusesWhatWouldCostTheQuorum) {
   EXPECT_THAT(WhyNotRemovable(OneLost(), 0x1003), HasSubstr("because n2 does not work. Repair or remove it first."));
 }
 
+TEST(RemovalTest, CountsOnNoBrokenLink) {
+  ClusterStatus three = ThreeNodes();
+  three.missing_link = {0x1003, 0x1002};
+  EXPECT_THAT(WhyNotRemovable(three, 0x1001), HasSubstr("no quorum. Repair the network between n2 and n3 first."));
+  EXPECT_THAT(WhyNotRemovable(three, 0x1002), IsEmpty());
+  ClusterStatus five = Replaced();
+  five.broken_links = {{0x1003, 0x1005}};
+  EXPECT_THAT(LossByRemoval(five, 0x1004), HasSubstr("may not be highly available, because n3 and n5 do not reach"));
+  EXPECT_THAT(LossByRemoval(five, 0x1005), IsEmpty());
+  EXPECT_THAT(LossByRemoval(five, 0x1002), IsEmpty()) << "it does not vote";
+}
+
 TEST(DescribeTest, SaysWhyBackupsHaveEnded) {
   ClusterStatus status = OneLost();
   EXPECT_EQ(WhyBackupsEnded(status), "") << "no node has ever made backups";

@@ -81,5 +81,18 @@ TEST(Availability, TwoFollowersMustHearEachOther) {
   EXPECT_FALSE(FindMissingLink(view).has_value()) << "another voter reaches a majority";
 }
 
+TEST(Availability, TheOnlyVoterThatReachesTheOthersMustStay) {
+  VotersView view = MakeView({"voter leader zone=a", "voter zone=b", "voter zone=c", "standby"});
+  view.members[1].silent = {{3}};
+  EXPECT_FALSE(IsStoppable(view, {1}));
+  EXPECT_TRUE(IsStoppable(view, {2}));
+  EXPECT_TRUE(IsStoppable(view, {4}));
+  EXPECT_EQ(FindSurvivableZones(view), (std::map<std::string, bool>{{"a", false}, {"b", true}, {"c", true}}));
+  const Choice without_leader{.voters = {{2}, {3}, {4}}};
+  EXPECT_TRUE(MayChange(view, without_leader).granted());
+  view.members[3].silent = {{2}, {3}};
+  EXPECT_EQ(MayChange(view, without_leader).blocked_by, Block::kNoNewQuorum);
+}
+
 }  // namespace
 }  // namespace regent::server
