@@ -134,7 +134,7 @@ void Forwarder::Stop() {
 // ---- on the loop ---------------------------------------------------------------------------------------------------
 
 bool Forwarder::Review(bool with_streams) {
-  const Standing standing{loop_.Now(), links_.Choose(), links_.services()};
+  const Standing standing{loop_.Now(), links_.Choose(), links_.services(), forwarding_.upstream.Uploading()};
   bool calls_wait = false;
   for (const std::shared_ptr<Forwarded>& call : Copy(calls_)) calls_wait |= call->Review(standing);
   if (with_streams) {

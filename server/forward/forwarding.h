@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 
 #include "server/forward/member_links.h"
 #include "server/forward/upstream.h"
@@ -16,10 +17,12 @@ struct Standing {
   MonotonicTime now;
   MemberLinks::Target best;
   std::map<const Channel*, Service> services;
+  std::set<const Channel*> uploading;  // as in Upstream
 
   bool IsWorthLeaving(const Channel* channel) const {
     const auto found = services.find(channel);
-    return IsWorthMoving(found == services.end() ? Service::kNone : found->second, best.service);
+    const Service service = found == services.end() ? Service::kNone : found->second;
+    return IsWorthMoving(service, best.service) && !(service == Service::kSilent && uploading.contains(channel));
   }
 };
 

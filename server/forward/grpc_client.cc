@@ -7,6 +7,7 @@
 #include <poll.h>
 
 #include <algorithm>
+#include <climits>
 #include <cstdlib>
 #include <utility>
 #include <vector>
@@ -53,6 +54,8 @@ std::string TargetOf(const SocketAddress& address) {
   return (!IsIpAddress(address.host) ? "dns:///" : is_ipv6 ? "ipv6:" : "ipv4:") + ToText(address);
 }
 
+int Milliseconds(Duration time) { return static_cast<int>(time / std::chrono::milliseconds(1)); }
+
 grpc::ChannelArguments ArgumentsOfChannel(Duration patience) {
   grpc::ChannelArguments arguments;
   for (const char* off :
@@ -65,8 +68,7 @@ grpc::ChannelArguments ArgumentsOfChannel(Duration patience) {
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
   arguments.SetInt(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, kUnreadBytesMax);
   arguments.SetInt(GRPC_ARG_MAX_METADATA_SIZE, kTrailerBytesMax);
-  arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS,
-                   static_cast<int>(patience / std::chrono::milliseconds(1)));  // also the timeout of an attempt
+  arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, Milliseconds(patience));  // also the timeout of an attempt
   arguments.SetMaxReceiveMessageSize(-1);
   return arguments;
 }
@@ -151,7 +153,12 @@ OpenMemberChannel GrpcClient::ToMembers(std::string certificate, std::string pri
     options.set_verify_server_certs(false);
     options.set_check_call_host(false);
     options.set_certificate_verifier(tls::ExternalCertificateVerifier::Create<KeyVerifier>(key));
-    return std::make_shared<GrpcChannel>(running, address, tls::TlsCredentials(options), ArgumentsOfChannel(patience));
+    // Ping cannot tell a slow upload from one that is stuck, but TCP can. gRPC sets TCP_USER_TIMEOUT only with keepalives.
+    grpc::ChannelArguments arguments = ArgumentsOfChannel(patience);
+    arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, INT_MAX - 1);
+    arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS,
+                     Milliseconds(std::max<Duration>(patience, std::chrono::seconds(3))));
+    return std::make_shared<GrpcChannel>(running, address, tls::TlsCredentials(options), arguments);
   };
 }
 

@@ -111,7 +111,7 @@ std::vector<api::Method> Relay::OwnMethods() const {
   const auto check = [this](const std::shared_ptr<api::Call>& call, std::string_view) {
     parts_.health.Range({.key = "health", .limit = 1, .keys_only = true}, call->deadline(),
                         [call](const absl::StatusOr<api::RangeResult>& read) {
-                          read.ok() ? api::Answer(*call, std::string()) : call->Finish(read.status());
+                          read.ok() ? api::Answer(*call, CheckPadding()) : call->Finish(read.status());
                         });
   };
   const auto outcome = [this](std::shared_ptr<api::Call> call, std::string_view) {

@@ -16,7 +16,9 @@ namespace regent::server {
 
 inline constexpr char kReportPath[] = "/regentpb.Spares/Report";
 inline constexpr char kControlPath[] = "/regentpb.Spares/Control";
-inline constexpr char kCheckPath[] = "/regentpb.Spares/Check";  // a linearizable read; both messages are empty
+// A linearizable read. Both messages are only padding, which tests whether the link carries large packets.
+inline constexpr char kCheckPath[] = "/regentpb.Spares/Check";
+inline std::string CheckPadding() { return std::string(1500, '\0'); }
 // Asks for the write that the caller's metadata names, and gets that write's response. The request is empty.
 inline constexpr char kOutcomePath[] = "/regentpb.Spares/Outcome";
 

@@ -13,6 +13,7 @@ namespace {
 
 constexpr Duration kUpstreamTick = std::chrono::milliseconds(50);
 constexpr Duration kPingAfter = std::chrono::milliseconds(200);
+constexpr Duration kUploadOfByte = std::chrono::microseconds(8);
 
 size_t RunningBytes(size_t request_bytes) { return Upstream::kCallBytes + 2 * request_bytes; }
 
@@ -70,6 +71,7 @@ void Upstream::StartWaiting() {
       wanted = CheckWanted(known.attempt, /*is_sent=*/false, loop_.Now());
       if (wanted.ok()) {
         known.is_sent = true;
+        known.sent_at = loop_.Now();
         --waiting_count_;
         waiting_bytes_ -= known.bytes;
         call_bytes_ += RunningBytes(known.bytes);
@@ -125,13 +127,15 @@ void Upstream::Tick() {
   const MonotonicTime now = loop_.Now();
   std::vector<std::pair<uint64_t, absl::Status>> ended;
   std::vector<std::shared_ptr<Channel>> busy;
+  const std::set<const Channel*> uploading = Uploading();
   {
     const MutexLock lock(mutex_);
     for (const auto& [number, known] : known_) {
       const Attempt& attempt = known.attempt;
       if (absl::Status wanted = CheckWanted(attempt, known.is_sent, now); !wanted.ok()) {
         ended.emplace_back(number, std::move(wanted));
-      } else if (known.is_sent && attempt.turn_bytes != 0 && now - attempt.channel->heard() > kPingAfter) {
+      } else if (known.is_sent && (attempt.turn_bytes != 0 || uploading.contains(attempt.channel.get())) &&
+                 now - attempt.channel->heard() > kPingAfter) {
         busy.push_back(attempt.channel);
       }
     }
@@ -141,6 +145,21 @@ void Upstream::Tick() {
   for (const auto& [number, why] : ended) Cancel(number, why);
   for (const std::shared_ptr<Channel>& channel : busy) channel->Ping();
   StartWaiting();
+}
+
+std::set<const Channel*> Upstream::Uploading() {
+  std::map<const Channel*, MonotonicTime> ends;
+  const MutexLock lock(mutex_);
+  for (const auto& [number, known] : known_) {
+    if (!known.is_sent) continue;
+    MonotonicTime& end = ends[known.attempt.channel.get()];
+    end = std::max(end, known.sent_at) + static_cast<int64_t>(known.bytes) * kUploadOfByte;
+  }
+  std::set<const Channel*> channels;
+  for (const auto& [channel, end] : ends) {
+    if (end > loop_.Now() + kUpstreamTick) channels.insert(channel);  // a small request counts at no time
+  }
+  return channels;
 }
 
 size_t Upstream::TurnBytes(uint64_t shape, Response response) {

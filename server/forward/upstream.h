@@ -4,6 +4,7 @@
 //   * A channel holds a response as a whole. So a call whose response may be large also waits for a *turn* of its expected bytes.
 //     Small calls do not wait behind those.
 //   * An attempt ends at its deadline, and shortly after its client has gone.
+//   * Large messages keep everything behind them waiting, so the server is pinged meanwhile (Channel::heard).
 //
 // Threads: any. Stop the loop and end all attempts before the object is destroyed.
 #pragma once
@@ -13,6 +14,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <set>
 
 #include "server/forward/channel.h"
 #include "server/runtime/mutex.h"
@@ -62,6 +64,9 @@ class Upstream {
   size_t turn_bytes_max() const { return limits_.responses->response_bytes_max(); }  // of all turns together
   const UpstreamLimits& limits() const { return limits_; }
 
+  // The channels whose requests would still be on their way at 1 Mbit/s. Their silence may say nothing about the server.
+  std::set<const Channel*> Uploading();
+
   // The room for one stream, as long as the result lives. Null: there is none.
   std::shared_ptr<void> ClaimStream();
 
@@ -71,6 +76,7 @@ class Upstream {
     AttemptDone done;
     size_t bytes = 0;
     bool is_sent = false;
+    MonotonicTime sent_at = {};
     Channel::Cancel cancel = nullptr;
   };
 

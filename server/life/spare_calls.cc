@@ -61,9 +61,10 @@ std::shared_ptr<const api::AuthState> SpareCalls::auth() const {
 }
 
 void SpareCalls::Range(api::RangeRequest, MonotonicTime deadline, api::Done<api::RangeResult> done) {
-  forwarder_.Ask(kCheckCall, "", deadline, [done = std::move(done)](const absl::StatusOr<std::string>& read) mutable {
-    read.ok() ? done(api::RangeResult()) : done(read.status());
-  });
+  forwarder_.Ask(kCheckCall, CheckPadding(), deadline,
+                 [done = std::move(done)](const absl::StatusOr<std::string>& read) mutable {
+                   read.ok() ? done(api::RangeResult()) : done(read.status());
+                 });
 }
 
 // The last answer may be an election timeout old, so it asks for a new one.

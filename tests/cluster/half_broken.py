@@ -15,7 +15,7 @@ from network import ip
 from regent_test.clients import fetch, text
 from regent_test.healing_nodes import HealingNode, form_cluster, until
 from time_limits import allowed
-from unvisited import id_of, require, status_of, unvisited
+from unvisited import id_of, page_of, require, status_of, unvisited
 
 USUAL_TIMEOUTS = "ETCD_ELECTION_TIMEOUT=1000\nETCD_HEARTBEAT_INTERVAL=100\n"
 LARGE = bytes(5000)
@@ -96,10 +96,15 @@ def stuttering_disk(options):
     return "it has handed over, and forwards"
 
 
+def send_single_packets(site):
+    """A bridge passes segments of any size."""
+    for machine in site.machines:
+        ip("link", "set", "eth0", "gso_max_segs", "1", namespace=machine.name)
+
+
 def link_without_large_packets(options):
     with unvisited(options, "link_without_large_packets", 4, USUAL_TIMEOUTS) as site:
-        for machine in site.machines:
-            ip("link", "set", "eth0", "gso_max_segs", "1", namespace=machine.name)  # a bridge passes segments of any size
+        send_single_packets(site)
         site.build()
         victim, (follower, other), _ = site.roles()
         old = id_of(victim)
@@ -127,6 +132,67 @@ def thin_link_is_not_broken(options):
         site.await_whole()
         require(status_of(thin)["leader"] == id_of(leader), "the leadership has moved")
     return "nothing has moved"
+
+
+@contextlib.contextmanager
+def site_with_a_spare(options, scenario):
+    with unvisited(options, scenario, 4, USUAL_TIMEOUTS) as site:
+        send_single_packets(site)
+        first, *_, spare = site.build(3)
+        first.regent("set", "standbys=0")
+        spare.join(first.token())
+        site.put(spare, "key", "value")
+        yield site, spare
+
+
+def require_put(machine, key, size):
+    """Unlike Site.put, it makes one attempt."""
+    with contextlib.closing(machine.client(timeout=60)) as client:
+        require(client.put(key, "v" * size), f"a put of {size} bytes fails: {client.error}")
+
+
+def spare_behind_a_thin_link(options):
+    """Its reports wait behind its own requests, for longer than a member may be silent."""
+    with site_with_a_spare(options, "spare_behind_a_thin_link") as (site, spare):
+        subprocess.run(["tc", "-n", spare.name, "qdisc", "add", "dev", "eth0", "root", "tbf", "rate", "2mbit", "burst", "16k", "limit", "64k"],
+                       check=True)
+        before = site.revision(spare)
+        require_put(spare, "large", 1_200_000)
+        with concurrent.futures.ThreadPoolExecutor(10) as pool:
+            list(pool.map(lambda number: require_put(spare, f"burst{number}", 50_000), range(10)))
+        require(site.revision(spare) == before + 11, "a put has not taken effect exactly once")
+    return "11 puts"
+
+
+def spare_without_large_packets(options):
+    """First only its member's link loses them, and then its own."""
+    with site_with_a_spare(options, "spare_without_large_packets") as (site, spare):
+        member = site.wait(lambda: next((one for one in site.members if id_of(one) == id_of(spare)), None), "the member of the spare")
+        member.regent("set", "healing=off")  # so that the spare stays one
+        leader, (follower, _), _ = site.roles()
+        if member is leader:
+            site.call(leader, "maintenance/transfer-leadership", targetID=int(id_of(follower), 16))
+        ip("link", "set", "to-" + member.name, "mtu", "1400")
+        require_put(spare, "large", 1_200_000)
+        site.wait(lambda: page_of(spare.client_socket, "/readyz"), "a ready spare")
+        ip("link", "set", "to-" + spare.name, "mtu", "1400")
+        site.hold(12, lambda: not page_of(spare.client_socket, "/readyz"), "the spare says that it is ready")
+        ip("link", "set", "to-" + spare.name, "mtu", "1500")
+        site.wait(lambda: page_of(spare.client_socket, "/readyz"), "a ready spare")
+    return "it has left its member, and was not ready behind its own link"
+
+
+def leader_between_separated_followers(options):
+    with unvisited(options, "leader_between_separated_followers", 3, USUAL_TIMEOUTS) as site:
+        site.build()
+        leader, (one, other), _ = site.roles()
+        site.network.separate(one.name, other.name)
+        site.wait(lambda: "repair the network" in leader.run("regent", "status")[1], "a status that names the link")
+        for command in ("status", "--wait=stoppable", "--timeout=3s"), ("drain", leader.name), ("remove", leader.name, "--yes"):
+            code, said = leader.run("regent", *command)
+            require(code != 0 and "no quorum" in said, f"{command[0]} exits with {code}: {said}")
+        site.write(one)
+    return "it may neither stop nor leave"
 
 
 def lease_in_a_backup(options):
@@ -210,5 +276,6 @@ def lease_among_changing_leaders(options):
     return f"it expired after {took:.0f} s and {changes} changes; the renewed one lives"
 
 
-SCENARIOS = [hung_read, stuttering_disk, link_without_large_packets, thin_link_is_not_broken, lease_in_a_backup,
+SCENARIOS = [hung_read, stuttering_disk, link_without_large_packets, thin_link_is_not_broken, spare_behind_a_thin_link,
+             spare_without_large_packets, leader_between_separated_followers, lease_in_a_backup,
              deaf_during_an_election, lease_among_changing_leaders]

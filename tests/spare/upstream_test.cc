@@ -35,11 +35,11 @@ class UpstreamTest : public ::testing::Test {
  protected:
   ~UpstreamTest() override { loop_->Kill(); }
 
-  uint64_t Start(size_t turn_bytes = 0) {
+  uint64_t Start(size_t turn_bytes = 0, size_t request_bytes = 0) {
     return upstream_.Start(
         {.channel = channel_,
          .header = {"/path", loop_->Now() + seconds(5)},
-         .request = std::make_shared<const std::string>(),
+         .request = std::make_shared<const std::string>(request_bytes, 'x'),
          .shape = turn_bytes,
          .turn_bytes = turn_bytes},
         [this](Upstream::Fate fate, const auto& result) { ends_.emplace_back(fate, result.status()); });
@@ -79,6 +79,20 @@ TEST_F(UpstreamTest, TurnsCountBytesAndSmallCallsPassThem) {
   EXPECT_EQ(channel_->calls.size(), 3U);
   EXPECT_LT(upstream_.TurnBytes(600'000, Upstream::Response::kUnlimited), 40'000U);
   EXPECT_EQ(upstream_.TurnBytes(1, Upstream::Response::kUnlimited), upstream_.turn_bytes_max() / 2);
+}
+
+TEST_F(UpstreamTest, OnlyALargeRequestExcusesSilenceAndOnlyForItsTime) {
+  const uint64_t small = Start(0, 5000);
+  EXPECT_TRUE(upstream_.Uploading().empty());
+  scheduler_.RunFor(seconds(1));
+  EXPECT_EQ(channel_->pings, 0);
+  upstream_.Cancel(small, api::ErrCallCanceled());
+  Start(0, 250'000);
+  scheduler_.RunFor(seconds(1));
+  EXPECT_TRUE(upstream_.Uploading().contains(channel_.get()));
+  EXPECT_GT(channel_->pings, 0);
+  scheduler_.RunFor(seconds(1));
+  EXPECT_TRUE(upstream_.Uploading().empty());
 }
 
 TEST(CallNeeds, ATransactionWithTooManyOperationsToDecodeCountsAsAWrite) {
