@@ -30,7 +30,7 @@ class SlowWaits {
       if (series_.has_value() && ++fast_ > kFastMax && now - series_->ended > last_) series_.reset();
       return;
     }
-    if (!series_.has_value() || now - took - series_->ended > kPauseMax)
+    if (!series_.has_value() || now - took - series_->ended > PauseMax())
       series_ = {.begun = now - took, .ended = now, .shortest = took};
     series_->ended = now;
     series_->shortest = std::min(series_->shortest, took);
@@ -40,15 +40,19 @@ class SlowWaits {
   }
 
   const std::optional<SlowSeries>& series() const { return series_; }
-  // The shortest wait of a series of several that has gone on within the last two seconds; 0: there is none.
+  // The shortest wait of a series of several that has gone on within the last two seconds, or that the next slow wait would
+  // continue. A member that is just as slow continues its own series then, and compares it with this. 0: there is none.
   Duration Usual(MonotonicTime now) const {
-    const bool counts = series_.has_value() && series_->steps > 1 && now - series_->ended < std::chrono::seconds(2);
+    const bool counts = series_.has_value() && series_->steps > 1 &&
+                        now - series_->ended < std::max<Duration>(std::chrono::seconds(2), PauseMax());
     return counts ? series_->shortest : Duration::zero();
   }
 
  private:
   static constexpr int64_t kFastMax = 2;
   static constexpr Duration kPauseMax = std::chrono::seconds(10);
+
+  Duration PauseMax() const { return fast_ > kFastMax ? last_ : kPauseMax; }
 
   const Duration slow_from_;
   std::optional<SlowSeries> series_;

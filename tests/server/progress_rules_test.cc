@@ -57,5 +57,17 @@ TEST(ProgressRules, OneBrokenLinkMovesTheLeadershipAndTheSecondBlamesAMember) {
   EXPECT_EQ(FindBetterConnected(facts.links, {3}, {{1}, {2}}), raft::kNobody);
 }
 
+// Otherwise the first of several equally slow members to continue its series would seem to be the only slow one.
+TEST(SlowWaitsTest, ASeriesIsReportedAsLongAsItCanGoOn) {
+  SlowWaits waits(std::chrono::milliseconds(100));
+  MonotonicTime now;
+  for (int slow = 0; slow < 5; ++slow) waits.Add(now += std::chrono::seconds(1), std::chrono::seconds(1));
+  EXPECT_EQ(waits.Usual(now + std::chrono::seconds(9)), std::chrono::seconds(1));
+  for (int fast = 0; fast < 3; ++fast) waits.Add(now += std::chrono::milliseconds(1), std::chrono::milliseconds(1));
+  EXPECT_EQ(waits.Usual(now + std::chrono::seconds(3)), Duration::zero());
+  waits.Add(now + std::chrono::seconds(3), std::chrono::milliseconds(200));
+  EXPECT_EQ(waits.series().value_or(SlowSeries()).steps, 1);
+}
+
 }  // namespace
 }  // namespace regent::server
