@@ -300,6 +300,12 @@ bool WillBecomeAvailable(const ClusterStatus& status) {
 }
 
 std::string AdviceText(const ClusterStatus& status) {
+  if (!status.quorum && !status.broken_links.empty()) {
+    const auto [one, other] = status.broken_links.front();
+    return "repair the network between " + NameOf(status, one) + " and " + NameOf(status, other) +
+           " (firewalls, MTU); other members may still have a quorum. Only if that does not help: " +
+           QuorumAdvice(status);
+  }
   if (!status.quorum) return QuorumAdvice(status);
   return IsHighlyAvailable(status) ? "" : Printable(AvailabilityAdvice(status));
 }

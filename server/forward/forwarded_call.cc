@@ -8,6 +8,7 @@
 #include "api/service/service_context.h"
 #include "raft/planted_bug.h"
 #include "server/forward/spare_wire.h"
+#include "server/runtime/json_log.h"
 
 namespace regent::server {
 namespace {
@@ -120,7 +121,11 @@ Outcome ForwardedCall::OutcomeOf(Upstream::Fate fate, const absl::Status& status
 
 void ForwardedCall::OnTooLarge() {
   if (!std::exchange(goes_alone_, true)) return Attempt();
-  parts_.answer_here == nullptr ? Fail(ErrResponseTooLargeToForward()) : AnswerHere();
+  if (parts_.answer_here != nullptr) return AnswerHere();
+  LOG_EVERY_N(WARNING, 100)
+      << "a response is too large to forward: raise --memory-bytes, or give the client a member's endpoint"
+      << Field("bytes-max", forwarding_.upstream.limits().response_bytes_max);
+  Fail(ErrResponseTooLargeToForward());
 }
 
 void ForwardedCall::AnswerHere() {

@@ -4,9 +4,11 @@
 #include <utility>
 #include <vector>
 
+#include "api/contract/hexadecimal.h"
 #include "glog/logging.h"
 #include "raft/configuration.h"
 #include "raft/planted_bug.h"
+#include "server/runtime/json_log.h"
 
 namespace regent::server {
 namespace {
@@ -56,10 +58,14 @@ void OwnProgress::WatchLinks(MonotonicTime now) {
   const std::set<MemberLink> broken = FindBrokenLinks(reports_.Hearings());
   const raft::NodeId self{replica_.options.member_id}, leader{replica_.driver.leader()};
   for (const MemberLink& link : broken) breakages_.try_emplace(link);
-  links_ = {};
+  const BrokenLinks before = std::exchange(links_, {});
   for (auto& [link, breakage] : breakages_) {
     breakage.since = broken.contains(link) ? std::optional(breakage.since.value_or(now)) : std::nullopt;
     if (now - breakage.since.value_or(now) >= kSilentAfter * replica_.options.election_timeout) {
+      LOG_IF(WARNING, !before.now.contains(link))
+          << "a link between two members is down or keeps breaking: check firewalls, and that large packets pass (MTU)"
+          << Field("member-id", Hexadecimal(link.first.value))
+          << Field("other-member-id", Hexadecimal(link.second.value));
       links_.now.insert(link);
       breakage.counted_at = now;
     }

@@ -135,6 +135,14 @@ TEST(RemovalTest, CountsOnNoBrokenLink) {
   EXPECT_THAT(LossByRemoval(five, 0x1002), IsEmpty()) << "it does not vote";
 }
 
+TEST(DescribeTest, AMemberWithoutAQuorumNamesItsBrokenLinkFirst) {
+  ClusterStatus status = OneLost();
+  status.quorum = false;
+  status.is_held_back = true;
+  status.broken_links = {{0x1001, 0x1002}};
+  EXPECT_EQ(AdviceText(status).find("repair the network between n1 and n2"), 0U);
+}
+
 TEST(DescribeTest, SaysWhyBackupsHaveEnded) {
   ClusterStatus status = OneLost();
   EXPECT_EQ(WhyBackupsEnded(status), "") << "no node has ever made backups";
