@@ -106,7 +106,8 @@ def spare_answers_like_a_member(options):
         own, forwarded = members[0].client(), spare.client()
         largest = next(size for size in range(1536 << 10, 0, -1) if own.put("a", bytes(size)))
         time.sleep(2)  # until the spare has learned that the store is not empty, so that its writes get names
-        require(forwarded.put("c", bytes(largest - 1)), f"the spare refuses what a member takes: {forwarded.error}")
+        for client in [member.client() for member in members] + [forwarded]:
+            require(client.put("c", bytes(largest)), f"a node refuses what another takes: {client.error}")
         own.put("b", bytes(largest - 10))
         three = {"key": text("a"), "range_end": text("d")}
         require(not forwarded.post("/v3/kv/range", three) and "read in pages" in forwarded.error, f"a large read ends with: {forwarded.error}")
