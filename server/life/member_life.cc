@@ -132,7 +132,8 @@ void MemberLife::Start(Events events) {
   const bool starts_alone = node_->StartsAlone();
   node_->Start([this] {
     parts_.loops.raft.Post([this] {  // behind the task that tells the network who the members are
-      StartNetwork();
+      // Under the lock, so that StopNetwork cannot overtake it.
+      if (const MutexLock lock(mutex_); std::exchange(may_start_network_, false)) StartNetwork();
       UpdateMemberFile();
     });
     archiver_->OnReady();
@@ -140,11 +141,11 @@ void MemberLife::Start(Events events) {
   });
   archiver_->Start();
   mover_->OnApplied({});
-  if (!starts_alone) StartNetwork();
+  if (const MutexLock lock(mutex_); starts_alone || !std::exchange(may_start_network_, false)) return;
+  StartNetwork();  // without the lock, because it may run the task above. StopNetwork follows on this thread
 }
 
 void MemberLife::StartNetwork() {
-  if (const MutexLock lock(mutex_); !std::exchange(may_start_network_, false)) return;
   network_->Start(events_.on_http2);
   if (member_file_.has_value()) parts_.loops.raft.Post([this] { CheckMemberFile(); });
 }
