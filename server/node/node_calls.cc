@@ -4,7 +4,6 @@
 #include <variant>
 
 #include "api/contract/errors.h"
-#include "api/contract/wire.h"
 #include "raft/configuration.h"
 #include "raft/planted_bug.h"
 #include "server/members/event_guard.h"
@@ -38,14 +37,6 @@ absl::Status GuardEvents(const api::WriteRequest& request, const Replica& replic
   if (!refuses) return absl::OkStatus();
   replica.seams.metrics.regent_events_refused_total.Increment();
   return api::ErrEventRefused();
-}
-
-// The limit must not depend on the node that is called, so its random numbers and its term count with a fixed size.
-size_t BytesForLimit(const RaftDriver::Request& made, uint64_t member_id, const api::WriteName& name) {
-  constexpr size_t kNumbersBytes = 17;
-  const size_t numbers_bytes = api::VarintSize(member_id) + api::VarintSize(made.proposal.sequence) +
-                               api::VarintSize(made.proposal.stamp.value_or(raft::Term()).value);
-  return made.command.size() - storage::EncodedBytes(name) - numbers_bytes + kNumbersBytes;
 }
 
 // A physical compaction is answered after its purge, on the apply loop.
@@ -105,7 +96,9 @@ void Node::Submit(api::Identity caller, api::WriteRequest request, MonotonicTime
                   api::Done<api::WriteResult> done) {
   const api::WriteName name = caller.name;
   RaftDriver::Request made = proposer_.ForClient(std::move(request), deadline, std::move(done), std::move(caller));
-  if (BytesForLimit(made, options_.member_id, name) > options_.request_bytes_max) {
+  const size_t bytes = storage::BytesForLimit(made.command.size(), {options_.member_id, made.proposal.sequence},
+                                              made.proposal.stamp.value_or(raft::Term()).value, name);
+  if (bytes > options_.request_bytes_max) {
     const Duration took = seams_.raft_loop.Now() - made.proposal.begun;
     replica_.request_metrics.request.Observe(made.proposal.kind, false, took);
     return made.proposal.done(api::ErrRequestTooLarge());

@@ -291,8 +291,12 @@ std::string EncodeCommand(const Command& command) {
   return std::move(writer).Take();
 }
 
-size_t EncodedBytes(const api::WriteName& name) {
-  return name.id == 0 ? 0 : 1 + api::VarintSize(name.id) + api::VarintSize(name.born);
+size_t BytesForLimit(size_t command_bytes, const RequestId& request, uint64_t leader_term, const api::WriteName& name) {
+  constexpr size_t kNumbersBytes = 17;
+  const size_t name_bytes = name.id == 0 ? 0 : 1 + api::VarintSize(name.id) + api::VarintSize(name.born);
+  const size_t numbers_bytes =
+      api::VarintSize(request.node) + api::VarintSize(request.sequence) + api::VarintSize(leader_term);
+  return command_bytes - name_bytes - numbers_bytes + kNumbersBytes;
 }
 
 std::string Restamp(std::string_view command, uint64_t sequence, uint64_t leader_term) {

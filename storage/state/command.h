@@ -37,7 +37,9 @@ struct Command {
 };
 
 std::string EncodeCommand(const Command& command);
-size_t EncodedBytes(const api::WriteName& name);  // its part of a command
+// What counts against the limit for requests, of an encoded command with these fields. The limit must not depend on the node that is
+// called, so they count with a fixed size.
+size_t BytesForLimit(size_t command_bytes, const RequestId& request, uint64_t leader_term, const api::WriteName& name);
 absl::StatusOr<Command> DecodeCommand(std::string_view bytes);
 // The leases that a command revokes if it succeeds; nullopt: it may concern any lease. Decodes no keys or values.
 std::optional<std::vector<api::LeaseId>> LeasesRevokedBy(std::string_view command);
