@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "api/contract/status_macros.h"
+#include "server/control/operator_commands.h"
 #include "server/net/socket.h"
 #include "server/runtime/clock.h"
 #include "server/runtime/printable.h"
@@ -74,12 +75,11 @@ absl::StatusOr<ControlResponse> PollControlSocket(const std::string& socket, con
                                                   const Polling& polling) {
   constexpr std::chrono::seconds kRestartTime{20};
   constexpr int kPauseMilliseconds = 100;
-  constexpr int kTryAgain = 503;
   MonotonicTime until = SteadyNow() + polling.outage_max;
   bool is_patient = true;
   for (bool is_first = true;; is_first = false) {
     absl::StatusOr<ControlResponse> response = SendToControlSocket(socket, request);
-    const bool is_outage = response.ok() ? response->status == kTryAgain : absl::IsUnavailable(response.status());
+    const bool is_outage = response.ok() ? response->status == kHttpTryAgain : absl::IsUnavailable(response.status());
     if (!is_outage && (!response.ok() || is_final(*response))) return response;
     const bool begins_wait = is_first && response.ok() && polling.outage_max.count() == 0;
     if (!is_outage || begins_wait) until = std::max(until, SteadyNow() + kRestartTime);

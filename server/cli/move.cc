@@ -119,6 +119,7 @@ class MoveClient {
 
  private:
   static constexpr Duration kLastingReason = std::chrono::seconds(3);
+  static constexpr int kSavesMax = 10;
   static constexpr char kOlderServer[] = "the server runs an older version: upgrade and restart all nodes";
 
   absl::StatusOr<int> Status() {
@@ -203,11 +204,25 @@ class MoveClient {
     const std::string free =
         fstatvfs(file, &disk) == 0 && disk.f_blocks > 0 ? absl::StrCat("?free=", disk.f_bavail * disk.f_frsize) : "";
     REGENT_RETURN_IF_ERROR(Order("way-back" + free, words_[0]));
-    REGENT_RETURN_IF_ERROR(Order("back"));
+    for (int attempt = 1;; ++attempt) {
+      const absl::Status saved = SaveOnce(file);
+      if (saved.ok() || !may_try_again_ || attempt == kSavesMax) return saved;
+      std::cerr << "The snapshot was interrupted, and begins again.\n";
+      sleep(1);
+      if (ftruncate(file, 0) != 0 || lseek(file, 0, SEEK_SET) != 0) return WriteFailure();
+    }
+  }
+
+  // The name keeps the pieces of two snapshots apart. A repetition never stops writes that someone has let resume.
+  absl::Status SaveOnce(int file) {
+    const std::string name = absl::StrCat("?name=", getpid(), "-", SteadyNow().time_since_epoch().count());
+    REGENT_ASSIGN_OR_RETURN(const ControlResponse begun, Send("POST", "back" + name + (is_leaving_ ? "&again" : "")));
+    if (!std::exchange(is_leaving_, true)) std::cout << begun.body << std::flush;
     const TerminalLine line;
     for (uint64_t bytes = 0;;) {
       line.Show("saved " + BytesText(bytes));
-      REGENT_ASSIGN_OR_RETURN(const ControlResponse piece, Send("POST", absl::StrCat("piece?offset=", bytes)));
+      REGENT_ASSIGN_OR_RETURN(const ControlResponse piece,
+                              Send("POST", absl::StrCat("piece", name, "&offset=", bytes)));
       if (!WriteToFile(file, piece.body)) return WriteFailure();
       bytes += piece.body.size();
       if (piece.status != kHttpInProgress) return fsync(file) == 0 ? absl::OkStatus() : WriteFailure();
@@ -256,7 +271,9 @@ class MoveClient {
   }
 
   absl::StatusOr<ControlResponse> Send(const char* method, const std::string& target, std::string body = "") {
-    return Checked(SendToControlSocket(socket_, RequestOf(method, target, std::move(body))));
+    absl::StatusOr<ControlResponse> response = SendToControlSocket(socket_, RequestOf(method, target, std::move(body)));
+    may_try_again_ = response.ok() && response->status == kHttpTryAgain;
+    return Checked(std::move(response));
   }
 
   static absl::StatusOr<ControlResponse> Checked(absl::StatusOr<ControlResponse> response) {
@@ -270,6 +287,8 @@ class MoveClient {
   const Duration timeout_;
   const std::vector<std::string> words_;
   std::map<std::string, std::string> flags_;
+  bool may_try_again_ = false;  // the last response says so
+  bool is_leaving_ = false;     // this command has stopped the writes
 };
 
 absl::StatusOr<int> RunMoveCommand(const Command& command, const std::vector<std::string>& words,

@@ -24,6 +24,8 @@ enum ExitCode : int {
 
 // The HTTP status of a command that has not ended. The body tells the progress, and the client repeats its request.
 inline constexpr int kHttpInProgress = 202;
+// That of a failure which may pass by itself, as when a spare loses its member.
+inline constexpr int kHttpTryAgain = 503;
 
 struct CommandAnswer {
   int exit_code = kExitDone;

@@ -34,7 +34,7 @@ void SpareCalls::HandleControl(const HttpRequest& request, bool only_reads, Http
                            : "this node is a spare, and no member responds to it with the latest history that it has "
                              "seen: check the network, "
                              "and run regent status on a member. If all members have been replaced, run regent join"});
-    failure.status = 503;
+    failure.status = kHttpTryAgain;
     done(std::move(failure));
   };
   forwarder_.Ask(is_question ? kQuestionCall : kCommandCall, EncodeControlCall(request, only_reads),

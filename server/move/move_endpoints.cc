@@ -31,6 +31,12 @@ HttpResponse MoveInProgress(const std::string& text) {
   return response;
 }
 
+HttpResponse TryAgain(const std::string& text) {
+  HttpResponse response = Answer({kExitNot, text});
+  response.status = kHttpTryAgain;
+  return response;
+}
+
 // -1: it is missing or no number.
 int64_t NumberInQuery(const HttpRequest& request, const char* name) {
   int64_t number = 0;
@@ -62,7 +68,7 @@ MoveEndpoints::Result MoveEndpoints::Dispatch(const HttpRequest& request) {
   record_ = context_.record();
   if (route == "GET /move/status") return Status(request);
   if (!read.ok() && request.method == "GET") return MoveInProgress("waiting for this cluster's quorum");
-  if (!read.ok()) return absl::UnavailableError("this node has no quorum, or is catching up: see regent status");
+  if (!read.ok()) return TryAgain("this node has no quorum, or is catching up: see regent status");
   if (route == "POST /move/start") return Start(request);
   if (route == "GET /move/following") return Following();
   if (route == "POST /move/check") return Check(request);
@@ -70,7 +76,7 @@ MoveEndpoints::Result MoveEndpoints::Dispatch(const HttpRequest& request) {
   if (route == "POST /move/switch")
     return request.HasQuery("source-is-gone") ? SwitchWithoutSource(request) : Switch(request);
   if (route == "POST /move/way-back") return WayBack(request);
-  if (route == "POST /move/back") return Back();
+  if (route == "POST /move/back") return Back(request);
   if (route == "POST /move/piece") return Piece(request);
   if (route == "POST /move/cancel")
     return Change(MovePhase::kLeaving, MovePhase::kServing,
@@ -329,12 +335,14 @@ MoveEndpoints::Result MoveEndpoints::WayBack(const HttpRequest& request) {
   return MoveDone(WayBackText(*record_, bytes, context_.store.auth()->enabled, request.body));
 }
 
-MoveEndpoints::Result MoveEndpoints::Back() {
+MoveEndpoints::Result MoveEndpoints::Back(const HttpRequest& request) {
+  if (request.HasQuery("again")) REGENT_RETURN_IF_ERROR(Require(MovePhase::kLeaving));
   REGENT_RETURN_IF_ERROR(CheckWayBack());
   if (record_->state.phase != MovePhase::kLeaving)
     REGENT_RETURN_IF_ERROR(Change(MovePhase::kServing, MovePhase::kLeaving, "").status());
   snapshot_ = context_.node.OpenSnapshot();
   snapshot_state_ = context_.state();
+  snapshot_name_ = request.Query("name");
   snapshot_offset_ = 0;
   return MoveDone("Writes are refused from now on. To accept them here again, run: regent move back --cancel");
 }
@@ -342,8 +350,9 @@ MoveEndpoints::Result MoveEndpoints::Back() {
 MoveEndpoints::Result MoveEndpoints::Piece(const HttpRequest& request) {
   constexpr size_t kPieceBytes = 1 << 20;
   REGENT_RETURN_IF_ERROR(Require(MovePhase::kLeaving));
-  if (snapshot_ == nullptr || NumberInQuery(request, "offset") != static_cast<int64_t>(snapshot_offset_))
-    return absl::AbortedError("the snapshot was interrupted: run the command again");
+  if (snapshot_ == nullptr || request.Query("name") != snapshot_name_ ||
+      NumberInQuery(request, "offset") != static_cast<int64_t>(snapshot_offset_))
+    return TryAgain("the snapshot was interrupted: run the command again");
   std::unique_ptr<api::SnapshotStream> snapshot = std::move(snapshot_);
   REGENT_ASSIGN_OR_RETURN(api::SnapshotPiece piece, job_.Await<api::SnapshotPiece>([&](auto done) {
     snapshot->Next(kPieceBytes, std::move(done));

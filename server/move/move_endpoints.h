@@ -8,8 +8,9 @@
 //   GET  /move/verdict    ?check=NUMBER    says what the switch will do, or why it is refused
 //   POST /move/switch     ?check=NUMBER, or ?source-is-gone, perhaps with &ignore-other-members
 //   POST /move/way-back   ?free=BYTES      checks the way back, and says how to restore the file that the body names
-//   POST /move/back       stops the writes, and begins a snapshot
-//   POST /move/piece      ?offset=BYTES    the next bytes of it; the last ones have the status 200
+//   POST /move/back       ?name=WORD       stops the writes, and begins a snapshot. With &again, they must have been stopped
+//   POST /move/piece      ?name=WORD&offset=BYTES   the next bytes of it; the last ones have the status 200. After 503, begin again:
+//                                          a spare may have changed its member, and each member has a snapshot of its own
 //   POST /move/cancel     of the way back
 //   POST /move/finish
 //
@@ -47,7 +48,7 @@ class MoveEndpoints {
   Result SwitchWithoutSource(const HttpRequest& request);
   Result Finish();
   Result WayBack(const HttpRequest& request);
-  Result Back();
+  Result Back(const HttpRequest& request);
   Result Piece(const HttpRequest& request);
   Result Change(storage::MovePhase from, storage::MovePhase to, const std::string& text);
   absl::Status Require(storage::MovePhase phase) const;
@@ -63,6 +64,7 @@ class MoveEndpoints {
   std::shared_ptr<const storage::MoveRecord> record_;  // when the request began
   std::unique_ptr<api::SnapshotStream> snapshot_;      // of the way back
   storage::MoveState snapshot_state_;
+  std::string snapshot_name_;
   uint64_t snapshot_offset_ = 0;
 };
 

@@ -2,6 +2,8 @@
 import contextlib
 import os
 import re
+import signal
+import subprocess
 import time
 
 from load import Load
@@ -69,6 +71,46 @@ def through_a_spare(site):
     said = regent.switch_and_compare(etcd)
     succeeded(regent.move("finish"))
     return f"{said}; {load}"
+
+
+@contextlib.contextmanager
+def paused_way_back(regent, file):
+    """Runs the block in the middle of the snapshot. Afterwards, the list has the exit code and what the command printed."""
+    result = []
+    command = [regent.last.program, "move", "back", file, f"--data-dir={regent.last.data}"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as process:
+        try:
+            require(any("refused from now on" in line for line in process.stdout), "the way back has not begun")
+            process.send_signal(signal.SIGSTOP)
+            require(not file.exists(), "the snapshot is too small to interrupt it")
+            yield result
+        finally:
+            process.send_signal(signal.SIGCONT)
+        said = process.stdout.read()
+    result += [process.returncode, said]
+
+
+def interrupted_way_back(site):
+    """The members that a spare may ask restart during the snapshot."""
+    etcd, regent = Etcd(site), Regent(site, 4, healing=True)
+    for number in range(40):
+        etcd.first.put(f"large/{number}", os.urandom(1 << 20))
+    regent.follow(etcd)
+    regent.switch()
+    file = site.folder / "back.db"
+    with paused_way_back(regent, file) as result:
+        succeeded(regent.move("back", "--cancel"))
+    refused(result)
+    regent.last.change("cancelled")
+    with paused_way_back(regent, file) as result:
+        for member in regent.members[:3]:
+            member.stop()
+            regent.start()
+        until(lambda: regent.last.run("status")[0] == 0, "a sound cluster", pause=0.5)
+    require("begins again" in succeeded(result), "the snapshot was not interrupted")
+    etcd.restore(file)
+    succeeded(regent.move("back", "--wait"))
+    return regent.switch_and_compare(etcd)
 
 
 def refused_starts(site):
@@ -156,4 +198,4 @@ def trial_without_quorum(site):
     return f"revision {state.revision} is followed by {found.revision}"
 
 
-SCENARIOS = [whole_move, through_a_spare, refused_starts, refused_switches, source_is_gone, trial_without_quorum]
+SCENARIOS = [whole_move, through_a_spare, interrupted_way_back, refused_starts, refused_switches, source_is_gone, trial_without_quorum]
