@@ -27,10 +27,12 @@ void BatchPace::OnBatch(raft::Index last, MonotonicTime now) {
   if (!timed_.has_value()) timed_ = Timed{.last = last, .begun = now};
 }
 
-void BatchPace::OnCommitted(raft::Index commit, MonotonicTime now) {
-  if (!timed_.has_value() || commit < timed_->last) return;
-  commit_time_ += (std::min(now - timed_->begun, kIntervalMax) - commit_time_) / 8;
+std::optional<Duration> BatchPace::OnCommitted(raft::Index commit, MonotonicTime now) {
+  if (!timed_.has_value() || commit < timed_->last) return std::nullopt;
+  const Duration took = now - timed_->begun;
+  commit_time_ += (std::min(took, kIntervalMax) - commit_time_) / 8;
   timed_.reset();
+  return took;
 }
 
 }  // namespace regent::server

@@ -23,7 +23,8 @@ class BatchPace {
   Duration OnGathered(uint64_t gathered, uint64_t uncommitted, MonotonicTime now);
   // The gathered writes were proposed, and end at `last`.
   void OnBatch(raft::Index last, MonotonicTime now);
-  void OnCommitted(raft::Index commit, MonotonicTime now);
+  // Returns how long a batch has taken, if this ends one that was timed.
+  std::optional<Duration> OnCommitted(raft::Index commit, MonotonicTime now);
 
  private:
   struct Timed {

@@ -59,6 +59,7 @@ RaftDriver::RaftDriver(const NodeSeams& seams, const NodeOptions& options, raft:
       core_(std::move(start), CoreOptionsOf(options), options.mutants.core),
       leader_watch_(seams, options, core_, [this] { GiveUpLeader(); }),
       settling_(seams.raft_loop, log, applier, shown, options.mutants),
+      copy_pace_(options.snapshots.rates),
       handed_(core_.applied()) {
   Publish();
 }
@@ -481,7 +482,8 @@ void RaftDriver::Handle(raft::Output output) {
   for (const raft::SnapshotToSend& wanted : output.snapshots) events_.on_snapshot_wanted(wanted);
   if (!output.apply.empty()) {
     handed_ = output.apply.back().index;
-    pace_.OnCommitted(handed_, loop_.Now());
+    const MonotonicTime now = loop_.Now();
+    if (const std::optional<Duration> took = pace_.OnCommitted(handed_, now)) copy_pace_.OnCommit(*took, now);
     for (const raft::Entry& entry : output.apply) handed_bytes_ += entry.data.size();
     settling_.Apply(std::move(output.apply), std::exchange(fresh_, {}));
   }

@@ -31,6 +31,7 @@
 #include "raft/core.h"
 #include "server/replica/applier.h"
 #include "server/replica/batch_pace.h"
+#include "server/replica/copy_pace.h"
 #include "server/replica/leader_watch.h"
 #include "server/replica/log_driver.h"
 #include "server/replica/node_options.h"
@@ -128,6 +129,7 @@ class RaftDriver {
   raft::Role role() const { return core_.role(); }
   const raft::Configuration& configuration() const { return core_.configuration(); }  // the newest, committed or not
   bool step_outstanding() const { return step_out_; }
+  Duration PaceCopy(uint64_t bytes) { return copy_pace_.OnPiece(bytes, role() == raft::Role::kLeader, loop_.Now()); }
   raft::Index configuration_index() const { return core_.configuration_index(); }
   std::vector<raft::PeerStatus> peers() const { return core_.peers(); }
   const raft::Entry* EntryAt(raft::Index index) const { return core_.EntryAt(index); }
@@ -192,6 +194,7 @@ class RaftDriver {
   LeaderWatch leader_watch_;
   Settling settling_;
   BatchPace pace_;
+  CopyPace copy_pace_;
   Loop::TimerId gather_timer_ = Loop::TimerId::kNone;
   std::vector<std::pair<raft::NodeId, ForwardedWrites>> received_;  // gathered for the next batch, from other members
   std::vector<Request> taken_;                                      // likewise, from intake_

@@ -20,9 +20,9 @@ bool HasPart(const storage::SnapshotWriter& writer) { return writer.file() > 0 |
 
 }  // namespace
 
-SnapshotReceiver::SnapshotReceiver(raft::NodeId self, const SnapshotSeams& seams, SnapshotOptions options,
-                                   const NodeMutants& mutants, Events events)
-    : self_(self), seams_(seams), options_(options), mutants_(mutants), events_(std::move(events)) {}
+SnapshotReceiver::SnapshotReceiver(raft::NodeId self, const SnapshotSeams& seams, const NodeMutants& mutants,
+                                   Events events)
+    : self_(self), seams_(seams), mutants_(mutants), events_(std::move(events)) {}
 
 // A newer offer replaces the current transfer, unless a background job uses its files or it is being installed. In that
 // case the leader repeats the offer later.
@@ -52,46 +52,50 @@ void SnapshotReceiver::OnOffer(raft::NodeId from, SnapshotOffer offer) {
 
 void SnapshotReceiver::Begin() {
   reception_->writing = true;
-  seams_.background.Post(
-      [this, from = reception_->from, number = reception_->offer.number, files = reception_->offer.files]() mutable {
-        auto writer = storage::SnapshotWriter::Begin(seams_.snapshots->files(), seams_.snapshots->ReceivingFolder(),
-                                                     std::move(files), storage::SnapshotSource{from.value, number});
-        seams_.raft_loop.Post([this, number, writer = std::move(writer)]() mutable {
-          if (!Runs(number)) return;
-          reception_->writing = false;
-          if (!writer.ok()) return GiveUp(writer.status());
-          reception_->writer = *std::move(writer);
-          reception_->meter = CopyMeter(reception_->offer.files);
-          reception_->meter.Reach(reception_->writer->file(), reception_->writer->offset(), seams_.raft_loop.Now());
-          if (reception_->writer->complete()) return Complete();
-          LOG_IF(INFO, HasPart(*reception_->writer)) << "resuming the transfer of the snapshot";
-          Ask();
-        });
-      });
+  seams_.background.Post([this, from = reception_->from, number = reception_->offer.number,
+                          files = reception_->offer.files]() mutable {
+    auto writer = storage::SnapshotWriter::Begin(seams_.snapshots->files(), seams_.snapshots->ReceivingFolder(),
+                                                 std::move(files), storage::SnapshotSource{from.value, number});
+    seams_.raft_loop.Post([this, number, writer = std::move(writer)]() mutable {
+      if (!Runs(number)) return;
+      reception_->writing = false;
+      if (!writer.ok()) return GiveUp(writer.status());
+      reception_->writer = *std::move(writer);
+      reception_->meter = CopyMeter(reception_->offer.files);
+      reception_->meter.Reach(reception_->writer->file(), reception_->writer->offset(), seams_.raft_loop.Now());
+      reception_->next = {.number = number, .file = reception_->writer->file(), .offset = reception_->writer->offset()};
+      if (reception_->writer->complete()) return Complete();
+      LOG_IF(INFO, HasPart(*reception_->writer)) << "resuming the transfer of the snapshot";
+      Ask();
+    });
+  });
 }
 
 void SnapshotReceiver::Ask() {
   reception_->asked = seams_.raft_loop.Now();
-  seams_.transport.Tell(reception_->from, SnapshotFetch{.number = reception_->offer.number,
-                                                        .file = reception_->writer->file(),
-                                                        .offset = reception_->writer->offset()});
-}
-
-void SnapshotReceiver::AskAfter(Duration rest) {
-  seams_.raft_loop.PostAfter(rest, [this, number = reception_->offer.number] {
-    if (Runs(number) && !reception_->writing && !reception_->arrived) Ask();
-  });
+  seams_.transport.Tell(reception_->from, reception_->next);
 }
 
 void SnapshotReceiver::OnPiece(raft::NodeId from, SnapshotPiece piece) {
-  if (!Runs(piece.number) || reception_->from != from || reception_->writing || reception_->writer == nullptr) return;
-  storage::SnapshotWriter& writer = *reception_->writer;
-  if (writer.complete() || piece.file != writer.file() || piece.offset != writer.offset()) return;  // late
+  if (!Runs(piece.number) || reception_->from != from || reception_->writer == nullptr) return;
+  const SnapshotFetch& next = reception_->next;
+  if (next.file == reception_->offer.files.size() || piece.file != next.file || piece.offset != next.offset)
+    return;  // late
+  if (!reception_->writing) return Write(std::move(piece.bytes));
+  reception_->ahead = std::move(piece.bytes);
+}
+
+void SnapshotReceiver::Write(std::string bytes) {
+  const std::vector<storage::SnapshotFile>& files = reception_->offer.files;
+  SnapshotFetch& next = reception_->next;
+  next.offset += bytes.size();
+  for (; next.file < files.size() && next.offset >= files[next.file].bytes; ++next.file) next.offset = 0;
   reception_->writing = true;
-  seams_.background.Post([this, number = piece.number, writer = reception_->writer, bytes = std::move(piece.bytes)] {
+  seams_.background.Post([this, number = next.number, writer = reception_->writer, bytes = std::move(bytes)] {
     const absl::Status status = writer->Write(bytes);
     seams_.raft_loop.Post([this, number, status, size = bytes.size()] { OnWritten(number, status, size); });
   });
+  if (next.file < files.size()) Ask();
 }
 
 void SnapshotReceiver::OnWritten(uint64_t number, const absl::Status& status, size_t bytes) {
@@ -102,31 +106,29 @@ void SnapshotReceiver::OnWritten(uint64_t number, const absl::Status& status, si
   reception_->progress = seams_.raft_loop.Now();
   reception_->meter.Reach(reception_->writer->file(), reception_->writer->offset(), reception_->progress);
   if (reception_->writer->complete()) return Complete();
-  // The limited rate leaves disk and network bandwidth for everything else.
-  const auto due = std::chrono::duration_cast<Duration>(
-      std::chrono::duration<double>(static_cast<double>(bytes) / static_cast<double>(options_.bytes_per_second)));
-  AskAfter(std::max(due - (reception_->progress - reception_->asked), Duration::zero()));
+  if (reception_->ahead.has_value()) Write(*std::exchange(reception_->ahead, std::nullopt));
 }
 
 void SnapshotReceiver::Complete() {
   reception_->checking = true;
   reception_->writing = true;
-  seams_.background.Post([this, number = reception_->offer.number, facts = reception_->offer.facts] {
-    const absl::Status kept = seams_.snapshots->KeepReceived(facts);
-    seams_.raft_loop.Post([this, number, kept] {
-      if (!Runs(number)) return;
-      reception_->writing = reception_->checking = false;
-      if (!kept.ok()) return GiveUp(kept);
-      reception_->arrived = true;
-      const SnapshotOffer& offer = reception_->offer;
-      events_.arrived(
-          {.from = reception_->from,
-           .to = self_,
-           .term = offer.term,
-           .body = raft::InstallSnapshot{
-               .index = offer.facts.index, .term = offer.facts.term, .configuration = offer.facts.configuration}});
-    });
-  });
+  seams_.background.Post(
+      [this, number = reception_->offer.number, facts = reception_->offer.facts, writer = reception_->writer] {
+        const absl::Status kept = seams_.snapshots->KeepReceived(facts, writer->written());
+        seams_.raft_loop.Post([this, number, kept] {
+          if (!Runs(number)) return;
+          reception_->writing = reception_->checking = false;
+          if (!kept.ok()) return GiveUp(kept);
+          reception_->arrived = true;
+          const SnapshotOffer& offer = reception_->offer;
+          events_.arrived(
+              {.from = reception_->from,
+               .to = self_,
+               .term = offer.term,
+               .body = raft::InstallSnapshot{
+                   .index = offer.facts.index, .term = offer.facts.term, .configuration = offer.facts.configuration}});
+        });
+      });
 }
 
 void SnapshotReceiver::OnInstalled(bool installed) {

@@ -1,5 +1,5 @@
-// The receiving side of snapshots: fetches the snapshot that the leader offers, piece by piece and at a limited rate,
-// and requests lost pieces again. When it is complete and checked, the core decides whether it is still needed.
+// The receiving side of snapshots: fetches the snapshot that the leader offers, piece by piece, and requests lost pieces
+// again. It requests each piece while it writes the one before. When it is complete and checked, the core decides whether it is still needed.
 //
 // A transfer outlasts an outage of the link and a restart of this process, for storage::kSnapshotResumesWithin. Another offer
 // replaces it.
@@ -29,8 +29,7 @@ class SnapshotReceiver {
     std::function<void(raft::Message)> arrived;
   };
 
-  SnapshotReceiver(raft::NodeId self, const SnapshotSeams& seams, SnapshotOptions options, const NodeMutants& mutants,
-                   Events events);
+  SnapshotReceiver(raft::NodeId self, const SnapshotSeams& seams, const NodeMutants& mutants, Events events);
 
   void OnOffer(raft::NodeId from, SnapshotOffer offer);
   void OnPiece(raft::NodeId from, SnapshotPiece piece);
@@ -58,7 +57,9 @@ class SnapshotReceiver {
     MonotonicTime begun;
     MonotonicTime asked;
     MonotonicTime progress;
-    CopyMeter meter = {};  // set with `writer`
+    CopyMeter meter = {};     // set with `writer`
+    SnapshotFetch next = {};  // likewise: the piece after those that are written or being written
+    std::optional<std::string> ahead = std::nullopt;  // its bytes, if they have arrived during a write
   };
   // What an earlier process has received.
   struct Remains {
@@ -70,7 +71,7 @@ class SnapshotReceiver {
   void FindRemains();
   void Begin();
   void Ask();
-  void AskAfter(Duration rest);
+  void Write(std::string bytes);
   void OnWritten(uint64_t number, const absl::Status& status, size_t bytes);
   void Complete();
   void GiveUp(const absl::Status& why);
@@ -80,7 +81,6 @@ class SnapshotReceiver {
 
   const raft::NodeId self_;
   const SnapshotSeams seams_;
-  const SnapshotOptions options_;
   const NodeMutants mutants_;
   const Events events_;
   std::optional<Reception> reception_;

@@ -148,17 +148,27 @@ void SnapshotSender::OnFetch(raft::NodeId from, const SnapshotFetch& fetch) {
   if (!is_first || !transfer->meter.complete())
     transfer->meter.Reach(fetch.file, std::min<uint64_t>(fetch.offset + piece_bytes, file.bytes), now);
   transfer->reading = true;
-  seams_.background.Post([this, from, fetch, piece_bytes,
-                          path = seams_.snapshots->OutgoingFolder(fetch.number) + "/" + file.name] {
+  const MonotonicTime due = std::max(transfer->next_piece_at, now);
+  transfer->next_piece_at = due + events_.pace(std::min<uint64_t>(piece_bytes, file.bytes - fetch.offset));
+  auto send = [this, from, fetch, name = file.name, piece_bytes] {
+    if (Find(from, fetch.number) != nullptr) SendPiece(from, fetch, name, piece_bytes);
+  };
+  if (due == now) return send();
+  seams_.raft_loop.PostAfter(due - now, std::move(send));
+}
+
+void SnapshotSender::SendPiece(raft::NodeId to, const SnapshotFetch& fetch, const std::string& name, size_t bytes_max) {
+  seams_.background.Post([this, to, fetch, bytes_max,
+                          path = seams_.snapshots->OutgoingFolder(fetch.number) + "/" + name] {
     absl::StatusOr<std::string> bytes =
-        storage::ReadSnapshotPiece(seams_.snapshots->files(), path, fetch.offset, piece_bytes);
+        storage::ReadSnapshotPiece(seams_.snapshots->files(), path, fetch.offset, bytes_max);
     // Clear `reading` before the piece is sent: the next request may follow at once.
-    seams_.raft_loop.Post([this, from, number = fetch.number] {
-      if (Transfer* asked = Find(from, number)) asked->reading = false;
+    seams_.raft_loop.Post([this, to, number = fetch.number] {
+      if (Transfer* asked = Find(to, number)) asked->reading = false;
     });
     if (!bytes.ok() || bytes->empty()) return;  // the deadline ends the transfer
     seams_.transport.Tell(
-        from,
+        to,
         SnapshotPiece{.number = fetch.number, .file = fetch.file, .offset = fetch.offset, .bytes = *std::move(bytes)});
   });
 }

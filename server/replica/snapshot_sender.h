@@ -39,6 +39,8 @@ class SnapshotSender {
     std::function<void(std::optional<raft::Index> above)> hold_log;
     // Whether the member's store may be replaced. Until then, it waits like a disconnected one.
     std::function<bool(raft::NodeId peer)> may_replace = [](raft::NodeId) { return true; };
+    // As CopyPace::OnPiece.
+    std::function<Duration(uint64_t bytes)> pace = [](uint64_t) { return Duration::zero(); };
   };
 
   // `first_number` must be random, so that numbers from before a restart are not used again.
@@ -70,6 +72,7 @@ class SnapshotSender {
     PiecePace pace{0};
     MonotonicTime begun;
     CopyMeter meter = {};
+    MonotonicTime next_piece_at = {};
   };
   struct Made {
     storage::SnapshotFacts facts;
@@ -80,6 +83,7 @@ class SnapshotSender {
   void Begin(const raft::SnapshotToSend& wanted);
   absl::StatusOr<Made> Make(uint64_t number) const;
   void OnMade(raft::NodeId peer, uint64_t number, absl::StatusOr<Made> made);
+  void SendPiece(raft::NodeId to, const SnapshotFetch& fetch, const std::string& name, size_t bytes_max);
   Transfer* Find(raft::NodeId peer, uint64_t number);
   void Offer(raft::NodeId peer, Transfer& transfer);
   enum class Outcome : uint8_t { kSent, kFailed, kInterrupted };

@@ -12,6 +12,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "server/replica/copy_pace.h"
 #include "server/replica/transport.h"
 #include "server/runtime/loop.h"
 #include "server/runtime/metrics.h"
@@ -35,8 +36,8 @@ class SnapshotStorage {
   virtual std::unique_ptr<storage::FileCheck> Check(const std::string& /*folder*/) { return nullptr; }
 
   // ReceivingFolder() is complete: checks it, compares it with `expected`, and durably renames it to `received`.
-  // DataLoss if it is damaged or differs. On the background pool.
-  virtual absl::Status KeepReceived(const storage::SnapshotFacts& expected) = 0;
+  // DataLoss if it is damaged or differs. `written`: as for FileCheck::Know. On the background pool.
+  virtual absl::Status KeepReceived(const storage::SnapshotFacts& expected, const storage::FileCrcs& written) = 0;
 
   // Deletes a received snapshot that will not be installed, complete or not. On the background pool.
   virtual absl::Status DeleteReceived() = 0;
@@ -49,8 +50,8 @@ class SnapshotStorage {
 };
 
 struct SnapshotOptions {
-  size_t piece_bytes = 1 << 20;          // requested at a time by a member that receives a snapshot
-  uint64_t bytes_per_second = 64 << 20;  // how fast it requests them
+  size_t piece_bytes = 1 << 20;  // the most that is sent at a time
+  CopyPace::Rates rates = {};
 };
 
 // What SnapshotSender and SnapshotReceiver need of NodeSeams.

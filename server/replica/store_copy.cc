@@ -30,7 +30,7 @@ StoreCopy::StoreCopy(const SnapshotSeams& seams, Options options, Done done)
     : seams_(seams),
       options_(std::move(options)),
       done_(std::move(done)),
-      receiver_(options_.self, seams, options_.snapshots, options_.mutants,
+      receiver_(options_.self, seams, options_.mutants,
                 {.wanted =
                      [this](raft::Index index) {
                        return index >= options_.request.base.index || PLANTED(options_.mutants.copy_behind_log);

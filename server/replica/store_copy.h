@@ -28,7 +28,6 @@ class StoreCopy {
     std::vector<raft::NodeId> sources;
     CopyRequest request;
     Duration election_timeout{0};
-    SnapshotOptions snapshots;
     NodeMutants mutants;
     // Called twice in each election timeout. nullopt: there is no transfer.
     std::function<void(std::optional<CopyProgress>)> on_progress = [](std::optional<CopyProgress>) {};

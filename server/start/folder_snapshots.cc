@@ -40,8 +40,11 @@ absl::StatusOr<std::shared_ptr<storage::Engine>> FolderSnapshots::FinishInstall(
                              ", and the snapshot is gone");
 }
 
-absl::Status FolderSnapshots::KeepReceived(const storage::SnapshotFacts& expected) {
-  if (const auto check = Check(ReceivingFolder())) REGENT_RETURN_IF_ERROR(storage::Finish(*check));
+absl::Status FolderSnapshots::KeepReceived(const storage::SnapshotFacts& expected, const storage::FileCrcs& written) {
+  if (const auto check = Check(ReceivingFolder())) {
+    check->Know(written);
+    REGENT_RETURN_IF_ERROR(storage::Finish(*check));
+  }
   {
     REGENT_ASSIGN_OR_RETURN(const std::shared_ptr<storage::Engine> engine, open_engine_(ReceivingFolder(), 0));
     REGENT_ASSIGN_OR_RETURN(const storage::SnapshotFacts facts, storage::ReadSnapshotFacts(*engine));

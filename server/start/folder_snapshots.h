@@ -43,7 +43,7 @@ class FolderSnapshots final : public SnapshotStorage {
   std::unique_ptr<storage::FileCheck> Check(const std::string& folder) override {
     return check_ ? check_(folder) : nullptr;
   }
-  absl::Status KeepReceived(const storage::SnapshotFacts& expected) override;
+  absl::Status KeepReceived(const storage::SnapshotFacts& expected, const storage::FileCrcs& written) override;
   absl::Status DeleteReceived() override;
   absl::StatusOr<std::shared_ptr<storage::Engine>> SwitchToReceived() override;
   bool RemoveReplaced() override;

@@ -55,7 +55,6 @@ struct StorageParts {
   std::function<void()> on_locked = [] {};  // the data directory belongs to this process from now on
   CheckStore check_store = nullptr;
   std::vector<PeerUrl> peer_addresses = {};  // bound, for a copy of the store; the start leaves them open
-  SnapshotOptions snapshots = {};            // likewise for a copy
   NodeMutants mutants = {};
   // As StoreCopy::Options::on_progress, from any thread. It gets nullopt when the copy has ended.
   std::function<void(std::optional<CopyProgress>)> on_copy = [](std::optional<CopyProgress>) {};

@@ -45,7 +45,6 @@ absl::StatusOr<std::unique_ptr<StoreFetch>> StoreFetch::Begin(const StartState& 
       .self = {opened.facts.identity.node_id},
       .request = {{opened.recovered.base_term, opened.recovered.base_index}, why.substr(0, kProblemBytesMax)},
       .election_timeout = state.settings.election_timeout,
-      .snapshots = state.parts.snapshots,
       .mutants = state.parts.mutants,
       .on_progress = state.parts.on_copy};
   PeerUrls peers;

@@ -23,6 +23,8 @@ class StoreCheck final : public FileCheck {
  public:
   explicit StoreCheck(std::string directory) : directory_(std::move(directory)) {}
 
+  void Know(const FileCrcs& written) override { written_ = written; }
+
   absl::StatusOr<bool> Step() override {
     if (sums_.has_value()) {
       const FileSums::Verdict verdict = sums_->Step(kCheckStepBytes);
@@ -47,7 +49,7 @@ class StoreCheck final : public FileCheck {
     options.info_log = MakeRocksLog(rocksdb::FATAL_LEVEL);
     options.max_open_files = 100;
     rocksdb::Status opened = OpenRocks(options, directory_, RocksAccess::kReadOnly, &db_);
-    if (opened.ok()) sums_.emplace(*db_);
+    if (opened.ok()) sums_.emplace(*db_, written_);
     return opened;
   }
 
@@ -79,6 +81,7 @@ class StoreCheck final : public FileCheck {
   }
 
   const std::string directory_;
+  FileCrcs written_;
   std::unique_ptr<rocksdb::DB> db_;
   std::optional<FileSums> sums_;
   std::unique_ptr<rocksdb::Iterator> rows_;

@@ -4,15 +4,35 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "glog/logging.h"
 
 namespace regent::storage {
 
-FileSums::FileSums(rocksdb::DB& db) : directory_(db.GetName()) {
+namespace {
+
+// Tables and blob files share one sequence of numbers.
+std::array<std::string, 2> NamesOfNumber(uint64_t number) {
+  const std::string stem = absl::StrCat(absl::Dec(number, absl::kZeroPad6));
+  return {stem + ".blob", stem + ".sst"};
+}
+
+bool HasChecksum(const FileCrcs& files, uint64_t number, const std::string& checksum) {
+  return std::ranges::any_of(NamesOfNumber(number), [&](const std::string& name) {
+    const auto found = files.find(name);
+    return found != files.end() &&
+           absl::StrCat(absl::Hex(found->second, absl::kZeroPad8)) == absl::BytesToHexString(checksum);
+  });
+}
+
+}  // namespace
+
+FileSums::FileSums(rocksdb::DB& db, const FileCrcs& written) : directory_(db.GetName()) {
   const std::unique_ptr<rocksdb::FileChecksumList> list(rocksdb::NewFileChecksumList());
   std::vector<std::string> methods;
   is_listed_ = db.GetLiveFilesChecksumInfo(list.get()).ok() &&
@@ -20,6 +40,11 @@ FileSums::FileSums(rocksdb::DB& db) : directory_(db.GetName()) {
                std::all_of(methods.begin(), methods.end(), [](const std::string& method) {
                  return method == rocksdb::kStandardDbFileChecksumFuncName;
                });
+  for (size_t i = is_listed_ ? numbers_.size() : 0; i-- > 0;) {
+    if (!HasChecksum(written, numbers_[i], checksums_[i])) continue;
+    numbers_.erase(numbers_.begin() + static_cast<std::ptrdiff_t>(i));
+    checksums_.erase(checksums_.begin() + static_cast<std::ptrdiff_t>(i));
+  }
 }
 
 FileSums::Verdict FileSums::Step(size_t bytes_max) {
@@ -55,11 +80,10 @@ FileSums::Verdict FileSums::Read(size_t bytes_max) {
   return Verdict::kOpen;
 }
 
-// Tables and blob files share one sequence of numbers.
 bool FileSums::OpenLast() {
   sum_ = rocksdb::GetFileChecksumGenCrc32cFactory()->CreateFileChecksumGenerator({});
-  for (const char* extension : {".blob", ".sst"}) {
-    path_ = absl::StrCat(directory_, "/", absl::Dec(numbers_.back(), absl::kZeroPad6), extension);
+  for (const std::string& name : NamesOfNumber(numbers_.back())) {
+    path_ = absl::StrCat(directory_, "/", name);
     file_ = ::open(path_.c_str(), O_RDONLY | O_CLOEXEC);
     if (file_ < 0) continue;
     if (::fcntl(file_, F_SETFL, O_DIRECT) != 0) ::posix_fadvise(file_, 0, 0, POSIX_FADV_DONTNEED);

@@ -10,6 +10,7 @@
 
 #include "rocksdb/db.h"
 #include "rocksdb/file_checksum.h"
+#include "storage/disk/file_check.h"
 
 namespace regent::storage {
 
@@ -21,7 +22,8 @@ class FileSums {
     kUnproven,  // a file differs, cannot be read, or has no checksum, like those that release c97e74c wrote
   };
 
-  explicit FileSums(rocksdb::DB& db);
+  // `written`: as for FileCheck::Know.
+  explicit FileSums(rocksdb::DB& db, const FileCrcs& written = {});
   ~FileSums() { Close(); }
   FileSums(const FileSums&) = delete;
   FileSums& operator=(const FileSums&) = delete;

@@ -8,6 +8,7 @@
 #include "raft/configuration.h"
 #include "storage/cluster/configuration_row.h"
 #include "storage/cluster/format_row.h"
+#include "storage/disk/crc32c.h"
 #include "storage/disk/hex.h"
 #include "storage/engine/keys.h"
 #include "storage/mvcc/counters.h"
@@ -173,11 +174,14 @@ absl::Status SnapshotWriter::Write(std::string_view bytes) {
     const std::string_view part = bytes.substr(0, kDurableEvery - offset_ % kDurableEvery);
     REGENT_RETURN_IF_ERROR(open_->WriteAt(offset_, part));
     REGENT_RETURN_IF_ERROR(open_->AwaitWriteback(offset_, part.size()));
+    if (list_[file_].bytes > kDurableEvery) open_->DropCache();  // it would push everything else out of the cache
+    if (crc_.has_value()) crc_ = ExtendCrc32c(*crc_, part);
     offset_ += part.size();
     bytes.remove_prefix(part.size());
   }
   if (offset_ < list_[file_].bytes) return absl::OkStatus();
   REGENT_RETURN_IF_ERROR(open_->SyncData());
+  if (crc_.has_value()) written_[list_[file_].name] = *crc_;
   open_ = nullptr;
   ++file_;
   return OpenNext();
@@ -187,6 +191,7 @@ absl::Status SnapshotWriter::Write(std::string_view bytes) {
 // durable.
 absl::Status SnapshotWriter::OpenNext() {
   offset_ = 0;
+  crc_ = 0;
   for (; file_ < list_.size(); ++file_) {
     REGENT_ASSIGN_OR_RETURN(open_, files_.Open(PathOf(file_), OpenMode::kCreateNew));
     if (list_[file_].bytes > 0) return absl::OkStatus();

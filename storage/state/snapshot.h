@@ -15,6 +15,7 @@
 
 #include "absl/status/statusor.h"
 #include "raft/types.h"
+#include "storage/disk/file_check.h"
 #include "storage/disk/files.h"
 #include "storage/engine/engine.h"
 
@@ -81,6 +82,7 @@ class SnapshotWriter {
   size_t file() const { return file_; }
   uint64_t offset() const { return offset_; }
   bool complete() const { return file_ == list_.size(); }
+  const FileCrcs& written() const { return written_; }  // the files that this object has written from start to end
 
   // Writes the next bytes, which must not extend beyond the end of the current file. Syncs each file when it is
   // complete.
@@ -100,6 +102,8 @@ class SnapshotWriter {
   size_t file_ = 0;
   uint64_t offset_ = 0;
   std::unique_ptr<File> open_;
+  std::optional<uint32_t> crc_;  // of the open file; nullopt: it was resumed
+  FileCrcs written_;
 };
 
 }  // namespace regent::storage

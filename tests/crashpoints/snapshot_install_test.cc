@@ -90,7 +90,7 @@ class SnapshotInstall : public ::testing::Test {
 
   // Installs the snapshot with the same steps as the node.
   void Install() {
-    ASSERT_EQ(storage_->snapshots->KeepReceived(facts_), absl::OkStatus());
+    ASSERT_EQ(storage_->snapshots->KeepReceived(facts_, {}), absl::OkStatus());
     const auto reset = [&] { ASSERT_EQ(storage_->log->Reset({kSnapshot}, {1}), absl::OkStatus()); };
     const auto change_stores = [&] { ASSERT_TRUE(storage_->snapshots->SwitchToReceived().ok()); };
     const bool swapped = regress::PlantedBug() == "switch_before_reset";

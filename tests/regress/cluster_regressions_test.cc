@@ -48,7 +48,7 @@ TEST(SnapshotReceiverRegression, RK15_ANewerSnapshotDoesNotTouchTheOneThatIsBein
   const SnapshotSeams seams{
       .raft_loop = *loop, .background = *pool, .transport = offers, .metrics = metrics, .snapshots = &snapshots};
   std::vector<uint64_t> arrived;
-  SnapshotReceiver receiver({3}, seams, {}, PlantedInNode(),
+  SnapshotReceiver receiver({3}, seams, PlantedInNode(),
                             {.wanted = [](raft::Index) { return true; },
                              .arrived =
                                  [&](const raft::Message& message) {

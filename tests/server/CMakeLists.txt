@@ -6,7 +6,7 @@ regent_test(node_tests SOURCES node_test.cc directory_backups_test.cc lease_keep
   DEPS regent_node regent_memory_engine regent_test_support regent_scheduler)
 regent_test(cluster_tests SOURCES cluster_test.cc command_format_test.cc controller_test.cc data_comparison_test.cc failover_test.cc forced_cluster_test.cc healing_test.cc history_guard_test.cc history_rules_test.cc join_model_test.cc joining_test.cc kubernetes_zone_test.cc left_behind_test.cc member_health_test.cc member_reports_test.cc lone_start_test.cc membership_test.cc space_alarm_test.cc space_keeper_test.cc stop_permission_test.cc lease_expiry_test.cc partition_times_test.cc leader_silence_test.cc leadership_test.cc slow_disk_test.cc progress_rules_test.cc lease_checkpoint_test.cc slow_apply_test.cc cluster_view_test.cc
   DEPS regent_node regent_memory_engine regent_test_support regent_network)
-regent_test(guard_tests SOURCES batch_pace_test.cc copy_progress_test.cc event_guard_test.cc DEPS regent_node regent_memory_engine regent_test_support regent_network)
+regent_test(guard_tests SOURCES batch_pace_test.cc copy_pace_test.cc copy_progress_test.cc event_guard_test.cc DEPS regent_node regent_memory_engine regent_test_support regent_network)
 regent_test(testimony_tests SOURCES testimony_test.cc DEPS regent_members regent_peer)
 regent_test(http_tests SOURCES http_receiver_test.cc json_input_test.cc json_scan_test.cc request_stats_test.cc rpc_http_test.cc rpc_listener_test.cc tls_listener_test.cc web_socket_test.cc DEPS regent_http)
 regent_test(h2_tests OPTIMIZED SOURCES byte_queue_test.cc rpc_h2_headers_test.cc rpc_h2_test.cc rpc_h2_flood_test.cc rpc_h2_turn_test.cc DEPS regent_http)

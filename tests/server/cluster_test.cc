@@ -227,7 +227,7 @@ int SnapshotsOfASlowMember(uint64_t log_held_bytes_max) {
     options.flush.log_entries_kept = 10;
     options.log.held_bytes_max = log_held_bytes_max;
     options.snapshots.piece_bytes = 16 << 10;
-    options.snapshots.bytes_per_second = 1 << 20;
+    options.snapshots.rates.highest = 1 << 20;
     options.raft.memory_tail_bytes_max = 64 << 10;
   });
   const uint64_t leader = cluster.AwaitLeader();

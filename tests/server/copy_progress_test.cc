@@ -42,7 +42,7 @@ TEST(CopyProgressTest, AllMembersShowASnapshotExceptThoseThatCannotReadTheReport
     VirtualCluster cluster(3, [format](NodeOptions& options) {
       options.flush.entries_max = 50;
       options.flush.log_entries_kept = 10;
-      options.snapshots = {.piece_bytes = 16 << 10, .bytes_per_second = static_cast<uint64_t>(kRate)};
+      options.snapshots = {.piece_bytes = 16 << 10, .rates = {.highest = static_cast<uint64_t>(kRate)}};
       options.raft.memory_tail_bytes_max = 64 << 10;
       if (options.member_id == 2) options.command_format_max = static_cast<uint8_t>(format);
     });

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <memory>
 
+#include "storage/disk/crc32c.h"
 #include "tests/server/snapshot_offers.h"
 #include "tests/sim/scheduler.h"
 #include "tests/support/memory_disk.h"
@@ -57,7 +58,6 @@ class SnapshotReceiverTest : public ::testing::Test {
       {3},
       {.raft_loop = *loop_, .background = *pool_, .transport = offers_, .metrics = metrics_, .snapshots = &snapshots_},
       {},
-      {},
       {.wanted = [](raft::Index) { return true; }, .arrived = [this](auto) { ++arrived_; }}};
 };
 
@@ -76,22 +76,17 @@ TEST_F(SnapshotReceiverTest, ASnapshotThatIsNotInstalledTakesNoSpace) {
   EXPECT_EQ(arrived_, 2) << "an offer was lost";
 }
 
-TEST_F(SnapshotReceiverTest, TheTimeThatAPieceTakesCountsTowardsTheRate) {
-  constexpr uint64_t kRate = 640;  // a piece in 100 ms
-  SnapshotReceiver paced(
-      {3},
-      {.raft_loop = *loop_, .background = *pool_, .transport = offers_, .metrics = metrics_, .snapshots = &snapshots_},
-      {.bytes_per_second = kRate}, {}, {.wanted = [](raft::Index) { return true; }, .arrived = [](auto) {}});
-  receiving_ = &paced;
-  paced.OnOffer({1}, offers_.Offer(1, offers_.Make(1, 200)));
-  for (int turn = 0; turn < 50; ++turn) {  // five seconds, in which a piece waits for up to 100 ms
-    scheduler_.RunFor(milliseconds(100));
-    offers_.Deliver();
-  }
-  EXPECT_GE(paced.bytes_received(), 4 * kRate);
-  const uint64_t before = paced.bytes_received();
-  Run(200);
-  EXPECT_LE(paced.bytes_received() - before, 2 * kRate + 64) << "too fast on a fast network";
+TEST_F(SnapshotReceiverTest, OneMorePieceArrivesWhileTheDiskWrites) {
+  receiving_ = &receiver_;
+  const SnapshotOffer offer = offers_.Offer(1, offers_.Make(1, 10));
+  receiver_.OnOffer({1}, offer);
+  scheduler_.RunFor(milliseconds(10));
+  for (int turn = 0; turn < 5; ++turn) offers_.Deliver();  // the pool does not run meanwhile
+  scheduler_.RunFor(milliseconds(10));
+  EXPECT_EQ(receiver_.bytes_received(), 2 * 64u);
+  Run(400);
+  EXPECT_EQ(arrived_, 1);
+  EXPECT_EQ(receiver_.bytes_received(), offer.files.at(0).bytes);
 }
 
 TEST_F(SnapshotReceiverTest, AnIncompleteSnapshotTakesNoSpaceWhenItsSenderIsGone) {
@@ -138,11 +133,13 @@ TEST_F(SnapshotReceiverTest, AWriterContinuesOnlyTheSameSnapshotAndOnlyAfterSync
   auto writer = begin(7);
   ASSERT_TRUE(writer->Write("a").ok());
   ASSERT_TRUE(writer->Write(std::string(4 * kMiB, 'x')).ok());
+  EXPECT_EQ(writer->written(), (storage::FileCrcs{{"a", storage::Crc32c("a")}}));
   writer = begin(7);
   EXPECT_EQ(writer->file(), 2u);
   ASSERT_EQ(writer->offset(), 2 * kMiB);
   ASSERT_TRUE(writer->Write(std::string(3 * kMiB, 'y')).ok());
   EXPECT_TRUE(writer->complete());
+  EXPECT_TRUE(writer->written().empty()) << "it has not seen all bytes of a file";
   EXPECT_EQ(*storage::ListSnapshotFiles(disk_, folder), list);
   EXPECT_EQ(*storage::ReadSnapshotPiece(disk_, folder + "/c", 2 * kMiB - 1, 2), "xy");
   ASSERT_TRUE(begin(7)->Write("a").ok());

@@ -50,8 +50,6 @@ Process::~Process() {
 server::StorageParts Process::MakeStorageParts() {
   const StoreMutants& mutants = world_.mutants.store;
   Disks& disks = *parts_.disks;
-  server::NodeOptions small;
-  UseSmallMemberLimits(small);
   server::StorageParts parts{
       .files = parts_.disks,
       .open_engine = [&disks](const std::string& folder,
@@ -62,7 +60,6 @@ server::StorageParts Process::MakeStorageParts() {
       .reserve = {.bytes = 16 << 10, .for_start_bytes = 4 << 10},
       .host = host_,
       .check_store = [&disks](std::string folder) { return CheckFileEngine(disks, std::move(folder)); },
-      .snapshots = small.snapshots,
       .mutants = world_.mutants.node};
   if (mutants.zeroes_end_the_log) parts.log.mutant = storage::LogMutant::kZeroesEndTheLog;
   return parts;

@@ -10,6 +10,7 @@
 #include <set>
 #include <string>
 
+#include "storage/disk/crc32c.h"
 #include "storage/engine/rocks_engine.h"
 #include "storage/engine/rocks_file_sums.h"
 #include "storage/engine/rocks_reader.h"
@@ -153,6 +154,33 @@ TEST(RocksCheck, TheChecksumsOfItsFilesProveACheckpointIntact) {
   EXPECT_EQ(Finish(*CheckRocksStore(checkpoint)), absl::OkStatus());
   std::filesystem::remove(blob);
   EXPECT_TRUE(absl::IsDataLoss(Finish(*CheckRocksStore(checkpoint))));
+  std::filesystem::remove_all(folder);
+}
+
+TEST(RocksCheck, AFileIsReadUnlessItWasWrittenWithTheRightChecksum) {
+  const std::string folder = ::testing::TempDir() + "regent_rocks_known_test", checkpoint = folder + "/checkpoint";
+  std::filesystem::remove_all(folder);
+  std::filesystem::create_directories(folder);
+  MakeCheckpointWithBlobs(folder);
+  std::filesystem::path blob;
+  for (const auto& file : std::filesystem::directory_iterator(checkpoint)) {
+    if (file.path().extension() == ".blob") blob = file.path();
+  }
+  const auto crc_now = [&] {
+    std::string bytes;
+    EXPECT_TRUE(rocksdb::ReadFileToString(rocksdb::Env::Default(), blob, &bytes).ok());
+    return FileCrcs{{blob.filename(), Crc32c(bytes)}};
+  };
+  const auto check_knowing = [&](const FileCrcs& written) {
+    const std::unique_ptr<FileCheck> check = CheckRocksStore(checkpoint);
+    check->Know(written);
+    return Finish(*check);
+  };
+  const FileCrcs intact = crc_now();
+  FlipBitOfFile(blob, 50'000);
+  EXPECT_TRUE(absl::IsDataLoss(check_knowing(crc_now()))) << "it has arrived damaged";
+  EXPECT_TRUE(absl::IsDataLoss(check_knowing({})));
+  EXPECT_EQ(check_knowing(intact), absl::OkStatus()) << "it was read again";
   std::filesystem::remove_all(folder);
 }
 

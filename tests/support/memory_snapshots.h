@@ -28,7 +28,7 @@ class MemorySnapshots final : public server::SnapshotStorage {
   }
   std::string ReceivingFolder() const override { return std::string(kFolder) + "/receiving"; }
 
-  absl::Status KeepReceived(const storage::SnapshotFacts& expected) override {
+  absl::Status KeepReceived(const storage::SnapshotFacts& expected, const storage::FileCrcs&) override {
     REGENT_ASSIGN_OR_RETURN(const auto disk, storage::MemoryEngine::LoadCheckpoint(files_, ReceivingFolder()));
     REGENT_ASSIGN_OR_RETURN(const auto facts, storage::ReadSnapshotFacts(storage::MemoryEngine(disk)));
     if (facts != expected) return absl::DataLossError("another snapshot than was offered");
