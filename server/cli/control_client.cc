@@ -4,6 +4,7 @@
 #include <poll.h>
 #include <sys/socket.h>
 #include <sys/time.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -97,18 +98,24 @@ absl::StatusOr<ControlResponse> SendToServer(const SocketAddress& address, const
       " HTTP/1.1\r\nHost: regent\r\nConnection: close\r\nContent-Length: " + std::to_string(request.body.size()) +
       "\r\n" + headers + "\r\n" + request.body;
   std::string received;
-  bool sent = send(fd.get(), text.data(), text.size(), MSG_NOSIGNAL) == static_cast<ssize_t>(text.size());
-  std::array<char, 16 * 1024> buffer;
+  // With a timeout, these calls are interrupted when the command is suspended and continued.
   ssize_t size = 0;
-  while (sent && (size = recv(fd.get(), buffer.data(), buffer.size(), 0)) > 0) {
+  for (std::string_view rest = text; !rest.empty(); rest.remove_prefix(static_cast<size_t>(size))) {
+    size = TEMP_FAILURE_RETRY(send(fd.get(), rest.data(), rest.size(), MSG_NOSIGNAL));
+    if (size < 0) break;
+  }
+  std::array<char, 16 * 1024> buffer;
+  while (size >= 0 && (size = TEMP_FAILURE_RETRY(recv(fd.get(), buffer.data(), buffer.size(), 0))) > 0) {
     received.append(buffer.data(), static_cast<size_t>(size));
   }
   const size_t end = received.find("\r\n\r\n");
-  if (!sent || size < 0 || end == std::string::npos) {
-    const std::string why = !sent || size < 0 ? SystemError(errno) : "it has closed the connection";
+  const std::string_view head = std::string_view(received).substr(0, end);
+  const bool is_whole = end != std::string::npos &&
+                        std::cmp_greater_equal(received.size() - end - 4, NumberAfter(head, "\r\nContent-Length: ", 0));
+  if (size < 0 || !is_whole) {
+    const std::string why = size < 0 ? SystemError(errno) : "it has closed the connection";
     return NoAnswer(ToText(address), why, "The server may have stopped or may be overloaded: look into its log.");
   }
-  const std::string_view head = std::string_view(received).substr(0, end);
   return ControlResponse{.status = NumberAfter(head, "HTTP/1.1 ", 0),
                          // An older server does not know the path and answers 404 without this header.
                          .exit_code = NumberAfter(head, "\r\nRegent-Exit: ", 3),

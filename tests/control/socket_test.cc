@@ -1,6 +1,7 @@
 // The commands of `regent` against a real control socket.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <poll.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -11,6 +12,7 @@
 
 #include "server/cli/control.h"
 #include "server/cli/control_arguments.h"
+#include "server/cli/control_client.h"
 #include "server/control/control_endpoints.h"
 #include "server/control/control_socket.h"
 #include "server/runtime/thread_loop.h"
@@ -200,6 +202,24 @@ TEST(ControlArgumentsTest, HelpExplainsEveryFlag) {
     EXPECT_THAT(help, HasSubstr("Usage: regent " + std::string(command.name)));
     for (const std::string_view flag : command.flags) EXPECT_THAT(help, HasSubstr("\n  " + std::string(flag)));
   }
+}
+
+TEST_F(ControlSocketTest, AResponseThatIsCutOffIsNoAnswer) {
+  SocketAddress address{.is_unix = true, .host = data_dir_ + "/dying.sock"};
+  const absl::StatusOr<OwnedFd> listener = OpenListenSocket(address);
+  ASSERT_TRUE(listener.ok()) << listener.status();
+  std::thread server([&] {
+    pollfd waiting{.fd = listener->get(), .events = POLLIN, .revents = 0};
+    poll(&waiting, 1, -1);
+    const OwnedFd client(accept(listener->get(), nullptr, nullptr));
+    std::string request(1024, '\0');
+    EXPECT_GT(read(client.get(), request.data(), request.size()), 0);
+    const std::string response = "HTTP/1.1 200 OK\r\nRegent-Exit: 0\r\nContent-Length: 8\r\n\r\nhalf";
+    EXPECT_GT(write(client.get(), response.data(), response.size()), 0);
+  });
+  EXPECT_THAT(SendToControlSocket(address.host, {.method = "GET", .target = "/status"}).status().ToString(),
+              HasSubstr("it has closed the connection"));
+  server.join();
 }
 
 }  // namespace
