@@ -89,11 +89,11 @@ def run(session):
         api.start()
         stack.callback(processes.kill, start_kwok(api))
         populate(api, pool)
-        cpu_before, written_before = store.cpu_seconds(), store.written_bytes()
+        cpu_before, written_before = store.cpu_seconds(), store.device_written_bytes()
         percentiles = statistics.quantiles(replace_pods(api, pool, seconds), n=100, method="inclusive")
-        await_pods(api)
+        pool.submit(await_pods, api).result()  # the API server has closed this thread's idle connection
         return {"p50_ms": percentiles[49], "p99_ms": percentiles[98], "cpu_seconds": store.cpu_seconds() - cpu_before,
-                "written_mb": (store.written_bytes() - written_before) / 1e6, "peak_mb": store.memory()["resident_peak_bytes"] / 1e6,
+                "written_mb": (store.device_written_bytes() - written_before) / 1e6, "peak_mb": store.memory()["resident_peak_bytes"] / 1e6,
                 "errors": 0}  # a failed call raises
 
 

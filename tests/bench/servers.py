@@ -97,6 +97,13 @@ class Running(ServerProcess):
         with open(f"/proc/{self.process.pid}/io") as file:
             return next(int(line.split()[1]) for line in file if line.startswith("write_bytes:"))
 
+    def device_written_bytes(self):
+        """What all processes have written to the disk of this server. Unlike written_bytes, it includes the file system's journal, and
+        a small write to a large folio of the page cache does not count as the whole folio."""
+        device = os.stat(self.folder).st_dev
+        with open(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat") as file:
+            return 512 * int(file.read().split()[6])
+
     def disk_bytes(self):
         """The disk space used by the data directory."""
         total = 0
