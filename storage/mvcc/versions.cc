@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "api/contract/status_macros.h"
+#include "storage/engine/rocks_engine.h"
 
 namespace regent::storage {
 namespace {
@@ -57,9 +58,19 @@ bool VersionCursor::Next() {
   return false;
 }
 
+// A step onto a large value reads it from its blob file, which costs more than a seek, and fills the cache. A large version
+// that was not wanted suggests more of them: after it, and after the tombstones of the same range.
+bool VersionCursor::ExpectsLargeValues() {
+  const size_t bytes = rest().size();
+  if (bytes < kBlobBytesMin) return bytes == 0 && has_passed_large_value_;
+  if (given_ && PositionOfVersionRow(rows_->row()) == position_) return false;
+  has_passed_large_value_ = true;
+  return true;
+}
+
 // Skips a row of prefix_: an older version of the returned key, or a version that is too new.
 void VersionCursor::Step() {
-  if (++steps_ <= kStepsBeforeSeek) {
+  if (++steps_ <= kStepsBeforeSeek && !ExpectsLargeValues()) {
     rows_->Next();
     return;
   }

@@ -46,6 +46,7 @@ class VersionCursor {
   std::string_view key();  // valid until Next
 
  private:
+  bool ExpectsLargeValues();
   void Step();
 
   std::unique_ptr<RowIterator> rows_;
@@ -53,6 +54,7 @@ class VersionCursor {
   std::string prefix_;  // of the current row
   bool given_ = false;  // the key of prefix_ has been returned
   int steps_ = 0;       // rows skipped since the last key or seek
+  bool has_passed_large_value_ = false;
   Position position_;
   std::string key_;
 };
