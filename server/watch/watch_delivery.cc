@@ -88,7 +88,7 @@ void WatchHub::Deliver(const std::shared_ptr<WatchEvents>& events) {
       matcher_.Match(batch.events[i].key, [&](Watcher& watcher) { Gather(watcher, *events, i); });
     }
   }
-  recent_.Add(events);
+  recent_.Add(events, loop_.Now());
   revision_ = batch.last;
 }
 

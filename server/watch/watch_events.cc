@@ -19,19 +19,17 @@ const api::SharedBytes& WatchEvents::Encoded(size_t position, bool prev_kv) {
   return form;
 }
 
-void RecentEvents::Add(std::shared_ptr<WatchEvents> events) {
-  if (events->batch().too_large) {
-    batches_.clear();
-    events_ = bytes_ = 0;
-    return;
-  }
+void RecentEvents::Add(std::shared_ptr<WatchEvents> events, MonotonicTime now) {
+  if (events->batch().too_large) return Clear();
   events_ += events->batch().events.size();
   bytes_ += events->batch().bytes;
   batches_.push_back(std::move(events));
-  while (events_ > events_max_ || bytes_ > bytes_max_) {
+  added_.push_back(now);
+  while (!batches_.empty() && (events_ > events_max_ || bytes_ > bytes_max_ || now - added_.front() > kSpan)) {
     events_ -= batches_.front()->batch().events.size();
     bytes_ -= batches_.front()->batch().bytes;
     batches_.pop_front();
+    added_.pop_front();
   }
 }
 

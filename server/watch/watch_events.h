@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "server/runtime/loop.h"
 #include "server/watch/watcher.h"
 #include "storage/mvcc/events.h"
 
@@ -36,14 +37,16 @@ class WatchEvents {
 
 api::SharedBytes EncodeEvent(const storage::Event& event, bool prev_kv);
 
-// The latest batches, up to the hub's revision and without a gap.
+// The latest batches, up to the hub's revision and without a gap. They span at most kSpan, so a moderate load keeps few.
 class RecentEvents {
  public:
+  static constexpr Duration kSpan = std::chrono::seconds(10);
+
   RecentEvents(size_t events_max, size_t bytes_max) : events_max_(events_max), bytes_max_(bytes_max) {}
 
-  void Add(std::shared_ptr<WatchEvents> events);
+  void Add(std::shared_ptr<WatchEvents> events, MonotonicTime now);
 
-  void Clear() { batches_.clear(), events_ = bytes_ = 0; }
+  void Clear() { batches_.clear(), added_.clear(), events_ = bytes_ = 0; }
 
   // True if no event from revision `from` on is missing.
   bool Cover(api::Revision from) const;
@@ -58,6 +61,7 @@ class RecentEvents {
   const size_t events_max_;
   const size_t bytes_max_;
   std::deque<std::shared_ptr<WatchEvents>> batches_;
+  std::deque<MonotonicTime> added_;  // of each of them
   size_t events_ = 0;
   size_t bytes_ = 0;
 };

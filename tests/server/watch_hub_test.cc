@@ -154,6 +154,16 @@ TEST_F(WatchHubTest, APreviousValueBelowTheCompactedRevisionIsLeftOutOfRecentEve
               ElementsAre("1: created @5", "1: a=4 a=5(three) @5"));
 }
 
+TEST_F(WatchHubTest, RecentEventsSpanOnlyAFewSeconds) {
+  RecentEvents recent(100, 1 << 20);
+  for (const auto second : {0s, 5s, 12s}) {  // the revisions 2 to 4
+    recent.Add(std::make_shared<WatchEvents>(store.Apply({{.key = "a"}}, [](std::string_view) { return true; })),
+               MonotonicTime() + second);
+  }
+  EXPECT_FALSE(recent.Cover({2}));
+  EXPECT_TRUE(recent.Cover({3}));
+}
+
 TEST_F(WatchHubTest, AnEventWhosePreviousValueApplyDidNotKnowIsReadFromTheHistory) {
   Start({});
   Open();
