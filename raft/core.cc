@@ -337,7 +337,11 @@ Output Core::TakeOutput() {
   if (!node.durability.InstallPending()) {
     node.apply.TakeInto(output, node.log, limit, node.term(), node.options.apply_bytes_max);
   }
-  node.TrimLog();
+  Index all_have = node.commit;
+  if (const auto* leader = std::get_if<Leader>(&state.role)) {
+    for (const auto& [id, peer] : leader->peers()) all_have = std::min(all_have, peer.match);
+  }
+  node.TrimLog(all_have);
 
   const PlacedConfiguration& configuration = node.membership.history().back();
   if (configuration != state.reported_configuration)

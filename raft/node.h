@@ -60,13 +60,16 @@ struct Node {
     membership.Committed(commit);
   }
 
-  // Committed and durable entries stay in memory for slow peers. A node without peers keeps only the entries that are
-  // not applied yet, which its owner may still look at (Core::EntryAt).
-  void TrimLog() {
+  // Committed and durable entries stay in memory for slow peers. Of those that all have, as far as this node knows, a few stay in
+  // case that it becomes the leader. A node without peers keeps only the entries that are not applied yet, which its owner may
+  // still look at (Core::EntryAt).
+  void TrimLog(Index all_have) {
+    constexpr uint64_t kUnneededBytesMax = 4 << 20;
     const Index durable = std::min(commit, durability.stable());
     if (IsAlone(membership.current(), id)) {
       log.Trim(std::min(durable, apply.applied()), 0, options.memory_tail_entries_max);
     } else {
+      log.Trim(std::min({durable, apply.applied(), all_have}), kUnneededBytesMax, options.memory_tail_entries_max);
       log.Trim(durable, options.memory_tail_bytes_max, options.memory_tail_entries_max);
     }
   }

@@ -90,6 +90,24 @@ TEST(Limits, MemoryKeepsABoundedTailOfCommittedDurableEntries) {
   EXPECT_EQ(bench.core().applied(), bench.core().last_index());
 }
 
+TEST(Limits, MemoryKeepsALongTailOnlyForAPeerThatLacksIt) {
+  Bench bench({});
+  bench.BecomeLeader({2});
+  const auto accept = [&](uint64_t peer) {
+    bench.Drain();
+    bench.Step(peer, 1, AppendAccepted{.match = bench.core().last_index()});
+    bench.Drain();
+  };
+  for (int i = 0; i < 10; ++i) {
+    bench.core().Propose(std::string(1 << 20, 'x'));
+    accept(2);
+  }
+  ASSERT_EQ(bench.core().applied(), bench.core().last_index());
+  EXPECT_GE(bench.core().state().node.log.memory_bytes(), 10u << 20);
+  accept(3);
+  EXPECT_LE(bench.core().state().node.log.memory_bytes(), 4u << 20);
+}
+
 TEST(Backlog, IsFetchedOnceItIsKnownToBeCommitted) {
   const std::vector<Entry> disk = EntriesOfTerms({1, 1, 1, 1});
   Core core({.id = {1},
