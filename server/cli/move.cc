@@ -205,7 +205,7 @@ class MoveClient {
         fstatvfs(file, &disk) == 0 && disk.f_blocks > 0 ? absl::StrCat("?free=", disk.f_bavail * disk.f_frsize) : "";
     REGENT_RETURN_IF_ERROR(Order("way-back" + free, words_[0]));
     for (int attempt = 1;; ++attempt) {
-      const absl::Status saved = SaveOnce(file);
+      absl::Status saved = SaveOnce(file);
       if (saved.ok() || !may_try_again_ || attempt == kSavesMax) return saved;
       std::cerr << "The snapshot was interrupted, and begins again.\n";
       sleep(1);
