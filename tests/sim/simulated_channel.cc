@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/cleanup/cleanup.h"
 #include "api/contract/errors.h"
 #include "api/service/service_context.h"
 #include "tests/sim/peer_port.h"
@@ -35,9 +36,15 @@ class MemberExchange final : public api::Call, public std::enable_shared_from_th
   void Begin() {
     if (is_stream_) Travel(out_, [this] { Reach(); });
     if (header_.deadline == MonotonicTime::max()) return;
-    wires_.loop().PostAfter(header_.deadline - wires_.loop().Now(), [weak = weak_from_this()] {
-      if (const auto self = weak.lock()) self->End(absl::DeadlineExceededError("Deadline Exceeded"));
-    });
+    // The sender may own the channel, which owns this. A run that ends before the deadline must break that cycle.
+    absl::Cleanup forget = [weak = weak_from_this()] {
+      if (const auto self = weak.lock()) self->sender_ = {};
+    };
+    wires_.loop().PostAfter(header_.deadline - wires_.loop().Now(),
+                            [weak = weak_from_this(), forget = std::move(forget)] {
+                              if (const auto self = weak.lock())
+                                self->End(absl::DeadlineExceededError("Deadline Exceeded"));
+                            });
   }
   void End(const absl::Status& status) {
     if (sender_.on_end == nullptr) return;
