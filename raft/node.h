@@ -60,9 +60,9 @@ struct Node {
     membership.Committed(commit);
   }
 
-  // Committed and durable entries stay in memory for slow peers. Of those that all have, as far as this node knows, a few stay in
-  // case that it becomes the leader. A node without peers keeps only the entries that are not applied yet, which its owner may
-  // still look at (Core::EntryAt).
+  // Committed and durable entries stay in memory for slow peers. Up to `all_have`, this node knows of no peer that lacks them, so
+  // it keeps only a few. A node without peers keeps only the entries that are not applied yet, which its owner may still look at
+  // (Core::EntryAt).
   void TrimLog(Index all_have) {
     constexpr uint64_t kUnneededBytesMax = 4 << 20;
     const Index durable = std::min(commit, durability.stable());

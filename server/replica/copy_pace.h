@@ -30,8 +30,8 @@ class CopyPace {
   const Rates rates_;
   double usual_seconds_ = 0;
   double rate_ = 0;
-  MonotonicTime copies_until_;  // commits before this time count as beside a copy
-  MonotonicTime rate_until_;    // without further commits, nobody suffers from then on
+  MonotonicTime copies_until_;  // until then, a copy counts as running
+  MonotonicTime rate_until_;    // the rate returns to the highest if no commit follows by then
 };
 
 }  // namespace regent::server

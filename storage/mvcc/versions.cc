@@ -58,8 +58,8 @@ bool VersionCursor::Next() {
   return false;
 }
 
-// A step onto a large value reads it from its blob file, which costs more than a seek, and fills the cache. A large version
-// that was not wanted suggests more of them: after it, and after the tombstones of the same range.
+// A step onto a large value reads it from its blob file, which costs more than a seek, and fills the cache. Once the cursor
+// has passed a large version that it did not return, it expects another behind each such version and behind each tombstone.
 bool VersionCursor::ExpectsLargeValues() {
   const size_t bytes = rest().size();
   if (bytes < kBlobBytesMin) return bytes == 0 && has_passed_large_value_;
