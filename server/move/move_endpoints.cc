@@ -31,9 +31,10 @@ HttpResponse MoveInProgress(const std::string& text) {
   return response;
 }
 
-HttpResponse TryAgain(const std::string& text) {
+// Only a client that names its snapshot can begin again. All others get the status of any refusal.
+HttpResponse TryAgain(const HttpRequest& request, const std::string& text) {
   HttpResponse response = Answer({kExitNot, text});
-  response.status = kHttpTryAgain;
+  if (request.HasQuery("name")) response.status = kHttpTryAgain;
   return response;
 }
 
@@ -68,7 +69,7 @@ MoveEndpoints::Result MoveEndpoints::Dispatch(const HttpRequest& request) {
   record_ = context_.record();
   if (route == "GET /move/status") return Status(request);
   if (!read.ok() && request.method == "GET") return MoveInProgress("waiting for this cluster's quorum");
-  if (!read.ok()) return TryAgain("this node has no quorum, or is catching up: see regent status");
+  if (!read.ok()) return TryAgain(request, "this node has no quorum, or is catching up: see regent status");
   if (route == "POST /move/start") return Start(request);
   if (route == "GET /move/following") return Following();
   if (route == "POST /move/check") return Check(request);
@@ -352,7 +353,7 @@ MoveEndpoints::Result MoveEndpoints::Piece(const HttpRequest& request) {
   REGENT_RETURN_IF_ERROR(Require(MovePhase::kLeaving));
   if (snapshot_ == nullptr || request.Query("name") != snapshot_name_ ||
       NumberInQuery(request, "offset") != static_cast<int64_t>(snapshot_offset_))
-    return TryAgain("the snapshot was interrupted: run the command again");
+    return TryAgain(request, "the snapshot was interrupted: run the command again");
   std::unique_ptr<api::SnapshotStream> snapshot = std::move(snapshot_);
   REGENT_ASSIGN_OR_RETURN(api::SnapshotPiece piece, job_.Await<api::SnapshotPiece>([&](auto done) {
     snapshot->Next(kPieceBytes, std::move(done));
