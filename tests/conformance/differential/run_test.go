@@ -6,6 +6,7 @@ import (
 	"os"
 	"strconv"
 	"testing"
+	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
@@ -42,7 +43,20 @@ func startPair(t testing.TB, flags ...string) *pair {
 		t.Cleanup(func() { connection.Close() })
 		p.connections[side] = connection
 	}
+	awaitStorageVersion(t, p.connections[etcd])
 	return p
+}
+
+// A new etcd shows the storage version 3.5.0 until its monitor has updated it, which may take several seconds.
+func awaitStorageVersion(t testing.TB, connection *grpc.ClientConn) {
+	t.Helper()
+	for end := time.Now().Add(callPatience); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
+		status := send(connection, call("Maintenance/Status", &pb.StatusRequest{}))
+		if status.err == nil && status.messages[0].(*pb.StatusResponse).StorageVersion == "3.7.0" {
+			return
+		}
+	}
+	t.Fatal("etcd does not reach its storage version")
 }
 
 // restart stops both servers, by SIGKILL or in order, and starts them again.
