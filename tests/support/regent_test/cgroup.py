@@ -45,12 +45,8 @@ class MemoryCgroup:
             self.path = Path(tempfile.mkdtemp(prefix="regent-test-", dir=parent))
         except OSError as error:
             raise Failed(f"cannot create a cgroup in {parent}: {error}; run this test as root") from error
-        limit, swap, swap_bytes = (("memory.limit_in_bytes", "memory.memsw.limit_in_bytes", self.limit_bytes) if self.version_1
-                                   else ("memory.max", "memory.swap.max", 0))
         try:
-            self.write(limit, self.limit_bytes)
-            if (self.path / swap).exists():
-                self.write(swap, swap_bytes)
+            self.lower_limit(self.limit_bytes)
         except OSError:
             self.path.rmdir()
             raise
@@ -68,6 +64,14 @@ class MemoryCgroup:
                 if time.monotonic() > end:
                     raise
                 time.sleep(0.05)
+
+    def lower_limit(self, limit_bytes):
+        self.limit_bytes = limit_bytes
+        limit, swap, swap_bytes = (("memory.limit_in_bytes", "memory.memsw.limit_in_bytes", limit_bytes) if self.version_1
+                                   else ("memory.max", "memory.swap.max", 0))
+        self.write(limit, limit_bytes)
+        if (self.path / swap).exists():
+            self.write(swap, swap_bytes)
 
     def launcher(self, program, folder):
         """Returns the path of a script that runs the program in the cgroup, with the same arguments and process ID."""
