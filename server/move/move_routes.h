@@ -2,13 +2,13 @@
 //
 // A member's state may be outdated: it may lag, have restarted, or have been replaced while it was cut off. That is harmless for
 // writes, because the wrong side refuses them without effect, so they can be routed again. But a fenced source still answers
-// reads and renewals, with old data. So each of those needs a witness that is asked after the call has begun:
+// reads and renewals, with old data. So each of those needs an arbiter that is asked after the call has begun:
 //
 //   * the cluster, by a linearizable read of the state (MayAnswer), or
 //   * the source, by a list of its alarms (MayReadFromSource). So the source stays usable while the cluster has no quorum.
 //
 // kine has no fence: it goes on taking writes and expiring keys, at revisions that the cluster uses again. So the cluster is the
-// witness of every call, and is asked after kine has answered. If it does not hold the calls yet, a later switch will read kine's
+// arbiter of every call, and is asked after kine has answered. If it does not hold the calls yet, a later switch will read kine's
 // revision after that answer, and copy all that the answer shows. Watches use the store, which has no revision that a switch drops.
 // For a write, the cluster is also asked before. kine reports success for the delete of a key that only the cluster has, with its last
 // revision, so its answer cannot show that the call began after the switch.

@@ -196,7 +196,7 @@ void MovingBackend::RouteTxn(const api::Call* client, api::TxnRequest&& request,
 void MovingBackend::LeaseKeepAlive(api::LeaseId id, api::Done<api::LeaseKeepAliveResult> done) {
   if (IsSettled()) return node_.LeaseKeepAlive(id, std::move(done));
   const auto renew = [=, this](auto answer) { node_.LeaseKeepAlive(id, std::move(answer)); };
-  // A read waits for the apply loop, so it is the witness only if the leader cannot be.
+  // A read waits for the apply loop, so it is the arbiter only if the leader cannot be.
   const auto store = [renew, after_read = AfterRead(node_, renew)](api::Done<api::LeaseKeepAliveResult> answer) {
     renew([after_read, answer = std::move(answer)](absl::StatusOr<api::LeaseKeepAliveResult> first) mutable {
       !first.ok() || first->is_final ? answer(std::move(first)) : after_read(std::move(answer));

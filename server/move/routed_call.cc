@@ -10,7 +10,7 @@
 namespace regent::server {
 namespace {
 
-constexpr Duration kWitnessPatience = std::chrono::milliseconds(250);  // then the source is the witness
+constexpr Duration kArbiterPatience = std::chrono::milliseconds(250);  // then the source is the arbiter
 
 // gRPC's own errors would name the source's addresses, and etcd's clients do not know them.
 absl::Status ErrorForClient(const absl::Status& status) {
@@ -75,7 +75,7 @@ void RoutedCall::ReadWithCluster(const SourceMember& member, const storage::Move
     both->read = std::move(status);
     join();
   });
-  context_.node.AwaitState(api::Freshness::kLinearizable, context_.loop.Now() + kWitnessPatience,
+  context_.node.AwaitState(api::Freshness::kLinearizable, context_.loop.Now() + kArbiterPatience,
                            [this, both, join, routed](const absl::Status& status) {
                              cluster_is_slow_ = !status.ok();
                              both->is_confirmed =
@@ -122,7 +122,7 @@ void RoutedCall::ConfirmKineAnswer(const absl::Status& answer) {
     }
   };
   // A large list may have taken longer than the deadline.
-  context_.node.AwaitState(api::Freshness::kLinearizable, std::max(deadline_, context_.loop.Now() + kWitnessPatience),
+  context_.node.AwaitState(api::Freshness::kLinearizable, std::max(deadline_, context_.loop.Now() + kArbiterPatience),
                            std::move(judge));
 }
 

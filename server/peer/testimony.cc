@@ -12,9 +12,9 @@
 namespace regent::server {
 namespace {
 
-constexpr uint64_t kSpareWitness = 1, kWitnessHasLeader = 2, kWitnessHasStopped = 4, kContinuedWithoutAsker = 8,
+constexpr uint64_t kSpeakerIsSpare = 1, kSpeakerHasLeader = 2, kSpeakerHasStopped = 4, kContinuedWithoutAsker = 8,
                    kHasLogEnd = 16;
-constexpr uint64_t kWitnessMembersMax = 100;  // far more than a cluster has
+constexpr uint64_t kTestimonyMembersMax = 100;  // far more than a cluster has
 
 }  // namespace
 
@@ -23,8 +23,8 @@ std::string EncodeTestimony(const Testimony& testimony) {
   for (const uint64_t number : {testimony.cluster_id, testimony.origin, testimony.node_id})
     api::AppendVarint(frame, number);
   storage::AppendText(frame, std::string_view(testimony.name).substr(0, kJoinNameBytesMax));
-  api::AppendVarint(frame, (testimony.is_spare ? kSpareWitness : 0) | (testimony.has_leader ? kWitnessHasLeader : 0) |
-                               (testimony.has_stopped ? kWitnessHasStopped : 0) |
+  api::AppendVarint(frame, (testimony.is_spare ? kSpeakerIsSpare : 0) | (testimony.has_leader ? kSpeakerHasLeader : 0) |
+                               (testimony.has_stopped ? kSpeakerHasStopped : 0) |
                                (testimony.continued_without.has_value() ? kContinuedWithoutAsker : 0) |
                                (testimony.log_end.has_value() ? kHasLogEnd : 0));
   AppendMark(frame, testimony.mark);
@@ -50,13 +50,13 @@ std::optional<Testimony> DecodeTestimony(std::string_view payload) {
                       .node_id = reader.Varint(),
                       .name = std::string(reader.Text().substr(0, kJoinNameBytesMax))};
   const uint64_t flags = reader.Varint();
-  testimony.is_spare = (flags & kSpareWitness) != 0;
-  testimony.has_leader = (flags & kWitnessHasLeader) != 0;
-  testimony.has_stopped = (flags & kWitnessHasStopped) != 0;
+  testimony.is_spare = (flags & kSpeakerIsSpare) != 0;
+  testimony.has_leader = (flags & kSpeakerHasLeader) != 0;
+  testimony.has_stopped = (flags & kSpeakerHasStopped) != 0;
   testimony.mark = ReadMark(reader);
   if ((flags & kContinuedWithoutAsker) != 0) testimony.continued_without = ReadLogEnd(reader);
   const uint64_t count = reader.Varint();
-  if (count > kWitnessMembersMax) return std::nullopt;
+  if (count > kTestimonyMembersMax) return std::nullopt;
   while (testimony.members.size() < count && !reader.malformed()) {
     api::Member& member = testimony.members.emplace_back();
     member.id = reader.Varint();

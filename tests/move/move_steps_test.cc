@@ -30,7 +30,7 @@ TEST(MoveWalk, OneSideHasAllWrites) {
   for (const char* name : {"holding to serving", "holding to following", "leaving to following", "leaving to serving",
                            "following to copying", "following to differs", "serving to none", "outdated proposals",
                            "late raises", "late lifts", "restores of old files", "reads of the store",
-                           "reads before their witness", "reads after their witness", "reads without a quorum"}) {
+                           "reads before their arbiter", "reads after their arbiter", "reads without a quorum"}) {
     EXPECT_GT(counters[name], 0U) << name;
   }
 }

@@ -191,7 +191,7 @@ class Walk {
       if (MayAnswer(routed, state(), mutants_)) answer(log_.back().store.revision, "reads of the store");
     } else if (route == MoveRoute::kSource && OneIn(2)) {
       Later([this, routed, answer, revision = SourceAt(member).contents.revision] {
-        if (MayAnswer(routed, state(), mutants_)) answer(revision, "reads before their witness");
+        if (MayAnswer(routed, state(), mutants_)) answer(revision, "reads before their arbiter");
       });
     } else if (route == MoveRoute::kSource) {
       const bool has_quorum = OneIn(2);
@@ -199,7 +199,7 @@ class Walk {
         return;
       Later([this, answer, has_quorum, cluster = members_[member]] {
         answer(sources_[cluster].contents.revision,
-               has_quorum ? "reads after their witness" : "reads without a quorum");
+               has_quorum ? "reads after their arbiter" : "reads without a quorum");
       });
     }
   }
