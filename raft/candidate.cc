@@ -27,7 +27,7 @@ void PreCandidate::Ask(Node& node) {
 
 VoteOutcome PreCandidate::OnReply(const Node& node, NodeId from, bool granted) {
   votes.emplace(from, granted);
-  return CountVotes(node.membership.current(), votes);
+  return node.Count(votes);
 }
 
 void Candidate::Ask(Node& node) {
@@ -40,12 +40,12 @@ void Candidate::Ask(Node& node) {
 
 VoteOutcome Candidate::OnReply(const Node& node, NodeId from, bool granted) {
   votes.emplace(from, granted);
-  return CountVotes(node.membership.current(), votes);
+  return node.Count(votes);
 }
 
 VoteOutcome Candidate::OnPersisted(const Node& node) {
   if (node.durability.HardStateDurable()) votes.emplace(node.id, true);
-  return CountVotes(node.membership.current(), votes);
+  return node.Count(votes);
 }
 
 }  // namespace regent::raft

@@ -10,7 +10,7 @@
 namespace regent::raft {
 namespace {
 
-constexpr char kVersion = 1;
+constexpr char kVersion = 1, kVersionWithPact = 2;
 constexpr size_t kHeaderBytes = 7;
 
 void PutNumber(std::string& out, uint64_t value, int bytes) {
@@ -36,18 +36,19 @@ bool SameNodes(const std::vector<NodeId>& a, const std::vector<NodeId>& b) {
 
 std::string Encode(const ConfigurationEntry& entry) {
   const Configuration& configuration = entry.configuration;
-  std::string out(1, kVersion);
+  std::string out(1, configuration.pact == 0 ? kVersion : kVersionWithPact);
   for (const auto* ids : {&configuration.voters, &configuration.outgoing_voters, &configuration.learners}) {
     PutNumber(out, ids->size(), 2);
   }
   for (const auto* ids : {&configuration.voters, &configuration.outgoing_voters, &configuration.learners}) {
     for (NodeId id : *ids) PutNumber(out, id.value, 8);
   }
+  if (configuration.pact != 0) PutNumber(out, configuration.pact, 8);
   return out + entry.context;
 }
 
 std::optional<ConfigurationEntry> DecodeConfigurationEntry(std::string_view payload) {
-  if (payload.size() < kHeaderBytes || payload[0] != kVersion) return std::nullopt;
+  if (payload.size() < kHeaderBytes || (payload[0] != kVersion && payload[0] != kVersionWithPact)) return std::nullopt;
   ConfigurationEntry entry;
   Configuration& configuration = entry.configuration;
   std::string_view rest = payload.substr(kHeaderBytes);
@@ -58,6 +59,11 @@ std::optional<ConfigurationEntry> DecodeConfigurationEntry(std::string_view payl
     for (uint64_t i = 0; i < count; ++i) ids->push_back({GetNumber(rest.substr(i * 8, 8))});
     rest.remove_prefix(count * 8);
   }
+  if (payload[0] == kVersionWithPact) {
+    configuration.pact = rest.size() < 8 ? 0 : GetNumber(rest.substr(0, 8));
+    if (configuration.pact == 0) return std::nullopt;
+    rest.remove_prefix(8);
+  }
   if (!IsValid(configuration)) return std::nullopt;
   entry.context = rest;
   return entry;
@@ -65,21 +71,29 @@ std::optional<ConfigurationEntry> DecodeConfigurationEntry(std::string_view payl
 
 bool IsValid(const Configuration& configuration) {
   const std::vector<NodeId>& voters = configuration.voters;
+  if (configuration.pact != 0 && (voters.size() == 2) == (configuration.outgoing_voters.size() == 2)) return false;
   return !voters.empty() && AreDistinct(voters) && AreDistinct(configuration.outgoing_voters) &&
          AreDistinct(configuration.learners) &&
          std::none_of(configuration.learners.begin(), configuration.learners.end(),
                       [&](NodeId learner) { return std::find(voters.begin(), voters.end(), learner) != voters.end(); });
 }
 
+bool RespectsPact(const Configuration& current, const Configuration& target) {
+  if (current.pact == target.pact) return current.pact == 0 || SameNodes(current.voters, target.voters);
+  return (current.voters.size() == 2) != (target.voters.size() == 2);
+}
+
 Configuration StepTowards(const Configuration& current, const Configuration& target) {
   Configuration step = target;
   if (!SameNodes(current.voters, target.voters)) step.outgoing_voters = current.voters;
+  if (step.joint() && current.pact != 0) step.pact = current.pact;
   return step;
 }
 
 Configuration LeaveJoint(const Configuration& joint) {
   Configuration next = joint;
   next.outgoing_voters.clear();
+  if (next.voters.size() != 2) next.pact = 0;
   return next;
 }
 

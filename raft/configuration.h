@@ -7,6 +7,7 @@
 // Payload of an entry of type kConfiguration, numbers little-endian:
 //
 //   payload   version u8 = 1, voters u16, outgoing_voters u16, learners u16, that many ids u64 in this order, context
+//             With a pact, the version is 2, and pact u64 precedes the context. Only members that read command format 14 know it.
 //   context   the remaining bytes: a command for the state machine, not interpreted here
 //
 // Example: voters 1 and 2, learner 3, context "x":
@@ -34,8 +35,10 @@ std::string Encode(const ConfigurationEntry& entry);
 std::optional<ConfigurationEntry> DecodeConfigurationEntry(std::string_view payload);
 
 // True if the configuration may appear in a log: at least one voter, no duplicate in a list, no incoming voter among
-// the learners, no id 0, and at most kConfigurationNodesMax nodes in each list.
+// the learners, no id 0, and at most kConfigurationNodesMax nodes in each list. A pact needs exactly one half with two voters.
 bool IsValid(const Configuration& configuration);
+// A pact begins and ends only in a change from or to another number of voters. Neither configuration is joint.
+bool RespectsPact(const Configuration& current, const Configuration& target);
 
 // The first entry of a change from `current` to `target`, neither of them joint. It is joint if the voters differ.
 Configuration StepTowards(const Configuration& current, const Configuration& target);

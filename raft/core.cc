@@ -161,6 +161,28 @@ bool Core::Contradicts(const Message& message) const {
   return false;
 }
 
+// Pacts.
+
+void Core::Win(uint64_t pact) {
+  State& state = *state_;
+  state.node.won_pact = pact;
+  state.changed = true;
+  if (auto* leader = std::get_if<Leader>(&state.role)) {
+    leader->AdvanceCommit(state.node);
+    leader->ConfirmReads(state.node);
+  } else if (state.CurrentLeader() == kNobody && has_won() && WouldLeadByWin()) {
+    state.Campaign();
+  }
+}
+
+bool Core::has_won() const { return state_->node.winner() == id(); }
+
+bool Core::WouldLeadByWin() const {
+  const auto is_own = [this](NodeId voter) { return voter == id() ? 1 : 0; };
+  return PartnerOf(configuration(), id()) != kNobody && state_->node.MayCampaign() &&
+         ReachedByQuorum(configuration(), is_own, id()) > 0;
+}
+
 // Clients.
 
 ProposeResult Core::Propose(Bytes data, NodeId origin) {

@@ -57,6 +57,12 @@ class Core {
   // Whether the message names another entry in the place of a committed one. Step would end the process.
   bool Contradicts(const Message& message) const;
 
+  // This node has won the pact (types.h), and counts as in quorum.h while that is in force. Without a leader, it campaigns at once. A
+  // restart forgets the win. REQUIRES: no other node ever wins this pact.
+  void Win(uint64_t pact);
+  bool has_won() const;
+  bool WouldLeadByWin() const;  // it may campaign, and a win would give it a quorum
+
   // Client requests. Appending is O(1) for each entry; TakeOutput combines all entries since the last call into few
   // messages and one durable step.
   // `origin`: the follower whose caller waits for the entry, if any. It learns of the commit without delay.

@@ -101,6 +101,7 @@ std::string Describe(const Configuration& configuration) {
   std::string text = "voters=" + List(configuration.voters);
   if (!configuration.outgoing_voters.empty()) text += " outgoing=" + List(configuration.outgoing_voters);
   if (!configuration.learners.empty()) text += " learners=" + List(configuration.learners);
+  if (configuration.pact != 0) text += " pact=" + std::to_string(configuration.pact);
   return text;
 }
 

@@ -41,12 +41,13 @@ void InvariantChecker::Started(NodeId node, Index applied) {
 
 void InvariantChecker::BeginsCommitted(std::span<const Entry> entries) {
   for (const Entry& entry : entries) {
-    if (entry.index > committed()) Commit(entry);
+    if (entry.index > committed()) Commit(entry, Term{});
   }
 }
 
-void InvariantChecker::Commit(const Entry& entry) {
+void InvariantChecker::Commit(const Entry& entry, Term in) {
   committed_.push_back(entry);
+  committed_in_.push_back(in);
   if (entry.type == EntryType::kConfiguration) committed_configurations_.push_back(entry.index);
 }
 
@@ -97,6 +98,7 @@ void InvariantChecker::CheckLeader(const Observed& node) {
     return;
   }
   for (const Entry& entry : committed_) {
+    if (committed_in_[entry.index.value - 1] > core.term()) break;  // a late vote has made a leader of a past term
     const Entry* here = EntryAt(node, entry.index);
     if (entry.index > node.disk->base && (here == nullptr || here->term != entry.term)) {
       Fail(core.id(), "new leader of term " + Text(core.term().value) + " lacks the committed " + Describe(entry));
@@ -211,14 +213,17 @@ void InvariantChecker::CheckCommit(const Observed& node, Run& run, const std::ma
       continue;
     }
     if (i.value != committed_.size() + 1) return Fail(core.id(), "commits " + Text(i.value) + " with a gap");
-    const uint64_t on_disks = ReachedByQuorum(core.configuration(), [&](NodeId id) -> uint64_t {
-      const auto disk = disks.find(id);
-      if (disk == disks.end()) return 0;
-      const Entry* there = disk->second->At(i);
-      return i <= disk->second->base || (there != nullptr && *there == *entry) ? 1 : 0;
-    });
+    const uint64_t on_disks = ReachedByQuorum(
+        core.configuration(),
+        [&](NodeId id) -> uint64_t {
+          const auto disk = disks.find(id);
+          if (disk == disks.end()) return 0;
+          const Entry* there = disk->second->At(i);
+          return i <= disk->second->base || (there != nullptr && *there == *entry) ? 1 : 0;
+        },
+        core.has_won() ? core.id() : kNobody);
     if (on_disks == 0) Fail(core.id(), "commits " + Describe(*entry) + " without a quorum of disks");
-    Commit(*entry);
+    Commit(*entry, core.term());
   }
 }
 

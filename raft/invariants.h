@@ -5,7 +5,7 @@
 //   election safety       at most one leader per term
 //   leader append-only    a leader never shortens or overwrites its log
 //   log matching          (index, term) determines the entry and the one before it, in every log ever seen
-//   leader completeness   a new leader's log holds all entries committed before
+//   leader completeness   a new leader's log holds all entries committed in earlier terms
 //   state machine safety  every node applies the same entry at an index: in order, once, committed, and durable there
 //   durability            a quorum has committed entries on disk; what a message promises is on its sender's disk
 //   configurations        a leader has at most one change in progress, and none before it has committed an entry of its
@@ -79,12 +79,13 @@ class InvariantChecker {
   void CheckLog(const Observed& node, Run& run);
   void CheckConfiguration(const Observed& node);
   void CheckCommit(const Observed& node, Run& run, const std::map<NodeId, const DurableState*>& disks);
-  void Commit(const Entry& entry);
+  void Commit(const Entry& entry, Term in);
   void Fail(NodeId node, const std::string& what);
 
   std::map<Term, NodeId> leaders_;
   std::map<std::pair<Index, Term>, Known> entries_;
   std::vector<Entry> committed_;                 // from index 1
+  std::vector<Term> committed_in_;               // for each of them
   std::vector<Index> committed_configurations_;  // the configuration entries among them
   std::map<NodeId, Run> runs_;
   std::vector<std::string> violations_;

@@ -73,7 +73,7 @@ bool Leader::Tick(Node& node) {
 }
 
 bool Leader::HeardQuorum(Node& node) {
-  const uint64_t heard = ReachedByQuorum(node.membership.current(), [&](NodeId id) -> uint64_t {
+  const uint64_t heard = node.Reached([&](NodeId id) -> uint64_t {
     if (id == node.id) return 1;
     const auto peer = peers_.find(id);
     return peer != peers_.end() && peer->second.recently_heard ? 1 : 0;
@@ -117,6 +117,10 @@ std::optional<Refused::Reason> Leader::Change(Node& node, const ConfigurationCha
   }
   if (change.expected != node.membership.index()) return Reason::kConflict;
   if (change.target.joint() || !IsValid(change.target)) return Reason::kInvalid;
+  if (!RespectsPact(current, change.target) &&
+      !(PLANTED(node.mutants.pact_changes_without_joint) && IsValid(StepTowards(current, change.target)))) {
+    return Reason::kInvalid;
+  }
   AppendConfiguration(
       node, {.configuration =
                  PLANTED(node.mutants.change_without_joint) ? change.target : StepTowards(current, change.target),
@@ -289,7 +293,7 @@ void Leader::AdvanceCommit(Node& node) {
   };
   const uint64_t reached = PLANTED(node.mutants.joint_needs_incoming_only)
                                ? ReachedByQuorum(LeaveJoint(configuration), match_of)
-                               : ReachedByQuorum(configuration, match_of);
+                               : node.Reached(match_of);
   const Index index = std::min(Index{reached}, node.log.last_index());
   if (index <= node.commit) return;
   // Paper, figure 8: a later leader may still overwrite an entry of an earlier term, even if a majority holds it. Such
@@ -389,7 +393,7 @@ void Leader::FlushReads(Node& node) {
   if (node.commit < first_of_term_ && !PLANTED(node.mutants.read_before_own_term_commit)) return;
   Answer(node, reads_.TakeProven(node.commit, [&](const LeaderReads::Origin& origin) {
     const auto* remote = std::get_if<LeaderReads::Remote>(&origin);
-    return PLANTED(node.mutants.read_without_quorum) || IsQuorum(node, remote == nullptr ? node.id : remote->node);
+    return PLANTED(node.mutants.read_without_quorum) || node.IsQuorumWith(remote == nullptr ? node.id : remote->node);
   }));
   if (!reads_.StartRound(node.commit)) return;
   for (const auto& [id, peer] : peers_) {
@@ -397,13 +401,8 @@ void Leader::FlushReads(Node& node) {
   }
 }
 
-// True if this leader and one other node form a quorum.
-bool Leader::IsQuorum(const Node& node, NodeId with) {
-  return ReachedByQuorum(node.membership.current(), [&](NodeId id) { return id == node.id || id == with ? 1 : 0; }) > 0;
-}
-
 void Leader::ConfirmReads(Node& node) {
-  const uint64_t context = ReachedByQuorum(node.membership.current(), [&](NodeId id) -> uint64_t {
+  const uint64_t context = node.Reached([&](NodeId id) -> uint64_t {
     if (id == node.id) return reads_.context();
     const auto peer = peers_.find(id);
     return peer == peers_.end() ? 0 : peer->second.read_context;

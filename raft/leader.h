@@ -64,6 +64,7 @@ class Leader {
 
   // Commits the entries that a quorum holds. Also called when local entries have become durable.
   void AdvanceCommit(Node& node);
+  void ConfirmReads(Node& node);  // those that a quorum has confirmed
   void Flush(Node& node);
   bool has_deferred() const { return has_deferred_; }  // as of the last Flush
   void SendDeferred(Node& node);
@@ -96,8 +97,6 @@ class Leader {
   void SendHeartbeat(Node& node, NodeId to, const Progress& peer);
   bool HeardQuorum(Node& node);
   void FlushReads(Node& node);
-  static bool IsQuorum(const Node& node, NodeId with);
-  void ConfirmReads(Node& node);
   void Answer(Node& node, const std::vector<LeaderReads::Confirmed>& confirmed);
 
   std::map<NodeId, Progress> peers_;  // the other nodes of all configurations that may be in force

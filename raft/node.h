@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -34,11 +36,29 @@ struct Node {
   ApplyQueue apply;
   Index commit;
   Random random;
-  uint64_t read_round;  // the last round number used in a ReadIndexRequest
-  Output pending;       // messages, fetches, snapshots and reads collected since the last TakeOutput
-  LogEnd floor{};       // see Core::SetFloor
+  uint64_t read_round;    // the last round number used in a ReadIndexRequest
+  Output pending;         // messages, fetches, snapshots and reads collected since the last TakeOutput
+  LogEnd floor{};         // see Core::SetFloor
+  uint64_t won_pact = 0;  // see Core::Win
 
   Term term() const { return durability.current().term; }
+
+  // As in quorum.h, with this node's win.
+  NodeId winner() const {
+    const uint64_t pact = membership.current().pact;
+    return pact != 0 && (won_pact == pact || (won_pact != 0 && PLANTED(mutants.win_counts_for_next_pact))) ? id
+                                                                                                           : kNobody;
+  }
+  uint64_t Reached(const std::function<uint64_t(NodeId)>& value_of) const {
+    if (winner() == id && PLANTED(mutants.win_counts_for_both_halves)) return value_of(id);
+    return ReachedByQuorum(membership.current(), value_of, winner());
+  }
+  VoteOutcome Count(const std::map<NodeId, bool>& votes) const {
+    return CountVotes(membership.current(), votes, winner());
+  }
+  bool IsQuorumWith(NodeId other) const {
+    return Reached([&](NodeId voter) { return voter == id || voter == other ? 1 : 0; }) > 0;
+  }
 
   // Changes to the log and the commit index go through these functions, which also update the state derived from them.
   void Append(Entry entry) {

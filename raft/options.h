@@ -52,6 +52,9 @@ struct CoreMutants {
   bool snapshot_keeps_log = false;             // an installed snapshot does not replace the log
   bool silent_to_lower_terms = false;          // does not answer messages of lower terms
   bool uncommitted_unbounded = false;          // ignores uncommitted_bytes_max
+  bool win_counts_for_both_halves = false;     // of a joint configuration
+  bool win_counts_for_next_pact = false;
+  bool pact_changes_without_joint = false;
 };
 
 // The state of a node when it starts, as found on disk.

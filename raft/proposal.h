@@ -22,7 +22,7 @@ struct Refused {
     // Only for configuration changes and transfers:
     kPending,        // an earlier change, or the first entry of the term, is not committed yet
     kConflict,       // the configuration is no longer the one that the change was based on
-    kInvalid,        // the target is not a valid configuration
+    kInvalid,        // the target is not a valid configuration, or breaks the rule for pacts
     kBadTransferee,  // not a voter, or this node itself
   };
   Reason reason = Reason::kNotLeader;

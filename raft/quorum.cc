@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <span>
 #include <vector>
 
 namespace regent::raft {
@@ -9,7 +10,7 @@ namespace {
 
 bool Contains(const std::vector<NodeId>& ids, NodeId id) { return std::find(ids.begin(), ids.end(), id) != ids.end(); }
 
-uint64_t ReachedByMajority(const std::vector<NodeId>& voters, const std::function<uint64_t(NodeId)>& value_of) {
+uint64_t ReachedByMajority(std::span<const NodeId> voters, const std::function<uint64_t(NodeId)>& value_of) {
   if (voters.empty()) return UINT64_MAX;
   std::vector<uint64_t> values;
   values.reserve(voters.size());
@@ -20,7 +21,7 @@ uint64_t ReachedByMajority(const std::vector<NodeId>& voters, const std::functio
   return *middle;
 }
 
-VoteOutcome CountMajority(const std::vector<NodeId>& voters, const std::map<NodeId, bool>& votes) {
+VoteOutcome CountMajority(std::span<const NodeId> voters, const std::map<NodeId, bool>& votes) {
   if (voters.empty()) return VoteOutcome::kWon;
   size_t granted = 0;
   size_t missing = 0;
@@ -35,6 +36,13 @@ VoteOutcome CountMajority(const std::vector<NodeId>& voters, const std::map<Node
   const size_t majority = voters.size() / 2 + 1;
   if (granted >= majority) return VoteOutcome::kWon;
   return granted + missing >= majority ? VoteOutcome::kPending : VoteOutcome::kLost;
+}
+
+// The voters of one half whose majority decides.
+std::span<const NodeId> Deciding(const Configuration& configuration, const std::vector<NodeId>& half, NodeId winner) {
+  if (configuration.pact == 0 || half.size() != 2) return half;
+  const auto found = std::ranges::find(half, winner);
+  return found == half.end() ? std::span(half) : std::span(found, 1);
 }
 
 }  // namespace
@@ -53,14 +61,22 @@ bool IsAlone(const Configuration& configuration, NodeId id) {
   return IsSoleVoter(configuration, id) && configuration.learners.empty();
 }
 
-uint64_t ReachedByQuorum(const Configuration& configuration, const std::function<uint64_t(NodeId)>& value_of) {
-  return std::min(ReachedByMajority(configuration.voters, value_of),
-                  ReachedByMajority(configuration.outgoing_voters, value_of));
+NodeId PartnerOf(const Configuration& configuration, NodeId id) {
+  const std::vector<NodeId>& pair =
+      configuration.voters.size() == 2 ? configuration.voters : configuration.outgoing_voters;
+  if (configuration.pact == 0 || !Contains(pair, id)) return kNobody;
+  return pair[pair[0] == id ? 1 : 0];
 }
 
-VoteOutcome CountVotes(const Configuration& configuration, const std::map<NodeId, bool>& votes) {
-  const VoteOutcome incoming = CountMajority(configuration.voters, votes);
-  const VoteOutcome outgoing = CountMajority(configuration.outgoing_voters, votes);
+uint64_t ReachedByQuorum(const Configuration& configuration, const std::function<uint64_t(NodeId)>& value_of,
+                         NodeId winner) {
+  return std::min(ReachedByMajority(Deciding(configuration, configuration.voters, winner), value_of),
+                  ReachedByMajority(Deciding(configuration, configuration.outgoing_voters, winner), value_of));
+}
+
+VoteOutcome CountVotes(const Configuration& configuration, const std::map<NodeId, bool>& votes, NodeId winner) {
+  const VoteOutcome incoming = CountMajority(Deciding(configuration, configuration.voters, winner), votes);
+  const VoteOutcome outgoing = CountMajority(Deciding(configuration, configuration.outgoing_voters, winner), votes);
   if (incoming == VoteOutcome::kLost || outgoing == VoteOutcome::kLost) return VoteOutcome::kLost;
   if (incoming == VoteOutcome::kWon && outgoing == VoteOutcome::kWon) return VoteOutcome::kWon;
   return VoteOutcome::kPending;

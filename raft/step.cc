@@ -151,7 +151,7 @@ void Core::State::OnVoteRequest(NodeId from, const VoteRequest& request) {
 void Core::State::OnVoteReply(NodeId from, const VoteReply& reply) {
   if (auto* late = std::get_if<PreCandidate>(&role); late != nullptr && !late->real_votes.empty()) {
     late->real_votes.emplace(from, reply.granted);
-    if (CountVotes(node.membership.current(), late->real_votes) == VoteOutcome::kWon) BecomeLeader();
+    if (node.Count(late->real_votes) == VoteOutcome::kWon) BecomeLeader();
     return;
   }
   auto* candidate = std::get_if<Candidate>(&role);
@@ -192,7 +192,7 @@ void Core::State::BecomeFollower(Term term, NodeId leader) {
 }
 
 void Core::State::Campaign() {
-  if (node.options.pre_vote && !IsSoleVoter(node.membership.current(), node.id)) {
+  if (node.options.pre_vote && !node.IsQuorumWith(node.id)) {
     BecomePreCandidate();
   } else {
     BecomeCandidate(Reason::kTimeout);

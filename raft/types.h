@@ -76,10 +76,14 @@ struct HardState {
 // The members of the cluster. `outgoing_voters` is set only during a joint change of the voters; a decision then needs
 // a majority of `voters` and a majority of `outgoing_voters`. An outgoing voter that stays as a learner is already
 // listed in `learners`.
+//
+// Two voters may have a *pact*: if they lose each other, something outside Raft lets at most one of them win it (Core::Win).
+// During a joint change, the pact belongs to the half with two voters.
 struct Configuration {
   std::vector<NodeId> voters;
   std::vector<NodeId> outgoing_voters;
   std::vector<NodeId> learners;  // receive the log but do not vote
+  uint64_t pact = 0;             // 0: none
 
   bool joint() const { return !outgoing_voters.empty(); }
   bool operator==(const Configuration&) const = default;

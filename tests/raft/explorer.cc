@@ -23,7 +23,11 @@ ClusterOptions RandomCluster(Random& random, const ExploreOptions& options) {
     cluster.configuration.outgoing_voters = {{1}, {2}};
     cluster.configuration.voters.erase(cluster.configuration.voters.begin());
   }
-  cluster.others = random.Below(3);
+  if (options.with_pacts) {
+    cluster.configuration = MakeConfiguration(2, random.Below(2));
+    cluster.configuration.pact = 1;
+  }
+  cluster.others = options.with_pacts ? 0 : random.Below(3);
   cluster.seed = options.seed;
   cluster.mutants = options.mutants;
   CoreOptions& core = cluster.core;
@@ -80,13 +84,29 @@ class Explorer {
   bool Healthy() const { return const_cast<Cluster&>(cluster_).checker().violations().empty() && broken_.empty(); }
 
   void OneStep() {
-    const Action actions[] = {{22, &Explorer::Tick},    {50, &Explorer::Take},    {30, &Explorer::Persist},
-                              {90, &Explorer::Deliver}, {15, &Explorer::Apply},   {10, &Explorer::AnswerFetch},
-                              {16, &Explorer::Propose}, {8, &Explorer::Read},     {crash_weight_, &Explorer::Crash},
-                              {20, &Explorer::Restart}, {2, &Explorer::Cut},      {1, &Explorer::Heal},
-                              {1, &Explorer::PeerGone}, {5, &Explorer::Release},  {5, &Explorer::Campaign},
-                              {6, &Explorer::Settle},   {3, &Explorer::Strand},   {4, &Explorer::Change},
-                              {2, &Explorer::Transfer}, {1, &Explorer::StepDown}, {12, &Explorer::SendSnapshot}};
+    const Action actions[] = {{22, &Explorer::Tick},
+                              {50, &Explorer::Take},
+                              {30, &Explorer::Persist},
+                              {90, &Explorer::Deliver},
+                              {15, &Explorer::Apply},
+                              {10, &Explorer::AnswerFetch},
+                              {16, &Explorer::Propose},
+                              {8, &Explorer::Read},
+                              {crash_weight_, &Explorer::Crash},
+                              {20, &Explorer::Restart},
+                              {2, &Explorer::Cut},
+                              {1, &Explorer::Heal},
+                              {1, &Explorer::PeerGone},
+                              {5, &Explorer::Release},
+                              {5, &Explorer::Campaign},
+                              {6, &Explorer::Settle},
+                              {3, &Explorer::Strand},
+                              {4, &Explorer::Change},
+                              {2, &Explorer::Transfer},
+                              {1, &Explorer::StepDown},
+                              {12, &Explorer::SendSnapshot},
+                              {options_.with_pacts ? 4U : 0U, &Explorer::Win},
+                              {options_.with_pacts ? 12U : 0U, &Explorer::ChangePact}};
     uint64_t sum = 0;
     for (const Action& action : actions) sum += action.weight;
     uint64_t chosen = random_.Below(sum);
@@ -319,6 +339,37 @@ class Explorer {
     coverage_[std::holds_alternative<Refused>(result) ? "changes refused" : "changes"]++;
   }
 
+  // The race ends at any later time, and a winner that has restarted wins again.
+  void Win() {
+    const uint64_t id = PickUp();
+    if (id == 0) return;
+    const Configuration& now = cluster_.core(id).configuration();
+    uint64_t& pact = races_[id];
+    if (pact == 0 && PartnerOf(now, {id}) != kNobody) pact = now.pact;
+    if (pact == 0 || random_.Below(4) == 0) return;
+    if (winners_.try_emplace(pact, id).first->second == id) {
+      Trace("win at", id);
+      coverage_[pact == now.pact ? "wins" : "late wins"]++;
+      cluster_.core(id).Win(pact);
+      cluster_.Check();
+    }
+    pact = 0;
+  }
+
+  // Also asks for changes that the core must refuse.
+  void ChangePact() {
+    const uint64_t id = Pick([](const Cluster::Host& host) { return host.core && host.core->role() == Role::kLeader; });
+    if (id == 0) return;
+    Configuration target;
+    for (const auto& [node, host] : cluster_.hosts())
+      (random_.Below(3) == 0 ? target.learners : target.voters).push_back({node});
+    if (target.voters.size() == 2)
+      target.pact = random_.Below(4) == 0 ? cluster_.core(id).configuration().pact : ++pacts_;
+    Trace("change at " + std::to_string(id) + " to " + Describe(target));
+    const bool is_refused = std::holds_alternative<Refused>(cluster_.Change(id, target));
+    if (target.pact != 0) coverage_[is_refused ? "pacts refused" : "pacts"]++;
+  }
+
   void Transfer() {
     const uint64_t id = Pick([](const Cluster::Host& host) { return host.core && host.core->role() == Role::kLeader; });
     if (id == 0) return;
@@ -404,6 +455,8 @@ class Explorer {
   const uint64_t crash_weight_;
   uint64_t proposals_ = 0;
   uint64_t reads_ = 0;
+  uint64_t pacts_ = 1;
+  std::map<uint64_t, uint64_t> races_, winners_;  // the pact of each node's race, and the winner of each pact
   std::vector<std::string> broken_;
 };
 

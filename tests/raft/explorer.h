@@ -18,6 +18,7 @@ struct ExploreOptions {
   uint64_t seed = 1;
   uint32_t steps = 400;
   CoreMutants mutants;
+  bool with_pacts = false;  // two or three nodes, of which two begin with a pact
   bool demand_progress = true;
   bool trace = false;  // prints every step to standard output
 };

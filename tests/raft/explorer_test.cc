@@ -78,6 +78,19 @@ TEST(Explorer, FindsNothingBrokenInRandomSchedules) {
   }
 }
 
+TEST(Explorer, FindsNothingBrokenWithPacts) {
+  const uint64_t replay = FromEnvironment("REGENT_RAFT_SEED", 0);
+  const uint64_t end = replay != 0 ? replay : FromEnvironment("REGENT_RAFT_SEEDS", 2500);
+  const auto steps = static_cast<uint32_t>(FromEnvironment("REGENT_RAFT_STEPS", 400));
+  Coverage coverage;
+  for (uint64_t seed = replay != 0 ? replay : 1; seed <= end; ++seed) {
+    const auto broken = Explore({.seed = seed, .steps = steps, .with_pacts = true, .trace = replay != 0}, coverage);
+    ASSERT_TRUE(broken.empty()) << "REGENT_RAFT_SEED=" << seed << ": " << broken.front();
+  }
+  for (const char* what : {"wins", "late wins", "pacts", "pacts refused", "installs", "reads answered"})
+    EXPECT_TRUE(replay != 0 || coverage[what] > 0) << what << " never happened";
+}
+
 TEST(Explorer, TheSameSeedGivesTheSameSchedule) {
   for (uint64_t seed = 1; seed <= 25; ++seed) {
     Coverage first, second;
@@ -90,6 +103,7 @@ TEST(Explorer, TheSameSeedGivesTheSameSchedule) {
 struct Mutant {
   const char* name;
   CoreMutants mutants;
+  bool with_pacts = false;
 };
 
 class ExplorerCanary : public testing::TestWithParam<Mutant> {};
@@ -103,7 +117,9 @@ TEST_P(ExplorerCanary, IsFound) {
     if (std::freopen("/dev/null", "w", stderr) == nullptr) _exit(3);
     Coverage coverage;
     for (uint64_t seed = 1; seed <= 10000; ++seed) {
-      const auto broken = Explore({.seed = seed, .mutants = GetParam().mutants, .demand_progress = false}, coverage);
+      const auto broken = Explore(
+          {.seed = seed, .mutants = GetParam().mutants, .with_pacts = GetParam().with_pacts, .demand_progress = false},
+          coverage);
       if (broken.empty()) continue;
       std::printf("  %s: seed %llu: %s\n", GetParam().name, static_cast<unsigned long long>(seed),
                   broken.front().c_str());
@@ -137,7 +153,10 @@ INSTANTIATE_TEST_SUITE_P(
                     Mutant{"change_before_own_term_commit", {.change_before_own_term_commit = true}},
                     Mutant{"joint_needs_incoming_only", {.joint_needs_incoming_only = true}},
                     Mutant{"keep_truncated_configuration", {.keep_truncated_configuration = true}},
-                    Mutant{"snapshot_keeps_configuration", {.snapshot_keeps_configuration = true}}),
+                    Mutant{"snapshot_keeps_configuration", {.snapshot_keeps_configuration = true}},
+                    Mutant{"win_counts_for_both_halves", {.win_counts_for_both_halves = true}, true},
+                    Mutant{"win_counts_for_next_pact", {.win_counts_for_next_pact = true}, true},
+                    Mutant{"pact_changes_without_joint", {.pact_changes_without_joint = true}, true}),
     [](const auto& mutant) { return std::string(mutant.param.name); });
 
 }  // namespace
