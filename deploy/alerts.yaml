@@ -14,6 +14,14 @@ groups:
         annotations:
           summary: The Regent cluster {{ $labels.job }} is not highly available.
           description: One more failure can stop all writes. "regent status" on any of its machines says what to do.
+      - alert: RegentWitnessFailing
+        expr: max without (instance, pod, node) (regent_witness_failing) == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: A member of the Regent cluster {{ $labels.job }} cannot use the bucket of the witness.
+          description: Of two machines, the failure of one would stop all writes. "regent status" shows the error.
       - alert: RegentMemberUnreachable
         expr: min without (instance, pod, node) (regent_member_silence_seconds) > 15 * 60
         labels:

@@ -10,9 +10,11 @@
 #include "api/contract/hexadecimal.h"
 #include "api/contract/limits.h"
 #include "api/contract/status_macros.h"
+#include "server/bucket/place_bytes.h"
 #include "server/control/archive_endpoints.h"
 #include "server/control/control_endpoints.h"
 #include "server/control/status_metrics.h"
+#include "server/control/witness_endpoints.h"
 #include "server/fixed_metrics.h"
 #include "server/forward/entrance.h"
 #include "server/front/front.h"
@@ -114,6 +116,7 @@ class MemberServer final : public NodeServer {
       {*storage_.state_machine, scanner_, usage_loop_, metrics_, [this] { return QuotaBytes(); }}};
   std::unique_ptr<ControlEndpoints> control_;
   std::unique_ptr<ArchiveEndpoints> archive_endpoints_;
+  std::unique_ptr<WitnessEndpoints> witness_endpoints_;
   std::unique_ptr<UndoEndpoint> undo_;
   std::unique_ptr<StatusMetrics> status_metrics_;
   Routes routes_;
@@ -152,6 +155,10 @@ absl::Status MemberServer::OpenLife(int64_t quota_bytes, std::vector<PeerUrl> pe
   options.on_logins = [this](const std::vector<api::Login>& logins) {
     if (served_->services().has_caught_up()) logins_->OnApplied(logins);  // earlier logins may have expired long ago
   };
+  options.witness.open_bucket = [stall_max = 2 * options.election_timeout](const std::string& access) {
+    return OpenBucket({.place = DecodePlace(access).value_or(BucketPlace()), .stall_max = stall_max});
+  };
+  options.witness.new_loop = [](const std::string& name) { return std::make_unique<Pool>(name, 1); };
   const MemberLife::Loops loops{raft_loop_, log_loop_, apply_loop_, watch_loop_, background_, &calls_, &disk_reads_};
   MemberLife::Parts parts{settings_, storage_, parts_.lifetime, loops, metrics_, parts_.seed};
   parts.move = MakeMoveOptions(grpc_, upstream_);
@@ -193,6 +200,7 @@ void MemberServer::BeginServing() {
 void MemberServer::AddRoutes() {
   control_->AddTo(routes_);
   archive_endpoints_->AddTo(routes_);
+  witness_endpoints_->AddTo(routes_);
   life_->mover().AddTo(routes_);
   const auto metrics = [this](const HttpRequest&, HttpDone done) {
     RefreshMetrics(
@@ -264,6 +272,7 @@ absl::Status MemberServer::OpenFront(BoundAddresses addresses) {
       node().control(), calls_, UnixSeconds, [this](auto done) { life_->Recover(std::move(done)); }, backups_.get(),
       certificates_.get(), &life_->archive(), std::bind_front(&UsageMonitor::Read, &usage_monitor_));
   archive_endpoints_ = std::make_unique<ArchiveEndpoints>(node().control(), life_->archive(), calls_, OpenBucket);
+  witness_endpoints_ = std::make_unique<WitnessEndpoints>(node().control(), node().witness(), life_->archive(), calls_);
   undo_ = std::make_unique<UndoEndpoint>(
       UndoParts{node(),
                 life_->archive(),
@@ -333,7 +342,7 @@ void MemberServer::StopNode() {
 bool MemberServer::StopThreads() {
   for (ThreadLoop* loop : {&raft_loop_, &log_loop_, &apply_loop_, &watch_loop_, &forwarding_}) loop->Stop();
   grpc_.Stop();
-  life_->StopArchive();
+  life_->StopBuckets();
   const bool is_complete = backups_ == nullptr || backups_->Stop(kBackupPatience);
   LOG_IF(WARNING, !is_complete) << "the disk of --backup-dir does not respond: stopping without waiting for it";
   for (Pool* pool : {&usage_loop_, &passwords_, &disk_reads_, &calls_, &background_}) pool->Stop();

@@ -57,6 +57,8 @@ inline constexpr char kStorageVersion[] = "3.7.0";
 // replicated setting kDowngradeSetting then has this value.
 inline constexpr char kDowngradeVersion[] = "3.6.0";
 inline constexpr char kDowngradeSetting[] = "downgrade";
+// Its value has credentials (storage/cluster/witness_record.h).
+inline constexpr char kWitnessSetting[] = "witness";
 
 // The names of users and roles are keys in etcd's database file, which has this limit.
 inline constexpr size_t kAuthNameBytesMax = 32768;

@@ -7,6 +7,7 @@
 
 #include "api/contract/auth_wire.h"
 #include "api/contract/hexadecimal.h"
+#include "api/contract/limits.h"
 #include "api/contract/utf8.h"
 
 namespace regent::api {
@@ -169,7 +170,8 @@ struct BodyText {
     return "voters:{ids:[" + Joined(voters.ids, Hexadecimal) + "] why:" + Quoted(voters.why, Form::kPlain) + "}";
   }
   std::string operator()(const SettingRequest& setting) const {
-    return "setting:{" + Fields(Form::kPlain).Bytes("name", setting.name).Bytes("value", setting.value).Take() + "}";
+    return "setting:{" + Fields(Form::kPlain).Bytes("name", setting.name).Bytes("value", ShownValue(setting)).Take() +
+           "}";
   }
   std::string operator()(const RecoveryRequest& recovery) const {
     return "recovery:{lost:[" + Joined(recovery.lost, Hexadecimal) +
@@ -257,6 +259,10 @@ std::string ProposalText(const WriteRequest& request, uint64_t id) {
                       std::holds_alternative<AlarmRequest>(request);
   const std::string number = "ID:" + std::to_string(id);
   return (braces ? "header:{" + number + "} " : "header:<" + number + "> ") + std::visit(BodyText(), request);
+}
+
+std::string ShownValue(const SettingRequest& setting) {
+  return setting.name == kWitnessSetting && !setting.value.empty() ? "(hidden)" : setting.value;
 }
 
 std::string_view AlarmName(AlarmType alarm) {

@@ -25,6 +25,9 @@ std::string RequestText(const TxnRequest& request);
 // A write with its request ID: `header:<ID:7 > put:<…>`.
 std::string ProposalText(const WriteRequest& request, uint64_t id);
 
+// The value of a setting, unless it is a secret.
+std::string ShownValue(const SettingRequest& setting);
+
 // "NOSPACE" or "CORRUPT", as clients, metrics and log lines name the alarms.
 std::string_view AlarmName(AlarmType alarm);
 

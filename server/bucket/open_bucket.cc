@@ -33,7 +33,7 @@ std::unique_ptr<storage::Bucket> OpenBucket(const BucketOptions& options) {
   const absl::StatusOr<BucketPlace> place =
       CompletePlace(IsS3(options.place) ? options.place : BucketPlace{.to = options.place.to});
   if (!place.ok()) return std::make_unique<InvalidBucket>(place.status());
-  const auto waiter = std::make_shared<BucketWaiter>(options.bytes_per_second);
+  const auto waiter = std::make_shared<BucketWaiter>(options.bytes_per_second, options.stall_max);
   return IsS3(*place) ? OpenS3Bucket(*place, waiter, UnixSeconds) : OpenDirectoryBucket(place->to, waiter);
 }
 

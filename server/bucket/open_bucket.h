@@ -6,6 +6,7 @@
 
 #include "server/bucket/retrying_bucket.h"
 #include "server/bucket/site_file.h"
+#include "server/bucket/waiter.h"
 #include "storage/archive/bucket.h"
 
 namespace regent::server {
@@ -13,6 +14,7 @@ namespace regent::server {
 struct BucketOptions {
   BucketPlace place;
   uint64_t bytes_per_second = 0;  // 0: no limit
+  Duration stall_max = kBucketStallMax;
   bool operator==(const BucketOptions&) const = default;
 };
 

@@ -58,17 +58,11 @@ Command ArchiveChangeCommand(const std::string& name) {
 }
 
 std::vector<FlagText> ArchiveChangeFlags(const std::string& name) {
-  return WithSocketFlags(
+  return WithSocketFlags(WithPlaceFlags(
       {{"--to=", "  --to=PLACE       s3://BUCKET/PREFIX, or the absolute path of a directory that all nodes share\n"},
-       {"--endpoint=", "  --endpoint=URL   of the storage service. Default: that of AWS\n"},
-       {"--region=", "  --region=NAME    default: the one in the endpoint's name, else us-east-1\n"},
-       {"--credentials=",
-        "  --credentials=FILE  has aws_access_key_id and aws_secret_access_key, like ~/.aws/credentials\n"},
-       {"--cacert=", "  --cacert=FILE    the CA certificates of the endpoint. Default: those of the system\n"},
-       {"--proxy=", "  --proxy=URL      an HTTP proxy, as http://HOST:PORT\n"},
        {"--yes", "  --yes            stop even if the last changes cannot be archived\n"},
        {"--timeout=", name == "stop" ? "  --timeout=30s    how long to wait for the last changes\n"
-                                     : "  --timeout=10m    how long to wait for the first base\n"}});
+                                     : "  --timeout=10m    how long to wait for the first base\n"}}));
 }
 
 // Returns the text of a success. FailedPrecondition: the server has changed nothing. Unavailable: no server answers.
@@ -226,6 +220,17 @@ absl::Status StartArchive(const std::string& socket, const SiteFile& site, std::
   REGENT_ASSIGN_OR_RETURN(const std::string begun, PostSite(socket, "/archive/start", site));
   std::cout << begun << WarnOfPlace(site.place) << std::flush;
   return AwaitFirstBase(socket, site, timeout);
+}
+
+std::vector<FlagText> WithPlaceFlags(std::vector<FlagText> texts) {
+  texts.insert(texts.begin() + 1,
+               {{"--endpoint=", "  --endpoint=URL   of the storage service. Default: that of AWS\n"},
+                {"--region=", "  --region=NAME    default: the one in the endpoint's name, else us-east-1\n"},
+                {"--credentials=",
+                 "  --credentials=FILE  has aws_access_key_id and aws_secret_access_key, like ~/.aws/credentials\n"},
+                {"--cacert=", "  --cacert=FILE    the CA certificates of the endpoint. Default: those of the system\n"},
+                {"--proxy=", "  --proxy=URL      an HTTP proxy, as http://HOST:PORT\n"}});
+  return texts;
 }
 
 SubCommand DescribeArchiveChange(const std::string& name) {

@@ -11,7 +11,7 @@
 
 #include "absl/status/status.h"
 #include "server/bucket/site_file.h"
-#include "server/config/help.h"
+#include "server/cli/command_line.h"
 
 namespace regent::server {
 
@@ -24,5 +24,8 @@ int RunArchiveChange(const std::string& name, const std::vector<std::string>& wo
 absl::Status StartArchive(const std::string& socket, const SiteFile& site, std::chrono::seconds timeout);
 
 SubCommand DescribeArchiveChange(const std::string& name);
+
+// Inserts the help for the flags of IsPlaceFlag after the first text, which is that of --to.
+std::vector<FlagText> WithPlaceFlags(std::vector<FlagText> texts);
 
 }  // namespace regent::server

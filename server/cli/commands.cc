@@ -16,6 +16,7 @@
 #include "server/cli/report.h"
 #include "server/cli/setup.h"
 #include "server/cli/usage.h"
+#include "server/cli/witness.h"
 #include "server/config/flags.h"
 #include "server/config/version.h"
 #include "server/control/describe.h"
@@ -123,6 +124,7 @@ std::vector<OwnCommand> MakeCommands() {
   commands.push_back({UsageCommand(), RunUsage});
   commands.push_back({ReportCommand(), RunReport});
   commands.push_back({ArchiveCommand(), RunArchive});
+  commands.push_back({WitnessCommand(), RunWitness});
   commands.push_back({MoveSubCommand(), RunMove});
   commands.push_back(
       {KubeadmConfigCommand(), [](const Words& words, const Environment&) { return RunKubeadmConfig(words); }});

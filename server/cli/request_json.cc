@@ -1,5 +1,7 @@
 #include "server/cli/request_json.h"
 
+#include "api/contract/request_text.h"
+
 #include "api/contract/auth_wire.h"
 #include "api/contract/proto/lease.pb.h"
 #include "api/contract/proto/maintenance.pb.h"
@@ -100,7 +102,7 @@ class CommandPrinter {
   }
   absl::StatusOr<std::string> operator()(const api::SettingRequest& setting) const {
     JsonObject body;
-    body.Text("name", setting.name).Text("value", setting.value);
+    body.Text("name", setting.name).Text("value", api::ShownValue(setting));
     return JsonObject().Json("setting", body.Take()).Take();
   }
   absl::StatusOr<std::string> operator()(const api::RecoveryRequest& recovery) const {
@@ -199,6 +201,7 @@ absl::StatusOr<std::string> ConfigurationJson(const api::MessageJson& printer, s
   if (!entry.has_value()) return absl::DataLossError("a malformed configuration");
   JsonObject body;
   body.Json("voters", Ids(entry->configuration.voters));
+  if (entry->configuration.pact != 0) body.Text("pact", std::to_string(entry->configuration.pact));
   if (entry->configuration.joint()) body.Json("outgoing_voters", Ids(entry->configuration.outgoing_voters));
   body.Json("learners", Ids(entry->configuration.learners));
   if (!entry->context.empty()) {

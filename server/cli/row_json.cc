@@ -105,7 +105,7 @@ class RowPrinter {
     return Begin("command_format").Number("format", format.number).Text("version", format.version).Take();
   }
   absl::StatusOr<std::string> operator()(const api::SettingRequest& setting) const {
-    return Begin("setting").Text("name", setting.name).Text("value", setting.value).Take();
+    return Begin("setting").Text("name", setting.name).Text("value", api::ShownValue(setting)).Take();
   }
   absl::StatusOr<std::string> operator()(const storage::StoredVoterChange& row) const {
     return Begin("voter_change").Number("index", row.index).Json("change", VotersJson(row.change)).Take();

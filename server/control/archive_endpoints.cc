@@ -98,15 +98,21 @@ void ArchiveEndpoints::Check(const SiteFile& site, BucketTester::Done done) {
     absl::Status checked = CheckClusterForArchive(status);
     checked.Update(CheckSameArchive(site));
     if (!checked.ok()) return done(checked);
+    const std::optional<ArchiveControl::Access> running = archive_.access();
+    const bool leaves_witness = status.witness.has_value() && status.witness->to == site.place.to &&
+                                running.has_value() &&
+                                running->bucket.place.secret_access_key != site.place.secret_access_key;
     BucketOptions options{.place = site.place};
     if (status.archive != nullptr && !status.archive->settings.proxy.empty())
       options.place.proxy = status.archive->settings.proxy;
     const std::string failure = NameOf(status, status.member_id) + " cannot use " + site.place.to + ": ";
-    tester_.Test(WithRetries(open_(options)),
-                 [failure, done = std::move(done)](const BucketTester::Result& tested) mutable {
-                   if (tested.ok()) return done(tested);
-                   done(absl::Status(tested.status().code(), failure + CauseOf(tested.status())));
-                 });
+    tester_.Test(WithRetries(open_(options)), [failure, leaves_witness,
+                                               done = std::move(done)](BucketTester::Result tested) mutable {
+      if (tested.ok() && leaves_witness)
+        tested->emplace_back("the witness keeps its own credentials: to give it these, run regent witness start");
+      if (tested.ok()) return done(tested);
+      done(absl::Status(tested.status().code(), failure + CauseOf(tested.status())));
+    });
   };
   AwaitStatus(control_, loop_, kNewClusterPatience, is_ready, std::move(test));
 }

@@ -18,6 +18,7 @@
 //   GET  /metrics    those of the node that is asked, also on a spare
 //   GET  /usage      see server/usage/usage_endpoint.h
 //   /archive/...     see archive_endpoints.h
+//   /witness/...     see witness_endpoints.h
 //   /move/...        see server/move/move_endpoints.h
 //
 // NAME is a member's name or its ID in hexadecimal. Without it, the node that is asked is meant: a spare passes requests on

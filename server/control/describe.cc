@@ -8,6 +8,7 @@
 #include "api/contract/request_text.h"
 #include "server/control/describe_archive.h"
 #include "server/control/describe_move.h"
+#include "server/control/describe_witness.h"
 #include "server/runtime/printable.h"
 #include "server/runtime/time_text.h"
 #include "storage/disk/hex.h"
@@ -138,16 +139,21 @@ std::string AvailabilityAdvice(const ClusterStatus& status) {
     return "give " + NameOf(status, small->id) + " " + BytesText(status.disk_bytes_needed) +
            " of free disk space, or add another machine";
   }
-  if (status.members.size() == 1) return "add two more machines";
-  if (status.members.size() == 2) return "add a third machine";
+  const bool has_witness = status.witness.has_value();
+  if (status.members.size() == 1) return has_witness ? "add a second machine" : "add two more machines";
+  if (status.members.size() == 2 && !has_witness) return "add a third machine, or a witness: regent witness start";
   if (status.voters_max < kVotersMin) return "allow more voters: regent set voters=3";
-  if (!status.next_voters.empty() && !status.healing) return "let the cluster choose its voters: regent set healing=on";
+  if ((!status.next_voters.empty() || has_witness) && !status.healing)
+    return "let the cluster choose its voters: regent set healing=on";
   for (const MemberStatus* member : ByImportance(status)) {
     if (MayBeReplacedSoon(status, *member)) {
       return std::string(kWait) + ": a standby replaces " + NameOf(status, member->id) + " if it does not return";
     }
     if (const std::string trouble = TroubleText(status, *member); !trouble.empty()) return trouble;
   }
+  if (std::string advice = has_witness && Voters(status).size() < kVotersMin ? WitnessAdvice(status) : "";
+      !advice.empty())
+    return advice;
   return status.next_blocked_by.empty() ? std::string(kWait) : "wait: " + status.next_blocked_by;
 }
 
@@ -391,6 +397,9 @@ std::vector<std::string> WarningTexts(const ClusterStatus& status) {
   }
   if (status.move != nullptr) {
     for (std::string& text : MoveWarnings(*status.move, KeyNames::kHidden)) texts.push_back(std::move(text));
+  }
+  if (status.witness.has_value()) {
+    for (std::string& text : WitnessWarnings(status)) texts.push_back(std::move(text));
   }
   if (status.archive != nullptr) {
     for (std::string& text : ArchiveWarnings(status)) texts.push_back(std::move(text));

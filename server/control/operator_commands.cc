@@ -289,6 +289,8 @@ void OperatorCommands::Set(std::string name, std::string value, Done done) {
   AwaitQuorum(
       control_, loop_, std::move(done),
       [this, name = std::move(name), value = std::move(value)](const ClusterStatus& status, Done answer) mutable {
+        if (name == storage::kHealingSetting && value != "on" && status.witness.has_value())
+          return answer(Failed("the witness needs healing: run regent witness stop first"));
         std::string text = value.empty() ? name + " has its default value again." : name + " is now " + value + ".";
         if (name == storage::kEventGuardSetting && value == "on" && !status.healing)
           text += " It has no effect until you run regent set healing=on.";

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "server/control/describe.h"
+#include "server/control/describe_witness.h"
 #include "server/members/archive_status.h"
 #include "server/runtime/printable.h"
 
@@ -56,6 +57,11 @@ std::string WarnOfLaterHistory(const ClusterStatus& status) {
          ". Switch its members off first, or both sides accept writes.\n";
 }
 
+std::string WarnOfWitness(const ClusterStatus& status) {
+  const std::string why = status.witness.has_value() ? WhyNotAlone(status) : "";
+  return why.empty() ? "" : why + "\n";
+}
+
 std::string WarnOfArchive(const ClusterStatus& status) {
   if (status.archive == nullptr) return "";
   return "The archive may be newer than this node, which knows it up to revision " +
@@ -91,7 +97,7 @@ RecoveryPlan PlanRecovery(const ClusterStatus& status, OperatorCommands::Confirm
   }
   const std::string gone = missing.empty() ? "none" : ListText(missing, "and");
   const std::string list = "The quorum is lost. " + ListMembers(status, *best) + "No response: " + gone + ".\n" +
-                           WarnOfLaterHistory(status) + WarnOfArchive(status);
+                           WarnOfLaterHistory(status) + WarnOfWitness(status) + WarnOfArchive(status);
   if (best->id != status.member_id) {
     return {.answer = {kExitNot, list + "Recover the cluster on " + best_name +
                                      ", which has the most up-to-date log: regent recover --yes"}};

@@ -62,6 +62,8 @@ Outcome Predict(const ClusterStatus& status, const Remaining& remaining) {
   if (status.healing) {
     const size_t wanted = LargestOdd(std::min(status.voters_max, remaining.members));
     const size_t eligible = remaining.voters + remaining.candidates.size() - able;
+    if (status.witness.has_value() && status.witness->problems.empty() && status.voters_max > 1 && eligible == 2)
+      return {2, remaining.candidates.size() == 2};
     voters = std::min(wanted, LargestOdd(eligible));
     able = std::min(voters, remaining.candidates.size());
   }

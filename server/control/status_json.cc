@@ -8,6 +8,7 @@
 #include "server/control/describe_archive.h"
 #include "server/control/describe_move.h"
 #include "server/control/describe_usage.h"
+#include "server/control/describe_witness.h"
 #include "server/runtime/json_log.h"
 #include "server/runtime/json_object.h"
 #include "server/runtime/metrics_registry.h"
@@ -204,6 +205,7 @@ std::string StatusJson(const ClusterStatus& status) {
   object.Json("move", status.move == nullptr ? "null" : MoveJson(*status.move, KeyNames::kHidden));
   object.Json("archive", status.archive == nullptr ? "null" : ArchiveJson(*status.archive));
   object.Json("event_guard", EventGuardJson(status.event_guard));
+  if (status.witness.has_value()) object.Json("witness", WitnessJson(status));
   if (status.usage != nullptr) object.Json("usage", UsageStatusJson(*status.usage));
   if (status.standbys_max.has_value()) object.Number("standbys", *status.standbys_max);
   if (!status.other_histories.empty()) object.Json("other_histories", Array(status.other_histories, OtherHistoryJson));

@@ -50,6 +50,9 @@ void StatusMetrics::Update(const ClusterStatus& status) {
   metrics_.regent_highly_available.Set(IsHighlyAvailable(status) ? 1 : 0);
   metrics_.regent_failure_tolerance.Set(static_cast<double>(status.failure_tolerance));
   metrics_.regent_healing.Set(status.healing ? 1 : 0);
+  metrics_.regent_witness_enabled.Set(status.witness.has_value() ? 1 : 0);
+  metrics_.regent_witness_failing.Set(
+      status.witness.has_value() && status.witness->problems.contains(status.member_id) ? 1 : 0);
   metrics_.regent_refusing_events.Set(status.event_guard.refuses ? 1 : 0);
   metrics_.regent_backups_ended.Set(WhyBackupsEnded(status).empty() ? 0 : 1);
   const MemberStatus* const own = FindId(status, status.member_id);

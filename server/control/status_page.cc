@@ -8,6 +8,7 @@
 #include "server/control/describe_archive.h"
 #include "server/control/describe_move.h"
 #include "server/control/describe_usage.h"
+#include "server/control/describe_witness.h"
 #include "server/control/status_page_charts.h"
 #include "server/runtime/json_log.h"
 #include "server/runtime/printable.h"
@@ -257,6 +258,14 @@ std::string ArchiveSection(const ClusterStatus& status) {
   return SectionOfFacts("Archive", level, RestorableText(archive, status.quorum), ArchiveFacts(archive, member));
 }
 
+std::string WitnessSection(const ClusterStatus& status) {
+  if (!status.witness.has_value()) return "";
+  Level level = Voters(status).size() > 2 ? Level::kNeutral : Level::kWarning;
+  if (IsWitnessInUse(status)) level = Level::kGood;
+  if (!status.witness->problems.empty()) level = Level::kBad;
+  return SectionOfFacts("Witness", level, WitnessStateText(status), {{"Place", status.witness->to}});
+}
+
 // A full bar stands for `scale_bytes`.
 std::string UsageBar(const std::string& label, const UsageAmounts& amounts, uint64_t scale_bytes) {
   const auto part = [scale_bytes](const std::string& kind, uint64_t bytes) {
@@ -307,9 +316,9 @@ std::string StatusPage(const ClusterStatus& status) {
          Members(status, MemberRole::kVoter, "Voters", "A majority of them must confirm each write.") +
          Members(status, MemberRole::kStandby, "Standbys", "They hold all data and can replace a lost voter.") +
          Spares(status) + (status.usage == nullptr ? "" : ActivitySection(status.usage->activity)) + "</div><div>" +
-         Failures(status) + UsageSection(status) + MoveSection(status) + ArchiveSection(status) + Changes(status) +
-         Backup(status) + "</div></div><footer>Cluster " + Hexadecimal(status.cluster_id) + ", as seen by " +
-         Escape(NameOf(status, status.member_id)) +
+         Failures(status) + WitnessSection(status) + UsageSection(status) + MoveSection(status) +
+         ArchiveSection(status) + Changes(status) + Backup(status) + "</div></div><footer>Cluster " +
+         Hexadecimal(status.cluster_id) + ", as seen by " + Escape(NameOf(status, status.member_id)) +
          ". <a href=\"/status?format=json\">JSON</a> <a href=\"/metrics\">Metrics</a></footer></main><script>" +
          std::string(StatusPageScript()) + "</script></body></html>\n";
 }

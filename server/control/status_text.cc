@@ -12,6 +12,7 @@
 #include "server/control/describe_archive.h"
 #include "server/control/describe_move.h"
 #include "server/control/describe_usage.h"
+#include "server/control/describe_witness.h"
 #include "server/runtime/json_log.h"
 #include "server/runtime/printable.h"
 
@@ -82,7 +83,9 @@ std::string Notes(const ClusterStatus& status, const MemberStatus& member, int64
 std::string Headline(const ClusterStatus& status) {
   const std::string advice = AdviceText(status);
   if (!status.quorum) {
-    return "Highly available: no. There is no quorum, so all writes fail.\nWhat to do: " + advice;
+    const std::string why = status.witness.has_value() ? WhyNotAlone(status) : "";
+    return "Highly available: no. There is no quorum, so all writes fail." + (why.empty() ? "" : " " + why) +
+           "\nWhat to do: " + advice;
   }
   if (!IsHighlyAvailable(status)) return "Highly available: no (" + advice + ")";
   return "Highly available: yes (can lose " + Printable(ToleranceText(status)) + ")";
@@ -138,7 +141,10 @@ std::string StatusText(const ClusterStatus& status, int64_t now) {
   if (status.usage != nullptr && status.usage->is_nearly_full) text += "Warning: " + NearlyFullWarning(status) + "\n";
   for (const std::string& warning : WarningTexts(status)) text += "Warning: " + warning + "\n";
   if (!status.healing) text += "Healing: off (regent set healing=on lets the cluster replace lost voters)\n";
-  text += "Next change: " + NextChangeText(status) + "\n" + ArchiveLines(status);
+  text += "Next change: " + NextChangeText(status) + "\n";
+  if (status.witness.has_value())
+    text += "Witness: " + Printable(status.witness->to) + ", " + WitnessStateText(status) + "\n";
+  text += ArchiveLines(status);
   if (status.move != nullptr) text += MoveLines(*status.move, KeyNames::kHidden);
   return status.backup.has_value() ? text + "Last backup: " + Printable(LastBackup(*status.backup, now)) + "\n" : text;
 }

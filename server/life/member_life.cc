@@ -120,7 +120,10 @@ void MemberLife::PrepareStop(Loop::Task may_stop) {
   archiver_->Flush([this, may_stop = std::move(may_stop)]() mutable { node_->AwaitPermission(std::move(may_stop)); });
 }
 
-void MemberLife::StopArchive() { archiver_->Stop(); }
+void MemberLife::StopBuckets() {
+  archiver_->Stop();
+  node_->witness().Stop();
+}
 
 // Messages from other members must find a running node. If no other member votes, the network starts after the log is applied:
 // until then, the store may list members that `regent recover` gave up. This one has a later term and would disturb them.

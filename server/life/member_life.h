@@ -63,7 +63,7 @@ class MemberLife {
   // Call it after Node::Stop, or instead of Start.
   void StopNetwork();
   // Call it after the raft loop has ended.
-  void StopArchive();
+  void StopBuckets();  // of the archive and the witness
 
  private:
   explicit MemberLife(const Parts& parts);

@@ -98,10 +98,10 @@ std::vector<api::Member> PeerNetwork::WithOwnKey(std::vector<api::Member> member
 void PeerNetwork::Attach(Node& node, const std::vector<api::Member>& members) {
   node_ = &node;
   if (RepairsItself(settings_)) {
-    witnesses_.emplace(
+    inquiry_.emplace(
         settings_, parts_.storage, node, raft_loop_,
-        Witnesses::Events{.on_members = [this](const Testimony& witness) { later_members_ = witness.members; },
-                          .on_spares_changed = parts_.events.on_changed});
+        HistoryInquiry::Events{.on_members = [this](const Testimony& witness) { later_members_ = witness.members; },
+                               .on_spares_changed = parts_.events.on_changed});
   }
   SetMembers(members);
 }
@@ -114,7 +114,7 @@ void PeerNetwork::Start(decltype(TransportEvents::on_http2) on_http2) {
   if (has_joined_now) raft_loop_.PostAfter(kReachedWithin, [this] { CheckReachable(); });
   raft_loop_.Post([this] {
     addresses_->Start();
-    if (witnesses_.has_value()) witnesses_->Start();
+    if (inquiry_.has_value()) inquiry_->Start();
   });
 }
 
@@ -154,7 +154,7 @@ TransportEvents PeerNetwork::MakeEvents() {
           },
       .on_testimony =
           [this](std::string_view payload, const std::string& key) {
-            return witnesses_.has_value() ? witnesses_->Answer(payload, key) : "";
+            return inquiry_.has_value() ? inquiry_->Answer(payload, key) : "";
           },
       .on_unknown_peer = [this] { introductions_.OnUnknownPeer(); },
       .on_reached =

@@ -1,6 +1,6 @@
 // Connects a node with the other members: the transport, and the gatekeeper that decides who may connect.
 //
-// It also keeps the addresses up to date (server/peer/address_keeper.h), and asks the witnesses (witnesses.h).
+// It also keeps the addresses up to date (server/peer/address_keeper.h), and asks other nodes for their history (history_inquiry.h).
 //
 // Owner: the raft loop, unless a member says otherwise.
 #pragma once
@@ -15,7 +15,7 @@
 
 #include "absl/status/statusor.h"
 #include "server/config/settings.h"
-#include "server/life/witnesses.h"
+#include "server/life/history_inquiry.h"
 #include "server/node/node.h"
 #include "server/peer/address_keeper.h"
 #include "server/peer/gatekeeper.h"
@@ -62,12 +62,12 @@ class PeerNetwork {
   void Start(decltype(TransportEvents::on_http2) on_http2);
   void Stop() { transport_->Stop(); }
 
-  // Of the cluster that has continued without this member, as a witness named them.
+  // Of the cluster that has continued without this member, as a testimony named them.
   const std::vector<api::Member>& later_members() const { return later_members_; }
   // For the member file. REQUIRES: the node repairs itself.
   const std::set<std::string>& interfaces() const { return addresses_->interfaces(); }
-  const std::vector<api::Member>& spares() const { return witnesses_->spares(); }
-  KnownHistory history() const { return witnesses_->history(); }  // from any thread
+  const std::vector<api::Member>& spares() const { return inquiry_->spares(); }
+  KnownHistory history() const { return inquiry_->history(); }  // from any thread
 
  private:
   explicit PeerNetwork(Parts parts);
@@ -97,7 +97,7 @@ class PeerNetwork {
   Gatekeeper gatekeeper_;
   Introductions introductions_;
   std::optional<AddressKeeper> addresses_;  // set by Open
-  std::optional<Witnesses> witnesses_;      // only for a node that repairs itself; set by Attach
+  std::optional<HistoryInquiry> inquiry_;   // only for a node that repairs itself; set by Attach
   std::vector<api::Member> later_members_;
   std::atomic<bool> was_reached_{false};  // a member has connected to this one
 };

@@ -58,16 +58,16 @@ void SpareLife::Start(MemberLinks& links, MemberLinks::Options options, std::vec
   parts_.lifetime.SetRole(
       {.node_id = file_.node_id, .is_spare = true, .last = [this] { return LastKnowledge{CurrentFile()}; }});
   links.Start(Connect(std::move(options)));
-  absl::StatusOr<std::unique_ptr<SpareWitness>> witness =
-      SpareWitness::Open(settings_, parts_.storage, std::move(listen), links, parts_.metrics);
-  LOG_IF(WARNING, !witness.ok()) << "this spare cannot tell returning members of a later history: " << witness.status();
-  if (witness.ok()) witness_ = *std::move(witness);
+  absl::StatusOr<std::unique_ptr<SparePort>> port =
+      SparePort::Open(settings_, parts_.storage, std::move(listen), links, parts_.metrics);
+  LOG_IF(WARNING, !port.ok()) << "this spare cannot tell returning members of a later history: " << port.status();
+  if (port.ok()) port_ = *std::move(port);
   parts_.loop.PostAfter(kAskAfter * settings_.election_timeout, [this] { Watch(); });
 }
 
 void SpareLife::Stop() {
   is_ending_.store(true);
-  witness_ = nullptr;
+  port_ = nullptr;
 }
 
 void SpareLife::OnAnswer(const SpareAnswer& answer) {

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "server/forward/member_links.h"
-#include "server/life/spare_witness.h"
+#include "server/life/spare_port.h"
 #include "server/start/applicant.h"
 #include "server/start/ending.h"
 #include "server/start/node_storage.h"
@@ -61,8 +61,8 @@ class SpareLife {
   const Settings& settings_ = parts_.settings;
   storage::Files& files_ = *parts_.storage.files;
   Applicant applicant_{{settings_, files_, *parts_.storage.host, parts_.loop}};
-  MemberLinks* links_ = nullptr;           // set by Start
-  std::unique_ptr<SpareWitness> witness_;  // null: the peer port could not be opened
+  MemberLinks* links_ = nullptr;     // set by Start
+  std::unique_ptr<SparePort> port_;  // null: the peer port could not be opened
   std::atomic<bool> has_former_data_{true};
   std::atomic<bool> is_ending_{false};
   MemberFile file_ = *parts_.storage.member_file;

@@ -5,6 +5,7 @@
 #include <array>
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -111,6 +112,13 @@ struct EventGuardStatus {
   uint64_t refused = 0;  // writes, since the start of this process
 };
 
+struct WitnessStatus {
+  std::string to;
+  std::map<uint64_t, std::string> problems;  // of the members that run, with its bucket
+  uint64_t held_up_by = 0;                   // a member whose disk was much slower than the other's lately; 0: none
+  bool is_passed_over = false;  // the member that answers has lost the race, or lacks an entry that was checked in
+};
+
 struct ClusterStatus {
   uint64_t cluster_id = 0;
   uint64_t member_id = 0;  // that answers
@@ -150,6 +158,8 @@ struct ClusterStatus {
   std::shared_ptr<const UsageStatus> usage;         // server/control adds it; null: not known
   EventGuardStatus event_guard;
   std::vector<std::array<uint64_t, 2>> broken_links;  // between members that run (progress_rules.h)
+  std::optional<WitnessStatus> witness;
+  bool has_pact = false;
 };
 
 struct TokenTerms {

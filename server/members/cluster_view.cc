@@ -14,6 +14,7 @@ ClusterView ReadClusterView(const storage::StateMachine& store) {
                    .settings = storage::DecodeSettings(rows),
                    .healing = storage::IsHealingOn(rows),
                    .quota_bytes = storage::NumberIn(rows, storage::kQuotaRecord),
+                   .witness = storage::WitnessIn(rows),
                    .alarms = store.Alarms(),
                    .has_automatic_alarm = rows.contains(storage::kAutomaticAlarmRecord),
                    .incidents = storage::IncidentsIn(rows),

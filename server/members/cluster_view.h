@@ -20,6 +20,7 @@
 #include "server/replica/known_history.h"
 #include "storage/cluster/cluster_settings.h"
 #include "storage/cluster/healing_records.h"
+#include "storage/cluster/witness_record.h"
 #include "storage/state/state_machine.h"
 
 namespace regent::server {
@@ -37,6 +38,7 @@ struct ClusterView {
   storage::ClusterSettings settings;
   bool healing = false;     // settings.healing, with its default
   int64_t quota_bytes = 0;  // as the leader has set it; 0: not set. Directory::quota_bytes has the one in effect
+  std::optional<storage::WitnessRecord> witness;
 
   // What has happened:
   std::vector<api::AlarmMember> alarms;           // the active ones, ascending

@@ -10,6 +10,7 @@
 #include "server/members/member_health.h"
 #include "server/runtime/json_log.h"
 #include "server/voters/availability.h"
+#include "server/voters/pair.h"
 
 namespace regent::server {
 namespace {
@@ -29,6 +30,11 @@ bool SameIds(const std::map<uint64_t, bool>& one, const std::map<uint64_t, bool>
                     [](const auto& a, const auto& b) { return a.first == b.first; });
 }
 
+std::string FindBusyLeader(const Controller::Observation& seen) {
+  if (seen.view.leader == raft::kNobody) return "there is no leader";
+  return seen.settled ? "" : "another change of the members is in progress";
+}
+
 }  // namespace
 
 Controller::Controller(Loop& loop, const NodeOptions& options, std::function<Observation()> observe, Actions actions)
@@ -43,36 +49,41 @@ void Controller::Tick() {
   const Duration asleep = now - clock_.Read(now);
   if (std::exchange(asleep_, asleep) != asleep) woke_at_ = now;
   if (now < next_) return;
-  next_ = now + kInterval;
   const Observation seen = observe_();
+  const bool is_pair = seen.view.pact != Pact::kNone ||
+                       (seen.view.has_witness && std::ranges::count_if(seen.view.members, &MemberView::votes) < 3);
+  next_ = is_pair ? now : now + kInterval;
   Watch(seen);
   WatchTolerance(seen);
-  if (!seen.leads || !seen.healing) return;
+  if (!seen.leads || (!seen.healing && !is_pair)) return;
   const Plan plan = MakePlan(seen);
   if (!plan.voters.empty() && plan.blocked_by.empty()) return Propose(plan);
-  if (seen.settled && !RemoveReplaced(seen)) RemoveUnstarted(seen);
+  if (seen.healing && seen.settled && !RemoveReplaced(seen)) RemoveUnstarted(seen);
 }
 
 void Controller::Propose(const Plan& plan) {
   api::VotersRequest voters{.why = plan.why};
   for (const raft::NodeId id : plan.voters) voters.ids.push_back(id.value);
   voters.unix_seconds = options_.UnixSeconds();
-  if (actions_.propose(voters)) LOG(INFO) << "changing the voters: " << plan.why;
+  if (actions_.propose(voters, plan.with_pact)) LOG(INFO) << "changing the voters: " << plan.why;
 }
 
 // ---- the decision --------------------------------------------------------------------------------------------------
 
 Controller::Plan Controller::MakePlan(const Observation& seen) const {
+  const auto name = [&seen](raft::NodeId id) { return NameOf(*seen.members, id.value); };
+  if (const std::optional<PairChoice> pair = ChoosePair(seen.view)) {
+    if (pair->why == PairChoice::Why::kUnchanged) return {};
+    return {pair->voters, Describe(seen.view, *pair, name), FindBusyLeader(seen), pair->why == PairChoice::Why::kPact};
+  }
   const Choice choice = Choose(seen.view, options_.mutants.voters);
   if (choice.why == Why::kUnchanged) return {};
-  const auto name = [&seen](raft::NodeId id) { return NameOf(*seen.members, id.value); };
   return {.voters = choice.voters, .why = Describe(seen.view, choice, name), .blocked_by = FindBlock(seen, choice)};
 }
 
 std::string Controller::FindBlock(const Observation& seen, const Choice& choice) const {
   if (!seen.healing) return "healing is off";
-  if (seen.view.leader == raft::kNobody) return "there is no leader";
-  if (!seen.settled) return "another change of the members is in progress";
+  if (std::string busy = FindBusyLeader(seen); !busy.empty()) return busy;
   // A member that failed before or during the sleep is not missed yet. Its last report may be read only now.
   if (woke_at_.has_value() && loop_.Now() - *woke_at_ < (kSilentAfter + 1) * options_.election_timeout) {
     return "the leader has just woken up";

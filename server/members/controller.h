@@ -16,6 +16,9 @@
 //        do not wait for that: a drain, another number of voters, more or fewer members.
 // No voter can be replaced often under the first part of rule 5, because a voter is lost only after 7 E.
 //
+// With a witness and fewer than three voters, server/voters/pair.h chooses instead. Its changes wait only for rule 1, and are decided at
+// every heartbeat.
+//
 // With healing on, the leader also removes two kinds of standbys:
 //   * one that was added more than 10 minutes ago and has never run
 //   * the old entry of a reinstalled machine: a lost member whose name a new one has taken over (join_rules.h), as soon as
@@ -58,13 +61,14 @@ class Controller {
     std::shared_ptr<const std::vector<api::VotersRequest>> changes;  // of the voters, newest first
   };
   struct Actions {
-    std::function<bool(const api::VotersRequest&)> propose;  // false: not possible now
+    std::function<bool(const api::VotersRequest&, bool with_pact)> propose;  // false: not possible now
     std::function<void(uint64_t id)> remove;
   };
   struct Plan {
     std::vector<raft::NodeId> voters;  // empty: no change is wanted
     std::string why;
     std::string blocked_by;  // empty: the change comes next
+    bool with_pact = false;
   };
 
   Controller(Loop& loop, const NodeOptions& options, std::function<Observation()> observe, Actions actions);

@@ -59,13 +59,26 @@ void HistoryGuard::Tick() {
   CheckShown();
   UpdateFloor();
   if (!active() || replica_.stopping.load()) return;
-  for (const auto& [id, peer] : peers_) {
-    if (peer.applied.term.value <= replica_.driver.term()) continue;
-    replica_.driver.LearnCommitted(peer.applied);
-    replica_.driver.Turn();
-  }
+  for (const auto& [id, peer] : peers_) EnterTermOf(peer.applied);
+  if (!PLANTED(replica_.options.mutants.follows_term_below_check_in)) EnterTermOf(CheckedIn());
   if (leadership_.leads()) ReportLoss();
   Save();
+}
+
+void HistoryGuard::EnterTermOf(raft::LogEnd applied) {
+  if (applied.term.value <= replica_.driver.term()) return;
+  replica_.driver.LearnCommitted(applied);
+  replica_.driver.Turn();
+}
+
+void HistoryGuard::OnCheckIns(raft::LogEnd newest) {
+  checked_in_ = newest;
+  awaits_check_ins_ = false;
+  UpdateFloor();
+}
+
+raft::LogEnd HistoryGuard::CheckedIn() const {
+  return replica_.driver.configuration().voters.size() < 3 ? checked_in_ : raft::LogEnd();
 }
 
 bool HistoryGuard::OnReport(raft::NodeId from, const MemberReport& report) {
@@ -185,7 +198,7 @@ std::optional<TermSpan> HistoryGuard::FindSharedLogEnd() const {
 }
 
 raft::LogEnd HistoryGuard::newest_applied() const {
-  raft::LogEnd newest = shown_;
+  raft::LogEnd newest = std::max(shown_, CheckedIn());
   for (const auto& [id, peer] : peers_) newest = std::max(newest, peer.applied);
   return newest;
 }
@@ -225,8 +238,8 @@ void HistoryGuard::UpdateFloor() {
   const RaftDriver::Position own = driver.persisted();
   FloorFacts facts{
       .applied = newest_applied(), .outdated = IsOutdated(), .best_log = raft::LogEnd{own.term, own.index}};
-  bool all_report = !awaits_witnesses_;
   const raft::Configuration& all = driver.configuration();
+  bool all_report = !awaits_testimonies_ && (!awaits_check_ins_ || all.voters.size() > 2);
   for (const auto* part : {&all.voters, &all.outgoing_voters, &all.learners}) {
     for (const raft::NodeId id : *part) {
       if (id == self_) continue;

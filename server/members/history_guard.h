@@ -15,6 +15,8 @@
 //      If this member's history has passed the entry without it, or lacks it after a linearizable read, the member is
 //      *overtaken*. It then neither leads, votes nor acknowledges, also after a restart, until an operator recovers the
 //      cluster here or gives the data up.
+//   5. With fewer than three voters, rule 1 also holds for the check-ins at a witness (server/witness/check_in.h), and the wait after a
+//      start includes them.
 //
 // Owner: the raft loop.
 #pragma once
@@ -49,13 +51,17 @@ class HistoryGuard {
   // Rule 4. `entry`: of a HistoryMark that this member is behind.
   void OnShown(raft::LogEnd entry);
   // Whether the nodes that may show one are still being asked, after the start.
-  void SetAwaitsWitnesses(bool awaits) { awaits_witnesses_ = awaits; }
+  void SetAwaitsTestimonies(bool awaits) { awaits_testimonies_ = awaits; }
   bool is_overtaken() const { return is_overtaken_.load(); }  // from any thread
   // It is overtaken, or finds no leader that has the entry.
   bool is_held_back() const { return is_overtaken() || (shown_ != raft::LogEnd{} && replica_.driver.leader() == 0); }
   // The entries of the log's last term, if this member has no leader, is not overtaken, and all voters took part in that term. If one
   // was missing, the others may have come from old images, and a later history may have other entries with the same term and index.
   std::optional<TermSpan> FindSharedLogEnd() const;
+
+  // Rule 5. `newest`: of the members' check-ins; it also ends the wait for them.
+  void OnCheckIns(raft::LogEnd newest);
+  void SetAwaitsCheckIns(bool awaits) { awaits_check_ins_ = awaits; }
 
   bool active() const;  // from any thread
   bool awaits_reports() const { return awaits_reports_; }
@@ -74,6 +80,8 @@ class HistoryGuard {
   bool ConflictsHere(raft::LogEnd entry) const;
   bool IsHeard(const Peer& peer) const;
   bool IsOutdated() const;
+  raft::LogEnd CheckedIn() const;
+  void EnterTermOf(raft::LogEnd applied);
   void Forget();
   void CheckShown();
   void GiveWay();
@@ -90,8 +98,10 @@ class HistoryGuard {
   bool awaits_reports_;
   MonotonicTime started_;
   MonotonicTime save_at_;
-  bool awaits_witnesses_ = false;
+  bool awaits_testimonies_ = false;
   raft::LogEnd shown_;  // zero: this member has all entries that were shown to it
+  raft::LogEnd checked_in_;
+  bool awaits_check_ins_ = false;
   bool is_reading_ = false;
   std::atomic<bool> is_overtaken_{false};
   bool reporting_ = false;

@@ -31,7 +31,7 @@ raft::LogEnd ChooseFloor(const FloorFacts& facts, const NodeMutants& mutants) {
   return std::max(applied, facts.best_log.value_or(kNoLog));
 }
 
-Verdict JudgeTestimony(const Testimony& own, const Testimony& other, const WitnessFacts& facts) {
+Verdict JudgeTestimony(const Testimony& own, const Testimony& other, const TestimonyFacts& facts) {
   // A restore changes the keys, and on another machine also the cluster ID.
   if (other.origin != own.origin) return other.has_leader ? Verdict::kOtherRestore : Verdict::kNothing;
   if (other.cluster_id != own.cluster_id) return Verdict::kNothing;

@@ -31,7 +31,7 @@ struct FloorFacts {
 raft::LogEnd ChooseFloor(const FloorFacts& facts, const NodeMutants& mutants = {});
 
 // What this member knows about the node that has given a testimony.
-struct WitnessFacts {
+struct TestimonyFacts {
   bool has_known_key = false;
   bool is_member = false;        // in this member's configuration
   bool was_left_behind = false;  // by `regent recover` in this member's history
@@ -50,6 +50,6 @@ enum class Verdict : uint8_t {
   kLagsOrOtherRecovery
 };
 
-Verdict JudgeTestimony(const Testimony& own, const Testimony& other, const WitnessFacts& facts);
+Verdict JudgeTestimony(const Testimony& own, const Testimony& other, const TestimonyFacts& facts);
 
 }  // namespace regent::server

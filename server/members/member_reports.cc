@@ -117,6 +117,7 @@ void MemberReports::SendTo(raft::NodeId id, const Own& own) {
     report.details->copies.clear();
   if (report.details.has_value() && std::min(format, options_.command_format_max) < storage::kProgressFormat)
     report.details->progress.reset();
+  if (report.details.has_value() && format < storage::kWitnessFormat) report.details->witness.reset();
   if (const auto peer = peers_.find(id);
       peer != peers_.end() && HasProgress(report) && loop_.Now() >= peer->second.pad_at) {
     peer->second.pad_at = loop_.Now() + kPaddingInterval;

@@ -67,6 +67,7 @@ class MemberReports {
     bool keeps_breaking = false;       // this member's connection to it, which has just been there
 
     std::optional<ReportProgress> progress() const { return details.has_value() ? details->progress : std::nullopt; }
+    std::optional<ReportWitness> witness() const { return details.has_value() ? details->witness : std::nullopt; }
   };
 
   MemberReports(Loop& loop, Transport& transport, const NodeOptions& options, std::function<Own()> own);

@@ -8,6 +8,7 @@
 #include "raft/planted_bug.h"
 #include "server/members/find_member.h"
 #include "server/voters/availability.h"
+#include "server/voters/pair.h"
 #include "storage/disk/formats.h"
 
 namespace regent::server {
@@ -22,6 +23,14 @@ size_t CopiesWanted(const storage::ClusterSettings& settings) {
   return std::min(kMembersMax, settings.voters + settings.standbys.value_or(kMembersMax));
 }
 
+Pact JudgePact(const RaftDriver& driver, const ClusterView& cluster, const VotersView& view, bool has_bid) {
+  const raft::Configuration& configuration = driver.configuration();
+  if (configuration.pact == 0) return Pact::kNone;
+  if (configuration.joint() || driver.configuration_index() > driver.committed().index) return Pact::kChanging;
+  if (driver.has_won()) return Pact::kWon;
+  return has_bid || !view.has_witness || !cluster.witness->Decides(configuration.pact) ? Pact::kSpent : Pact::kSound;
+}
+
 }  // namespace
 
 VotersView MemberViews::Voters(const ClusterView& cluster) const {
@@ -30,7 +39,11 @@ VotersView MemberViews::Voters(const ClusterView& cluster) const {
   for (const auto* part : {&configuration.voters, &configuration.outgoing_voters, &configuration.learners}) {
     ids.insert(part->begin(), part->end());
   }
-  VotersView view{.leader = {parts_.replica.driver.leader()}, .voters_max = cluster.settings.voters};
+  VotersView view{.leader = {parts_.replica.driver.leader()},
+                  .voters_max = cluster.settings.voters,
+                  .has_witness = cluster.witness.has_value() && cluster.healing};
+  const RaftDriver& driver = parts_.replica.driver;
+  bool has_bid = false;
   for (const raft::NodeId id : ids) {
     const api::Member* const member = FindMember(cluster.members, id.value);
     const MemberReports::Judgement judgement = parts_.reports.Judge(id);
@@ -40,6 +53,9 @@ VotersView MemberViews::Voters(const ClusterView& cluster) const {
     const bool differs = std::binary_search(cluster.alarms.begin(), cluster.alarms.end(),
                                             api::AlarmMember{id.value, api::AlarmType::kCorrupt});
     const ReportDetails details = judgement.details.value_or(ReportDetails());
+    const ReportWitness witness = details.witness.value_or(ReportWitness());
+    const bool shares_witness = view.has_witness && witness.id == cluster.witness->id;
+    has_bid = has_bid || witness.spent_pact == configuration.pact;
     const storage::NodeSettings settings = cluster.settings.Of(id.value);
     view.members.push_back(
         {.id = id,
@@ -62,9 +78,15 @@ VotersView MemberViews::Voters(const ClusterView& cluster) const {
                                               : Duration(kCopyGoneAfter * parts_.replica.options.election_timeout)),
          .may_be_spare =
              details.offer.has_value() && details.offer->may_be_spare && RetirementOf(cluster, id.value).retires,
-         .is_overloaded = judgement.ailment == Ailment::kOverloaded});
+         .is_overloaded = judgement.ailment == Ailment::kOverloaded,
+         .is_leaving = witness.is_leaving,
+         .is_damaged = !details.problem.empty(),
+         .knows_voters = judgement.log >= raft::LogEnd{{driver.term()}, driver.configuration_index()},
+         .holds_up_clients = witness.holds_up_clients,
+         .partners = shares_witness ? witness.partners : std::vector<raft::NodeId>()});
     parts_.loads.Describe(cluster.settings, view.members.back());
   }
+  view.pact = JudgePact(driver, cluster, view, has_bid);
   return view;
 }
 
@@ -100,6 +122,7 @@ int MemberViews::ToleranceOf(VotersView view) const {
 }
 
 int MemberViews::ShownTolerance(VotersView view) const {
+  if (EitherMayFail(view)) return 1;
   const int tolerance = ToleranceOf(view);
   if (tolerance <= 0 || PLANTED(parts_.replica.options.mutants.counts_overloaded)) return tolerance;
   for (MemberView& member : view.members) member.able = member.able && !member.is_overloaded;

@@ -8,6 +8,7 @@
 #include "api/contract/errors.h"
 #include "glog/logging.h"
 #include "raft/planted_bug.h"
+#include "raft/quorum.h"
 #include "server/members/find_member.h"
 #include "storage/disk/formats.h"
 
@@ -30,7 +31,7 @@ Membership::Membership(Replica& replica, Proposer& proposer, const Leadership& l
       reports(replica.seams.raft_loop, replica.seams.transport, replica.options, [this] { return DescribeSelf(); }),
       progress(replica, reports),
       controller(replica.seams.raft_loop, replica.options, [this] { return Observe(); },
-                 {.propose = [this](const api::VotersRequest& voters) { return changes.ProposeVoters(voters); },
+                 {.propose = std::bind_front(&Membership::ProposeVoters, this),
                   .remove =
                       [this](uint64_t id) {
                         Propose(views.RetirementOf(*directory.view(), id), [](const absl::Status& status) {
@@ -139,17 +140,20 @@ ReportDetails Membership::DescribeDetails() const {
                    .may_be_spare = options.repairs_itself};
   if (details.free_bytes > 0) details.offer->capacity.disk_bytes = details.free_bytes + details.data_bytes;
   details.progress = progress.Describe();
+  details.witness = events_.witness();
   history.Describe(raft::kNobody, details);
   return details;
 }
 
 StopPermission::Situation Membership::LookBeforeStop() const {
-  const std::vector<raft::NodeId>& voters = replica_.driver.configuration().voters;
-  const bool votes = std::find(voters.begin(), voters.end(), raft::NodeId{replica_.options.member_id}) != voters.end();
+  const raft::Configuration& all = replica_.driver.configuration();
+  const raft::NodeId self{replica_.options.member_id};
   const std::shared_ptr<const ClusterView> cluster = directory.view();
+  const bool is_pair = cluster->witness.has_value() && all.voters.size() < 3;
   return {.healing = cluster->healing,
           .leader = {replica_.driver.leader()},
-          .votes = votes && voters.size() > 1,
+          .votes = is_pair ? raft::IsVoter(all, self) && reports.Running().size() > 1
+                           : std::ranges::count(all.voters, self) > 0 && all.voters.size() > 1,
           .quorum = views.ToleranceOf(views.Voters(*cluster)) >= 0};
 }
 
@@ -166,6 +170,13 @@ Controller::Observation Membership::Observe() const {
           .settled = settled,
           .members = {cluster, &cluster->members},
           .changes = {cluster, &cluster->voter_changes}};
+}
+
+bool Membership::ProposeVoters(const api::VotersRequest& voters, bool with_pact) {
+  const std::shared_ptr<const ClusterView> cluster = directory.view();
+  if (!with_pact) return changes.ProposeVoters(voters, 0);
+  return cluster->witness.has_value() &&
+         changes.ProposeVoters(voters, cluster->witness->NewPact(proposer_.random().Next()));
 }
 
 MembershipChanges::Known Membership::ForChanges() const {

@@ -40,9 +40,10 @@ namespace regent::server {
 class Membership final : public ClusterControl {
  public:
   struct Events {
-    std::function<void()> on_changed;                   // the directory has changed, and the transport knows it
-    std::function<std::string()> problem;               // as ReportDetails::problem
-    std::function<std::vector<CopyProgress>()> copies;  // as ReportDetails::copies
+    std::function<void()> on_changed;                       // the directory has changed, and the transport knows it
+    std::function<std::string()> problem;                   // as ReportDetails::problem
+    std::function<std::vector<CopyProgress>()> copies;      // as ReportDetails::copies
+    std::function<std::optional<ReportWitness>()> witness;  // as ReportDetails::witness
   };
 
   // `named`: as NodeStart::named.
@@ -85,6 +86,7 @@ class Membership final : public ClusterControl {
   ReportDetails DescribeDetails() const;
   StopPermission::Situation LookBeforeStop() const;
   Controller::Observation Observe() const;
+  bool ProposeVoters(const api::VotersRequest& voters, bool with_pact);
   MembershipChanges::Known ForChanges() const;
   void ObserveLoads();
   CopyController::Environment ForCopies();

@@ -36,6 +36,7 @@ struct Target {
   raft::Configuration operator()(const api::MemberAddRequest& add) {
     const bool learns = add.is_learner || configuration.voters.size() == 1;
     (learns ? configuration.learners : configuration.voters).push_back({add.id});
+    if (!learns) configuration.pact = 0;
     return configuration;
   }
   raft::Configuration operator()(const api::MemberJoinRequest& join) {
@@ -45,11 +46,13 @@ struct Target {
   raft::Configuration operator()(const api::MemberRemoveRequest& remove) {
     std::erase(configuration.voters, raft::NodeId{remove.id});
     std::erase(configuration.learners, raft::NodeId{remove.id});
+    if (configuration.voters.size() != 2) configuration.pact = 0;
     return configuration;
   }
   raft::Configuration operator()(const api::MemberPromoteRequest& promote) {
     std::erase(configuration.learners, raft::NodeId{promote.id});
     configuration.voters.push_back({promote.id});
+    configuration.pact = 0;
     return configuration;
   }
   raft::Configuration operator()(const api::VotersRequest& request) {
@@ -122,10 +125,12 @@ void MembershipChanges::PromoteAwaited() {
   }
 }
 
-bool MembershipChanges::ProposeVoters(const api::VotersRequest& voters) {
+bool MembershipChanges::ProposeVoters(const api::VotersRequest& voters, uint64_t pact) {
   if (driver_.role() != raft::Role::kLeader || !Idle()) return false;
   MembershipRequest request{.command = storage::EncodeCommand({.body = voters}), .from = raft::kNobody};
-  return driver_.ProposeConfiguration(Target{driver_.configuration()}(voters), request);
+  raft::Configuration target = Target{driver_.configuration()}(voters);
+  target.pact = pact;
+  return driver_.ProposeConfiguration(std::move(target), request);
 }
 
 void MembershipChanges::FailAll(const absl::Status& why) {

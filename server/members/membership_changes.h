@@ -46,8 +46,9 @@ class MembershipChanges {
   void Advance();
   // No change is in progress or requested. Known then describes the newest configuration.
   bool Idle() const { return waiting_.empty() && Settled(); }
-  // Makes the listed members the voters. For the controller: clients have no such request. False: not possible now.
-  bool ProposeVoters(const api::VotersRequest& voters);
+  // Makes the listed members the voters. For the controller: clients have no such request. `pact`: as in raft::Configuration.
+  // False: not possible now.
+  bool ProposeVoters(const api::VotersRequest& voters, uint64_t pact);
   // Call it when this member stops or no longer leads.
   void FailAll(const absl::Status& why);
 

@@ -39,7 +39,7 @@ std::vector<OtherHistories::KnownNode> OtherHistories::Nodes() const {
 }
 
 bool OtherHistories::Hear(const Testimony& own, const Testimony& other, uint64_t id, bool has_known_key) {
-  const WitnessFacts facts{
+  const TestimonyFacts facts{
       .has_known_key = has_known_key,
       .is_member = !other.is_spare && raft::IsMember(parts_.replica.driver.configuration(), {other.node_id}),
       .was_left_behind = parts_.directory.view()->ContinuedWithout(other.node_id).has_value(),

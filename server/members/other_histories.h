@@ -1,7 +1,7 @@
 // Notices that the cluster has a second history: old disks have returned after their votes moved to other nodes, or an
 // operator has recovered or restored the cluster elsewhere. The members of one history may know no member of the other. So
 // they exchange a *testimony* with every node that they know and that does not work with them, spares included
-// (server/life/witnesses.h). E is the election timeout.
+// (server/life/history_inquiry.h). E is the election timeout.
 //
 //   The other node                                     This member
 //   has a later history with other voters              passes it to history_guard.h, which may stop this member
@@ -55,7 +55,7 @@ class OtherHistories {
   bool has_stopped() const { return parts_.guard.is_overtaken(); }
   // As in HistoryGuard.
   std::optional<TermSpan> FindSharedLogEnd() const { return parts_.guard.FindSharedLogEnd(); }
-  void SetAwaitsWitnesses(bool awaits) { parts_.guard.SetAwaitsWitnesses(awaits); }
+  void SetAwaitsTestimonies(bool awaits) { parts_.guard.SetAwaitsTestimonies(awaits); }
 
   // `own`: what this member says. `id`: under which it knows the other node. Returns whether this member may have to
   // join again through `other.members`.

@@ -17,11 +17,15 @@ constexpr int kSlowerThanOthers = 4;
 
 using OthersReport = ProgressFacts::Report;
 
+// In a pact, the partner could go on alone.
 bool HoldsForQuorum(const ProgressFacts& facts, absl::FunctionRef<bool(const OthersReport&)> holds) {
-  return raft::ReachedByQuorum(facts.configuration, [&](raft::NodeId id) -> uint64_t {
-           const auto other = facts.others.find(id);
-           return other != facts.others.end() && holds(other->second) ? 1 : 0;
-         }) > 0;
+  return raft::ReachedByQuorum(
+             facts.configuration,
+             [&](raft::NodeId id) -> uint64_t {
+               const auto other = facts.others.find(id);
+               return other != facts.others.end() && holds(other->second) ? 1 : 0;
+             },
+             raft::PartnerOf(facts.configuration, facts.self)) > 0;
 }
 
 bool IsMuchFaster(std::optional<Duration> other, Duration own) {
@@ -101,8 +105,7 @@ std::set<MemberLink> FindBrokenLinks(const std::map<raft::NodeId, Hearing>& memb
   for (const auto& [id, hearing] : members) {
     for (const raft::NodeId other : hearing.unreached) {
       const bool is_reached = std::ranges::any_of(members, [other](const auto& third) {
-        return third.first != other && third.second.is_witness &&
-               std::ranges::count(third.second.unreached, other) == 0;
+        return third.first != other && third.second.can_tell && std::ranges::count(third.second.unreached, other) == 0;
       });
       if (is_reached) links.insert(std::minmax(id, other));
     }

@@ -58,7 +58,7 @@ Ailment Diagnose(const ProgressFacts& facts, MonotonicTime now);
 
 struct Hearing {
   std::vector<raft::NodeId> unreached;  // as in ReportProgress
-  bool is_witness = false;              // it has run for long enough to miss every member that is off
+  bool can_tell = false;                // it has run for long enough to miss every member that is off
 };
 // `members`: those with a recent report.
 std::set<MemberLink> FindBrokenLinks(const std::map<raft::NodeId, Hearing>& members);

@@ -12,10 +12,17 @@
 #include "server/members/find_member.h"
 #include "server/voters/availability.h"
 #include "server/voters/choose.h"
+#include "server/voters/pair.h"
 #include "storage/cluster/move_rows.h"
 
 namespace regent::server {
 namespace {
+
+std::string WhyNoVote(const VotersView& view, const MemberView& member) {
+  const bool waits_for_pact = member.ready && view.pact == Pact::kNone && ChoosePair(view).has_value();
+  return std::string(waits_for_pact ? "two members vote only while both can use the witness, and are equally fit"
+                                    : Text(FindWhyNot(view, member.id)));
+}
 
 MemberState StateOfSpare(const SpareReports::Judgement& judgement) {
   if (!judgement.responds) return MemberState::kUnreachable;
@@ -65,6 +72,19 @@ std::set<MemberLink> ShownLinks(const OwnProgress& progress, const MemberReports
   return links;
 }
 
+WitnessStatus ReadWitness(const storage::WitnessRecord& record, const MemberReports& reports,
+                          const ClusterStatus& status) {
+  WitnessStatus witness{.to = record.to, .problems = {}, .is_passed_over = status.lacks_writes};
+  for (const MemberStatus& member : status.members) {
+    const std::optional<ReportWitness> report = reports.Judge({member.id}).witness();
+    if (!report.has_value() || report->id != record.id || member.state == MemberState::kUnreachable) continue;
+    if (!report->problem.empty()) witness.problems[member.id] = report->problem;
+    if (report->holds_up_clients) witness.held_up_by = member.id;
+    witness.is_passed_over |= member.id == status.member_id && report->has_lost;
+  }
+  return witness;
+}
+
 }  // namespace
 
 ClusterStatus StatusReader::Read() const {
@@ -100,6 +120,8 @@ ClusterStatus StatusReader::Read() const {
   status.lacks_writes = status.lacks_writes || parts_.history.is_overtaken();
   AddBackups(cluster->settings, status);
   AddCopies(parts_.reports, status);
+  if (cluster->witness.has_value()) status.witness = ReadWitness(*cluster->witness, parts_.reports, status);
+  status.has_pact = view.pact != Pact::kNone;
   status.event_guard = ReadEventGuard(parts_.replica, cluster->settings, status.quota_bytes);
   if (parts_.replica.options.archive_status) status.archive = parts_.replica.options.archive_status();
   if (const auto record = parts_.replica.seams.state_machine.move_record()) {
@@ -126,12 +148,12 @@ MemberStatus StatusReader::StatusOf(const ClusterView& cluster, const VotersView
           .lost = member.lost,
           .slow = member.slow,
           .drained = member.drained,
-          .stoppable = IsStoppable(view, member.id),
+          .stoppable = IsStoppable(view, member.id) || EitherMayFail(view),
           .silence = std::chrono::duration_cast<std::chrono::milliseconds>(judgement.silence),
           .behind = judgement.behind,
           .log = judgement.log,
           .step = member.step,
-          .why_not = member.votes ? "" : std::string(Text(FindWhyNot(view, member.id))),
+          .why_not = member.votes ? "" : WhyNoVote(view, member),
           .version = details.version,
           .data_bytes = details.data_bytes,
           .free_bytes = details.free_bytes,

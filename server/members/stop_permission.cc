@@ -15,6 +15,7 @@ StopPermission::StopPermission(Loop& loop, Transport& transport, const NodeOptio
 
 void StopPermission::Await(Loop::Task may_stop) {
   may_stop_ = std::move(may_stop);
+  has_asked_ = true;
   asked_at_ = loop_.Now();
   Tick();
 }

@@ -15,6 +15,9 @@
 // kills a pod after 30 s. It does not ask at all if healing is off, if it is no voter or the only one, or if there is no
 // quorum that it could keep.
 //
+// With a witness and fewer than three voters, even the only voter waits until another running member has taken over its vote
+// (server/voters/pair.h).
+//
 // Owner: the raft loop.
 #pragma once
 
@@ -51,6 +54,7 @@ class StopPermission {
 
   // `may_stop` runs on this loop, at once or later. Call it once.
   void Await(Loop::Task may_stop);
+  bool has_asked() const { return has_asked_; }
   void Tick();
   void OnRequest(raft::NodeId from, const StopRequest& request);
   void OnAnswer(const StopAnswer& answer);
@@ -66,6 +70,7 @@ class StopPermission {
   const uint64_t number_;  // tells the answers to this process from those to an earlier one
   const Events events_;
   Loop::Task may_stop_;  // null: this member is not waiting
+  bool has_asked_ = false;
   MonotonicTime asked_at_;
   std::map<raft::NodeId, MonotonicTime> refused_;  // members whose last request was refused, and when
 };

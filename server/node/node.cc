@@ -52,7 +52,8 @@ Node::Node(NodeSeams seams, NodeOptions options, NodeStart start)
       membership_(replica_, proposer_, leadership_, std::move(start.named),
                   {.on_changed = [this] { DecideLocal(); },
                    .problem = [this] { return scrub_.problem(); },
-                   .copies = [this] { return snapshots_.Progress(); }}),
+                   .copies = [this] { return snapshots_.Progress(); },
+                   .witness = [this] { return witness_.Describe(); }}),
       arrival_(replica_, membership_.directory, [this] { OnReady(); }),
       space_alarm_(replica_, proposer_, membership_.directory, membership_.reports),
       space_keeper_(replica_, proposer_, membership_.directory, membership_.reports, leadership_),
@@ -72,7 +73,8 @@ Node::Node(NodeSeams seams, NodeOptions options, NodeStart start)
               seams_.transport, replica_.driver, replica_.applier, options_.mutants,
               [this](api::FormatRaiseRequest raise, auto done) {
                 proposer_.ProposeOwn(std::move(raise), replica_.driver.term(), std::move(done));
-              }) {
+              }),
+      witness_(replica_, membership_, ~seams.seed) {
   leadership_.Add({.start = [this](raft::Term term) { leases_.keeper().Lead(term); },
                    .stop = [this] { leases_.keeper().Follow(); }});
   leadership_.Add({.start = [this](raft::Term) { space_alarm_.Review(); }});
@@ -136,6 +138,7 @@ void Node::Start(Loop::Task ready) {
 
 void Node::OnTick() {
   leases_.Tick(membership_.reports.LeasesMax());
+  witness_.Tick();
   membership_.Tick();
   space_alarm_.Review();
   space_keeper_.Tick();

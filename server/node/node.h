@@ -7,7 +7,7 @@
 //      the options say so, the node then compares its data with that of the others first (data_comparison.h).
 //   3. AwaitPermission. `may_stop` runs when the others keep their quorum without this member, or after a while.
 //   4. Stop. `stopped` runs when everything is drained and flushed and the log has its final mark.
-//   5. The owner ends the loops, the background pool last, and then destroys the node.
+//   5. The owner ends the loops, the background pool last, stops the witness, and then destroys the node.
 //
 // Before it is ready, a node answers Status. It also answers serializable reads and the member list if it has caught up
 // before, once it has applied everything that clients had seen from it (arrival.h). All other calls wait for a leader
@@ -46,6 +46,7 @@
 #include "server/replica/replica.h"
 #include "server/replica/snapshot_exchange.h"
 #include "server/watch/watch_hub.h"
+#include "server/witness/witness.h"
 
 namespace regent::server {
 
@@ -126,6 +127,7 @@ class Node final : public api::Backend {
 
   const Directory& directory() const { return membership_.directory; }
   OtherHistories& other_histories() { return membership_.other_histories; }
+  Witness& witness() { return witness_; }
   ClusterControl& control() { return membership_; }
   void Join(JoinRequest request, JoinDone done) { membership_.joining.Join(std::move(request), std::move(done)); }
   void OnSpareReport(std::string key, SpareReport report, SpareDone done) {
@@ -179,6 +181,7 @@ class Node final : public api::Backend {
   SnapshotExchange snapshots_;
   QuorumWatch quorum_watch_;
   CommandFormat format_;
+  Witness witness_;
 };
 
 }  // namespace regent::server

@@ -6,6 +6,7 @@
 #include "api/contract/errors.h"
 #include "raft/configuration.h"
 #include "raft/planted_bug.h"
+#include "raft/quorum.h"
 #include "server/members/event_guard.h"
 #include "server/node/node.h"
 #include "storage/cluster/healing_records.h"
@@ -45,6 +46,12 @@ api::Done<api::WriteResult> AfterPurge(Replica& replica, api::Revision revision,
     if (!result.ok()) return done(std::move(result));
     replica.purger.AnswerWhenPurged(revision, *std::move(result), std::move(done));
   };
+}
+
+bool MayDiffer(const std::vector<api::AlarmMember>& alarms, uint64_t member) {
+  return std::ranges::any_of(alarms, [member](const api::AlarmMember& alarm) {
+    return alarm.alarm == api::AlarmType::kCorrupt && (alarm.member_id == member || alarm.member_id == kWholeCluster);
+  });
 }
 
 }  // namespace
@@ -221,7 +228,9 @@ void Node::Step(raft::Message message) {
         !raft::IsMember(replica_.driver.configuration(), message.from)) {
       return;
     }
-    if (membership_.history.Admits(message)) replica_.driver.Step(std::move(message));
+    if (!membership_.history.Admits(message)) return;
+    witness_.OnMessage(message);
+    replica_.driver.Step(std::move(message));
   });
 }
 
@@ -243,6 +252,7 @@ void Node::OnNote(raft::NodeId from, PeerNote note) {
     if (const auto* request = std::get_if<CopyRequest>(&note)) OnCopyRequest(from, *request);
     if (const auto* end = std::get_if<SnapshotEnd>(&note); end != nullptr && !end->installed) scrub_.Hurry();
     if (std::holds_alternative<OfferToLead>(note) && options_.on_offer_to_lead) options_.on_offer_to_lead(from.value);
+    witness_.OnNote(from, note);
     comparison_.OnNote(from, note);
     leases_.OnNote(from, note);
     snapshots_.OnNote(from, note);
@@ -251,12 +261,7 @@ void Node::OnNote(raft::NodeId from, PeerNote note) {
 
 void Node::OnCopyRequest(raft::NodeId from, const CopyRequest& request) {
   membership_.reports.OnWaiting(from, request.problem);
-  const std::shared_ptr<const ClusterView> cluster = directory().view();
-  const bool may_differ =
-      std::any_of(cluster->alarms.begin(), cluster->alarms.end(), [this](const api::AlarmMember& alarm) {
-        return alarm.alarm == api::AlarmType::kCorrupt &&
-               (alarm.member_id == options_.member_id || alarm.member_id == kWholeCluster);
-      });
+  const bool may_differ = MayDiffer(directory().view()->alarms, options_.member_id);
   if (!may_differ && scrub_.problem().empty() && !replica_.stopping.load()) snapshots_.OnCopyRequest(from, request);
 }
 
@@ -265,10 +270,7 @@ void Node::OnLeftBehind(raft::NodeId by, raft::LogEnd continued_from) {
       [this, by, continued_from] { membership_.left_behind.OnRefused({.by = by, .continued_from = continued_from}); });
 }
 
-bool Node::VotesAlone() const {
-  const raft::Configuration& configuration = replica_.driver.configuration();
-  return configuration.voters == std::vector{raft::NodeId{options_.member_id}} && configuration.outgoing_voters.empty();
-}
+bool Node::VotesAlone() const { return raft::IsSoleVoter(replica_.driver.configuration(), {options_.member_id}); }
 
 void Node::OnRemoved() {
   seams_.raft_loop.Post([this] {

@@ -67,7 +67,8 @@ void SpaceAlarm::Review() {
     ++with_space;
     has_successor = has_successor || (id != self && reports_.Judge(id).able);
   }
-  const bool full = !voters.empty() && with_space <= voters.size() / 2;
+  const bool full =
+      !voters.empty() && with_space <= (replica_.driver.configuration().pact != 0 ? 0 : voters.size() / 2);
   disks_are_full_.store(full);
   const bool leads = replica_.driver.role() == raft::Role::kLeader && !replica_.stopping.load();
   const bool was_raised = std::exchange(raised_for_disks_, leads && full && MayRaise());

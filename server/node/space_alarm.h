@@ -6,7 +6,7 @@
 //
 // Full disks do the same, whatever the quota says, but only when the voters with space are no majority: an alarm stops all
 // writes of the cluster. Until then, a leader with a full disk transfers its leadership. A voter that has not reported yet
-// counts as having space. With healing on, the alarm ends by itself (space_keeper.h); otherwise the operator disarms it.
+// counts as having space. Of two voters with a pact, one suffices, because it takes over. With healing on, the alarm ends by itself (space_keeper.h); otherwise the operator disarms it.
 //
 // Owner: the raft loop, except where a function says otherwise.
 #pragma once

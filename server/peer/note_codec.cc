@@ -41,6 +41,9 @@ enum class NoteKind : uint8_t {
   kReportWithCopies,
   kOfferToLead,
   kReportWithProgress,
+  kReportWithWitness,
+  kBucketProbe,
+  kProbeAnswer,
 };
 
 // ---- encoding ------------------------------------------------------------------------------------------------------
@@ -140,11 +143,12 @@ struct NoteWriter {
     const bool has_offer = note.details.has_value() && note.details->offer.has_value();
     const bool has_copies = has_offer && !note.details->copies.empty();
     const bool has_progress = has_offer && note.details->progress.has_value();
-    AppendEnum(out, has_progress               ? NoteKind::kReportWithProgress
-                    : has_copies               ? NoteKind::kReportWithCopies
-                    : has_offer                ? NoteKind::kReportWithOffer
-                    : note.details.has_value() ? NoteKind::kDetailedReport
-                                               : NoteKind::kMemberReport);
+    AppendEnum(out, has_progress && note.details->witness.has_value() ? NoteKind::kReportWithWitness
+                    : has_progress                                    ? NoteKind::kReportWithProgress
+                    : has_copies                                      ? NoteKind::kReportWithCopies
+                    : has_offer                                       ? NoteKind::kReportWithOffer
+                    : note.details.has_value()                        ? NoteKind::kDetailedReport
+                                                                      : NoteKind::kMemberReport);
     for (const uint64_t number : {note.leader.value, note.last_term.value, note.last_index.value, note.applied.value,
                                   static_cast<uint64_t>(note.step.count())}) {
       AppendVarint(out, number);
@@ -186,6 +190,30 @@ struct NoteWriter {
     AppendVarint(out, details.progress->unreached.size());
     for (const raft::NodeId id : details.progress->unreached) AppendVarint(out, id.value);
     AppendText(out, details.progress->padding);
+    if (details.witness.has_value()) Append(*details.witness);
+  }
+  void Append(const ReportWitness& witness) const {
+    AppendVarint(out, witness.id);
+    AppendEnum(out, witness.has_checked_in);
+    AppendVarint(out, witness.partners.size());
+    for (const raft::NodeId id : witness.partners) AppendVarint(out, id.value);
+    AppendVarint(out, witness.spent_pact);
+    for (const bool flag : {witness.has_lost, witness.is_leaving, witness.holds_up_clients}) AppendEnum(out, flag);
+    AppendText(out, witness.problem);
+  }
+  void operator()(const BucketProbe& note) const {
+    AppendEnum(out, NoteKind::kBucketProbe);
+    AppendVarint(out, note.number);
+    AppendEnum(out, note.kind);
+    AppendText(out, note.access);
+    AppendVarint(out, note.object);
+    AppendText(out, note.bytes);
+  }
+  void operator()(const ProbeAnswer& note) const {
+    AppendEnum(out, NoteKind::kProbeAnswer);
+    AppendVarint(out, note.number);
+    AppendEnum(out, note.has_failed);
+    AppendText(out, note.text);
   }
   void operator()(const CopyRequest& note) const {
     AppendEnum(out, NoteKind::kCopyRequest);
@@ -314,6 +342,11 @@ struct NoteReader {
         EnumByte(Ailment::kCutOff), Time(), std::chrono::seconds(Hash()), Varint(), Members(), Text()};
     return report;
   }
+  MemberReport ReportWithWitness() {
+    MemberReport report = ReportWithProgress();
+    report.details->witness = {Hash(), Flag(), Members(), Varint(), Flag(), Flag(), Flag(), Text()};
+    return report;
+  }
   std::vector<raft::NodeId> Members() {
     std::vector<raft::NodeId> ids;
     const uint64_t count = rest.Varint();
@@ -326,7 +359,7 @@ struct NoteReader {
 
 PeerNote ReadNote(NoteReader& reader) {
   // The elements of a braced list are evaluated in order.
-  switch (reader.EnumByte(NoteKind::kReportWithProgress)) {
+  switch (reader.EnumByte(NoteKind::kProbeAnswer)) {
     case NoteKind::kForwardedWrites:
       return ForwardedWrites{.commands = reader.Texts()};
     case NoteKind::kWriteRefused:
@@ -360,6 +393,13 @@ PeerNote ReadNote(NoteReader& reader) {
       return reader.ReportWithCopies(1);
     case NoteKind::kReportWithProgress:
       return reader.ReportWithProgress();
+    case NoteKind::kReportWithWitness:
+      return reader.ReportWithWitness();
+    case NoteKind::kBucketProbe:
+      return BucketProbe{reader.Varint(), reader.EnumByte(BucketProbe::Kind::kDelete), reader.Text(), reader.Varint(),
+                         reader.Text()};
+    case NoteKind::kProbeAnswer:
+      return ProbeAnswer{reader.Varint(), reader.Flag(), reader.Text()};
     case NoteKind::kCopyRequest:
       return CopyRequest{.base = {{reader.Position()}, {reader.Position()}}, .problem = reader.Text()};
     case NoteKind::kOfferToLead:

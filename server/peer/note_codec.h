@@ -30,6 +30,10 @@
 //   offer to lead     18:                         only members that read command format 11 know this note
 //   report with progress 19: as 17, where count may be 0, then ailment:b store_wait:v uptime:v leases_max:v count:v unreached:v* padding:t
 //                        in microseconds and seconds; only members that read command format 13 know this note
+//   report with witness 20: as 19, then id:v has_checked_in:b count:v partner:v* spent_pact:v has_lost:b is_leaving:b holds_up:b problem:t
+//                        only members that read command format 14 know this note and the next ones
+//   bucket probe      21: number:v kind:b access:t object:v bytes:t
+//   probe answer      22: number:v has_failed:b text:t
 //
 // Example: a write with the sequence number 300 was refused with Unavailable, "no": 02 ac 02 0e 02 6e 6f
 #pragma once

@@ -22,6 +22,7 @@ KnownHistory MakeKnownHistory(const std::optional<raft::Entry>& configuration,
   KnownHistory history{.mark = {.entry = {configuration->term, configuration->index}},
                        .left_behind = std::move(left_behind)};
   for (const raft::NodeId voter : decoded->configuration.voters) history.mark.voters += Random(voter.value).Next();
+  history.mark.voters += decoded->configuration.pact;
   for (const auto& [id, end] : history.left_behind) {
     history.mark.recovered_in = std::max(history.mark.recovered_in, end.term);
     history.mark.left_behind += Random(id ^ Random(end.index.value).Next()).Next();

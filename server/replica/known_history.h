@@ -23,7 +23,7 @@ namespace regent::server {
 // A place in a history. It consists of committed facts, so it never falls within one history.
 struct HistoryMark {
   raft::LogEnd entry;        // the last applied configuration entry; zero: unknown
-  uint64_t voters = 0;       // a digest of the voters in that entry
+  uint64_t voters = 0;       // a digest of the voters and the pact in that entry
   raft::Term recovered_in;   // of the entry from which the last `regent recover` continued; zero: there was none
   uint64_t left_behind = 0;  // a digest of KnownHistory::left_behind, which differs for each recovery
   bool operator==(const HistoryMark&) const = default;

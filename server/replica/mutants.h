@@ -2,11 +2,22 @@
 // Never set in production.
 #pragma once
 
+#include <compare>
+
 #include "raft/options.h"
 #include "server/voters/mutants.h"
 #include "server/watch/mutants.h"
 
 namespace regent::server {
+
+// Of server/witness/race.h.
+struct RaceMutants {
+  bool timeout_wins = false;
+  bool lead_of_one_wins = false;
+  bool put_is_not_awaited = false;
+  bool failed_get_is_absent = false;
+  auto operator<=>(const RaceMutants&) const = default;
+};
 
 struct NodeMutants {
   bool repeats_unknown_write = false;  // a forwarding node does not ask what has become of it
@@ -74,6 +85,9 @@ struct NodeMutants {
   bool counts_overloaded = false;       // voters whose work hangs count for high availability
   bool renews_past_checkpoint = false;  // a renewal leaves the lease's checkpoint as it is
   bool makes_no_checkpoint = false;
+  bool ignores_check_ins = false;
+  bool follows_term_below_check_in = false;
+  RaceMutants race;
   VotersMutants voters;
   raft::CoreMutants core;
   WatchMutants watch;

@@ -21,7 +21,9 @@
 #include "server/runtime/loop.h"
 #include "server/runtime/metrics.h"
 #include "server/runtime/response_memory.h"
+#include "server/runtime/stoppable_loop.h"
 #include "server/watch/watch_hub.h"
+#include "storage/archive/bucket.h"
 #include "storage/disk/applied_file.h"
 #include "storage/disk/newest_format.h"
 #include "storage/disk/reserve_file.h"
@@ -38,6 +40,12 @@ struct ComparisonOptions {
   Duration compaction_interval{0};  // it looks this often for a new compaction, and then compares; 0: never
   bool at_start = false;            // a member that starts with data compares itself before it serves clients
   Duration healing_interval{0};     // instead of an `interval` of 0, while healing is on
+};
+
+// The seams of server/witness. They are called only once the cluster has a witness, or tests one.
+struct WitnessOptions {
+  std::function<std::unique_ptr<storage::Bucket>(const std::string& access)> open_bucket;  // see storage::WitnessRecord
+  std::function<std::unique_ptr<StoppableLoop>(const std::string& name)> new_loop;         // for tasks that block
 };
 
 struct NodeOptions {
@@ -85,6 +93,7 @@ struct NodeOptions {
       std::chrono::seconds(20);   // a write of the log or a read of the store that takes longer ends the process
   size_t lease_revokes_max = 32;  // leases revoked by one command
   ComparisonOptions comparison;
+  WitnessOptions witness;
   Duration scrub_interval{0};  // server/node/scrub.h; 0: never
   Duration repair_delay{0};    // for this long after the start, another process would postpone a repair
   std::shared_ptr<ResponseMemory> response_memory = std::make_shared<ResponseMemory>();

@@ -108,6 +108,19 @@ struct ReportProgress {
   bool operator==(const ReportProgress&) const = default;
 };
 
+// The part of a report that a member sends while it has a witness (server/witness/witness.h).
+struct ReportWitness {
+  uint32_t id = 0;                          // of the witness whose setting it has flushed
+  bool has_checked_in = false;              // at its last attempt
+  std::vector<raft::NodeId> partners = {};  // with which it could race
+  uint64_t spent_pact = 0;                  // the last one for which it may have bid
+  bool has_lost = false;                    // its present pact
+  bool is_leaving = false;                  // it waits for permission to stop, or has it
+  bool holds_up_clients = false;            // server/members/own_progress.h
+  std::string problem = {};                 // with the bucket; empty: none
+  bool operator==(const ReportWitness&) const = default;
+};
+
 // The part of a report that only members know which read command format 3.
 struct ReportDetails {
   // For server/members/history_guard.h:
@@ -128,6 +141,8 @@ struct ReportDetails {
   // The transfers that it sends or receives. Only with an offer, and for members that read command format 9.
   std::vector<CopyProgress> copies = {};
   std::optional<ReportProgress> progress = std::nullopt;  // only with an offer
+  std::optional<ReportWitness> witness =
+      std::nullopt;  // only with progress, and for members that read command format 14
   bool operator==(const ReportDetails&) const = default;
 };
 inline constexpr size_t kProblemBytesMax = 500;
@@ -194,8 +209,27 @@ struct OfferToLead {
   bool operator==(const OfferToLead&) const = default;
 };
 
+// To any member that reads command format 14: one request to a bucket (server/witness/bucket_trial.h).
+struct BucketProbe {
+  enum class Kind : uint8_t { kGet = 0, kPut = 1, kDelete = 2 };
+  uint64_t number = 0;  // random
+  Kind kind = Kind::kGet;
+  std::string access;  // as in storage::WitnessRecord
+  uint64_t object = 0;
+  std::string bytes;
+  bool operator==(const BucketProbe&) const = default;
+};
+
+// Reply.
+struct ProbeAnswer {
+  uint64_t number = 0;
+  bool has_failed = false;
+  std::string text;  // the cause of the failure, or the object; empty if it is absent
+  bool operator==(const ProbeAnswer&) const = default;
+};
+
 using PeerNote = std::variant<ForwardedWrites, WriteRefused, LeaseQuestion, LeaseAnswer, SnapshotOffer, SnapshotFetch,
                               SnapshotPiece, SnapshotEnd, MemberReport, StopRequest, StopAnswer, HashQuestion,
-                              HashAnswer, CopyRequest, OfferToLead>;
+                              HashAnswer, CopyRequest, OfferToLead, BucketProbe, ProbeAnswer>;
 
 }  // namespace regent::server

@@ -311,6 +311,12 @@ void RaftDriver::SetFloor(raft::LogEnd floor) {
   if (!silent_) core_.SetFloor(floor);
 }
 
+void RaftDriver::Win(uint64_t pact) {
+  if (silent_) return;
+  core_.Win(pact);
+  Turn();
+}
+
 void RaftDriver::Step(raft::Message message) {
   if (silent_) return;
   const raft::NodeId from = message.from;
@@ -415,12 +421,16 @@ void RaftDriver::Tick() {
   WatchTransfer();
   gate_.Tick();
   events_.on_tick();
-  if (core_.leader() != raft::kNobody) {
-    ticks_without_leader_ = 0;
-  } else if (++ticks_without_leader_ == 3 * CoreOptionsOf(options_).election_ticks && options_.on_leader_lost) {
-    options_.on_leader_lost();
-  }
-  if (ticks_without_leader_ == 0 || ticks_without_leader_ > CoreOptionsOf(options_).election_ticks)
+  CountTicksWithoutLeader();
+}
+
+// With a pact, a race comes before the election.
+void RaftDriver::CountTicksWithoutLeader() {
+  const uint32_t election = CoreOptionsOf(options_).election_ticks;
+  const uint32_t race = core_.configuration().pact != 0 ? 3 * election : 0;
+  ticks_without_leader_ = core_.leader() != raft::kNobody ? 0 : ticks_without_leader_ + 1;
+  if (ticks_without_leader_ == 3 * election + race && options_.on_leader_lost) options_.on_leader_lost();
+  if (ticks_without_leader_ == 0 || ticks_without_leader_ > election + race)
     had_leader_lately_.store(ticks_without_leader_ == 0);
 }
 

@@ -100,8 +100,11 @@ class RaftDriver {
   void SetFloor(raft::LogEnd floor);
   void StepDown() { core_.StepDown(); }
   void LearnCommitted(raft::LogEnd entry) { core_.LearnCommitted(entry); }
+  bool has_won() const { return core_.has_won(); }
+  bool WouldLeadByWin() const { return !silent_ && core_.WouldLeadByWin(); }
   bool Contradicts(const raft::Message& message) const { return core_.Contradicts(message); }
   void OnReport(raft::NodeId from) { leader_watch_.AfterReport(from); }
+  void Win(uint64_t pact);
   void PeerGone(raft::NodeId peer);
   void OnForwarded(raft::NodeId from, ForwardedWrites writes);
   void OnRefused(const WriteRefused& refused);
@@ -149,7 +152,9 @@ class RaftDriver {
   uint64_t last_index() const { return last_index_.load(std::memory_order_relaxed); }
   uint64_t term() const { return term_.load(std::memory_order_relaxed); }
   uint64_t leader() const { return leader_.load(std::memory_order_relaxed); }
-  bool had_leader_lately() const { return had_leader_lately_.load(); }  // within an election timeout
+  bool had_leader_lately() const {
+    return had_leader_lately_.load();
+  }  // within an election timeout, or the time of a race
 
  private:
   void TakeIntake();
@@ -172,6 +177,7 @@ class RaftDriver {
   void ReportApplied();
   void ReviewWaiting();
   void Tick();
+  void CountTicksWithoutLeader();
   void WatchHeartbeats();
   void Publish();
   Position PositionOf(raft::Index index) const { return {.index = index, .term = core_.TermAt(index)}; }

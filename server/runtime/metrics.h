@@ -138,6 +138,10 @@ struct Metrics {
                                     "1 if a hash or a compared read differed from etcd's."};
   Single<Gauge> regent_move_warnings{registry, "regent_move_warnings", "How many warnings regent move status shows."};
 
+  Single<Gauge> regent_witness_enabled{registry, "regent_witness_enabled", "1 if the cluster has a witness."};
+  Single<Gauge> regent_witness_failing{registry, "regent_witness_failing",
+                                       "1 if this member cannot use the witness's bucket."};
+
   // ---- the archive (server/members/archive_status.h) -------------------------------------------------------------------
   Single<Gauge> regent_archive_enabled{registry, "regent_archive_enabled", "1 if the cluster has an archive."};
   Single<Gauge> regent_archive_restorable{registry, "regent_archive_restorable",

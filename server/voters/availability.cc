@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "raft/planted_bug.h"
+#include "server/voters/pair.h"
 
 namespace regent::server {
 namespace {
@@ -66,7 +67,8 @@ std::map<std::string, bool> FindSurvivableZones(const VotersView& view) {
     const std::string& zone = candidate.zone;
     if (zone.empty() || zones.contains(zone)) continue;
     const auto able = [&zone](const MemberView& member) { return member.able && member.zone != zone; };
-    zones[zone] = CanElect(view, Votes, able);
+    const auto remains = [&able](const MemberView& member) { return member.votes && able(member); };
+    zones[zone] = EitherMayFail(view) ? std::ranges::any_of(view.members, remains) : CanElect(view, Votes, able);
   }
   return zones;
 }

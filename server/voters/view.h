@@ -40,12 +40,28 @@ struct MemberView {
   bool has_room = true;        // for a copy
   bool may_be_spare = false;   // its program and its settings allow that
   bool is_overloaded = false;  // ailment.h
+  // For pair.h:
+  bool is_leaving = false;  // it wants to stop
+  bool is_damaged = false;
+  bool knows_voters = false;  // its log has the observer's term and configuration
+  bool holds_up_clients = false;
+  std::vector<raft::NodeId> partners = {};  // with which it could race at the cluster's witness
+};
+
+enum class Pact : uint8_t {
+  kNone,
+  kChanging,  // a change of the voters that involves it is not committed yet
+  kSound,
+  kSpent,  // a member may have bid for it, or its witness is stopped
+  kWon,    // by the observer
 };
 
 struct VotersView {
   std::vector<MemberView> members;  // by id, ascending
   raft::NodeId leader;              // kNobody: unknown
   size_t voters_max = 3;            // how many voters the operator wants
+  bool has_witness = false;         // and healing is on
+  Pact pact = Pact::kNone;
 };
 
 }  // namespace regent::server

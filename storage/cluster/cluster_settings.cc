@@ -7,6 +7,7 @@
 #include "absl/strings/escaping.h"
 #include "api/contract/hexadecimal.h"
 #include "api/contract/limits.h"
+#include "storage/cluster/witness_record.h"
 #include "storage/disk/formats.h"
 #include "storage/disk/hex.h"
 
@@ -242,6 +243,8 @@ std::optional<uint64_t> MemberOfSetting(std::string_view name) {
 
 absl::Status CheckSetting(const api::SettingRequest& setting) {
   if (MayChangeRecord(setting)) return absl::OkStatus();
+  if (setting.name == api::kWitnessSetting && (setting.value.empty() || ParseWitnessRecord(setting.value).has_value()))
+    return absl::OkStatus();
   const SettingRule* const rule = FindSettingRule(setting.name);
   if (rule == nullptr) return NoSuchSetting(setting.name);
   if (IsOfMembers(*rule) && !MemberOfSetting(setting.name).has_value()) {
@@ -262,6 +265,7 @@ absl::Status CheckOperatorSetting(const api::SettingRequest& setting) {
 
 uint8_t FormatOfSetting(std::string_view name) {
   if (const SettingRule* const rule = FindSettingRule(name)) return rule->format;
+  if (name == api::kWitnessSetting) return kWitnessFormat;
   if (name == kWriteFenceRecord) return kNamedWritesFormat;
   return IsHealingRecord(name) ? kRepairsFormat : kFirstSettingFormat;
 }

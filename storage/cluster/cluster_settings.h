@@ -21,7 +21,7 @@
 //   archive-metered   on, off                 off      on: the cluster downloads nothing to verify it
 //   archive-proxy     http://HOST:PORT        not set  replaces the proxy of the site file
 //
-// healing_records.h lists further names in the same rows.
+// healing_records.h and witness_record.h list further names in the same rows.
 //
 // ID is the ID of a member or a spare as etcdctl prints it: hexadecimal, in lower case, without leading zeros.
 #pragma once
@@ -106,7 +106,7 @@ std::optional<uint64_t> MemberOfSetting(std::string_view name);
 // value, which removes a setting, is always valid.
 //
 // Apply refuses a setting by these rules, so they are a part of the command format (command.h): if members had
-// different rules, their stores would differ. The rules also limit the rows: to eleven, and six for each node.
+// different rules, their stores would differ. The rules also limit the rows: to thirteen, and six for each node.
 absl::Status CheckSetting(const api::SettingRequest& setting);
 // The same for a setting that an operator names. It also refuses the settings and records that members maintain themselves.
 absl::Status CheckOperatorSetting(const api::SettingRequest& setting);

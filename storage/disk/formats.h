@@ -34,6 +34,7 @@ inline constexpr uint8_t kRowFormat = 1;                 // storage/engine/keys.
 // 11: the note in which a voter offers to lead, because it reaches the archive.
 // 12: the names of forwarded writes, and their fence.
 // 13: reports with a member's progress; the checkpoints of leases.
+// 14: the witness: its setting, configurations with a pact, and its notes and reports.
 inline constexpr uint8_t kRepairsFormat = 3;
 inline constexpr uint8_t kAuthFormat = 4;
 inline constexpr uint8_t kSparesFormat = 5;
@@ -49,12 +50,17 @@ inline constexpr uint8_t kOffersFormat = 11;
 inline constexpr uint8_t kNamedWritesFormat = 12;
 inline constexpr uint8_t kProgressFormat = 13;
 inline constexpr uint8_t kLeaseCheckpointsFormat = 13;
-inline constexpr uint8_t kCommandFormatNewest = 13;
+inline constexpr uint8_t kWitnessFormat = 14;
+inline constexpr uint8_t kCommandFormatNewest = 14;
 
 inline constexpr std::string_view kBackupFormat = "format 1\n";  // storage/backup/backup_folder.h
 
 inline constexpr std::string_view kArchiveMagic = "RGA1";  // storage/archive/seal.h, with names.h and records.h
 inline constexpr std::string_view kSiteFileFormat = "regent archive 1";  // server/bucket/site_file.h
+
+inline constexpr uint8_t kWitnessRecordFormat = 1;                         // storage/cluster/witness_record.h
+inline constexpr std::string_view kCheckInFormat = "regent check-in 1\n";  // server/witness/objects.h
+inline constexpr std::string_view kBidFormat = "regent bid 1\n";           // likewise
 
 // server/peer/hello.h. 2: hellos and member lists have an origin. Only programs that read kSparesFormat meet spares.
 inline constexpr uint16_t kPeerVersionMin = 1;

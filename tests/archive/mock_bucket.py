@@ -50,11 +50,11 @@ class MockBucket(http.server.ThreadingHTTPServer):
     """
     request_queue_size = 128
 
-    def __init__(self, folder):
-        super().__init__(("127.0.0.1", free_ports(1)[0]), Handler)
+    def __init__(self, folder, address=None):
+        super().__init__(address or ("127.0.0.1", free_ports(1)[0]), Handler)
         self.stored, self.cold, self.is_sorted, self.delay = {}, set(), True, 0
         self.before = self.after = lambda request: None
-        self.endpoint, self.credentials = f"http://127.0.0.1:{self.server_port}", folder / "credentials"
+        self.endpoint, self.credentials = f"http://{self.server_address[0]}:{self.server_port}", folder / "credentials"
         self.credentials.write_text("AWS_ACCESS_KEY_ID=mock-id\nAWS_SECRET_ACCESS_KEY=mock-secret\n")
         threading.Thread(target=self.serve_forever, daemon=True).start()
 

@@ -84,7 +84,7 @@ def recovered_beside_later_history(options):
 
 
 def recovered_while_still_listed(options):
-    """The later history has no witness but the recovered nodes themselves, which it still lists as members."""
+    """The later history is known only to the recovered nodes themselves, which it still lists as members."""
     with unvisited(options, "recovered_while_still_listed", 7) as site:
         old, new, spare = replace_all_voters(site)
         site.switch_off(spare)

@@ -15,7 +15,7 @@ using ::testing::IsEmpty;
 
 TEST(DescribeTest, AdvisesWhatMakesTheClusterHighlyAvailable) {
   EXPECT_EQ(AdviceText(OneNode()), "add two more machines");
-  EXPECT_EQ(AdviceText(TwoNodes()), "add a third machine");
+  EXPECT_EQ(AdviceText(TwoNodes()), "add a third machine, or a witness: regent witness start");
   EXPECT_EQ(AdviceText(ThreeNodes()), "");
   EXPECT_EQ(AdviceText(OneLost()), "start n2 again, or add another machine");
   EXPECT_EQ(AdviceText(HealingOff()), "let the cluster choose its voters: regent set healing=on");

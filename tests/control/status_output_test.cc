@@ -33,7 +33,8 @@ TEST(StatusTextTest, ShowsWhoVotesAndWhatMayFail) {
 
 TEST(StatusTextTest, SaysWhatToDoWithoutHighAvailability) {
   EXPECT_THAT(StatusText(OneNode(), kNow), StartsWith("Highly available: no (add two more machines)\n"));
-  EXPECT_THAT(StatusText(TwoNodes(), kNow), StartsWith("Highly available: no (add a third machine)\n"));
+  EXPECT_THAT(StatusText(TwoNodes(), kNow),
+              StartsWith("Highly available: no (add a third machine, or a witness: regent witness start)\n"));
   EXPECT_THAT(StatusText(NoQuorum(), kNow),
               StartsWith("Highly available: no. There is no quorum, so all writes fail.\nWhat to do: start n2 or n3"));
   EXPECT_THAT(StatusText(HealingOff(), kNow),

@@ -1,4 +1,4 @@
-"""Prometheus' own tool evaluates the alerts about the archive, a move and refusals for two members and a spare."""
+"""Prometheus' own tool evaluates the alerts about the archive, the witness, a move and refusals for two members and a spare."""
 import json
 
 from hosts import ROOT, WORK, execute, require
@@ -8,7 +8,7 @@ FOLDER = WORK / "alert_rules"
 PROMTOOL = FOLDER / "usr/bin/promtool"
 SOUND = {"enabled": 1, "restorable": 1, "age_seconds": 50, "interval_seconds": 60, "holes": 1, "failing": 0, "incident": 0, "has_leader": 1,
          "regent_move_lag_seconds": 0, "regent_move_differs": 0, "regent_move_warnings": 0, "regent_events_refused_total": 7,
-         "regent_client_refused_total": 0}
+         "regent_client_refused_total": 0, "regent_witness_failing": 0}
 OFF = dict.fromkeys(SOUND, 0) | {"has_leader": 1}
 # What has changed on each member, for how many minutes, and the alert that then fires.
 CASES = [
@@ -28,6 +28,8 @@ CASES = [
     ({"regent_move_lag_seconds": 60}, {}, 20, "MoveLags"),
     ({"regent_move_warnings": 1}, {}, 3, None),
     ({"regent_move_warnings": 1}, {}, 10, "MoveWarns"),
+    ({}, {"regent_witness_failing": 1}, 3, None),
+    ({}, {"regent_witness_failing": 1}, 10, "WitnessFailing"),
     ({"regent_move_differs": 1}, {}, 2, "MoveDiffers"),
     ({"regent_events_refused_total": 9}, {}, 10, "RefusesEvents"),
     ({"regent_events_refused_total": 9}, {}, 20, None),

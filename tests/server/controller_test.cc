@@ -74,7 +74,7 @@ class ControllerTest : public ::testing::Test {
   Controller controller_{*loop_,
                          options_,
                          [this] { return Observe(); },
-                         {.propose = [this](const api::VotersRequest& voters) { return Propose(voters); },
+                         {.propose = [this](const api::VotersRequest& voters, bool) { return Propose(voters); },
                           .remove = [this](uint64_t id) { removed_.push_back(id); }}};
 };
 

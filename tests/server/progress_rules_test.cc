@@ -38,10 +38,10 @@ TEST(ProgressRules, OldReportsAndOldVersionsProveNothing) {
 }
 
 TEST(ProgressRules, AMachineThatIsOffIsNoBrokenLink) {
-  const Hearing misses_first{.unreached = {{1}}, .is_witness = true};
+  const Hearing misses_first{.unreached = {{1}}, .can_tell = true};
   EXPECT_TRUE(FindBrokenLinks({{{2}, misses_first}, {{3}, misses_first}}).empty());
-  EXPECT_TRUE(FindBrokenLinks({{{2}, misses_first}, {{3}, {.unreached = {}, .is_witness = false}}}).empty());
-  EXPECT_EQ(FindBrokenLinks({{{2}, misses_first}, {{3}, {.unreached = {}, .is_witness = true}}}),
+  EXPECT_TRUE(FindBrokenLinks({{{2}, misses_first}, {{3}, {.unreached = {}, .can_tell = false}}}).empty());
+  EXPECT_EQ(FindBrokenLinks({{{2}, misses_first}, {{3}, {.unreached = {}, .can_tell = true}}}),
             std::set{MemberLink({1}, {2})});
 }
 

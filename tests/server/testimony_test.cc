@@ -14,7 +14,7 @@ namespace {
 constexpr HistoryMark kOld{.entry = {{2}, {10}}, .voters = 1};
 constexpr HistoryMark kNew{.entry = {{3}, {50}}, .voters = 2};
 constexpr raft::LogEnd kRecoveredAt{{2}, {20}};
-constexpr WitnessFacts kKnown{.has_known_key = true};
+constexpr TestimonyFacts kKnown{.has_known_key = true};
 
 Testimony At(HistoryMark mark) { return {.cluster_id = 7, .node_id = 5, .name = "n5", .mark = mark}; }
 
@@ -100,7 +100,7 @@ TEST(JudgeTestimony, GivesUpOnlyALogThatAnUnknownMemberWithALeaderHas) {
 
 TEST(JudgeTestimony, LeavesAMemberWithoutALeaderToItsReports) {
   Testimony member = At(kNew);
-  const WitnessFacts facts{.has_known_key = true, .is_member = true};
+  const TestimonyFacts facts{.has_known_key = true, .is_member = true};
   EXPECT_EQ(JudgeTestimony(At(kOld), member, facts), Verdict::kNothing);
   member.has_leader = true;
   EXPECT_EQ(JudgeTestimony(At(kOld), member, facts), Verdict::kLater);
@@ -108,7 +108,7 @@ TEST(JudgeTestimony, LeavesAMemberWithoutALeaderToItsReports) {
 
 TEST(JudgeTestimony, SuspectsALeaderWithEarlierVoters) {
   Testimony later = At(kNew), earlier = At(kOld);
-  const WitnessFacts facts{.has_known_key = true, .is_member = true, .is_ready = true};
+  const TestimonyFacts facts{.has_known_key = true, .is_member = true, .is_ready = true};
   later.has_leader = true;
   EXPECT_EQ(JudgeTestimony(later, earlier, facts), Verdict::kNothing);
   earlier.has_leader = true;

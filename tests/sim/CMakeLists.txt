@@ -15,9 +15,9 @@ add_library(regent_site STATIC disks.cc file_engine.cc narrator.cc wires.cc peer
                                histories.cc)
 target_link_libraries(regent_site PUBLIC regent_flags regent_sim regent_life)
 regent_test(life_tests SOURCES endings_test.cc found_faults_test.cc site_checks_test.cc DEPS regent_site)
-# Sites with an archive.
+# Sites with an archive or a witness.
 add_library(regent_archived_site STATIC blocking_loop.cc simulated_bucket.cc archive_load.cc archive_checker.cc site_archive.cc
-                                        archive_faults.cc archive_run.cc site_run.cc undo_operator.cc)
+                                        archive_faults.cc archive_run.cc site_run.cc site_witness.cc pair_run.cc undo_operator.cc)
 target_link_libraries(regent_archived_site PUBLIC regent_flags regent_site regent_undo)
 # Sites that move from etcd or kine.
 add_library(regent_moving_site STATIC simulated_etcd.cc forgotten_users.cc kine_clients.cc move_clients.cc move_run.cc)
@@ -31,7 +31,7 @@ target_link_libraries(sim_route_cases PRIVATE regent_moving_site GTest::gmock GT
 regent_precompile(sim_route_cases regent_test_headers)
 add_executable(sim main.cc)
 target_link_libraries(sim PRIVATE regent_sim)
-add_executable(sim_cluster cluster_main.cc)
+add_executable(sim_cluster cluster_main.cc site_kinds.cc)
 target_link_libraries(sim_cluster PRIVATE regent_moving_site)
 if(TARGET regent_external_jemalloc)  # a fifth faster
   target_link_libraries(sim PRIVATE regent_external_jemalloc)

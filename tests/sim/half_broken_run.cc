@@ -152,7 +152,7 @@ class HalfBrokenDays {
     }
   }
 
-  void TakeAtItsWord(const std::string& witness) {
+  void TakeAtItsWord(const std::string& speaker) {
     ++counters_.power_losses;
     Installation& victim = *site_.InOrder()[site_.Draw(site_.all().size())];
     LOG(INFO) << "== " << victim.name() << " loses power";
@@ -164,7 +164,7 @@ class HalfBrokenDays {
     const MonotonicTime end = site_.now() + kNoticedAfter + kCallTimeMax;
     while (site_.now() < end && !written_) Turn(MonotonicTime::max());
     if (!written_)
-      site_.verdict().Broken(witness + " says \"highly available\", but writes stop without " + victim.name());
+      site_.verdict().Broken(speaker + " says \"highly available\", but writes stop without " + victim.name());
   }
 
   void SlowDownAll() {

@@ -128,6 +128,13 @@ constexpr Named kOfHalfBroken[] = {
     {"counts_overloaded", [](Mutants& mutants) -> bool& { return mutants.node.counts_overloaded; }},
 };
 
+constexpr Named kOfPairs[] = {
+    {"ignores_check_ins", [](Mutants& mutants) -> bool& { return mutants.node.ignores_check_ins; }},
+    {"follows_term_below_check_in", [](Mutants& mutants) -> bool& { return mutants.node.follows_term_below_check_in; }},
+    {"timeout_wins", [](Mutants& mutants) -> bool& { return mutants.node.race.timeout_wins; }},
+    {"win_counts_for_next_pact", [](Mutants& mutants) -> bool& { return mutants.node.core.win_counts_for_next_pact; }},
+};
+
 constexpr Named kOfSites[] = {
     {"restart_repeats_orders", [](Mutants& mutants) -> bool& { return mutants.node.restart_repeats_orders; }},
     {"ignore_told_recovery", [](Mutants& mutants) -> bool& { return mutants.node.ignore_told_recovery; }},
@@ -360,6 +367,8 @@ std::vector<std::string_view> SpareMutantNames() { return NamesOf(kOfSpares); }
 std::vector<std::string_view> ForwardingMutantNames() { return NamesOf(kOfForwarding); }
 std::vector<std::string_view> HalfBrokenMutantNames() { return NamesOf(kOfHalfBroken); }
 std::vector<std::string_view> SiteMutantNames() { return NamesOf(kOfSites); }
+std::vector<std::string_view> PairMutantNames() { return NamesOf(kOfPairs); }
+std::vector<std::string_view> PairSiteMutantNames() { return {"timeout_wins"}; }
 std::vector<std::string_view> ArchiveMutantNames() { return NamesOf(kOfArchives); }
 std::vector<std::string_view> MoveMutantNames() { return NamesOf(kOfMoves); }
 std::vector<std::string_view> KineMutantNames() { return NamesOf(kOfKine); }
@@ -369,8 +378,8 @@ bool Plant(std::string_view name, Mutants* mutants) {
        {std::span<const Named>(kOfSingleNodes), std::span<const Named>(kOfClusters),
         std::span<const Named>(kOfDisasters), std::span<const Named>(kOfRepairs), std::span<const Named>(kOfSpares),
         std::span<const Named>(kOfSites), std::span<const Named>(kOfArchives), std::span<const Named>(kOfMoves),
-        std::span<const Named>(kOfKine), std::span<const Named>(kOfForwarding),
-        std::span<const Named>(kOfHalfBroken)}) {
+        std::span<const Named>(kOfKine), std::span<const Named>(kOfForwarding), std::span<const Named>(kOfHalfBroken),
+        std::span<const Named>(kOfPairs)}) {
     for (const Named& mutant : table) {
       if (mutant.name == name) return mutant.flag(*mutants) = true;
     }

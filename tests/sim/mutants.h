@@ -44,6 +44,8 @@ std::vector<std::string_view> SpareMutantNames();       // spare_run.h
 std::vector<std::string_view> ForwardingMutantNames();  // forwarding_run.h
 std::vector<std::string_view> HalfBrokenMutantNames();  // half_broken_run.h
 std::vector<std::string_view> SiteMutantNames();        // site_run.h
+std::vector<std::string_view> PairMutantNames();        // pair_run.h
+std::vector<std::string_view> PairSiteMutantNames();    // site_run.h, with a witness
 std::vector<std::string_view> ArchiveMutantNames();     // archive_run.h
 std::vector<std::string_view> MoveMutantNames();        // move_run.h
 std::vector<std::string_view> KineMutantNames();        // move_run.h, with kine

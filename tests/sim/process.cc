@@ -44,7 +44,7 @@ Process::Process(Parts parts, server::Settings settings)
 Process::~Process() {
   for (const std::function<void()>& close : before_end_) close();
   host_->KillLoops();
-  if (member_ != nullptr) member_->StopArchive();
+  if (member_ != nullptr) member_->StopBuckets();
 }
 
 server::StorageParts Process::MakeStorageParts() {
@@ -98,6 +98,7 @@ absl::Status Process::RunMember() {
   };
   options.on_leader_lost = [this] { member_calls_->services().LeaderLost(); };
   options.on_slow_disk = [this](bool is_slow) { member_calls_->OnSlowDisk(is_slow); };
+  options.witness = parts_.traits.witness(*host_);
   parts_.traits.adjust(options);
   server::MoveOptions move = parts_.traits.move(*host_);
   move.upstream = &upstream_;

@@ -47,6 +47,9 @@ struct Traits {
     return server::ArchiveOptions();
   };
   std::function<server::MoveOptions(SimulatedHost&)> move = [](SimulatedHost&) { return server::MoveOptions(); };
+  std::function<server::WitnessOptions(SimulatedHost&)> witness = [](SimulatedHost&) {
+    return server::WitnessOptions();
+  };
   // For a member. The result lives until the process ends.
   std::function<std::shared_ptr<void>(Process&, SimulatedHost&, server::Routes&)> add_routes = nullptr;
   // Called when the start has ended. May wrap the state machine.

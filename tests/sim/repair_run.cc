@@ -150,15 +150,15 @@ class Repairs {
 
   // The other voter knows what the member had applied, but only the leader has the last writes.
   void RollBackBesideVoter() {
-    Installation &witness = Follower(0), &site = Follower(1);
+    Installation &bystander = Follower(0), &site = Follower(1);
     const std::shared_ptr<Disks> image = site.disks().OnlySynced();
     cluster_.RunFor(seconds(5));
-    witness.SwitchOff();
+    bystander.SwitchOff();
     Burst(cluster_.leader(), 5);
     RunUpTo(seconds(2));
     SwitchAllOff();
     RollBack(site, image);
-    Boot({&witness, &site}, seconds(8));
+    Boot({&bystander, &site}, seconds(8));
   }
 
   // Two voters are a majority without the last writes. The standby that has them boots a moment later.

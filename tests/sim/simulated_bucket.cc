@@ -50,12 +50,16 @@ class SimulatedBucket::Direct final : public storage::Bucket {
 
 class SimulatedBucket::Remote final : public storage::Bucket {
  public:
-  Remote(SimulatedBucket& store, std::string machine, std::weak_ptr<void> process)
-      : store_(store), machine_(std::move(machine)), process_(std::move(process)) {}
+  Remote(SimulatedBucket& store, std::string machine, std::weak_ptr<void> process, Duration timeout)
+      : store_(store), machine_(std::move(machine)), process_(std::move(process)), timeout_(timeout) {}
 
   absl::Status Put(const std::string& name, std::string_view bytes) override {
     const auto put = [&store = store_, name, copy = std::string(bytes)] { store.Store(name, copy); };
     REGENT_RETURN_IF_ERROR(Send(bytes.size(), put));
+    if (store_.faults_.delays_puts != Duration::zero()) {
+      store_.loop_.PostAfter(store_.faults_.delays_puts, put);
+      return absl::UnavailableError("the bucket does not answer");
+    }
     if (store_.faults_.refuses_puts) return Refuse("the bucket is full");
     if (store_.faults_.refuses_replacing && store_.objects_.contains(name)) return Refuse("the object is locked");
     LOG(INFO) << "== put " << name;
@@ -120,7 +124,7 @@ class SimulatedBucket::Remote final : public storage::Bucket {
     }
     if (faults.hangs) {
       ++counters.hangs;
-      REGENT_RETURN_IF_ERROR(Wait(kTimeout));
+      REGENT_RETURN_IF_ERROR(Wait(timeout_));
     }
     return absl::UnavailableError("the bucket does not answer");
   }
@@ -132,7 +136,8 @@ class SimulatedBucket::Remote final : public storage::Bucket {
 
   absl::Status Travel(size_t bytes) {
     const uint64_t rate = store_.faults_.bytes_per_second;
-    return Wait(std::chrono::milliseconds(1 + store_.random_() % 20 + (rate == 0 ? 0 : 1000 * bytes / rate)));
+    return Wait(store_.faults_.delay +
+                std::chrono::milliseconds(1 + store_.random_() % 20 + (rate == 0 ? 0 : 1000 * bytes / rate)));
   }
 
   absl::Status Wait(Duration duration) {
@@ -150,6 +155,7 @@ class SimulatedBucket::Remote final : public storage::Bucket {
   Direct direct_{store_};
   const std::string machine_;
   const std::weak_ptr<void> process_;
+  const Duration timeout_;
   BlockingLoop* blocked_ = nullptr;
   std::optional<int64_t> answered_at_;
   bool is_cancelled_ = false;
@@ -159,8 +165,9 @@ std::unique_ptr<server::StoppableLoop> SimulatedBucket::MakeBlocking(std::unique
   return std::make_unique<BlockingLoop>(std::move(loop), running_);
 }
 
-std::unique_ptr<storage::Bucket> SimulatedBucket::Connect(const std::string& machine, std::weak_ptr<void> process) {
-  return std::make_unique<Remote>(*this, machine, std::move(process));
+std::unique_ptr<storage::Bucket> SimulatedBucket::Connect(const std::string& machine, std::weak_ptr<void> process,
+                                                          Duration timeout) {
+  return std::make_unique<Remote>(*this, machine, std::move(process), timeout);
 }
 
 std::unique_ptr<storage::Bucket> SimulatedBucket::Inspect() { return std::make_unique<Direct>(*this); }

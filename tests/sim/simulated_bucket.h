@@ -22,12 +22,14 @@ struct BucketFaults {
   bool is_down = false;
   std::set<std::string> down_for;  // machines
   uint64_t fails_one_in = 0;       // requests; 0: none
-  bool hangs = false;              // a request that fails takes kTimeout
+  bool hangs = false;              // a request that fails takes the whole timeout
   bool fails_with_effect = false;  // a put or a delete that fails happens nevertheless, up to kLateMax later
   bool refuses_puts = false;
   bool refuses_deletes = false;
   bool refuses_replacing = false;
   uint64_t bytes_per_second = 0;  // 0: no limit
+  Duration delay{0};              // in each direction, beside 1 to 20 ms
+  Duration delays_puts{0};        // each put fails, and happens this much later; 0: none does
 
   // Whether this machine's requests succeed at once.
   bool Spare(const std::string& machine) const {
@@ -54,7 +56,8 @@ class SimulatedBucket {
   std::shared_ptr<server::Worker> MakeWorker(std::unique_ptr<server::StoppableLoop> loop) {  // likewise
     return std::make_shared<SimulatedWorker>(std::move(loop), &running_);
   }
-  std::unique_ptr<storage::Bucket> Connect(const std::string& machine, std::weak_ptr<void> process);
+  std::unique_ptr<storage::Bucket> Connect(const std::string& machine, std::weak_ptr<void> process,
+                                           Duration timeout = kTimeout);
   // For checkers: it has no faults, takes no time, and is not counted.
   std::unique_ptr<storage::Bucket> Inspect();
 

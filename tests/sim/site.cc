@@ -112,12 +112,14 @@ std::optional<server::ClusterStatus> Site::StatusOf(Installation& machine) {
   return machine.node() == nullptr ? std::nullopt : *status;
 }
 
-std::optional<std::string> Site::Command(Installation& machine, const std::string& target, Duration patience) {
+std::optional<std::string> Site::Command(Installation& machine, const std::string& target, Duration patience,
+                                         const std::string& body) {
   if (machine.node() == nullptr && !machine.is_spare()) return std::nullopt;
   const auto answer = std::make_shared<std::optional<std::pair<int, std::string>>>();
   const std::weak_ptr<void> running = machine.process()->running();
   server::HttpRequest request{.method = "POST"};
   CHECK(server::ParseHttpTarget(target, request)) << target;
+  request.body = body;
   machine.process()->Command(request, [answer](const server::HttpResponse& response) {
     for (const auto& [name, value] : response.headers) {
       if (name == "Regent-Exit") *answer = {std::stoi(value), response.body};

@@ -50,7 +50,7 @@ class Site {
   std::optional<server::ClusterStatus> StatusOf(Installation& machine);  // nullopt: no member runs there
   // Returns the output if the exit code is 0. Gives up after `patience`.
   std::optional<std::string> Command(Installation& machine, const std::string& target,
-                                     Duration patience = std::chrono::seconds(8));
+                                     Duration patience = std::chrono::seconds(8), const std::string& body = "");
   std::string IssueToken(Installation& machine, const std::string& query = "");  // empty: refused
 
   // ---- wholeness ----

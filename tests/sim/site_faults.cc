@@ -16,7 +16,8 @@ bool Harm::MayNeedPerson() const {
   std::set<const Installation*> without_data = without_log;
   without_data.insert(without_store.begin(), without_store.end());
   return lost_member_file || MayLoseWrites() || (had_healing_off && (had_full_disk || !without_data.empty())) ||
-         2 * without_log.size() >= voters || without_data.size() >= copies;
+         2 * without_log.size() >= voters || without_data.size() >= copies ||
+         (voters == 2 && had_outage && !without_store.empty());
 }
 
 bool Harm::MayLoseWrites() const {
@@ -193,8 +194,8 @@ void SiteFaults::Die() {
   Site::Machines doomed = is_epidemic ? site_.InOrder() : Site::Machines{&Pick()};
   if (is_epidemic) std::erase_if(doomed, [](const Installation* machine) { return machine->is_spare(); });
   for (Installation* machine : doomed) {
-    if (is_epidemic && site_.all().size() <= 3) person_.AddMachine();
-    if (site_.all().size() <= 2) return;
+    if (is_epidemic && site_.all().size() <= person_.machines_min()) person_.AddMachine();
+    if (site_.all().size() < person_.machines_min()) return;
     harm_.had_outage = true;
     NoteLoss(harm_.without_log, *machine);
     site_.Discard(*machine);
@@ -205,7 +206,7 @@ void SiteFaults::Die() {
 
 // The machine also misses the next rounds.
 void SiteFaults::Leave() {
-  if (site_.all().size() <= 2) return;
+  if (site_.all().size() < person_.machines_min()) return;
   Installation& machine = Pick();
   harm_.had_outage = true;
   NoteLoss(harm_.without_log, machine);
@@ -376,7 +377,7 @@ void SiteFaults::Set() {
 void SiteFaults::SwitchHealing() {
   const bool is_on = harm_.had_healing_off && site_.OneIn(3);
   harm_.had_healing_off = true;
-  person_.Command(is_on ? "/set?healing=on" : "/set?healing=off");
+  is_on ? static_cast<void>(person_.Command("/set?healing=on")) : person_.SwitchHealingOff();
 }
 
 void SiteFaults::Drain() {
@@ -388,7 +389,7 @@ void SiteFaults::Drain() {
 void SiteFaults::Replace() {
   if (site_.all().size() < 7 && !site_.OneIn(4) && person_.AddMachine()) site_.RunFor(seconds(12));
   Installation& machine = Pick();
-  if (site_.all().size() <= 3 || machine.id() == 0) return;
+  if (site_.all().size() <= person_.machines_min() || machine.id() == 0) return;
   person_.ExpectRemovals();
   const bool is_removed = person_.Command("/remove?yes&timeout=15s&node=" + Hexadecimal(machine.id()));
   harm_.had_outage = true;

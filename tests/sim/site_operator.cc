@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "api/contract/hexadecimal.h"
 #include "glog/logging.h"
+#include "server/control/describe.h"
 #include "tests/sim/histories.h"
 
 namespace regent::sim {
@@ -40,9 +41,14 @@ Installation* SiteOperator::FindServing() {
   return best;
 }
 
-bool SiteOperator::Command(const std::string& target) {
+bool SiteOperator::Command(const std::string& target, const std::string& body) {
   Installation* const serving = FindServing();
-  return serving != nullptr && site_.Command(*serving, target, seconds(20)).has_value();
+  return serving != nullptr && site_.Command(*serving, target, seconds(20), body).has_value();
+}
+
+void SiteOperator::SwitchHealingOff() {
+  if (!witness_place_.empty()) Command("/witness/stop");
+  Command("/set?healing=off");
 }
 
 std::string SiteOperator::IssueToken(const std::string& query) {
@@ -117,7 +123,7 @@ bool SiteOperator::Force(Installation& machine) {
 
 bool SiteOperator::Restore(Installation& machine, Care care) {
   if (!backup_.has_value()) return false;
-  if (care == Care::kAsInManual) Command("/set?healing=off");
+  if (care == Care::kAsInManual) SwitchHealingOff();
   Site::Machines stopped;
   for (Installation* other : site_.InOrder()) {
     if (other != &machine && (!other->is_on() || (care == Care::kCareless && site_.OneIn(2)))) continue;
@@ -158,8 +164,9 @@ std::string SiteOperator::EndMaintenance() {
   for (const server::MemberStatus& node : NodesOf(*status)) {
     if (node.drained) commands.push_back("/undrain?node=" + Hexadecimal(node.id));
   }
-  for (const std::string& command : commands) site_.Command(*serving, command);
-  if (site_.all().size() < 3) AddMachine();
+  if (!witness_place_.empty() && !status->witness.has_value()) commands.emplace_back("/witness/start?timeout=1s");
+  for (const std::string& command : commands) site_.Command(*serving, command, seconds(8), witness_place_);
+  if (site_.all().size() < (server::Voters(*status).size() > 2 ? 3 : machines_min())) AddMachine();
   return commands.empty() ? "" : "the operator needs " + commands[0];
 }
 

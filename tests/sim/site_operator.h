@@ -16,7 +16,11 @@ class SiteOperator {
 
   // A machine whose member has a quorum, on the side that the operator wants to keep. Null: there is none.
   Installation* FindServing();
-  bool Command(const std::string& target);  // there
+  bool Command(const std::string& target, const std::string& body = "");  // there
+  // From now on, the cluster should have this witness, and two machines suffice. `place`: the body of /witness/start.
+  void UseWitness(std::string place) { witness_place_ = std::move(place); }
+  size_t machines_min() const { return witness_place_.empty() ? 3 : 2; }
+  void SwitchHealingOff();
   std::string IssueToken(const std::string& query = "");
   bool AddMachine();
   // Stops the node, and runs `regent join --move-data-aside`.
@@ -30,7 +34,7 @@ class SiteOperator {
   enum class Care : uint8_t { kAsInManual, kCareless };
   bool Restore(Installation& machine, Care care);
 
-  // Ends the operator's own maintenance: healing is on, there are at least three voters and machines, and no node is drained.
+  // Ends the operator's own maintenance: healing is on, there are enough voters and machines, and no node is drained.
   // Returns what is left; empty: nothing.
   std::string EndMaintenance();
   // One attempt at what needs a person: continues or restores the cluster, and lets all nodes outside it join again.
@@ -56,6 +60,7 @@ class SiteOperator {
 
   Site& site_;
   std::optional<storage::MemoryDisk> backup_;
+  std::string witness_place_;
   Installation* preferred_ = nullptr;  // got the last order
   bool has_ordered_ = false;
   std::set<const Installation*> welcome_;

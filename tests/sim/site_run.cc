@@ -9,6 +9,7 @@
 #include "server/peer/peer_urls.h"
 #include "storage/disk/formats.h"
 #include "tests/sim/site_archive.h"
+#include "tests/sim/site_witness.h"
 
 namespace regent::sim {
 namespace {
@@ -27,7 +28,8 @@ bool KnowsKey(const Installation& member, const Installation& other, bool of_spa
 
 class BadDays {
  public:
-  BadDays(uint64_t seed, const Mutants& mutants) : seed_(seed), site_(seed, mutants) {}
+  BadDays(SiteShape shape, uint64_t seed, const Mutants& mutants)
+      : is_pair_(shape == SiteShape::kPair), seed_(seed), site_(seed, mutants) {}
 
   bool Draws(std::string_view kind) const { return kind.empty() || faults_.MayInject(kind); }
 
@@ -41,6 +43,7 @@ class BadDays {
       for (uint64_t left = 1 + site_.Draw(5); left > 0 && !broken(); --left) {
         site_.BeginStep(10 * round + left);
         const milliseconds pause(site_.Draw(site_.OneIn(4) ? 60'000 : 6'000));
+        if (is_pair_ && site_.OneIn(2)) DisturbWitness();
         faults_.InjectOne();
         if (seed_ % kHungDisksOneIn == 0) faults_.HangDisk();
         site_.RunFor(pause);
@@ -67,7 +70,7 @@ class BadDays {
   using Sides = std::map<std::pair<uint64_t, uint64_t>, Site::Machines>;
 
   void Build() {
-    const uint8_t format = site_.OneIn(4) ? storage::kSparesFormat : storage::NewestCommandFormat();
+    const uint8_t format = site_.OneIn(4) && !is_pair_ ? storage::kSparesFormat : storage::NewestCommandFormat();
     site_.prepare = [this, format](Installation& machine) {
       machine.flags()["scrub-interval"] = "10s";
       machine.traits().command_format = is_built_ ? storage::NewestCommandFormat() : format;
@@ -77,6 +80,10 @@ class BadDays {
       if (ending.kind == server::Ending::Kind::kLeave && person_.Welcomes(machine))
         Broken(machine.name() + " is removed without an order");
     };
+    if (is_pair_) {
+      witness_ = std::make_unique<SiteWitness>(site_, seed_);
+      person_.UseWitness(SiteWitness::Place());
+    }
     if (seed_ % kArchiveOneIn == 0 && format >= storage::kArchiveFormat) {
       archive_ = std::make_unique<SiteArchive>(site_, ArchiveSetup{.seed = seed_, .pause = seconds(1)});
       archive_->causes().disturbed = true;
@@ -85,13 +92,21 @@ class BadDays {
     site_.Command(first, absl::StrCat("/set?standbys=", site_.OneIn(2) ? 0 : site_.Draw(3)));
     const std::string token = site_.IssueToken(first);
     if (token.empty()) return Broken("the first node issues no token");
-    for (uint64_t more = 2 + site_.Draw(4); more > 0; --more) {
+    for (uint64_t more = is_pair_ ? 1 : 2 + site_.Draw(4); more > 0; --more) {
       site_.Join(site_.Add(), token);
       site_.RunFor(milliseconds(site_.Draw(1500)));
     }
     is_built_ = true;
     if (const std::string flaw = AwaitWhole(kPatience); !flaw.empty()) Broken("after the first joins, " + flaw);
     CheckArchive(/*has_orders=*/false);
+  }
+
+  void DisturbWitness() {
+    faults_.NoteOutage();
+    if (!site_.OneIn(5)) return witness_->InjectFault();
+    if (site_.OneIn(2)) person_.Command("/witness/stop");
+    if (site_.OneIn(2))
+      person_.Command("/witness/start?timeout=5s", SiteWitness::Place(absl::StrCat("secret-", site_.Draw(3))));
   }
 
   Duration Patience() const { return faults_.harm().disturbed_join ? kPatience + kUnfinishedJoin : kPatience; }
@@ -112,6 +127,7 @@ class BadDays {
     had_old_images_ |= harm.old_images > 0;
     bool has_orders = person_.TakeOrders() || harm.undoes_order;
     const bool may_need_person = has_orders || harm.MayNeedPerson();
+    if (is_pair_) witness_->Mend();
     if (!may_need_person && harm.MustBearHandicap()) CheckHandicap();
     LOG(INFO) << "== the faults end";
     faults_.End(/*keep_handicap=*/false);
@@ -258,12 +274,14 @@ class BadDays {
   bool broken() { return site_.verdict().broken(); }
   void Broken(const std::string& what) { site_.verdict().Broken(what); }
 
+  const bool is_pair_;
   const uint64_t seed_;
   SiteCounters counters_;
   bool is_built_ = false;
   bool had_old_images_ = false;
   Site site_;
   std::unique_ptr<SiteArchive> archive_;
+  std::unique_ptr<SiteWitness> witness_;
   SiteOperator person_{site_};
   SiteFaults faults_{site_, person_};
 };
@@ -292,7 +310,7 @@ constexpr Canary kCanaries[] = {
 std::string RunSiteCanary(uint64_t number, const Mutants& mutants) {
   const Canary& canary = *std::ranges::find_if(kCanaries, [&](const Canary& one) { return mutants.node.*one.mutant; });
   for (uint64_t seed = canary.seed;; ++seed) {
-    BadDays days(seed, mutants);
+    BadDays days(SiteShape::kLarge, seed, mutants);
     const bool may_find = seed == canary.seed || (days.Draws(canary.kind) && days.Draws(canary.second_kind));
     if (!may_find || --number > 0) continue;
     const std::string broken = days.Run().broken;
@@ -300,6 +318,8 @@ std::string RunSiteCanary(uint64_t number, const Mutants& mutants) {
   }
 }
 
-SiteResult RunSite(uint64_t seed, const Mutants& mutants) { return BadDays(seed, mutants).Run(); }
+SiteResult RunSite(SiteShape shape, uint64_t seed, const Mutants& mutants) {
+  return BadDays(shape, seed, mutants).Run();
+}
 
 }  // namespace regent::sim

@@ -27,7 +27,10 @@ struct SiteResult {
   SiteCounters counters;
 };
 
-SiteResult RunSite(uint64_t seed, const Mutants& mutants);
+// kPair: it begins with two machines and a witness, whose bucket has faults, too.
+enum class SiteShape : uint8_t { kLarge, kPair };
+
+SiteResult RunSite(SiteShape shape, uint64_t seed, const Mutants& mutants);
 
 // Searches the ordinary seeds for one that finds a mutant of SiteMutantNames, and returns what it has broken. Number 1 is the seed
 // that found it last. The later numbers are the next seeds that draw the kinds of faults without which the mutant has no effect.

@@ -55,7 +55,8 @@ ARROWS = {
     "server/watch": ["server/runtime", "storage", "api/contract", "api/service", "raft"],
     "server/replica": ["server/watch", "server/voters", "server/runtime", "raft", "storage", "api/contract", "api/service"],
     "server/members": ["server/voters", "server/replica", "server/runtime", "raft", "storage", "api/contract"],
-    "server/node": ["server/members", "server/replica", "server/watch", "server/runtime", "raft", "storage", "api/contract",
+    "server/witness": ["server/members", "server/replica", "server/runtime", "raft", "storage", "api/contract"],
+    "server/node": ["server/witness", "server/members", "server/replica", "server/watch", "server/runtime", "raft", "storage", "api/contract",
                     "api/service", "server/voters"],
     "server/archive": ["server/bucket", "server/members", "server/runtime", "raft", "storage", "api/contract"],
     "server/rpc/http": ["server/net", "server/runtime", "api/contract"],
@@ -64,7 +65,7 @@ ARROWS = {
     "server/front": ["server/rpc", "server/config", "server/net", "server/runtime", "storage/disk", "api/contract", "api/service"],
     "server/peer": ["server/replica", "server/config", "server/net", "server/runtime", "raft", "storage", "api/contract"],
     "server/forward": ["server/peer", "server/rpc", "server/replica", "server/net", "server/runtime", "raft", "api/contract", "api/service"],
-    "server/control": ["server/archive", "server/bucket", "storage/archive",
+    "server/control": ["server/witness", "server/archive", "server/bucket", "storage/archive",
                        "server/members", "server/peer", "server/front", "server/rpc/http", "server/config", "server/net", "server/runtime",
                        "storage/cluster", "storage/disk", "api/contract"],
     "server/move": ["server/control", "server/forward", "server/members", "server/rpc/http", "server/config", "server/net", "server/runtime", "raft",
@@ -83,7 +84,7 @@ ARROWS = {
 ARROWS["server"] = list(ARROWS)
 
 # Word → where it may stand. Time, scheduling and chance enter at their seams alone.
-SIMULATED, REAL_TIME = r"server/(forward|move|undo|life)/(?!grpc_)", r"\b(SteadyNow|ThreadLoop|std::j?thread)\b"
+SIMULATED, REAL_TIME = r"server/(forward|move|undo|life|witness)/(?!grpc_)", r"\b(SteadyNow|ThreadLoop|std::j?thread)\b"
 BANNED = {
     r"system_clock": ["server/runtime/", "tests/"],
     r"steady_clock::now": ["server/runtime/", "tests/"],

@@ -29,7 +29,7 @@ def form_cluster(nodes, *flags):
     for node in others:
         node.start("--join=" + first.token())
         node.settle()
-    until(lambda: list(first.roles().values()).count("voter") == min(len(nodes), 3), "all voters")
+    until(lambda: list(first.roles().values()).count("voter") == (3 if len(nodes) >= 3 else 1), "all voters")
 
 
 class HealingNode(ServerProcess):

@@ -21,7 +21,7 @@
 
 namespace regent::server {
 
-class Witnesses {
+class HistoryInquiry {
  public:
   struct Events {
     // Receives the members of the cluster that has continued without this member.
@@ -30,7 +30,7 @@ class Witnesses {
   };
 
   // `settings`, `node` and `loop` must outlive the object. Call it before the node starts.
-  Witnesses(const Settings& settings, const NodeStorage& storage, Node& node, Loop& loop, Events events);
+  HistoryInquiry(const Settings& settings, const NodeStorage& storage, Node& node, Loop& loop, Events events);
 
   void Start() { Tick(); }
 

@@ -13,16 +13,16 @@
 
 namespace regent::server {
 
-class SpareWitness {
+class SparePort {
  public:
-  // Binds `listen`. `links` and `metrics` must outlive the witness.
-  static absl::StatusOr<std::unique_ptr<SpareWitness>> Open(const Settings& settings, const NodeStorage& storage,
-                                                            std::vector<PeerUrl> listen, MemberLinks& links,
-                                                            Metrics& metrics);
-  ~SpareWitness();
+  // Binds `listen`. `links` and `metrics` must outlive the port.
+  static absl::StatusOr<std::unique_ptr<SparePort>> Open(const Settings& settings, const NodeStorage& storage,
+                                                         std::vector<PeerUrl> listen, MemberLinks& links,
+                                                         Metrics& metrics);
+  ~SparePort();
 
  private:
-  SpareWitness() = default;
+  SparePort() = default;
 
   MemberKeys keys_;  // none, so that nobody gets a member list
   std::unique_ptr<TcpTransport> transport_;

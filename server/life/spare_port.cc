@@ -1,4 +1,4 @@
-#include "server/life/spare_witness.h"
+#include "server/life/spare_port.h"
 
 #include <algorithm>
 #include <string>
@@ -26,14 +26,14 @@ std::string AnswerAsSpare(Testimony own, MemberLinks& links, std::string_view pa
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<SpareWitness>> SpareWitness::Open(const Settings& settings, const NodeStorage& storage,
-                                                                 std::vector<PeerUrl> listen, MemberLinks& links,
-                                                                 Metrics& metrics) {
+absl::StatusOr<std::unique_ptr<SparePort>> SparePort::Open(const Settings& settings, const NodeStorage& storage,
+                                                           std::vector<PeerUrl> listen, MemberLinks& links,
+                                                           Metrics& metrics) {
   const MemberFile& file = *storage.member_file;
-  std::unique_ptr<SpareWitness> witness(new SpareWitness());
+  std::unique_ptr<SparePort> port(new SparePort());
   TransportOptions options{
-      .self = {file.node_id}, .listen = std::move(listen), .tls = PeerTls(settings), .keys = &witness->keys_};
-  REGENT_ASSIGN_OR_RETURN(witness->transport_, storage.host->OpenTransport(std::move(options), metrics));
+      .self = {file.node_id}, .listen = std::move(listen), .tls = PeerTls(settings), .keys = &port->keys_};
+  REGENT_ASSIGN_OR_RETURN(port->transport_, storage.host->OpenTransport(std::move(options), metrics));
   const Testimony own{.cluster_id = file.cluster_id,
                       .origin = file.origin,
                       .node_id = file.node_id,
@@ -45,11 +45,11 @@ absl::StatusOr<std::unique_ptr<SpareWitness>> SpareWitness::Open(const Settings&
   events.on_testimony = [own, &links](std::string_view payload, const std::string& key) {
     return AnswerAsSpare(own, links, payload, key);
   };
-  witness->transport_->Start(std::move(events));
-  return witness;
+  port->transport_->Start(std::move(events));
+  return port;
 }
 
-SpareWitness::~SpareWitness() {
+SparePort::~SparePort() {
   if (transport_ != nullptr) transport_->Stop();
 }
 

@@ -1,4 +1,4 @@
-#include "server/life/witnesses.h"
+#include "server/life/history_inquiry.h"
 
 #include <algorithm>
 #include <utility>
@@ -13,7 +13,8 @@ constexpr size_t kAskedAtOnce = 16;
 
 }  // namespace
 
-Witnesses::Witnesses(const Settings& settings, const NodeStorage& storage, Node& node, Loop& loop, Events events)
+HistoryInquiry::HistoryInquiry(const Settings& settings, const NodeStorage& storage, Node& node, Loop& loop,
+                               Events events)
     : settings_(settings),
       facts_(storage.facts),
       remembered_(storage.member_file.value_or(MemberFile())),
@@ -22,17 +23,17 @@ Witnesses::Witnesses(const Settings& settings, const NodeStorage& storage, Node&
       loop_(loop),
       events_(std::move(events)),
       spares_(remembered_.spares) {
-  node_.other_histories().SetAwaitsWitnesses(true);
+  node_.other_histories().SetAwaitsTestimonies(true);
 }
 
-KnownHistory Witnesses::history() const {
+KnownHistory HistoryInquiry::history() const {
   KnownHistory own = node_.directory().view()->history;
   return !node_.ready() && own.mark.entry < remembered_.history.mark.entry ? remembered_.history : own;
 }
 
 // The mark is that of the store: the question is whether this member's data is behind. A member that hangs still remembers
 // its last leader, and would look like a second cluster.
-Testimony Witnesses::DescribeSelf() const {
+Testimony HistoryInquiry::DescribeSelf() const {
   return {.cluster_id = facts_.identity.cluster_id,
           .origin = facts_.origin,
           .node_id = facts_.identity.node_id,
@@ -42,13 +43,13 @@ Testimony Witnesses::DescribeSelf() const {
           .mark = node_.directory().view()->history.mark};
 }
 
-Testimony Witnesses::DescribeWithLog() const {
+Testimony HistoryInquiry::DescribeWithLog() const {
   Testimony own = DescribeSelf();
   own.log_end = node_.other_histories().FindSharedLogEnd();
   return own;
 }
 
-std::string Witnesses::Answer(std::string_view payload, const std::string& key) {
+std::string HistoryInquiry::Answer(std::string_view payload, const std::string& key) {
   const std::optional<Testimony> question = DecodeTestimony(payload);
   if (!question.has_value()) return "";
   const std::shared_ptr<const ClusterView> cluster = node_.directory().view();
@@ -62,7 +63,7 @@ std::string Witnesses::Answer(std::string_view payload, const std::string& key) 
   return EncodeTestimony(answer);
 }
 
-void Witnesses::Tick() {
+void HistoryInquiry::Tick() {
   loop_.PostAfter(settings_.election_timeout, [this] { Tick(); });
   std::vector<api::Member> absent = FindAbsent();
   const int interval = node_.HasLeader() ? kAskWithLeader : kAskWithoutLeader;
@@ -70,7 +71,7 @@ void Witnesses::Tick() {
       (asked_at_ != MonotonicTime() && loop_.Now() - asked_at_ < interval * settings_.election_timeout))
     return;
   asked_at_ = loop_.Now();
-  if (absent.empty()) return node_.other_histories().SetAwaitsWitnesses(false);
+  if (absent.empty()) return node_.other_histories().SetAwaitsTestimonies(false);
   std::rotate(absent.begin(), absent.begin() + static_cast<std::ptrdiff_t>(next_ % absent.size()), absent.end());
   absent.resize(std::min(absent.size(), kAskedAtOnce));
   next_ += absent.size();
@@ -79,7 +80,7 @@ void Witnesses::Tick() {
 }
 
 // Also updates the addresses of the spares.
-std::vector<api::Member> Witnesses::FindAbsent() {
+std::vector<api::Member> HistoryInquiry::FindAbsent() {
   std::vector<OtherHistories::KnownNode> known = node_.other_histories().Nodes();
   const auto add = [&known](const std::vector<api::Member>& nodes, bool is_spare) {
     for (const api::Member& node : nodes) {
@@ -106,15 +107,15 @@ std::vector<api::Member> Witnesses::FindAbsent() {
   return absent;
 }
 
-void Witnesses::Ask(const api::Member& node) {
+void HistoryInquiry::Ask(const api::Member& node) {
   questions_.AskForHistory(node, DescribeWithLog(), 3 * PatienceForMemberList(settings_), loop_,
                            [this, id = node.id](const std::optional<HeardTestimony>& heard) {
                              if (heard.has_value()) Hear(heard->testimony, id, heard->has_known_key);
-                             if (--unanswered_ == 0) node_.other_histories().SetAwaitsWitnesses(false);
+                             if (--unanswered_ == 0) node_.other_histories().SetAwaitsTestimonies(false);
                            });
 }
 
-void Witnesses::Hear(const Testimony& other, uint64_t id, bool has_known_key) {
+void HistoryInquiry::Hear(const Testimony& other, uint64_t id, bool has_known_key) {
   if (node_.other_histories().Hear(DescribeWithLog(), other, id, has_known_key) && !other.members.empty())
     events_.on_members(other);
 }

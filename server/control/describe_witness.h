@@ -1,0 +1,24 @@
+// The sentences and facts about the witness that the text, the page, JSON and the answers to commands share.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "server/members/cluster_status.h"
+
+namespace regent::server {
+
+// All functions REQUIRE: the cluster has a witness.
+
+// "in use: either machine may fail"
+std::string WitnessStateText(const ClusterStatus& status);
+bool IsWitnessInUse(const ClusterStatus& status);
+// "n2 cannot use the witness: …", for each member that runs.
+std::vector<std::string> WitnessWarnings(const ClusterStatus& status);
+// Why two members that run and are in sync are not highly available. Empty: they will be in a moment.
+std::string WitnessAdvice(const ClusterStatus& status);
+// Why this member, which has no quorum, does not continue alone: a sentence with its full stop, or empty.
+std::string WhyNotAlone(const ClusterStatus& status);
+std::string WitnessJson(const ClusterStatus& status);
+
+}  // namespace regent::server

@@ -1,0 +1,47 @@
+// The paths of the control socket that start and stop the witness. Responses are as in control_endpoints.h.
+//
+//   POST /witness/start   ?timeout=60s   the body is a place (server/bucket/place_bytes.h). Tests it from all running members, stores it, and waits
+//                         until two machines are highly available. A place without `to` stands for the archive's, or for that of a
+//                         witness elsewhere; its credentials, if any, replace those
+//   POST /witness/stop    ?timeout=60s   waits until no pact is left
+//
+// No response and no log line contains a secret of the place.
+//
+// Threads: any.
+#pragma once
+
+#include <chrono>
+#include <string>
+
+#include "server/archive/archive_control.h"
+#include "server/control/operator_commands.h"
+#include "server/control/routes.h"
+#include "server/witness/witness_control.h"
+
+namespace regent::server {
+
+inline constexpr std::chrono::seconds kWitnessTimeout{60};
+
+class WitnessEndpoints {
+ public:
+  // The arguments must outlive the endpoints, and the endpoints all pending responses.
+  WitnessEndpoints(ClusterControl& control, WitnessControl& witness, const ArchiveControl& archive, Loop& loop)
+      : control_(control), witness_(witness), archive_(archive), loop_(loop) {}
+
+  void AddTo(Routes& routes);
+
+ private:
+  using Done = OperatorCommands::Done;
+
+  absl::StatusOr<storage::WitnessRecord> MakeRecord(const std::string& body) const;
+  void Start(const std::string& body, Duration timeout, Done done);
+  void Begin(const storage::WitnessRecord& record, const std::string& text, Duration timeout, Done done);
+  void Stop(const std::string& body, Duration timeout, Done done);
+
+  ClusterControl& control_;
+  WitnessControl& witness_;
+  const ArchiveControl& archive_;
+  Loop& loop_;
+};
+
+}  // namespace regent::server

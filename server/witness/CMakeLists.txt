@@ -1,0 +1,1 @@
+regent_library(regent_witness DEPS regent_members regent_replica regent_runtime regent_raft regent_storage)

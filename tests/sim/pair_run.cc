@@ -1,0 +1,318 @@
+#include "tests/sim/pair_run.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "glog/logging.h"
+#include "server/control/describe.h"
+#include "server/move/source_wire.h"
+#include "tests/sim/client_call.h"
+#include "tests/sim/site_witness.h"
+
+namespace regent::sim {
+namespace {
+
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+
+class PairDays {
+ public:
+  struct Kind {
+    const char* name;
+    void (PairDays::*strike)();
+  };
+  static const std::array<Kind, PairCounters::kKinds> kTable;
+
+  PairDays(uint64_t seed, const Mutants& mutants) : site_(seed, mutants), witness_(site_, seed) {}
+
+  PairResult Run() {
+    Build();
+    for (uint64_t step = 1; step <= kFaults && !is_over_ && !site_.verdict().broken(); ++step) {
+      site_.BeginStep(step);
+      const size_t kind = site_.Draw(kTable.size());
+      const Site::Machines both = site_.InOrder();
+      const size_t first = site_.Draw(2);
+      one_ = both[first];
+      other_ = both[1 - first];
+      fault_ = absl::StrCat(kTable[kind].name, " of ", one_->name());
+      LOG(INFO) << "== " << fault_;
+      ++counters_.faults[kind];
+      (this->*kTable[kind].strike)();
+      if (!is_over_) Mend();
+    }
+    counters_.writes = site_.clients().counters().writes;
+    counters_.requests = witness_.bucket().counters().requests;
+    return {site_.verdict().what(), site_.trace_hash(), counters_};
+  }
+
+ private:
+  static constexpr uint64_t kFaults = 3;
+  static constexpr Duration kResumesWithin = seconds(3);
+
+  void Build() {
+    Installation& first = site_.Init();
+    const bool starts_alone = site_.OneIn(3);
+    if (starts_alone) Start(first);
+    site_.Join(site_.Add(), site_.IssueToken(first));
+    site_.RunFor(seconds(starts_alone ? 0 : 3));
+    if (!starts_alone) Start(*site_.InOrder()[site_.Draw(2)]);
+    if (starts_alone || site_.OneIn(2)) Mend();
+  }
+
+  void Start(Installation& machine) {
+    Expect(site_.Command(machine, "/witness/start", seconds(80), SiteWitness::Place()).has_value(),
+           "the witness does not start");
+  }
+
+  void Mend() {
+    site_.wires().Heal();
+    witness_.Mend();
+    for (Installation* machine : site_.all()) {
+      machine->disks().Free(Disks::Which::kData);
+      if (machine->node() != nullptr) machine->process()->MendLoops();
+      machine->SwitchOn();
+    }
+    std::string flaw = site_.Await([this] { return site_.FindFlaw(); }, seconds(90));
+    if (flaw.empty()) flaw = site_.FindContradiction();
+    Expect(flaw.empty(), flaw);
+    site_.RunFor(milliseconds(site_.Draw(1000)));
+  }
+
+  void Expect(bool holds, const std::string& otherwise) {
+    if (!holds) site_.verdict().Broken(absl::StrCat("after ", fault_, ", ", otherwise));
+  }
+
+  // nullopt: no answer.
+  std::optional<absl::Status> Put(Installation& machine, Duration patience) {
+    const auto put = server::WriteOnSource(api::PutRequest{.key = "probe", .value = absl::StrCat("probe ", ++probes_)});
+    const std::shared_ptr<ClientCall> call = ClientCall::Start(machine.process(), {put.path, put.message});
+    for (const MonotonicTime end = site_.now() + patience;
+         !call->status().has_value() && site_.now() < end && !site_.verdict().broken();)
+      site_.RunFor(milliseconds(10));
+    return call->status();
+  }
+
+  // No put may fail or take longer than `limit`.
+  void ExpectService(Installation& machine, Duration limit, Duration lasts = seconds(5)) {
+    for (const MonotonicTime end = site_.now() + lasts; site_.now() < end && !site_.verdict().broken();
+         site_.RunFor(milliseconds(50))) {
+      const absl::Status put = Put(machine, limit).value_or(absl::DeadlineExceededError("it takes too long"));
+      Expect(put.ok(), "a put on " + machine.name() + " fails: " + put.ToString());
+    }
+  }
+
+  bool Serves(Installation& machine, Duration within) {
+    for (const MonotonicTime end = site_.now() + within; site_.now() < end && !site_.verdict().broken();
+         site_.RunFor(milliseconds(50))) {
+      if (Put(machine, end - site_.now()) == absl::OkStatus()) return true;
+    }
+    return false;
+  }
+
+  server::ClusterStatus Status(Installation& machine) {
+    return site_.StatusOf(machine).value_or(server::ClusterStatus());
+  }
+
+  void CutLink() {
+    site_.wires().Cut(one_->plug(), other_->plug());
+    site_.wires().Cut(other_->plug(), one_->plug());
+  }
+
+  // ---- one machine fails ----
+
+  void Kill() {
+    one_->Kill();
+    ExpectService(*other_, kResumesWithin);
+  }
+
+  void LosePower() {
+    one_->SwitchOff();
+    Expect(Serves(*other_, kResumesWithin), "the other machine does not take over");
+    ExpectService(*other_, milliseconds(500));
+  }
+
+  void Isolate() {
+    CutLink();
+    witness_.bucket().faults().down_for.insert(one_->name());
+    witness_.bucket().faults().hangs = true;
+    ExpectService(*other_, kResumesWithin, seconds(15));
+  }
+
+  // Both reach the bucket.
+  void Part() {
+    if (Status(*one_).leader == one_->id()) std::swap(one_, other_);
+    CutLink();
+    ExpectService(*other_, kResumesWithin);
+    Expect(!Serves(*one_, seconds(10)), "both machines serve");
+  }
+
+  void HangDisk() {
+    one_->process()->HangDisk(seconds(15));
+    site_.RunFor(seconds(6));
+    ExpectService(*other_, kResumesWithin);
+  }
+
+  void FillDisk() {
+    one_->disks().Fill(Disks::Which::kData, site_.Draw(2000));
+    site_.RunFor(seconds(10));
+    ExpectService(*other_, seconds(7), seconds(10));
+  }
+
+  void WipeDisk() {
+    site_.Destroy(*one_, [this] { one_->Erase(Disks::Which::kData); });
+    one_->SwitchOn();
+    ExpectService(*other_, kResumesWithin);
+  }
+
+  // ---- both fail ----
+
+  void LoseAllPower() {
+    for (Installation* machine : site_.all()) machine->SwitchOff();
+    other_->SwitchOn();
+    Expect(Serves(*other_, seconds(15)), "a machine alone does not serve");
+    site_.RunFor(seconds(2));
+    other_->SwitchOff();
+    one_->SwitchOn();
+    Expect(!Serves(*one_, seconds(20)), "the loser serves");
+    Expect(absl::StartsWith(server::AdviceText(Status(*one_)), "start " + other_->name()),
+           "the loser does not name the winner");
+    one_->SwitchOff();
+    witness_.bucket().faults().is_down = true;
+    other_->SwitchOn();
+    Expect(Serves(*other_, seconds(10)), "the winner needs the bucket for its restart");
+  }
+
+  // ---- the bucket fails ----
+
+  void MaintainWithoutBucket() {
+    witness_.bucket().faults().is_down = true;
+    for (int i = 0; i < 2; ++i, std::swap(one_, other_)) {
+      one_->Restart();
+      ExpectService(*other_, kResumesWithin, seconds(8));
+    }
+    Expect(site_.Command(*other_, "/drain?node=" + one_->name(), seconds(30)).has_value(), "a drain fails");
+    one_->SwitchOff();
+    ExpectService(*other_, kResumesWithin);
+    other_->SwitchOff();
+    for (Installation* machine : site_.all()) machine->SwitchOn();
+    Expect(Serves(*one_, seconds(10)), "both machines do not start");
+    site_.Command(*other_, "/undrain?node=" + one_->name());
+  }
+
+  void RevokeKey() {
+    const size_t changes = Status(*one_).changes.size();
+    witness_.bucket().faults().down_for.insert(one_->name());
+    ExpectService(*one_, milliseconds(500), seconds(65));
+    for (Installation* machine : site_.all()) {
+      const server::ClusterStatus status = Status(*machine);
+      Expect(!server::IsHighlyAvailable(status) && !server::WarningTexts(status).empty(), "the status hides it");
+      Expect(status.has_pact && status.changes.size() == changes, "the pact has ended");
+    }
+  }
+
+  void DelayBid() {
+    witness_.bucket().faults().delays_puts = seconds(5 + site_.Draw(10));
+    CutLink();
+    site_.RunFor(seconds(4));
+    if (site_.OneIn(2)) {
+      for (Installation* machine : site_.all()) machine->Kill();
+    }
+    site_.wires().Heal();
+    witness_.Mend();
+    site_.RunFor(seconds(75));
+    Mend();
+    LosePower();
+  }
+
+  void EmptyBucket() {
+    Part();
+    witness_.bucket().objects().clear();
+    one_->Kill();
+    Expect(!Serves(*one_, seconds(80)), "the loser serves");
+  }
+
+  // ---- old images ----
+
+  void RollBack(Installation& machine, const Disks& image) {
+    site_.Destroy(machine, [&] { machine.RollBack(image); });
+    machine.SwitchOn();
+  }
+
+  void StartOldImage() {
+    const std::shared_ptr<Disks> image = one_->disks().OnlySynced();
+    other_->SwitchOff();
+    ExpectService(*one_, kResumesWithin);
+    Mend();
+    CutLink();
+    RollBack(*one_, *image);
+    ExpectService(*other_, kResumesWithin);
+    Expect(!Serves(*one_, seconds(25)), "the old image serves");
+  }
+
+  // The leader sleeps, while the other machine goes on alone and then back in time. Only a recovery would help.
+  void WakeOldLeader() {
+    if (Status(*one_).leader != one_->id()) std::swap(one_, other_);
+    site_.clients().SetPaused(true);
+    site_.RunFor(seconds(3));
+    const std::shared_ptr<Disks> image = other_->disks().OnlySynced();
+    one_->process()->loop(Process::MemberLoop::kRaft).Stall(seconds(12));
+    witness_.bucket().faults().down_for.insert(one_->name());
+    CutLink();
+    ExpectService(*other_, kResumesWithin);
+    RollBack(*other_, *image);
+    site_.RunFor(seconds(3));
+    site_.wires().Heal();
+    Expect(!Serves(*one_, seconds(20)), "the old leader serves");
+    is_over_ = true;
+  }
+
+  // ---- a third machine ----
+
+  void Grow() {
+    Installation& third = site_.Add();
+    site_.Join(third, site_.IssueToken(*one_));
+    Expect(site_
+               .Await([this] { return site_.FindFlaw().empty() && site_.followers().size() == 2 ? "" : "two"; },
+                      seconds(60))
+               .empty(),
+           "the third machine gets no vote");
+    Expect(site_.Command(third, "/remove?node=" + one_->name(), seconds(60)).has_value(), "the removal fails");
+    site_.Discard(*one_);
+  }
+
+  PairCounters counters_;
+  std::string fault_ = "the start";
+  Installation *one_ = nullptr, *other_ = nullptr;
+  uint64_t probes_ = 0;
+  bool is_over_ = false;
+  Site site_;
+  SiteWitness witness_;
+};
+
+const std::array<PairDays::Kind, PairCounters::kKinds> PairDays::kTable = {{
+    {"kills", &PairDays::Kill},
+    {"power-losses", &PairDays::LosePower},
+    {"isolations", &PairDays::Isolate},
+    {"cut-links", &PairDays::Part},
+    {"hung-disks", &PairDays::HangDisk},
+    {"full-disks", &PairDays::FillDisk},
+    {"wiped-disks", &PairDays::WipeDisk},
+    {"all-power-losses", &PairDays::LoseAllPower},
+    {"maintenances", &PairDays::MaintainWithoutBucket},
+    {"revoked-keys", &PairDays::RevokeKey},
+    {"late-bids", &PairDays::DelayBid},
+    {"emptied-buckets", &PairDays::EmptyBucket},
+    {"old-images", &PairDays::StartOldImage},
+    {"old-leaders", &PairDays::WakeOldLeader},
+    {"third-machines", &PairDays::Grow},
+}};
+
+}  // namespace
+
+const char* PairCounters::NameOf(size_t kind) { return PairDays::kTable[kind].name; }
+
+PairResult RunPair(uint64_t seed, const Mutants& mutants) { return PairDays(seed, mutants).Run(); }
+
+}  // namespace regent::sim

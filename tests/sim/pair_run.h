@@ -1,0 +1,28 @@
+// Two machines with a witness meet one fault after the other, and must keep what docs/two-machines.md promises for each. They become
+// highly available again by themselves, with all acknowledged writes. site_run.h mixes their faults with all others.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <string>
+
+#include "tests/sim/mutants.h"
+
+namespace regent::sim {
+
+struct PairCounters {
+  static constexpr size_t kKinds = 15;
+  static const char* NameOf(size_t kind);
+  std::array<uint64_t, kKinds> faults{};
+  uint64_t writes = 0, requests = 0;
+};
+
+struct PairResult {
+  std::string broken;  // the first broken guarantee; empty: none
+  uint64_t trace_hash = 0;
+  PairCounters counters;
+};
+
+PairResult RunPair(uint64_t seed, const Mutants& mutants);
+
+}  // namespace regent::sim

@@ -1,0 +1,55 @@
+#include "tests/sim/site_witness.h"
+
+#include "glog/logging.h"
+#include "server/bucket/place_bytes.h"
+#include "server/control/witness_endpoints.h"
+
+namespace regent::sim {
+
+SiteWitness::SiteWitness(Site& site, uint64_t seed) : site_(site), bucket_(site.loop(), seed, BucketClock::kAlways) {
+  Mend();
+  site_.prepare = [this, before = site_.prepare](Installation& machine) {
+    before(machine);
+    machine.traits().witness = [this, &machine](SimulatedHost& host) {
+      return server::WitnessOptions{
+          .open_bucket =
+              [this, &machine, &host](const std::string&) {
+                return bucket_.Connect(machine.name(), host.running(), std::chrono::seconds(2));
+              },
+          .new_loop = [this, &host](const std::string& name) { return bucket_.MakeBlocking(host.NewLoop(name)); }};
+    };
+    machine.traits().add_routes = [](Process& process, SimulatedHost&, server::Routes& routes) {
+      auto endpoints =
+          std::make_shared<server::WitnessEndpoints>(process.node()->control(), process.node()->witness(),
+                                                     process.archive(), process.loop(Process::MemberLoop::kWatch));
+      endpoints->AddTo(routes);
+      return endpoints;
+    };
+  };
+}
+
+std::string SiteWitness::Place(const std::string& secret) {
+  return server::EncodePlace({.to = "s3://simulated/site",
+                              .endpoint = "http://127.0.0.1:9000",
+                              .region = "simulated",
+                              .access_key_id = "operator",
+                              .secret_access_key = secret});
+}
+
+void SiteWitness::InjectFault() {
+  BucketFaults& faults = bucket_.faults();
+  faults.hangs = site_.OneIn(2);
+  faults.fails_with_effect = site_.OneIn(2);
+  const uint64_t kind = site_.Draw(6);
+  LOG(INFO) << "== fault " << kind << " of the witness";
+  if (kind == 0) faults.is_down = true;
+  if (kind == 1) faults.down_for.insert(site_.InOrder()[site_.Draw(site_.all().size())]->name());
+  if (kind == 2) faults.fails_one_in = 2 + site_.Draw(10);
+  if (kind == 3) faults.delays_puts = std::chrono::milliseconds(1 + site_.Draw(20'000));
+  if (kind == 4) faults.delay = std::chrono::milliseconds(site_.Draw(900));
+  if (kind == 5) Mend();
+}
+
+void SiteWitness::Mend() { bucket_.faults() = {.delay = std::chrono::milliseconds(40)}; }
+
+}  // namespace regent::sim
