@@ -181,7 +181,7 @@ class Host:
 @contextlib.contextmanager
 def booted(scenario, count, suite="bookworm", variant=PLAIN):
     """The files of the hosts stay in out/distro/SCENARIO if it fails."""
-    execute("ip", "link", "add", "br0", "up", "type", "bridge")
+    execute("ip", "link", "add", "br0", "up", "address", "02:00:00:00:00:fe", "type", "bridge")  # or it would change when a host dies
     execute("ip", "address", "add", f"{variant.lan.gateway}/{variant.lan.bits}", "dev", "br0", *(["nodad"] if variant.ipv6 else []))
     with contextlib.ExitStack() as stack:
         stack.callback(execute, "ip", "link", "delete", "br0")
