@@ -2,7 +2,8 @@
 //
 // The receiver repeats its request every second, also while the piece is on its way. If each request got a piece, a thin link
 // would carry little but duplicates. Pieces begin small, and double while the link delivers them about as fast as the
-// fastest one, which shows the round-trip time.
+// fastest one, which shows the round-trip time. Heartbeats and writes may wait behind a piece, so it should occupy the link for
+// only about 100 ms, or for two round trips if those are longer.
 #pragma once
 
 #include <algorithm>
@@ -33,10 +34,11 @@ class PiecePace {
       bytes_ /= 2;
       was_resent_ = true;
     } else if (asked_.has_value() && !std::exchange(was_resent_, false)) {
-      fastest_ = std::min(fastest_, took);
+      fastest_ = bytes_ == kBytesMin ? took : std::min(fastest_, took);  // other traffic may have made the link slower
       resend_after_ = std::min(kResendAfterMin + 2 * took, kResendAfterMax);
-      if (took - fastest_ < kGrowBelow) bytes_ *= 2;
-      if (took - fastest_ > kShrinkAbove) bytes_ /= 2;
+      const Duration grow_below = std::clamp(fastest_, kGrowBelowMin, kGrowBelowMax);
+      if (took - fastest_ < grow_below) bytes_ *= 2;
+      if (took - fastest_ > 3 * grow_below) bytes_ /= 2;
     }
     asked_ = position;
     sent_at_ = now;
@@ -46,11 +48,12 @@ class PiecePace {
 
  private:
   static constexpr size_t kBytesMin = 4 << 10;
-  static constexpr Duration kGrowBelow = std::chrono::milliseconds(400), kShrinkAbove = std::chrono::seconds(2);
+  static constexpr Duration kGrowBelowMin = std::chrono::milliseconds(50),
+                            kGrowBelowMax = std::chrono::milliseconds(400);
   static constexpr Duration kResendAfterMin = std::chrono::milliseconds(900), kResendAfterMax = std::chrono::seconds(8);
 
   size_t bytes_max_;
-  size_t bytes_ = 4 * kBytesMin;
+  size_t bytes_ = kBytesMin;
   std::optional<Position> asked_;
   MonotonicTime sent_at_;
   bool was_resent_ = false;  // so its time says nothing about the link

@@ -118,6 +118,31 @@ TEST(PiecePaceTest, ALinkOfAnyRateCarriesFewDuplicates) {
   }
 }
 
+// The size at which the pieces settle. `round_trip` includes the queue of other traffic.
+size_t SettledPiece(PiecePace& pace, MonotonicTime& now, uint64_t bytes_per_second, Duration round_trip) {
+  size_t bytes = 0;
+  for (int i = 0; i < 40; ++i) {
+    bytes = pace.OnRequest({0, static_cast<uint64_t>((now - MonotonicTime()).count())}, now);
+    now += round_trip + std::chrono::microseconds(bytes * 1'000'000 / bytes_per_second);
+  }
+  return bytes;
+}
+
+TEST(PiecePaceTest, APieceHoldsUpAThinLinkOnlyBriefly) {
+  for (const uint64_t rate : {250'000, 1'250'000}) {
+    PiecePace pace(1 << 20);
+    MonotonicTime now;
+    EXPECT_LE(SettledPiece(pace, now, rate, milliseconds(1)), rate / 5) << rate;
+  }
+}
+
+TEST(PiecePaceTest, OtherTrafficDoesNotKeepThePiecesSmall) {
+  PiecePace pace(1 << 20);
+  MonotonicTime now;
+  SettledPiece(pace, now, 1'250'000, milliseconds(1));
+  EXPECT_GE(SettledPiece(pace, now, 1'250'000, milliseconds(800)), 256u << 10);
+}
+
 TEST(PiecePaceTest, ALongRoundTripDoesNotKeepThePiecesSmall) {
   EXPECT_LE(SendOverLink(100 << 20, 100'000'000, milliseconds(600)).second, std::chrono::seconds(70));
 }
