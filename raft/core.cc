@@ -120,6 +120,8 @@ void Core::Tick() {
   }
 }
 
+void Core::SetHeldByAll(Index index) { state_->node.held_by_all = index; }
+
 // Disks that went back in time.
 
 void Core::SetFloor(LogEnd floor) {
@@ -359,11 +361,7 @@ Output Core::TakeOutput() {
   if (!node.durability.InstallPending()) {
     node.apply.TakeInto(output, node.log, limit, node.term(), node.options.apply_bytes_max);
   }
-  Index all_have = node.commit;
-  if (const auto* leader = std::get_if<Leader>(&state.role)) {
-    for (const auto& [id, peer] : leader->peers()) all_have = std::min(all_have, peer.match);
-  }
-  node.TrimLog(all_have);
+  node.TrimLog();
 
   const PlacedConfiguration& configuration = node.membership.history().back();
   if (configuration != state.reported_configuration)

@@ -48,6 +48,9 @@ class Core {
   void SuspectLeader();
   bool suspects_leader() const;
 
+  // A hint: all members have the entries up to here, so few of them need to stay in memory.
+  void SetHeldByAll(Index index);
+
   // Defences against disks that lose what they have synced. With sound disks, neither changes the winner of an election.
   //
   // No log that ends below `floor` gets this node's vote, not even its own. The floor may fall again.

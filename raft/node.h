@@ -39,6 +39,7 @@ struct Node {
   uint64_t read_round;    // the last round number used in a ReadIndexRequest
   Output pending;         // messages, fetches, snapshots and reads collected since the last TakeOutput
   LogEnd floor{};         // see Core::SetFloor
+  Index held_by_all{};    // see Core::SetHeldByAll
   uint64_t won_pact = 0;  // see Core::Win
 
   Term term() const { return durability.current().term; }
@@ -80,16 +81,15 @@ struct Node {
     membership.Committed(commit);
   }
 
-  // Committed and durable entries stay in memory for slow peers. Up to `all_have`, this node knows of no peer that lacks them, so
-  // it keeps only a few. A node without peers keeps only the entries that are not applied yet, which its owner may still look at
-  // (Core::EntryAt).
-  void TrimLog(Index all_have) {
+  // Committed and durable entries stay in memory for slow peers, but only a few of those that all have. A node without peers keeps
+  // only the entries that are not applied yet, which its owner may still look at (Core::EntryAt).
+  void TrimLog() {
     constexpr uint64_t kUnneededBytesMax = 4 << 20;
     const Index durable = std::min(commit, durability.stable());
     if (IsAlone(membership.current(), id)) {
       log.Trim(std::min(durable, apply.applied()), 0, options.memory_tail_entries_max);
     } else {
-      log.Trim(std::min({durable, apply.applied(), all_have}), kUnneededBytesMax, options.memory_tail_entries_max);
+      log.Trim(std::min({durable, apply.applied(), held_by_all}), kUnneededBytesMax, options.memory_tail_entries_max);
       log.Trim(durable, options.memory_tail_bytes_max, options.memory_tail_entries_max);
     }
   }

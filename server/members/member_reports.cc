@@ -202,6 +202,12 @@ std::map<raft::NodeId, Hearing> MemberReports::Hearings() const {
   return hearings;
 }
 
+raft::Index MemberReports::ShortestLog() const {
+  raft::Index shortest = newest_committed_;
+  for (const auto& [id, peer] : peers_) shortest = std::min(shortest, peer.report.last_index);
+  return shortest;
+}
+
 uint64_t MemberReports::LeasesMax() const {
   uint64_t least = UINT64_MAX;
   for (const auto& [id, peer] : peers_) least = std::min(least, ProgressIn(peer.report).leases_max);

@@ -65,6 +65,7 @@ void Membership::Tick() {
   changes.Advance();
   history.Tick();
   reports.Tick(replica_.driver.configuration());
+  replica_.driver.SetHeldByAll(reports.ShortestLog());
   progress.Tick(directory.view()->healing);
   spare_reports.Tick(directory.view()->spares);
   ObserveLoads();

@@ -98,6 +98,7 @@ class RaftDriver {
   void SetSilent(bool silent) { silent_ = silent; }
   // As in raft::Core. They take effect with the next turn.
   void SetFloor(raft::LogEnd floor);
+  void SetHeldByAll(raft::Index index) { core_.SetHeldByAll(index); }
   void StepDown() { core_.StepDown(); }
   void LearnCommitted(raft::LogEnd entry) { core_.LearnCommitted(entry); }
   bool has_won() const { return core_.has_won(); }

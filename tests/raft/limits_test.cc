@@ -104,6 +104,7 @@ TEST(Limits, MemoryKeepsALongTailOnlyForAPeerThatLacksIt) {
   }
   ASSERT_EQ(bench.core().applied(), bench.core().last_index());
   EXPECT_GE(bench.core().state().node.log.memory_bytes(), 10u << 20);
+  bench.core().SetHeldByAll(bench.core().last_index());
   accept(3);
   EXPECT_LE(bench.core().state().node.log.memory_bytes(), 4u << 20);
 }

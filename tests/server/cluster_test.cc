@@ -218,6 +218,28 @@ TEST(ClusterSnapshotTest, AFollowerThatIsALittleBehindNeedsNoSnapshotHoweverLarg
   EXPECT_EQ(cluster.snapshots_installed(away), 0);
 }
 
+TEST(ClusterSnapshotTest, ANewLeaderHasKeptInMemoryWhatAnAbsentMemberLacks) {
+  VirtualCluster cluster(3, [](NodeOptions& options) {
+    options.flush.check_interval = milliseconds(100);
+    options.flush.interval = milliseconds(200);
+    options.flush.log_entries_kept = 10;
+  });
+  const uint64_t leader = cluster.AwaitLeader();
+  const uint64_t away = cluster.AnyFollower();
+  cluster.RunFor(seconds(2));
+  cluster.network().Isolate(away);
+  const std::string value(20'000, 'v');
+  for (int i = 0; i < 400; ++i) {
+    ASSERT_TRUE(cluster.Put(leader, Numbered("key", i % 50), value).ok());
+    if (i % 40 == 0) cluster.RunFor(milliseconds(500));
+  }
+  cluster.RunFor(seconds(2));
+  cluster.Crash(leader);
+  cluster.network().Heal();
+  EXPECT_TRUE(cluster.RunUntil([&] { return cluster.Count(away).value_or(0) == 50; }));
+  EXPECT_EQ(cluster.snapshots_installed(away), 0);
+}
+
 // Returns how many snapshots a member needs if it fetches them slowly, while others write and the log is kept as short
 // as possible.
 int SnapshotsOfASlowMember(uint64_t log_held_bytes_max) {
