@@ -38,6 +38,13 @@ bool WillMove(const ClusterStatus& status, uint64_t id) {
   return status.healing && !next.empty() && std::find(next.begin(), next.end(), id) == next.end();
 }
 
+// After a restart, the observer needs a few seconds until it counts a standby as ready.
+bool ExpectsStandby(const ClusterStatus& status) {
+  return status.healing && std::ranges::any_of(status.members, [](const MemberStatus& member) {
+           return member.role == MemberRole::kStandby && member.state == MemberState::kSettling && !member.drained;
+         });
+}
+
 std::string WhyItKeepsItsVote(const ClusterStatus& status, uint64_t id) {
   if (!status.healing) return "healing is off, so the cluster does not change its voters";
   if (!WillMove(status, id)) return "no standby is ready to take it over";
@@ -136,7 +143,7 @@ void OperatorCommands::AwaitDrained(uint64_t id, Duration timeout,
   const auto ended = [id, readings = 0](const ClusterStatus& status) mutable {
     const MemberStatus* const member = FindId(status, id);
     if (HasMoved(status, id)) return true;
-    const bool keeps = member->drained && !WillMove(status, id);
+    const bool keeps = member->drained && !WillMove(status, id) && !ExpectsStandby(status);
     readings = keeps ? readings + 1 : 0;
     return readings == kReadingsToKeepVote;
   };

@@ -174,6 +174,15 @@ TEST_F(ControlEndpointsTest, DrainReturnsWhenTheVoteHasMoved) {
   EXPECT_THAT(control_.changes, ElementsAre("drained/1004=on"));
 }
 
+TEST_F(ControlEndpointsTest, ADrainWaitsForAStandbyThatIsAboutToBeReady) {
+  control_.status.members[4].state = MemberState::kSettling;
+  control_.on_change = [this] {
+    control_.status.members[3].drained = true;
+    loop_->PostAfter(5s, [this] { control_.status.members[3].role = MemberRole::kStandby; });
+  };
+  EXPECT_EQ(Post("/drain?node=n4"), "0 n4 has no vote and does not lead: it can be switched off.\n");
+}
+
 TEST_F(ControlEndpointsTest, ADrainedNodeKeepsItsVoteIfNobodyCanTakeItOver) {
   control_.status = ThreeNodes();
   control_.on_change = [this] { control_.status.members[0].drained = true; };
