@@ -197,7 +197,8 @@ std::map<raft::NodeId, Hearing> MemberReports::Hearings() const {
   for (const auto& [id, peer] : peers_) {
     if (!HasProgress(peer.report) || peer.judgement.silence > silent_after) continue;
     const ReportProgress& progress = ProgressIn(peer.report);
-    hearings[id] = {progress.unreached, peer.judgement.ready && progress.uptime > silent_after};
+    hearings[id] = {progress.unreached, peer.report.details->silent,
+                    peer.judgement.ready && progress.uptime > silent_after};
   }
   return hearings;
 }

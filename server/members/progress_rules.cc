@@ -105,7 +105,9 @@ std::set<MemberLink> FindBrokenLinks(const std::map<raft::NodeId, Hearing>& memb
   for (const auto& [id, hearing] : members) {
     for (const raft::NodeId other : hearing.unreached) {
       const bool is_reached = std::ranges::any_of(members, [other](const auto& third) {
-        return third.first != other && third.second.can_tell && std::ranges::count(third.second.unreached, other) == 0;
+        const Hearing& its = third.second;
+        return third.first != other && its.can_tell &&
+               std::ranges::count(its.unreached, other) + std::ranges::count(its.silent, other) == 0;
       });
       if (is_reached) links.insert(std::minmax(id, other));
     }

@@ -57,8 +57,9 @@ struct ProgressFacts {
 Ailment Diagnose(const ProgressFacts& facts, MonotonicTime now);
 
 struct Hearing {
-  std::vector<raft::NodeId> unreached;  // as in ReportProgress
-  bool can_tell = false;                // it has run for long enough to miss every member that is off
+  std::vector<raft::NodeId> unreached;    // as in ReportProgress
+  std::vector<raft::NodeId> silent = {};  // as in ReportDetails; the connections of a frozen process stay open
+  bool can_tell = false;                  // it has run for long enough to miss every member that is off
 };
 // `members`: those with a recent report.
 std::set<MemberLink> FindBrokenLinks(const std::map<raft::NodeId, Hearing>& members);

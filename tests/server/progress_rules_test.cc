@@ -41,6 +41,8 @@ TEST(ProgressRules, AMachineThatIsOffIsNoBrokenLink) {
   const Hearing misses_first{.unreached = {{1}}, .can_tell = true};
   EXPECT_TRUE(FindBrokenLinks({{{2}, misses_first}, {{3}, misses_first}}).empty());
   EXPECT_TRUE(FindBrokenLinks({{{2}, misses_first}, {{3}, {.unreached = {}, .can_tell = false}}}).empty());
+  EXPECT_TRUE(
+      FindBrokenLinks({{{2}, misses_first}, {{3}, {.unreached = {}, .silent = {{1}}, .can_tell = true}}}).empty());
   EXPECT_EQ(FindBrokenLinks({{{2}, misses_first}, {{3}, {.unreached = {}, .can_tell = true}}}),
             std::set{MemberLink({1}, {2})});
 }
