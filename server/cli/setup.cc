@@ -126,7 +126,7 @@ class Setup {
   void ForgetReturn() const;
   absl::Status RefuseOtherHistory() const;
   absl::Status MoveDataAside(std::string_view why);
-  bool ReceivesSnapshot() const;
+  std::optional<std::string> DescribeCopy() const;
   absl::Status AwaitStart();
 
   SetupPlan plan_;
@@ -353,11 +353,23 @@ absl::Status Setup::KeepCluster() {
   return WritePrivateFile(kServiceSettings, ChangeSettings(settings_, {{kClusterState, "existing"}}));
 }
 
-// A server that was killed leaves the folder behind.
-bool Setup::ReceivesSnapshot() const {
+// The reason in the answer to a wait that has timed out, or else its first line.
+std::string WhatIsMissing(std::string_view said) {
+  constexpr std::string_view kReason = "The wait has timed out: ";
+  if (const size_t reason = said.find(kReason); reason != std::string::npos)
+    said.remove_prefix(reason + kReason.size());
+  return std::string(said.substr(0, said.find('\n')));
+}
+
+// Returns how far the copy is; nullopt if none runs. A server that was killed leaves the folder behind.
+std::optional<std::string> Setup::DescribeCopy() const {
   std::error_code ignored;
-  return std::filesystem::exists(layout::In(layout::SnapshotFolder(data_dir()), layout::kReceiving), ignored) &&
-         Ask("GET", "/status", std::chrono::seconds(1)).ok();
+  if (!std::filesystem::exists(layout::In(layout::SnapshotFolder(data_dir()), layout::kReceiving), ignored))
+    return std::nullopt;
+  const absl::StatusOr<ControlResponse> response =
+      Ask("GET", "/status?wait=settled&timeout=1ms", std::chrono::seconds(1));
+  if (!response.ok()) return std::nullopt;
+  return response->exit_code == kExitDone ? "the node has the cluster's data" : WhatIsMissing(response->body);
 }
 
 absl::Status Setup::AwaitStart() {
@@ -367,8 +379,8 @@ absl::Status Setup::AwaitStart() {
   ServiceStart start(has_new_settings_);
   std::optional<absl::Status> started;
   while (!deadline.HasPassed(SteadyNow())) {
-    if (ReceivesSnapshot()) {
-      missing = "the node is copying the cluster's data";
+    if (const std::optional<std::string> copy = DescribeCopy()) {
+      missing = *copy;
       deadline.OnCopying(SteadyNow());
     }
     progress.Show(missing);
@@ -386,11 +398,7 @@ absl::Status Setup::AwaitStart() {
         Ask("GET", "/status?wait=settled&timeout=1s", std::chrono::seconds(1));
     if (response.ok() && response->exit_code == kExitDone) return absl::OkStatus();
     if (!response.ok()) poll(nullptr, 0, kPollMilliseconds);
-    constexpr std::string_view kReason = "The wait has timed out: ";
-    const std::string said = response.ok() ? response->body : std::string(response.status().message());
-    const size_t reason = said.find(kReason);
-    missing = reason == std::string::npos ? said : said.substr(reason + kReason.size());
-    missing = missing.substr(0, missing.find('\n'));
+    missing = WhatIsMissing(response.ok() ? response->body : std::string(response.status().message()));
   }
   return absl::DeadlineExceededError("the service runs, but " + missing +
                                      ". It goes on by itself; regent status --wait=settled waits for it.");

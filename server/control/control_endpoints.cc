@@ -78,7 +78,8 @@ std::optional<std::string> Missing(std::string_view states, const ClusterStatus&
       if (!member.stoppable) missing.push_back("the cluster would have no quorum without " + name);
     } else if (state == "settled") {
       const bool is_ready = member.role == MemberRole::kVoter ? IsAble(member) : member.state == MemberState::kReady;
-      if (!status.quorum || !is_ready) missing.push_back(name + " is not ready yet");
+      if (!status.quorum || !is_ready)
+        missing.push_back(name + " " + (member.copy.has_value() ? CopyNote(status, member) : "is not ready yet"));
       if (!status.next_voters.empty()) {
         missing.push_back("a change of the voters is pending: " + NextChangeText(status));
       } else if (WillBecomeAvailable(status)) {

@@ -53,6 +53,7 @@ bool WaitsForRepair(const MemberStatus& member) {
 
 std::string QuorumAdvice(const ClusterStatus& status) {
   if (status.continued_by != 0) return LeftBehindAdvice(status);
+  if (status.lacks_data) return "start or reconnect the voters, so that this node can copy their data";
   if (status.is_held_back) {
     return "the cluster has a later history with other voters: start or reconnect them. If this node does not catch up "
            "then, run regent join --move-data-aside with a token of theirs. Only if they are lost for good, run "
@@ -112,13 +113,20 @@ std::string TroubleText(const ClusterStatus& status, const MemberStatus& member)
 
 constexpr std::string_view kWait = "wait a moment";
 
-// True for a voter that has just failed: the cluster waits a few seconds before a standby replaces it.
-bool MayBeReplacedSoon(const ClusterStatus& status, const MemberStatus& member) {
+// For a voter that has failed, and that a standby will replace. Empty for other members.
+std::string ReplacementAdvice(const ClusterStatus& status, const MemberStatus& member) {
   const bool has_failed = member.state == MemberState::kStopping || member.state == MemberState::kUnreachable;
-  if (!status.healing || !has_failed || member.lost || member.role != MemberRole::kVoter) return false;
-  return std::any_of(status.members.begin(), status.members.end(), [](const MemberStatus& other) {
-    return other.role == MemberRole::kStandby && other.state == MemberState::kReady && !other.drained;
-  });
+  if (!status.healing || !has_failed || member.role != MemberRole::kVoter || Voters(status).size() < 3) return "";
+  const std::string name = NameOf(status, member.id);
+  std::string advice;
+  for (const MemberStatus& other : status.members) {
+    if (other.role != MemberRole::kStandby || other.drained) continue;
+    if (other.state == MemberState::kReady && !member.lost)
+      return std::string(kWait) + ": a standby replaces " + name + " if it does not return";
+    if (!WaitsForRepair(member) && (other.state == MemberState::kSettling || other.copy.has_value()))
+      advice = "start " + name + " again, or wait until " + NameOf(status, other.id) + " is ready to replace it";
+  }
+  return advice;
 }
 
 std::string AvailabilityAdvice(const ClusterStatus& status) {
@@ -146,9 +154,7 @@ std::string AvailabilityAdvice(const ClusterStatus& status) {
   if ((!status.next_voters.empty() || has_witness) && !status.healing)
     return "let the cluster choose its voters: regent set healing=on";
   for (const MemberStatus* member : ByImportance(status)) {
-    if (MayBeReplacedSoon(status, *member)) {
-      return std::string(kWait) + ": a standby replaces " + NameOf(status, member->id) + " if it does not return";
-    }
+    if (std::string advice = ReplacementAdvice(status, *member); !advice.empty()) return advice;
     if (const std::string trouble = TroubleText(status, *member); !trouble.empty()) return trouble;
   }
   if (std::string advice = has_witness && Voters(status).size() < kVotersMin ? WitnessAdvice(status) : "";

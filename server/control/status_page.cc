@@ -92,8 +92,8 @@ Level LevelOf(const MemberStatus& member) {
 
 std::string Banner(const ClusterStatus& status) {
   if (!status.quorum) {
-    return "<header class=bad><h1>No quorum: all writes fail</h1><p>" + Escape(Capitalized(AdviceText(status))) +
-           ".</p></header>";
+    const std::string title = status.lacks_data ? "This new node reaches no quorum" : "No quorum: all writes fail";
+    return "<header class=bad><h1>" + title + "</h1><p>" + Escape(Capitalized(AdviceText(status))) + ".</p></header>";
   }
   if (IsHighlyAvailable(status)) {
     return "<header class=good><h1>Highly available</h1><p>The cluster can lose " + Escape(ToleranceText(status)) +
@@ -212,8 +212,9 @@ std::string Changes(const ClusterStatus& status) {
     items += "<li><time datetime=\"" + time + "\">" + time.substr(0, 10) + " " + time.substr(11, 5) + " UTC</time> " +
              Escape(status.changes[i].why) + "</li>";
   }
-  const std::string healing = status.healing ? "on: the cluster replaces lost voters by itself"
-                                             : "off: the cluster does not replace lost voters";
+  const std::string healing = status.lacks_data ? "unknown until this node has the data"
+                              : status.healing  ? "on: the cluster replaces lost voters by itself"
+                                                : "off: the cluster does not replace lost voters";
   std::vector<std::string> retired;
   for (const FormerMember& member : status.retired) retired.push_back(member.name);
   return "<section><h2>Changes of the voters</h2><dl><dt>Next</dt><dd>" + Escape(NextChangeText(status)) +

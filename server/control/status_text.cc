@@ -82,6 +82,8 @@ std::string Notes(const ClusterStatus& status, const MemberStatus& member, int64
 
 std::string Headline(const ClusterStatus& status) {
   const std::string advice = AdviceText(status);
+  if (!status.quorum && status.lacks_data)
+    return "Highly available: unknown. This new node reaches no quorum.\nWhat to do: " + advice;
   if (!status.quorum) {
     const std::string why = status.witness.has_value() ? WhyNotAlone(status) : "";
     return "Highly available: no. There is no quorum, so all writes fail." + (why.empty() ? "" : " " + why) +
@@ -140,7 +142,8 @@ std::string StatusText(const ClusterStatus& status, int64_t now) {
   if (!retired.empty()) text += "Retired, and may return: " + ListText(retired, "") + "\n";
   if (status.usage != nullptr && status.usage->is_nearly_full) text += "Warning: " + NearlyFullWarning(status) + "\n";
   for (const std::string& warning : WarningTexts(status)) text += "Warning: " + warning + "\n";
-  if (!status.healing) text += "Healing: off (regent set healing=on lets the cluster replace lost voters)\n";
+  if (!status.healing && !status.lacks_data)
+    text += "Healing: off (regent set healing=on lets the cluster replace lost voters)\n";
   text += "Next change: " + NextChangeText(status) + "\n";
   if (status.witness.has_value())
     text += "Witness: " + Printable(status.witness->to) + ", " + WitnessStateText(status) + "\n";

@@ -160,6 +160,8 @@ struct ClusterStatus {
   std::vector<std::array<uint64_t, 2>> broken_links;  // between members that run (progress_rules.h)
   std::optional<WitnessStatus> witness;
   bool has_pact = false;
+  bool lacks_data =
+      false;  // the member that answers has just joined, and knows only the members' addresses and reports
 };
 
 struct TokenTerms {

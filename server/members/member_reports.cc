@@ -248,10 +248,10 @@ void MemberReports::NoteLeader(raft::NodeId leader, MonotonicTime now) {
 
 // An index alone could belong to entries that were never committed and will be overwritten. A log whose last entry has
 // the term of a committed entry or a later one contains that entry if it is long enough (log matching, leader
-// completeness).
+// completeness). An empty log is that of a new member, which may not know yet what is committed.
 bool MemberReports::InSync(const MemberReport& report) const {
   const RaftDriver::Position wanted = committed_.front().last;
-  return report.last_index >= wanted.index && report.last_term >= wanted.term;
+  return report.last_index >= std::max(wanted.index, raft::Index{1}) && report.last_term >= wanted.term;
 }
 
 void MemberReports::Update(Peer& peer, const Own& own, MonotonicTime now) const {

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "raft/quorum.h"
 #include "server/members/event_guard.h"
 #include "server/members/find_member.h"
 #include "server/voters/availability.h"
@@ -19,6 +20,7 @@ namespace regent::server {
 namespace {
 
 std::string WhyNoVote(const VotersView& view, const MemberView& member) {
+  if (!member.started && member.reports) return "it has just joined, and is still catching up";
   const bool waits_for_pact = member.ready && view.pact == Pact::kNone && ChoosePair(view).has_value();
   return std::string(waits_for_pact ? "two members vote only while both can use the witness, and are equally fit"
                                     : Text(FindWhyNot(view, member.id)));
@@ -114,9 +116,14 @@ ClusterStatus StatusReader::Read() const {
   });
   AddRepairs(*cluster, view, status);
   AddSpares(*cluster, view, status);
+  status.lacks_data = parts_.directory.standing() == Directory::Standing::kBeforeAdmission &&
+                      !raft::IsVoter(parts_.replica.driver.configuration(), {status.member_id});
   status.other_histories = parts_.other_histories.Seen();
+  if (status.lacks_data)
+    std::erase_if(status.other_histories,
+                  [](const OtherHistory& other) { return other.kind == OtherHistory::Kind::kLater; });
   status.is_told_by_spare = parts_.left_behind.is_told_by_spare();
-  status.is_held_back = parts_.history.is_held_back();
+  status.is_held_back = parts_.history.is_held_back() && !status.lacks_data;
   status.lacks_writes = status.lacks_writes || parts_.history.is_overtaken();
   AddBackups(cluster->settings, status);
   AddCopies(parts_.reports, status);
@@ -135,10 +142,12 @@ ClusterStatus StatusReader::Read() const {
 
 MemberStatus StatusReader::StatusOf(const ClusterView& cluster, const VotersView& view,
                                     const MemberView& member) const {
-  const api::Member* const row = FindMember(cluster.members, member.id.value);
+  const api::Member* const stored = FindMember(cluster.members, member.id.value);
+  const std::vector<api::Member> told = stored == nullptr ? parts_.directory.ForJoiners() : std::vector<api::Member>();
+  const api::Member* const row = stored != nullptr ? stored : FindMember(told, member.id.value);
   const MemberReports::Judgement judgement = parts_.reports.Judge(member.id);
   const ReportDetails details = judgement.details.value_or(ReportDetails());
-  const bool never_ran = row != nullptr && !HasStarted(*row);
+  const bool never_ran = stored != nullptr && !HasStarted(*stored) && !judgement.details.has_value();
   return {.id = member.id.value,
           .name = row == nullptr ? "" : row->name,
           .zone = member.zone,

@@ -45,8 +45,8 @@ void SnapshotReceiver::OnOffer(raft::NodeId from, SnapshotOffer offer) {
   remains_.reset();
   reception_.emplace(Reception{.from = from, .offer = std::move(offer), .begun = now, .asked = now, .progress = now});
   seams_.metrics.network_snapshot_receive_inflights_total.With({Hexadecimal(from.value)}).Add(1);
-  LOG(INFO) << "receiving a snapshot" << Field("index", reception_->offer.facts.index.value)
-            << Field("files", reception_->offer.files.size());
+  LOG(INFO) << "receiving a snapshot" << Field("from", Hexadecimal(from.value))
+            << Field("index", reception_->offer.facts.index.value) << Field("files", reception_->offer.files.size());
   Begin();
 }
 

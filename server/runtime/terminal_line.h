@@ -16,9 +16,9 @@ class TerminalLine {
   ~TerminalLine() { Show(""); }
   TerminalLine(const TerminalLine&) = delete;
 
-  // Replaces the text. Avoids std::cerr, whose PrintableStream would replace the escape sequence.
+  // Replaces the text, and cuts it at the edge of the terminal. Avoids std::cerr, whose PrintableStream would replace the escape sequence.
   void Show(std::string_view text) const {
-    if (is_terminal_) std::fprintf(stderr, "\r\x1b[K%s", Printable(text).c_str());
+    if (is_terminal_) std::fprintf(stderr, "\r\x1b[K\x1b[?7l%s\x1b[?7h", Printable(text).c_str());
   }
 
  private:

@@ -3,6 +3,7 @@ import contextlib
 import json
 import os
 import random
+import re
 import shutil
 import subprocess
 import time
@@ -170,11 +171,12 @@ def fill(site, machine):
         site.put(machine, f"large{number}", values.randbytes(VALUE_BYTES))
 
 
-def interrupt_twice(site, machine, link):
+def interrupt_twice(site, machine, link, while_cut_off=lambda: None):
     """Cuts the link for longer than a sender waits for a request, and later the power."""
     site.wait(lambda: link.received() > DATA_BYTES * 0.3, "a third of the data")
     site.unplug(machine)
     time.sleep(12)
+    while_cut_off()
     site.plug_in(machine)
     site.wait(lambda: link.received() > DATA_BYTES * 0.7, "two thirds of the data")
     site.switch_off(machine)
@@ -229,7 +231,14 @@ def thin_snapshot(options):
         join_by_file(site, new)
         for observer in first, new:
             require(not await_progress(site, observer, new, DATA_BYTES)["repair"], "the snapshot is shown as a repair")
-        interrupt_twice(site, new, link)
+        require("copies the store of n1: " in (said := new.run("regent", "status", "--wait=settled", "--timeout=1ms")[1]).partition("timed out")[2], said)
+
+        def check_words():
+            own = new.run("regent", "status")[1]
+            require("reconnect the voters" in own and not re.search("history|recover|Healing: off", own), f"the new node says: {own}")
+            require(re.search("n2 .*standby +unreachable", said := first.run("regent", "status")[1]), f"the leader says: {said}")
+
+        interrupt_twice(site, new, link, check_words)
         said = await_data(site, new, link)
         require("snapshot installed" in log_of(new), "the node has needed no snapshot")
         return said

@@ -16,8 +16,7 @@ def await_progress(site, observer, receiver, data_bytes):
     """Checks JSON, text and page on a running member. Returns the JSON of the copy."""
     copy = site.wait(lambda: (seen := copy_seen_by(observer, receiver)).get("bytes_per_second") and seen, f"progress on {observer.name}")
     require(0 < copy["bytes"] < data_bytes <= copy["total_bytes"] < 1.1 * data_bytes, f"{observer.name} shows {copy}")
-    # A new node learns the names with the store.
-    sender = row_of(status_of(observer), copy["from"])["name"] or copy["from"]
+    sender = row_of(status_of(observer), copy["from"])["name"]
     for said in observer.run("regent", "status")[1], page_of(observer.control_socket, "/", {"Accept": "text/html"}):
         require(re.search(f"copies the store of {sender}{PROGRESS}", said), f"{observer.name} shows no progress: {said}")
     return copy

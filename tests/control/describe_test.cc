@@ -29,6 +29,9 @@ TEST(DescribeTest, AdvisesWhatMakesTheClusterHighlyAvailable) {
   EXPECT_EQ(AdviceText(status), "wait a moment: a standby replaces n2 if it does not return");
   status.members[3].drained = true;
   EXPECT_EQ(AdviceText(status), "start n2 again, or add another machine");
+  status.members[3].drained = false;
+  status.members[3].state = MemberState::kSettling;
+  EXPECT_EQ(AdviceText(status), "start n2 again, or wait until n4 is ready to replace it");
   status = ThreeNodes();
   status.failure_tolerance = 0;
   status.members[1].state = MemberState::kDiskFull;
