@@ -1,15 +1,11 @@
 // The HTTP paths for operators and the commands behind them, on a cluster that follows the changes.
-#include "server/control/control_endpoints.h"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <optional>
 
 #include "api/contract/errors.h"
-#include "tests/control/clusters.h"
-#include "tests/control/fake_control.h"
-#include "tests/sim/scheduler.h"
+#include "tests/control/endpoints_fixture.h"
 
 namespace regent::server {
 namespace {
@@ -19,51 +15,6 @@ using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 using ::testing::StartsWith;
 using namespace std::chrono_literals;
-
-HttpRequest Request(const std::string& method, const std::string& target, const std::string& headers = "") {
-  const auto parsed =
-      ParseHttpHead(method + " " + target + " HTTP/1.1\r\nHost: regent\r\n" + headers + "\r\n", HttpLimits());
-  return std::get<HttpHead>(parsed).request;
-}
-
-class ControlEndpointsTest : public ::testing::Test {
- protected:
-  ControlEndpointsTest() { endpoints_.AddTo(routes_); }
-
-  void Ask(const HttpRequest& request) {
-    response_.reset();
-    routes_.Handle(Routes::Asker::kOperator, request,
-                   [this](HttpResponse response) { response_ = std::move(response); });
-  }
-  // Waits for the response in virtual time. Returns the exit code and the body: "0 n1 has …".
-  std::string Get(const std::string& target) { return AskFor("GET", target); }
-  std::string Post(const std::string& target) { return AskFor("POST", target); }
-  std::string AskFor(const std::string& method, const std::string& target) {
-    Ask(Request(method, target));
-    scheduler_.RunFor(5min);
-    return response_ ? Shown(*response_) : "no response";
-  }
-  static std::string Shown(const HttpResponse& response) {
-    for (const auto& [name, value] : response.headers) {
-      if (name == "Regent-Exit") return value + " " + response.body;
-    }
-    return std::to_string(response.status) + " " + response.body;
-  }
-
-  FakeControl control_{Replaced()};
-  FakeBackups backups_;
-  sim::Scheduler scheduler_{1};
-  std::unique_ptr<sim::SimulatedLoop> loop_ = scheduler_.NewLoop("calls");
-  ControlEndpoints endpoints_{control_, *loop_, [] { return static_cast<double>(kNow); },
-                              [this](auto done) {
-                                ++recoveries_;
-                                done(absl::OkStatus());
-                              },
-                              &backups_};
-  Routes routes_;
-  std::optional<HttpResponse> response_;
-  int recoveries_ = 0;
-};
 
 TEST_F(ControlEndpointsTest, TheExitCodeOfTheStatusTellsTheAvailability) {
   EXPECT_THAT(Get("/status"), StartsWith("0 Highly available: yes"));
@@ -314,73 +265,6 @@ TEST_F(ControlEndpointsTest, AFailedWriteIsReported) {
   EXPECT_EQ(Post("/drain"), "1 cannot change the setting drained/1001: etcdserver: request timed out\n");
 }
 
-TEST_F(ControlEndpointsTest, RecoverIsRefusedWhileTheQuorumCanReturnByItself) {
-  EXPECT_THAT(Post("/recover?yes"), StartsWith("1 The cluster has its quorum"));
-  control_.status = NoQuorum();
-  control_.status.members[1].state = MemberState::kCatchingUp;
-  EXPECT_THAT(Post("/recover?yes"), StartsWith("1 Most voters respond, so no recovery is needed"));
-  EXPECT_EQ(recoveries_, 0);
-}
-
-TEST_F(ControlEndpointsTest, RecoverNamesTheMostUpToDateLogAndAsksFirst) {
-  control_.status = NoQuorum();
-  control_.status.members[0].log = {.term = {5}, .index = {100}};
-  control_.status.members[3].log = {.term = {5}, .index = {100}};
-  const std::string asked = Post("/recover");
-  EXPECT_THAT(asked,
-              StartsWith("1 The quorum is lost. These nodes respond:\n  n1  voter  log ends at term 5, index 100  "
-                         "(most up to date)\n  n4  standby  log ends at term 5, index 100\nNo response: n2 and n3."));
-  EXPECT_THAT(asked, HasSubstr("start n2 or n3 again; that restores the quorum without data loss"));
-  EXPECT_EQ(recoveries_, 0);
-  EXPECT_THAT(Post("/recover?yes"), ::testing::AllOf(StartsWith("0 "), HasSubstr("n1 continues the cluster alone")));
-  EXPECT_EQ(recoveries_, 1);
-  control_.status.members[3].log = {.term = {6}, .index = {90}};
-  EXPECT_THAT(Post("/recover?yes"), ::testing::AllOf(StartsWith("1 "), HasSubstr("Recover the cluster on n4")));
-  EXPECT_EQ(recoveries_, 1);
-}
-
-TEST_F(ControlEndpointsTest, OnlyOneOfTwoNodesWithEqualLogsMayRecoverTheCluster) {
-  control_.status = NoQuorum();
-  control_.status.members[0].log = control_.status.members[3].log = {.term = {5}, .index = {100}};
-  control_.status.member_id = control_.status.members[3].id;
-  EXPECT_THAT(Post("/recover?yes"), ::testing::AllOf(StartsWith("1 "), HasSubstr("Recover the cluster on n1")));
-  control_.status.member_id = control_.status.members[0].id;
-  EXPECT_THAT(Post("/recover?yes"), StartsWith("0 "));
-}
-
-TEST_F(ControlEndpointsTest, ANodeWithoutDataCannotContinueTheCluster) {
-  control_.status = NoQuorum();
-  for (MemberStatus& member : control_.status.members) member.log = {};
-  EXPECT_THAT(Post("/recover?yes"), ::testing::AllOf(StartsWith("1 "), HasSubstr("have no data of the cluster yet")));
-  EXPECT_EQ(recoveries_, 0);
-}
-
-TEST_F(ControlEndpointsTest, ARecoveryThatOnlyASpareKnowsCanBeRepeated) {
-  control_.status = NoQuorum();
-  control_.status.continued_by = control_.status.members[1].id;
-  control_.status.is_told_by_spare = true;
-  control_.status.members[0].log = {.term = {5}, .index = {100}};
-  control_.status.other_histories = {{OtherHistory::Kind::kLater, "n9"}};
-  EXPECT_THAT(Post("/recover"), ::testing::AllOf(StartsWith("1 "), HasSubstr("Only if they are lost for good"),
-                                                 HasSubstr("A later history is known to n9")));
-  EXPECT_EQ(recoveries_, 0);
-  EXPECT_THAT(Post("/recover?yes"), StartsWith("0 "));
-  EXPECT_EQ(recoveries_, 1);
-}
-
-TEST_F(ControlEndpointsTest, ANodeWithoutWhichTheClusterContinuedSaysSo) {
-  control_.status = NoQuorum();
-  control_.status.continued_by = control_.status.members[1].id;
-  for (const char* path : {"/recover", "/recover?yes"}) {
-    EXPECT_THAT(Post(path),
-                ::testing::AllOf(StartsWith("1 "), HasSubstr("the cluster continued on n2 without this node"),
-                                 ::testing::Not(HasSubstr("start n2"))));
-  }
-  EXPECT_THAT(Get("/status"), HasSubstr("the cluster continued on n2 without this node"));
-  EXPECT_EQ(recoveries_, 0);
-}
-
-// A voter that has just crashed still looks healthy for a few seconds.
 TEST_F(ControlEndpointsTest, TheWaitForHighAvailabilityDoesNotRelyOnOlderReports) {
   control_.status = ThreeNodes();
   control_.status.members[1].silence = 2500ms;
