@@ -19,14 +19,14 @@ require_architectures() { # name...
   done
 }
 
-# Sets `version`, the paths of the `dynamic` and the `static` program, `strip`, and `system`: the root of their libraries.
+# Sets `version`, the paths of the `dynamic` and the `static` program, and `strip`.
 build_programs() { # architecture
   local preset=release
   require_architectures "$1"
-  strip=strip system=/
+  strip="strip"
   deploy/build release regent regent_static || die "the build failed"
   if [[ $1 != "$own" ]]; then
-    preset=$1 strip=aarch64-linux-gnu-strip system=build/sysroot-$1
+    preset=$1 strip=aarch64-linux-gnu-strip
     deploy/cross/sysroot "$1"
     deploy/build "$1" regent regent_static || die "the build for $1 failed"
   fi
@@ -40,7 +40,7 @@ install_program() { # program folder folder-of-documents [further-file-of-debian
   "$strip" -o "$2/regent" "$1"
   chmod 755 "$2/regent"
   install -m 644 LICENSE "$3/copyright"
-  xargs deploy/notices "$3/third-party" "$system" "${@:4}" <"$1.archives"
+  xargs deploy/notices "$3/third-party" "${@:4}" <"$1.archives"
 }
 
 # The files of the deb and of the rpm.

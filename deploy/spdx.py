@@ -29,6 +29,8 @@ def package_url(name: str, version: str) -> str:
         return f"pkg:golang/{name}@{quote(version)}"
     source = subprocess.check_output(["dpkg-query", "--show", "--showformat", "${source:Package}\n", name], text=True).split()[0]
     debian = platform.freedesktop_os_release()["VERSION_ID"]
+    if name == "libssl-dev":  # see third_party/CMakeLists.txt
+        debian = max(debian, "13")
     return f"pkg:deb/debian/{quote(name)}@{quote(version)}?distro=debian-{debian}&upstream={quote(source)}"
 
 

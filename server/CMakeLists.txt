@@ -51,6 +51,7 @@ if(REGENT_RPC AND REGENT_ROCKSDB)
   regent_program(regent_static EXCLUDE_FROM_ALL $<TARGET_OBJECTS:regent> linking/foreign_system.cc)
   set_target_properties(regent_static PROPERTIES REGENT_SHIPPED ON OUTPUT_NAME regent-static)
   target_link_options(regent_static PRIVATE -static-pie)
+  target_link_libraries(regent_static PRIVATE $<TARGET_NAME_IF_EXISTS:regent_external_new_openssl>)
   # tests/regent is the same program with the libraries that the other tests link, so that a test run compiles them once. No
   # flag or request switches their planted bugs on.
   regent_program(regent_tested ${sources})

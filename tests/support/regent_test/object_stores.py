@@ -5,21 +5,19 @@
 """
 import abc
 import contextlib
-import fcntl
 import hashlib
 import hmac
 import json
 import secrets
 import shutil
 import ssl
-import subprocess
 import time
 import urllib.parse
 from pathlib import Path
 from typing import Self
 from xml.etree import ElementTree
 
-from regent_test import Failed, programs
+from regent_test import Failed, conda
 from regent_test.clients import NO_ANSWER, Connection
 from regent_test.ports import free_ports
 from regent_test.server_process import ServerProcess
@@ -30,18 +28,7 @@ BUCKET, REGION = "backups", "us-east-1"
 
 def install(program: str) -> Path:
     """Returns the path of "minio" or "weed". The first call needs the network, so it must precede any network namespace."""
-    prefix = programs.CACHE / PACKAGES[program].replace("=", "-")
-    prefix.parent.mkdir(parents=True, exist_ok=True)
-    with open(f"{prefix}.lock", "wb") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        if not (prefix / "complete").exists():
-            if not shutil.which("micromamba"):
-                raise Failed(f"install micromamba first: this test takes {PACKAGES[program]} from conda-forge")
-            shutil.rmtree(prefix, ignore_errors=True)
-            subprocess.run(["micromamba", "create", "--quiet", "--yes", "--prefix", str(prefix), "--override-channels",
-                            "--channel", "conda-forge", PACKAGES[program]], check=True)
-            (prefix / "complete").touch()
-    return prefix / "bin" / program
+    return conda.install(PACKAGES[program]) / program
 
 
 class ObjectStore(ServerProcess, abc.ABC):
