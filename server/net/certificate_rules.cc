@@ -60,7 +60,10 @@ int CheckSignature(X509* certificate, X509* issuer) {
   int digest = NID_undef, algorithm = NID_undef;
   X509_get_signature_info(certificate, &digest, &algorithm, nullptr, nullptr);
   const bool has_strong_digest = digest == NID_sha256 || digest == NID_sha384 || digest == NID_sha512;
-  if (algorithm != NID_ED25519 && (!has_strong_digest || algorithm == NID_dsa)) return X509_V_ERR_CA_MD_TOO_WEAK;
+  // By its name, because the headers of OpenSSL 3.0 lack ML-DSA.
+  const bool needs_no_digest =
+      algorithm == NID_ED25519 || std::string_view(OBJ_nid2sn(algorithm)).starts_with("id-ml-dsa-");
+  if (!needs_no_digest && (!has_strong_digest || algorithm == NID_dsa)) return X509_V_ERR_CA_MD_TOO_WEAK;
   if (!HasStrongKey(issuer)) return X509_V_ERR_CA_KEY_TOO_SMALL;
   return X509_verify(certificate, X509_get0_pubkey(issuer)) == 1 ? X509_V_OK : X509_V_ERR_CERT_SIGNATURE_FAILURE;
 }
