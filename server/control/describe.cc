@@ -68,6 +68,8 @@ std::string QuorumAdvice(const ClusterStatus& status) {
   }
   const size_t majority = voters.size() / 2 + 1;
   const size_t responding = voters.size() - missing.size() - waiting.size();
+  if (responding >= majority && status.witness.has_value() && status.witness->knows_more)
+    return "start or reconnect the machine with the newer data. Only if it is lost for good, run regent recover";
   if (responding >= majority && WaitsForBetterLog(status)) {
     return "a disk went back in time, so the voters that respond may lack acknowledged writes: " +
            (missing.empty() ? "" : "start " + ListText(missing, "and") + " again, or ") + "run regent recover";
@@ -83,6 +85,8 @@ std::string QuorumAdvice(const ClusterStatus& status) {
   if (responding >= majority) return "wait for the election of a leader; if it takes long, check disks and network";
   const size_t needed = majority - responding;
   const std::string result = "; that restores the quorum without data loss";
+  if (status.witness.has_value() && voters.size() < 3 && missing.size() == 1)
+    return ReturnAdvice(status, missing[0]) + result;
   if (needed == missing.size()) return "start " + ListText(missing, "and") + " again" + result;
   if (needed == 1) return "start " + ListText(missing, "or") + " again" + result;
   return "start any " + std::to_string(needed) + " of " + ListText(missing, "and") + " again" + result;
@@ -103,8 +107,12 @@ std::string TroubleText(const ClusterStatus& status, const MemberStatus& member)
       return "free disk space on " + name;
     case MemberState::kStopping:
     case MemberState::kUnreachable:
-      return WaitsForRepair(member) ? "wait for the repair of " + name
-                                    : "start " + name + " again, or add another machine";
+      if (WaitsForRepair(member)) return "wait for the repair of " + name;
+      if (status.witness.has_value() && status.members.size() == 2) return ReturnAdvice(status, name);
+      if (status.witness.has_value() && status.members.size() == 3 && member.lost)
+        return "start " + name + " again, or let the other two use the witness: regent remove " +
+               ArgumentFor(status, member.id);
+      return "start " + name + " again, or add another machine";
     case MemberState::kNotStarted:
       return "start " + name;
   }

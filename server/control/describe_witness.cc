@@ -13,8 +13,8 @@ bool IsWitnessInUse(const ClusterStatus& status) { return Voters(status).size() 
 
 std::string WitnessStateText(const ClusterStatus& status) {
   if (IsWitnessInUse(status)) return "in use: either machine may fail";
-  return Voters(status).size() > 2 ? "not needed with more than two voters"
-                                   : "not in use: the failure of a voter stops writes";
+  return Voters(status).size() > 2 ? "not used with more than two voters"
+                                   : "cannot help now: the failure of a voter stops writes";
 }
 
 std::vector<std::string> WitnessWarnings(const ClusterStatus& status) {
@@ -25,23 +25,36 @@ std::vector<std::string> WitnessWarnings(const ClusterStatus& status) {
 }
 
 std::string WitnessAdvice(const ClusterStatus& status) {
-  if (!status.witness->problems.empty())
-    return "let " + NameOf(status, status.witness->problems.begin()->first) + " use the witness again";
+  std::vector<std::string> troubled;
+  for (const auto& [id, problem] : status.witness->problems) troubled.push_back(NameOf(status, id));
+  if (!troubled.empty()) return "repair the access of " + ListText(troubled, "and") + " to the witness's bucket";
   for (const MemberStatus& member : status.members) {
     const std::string name = NameOf(status, member.id);
     if (member.role == MemberRole::kVoter) continue;
     if (member.drained) return "end the drain: regent undrain " + ArgumentFor(status, member.id);
     if (HasDamage(member)) return "wait for the repair of " + name;
     if (member.slow || status.witness->held_up_by == member.id) return "check the disk of " + name;
+    if (member.state == MemberState::kSettling)
+      return "wait a moment: " + name + " must stay in sync for up to 30 seconds. If it does not, check the link";
   }
   return "";
+}
+
+std::string ReturnAdvice(const ClusterStatus& status, const std::string& name) {
+  const bool could_win = !status.quorum && Voters(status).size() == 2 && !status.witness->is_passed_over &&
+                         status.witness->problems.contains(status.member_id);
+  return "start " + name + " again, or repair the link to it" + (could_win ? " or to the witness's bucket" : "");
 }
 
 std::string WhyNotAlone(const ClusterStatus& status) {
   const std::vector<const MemberStatus*> voters = Voters(status);
   const auto other =
       std::ranges::find_if(voters, [&status](const MemberStatus* voter) { return voter->id != status.member_id; });
-  if (voters.size() > 2 || other == voters.end()) return "";
+  if (voters.size() > 2) return "";
+  if (other == voters.end() || Responds(**other))
+    return status.witness->knows_more
+               ? "The witness knows newer data: another machine may have continued, perhaps after regent recover."
+               : "";
   const std::string name = NameOf(status, (*other)->id);
   if (status.witness->is_passed_over || voters.size() == 1)
     return name + " may have continued alone, and have newer writes.";

@@ -59,7 +59,7 @@ std::string WarnOfLaterHistory(const ClusterStatus& status) {
 
 std::string WarnOfWitness(const ClusterStatus& status) {
   const std::string why = status.witness.has_value() ? WhyNotAlone(status) : "";
-  return why.empty() ? "" : why + "\n";
+  return why.empty() ? "" : why + " If it still runs, a recovery makes two clusters: switch it off first.\n";
 }
 
 std::string WarnOfArchive(const ClusterStatus& status) {

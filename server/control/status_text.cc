@@ -86,7 +86,9 @@ std::string Headline(const ClusterStatus& status) {
     return "Highly available: unknown. This new node reaches no quorum.\nWhat to do: " + advice;
   if (!status.quorum) {
     const std::string why = status.witness.has_value() ? WhyNotAlone(status) : "";
-    return "Highly available: no. There is no quorum, so all writes fail." + (why.empty() ? "" : " " + why) +
+    return "Highly available: no. " +
+           (why.empty() ? "There is no quorum, so all writes fail."
+                        : "This node has no quorum, so its writes fail. " + why) +
            "\nWhat to do: " + advice;
   }
   if (!IsHighlyAvailable(status)) return "Highly available: no (" + advice + ")";

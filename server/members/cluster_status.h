@@ -116,7 +116,8 @@ struct WitnessStatus {
   std::string to;
   std::map<uint64_t, std::string> problems;  // of the members that run, with its bucket
   uint64_t held_up_by = 0;                   // a member whose disk was much slower than the other's lately; 0: none
-  bool is_passed_over = false;  // the member that answers has lost the race, or lacks an entry that was checked in
+  bool is_passed_over = false;  // the member that answers has lost the race, or lacks an entry that was applied
+  bool knows_more = false;      // a check-in is newer than the logs of all voters that respond
 };
 
 struct ClusterStatus {

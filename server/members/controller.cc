@@ -55,10 +55,21 @@ void Controller::Tick() {
   next_ = is_pair ? now : now + kInterval;
   Watch(seen);
   WatchTolerance(seen);
-  if (!seen.leads || (!seen.healing && !is_pair)) return;
-  const Plan plan = MakePlan(seen);
+  const Plan plan = seen.leads && (seen.healing || is_pair) ? MakePlan(seen) : Plan();
+  if (AwaitsSuccessor(seen, is_pair ? plan : Plan()) || !seen.leads) return;
   if (!plan.voters.empty() && plan.blocked_by.empty()) return Propose(plan);
   if (seen.healing && seen.settled && !RemoveReplaced(seen)) RemoveUnstarted(seen);
+}
+
+// Once the change is in its log, this member cannot go on without the other, which may just have lost its power.
+bool Controller::AwaitsSuccessor(const Observation& seen, const Plan& plan) {
+  if (plan.voters.size() != 1 || plan.voters[0] == seen.view.leader) {
+    hands_over_since_.reset();
+    return false;
+  }
+  if (!hands_over_since_.has_value()) hands_over_since_ = loop_.Now();
+  return std::ranges::find(seen.view.members, plan.voters[0], &MemberView::id)->silence >=
+         loop_.Now() - *hands_over_since_;
 }
 
 void Controller::Propose(const Plan& plan) {

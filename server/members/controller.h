@@ -17,7 +17,7 @@
 // No voter can be replaced often under the first part of rule 5, because a voter is lost only after 7 E.
 //
 // With a witness and fewer than three voters, server/voters/pair.h chooses instead. Its changes wait only for rule 1, and are decided at
-// every heartbeat.
+// every heartbeat. The leader gives its own vote away only after a new report of the other member.
 //
 // With healing on, the leader also removes two kinds of standbys:
 //   * one that was added more than 10 minutes ago and has never run
@@ -82,6 +82,7 @@ class Controller {
   void WatchTolerance(const Observation& seen);
   Plan MakePlan(const Observation& seen) const;
   std::string FindBlock(const Observation& seen, const Choice& choice) const;
+  bool AwaitsSuccessor(const Observation& seen, const Plan& plan);
   void Propose(const Plan& plan);
   bool ClientChanged(const Observation& seen, const std::map<uint64_t, bool>& members) const;
   bool RemoveReplaced(const Observation& seen);
@@ -95,6 +96,7 @@ class Controller {
   AwakeClock clock_;
   Duration asleep_{0};  // in total
   std::optional<MonotonicTime> woke_at_;
+  std::optional<MonotonicTime> hands_over_since_;  // the other of two members is to vote alone
 
   std::optional<api::VotersRequest> newest_change_;
   std::vector<MonotonicTime> changed_at_;        // the last changes of voters, oldest first

@@ -71,6 +71,14 @@ void HistoryGuard::EnterTermOf(raft::LogEnd applied) {
   replica_.driver.Turn();
 }
 
+// A member without others may be an image from before the second one joined.
+void HistoryGuard::AwaitCheckIns() { awaits_reports_ = awaits_check_ins_ = true; }
+
+bool HistoryGuard::lacks_checked_in() const {
+  const RaftDriver::Position end = replica_.driver.persisted();
+  return raft::LogEnd{end.term, end.index} < CheckedIn();
+}
+
 void HistoryGuard::OnCheckIns(raft::LogEnd newest) {
   checked_in_ = newest;
   awaits_check_ins_ = false;

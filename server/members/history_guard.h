@@ -61,7 +61,8 @@ class HistoryGuard {
 
   // Rule 5. `newest`: of the members' check-ins; it also ends the wait for them.
   void OnCheckIns(raft::LogEnd newest);
-  void SetAwaitsCheckIns(bool awaits) { awaits_check_ins_ = awaits; }
+  void AwaitCheckIns();           // call it before Start
+  bool lacks_checked_in() const;  // its log ends below a check-in
 
   bool active() const;  // from any thread
   bool awaits_reports() const { return awaits_reports_; }

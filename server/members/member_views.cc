@@ -80,6 +80,7 @@ VotersView MemberViews::Voters(const ClusterView& cluster) const {
              details.offer.has_value() && details.offer->may_be_spare && RetirementOf(cluster, id.value).retires,
          .is_overloaded = judgement.ailment == Ailment::kOverloaded,
          .is_leaving = witness.is_leaving,
+         .silence = std::chrono::ceil<std::chrono::microseconds>(judgement.silence),
          .is_damaged = !details.problem.empty(),
          .knows_voters = judgement.log >= raft::LogEnd{{driver.term()}, driver.configuration_index()},
          .holds_up_clients = witness.holds_up_clients,

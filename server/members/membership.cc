@@ -10,6 +10,7 @@
 #include "raft/planted_bug.h"
 #include "raft/quorum.h"
 #include "server/members/find_member.h"
+#include "server/voters/pair.h"
 #include "storage/disk/formats.h"
 
 namespace regent::server {
@@ -150,12 +151,13 @@ StopPermission::Situation Membership::LookBeforeStop() const {
   const raft::Configuration& all = replica_.driver.configuration();
   const raft::NodeId self{replica_.options.member_id};
   const std::shared_ptr<const ClusterView> cluster = directory.view();
+  const VotersView view = views.Voters(*cluster);
   const bool is_pair = cluster->witness.has_value() && all.voters.size() < 3;
   return {.healing = cluster->healing,
           .leader = {replica_.driver.leader()},
-          .votes = is_pair ? raft::IsVoter(all, self) && reports.Running().size() > 1
+          .votes = is_pair ? raft::IsVoter(all, self) && MayGetSuccessor(view, self)
                            : std::ranges::count(all.voters, self) > 0 && all.voters.size() > 1,
-          .quorum = views.ToleranceOf(views.Voters(*cluster)) >= 0};
+          .quorum = views.ToleranceOf(view) >= 0};
 }
 
 Controller::Observation Membership::Observe() const {

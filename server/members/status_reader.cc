@@ -127,7 +127,10 @@ ClusterStatus StatusReader::Read() const {
   status.lacks_writes = status.lacks_writes || parts_.history.is_overtaken();
   AddBackups(cluster->settings, status);
   AddCopies(parts_.reports, status);
-  if (cluster->witness.has_value()) status.witness = ReadWitness(*cluster->witness, parts_.reports, status);
+  if (cluster->witness.has_value()) {
+    status.witness = ReadWitness(*cluster->witness, parts_.reports, status);
+    status.witness->knows_more = status.lacks_writes && parts_.history.lacks_checked_in();
+  }
   status.has_pact = view.pact != Pact::kNone;
   status.event_guard = ReadEventGuard(parts_.replica, cluster->settings, status.quota_bytes);
   if (parts_.replica.options.archive_status) status.archive = parts_.replica.options.archive_status();

@@ -12,9 +12,11 @@ using PairWhy = PairChoice::Why;
 
 enum class Unfitness : uint8_t { kNone, kSlow, kUnwanted, kGoing };
 
+bool IsUnwanted(const MemberView& member) { return member.drained || member.differs || member.is_damaged; }
+
 Unfitness UnfitnessOf(const MemberView& member) {
   if (!member.able || member.is_leaving) return Unfitness::kGoing;
-  if (member.drained || member.differs || member.is_damaged) return Unfitness::kUnwanted;
+  if (IsUnwanted(member)) return Unfitness::kUnwanted;
   return member.slow || member.holds_up_clients ? Unfitness::kSlow : Unfitness::kNone;
 }
 
@@ -53,7 +55,7 @@ PairChoice FindPartner(const VotersView& view, const MemberView& sole) {
     return std::tuple(member.votes || !member.started, UnfitnessOf(member), !member.ready, !HaveMet(sole, member));
   };
   const MemberView& best = *std::ranges::min_element(view.members, {}, rank);
-  if (best.votes || !best.started || !best.knows_voters || UnfitnessOf(best) == Unfitness::kGoing) return {};
+  if (best.votes || !best.started || !best.knows_voters || UnfitnessOf(best) >= Unfitness::kUnwanted) return {};
   if (UnfitnessOf(best) < UnfitnessOf(sole) && (best.ready || sole.is_leaving)) return {PairWhy::kFitter, {best.id}};
   if (UnfitnessOf(best) != UnfitnessOf(sole) || !best.ready || !HaveMet(sole, best) || view.voters_max == 1) return {};
   return {PairWhy::kPact, {std::min(sole.id, best.id), std::max(sole.id, best.id)}};
@@ -85,6 +87,12 @@ std::string Describe(const VotersView& view, const PairChoice& choice,
   const MemberView& other = *std::ranges::find_if(
       view.members, [&choice](const MemberView& member) { return member.votes && member.id != choice.voters.front(); });
   return first + " votes alone, because " + name(other.id) + " " + UnfitnessText(other);
+}
+
+bool MayGetSuccessor(const VotersView& view, raft::NodeId id) {
+  return std::ranges::any_of(view.members, [id](const MemberView& other) {
+    return other.id != id && (other.reports || !other.lost) && (other.votes || !IsUnwanted(other));
+  });
 }
 
 bool EitherMayFail(const VotersView& view) {

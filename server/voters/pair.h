@@ -3,7 +3,7 @@
 // Two members vote, with a pact, while they are equally fit and both can use the witness. Otherwise the fitter one votes alone, or
 // the leader. A pact ends when the leader has won it, when it is spent, and when one voter is less fit than the other. It outlasts
 // an outage of the witness. A member that is only silent keeps its vote, because without a win, no change could be committed.
-// A member gets a vote only once it has reported the last change, so a winner does not return to a partner that has just failed.
+// A standby that is drained or needs a repair gets no vote. Any other gets one only once it has reported the last change, so a winner does not return to a partner that has just failed.
 #pragma once
 
 #include <functional>
@@ -27,6 +27,8 @@ std::optional<PairChoice> ChoosePair(const VotersView& view);
 std::string Describe(const VotersView& view, const PairChoice& choice,
                      const std::function<std::string(raft::NodeId)>& name);
 
+// Whether another member could take over from this one, now or after its restart.
+bool MayGetSuccessor(const VotersView& view, raft::NodeId id);
 // Whether either of two voters could fail now, because the other one would win their pact.
 bool EitherMayFail(const VotersView& view);
 

@@ -41,7 +41,8 @@ struct MemberView {
   bool may_be_spare = false;   // its program and its settings allow that
   bool is_overloaded = false;  // ailment.h
   // For pair.h:
-  bool is_leaving = false;  // it wants to stop
+  bool is_leaving = false;               // it wants to stop
+  std::chrono::microseconds silence{0};  // since its last report
   bool is_damaged = false;
   bool knows_voters = false;  // its log has the observer's term and configuration
   bool holds_up_clients = false;

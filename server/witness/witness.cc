@@ -40,7 +40,7 @@ Witness::Witness(Replica& replica, Membership& membership, uint64_t seed)
       line_(replica.options.witness, replica.seams.raft_loop, "witness"),
       trial_(replica, membership.directory, random_.Next()),
       flushed_(storage::WitnessIn(replica.seams.state_machine.Settings())) {
-  membership_.history.SetAwaitsCheckIns(flushed_.has_value());
+  if (flushed_.has_value()) membership_.history.AwaitCheckIns();
 }
 
 void Witness::Tick() {
@@ -254,8 +254,8 @@ bool Witness::WantsRace(MonotonicTime now) const {
   if (!membership_.history.active() || membership_.stop_permission.has_asked() || replica_.stopping.load())
     return false;
   if (driver.StepAge() >= replica_.options.election_timeout || replica_.log.waits_for_space()) return false;
-  return watch_.IsLost(
-      replica_.seams.transport.ConnectedSince(raft::PartnerOf(driver.configuration(), self_)).has_value(), now);
+  const raft::NodeId partner = raft::PartnerOf(driver.configuration(), self_);
+  return watch_.IsLost(replica_.seams.transport.ConnectedSince(partner).has_value(), now);
 }
 
 void Witness::ConsiderRace(MonotonicTime now) {

@@ -65,7 +65,7 @@ def witness_after_power_failure(stage):
     warning = f"{winner.name} may have continued alone"
     said = until(lambda: warning in (said := loser.run("status")[1]) and said, "the loser's status")
     require(f"start {winner.name} again" in said, f"the loser says: {said}")
-    refused(loser.run("recover"), warning)
+    refused(loser.run("recover"), warning, "switch it off first")
     with contextlib.closing(loser.client()) as client:
         require(client.put("k/lost", "") is None, "the loser accepts a write")
     loser.stop()

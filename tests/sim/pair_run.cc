@@ -54,7 +54,11 @@ class PairDays {
   void Build() {
     Installation& first = site_.Init();
     const bool starts_alone = site_.OneIn(3);
-    if (starts_alone) Start(first);
+    if (starts_alone) {
+      Start(first);
+      site_.RunFor(seconds(1));
+      lone_image_ = {&first, first.disks().OnlySynced()};
+    }
     site_.Join(site_.Add(), site_.IssueToken(first));
     site_.RunFor(seconds(starts_alone ? 0 : 3));
     if (!starts_alone) Start(*site_.InOrder()[site_.Draw(2)]);
@@ -184,6 +188,14 @@ class PairDays {
     Expect(Serves(*other_, seconds(10)), "the winner needs the bucket for its restart");
   }
 
+  // One machine has a battery, which shuts it down in order.
+  void LosePowerAndShutDown() {
+    one_->SwitchOff();
+    site_.RunFor(milliseconds(site_.Draw(1500)));
+    other_->Restart();
+    Expect(Serves(*other_, seconds(35)), "the machine that has shut down does not serve again");
+  }
+
   // ---- the bucket fails ----
 
   void MaintainWithoutBucket() {
@@ -210,6 +222,15 @@ class PairDays {
       Expect(!server::IsHighlyAvailable(status) && !server::WarningTexts(status).empty(), "the status hides it");
       Expect(status.has_pact && status.changes.size() == changes, "the pact has ended");
     }
+  }
+
+  void LoseBucketAndMachine() {
+    witness_.bucket().faults().is_down = true;
+    one_->SwitchOff();
+    Expect(!Serves(*other_, seconds(15)), "a machine serves without the bucket");
+    Expect(absl::StrContains(server::AdviceText(Status(*other_)), "bucket"), "the advice omits the bucket");
+    witness_.Mend();
+    Expect(Serves(*other_, seconds(10)), "the return of the bucket does not help");
   }
 
   void DelayBid() {
@@ -251,6 +272,17 @@ class PairDays {
     Expect(!Serves(*one_, seconds(25)), "the old image serves");
   }
 
+  // The link and the bucket work, but the image knows of no other member.
+  void StartLoneImage() {
+    if (lone_image_.first == other_) std::swap(one_, other_);
+    if (lone_image_.first != one_) return;
+    site_.Destroy(*one_, [this] { one_->RollBack(*lone_image_.second); });
+    ExpectService(*other_, kResumesWithin);
+    one_->SwitchOn();
+    Expect(!Serves(*one_, seconds(25)), "the image of the single machine serves");
+    is_over_ = true;
+  }
+
   // The leader sleeps, while the other machine goes on alone and then back in time. Only a recovery would help.
   void WakeOldLeader() {
     if (Status(*one_).leader != one_->id()) std::swap(one_, other_);
@@ -285,6 +317,7 @@ class PairDays {
   PairCounters counters_;
   std::string fault_ = "the start";
   Installation *one_ = nullptr, *other_ = nullptr;
+  std::pair<Installation*, std::shared_ptr<Disks>> lone_image_;  // from before the second machine joined
   uint64_t probes_ = 0;
   bool is_over_ = false;
   Site site_;
@@ -300,11 +333,14 @@ const std::array<PairDays::Kind, PairCounters::kKinds> PairDays::kTable = {{
     {"full-disks", &PairDays::FillDisk},
     {"wiped-disks", &PairDays::WipeDisk},
     {"all-power-losses", &PairDays::LoseAllPower},
+    {"shutdowns", &PairDays::LosePowerAndShutDown},
     {"maintenances", &PairDays::MaintainWithoutBucket},
     {"revoked-keys", &PairDays::RevokeKey},
+    {"double-outages", &PairDays::LoseBucketAndMachine},
     {"late-bids", &PairDays::DelayBid},
     {"emptied-buckets", &PairDays::EmptyBucket},
     {"old-images", &PairDays::StartOldImage},
+    {"lone-images", &PairDays::StartLoneImage},
     {"old-leaders", &PairDays::WakeOldLeader},
     {"third-machines", &PairDays::Grow},
 }};

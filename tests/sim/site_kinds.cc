@@ -139,13 +139,15 @@ int HalfBrokenMain(const std::vector<std::string_view>& canaries, const Mutants&
   return runs.Run(seed, seeds, jobs);
 }
 
+template <SiteShape kShape>
 CounterFields SiteFields(SiteCounters& c) {
   CounterFields fields = {{"healed", &c.healed},         {"mended", &c.mended},
                           {"losses", &c.losses},         {"splits", &c.splits},
-                          {"handicaps", &c.handicaps},   {"archives", &c.archives},
-                          {"writes", &c.clients.writes}, {"through-spares", &c.clients.through_spares},
+                          {"archives", &c.archives},     {"writes", &c.clients.writes},
                           {"reads", &c.clients.reads},   {"permitted", &c.clients.permitted},
                           {"denied", &c.clients.denied}, {"virtual-seconds", &c.virtual_seconds}};
+  if (kShape == SiteShape::kLarge)  // both need a third machine
+    fields.insert(fields.end(), {{"handicaps", &c.handicaps}, {"through-spares", &c.clients.through_spares}});
   for (size_t kind = 0; kind < c.faults.size(); ++kind) fields.emplace_back(SiteFaults::NameOf(kind), &c.faults[kind]);
   return fields;
 }
@@ -163,7 +165,7 @@ int SiteMain(const std::vector<std::string_view>& canaries, const Mutants& mutan
   }
   const SeedRuns<SiteResult> runs{
       .run = [&](uint64_t one) { return RunSite(kShape, one, mutants); },
-      .fields = SiteFields,
+      .fields = SiteFields<kShape>,
       .vacuous = [](const SiteCounters& c) { return std::string(c.clients.writes == 0 ? "no writes" : ""); },
       .replay = kShape == SiteShape::kPair ? "sim_cluster --pair-site" : "sim_cluster --site"};
   return runs.Run(seed, seeds, jobs);

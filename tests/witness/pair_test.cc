@@ -82,6 +82,17 @@ TEST(PairTest, TheFitterMemberVotesAloneWithOrWithoutAPact) {
   }
 }
 
+// Its operator has been told that it may be switched off.
+TEST(PairTest, ADrainedStandbyGetsNoVoteWhateverHappensToTheVoter) {
+  for (const auto flag : {&MemberView::drained, &MemberView::is_leaving}) {
+    VotersView view = PairView(Pact::kNone);
+    EXPECT_TRUE(MayGetSuccessor(view, {1}));
+    view.members[0].*flag = view.members[1].drained = true;
+    EXPECT_EQ(PairPlan(view), "");
+    EXPECT_FALSE(MayGetSuccessor(view, {1}));
+  }
+}
+
 TEST(PairTest, AThirdMemberLeadsToTheOrdinaryChoice) {
   VotersView view = PairView(Pact::kSound);
   view.members.push_back({.id = {3}, .started = true, .reports = true, .able = true});
