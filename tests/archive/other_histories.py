@@ -138,6 +138,7 @@ def wrong_clock_over_tls(stage):
     node, = stage.cluster(1)
     for error in -YEAR, YEAR:
         shift(error)
+        refused(node.run("witness", "start", *store.flags(PREFIX)), "certificate", " clock")
         said = refused(node.run("archive", "start", stage.site, *store.flags(PREFIX)), "certificate", " clock")
     return said.strip()
 

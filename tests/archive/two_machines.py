@@ -107,6 +107,18 @@ def witness_beside_archive(stage):
     require(sorted(nodes[1].roles().values()) == ["standby", "voter"], "both machines still vote")
 
 
+def witness_is_not_restored(stage):
+    """A restored cluster must not check in for the original."""
+    store, backups = stage.enter_context(MockBucket(stage.folder)), Path(stage.folder, "backups")
+    backups.mkdir()
+    nodes = stage.cluster(2, f"--backup-dir={backups}", "--backup-interval=0")
+    nodes[0].regent("witness", "start", *store.flags(PREFIX))
+    state = nodes[0].change("key")
+    nodes[0].regent("backup")
+    with stage.restored(source=backups) as restored:
+        require(restored.state().kvs == state.kvs and "witness" not in restored.status(), "the restored cluster has other keys, or a witness")
+
+
 def witness_refusals(stage):
     nodes, store = stage.cluster(2), stage.enter_context(MockBucket(stage.folder))
     start = functools.partial(nodes[0].run, "witness", "start")
@@ -137,4 +149,4 @@ def witness_refusals(stage):
         require("witness" not in nodes[1].status(), "a refused start has stored the witness")
 
 
-SCENARIOS = [witness_beside_archive, witness_in_seaweedfs, witness_in_minio, witness_after_power_failure, witness_refusals]
+SCENARIOS = [witness_beside_archive, witness_in_seaweedfs, witness_in_minio, witness_after_power_failure, witness_is_not_restored, witness_refusals]
