@@ -68,6 +68,8 @@ def no_call_fails_on_sound_nodes(options):
     with contextlib.ExitStack() as stack:
         members, spare = form_site(stack, options, "no_call_fails_on_sound_nodes", standbys=1)
         require(spare.client().post("/v3/lease/grant", {"ID": LEASE, "TTL": 36000}), "no lease was granted")
+        require(spare.client().put("first", "key"), "the first put fails")
+        time.sleep(2)  # until the spare has learned that the store is not empty, so that its writes get names
         for number in range(faults):
             await_whole(members)
             victim = chance.choice([member_of(spare, members), chance.choice(members)])
