@@ -1,4 +1,5 @@
 #include "tests/sim/forwarding_run.h"
+#include "server/peer/copies.h"
 
 #include <algorithm>
 #include <map>
@@ -74,6 +75,7 @@ class ForwardingDays {
       return member.Kill();
     }
     ++counters_.power_losses;
+    clients_.at(&member).Excuse(site_.now() + server::Copies::kSilent);  // until then, the others take it for a copy
     member.SwitchOff();
     site_.RunFor(milliseconds(site_.Draw(10'000)));
     member.SwitchOn();
