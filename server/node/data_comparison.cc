@@ -282,6 +282,7 @@ std::string DataComparison::HashText(const Round& round) const {
   for (const auto& [member, answer] : round.answers) {
     if (answer.outcome != HashAnswer::Outcome::kDone) continue;
     absl::StrAppend(&text, text.empty() ? "" : ", ", NameOf(cluster->members, member), " ", Hexadecimal(answer.hash));
+    if (answer.revision < round.question.revision) absl::StrAppend(&text, " ends at revision ", answer.revision);
     if (answer.compacted != round.question.compacted) absl::StrAppend(&text, " compacted at ", answer.compacted);
   }
   return text;

@@ -20,12 +20,27 @@ HashAnswer AnswerFrom(const absl::StatusOr<api::HashKvResult>& result) {
 }  // namespace
 
 void HashQuestions::Add(uint64_t from, const HashQuestion& question) {
-  const std::shared_ptr<const storage::View> view = replica_.seams.state_machine.view();
-  if (view->revision().value < question.revision || view->compacted().value < question.compacted) {
-    return answer_(from, {.number = question.number, .outcome = HashAnswer::Outcome::kBehind});
-  }
+  if (Lacks(question)) return AnswerBehind(from, question);
   waiting_.insert_or_assign(from, question);
   HashNext();
+}
+
+bool HashQuestions::Lacks(const HashQuestion& question) const {
+  const std::shared_ptr<const storage::View> view = replica_.seams.state_machine.view();
+  return view->revision().value < question.revision || view->compacted().value < question.compacted;
+}
+
+// The other member had applied its entries before it asked, so a read that begins now waits for them.
+void HashQuestions::AnswerBehind(uint64_t to, const HashQuestion& question) {
+  answer_(to, {.number = question.number, .outcome = HashAnswer::Outcome::kBehind});
+  const auto after_read = [this, to, question](const absl::Status& read) {
+    if (!read.ok() || !Lacks(question)) return;
+    answer_(to, {.number = question.number,
+                 .hash = HashAnswer::kLackingHash,
+                 .compacted = question.compacted,
+                 .revision = replica_.seams.state_machine.view()->revision().value});
+  };
+  replica_.gate.WaitOnRaftLoop(replica_.Bounded(MonotonicTime::max()), ReadGate::Until::kApplied, after_read);
 }
 
 void HashQuestions::HashNext() {

@@ -5,7 +5,8 @@
 //   * A member that asks again has given up its earlier question, so only its newest one counts. Otherwise, the questions
 //     of a leader with a faster disk would pile up here, and every answer would come too late.
 //   * Members that start together ask for the same revision, and one hash answers all of them.
-//   * If this member is behind, it says so and reads nothing.
+//   * If this member is behind, it says so and reads nothing. If it is still behind after a linearizable read, the same
+//     entries have given it other data, and a second answer says that.
 //   * Comparisons take at most a tenth of the time: pause_until().
 //
 // Owner: the raft loop.
@@ -35,6 +36,8 @@ class HashQuestions {
   MonotonicTime pause_until() const { return pause_until_; }
 
  private:
+  bool Lacks(const HashQuestion& question) const;
+  void AnswerBehind(uint64_t to, const HashQuestion& question);
   void HashNext();
   void OnHash(int64_t revision, MonotonicTime begun, const absl::StatusOr<api::HashKvResult>& result);
 

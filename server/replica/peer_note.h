@@ -187,7 +187,9 @@ struct HashQuestion {
 // Reply.
 struct HashAnswer {
   // kBehind: the member has not applied the revision or the compaction yet. kFailed: it cannot hash the revision, for
-  // example because it is compacted.
+  // example because it is compacted. A member that has caught up and still lacks them answers kDone with kLackingHash and the
+  // question's compaction, so it differs from all members that have them.
+  static constexpr uint32_t kLackingHash = 0;
   enum class Outcome : uint8_t { kDone = 0, kBehind = 1, kFailed = 2 };
   uint64_t number = 0;
   Outcome outcome = Outcome::kDone;

@@ -139,6 +139,17 @@ TEST_F(DataComparisonTest, AFollowerThatDiffersGetsTheAlarmAndCanBeRemovedMeanwh
   EXPECT_THAT(Alarms(), IsEmpty());
 }
 
+TEST_F(DataComparisonTest, AMemberThatStaysAtALowerRevisionDiffers) {
+  Begin({.interval = seconds(8)});
+  const uint64_t follower = cluster_->AnyFollower(), leader = cluster_->leader();
+  cluster_->RestartWithDamage(follower, "before", "beform");
+  const api::TxnRequest replace{.compare = {{.target = api::Compare::Target::kValue, .key = "key", .value = "before"}},
+                                .success = {api::PutRequest{.key = "key", .value = "after"}}};
+  ASSERT_TRUE(cluster_->Propose(leader, replace).ok());
+  EXPECT_TRUE(AwaitAlarm(follower));
+  EXPECT_LT(cluster_->store(follower).view()->revision(), cluster_->store(leader).view()->revision());
+}
+
 TEST_F(DataComparisonTest, ALeaderThatDiffersGetsTheAlarmAndStopsLeading) {
   Begin({.interval = seconds(5)});
   const uint64_t different = cluster_->AnyFollower();
