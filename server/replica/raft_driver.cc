@@ -306,7 +306,12 @@ void RaftDriver::OnFetched(const raft::LogFetch& fetch, raft::FetchResult result
   Turn();
 }
 
-// A sole voter campaigns as soon as it reaches the floor.
+// A sole voter needs neither ticks nor messages to win. A floor that no log reaches ends its campaign.
+void RaftDriver::SetSilent(bool silent) {
+  if (silent) core_.SetFloor({{UINT64_MAX}, {UINT64_MAX}});
+  silent_ = silent;
+}
+
 void RaftDriver::SetFloor(raft::LogEnd floor) {
   if (!silent_) core_.SetFloor(floor);
 }

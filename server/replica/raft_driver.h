@@ -95,7 +95,7 @@ class RaftDriver {
   void OnFetched(const raft::LogFetch& fetch, raft::FetchResult result);
   void Step(raft::Message message);
   // While silent, this member neither campaigns, votes nor acknowledges entries, and ignores messages.
-  void SetSilent(bool silent) { silent_ = silent; }
+  void SetSilent(bool silent);
   // As in raft::Core. They take effect with the next turn.
   void SetFloor(raft::LogEnd floor);
   void SetHeldByAll(raft::Index index) { core_.SetHeldByAll(index); }

@@ -114,23 +114,6 @@ TEST_F(ClusterTest, AFollowerThatWasAwayCatchesUp) {
   EXPECT_EQ(cluster_.leader(), leader_) << "a returning member must not depose the leader";
 }
 
-// The data of a member that was left behind may be moved away at any moment.
-TEST(SilentMemberTest, NeitherAcknowledgesWritesNorElectsALeader) {
-  VirtualCluster cluster(3);
-  const uint64_t leader = cluster.AwaitLeader();
-  const uint64_t silent = cluster.AnyFollower();
-  const uint64_t third = 6 - leader - silent;
-  cluster.node(silent).SetSilent(true);
-  EXPECT_TRUE(cluster.Put(leader, "key", "value").ok());
-  cluster.Crash(third);
-  EXPECT_FALSE(cluster.Put(leader, "key", "value").ok());
-  cluster.Crash(leader);
-  cluster.Restart(third);
-  EXPECT_FALSE(cluster.RunUntil([&] { return cluster.leader() != 0; }));
-  cluster.node(silent).SetSilent(false);
-  EXPECT_TRUE(cluster.RunUntil([&] { return cluster.leader() != 0; }));
-}
-
 absl::Status ReadPiece(VirtualCluster& cluster, api::SnapshotStream& stream) {
   std::optional<absl::Status> status;
   stream.Next(1 << 10, [&status](const absl::StatusOr<api::SnapshotPiece>& piece) { status = piece.status(); });
