@@ -50,8 +50,7 @@ void Controller::Tick() {
   if (std::exchange(asleep_, asleep) != asleep) woke_at_ = now;
   if (now < next_) return;
   const Observation seen = observe_();
-  const bool is_pair = seen.view.pact != Pact::kNone ||
-                       (seen.view.has_witness && std::ranges::count_if(seen.view.members, &MemberView::votes) < 3);
+  const bool is_pair = IsPair(seen.view);
   next_ = is_pair ? now : now + kInterval;
   Watch(seen);
   WatchTolerance(seen);

@@ -152,11 +152,10 @@ StopPermission::Situation Membership::LookBeforeStop() const {
   const raft::NodeId self{replica_.options.member_id};
   const std::shared_ptr<const ClusterView> cluster = directory.view();
   const VotersView view = views.Voters(*cluster);
-  const bool is_pair = cluster->witness.has_value() && all.voters.size() < 3;
   return {.healing = cluster->healing,
           .leader = {replica_.driver.leader()},
-          .votes = is_pair ? raft::IsVoter(all, self) && MayGetSuccessor(view, self)
-                           : std::ranges::count(all.voters, self) > 0 && all.voters.size() > 1,
+          .votes = IsPair(view) ? raft::IsVoter(all, self) && MayGetSuccessor(view, self)
+                                : std::ranges::count(all.voters, self) > 0 && all.voters.size() > 1,
           .quorum = views.ToleranceOf(view) >= 0};
 }
 
@@ -176,8 +175,8 @@ Controller::Observation Membership::Observe() const {
 }
 
 bool Membership::ProposeVoters(const api::VotersRequest& voters, bool with_pact) {
-  const std::shared_ptr<const ClusterView> cluster = directory.view();
   if (!with_pact) return changes.ProposeVoters(voters, 0);
+  const std::shared_ptr<const ClusterView> cluster = directory.view();
   return cluster->witness.has_value() &&
          changes.ProposeVoters(voters, cluster->witness->NewPact(proposer_.random().Next()));
 }

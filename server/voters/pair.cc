@@ -63,9 +63,13 @@ PairChoice FindPartner(const VotersView& view, const MemberView& sole) {
 
 }  // namespace
 
+bool IsPair(const VotersView& view) {
+  return (view.has_witness || view.pact != Pact::kNone) && std::ranges::count_if(view.members, &MemberView::votes) < 3;
+}
+
 std::optional<PairChoice> ChoosePair(const VotersView& view) {
   const std::vector<const MemberView*> voters = VotersOf(view);
-  if (voters.empty() || voters.size() > 2 || (!view.has_witness && view.pact == Pact::kNone)) return std::nullopt;
+  if (voters.empty() || !IsPair(view)) return std::nullopt;
   if (view.pact == Pact::kChanging) return PairChoice();
   const bool grows = Choose(view).voters.size() > 2;
   if (grows && view.pact == Pact::kNone) return std::nullopt;
