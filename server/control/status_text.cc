@@ -168,7 +168,7 @@ std::string MemberText(const ClusterStatus& status, const MemberStatus& member) 
       {"Version", member.version},
       {"Data", member.free_bytes == 0 || is_spare ? "" : BytesText(member.data_bytes)},
       {"Free disk space", free},
-      {"Memory it may use", member.capacity.memory_bytes == 0 ? "" : BytesText(member.capacity.memory_bytes)},
+      {"Available memory", member.capacity.memory_bytes == 0 ? "" : BytesText(member.capacity.memory_bytes)},
       {"Pressure", has_capacity ? PressureText(member.capacity) : ""},
       {"Capacity", ListText(CapacityNotes(member), "")},
       {"Repairs", ListText(RepairNotes(member), "")},
