@@ -9,13 +9,14 @@
 namespace regent::server {
 namespace {
 
-// Members with the same claim agree with each other. Adds all of them except the majority.
+// Members with the same claim agree with each other. Adds all of them except the majority, which `untrusted` cannot be.
 template <typename Claim>
-void AddMinority(const std::map<Claim, std::vector<uint64_t>>& claims, size_t members, std::set<uint64_t>& different) {
+void AddMinority(const std::map<Claim, std::vector<uint64_t>>& claims, size_t members, std::set<uint64_t>& different,
+                 std::optional<Claim> untrusted = std::nullopt) {
   if (claims.size() < 2) return;
   const auto majority = std::find_if(claims.begin(), claims.end(),
                                      [members](const auto& claim) { return claim.second.size() > members / 2; });
-  if (majority == claims.end()) {
+  if (majority == claims.end() || majority->first == untrusted) {
     different.insert(kWholeCluster);
     return;
   }
@@ -39,7 +40,8 @@ std::set<uint64_t> FindDifferentMembers(const HashAnswers& answers, size_t membe
     by_progress[answer.revision > newest.revision || answer.compacted > newest.compacted].push_back(member);
   }
   std::set<uint64_t> different;
-  for (const auto& [compacted, hashes] : by_hash) AddMinority(hashes, members, different);
+  // Members that lack the revision have not shown that they have the same data.
+  for (const auto& [compacted, hashes] : by_hash) AddMinority(hashes, members, different, {HashAnswer::kLackingHash});
   AddMinority(by_progress, members, different);
   return different;
 }
@@ -55,7 +57,8 @@ std::optional<uint64_t> FindOutvotedMember(const HashAnswers& answers, const std
     const auto against =
         static_cast<size_t>(std::count_if(voters.begin(), voters.end(), [&, &own = own](raft::NodeId voter) {
           const auto other = rest.find(voter.value);
-          return other != rest.end() && other->second.compacted == own.compacted && other->second.hash != own.hash;
+          return other != rest.end() && other->second.compacted == own.compacted && other->second.hash != own.hash &&
+                 other->second.hash != HashAnswer::kLackingHash;
         }));
     if (against >= 2 && against > voters.size() / 2) return suspect;
     if (against > 0 && PLANTED(mutants.replace_without_majority)) return suspect;

@@ -28,6 +28,7 @@ HashAnswer Hash(uint32_t hash, int64_t compacted = 5, int64_t revision = 10) {
   return {.hash = hash, .compacted = compacted, .revision = revision};
 }
 
+constexpr HashAnswer kLacks{.hash = HashAnswer::kLackingHash, .compacted = 5, .revision = 9};
 constexpr NewestRevisions kNewest{.revision = 10, .compacted = 5};
 
 const std::vector<Judgement>& Judgements() {
@@ -45,6 +46,8 @@ const std::vector<Judgement>& Judgements() {
       {"a member is ahead of the leader", 3, {{1, Hash(7)}, {2, Hash(7, 5, 11)}, {3, Hash(7)}}, {2}},
       {"a member has compacted more than the leader", 3, {{1, Hash(7)}, {2, Hash(8, 6)}, {3, Hash(7)}}, {2}},
       {"all others are ahead of the leader", 3, {{1, Hash(7)}, {2, Hash(7, 5, 11)}, {3, Hash(7, 5, 11)}}, {1}},
+      {"a member lacks the revision", 3, {{1, Hash(7)}, {2, kLacks}, {3, Hash(7)}}, {2}},
+      {"members that lack it are no majority", 3, {{1, Hash(7)}, {2, kLacks}, {3, kLacks}}, {kWholeCluster}},
       {"a member that cannot answer", 3, {{1, Hash(7)}, {2, {.outcome = HashAnswer::Outcome::kFailed}}}, {}},
   };
   return kJudgements;
@@ -77,6 +80,8 @@ TEST(DifferentMembersTest, OnlyASingleMemberAgainstAMajorityOfTheVotersIsOutvote
   EXPECT_EQ(outvoted({{1, Hash(7)}, {2, Hash(7)}, {4, Hash(8)}}, three), 4u);
   EXPECT_EQ(outvoted({{1, Hash(7)}, {2, Hash(8)}, {4, Hash(7)}}, three), 0u) << "a standby is no witness";
   EXPECT_EQ(outvoted({{1, Hash(7)}, {2, Hash(8)}, {3, Hash(7)}, {4, Hash(9)}}, three), 0u);
+  EXPECT_EQ(outvoted({{1, Hash(7)}, {2, kLacks}, {3, Hash(7)}}, three), 2u);
+  EXPECT_EQ(outvoted({{1, Hash(7)}, {2, kLacks}, {3, kLacks}}, three), 0u);
   EXPECT_EQ(outvoted({{1, Hash(7)}, {2, Hash(8)}}, {{1}}), 0u);
   EXPECT_EQ(outvoted({{1, Hash(7)}, {2, Hash(8)}, {3, Hash(7)}}, {{1}, {2}, {3}, {4}, {5}}), 0u);
 }
