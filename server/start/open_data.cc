@@ -56,7 +56,9 @@ absl::Status OpenLog(const StorageParts& parts, uint64_t seed, Metrics& metrics,
       << Field("data-dir", folder.places().data) << Field("error", unprotected);
   opened.reserve = std::make_unique<storage::ReserveFile>(files, folder.reserve_path(), parts.reserve);
   if (const absl::Status held = opened.reserve->Hold(); !held.ok()) {
-    LOG(WARNING) << "the disk has too little space for the reserve file" << Field("error", std::string(held.message()));
+    LOG(WARNING) << (absl::IsResourceExhausted(held) ? "the disk has too little space for the reserve file"
+                                                     : "cannot create the reserve file")
+                 << Field("error", std::string(held.message()));
     if (absl::IsResourceExhausted(held)) REGENT_RETURN_IF_ERROR(opened.reserve->GiveUpForStart());
   }
   storage::LogOptions log_options = MakeLogOptions(parts.log, opened, seed, metrics);

@@ -56,7 +56,13 @@ absl::Status ReserveFile::Take(const std::string& path, uint64_t bytes) {
   if (bytes == 0) return absl::OkStatus();
   absl::StatusOr<std::unique_ptr<File>> file = files_.Open(path, OpenMode::kExisting);
   if (absl::IsNotFound(file.status())) file = files_.Open(path, OpenMode::kCreateNew);
-  return file.ok() ? (*file)->Allocate(bytes) : file.status();
+  REGENT_RETURN_IF_ERROR(file.status());
+  REGENT_ASSIGN_OR_RETURN(const uint64_t before, (*file)->Size());
+  REGENT_RETURN_IF_ERROR((*file)->Allocate(bytes));
+  if (before >= bytes) return absl::OkStatus();
+  // After a power failure, other programs may fill the disk before this one starts.
+  REGENT_RETURN_IF_ERROR((*file)->SyncData());
+  return files_.SyncFolder(ParentOf(path));
 }
 
 absl::Status ReserveFile::Release(const std::string& path) {

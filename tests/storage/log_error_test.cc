@@ -214,6 +214,14 @@ TEST(LogError, WhatAFullDiskLeftAtTheEndOfASegmentIsNotDamage) {
   }
 }
 
+TEST(LogError, TheReserveSurvivesAPowerFailure) {
+  MemoryDisk disk;
+  ASSERT_TRUE(storage::ReserveFile(disk, "/reserve", {.bytes = 30 << 10, .for_start_bytes = 4 << 10}).Hold().ok());
+  const std::unique_ptr<MemoryDisk> after = disk.AfterCrash([](const UnsyncedPiece&) { return false; });
+  ASSERT_TRUE(*after->Exists("/reserve") && *after->Exists("/reserve-start"));
+  EXPECT_EQ(after->Content("/reserve").size() + after->Content("/reserve-start").size(), 30u << 10);
+}
+
 TEST(LogError, TheReserveIsGivenUpForAnAppendOnAFullDisk) {
   MemoryDisk disk;
   ASSERT_TRUE(disk.CreateFolder(kTestFolder).ok());
