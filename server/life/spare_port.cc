@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "api/contract/status_macros.h"
+#include "server/peer/join_requests.h"
 #include "server/peer/peer_urls.h"
 #include "server/peer/testimony.h"
 
@@ -24,6 +25,16 @@ std::string AnswerAsSpare(Testimony own, MemberLinks& links, std::string_view pa
   return EncodeTestimony(AnswerQuestion(std::move(own), links.history(), std::move(members), *question, key, is_known));
 }
 
+// A node without a token asks each member that it knows.
+absl::Status RefuseJoinAsSpare(const JoinRequest& request, MemberLinks& links) {
+  if (request.secret.empty()) return absl::UnavailableError(kIsSpareText);
+  const absl::Status refusal = absl::UnavailableError(
+      "the node that issued this token is now a spare. If this lasts, run `regent token` for a new join command");
+  const std::vector<api::Member> members = ToPeers(links.members());
+  const auto chosen = std::ranges::find(members, links.Choose().member, &api::Member::id);
+  return chosen == members.end() ? refusal : WithReferral(refusal, *chosen);
+}
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<SparePort>> SparePort::Open(const Settings& settings, const NodeStorage& storage,
@@ -41,7 +52,7 @@ absl::StatusOr<std::unique_ptr<SparePort>> SparePort::Open(const Settings& setti
                       .is_spare = true};
   TransportEvents events;
   events.judge = [](const Hello&, KeyMatch) { return Refusal{RefusalReason::kNotMe, kIsSpareText}; };
-  events.on_join = [](const JoinRequest&, JoinDone done) { done(absl::UnavailableError(kIsSpareText)); };
+  events.on_join = [&links](const JoinRequest& request, JoinDone done) { done(RefuseJoinAsSpare(request, links)); };
   events.on_testimony = [own, &links](std::string_view payload, const std::string& key) {
     return AnswerAsSpare(own, links, payload, key);
   };

@@ -1,5 +1,6 @@
 // The peer port of a spare. It answers questions about the history of the cluster (server/peer/testimony.h), so that members
-// of an older history learn of the later one, and refuses everything else.
+// of an older history learn of the later one. It refers newcomers to a member, because it may have issued their tokens while it
+// was one. It refuses everything else.
 #pragma once
 
 #include <memory>

@@ -46,6 +46,13 @@ absl::StatusOr<JoinAnswer> ReadAnswer(const Frame& frame, const std::string& own
                     .is_spare = spare != 0};
 }
 
+// Without a referral, the connection closes after the refusal.
+absl::Status ReadReferral(const absl::Status& refusal, const absl::StatusOr<Frame>& frame) {
+  if (!frame.ok() || frame->kind != FrameKind::kKeyedMembers) return refusal;
+  const absl::StatusOr<ClusterMembers> list = DecodeKeyedMembers(frame->payload);
+  return list.ok() && !list->members.empty() ? WithReferral(refusal, list->members.front()) : refusal;
+}
+
 std::string AddressOf(const JoinTarget& target) {
   return ToText(SocketAddress{.host = target.host, .port = target.port});
 }
@@ -84,7 +91,9 @@ absl::StatusOr<JoinAnswer> ReadJoinAnswer(const JoinTarget& target, const std::s
     frame = next_frame();
   }
   if (!frame.ok()) return absl::UnavailableError(AddressOf(target) + ": " + std::string(frame.status().message()));
-  return ReadAnswer(*frame, own_key, spare);
+  absl::StatusOr<JoinAnswer> answer = ReadAnswer(*frame, own_key, spare);
+  if (absl::IsUnavailable(answer.status())) return ReadReferral(answer.status(), next_frame());
+  return answer;
 }
 
 }  // namespace regent::server

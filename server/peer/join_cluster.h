@@ -20,7 +20,8 @@ namespace regent::server {
 
 // Asks the member at the target's address once. Blocks the calling thread for at most `patience`. `request` needs no
 // secret and no key: they come from the token and from the certificate in `tls`. Errors, with a text for the operator:
-//   Unavailable         the member cannot be reached, or the cluster has no leader at the moment: try again
+//   Unavailable         the member cannot be reached, or the cluster has no leader at the moment: try again. The
+//                       error of a spare may have a referral (join_requests.h)
 //   AlreadyExists       a member has this machine's key: generate another one and try again
 //   Aborted             without a token: the cluster still hears a member with this key or name
 //   Unauthenticated     another member or program answers at the address; it has received nothing

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/strings/cord.h"
 #include "api/contract/status_macros.h"
 #include "api/contract/wire.h"
 #include "raft/planted_bug.h"
@@ -12,6 +13,8 @@
 
 namespace regent::server {
 namespace {
+
+constexpr char kReferralPayload[] = "regent/referral";  // of a status: the complete frame
 
 void AppendBytes(std::string& out, std::string_view bytes) {
   api::AppendVarint(out, bytes.size());
@@ -37,6 +40,10 @@ std::string EncodeSpare(uint64_t id) {
   api::AppendVarint(frame, id);
   EndFrame(frame);
   return frame;
+}
+
+std::string ReferralFrameOf(const absl::Status& error) {
+  return std::string(error.GetPayload(kReferralPayload).value_or(absl::Cord()));
 }
 
 Refusal RefusalFor(const absl::Status& status, bool has_token) {
@@ -85,6 +92,19 @@ absl::StatusOr<JoinRequest> DecodeJoin(std::string_view payload, const PeerMutan
   return request;
 }
 
+absl::Status WithReferral(absl::Status error, const api::Member& member) {
+  const ClusterMembers one{.members = {{.peer_urls = member.peer_urls, .key = member.key}}};
+  error.SetPayload(kReferralPayload, absl::Cord(EncodeKeyedMembers(one)));
+  return error;
+}
+
+std::optional<api::Member> ReferralOf(const absl::Status& error) {
+  const std::string frame = ReferralFrameOf(error);
+  if (frame.empty()) return std::nullopt;
+  const absl::StatusOr<ClusterMembers> one = DecodeKeyedMembers(std::string_view(frame).substr(kFrameHeaderBytes + 1));
+  return one.ok() ? std::optional(one->members.front()) : std::nullopt;
+}
+
 void HandleJoin(std::string_view payload, const std::string& key, const TransportOptions& options,
                 const TransportEvents& events, std::function<void(std::string frame)> answer) {
   if (options.keys == nullptr || key.empty() || !events.on_join) {
@@ -101,7 +121,8 @@ void HandleJoin(std::string_view payload, const std::string& key, const Transpor
   request->key = key;
   events.on_join(*std::move(request), [answer = std::move(answer), origin = options.origin,
                                        has_token](const absl::StatusOr<JoinAnswer>& joined) {
-    if (!joined.ok()) return answer(EncodeRefusal(RefusalFor(joined.status(), has_token)));
+    if (!joined.ok())
+      return answer(EncodeRefusal(RefusalFor(joined.status(), has_token)) + ReferralFrameOf(joined.status()));
     answer((joined->is_spare ? EncodeSpare(joined->member_id) : "") +
            EncodeKeyedMembers({.cluster_id = joined->cluster_id, .members = joined->members, .origin = origin}));
   });

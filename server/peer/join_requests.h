@@ -4,6 +4,8 @@
 //   newcomer   join
 //   member     keyed members (hello.h), in which the newcomer finds itself by its key; or a refusal
 //              To a spare, a frame of the kind kSpare precedes the list. It holds the spare's ID as a varint
+//              An issuer that has become a spare refuses with kTryAgain, and adds a *referral*: keyed members with only the
+//              member that serves it. Earlier versions do not read it
 //
 //   join       secret text, name text, zone text, URLs count, then each as text   a count is a varint; a text is its
 //                                                                                 length as a varint, then its bytes
@@ -19,6 +21,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -35,6 +38,10 @@ inline constexpr size_t kJoinUrlBytesMax = 300;
 absl::StatusOr<std::string> EncodeJoin(const JoinRequest& request);
 // Decodes the payload of a frame. Errors: InvalidArgument.
 absl::StatusOr<JoinRequest> DecodeJoin(std::string_view payload, const PeerMutants& mutants = {});
+
+// Adds a referral to the error of a join, and reads it. It has only the member's key and peer URLs.
+absl::Status WithReferral(absl::Status error, const api::Member& member);
+std::optional<api::Member> ReferralOf(const absl::Status& error);
 
 // Handles the request of a newcomer that owns `key`. `answer` receives the frame to send, on any thread, perhaps before
 // this function returns. Owner: the transport's thread.

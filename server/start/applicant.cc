@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "api/contract/hexadecimal.h"
 #include "api/contract/status_macros.h"
+#include "server/peer/join_requests.h"
 #include "server/peer/peer_urls.h"
 #include "server/runtime/json_log.h"
 #include "server/start/joining_node.h"
@@ -62,6 +63,7 @@ struct Applicant::Attempts {
   bool may_replace_key = false;
   MonotonicTime refusable_until;  // the member that had its former key may keep the name until then
   std::string said;
+  size_t referrals = 0;  // selects the peer URL
 };
 
 void Applicant::AskWithToken(Patience patience, JoinDone done) {
@@ -77,11 +79,24 @@ void Applicant::AskMember(JoinTarget target, Patience patience, JoinDone done) {
       Attempts{std::move(target), patience, std::move(done), loop_.Now() + kReachTimeout, may_replace_key}));
 }
 
+// An issuer that has become a spare names a member instead. Each attempt begins at the issuer, because that member may change.
 void Applicant::Attempt(const std::shared_ptr<Attempts>& attempts) {
-  environment_.host.questions().AskToJoin(
-      attempts->target, MakeJoinRequest(settings_, environment_.files),
-      attempts->patience == Patience::kBrief ? 6 * PatienceForMemberList(settings_) : kAnswerTimeout, loop_,
-      [this, attempts](absl::StatusOr<JoinAnswer> answer) { OnAttempt(attempts, std::move(answer)); });
+  const auto ask = [this, attempts](const JoinTarget& target, JoinDone done) {
+    environment_.host.questions().AskToJoin(
+        target, MakeJoinRequest(settings_, environment_.files),
+        attempts->patience == Patience::kBrief ? 6 * PatienceForMemberList(settings_) : kAnswerTimeout, loop_,
+        std::move(done));
+  };
+  ask(attempts->target, [this, attempts, ask](absl::StatusOr<JoinAnswer> answer) {
+    std::vector<JoinTarget> referred = TargetsOf(ReferralOf(answer.status()).value_or(api::Member()));
+    if (referred.empty()) return OnAttempt(attempts, std::move(answer));
+    JoinTarget& member = referred[attempts->referrals++ % referred.size()];
+    member.token.secret = attempts->target.token.secret;
+    ask(member, [this, attempts, refusal = answer.status()](absl::StatusOr<JoinAnswer> second) {
+      if (absl::IsUnauthenticated(second.status())) second = refusal;  // the member has just changed its address
+      OnAttempt(attempts, std::move(second));
+    });
+  });
 }
 
 void Applicant::OnAttempt(const std::shared_ptr<Attempts>& attempts, absl::StatusOr<JoinAnswer> answer) {

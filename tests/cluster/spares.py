@@ -26,7 +26,7 @@ def has_data(folder):
 
 
 def changing_roles(options):
-    """Without root: a spare serves, replaces a lost copy, gives it up again, and is removed."""
+    """Without root: a spare serves, replaces a lost copy, gives it up again, refers a newcomer to a member, and is removed."""
     folder = os.path.join(ROOT, "out/cluster", options.server, "changing_roles")
     shutil.rmtree(folder, ignore_errors=True)
     os.makedirs(folder)
@@ -44,6 +44,7 @@ def changing_roles(options):
         require(not has_data(spare.data), "the spare has data")
         require("there are enough copies" in spare.regent("status", "n4"), "the status does not explain the choice")
         require("is a spare" in spare.run("recover", "--yes")[1], "a spare does not refuse regent recover")
+        token_of_member = third.token()
         with Load(types.SimpleNamespace(members=[first, spare]), pause=0.02) as load:
             load.await_served()
             third.stop()
@@ -57,7 +58,8 @@ def changing_roles(options):
         third.start()
         third.settle()
         with Load(types.SimpleNamespace(members=[third]), pause=0.02) as later:
-            last.start(f"--join={third.token()}")
+            require(f":{third.peer_port}/" not in third.token(), "a spare's token does not lead to a member")
+            last.start(f"--join={token_of_member}")
             last.settle()
         last.regent("remove", "n5")
         until(lambda: not last.running(), "the removed spare to end")

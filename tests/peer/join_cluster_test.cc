@@ -97,6 +97,15 @@ TEST_F(JoinClusterTest, ANewcomerGetsItsIdAndTheMembersWithTheirKeys) {
   EXPECT_EQ(requests()[0].peer_urls, request_.peer_urls);
 }
 
+TEST_F(JoinClusterTest, AReferralShowsOnlyTheKeyAndTheAddressOfAMember) {
+  const api::Member member{.id = 7, .name = "n7", .peer_urls = {"https://10.0.0.7:2380"}, .key = KeyOf("b")};
+  decide_ = [&](const JoinRequest&) { return server::WithReferral(absl::UnavailableError("a spare"), member); };
+  StartMember();
+  const absl::Status refusal = Join().status();
+  EXPECT_TRUE(absl::IsUnavailable(refusal)) << refusal;
+  EXPECT_EQ(server::ReferralOf(refusal), (api::Member{.peer_urls = member.peer_urls, .key = member.key}));
+}
+
 TEST_F(JoinClusterTest, NothingIsSentIfTheAddressLeadsToAnotherKey) {
   Impostor impostor(Tls("c"));
   const server::JoinTarget target{
