@@ -197,8 +197,8 @@ constexpr auto kTable = std::to_array<Option>({
      "node whose data directory is lost joins its cluster again by itself. Each node needs its own, best on another "
      "disk."},
     {"local-announcements", kHealing, kActive, &Settings::local_announcements,
-     "Find members whose addresses changed. While this node finds no leader, it broadcasts to the peer port (UDP) on "
-     "the networks where it has met members."},
+     "Find members whose addresses changed. While a member misses a leader or a spare, it broadcasts to the peer "
+     "port (UDP) on the networks where it has met members."},
     {"scrub-interval", kHealing, kActive, &Settings::scrub_interval,
      "Time between two scrubs. They read the log and the store of a self-healing node slowly to find damage; 0 means "
      "never. The first one runs within ten minutes of the start."},

@@ -50,12 +50,19 @@ AddressKeeper::Environment PeerNetwork::ForAddresses() {
                    MonotonicTime::max(),
                    [this, done = std::move(done)](const absl::StatusOr<api::WriteResult>&) { raft_loop_.Post(done); });
   };
+  // A member that has never started may be a spare that has not learned of its promotion.
+  const auto misses_spare = [this] {
+    return std::ranges::any_of(node_->other_histories().Nodes(), [](const OtherHistories::KnownNode& one) {
+      return (one.is_spare || one.node.incarnation == 0) && !one.takes_part;
+    });
+  };
   return {.settings = settings_,
           .host = host_,
           .loop = raft_loop_,
           .transport = *transport_,
           .self = facts_.identity.node_id,
           .has_leader = [this] { return node_->HasLeader(); },
+          .misses_spare = misses_spare,
           .connect = [this](PeerUrls peers) { transport_->SetPeers(std::move(peers)); },
           .ask = std::bind_front(&PeerNetwork::AskForMembers, this),
           .publish = publish};

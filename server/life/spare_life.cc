@@ -1,5 +1,6 @@
 #include "server/life/spare_life.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "api/contract/hexadecimal.h"
@@ -62,6 +63,7 @@ void SpareLife::Start(MemberLinks& links, MemberLinks::Options options, std::vec
       SparePort::Open(settings_, parts_.storage, std::move(listen), links, parts_.metrics);
   LOG_IF(WARNING, !port.ok()) << "this spare cannot tell returning members of a later history: " << port.status();
   if (port.ok()) port_ = *std::move(port);
+  announcements_.Open(settings_, *parts_.storage.host);
   parts_.loop.PostAfter(kAskAfter * settings_.election_timeout, [this] { Watch(); });
 }
 
@@ -90,7 +92,23 @@ void SpareLife::Watch() {
   parts_.loop.PostAfter(kAskAfter * settings_.election_timeout, [this] { Watch(); });
   if (!has_served_) events_.on_waiting_for_quorum();
   const std::shared_ptr<const SpareAnswer> answer = links_->answer();
-  if ((answer == nullptr || !answer->serves) && parts_.loop.Now() >= ask_at_) AskCluster();
+  const std::map<uint64_t, std::string> announced = announcements_.Receive(file_.peers);
+  if (answer != nullptr && answer->serves) return;
+  if (!announced.empty()) TryAddresses(announced);
+  if (parts_.loop.Now() >= ask_at_) AskCluster();
+}
+
+// The addresses in the member file stay, so a wrong announcement loses nothing. A member that serves then names the right ones.
+void SpareLife::TryAddresses(const std::map<uint64_t, std::string>& hosts) {
+  std::vector<ListedMember> members = links_->members();
+  for (ListedMember& member : members) {
+    if (!hosts.contains(member.id)) continue;
+    member.peer_urls = PeerUrlsAt(settings_, hosts.at(member.id));
+    for (const std::string& url : std::ranges::find(file_.peers, member.id, &api::Member::id)->peer_urls) {
+      if (std::ranges::count(member.peer_urls, url) == 0) member.peer_urls.push_back(url);
+    }
+  }
+  links_->SetMembers(std::move(members));
 }
 
 // Unlike the answer to a report, this one is never out of date.

@@ -1,18 +1,22 @@
 // A spare from the end of its start to the end of its process, without its clients. The server and the simulation both run it.
 //
 // It keeps the member file up to date, deletes the data of its time as a member when the cluster has enough copies, and reports
-// when it is called or removed (server/life/role_rules.h). If no member accepts it, it asks as a node that joins would.
+// when it is called or removed (server/life/role_rules.h). If no member accepts it, it asks as a node that joins would. If none
+// serves it, it also tries the addresses that they announce.
 //
 // Owner: the loop in Parts, which waits for the disk. Stop that, and drain the host's questions, before this is destroyed.
 #pragma once
 
 #include <atomic>
 #include <functional>
+#include <map>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "server/forward/member_links.h"
 #include "server/life/spare_port.h"
+#include "server/peer/announcements.h"
 #include "server/start/applicant.h"
 #include "server/start/ending.h"
 #include "server/start/node_storage.h"
@@ -51,6 +55,7 @@ class SpareLife {
   MemberLinks::Options Connect(MemberLinks::Options options);
   void OnAnswer(const SpareAnswer& answer);
   void Watch();
+  void TryAddresses(const std::map<uint64_t, std::string>& hosts);
   void AskCluster();
   void OnRole(const absl::StatusOr<JoinAnswer>& answer);
   MemberFile CurrentFile() const;
@@ -63,6 +68,7 @@ class SpareLife {
   Applicant applicant_{{settings_, files_, *parts_.storage.host, parts_.loop}};
   MemberLinks* links_ = nullptr;     // set by Start
   std::unique_ptr<SparePort> port_;  // null: the peer port could not be opened
+  Announcements announcements_;
   std::atomic<bool> has_former_data_{true};
   std::atomic<bool> is_ending_{false};
   MemberFile file_ = *parts_.storage.member_file;

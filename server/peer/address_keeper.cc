@@ -12,10 +12,7 @@ namespace regent::server {
 namespace {
 
 constexpr Duration kAddressTick = std::chrono::seconds(1);
-constexpr int kAnnounceAfter = 10;          // election timeouts
-constexpr int kAnnouncementsPerTick = 256;  // that are read
-
-std::string AnnouncementOf(const api::Member& member) { return "REGENT HERE 1\n" + member.key; }
+constexpr int kAnnounceAfter = 10;  // election timeouts
 
 // Returns whether one was new.
 bool AddUrls(std::vector<PeerUrl>& urls, const std::vector<PeerUrl>& more) {
@@ -36,13 +33,8 @@ AddressKeeper::AddressKeeper(Environment environment, std::set<std::string> inte
 
 void AddressKeeper::Start() {
   if (!settings_.advertises_own_address) return;
-  if (settings_.local_announcements && IsKeyed(settings_)) {
-    absl::StatusOr<std::unique_ptr<BroadcastSocket>> opened =
-        environment_.host.OpenBroadcasts(settings_.listen_peer_urls.front().port);
-    LOG_IF(WARNING, !opened.ok()) << "this member cannot find the others if all addresses change: " << opened.status();
-    if (opened.ok()) socket_ = *std::move(opened);
-  }
-  announce_at_ = environment_.loop.Now() + kAnnounceAfter * settings_.election_timeout;
+  announcements_.Open(settings_, environment_.host);
+  announce_at_ = call_spares_at_ = environment_.loop.Now() + kAnnounceAfter * settings_.election_timeout;
   Tick();
 }
 
@@ -74,7 +66,7 @@ void AddressKeeper::OnReached(raft::NodeId by, const std::string& local_host) {
 
 void AddressKeeper::Tick() {
   environment_.loop.PostAfter(kAddressTick, [this] { Tick(); });
-  if (socket_ != nullptr) Listen();
+  Listen();
   const auto own = std::find_if(members_.begin(), members_.end(),
                                 [this](const api::Member& member) { return member.id == environment_.self; });
   if (own == members_.end()) return;
@@ -86,9 +78,12 @@ void AddressKeeper::Tick() {
   } else if (now >= announce_at_) {
     announce_at_ = now + 2 * kAddressTick;
     if (IsKeyed(settings_) && !asking_) AskForAddresses();
-    if (socket_ == nullptr) return;
-    for (const std::string& interface : interfaces_) socket_->Send(interface, AnnouncementOf(*own));
+    announcements_.Send(*own, interfaces_);
   }
+  const bool misses_spare = environment_.misses_spare();
+  if (misses_spare && now < call_spares_at_) return;
+  call_spares_at_ = now + kAnnounceAfter * settings_.election_timeout;
+  if (misses_spare) announcements_.Send(*own, interfaces_);
 }
 
 void AddressKeeper::AskForAddresses() {
@@ -115,15 +110,11 @@ void AddressKeeper::OnAddresses(const std::vector<api::Member>& theirs) {
 
 void AddressKeeper::Listen() {
   const PeerUrls before = hints_;
-  for (int i = 0; i < kAnnouncementsPerTick; ++i) {
-    const std::optional<BroadcastSocket::Datagram> heard = socket_->Receive();
-    if (!heard.has_value()) break;
-    for (const api::Member& member : members_) {
-      if (member.key.empty() || member.id == environment_.self || heard->bytes != AnnouncementOf(member)) continue;
-      PeerUrl url = ToPeerUrl(settings_.listen_peer_urls.front());
-      url.address.host = heard->from;
-      hints_[{member.id}] = {url};
-    }
+  for (const auto& [member, host] : announcements_.Receive(members_)) {
+    if (member == environment_.self) continue;
+    PeerUrl url = ToPeerUrl(settings_.listen_peer_urls.front());
+    url.address.host = host;
+    hints_[{member}] = {url};
   }
   if (hints_ != before) Connect();
 }

@@ -6,21 +6,20 @@
 //     which members have reached it before. Receivers try the sender's address after the one in the member list.
 //   * At the same times, it asks a member that it reaches for the addresses of those that it does not reach. Otherwise two
 //     members that have both moved would not meet.
-//
-//   announcement := "REGENT HERE 1\n" api::Member::key
+//   * While a spare does not report, it announces itself every 10 election timeouts. Spares only listen.
 //
 // Owner: the loop in Environment.
 #pragma once
 
 #include <functional>
 #include <map>
-#include <memory>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "api/contract/requests.h"
 #include "server/config/settings.h"
+#include "server/peer/announcements.h"
 #include "server/peer/host.h"
 #include "server/peer/peer_url.h"
 #include "server/peer/questions.h"
@@ -37,6 +36,7 @@ class AddressKeeper {
     const Transport& transport;
     uint64_t self = 0;
     std::function<bool()> has_leader;
+    std::function<bool()> misses_spare;
     std::function<void(PeerUrls)> connect;  // receives all addresses to try, after each change
     // Both call `done` on the loop, whatever the outcome.
     std::function<void(const api::Member&, Questions::MembersDone done)> ask;
@@ -67,8 +67,8 @@ class AddressKeeper {
   PeerUrls hints_;
   PeerUrls told_;  // by other members, until this one's list has a new address
   std::map<raft::NodeId, std::string> reached_;
-  std::unique_ptr<BroadcastSocket> socket_;  // null: no announcements
-  MonotonicTime announce_at_;
+  Announcements announcements_;
+  MonotonicTime announce_at_, call_spares_at_;
   bool publishing_ = false;
   bool asking_ = false;
   size_t asked_ = 0;  // number of questions

@@ -98,6 +98,26 @@ def all_addresses_change(options):
         return site.result()
 
 
+def spare_after_all_addresses_changed(options):
+    """It boots when the members have a leader again. Their announcements end when it is back."""
+    with unvisited(options, "spare_after_all_addresses_changed", 4) as site, listen() as listener:
+        first, *_, spare = site.build(3)
+        first.regent("set", "standbys=0")
+        spare.join(first.token())
+        site.switch_off(spare)
+        reboot_with(site, lan(11, 12, 13))
+        await_addresses(site, lan(11, 12, 13))
+        move(spare, "10.77.0.1")
+        site.switch_on(spare)
+        site.write(spare)
+
+        def stays_quiet():
+            time.sleep(7)
+            return not senders(listener)
+        site.wait(stays_quiet, "the end of the announcements")
+        return site.result()
+
+
 def swapped_addresses(options):
     """Afterwards, the two nodes that have swapped are a quorum without the third one."""
     with unvisited(options, "swapped_addresses", 3) as site:
@@ -136,4 +156,4 @@ def without_announcements(options):
         return site.result()
 
 
-SCENARIOS = [network_at_boot, all_addresses_change, swapped_addresses, only_voter_moves, without_announcements]
+SCENARIOS = [network_at_boot, all_addresses_change, spare_after_all_addresses_changed, swapped_addresses, only_voter_moves, without_announcements]

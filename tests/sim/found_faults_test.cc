@@ -165,6 +165,32 @@ TEST_F(FoundFaults, AReturningMemberAsksForTheNewLeaderAtNewAddresses) {
   EXPECT_EQ(FindLastingFlaw(), "");
 }
 
+TEST_F(FoundFaults, ASpareFindsMembersThatHaveAllMovedInItsAbsence) {
+  Build(1);
+  Installation& spare = *site_.spares()[0];
+  const Site::Machines machines = site_.InOrder();
+  spare.SwitchOff();
+  for (Installation* machine : machines) machine->plug().address = site_.wires().NewAddress();
+  site_.RunFor(seconds(60));
+  spare.SwitchOn();
+  EXPECT_EQ(FindLastingFlaw(), "");
+}
+
+TEST_F(FoundFaults, ASpareThatHasMissedItsPromotionFindsMovedMembers) {
+  Build(1);
+  Installation& spare = *site_.spares()[0];
+  const Site::Machines machines = site_.InOrder();
+  Installation& leader = site_.leader();
+  spare.SwitchOff();
+  ASSERT_TRUE(site_.Command(leader, "/set?standbys=1").has_value());
+  site_.RunFor(seconds(3));
+  ASSERT_EQ(site_.StatusOf(leader).value().members.size(), 4U);
+  for (Installation* machine : machines) machine->plug().address = site_.wires().NewAddress();
+  site_.RunFor(seconds(25));
+  spare.SwitchOn();
+  EXPECT_EQ(FindLastingFlaw(), "");
+}
+
 TEST_F(FoundFaults, TwoMembersThatHaveMovedMeetThroughAThirdOne) {
   Build(0);
   const Site::Machines machines = site_.InOrder();
