@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "server/members/kubernetes_prefix.h"
+#include "server/runtime/compressed_object.h"
 #include "storage/state/quota.h"
 
 namespace regent::server {
@@ -21,7 +22,7 @@ bool IsEvent(const api::PutRequest& put) {
   if (space == std::string_view::npos || !key.substr(0, space + 1).ends_with(kEvents) || put.lease.value == 0)
     return false;
   return put.value.starts_with(std::string_view("k8s\0", 4)) || put.value.starts_with("k8s:enc:") ||
-         put.value.starts_with(R"({"kind":"Event","apiVersion":"v1")");
+         IsCompressedObject(put.value) || put.value.starts_with(R"({"kind":"Event","apiVersion":"v1")");
 }
 
 struct WrittenKeys {

@@ -7,6 +7,7 @@
 #include "api/contract/wire.h"
 #include "glog/logging.h"
 #include "server/members/kubernetes_prefix.h"
+#include "server/runtime/compressed_object.h"
 #include "server/runtime/json_log.h"
 #include "storage/cluster/cluster_settings.h"
 #include "storage/mvcc/view.h"
@@ -28,7 +29,9 @@ std::optional<std::string_view> FindField(std::string_view message, uint32_t tag
   return std::nullopt;
 }
 
-std::optional<std::string_view> FindMetadata(std::string_view object) {
+// The result may point into `buffer`.
+std::optional<std::string_view> FindMetadata(std::string_view value, std::string& buffer) {
+  std::string_view object = DecompressObject(value, buffer).value_or("");
   if (!object.starts_with(kMagic)) return std::nullopt;
   object.remove_prefix(kMagic.size());
   if (!FindField(object, api::BytesTag(3)).value_or("").empty()) return std::nullopt;
@@ -50,10 +53,14 @@ std::optional<std::string> ReadZone(const storage::View& view, const std::string
 
 }  // namespace
 
-bool IsReadableNode(std::string_view object) { return FindMetadata(object).has_value(); }
+bool IsReadableNode(std::string_view object) {
+  std::string buffer;
+  return FindMetadata(object, buffer).has_value();
+}
 
 std::optional<std::string> FindZoneLabel(std::string_view object) {
-  const std::optional<std::string_view> metadata = FindMetadata(object);
+  std::string buffer;
+  const std::optional<std::string_view> metadata = FindMetadata(object, buffer);
   if (!metadata.has_value()) return std::nullopt;
   api::WireReader reader(*metadata);
   while (const std::optional<api::WireField> label = reader.Next()) {
@@ -90,8 +97,8 @@ void KubernetesZones::OnRead(const Zones& zones) {
   const std::shared_ptr<const ClusterView> cluster = directory_.view();
   for (const auto& [member, read] : zones) {
     if (!read.has_value()) {
-      LOG_IF(WARNING, unreadable_.insert(member).second) << "the Kubernetes node of a member is stored encrypted, "
-                                                            "compressed or as JSON, so the member keeps its zone. To "
+      LOG_IF(WARNING, unreadable_.insert(member).second) << "the Kubernetes node of a member is stored encrypted "
+                                                            "or as JSON, so the member keeps its zone. To "
                                                             "change it, run regent set NODE zone=ZONE"
                                                          << Field("member-id", Hexadecimal(member));
       continue;

@@ -8,7 +8,7 @@
 //   ObjectMeta = { labels: Label* = 11 }
 //   Label      = { key: string = 1, value: string = 2 }
 //
-// An object in JSON, or an encrypted or compressed one, is unreadable. Its member keeps the zone that it has.
+// The value may be compressed. An object in JSON, or an encrypted one, is unreadable. Its member keeps the zone that it has.
 #pragma once
 
 #include <map>

@@ -16,26 +16,9 @@ constexpr size_t kStepBytesMin = 4 * 1024;
 Bytef* Input(std::string_view bytes) { return reinterpret_cast<Bytef*>(const_cast<char*>(bytes.data())); }
 Bytef* Output(std::string& bytes, size_t offset) { return reinterpret_cast<Bytef*>(bytes.data() + offset); }
 
-}  // namespace
-
-std::string GzipCompress(std::string_view bytes) {
+absl::StatusOr<std::string> InflateWith(int window, std::string_view bytes, size_t size_max) {
   z_stream stream{};
-  CHECK_EQ(deflateInit2(&stream, Z_DEFAULT_COMPRESSION, Z_DEFLATED, kGzipWindow, kMemoryLevel, Z_DEFAULT_STRATEGY),
-           Z_OK);
-  std::string out(deflateBound(&stream, bytes.size()), '\0');
-  stream.next_in = Input(bytes);
-  stream.avail_in = static_cast<uInt>(bytes.size());
-  stream.next_out = Output(out, 0);
-  stream.avail_out = static_cast<uInt>(out.size());
-  CHECK_EQ(deflate(&stream, Z_FINISH), Z_STREAM_END);
-  out.resize(stream.total_out);
-  deflateEnd(&stream);
-  return out;
-}
-
-absl::StatusOr<std::string> GzipDecompress(std::string_view bytes, size_t size_max) {
-  z_stream stream{};
-  CHECK_EQ(inflateInit2(&stream, kGzipWindow), Z_OK);
+  CHECK_EQ(inflateInit2(&stream, window), Z_OK);
   stream.next_in = Input(bytes);
   stream.avail_in = static_cast<uInt>(bytes.size());
   std::string out;
@@ -61,6 +44,31 @@ absl::StatusOr<std::string> GzipDecompress(std::string_view bytes, size_t size_m
   if (result != Z_STREAM_END) return absl::InvalidArgumentError(reason);
   out.resize(used);
   return out;
+}
+
+}  // namespace
+
+std::string GzipCompress(std::string_view bytes) {
+  z_stream stream{};
+  CHECK_EQ(deflateInit2(&stream, Z_DEFAULT_COMPRESSION, Z_DEFLATED, kGzipWindow, kMemoryLevel, Z_DEFAULT_STRATEGY),
+           Z_OK);
+  std::string out(deflateBound(&stream, bytes.size()), '\0');
+  stream.next_in = Input(bytes);
+  stream.avail_in = static_cast<uInt>(bytes.size());
+  stream.next_out = Output(out, 0);
+  stream.avail_out = static_cast<uInt>(out.size());
+  CHECK_EQ(deflate(&stream, Z_FINISH), Z_STREAM_END);
+  out.resize(stream.total_out);
+  deflateEnd(&stream);
+  return out;
+}
+
+absl::StatusOr<std::string> GzipDecompress(std::string_view bytes, size_t size_max) {
+  return InflateWith(kGzipWindow, bytes, size_max);
+}
+
+absl::StatusOr<std::string> Inflate(std::string_view bytes, size_t size_max) {
+  return InflateWith(-MAX_WBITS, bytes, size_max);
 }
 
 }  // namespace regent::server

@@ -14,5 +14,7 @@ std::string GzipCompress(std::string_view bytes);
 // Decompresses a gzip stream of one or more members. Invalid or truncated input: kInvalidArgument. If the result would
 // exceed `size_max`: kOutOfRange. Decompression stops at that point, so that a small input cannot exhaust the memory.
 absl::StatusOr<std::string> GzipDecompress(std::string_view bytes, size_t size_max);
+// The same for DEFLATE data without gzip's header and checksum (RFC 1951).
+absl::StatusOr<std::string> Inflate(std::string_view bytes, size_t size_max);
 
 }  // namespace regent::server

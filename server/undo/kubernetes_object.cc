@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "api/contract/wire.h"
+#include "server/runtime/compressed_object.h"
 #include "server/undo/kubernetes_keys.h"
 
 namespace regent::server {
@@ -142,6 +143,10 @@ KubernetesObject ReadKubernetesObject(std::string_view key, std::string_view val
   if (resource.empty()) return {};
   if (value.starts_with(kEncryptionMagic))
     return {.form = KubernetesObject::Form::kHidden, .encoding = EncryptionOf(value)};
+  std::string buffer;
+  const std::optional<std::string_view> plain = DecompressObject(value, buffer);
+  if (!plain.has_value()) return {.form = KubernetesObject::Form::kHidden, .encoding = "an unknown compression"};
+  value = *plain;
   if (value.starts_with(kCborMagic)) return {.form = KubernetesObject::Form::kHidden, .encoding = "CBOR"};
   if (value.starts_with(kProtobufMagic)) {
     const ObjectPart envelope(api::WireField{.bytes = value.substr(kProtobufMagic.size())});

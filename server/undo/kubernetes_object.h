@@ -1,4 +1,4 @@
-// The facts that undo needs of a stored object of Kubernetes, in protobuf or JSON. All functions are pure.
+// The facts that undo needs of a stored object of Kubernetes, in protobuf or JSON, also if it is compressed. All functions are pure.
 #pragma once
 
 #include <cstdint>
@@ -19,7 +19,8 @@ struct ObjectReference {
 };
 
 struct KubernetesObject {
-  // kHidden: it is encrypted at rest, or in CBOR, so only `encoding` is known. kOther: it is no object, and nothing is known.
+  // kHidden: it is encrypted at rest, in CBOR or compressed in an unknown way, so only `encoding` is known. kOther: it is no
+  // object, and nothing is known.
   enum class Form : uint8_t { kOther, kHidden, kReadable };
   Form form = Form::kOther;
   // What the API server must know to read it: the provider and the name of the key, or else the API version.

@@ -9,6 +9,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_join.h"
 #include "api/contract/status_macros.h"
+#include "server/runtime/compressed_object.h"
 #include "server/undo/kubernetes_keys.h"
 
 namespace regent::server {
@@ -94,6 +95,13 @@ std::string DifferentEntries(const KubernetesObject& archived, const KubernetesO
   return names.empty() ? "" : "differs in " + absl::StrJoin(names, ", ");
 }
 
+// The API server rewrites objects when its compression is switched on or off.
+bool HaveSameContent(const UndoKey& archived, const UndoKey& present) {
+  std::string first, second;
+  return archived.value == present.value || DecompressObject(archived.value, first).value_or(archived.value) ==
+                                                DecompressObject(present.value, second).value_or(present.value);
+}
+
 // Nobody should delete a namespace to get the former one.
 UndoVerdict JudgeDifferent(const UndoKey& archived, const KubernetesObject& object, const UndoKey& present) {
   const KubernetesObject other = ReadKubernetesObject(present.key, present.value);
@@ -111,7 +119,7 @@ UndoVerdict JudgeDifferent(const UndoKey& archived, const KubernetesObject& obje
 absl::StatusOr<UndoVerdict> UndoRules::Judge(const UndoKey& archived) {
   REGENT_ASSIGN_OR_RETURN(const std::optional<UndoKey> present, present_.Find(archived.key));
   const bool is_present = present.has_value() && !resumed_.Contains(present->create_revision);
-  if (is_present && present->value == archived.value) return UndoVerdict{UndoFate::kEqual};
+  if (is_present && HaveSameContent(archived, *present)) return UndoVerdict{UndoFate::kEqual};
   const KubernetesObject object = ReadKubernetesObject(archived.key, archived.value);
   if (is_present) return JudgeDifferent(archived, object, *present);
   REGENT_ASSIGN_OR_RETURN(UndoVerdict verdict, FindObstacle(archived, object));

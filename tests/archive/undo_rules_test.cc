@@ -10,6 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "server/undo/endangered_volumes.h"
+#include "tests/support/compressed_objects.h"
 
 namespace regent::server {
 namespace {
@@ -238,6 +239,18 @@ TEST_F(UndoRulesTest, ServicesCollideOnlyInTheirAddresses) {
        Object("other", "", R"(, "spec": {"clusterIPs": ["None"], "ports": [{"port": 80}, {"nodePort": 30001}]})"));
   EXPECT_THAT(Plan(), ElementsAre("headless"));
   EXPECT_EQ(verdicts_["services/specs/a/port"].detail, "b/other has the node port 30001");
+}
+
+TEST_F(UndoRulesTest, CompressedObjectsAreCheckedLikeOthers) {
+  Live("pods/a/present", Object("present"));
+  Store("pods/a/present", CompressObject(Object("present")));
+  Store("pods/a/sound", CompressObject(Object("sound")));
+  Store("pods/a/orphan", CompressObject(Object("orphan", OwnedBy("ReplicaSet", "absent"))));
+  Store("pods/a/ending", CompressObject(Object("ending", R"(, "deletionTimestamp": "2026-01-02T03:04:05Z")")));
+  Store("pods/a/later", CompressObject(Object("later")).replace(4, 1, "\2"));
+  EXPECT_THAT(Plan(), ElementsAre("sound"));
+  EXPECT_EQ(verdicts_["pods/a/present"].fate, kEqual);
+  EXPECT_EQ(verdicts_["pods/a/later"].fate, kUnreadable);
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// Searches arbitrary bytes, taken as a Kubernetes Node object, for the zone. A zone that is found is a part of the input.
+// Searches arbitrary bytes, taken as a Kubernetes Node object, for the zone. A zone that is found is a part of the object.
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>
@@ -7,10 +7,13 @@
 #include <string_view>
 
 #include "server/node/kubernetes_zone.h"
+#include "server/runtime/compressed_object.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string_view object(reinterpret_cast<const char*>(data), size);
   const std::optional<std::string> zone = regent::server::FindZoneLabel(object);
-  if (zone.has_value() && (zone->empty() || object.find(*zone) == std::string_view::npos)) std::abort();
+  std::string buffer;
+  const std::string_view plain = regent::server::DecompressObject(object, buffer).value_or("");
+  if (zone.has_value() && (zone->empty() || plain.find(*zone) == std::string_view::npos)) std::abort();
   return 0;
 }

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "tests/fuzz/mutate_text.h"
+#include "tests/support/compressed_objects.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
 
@@ -23,8 +24,9 @@ constexpr std::string_view kTokens[] = {
 
 TEST(FuzzNodeObject, MutantsOfANodeObjectHaveAZoneOrNone) {
   std::mt19937_64 random(3);
+  const std::string valid[] = {std::string(kObject), server::CompressObject(kObject)};
   for (int i = 0; i < 200'000; ++i) {
-    const std::string input = Mutate(std::string(kObject), {.seeds = kSeeds, .tokens = kTokens}, random);
+    const std::string input = Mutate(valid[i % 2], {.seeds = kSeeds, .tokens = kTokens}, random);
     ASSERT_EQ(LLVMFuzzerTestOneInput(reinterpret_cast<const uint8_t*>(input.data()), input.size()), 0);
   }
 }

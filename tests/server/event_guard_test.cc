@@ -7,6 +7,7 @@
 #include "storage/disk/formats.h"
 #include "storage/state/quota.h"
 #include "tests/server/virtual_cluster.h"
+#include "tests/support/compressed_objects.h"
 
 namespace regent::server {
 namespace {
@@ -40,6 +41,7 @@ TEST(EventGuardRuleTest, FollowsThePrefixOfTheApiServer) {
   const std::string object("k8s\0", 4);
   EXPECT_TRUE(WritesOnlyEvents(api::PutRequest{.key = "/kubernetes.io/events/default/pod.1"}));
   EXPECT_TRUE(WritesOnlyEvents(api::PutRequest{.key = "/a/b/events/default/pod.1", .value = object, .lease = {1}}));
+  EXPECT_TRUE(WritesOnlyEvents(api::PutRequest{.key = "/a/events/b/c", .value = CompressObject(object), .lease = {1}}));
   EXPECT_FALSE(WritesOnlyEvents(api::PutRequest{.key = "/a/b/events/default/pod.1", .value = "own", .lease = {1}}));
   EXPECT_FALSE(WritesOnlyEvents(api::PutRequest{.key = "/a/x.io/events/default/custom", .value = object}));
 }

@@ -5,6 +5,7 @@
 
 #include "api/contract/wire.h"
 #include "tests/server/virtual_cluster.h"
+#include "tests/support/compressed_objects.h"
 
 namespace regent::server {
 namespace {
@@ -40,7 +41,23 @@ TEST(KubernetesZone, AnObjectWithoutTheLabelOrInAnotherFormatHasNoZone) {
   EXPECT_EQ(FindZoneLabel(""), std::nullopt);
 }
 
-TEST(KubernetesZone, AnEncryptedOrCompressedObjectKeepsTheLastZone) {
+TEST(KubernetesZone, TheLabelIsFoundInACompressedObject) {
+  const std::string object =
+      NodeObject(Label("x", std::string(20'000, 'y')) + Label("topology.kubernetes.io/zone", "a"));
+  const std::string value = CompressObject(object);
+  EXPECT_EQ(FindZoneLabel(value), "a");
+  EXPECT_EQ(FindZoneLabel(std::string("\0k8s\0\0\0\0\0", 9) + object), "a");
+  for (size_t size = 0; size < value.size(); ++size) EXPECT_FALSE(IsReadableNode(value.substr(0, size))) << size;
+  for (const size_t at : {4, 9, 11}) {  // the algorithm and the size
+    for (const int change : {-1, 1, 0x80}) {
+      std::string other = value;
+      other[at] = static_cast<char>(other[at] + change);
+      EXPECT_FALSE(IsReadableNode(other)) << at << " " << change;
+    }
+  }
+}
+
+TEST(KubernetesZone, AnUnreadableObjectKeepsTheLastZone) {
   VirtualCluster cluster(3);
   cluster.AwaitLeader();
   const auto zone_becomes = [&](const std::string& object, const std::string& zone) {
