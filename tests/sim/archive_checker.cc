@@ -165,7 +165,12 @@ void ArchiveChecker::CheckCauses() {
   if (!incidents_.empty()) Broken("an incident without a cause: " + *incidents_.begin());
   if (!effects_.unrestorable.empty()) Broken(effects_.unrestorable);
   if (causes_.dropped_history) return;
-  if (const auto hole = effects_.holes.lower_bound(causes_.lacked_revision); hole != effects_.holes.end())
+  // A leader that lacks events sends its base before its spool. The status shows a hole until the spools have closed it.
+  const auto has_closed = [this](const storage::ArchiveHistory& history) {
+    return history.spans.size() == 1 && history.spans[0].from.revision < causes_.lacked_revision;
+  };
+  const auto hole = effects_.holes.lower_bound(causes_.lacked_revision);
+  if (hole != effects_.holes.end() && std::ranges::none_of(ReadCatalog().histories, has_closed))
     Broken(absl::StrCat("a hole without a cause after revision ", *hole));
   if (causes_.wrong_times || causes_.unseen_base) return;
   if (const auto base = effects_.early_bases.lower_bound(causes_.lacked_revision); base != effects_.early_bases.end())
