@@ -271,6 +271,9 @@ class MovingDays {
 
   void Settle() {
     LOG(INFO) << "== the faults end";
+    missed_switch_ |= has_switched_ && std::ranges::any_of(site_.all(), [](Installation* machine) {
+                        return machine->plug().is_isolated && RecordOf(*machine)->state.phase == MovePhase::kFollowing;
+                      });
     etcd_.faults() = {};
     etcd_.SwitchOn();
     faults_.End(/*keep_handicap=*/false);
@@ -341,8 +344,9 @@ class MovingDays {
     counters_.equal_hashes = static_cast<uint64_t>(record->evidence.equal_hashes);
     counters_.compared_reads = static_cast<uint64_t>(record->compared);
     server::HttpResponse finished = Ask("POST /move/finish");
-    // A former leader may have renewed the leases for a way back that was cancelled. The operator does as the refusal says.
-    if (counters_.cancels > 0 && finished.body.starts_with("A client renews a lease")) {
+    // A former leader may have renewed the leases for a way back that was cancelled, and a member that missed the switch could
+    // not report its renewals. The operator does as the refusal says.
+    if ((counters_.cancels > 0 || missed_switch_) && finished.body.starts_with("A client renews a lease")) {
       etcd_.SwitchOff();
       site_.RunFor(seconds(15));
       finished = Ask("POST /move/finish");
@@ -369,6 +373,7 @@ class MovingDays {
   Installation* asked_ = nullptr;
   storage::MoveState seen_;  // on the leader
   bool has_switched_ = false;
+  bool missed_switch_ = false;  // a member that was cut off
   uint32_t restored_fence_ = 0;
 };
 
