@@ -7,7 +7,7 @@ import subprocess
 from pathlib import Path
 
 from checked_files import read_checked
-from unvisited import FAST, data_of, id_of, require, row_of, status_of, unvisited
+from unvisited import FAST, data_of, id_of, require, status_of, unvisited
 
 MEMBERS_MAX = 15
 SILENT_SECONDS = 5  # 10 election timeouts
@@ -23,7 +23,7 @@ def install(site, machine, name, target, settings=""):
 
 def await_in_sync(site, machine):
     """Returns the ID of the member."""
-    site.wait(lambda: row_of(status_of(machine), id_of(machine)).get("state") in ("ready", "settling"), f"{machine.name} in sync")
+    site.wait(lambda: site.row(machine)["state"] in ("ready", "settling"), f"{machine.name} in sync")
     return site.row(machine)["id"]
 
 

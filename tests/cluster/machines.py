@@ -43,6 +43,8 @@ class SocketClient(Client):
 
 
 class Machine:
+    login = ""  # of its clients
+
     def __init__(self, name, folder, binary):
         self.name, self.folder, self.binary = name, os.path.join(folder, name), binary
         self.client_socket, self.control_socket = f"{LINKS}/{name}/client/client.sock", f"{LINKS}/{name}/control.sock"
@@ -104,7 +106,9 @@ class Machine:
         return target_in(self.regent("token", *flags))
 
     def client(self, timeout=8):
-        return SocketClient(self.client_socket, None, timeout)
+        client = SocketClient(self.client_socket, None, timeout)
+        client.login = self.login
+        return client
 
     def status(self):
         code, said = self.run("regent", "status", "--json")

@@ -18,8 +18,8 @@ class Watcher:
     """Runs until the `with` block ends. etcd's client resumes the watch when the server restarts. When the server cancels it
     for lack of a leader, this class resumes it at the next revision."""
 
-    def __init__(self, machine, first, endpoint=None):
-        self.endpoint = endpoint or "unix://" + machine.client_socket
+    def __init__(self, machine, first, endpoint=None, flags=()):
+        self.endpoint, self.flags = endpoint or "unix://" + machine.client_socket, flags
         self.machine, self.first, self.stopping, self.process = machine, first, threading.Event(), None
         self.events = []  # the revision, the key, and a checksum of the event
 
@@ -42,7 +42,7 @@ class Watcher:
 
     def read(self, revision):
         """Returns the errors of etcdctl when it ends."""
-        command = [programs.tool("etcdctl"), "--endpoints=" + self.endpoint, "--write-out=json",
+        command = [programs.tool("etcdctl"), "--endpoints=" + self.endpoint, "--write-out=json", *self.flags,
                    "watch", "", "--prefix", f"--rev={revision}"]
         with tempfile.TemporaryFile("w+") as errors:
             with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=errors) as self.process:

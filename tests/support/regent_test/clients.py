@@ -57,10 +57,11 @@ class Client(Connection):
     """Methods return None if a request fails; `error` then has the reason."""
 
     error = ""
+    login = ""  # the token of a user
 
     def post(self, path, body):
         try:
-            status, response = self.request("POST", path, json.dumps(body))
+            status, response = self.request("POST", path, json.dumps(body), {"Authorization": self.login} if self.login else None)
             answer = json.loads(response or b"{}")
             if status == 200:
                 return answer

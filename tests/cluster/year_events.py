@@ -1,0 +1,261 @@
+"""The faults of year.py. Each is a method of Year that causes the fault, and then removes its cause."""
+import contextlib
+import os
+import random
+import shutil
+import signal
+import time
+from pathlib import Path
+
+from absence import depart, install, meet_namesake, narrow_link
+from addresses import add_modem, lan
+from any_file import CHANGES, KINDS, await_sound, damage_kind
+from back_in_time import copy_disk, outlast_older_disk, turn_back
+from copies import STORE, lose_stores
+from damage import TABLES, delete
+from half_broken import LARGE, send_single_packets
+from network import NOBODY, ip
+from power import disk_of
+from space import boot_with_full_disk, full, write_until_refused
+from unvisited import FAST, data_of, status_of
+from year_site import NODES
+
+WITH_DATA = ("leader", "voter", "standby")
+
+
+@contextlib.contextmanager
+def frozen(pid):
+    os.kill(pid, signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        os.kill(pid, signal.SIGCONT)
+
+
+class Year:
+    def __init__(self, site, seed):
+        self.site, self.chance, self.watchers = site, random.Random(seed), []
+        self.nodes, self.visitor = site.machines[:NODES], site.machines[NODES]
+        self.tokens = {issuer: issuer.token("--ttl=24h").partition("/")[2] for issuer in self.nodes[:2]}
+        self.visitors = 0
+        send_single_packets(site)
+        for machine, address in zip(site.machines, lan(*range(1, NODES + 2)), strict=True):
+            self.site.move(machine, address)  # also deletes the permanent neighbour entries
+        Path(self.nodes[0].folder, "default/regent").write_text(FAST + self.site.settings + "ETCD_SELF_HEALING=true\n", encoding="ascii")
+
+    def choose_node(self, roles=(*WITH_DATA, "spare")):
+        """Each role has the same probability."""
+        role = self.chance.choice(roles)
+        machines = self.site.by_role()[role]
+        machine = machines[self.chance.randrange(2) % len(machines)]
+        self.site.note(f"  on the {role} {machine.name}")
+        return machine
+
+    def another(self, machine):
+        return self.chance.choice([one for one in self.nodes if one is not machine])
+
+    def target(self, absent=None):
+        issuer = next(one for one in self.tokens if one is not absent)
+        return f"{self.site.addresses[issuer]}:2380/{self.tokens[issuer]}"
+
+    def pass_time(self, seconds_min, seconds_max):
+        self.site.hold(self.chance.uniform(seconds_min, seconds_max), lambda: True, "")
+
+    @contextlib.contextmanager
+    def without_power(self, *machines):
+        self.site.switch_off(*machines)
+        yield
+        self.site.switch_on(*machines)
+
+    def await_watches(self):
+        """Returns the revision that all watches have reached."""
+        revision = self.site.revision(self.nodes[0])
+        self.site.wait(lambda: all(watcher.has_reached(revision) for watcher in self.watchers), "the watches")
+        return revision
+
+    def power_failure(self):
+        """The machines boot in any order."""
+        self.site.switch_off(*self.nodes)
+        for machine in self.chance.sample(self.nodes, NODES):
+            self.site.switch_on(machine)
+            self.pass_time(0, 1)
+
+    def flickering_power(self):
+        """The power fails again while the machines boot."""
+        machines = self.chance.sample(self.nodes, self.chance.randint(2, NODES))
+        for _ in range(3):
+            self.site.switch_off(*machines)
+            self.site.switch_on(*machines)
+            time.sleep(self.chance.uniform(0.2, 1.5))
+
+    def dead_machine(self):
+        with self.without_power(self.choose_node()):
+            self.pass_time(1, 9)
+
+    def long_absence(self):
+        """A spare takes over the copy."""
+        machine, spares = self.choose_node(WITH_DATA), self.site.by_role()["spare"]
+        observer = self.another(machine)
+        with self.without_power(machine):
+            self.site.wait(lambda: any(self.site.find_row(status_of(observer), one).get("role") in WITH_DATA for one in spares), "a new copy")
+
+    def cut_cable(self):
+        machine = self.choose_node()
+        self.site.unplug(machine)
+        self.pass_time(2, 9)
+        self.site.plug_in(machine)
+
+    def slow_link(self):
+        with narrow_link(self.choose_node()):
+            self.pass_time(5, 12)
+
+    def stutter(self, pid):
+        for _ in range(8):
+            with frozen(pid):
+                time.sleep(self.chance.uniform(0.2, 1.2))
+            time.sleep(0.1)
+
+    def slow_processor(self):
+        self.stutter(self.choose_node().pid())
+
+    def stuttering_disk(self):
+        self.stutter(self.site.file_systems[self.choose_node(WITH_DATA)].pid)
+
+    def serve_beside(self, machine):
+        """Another node must take writes while this one is half broken."""
+        other = self.another(machine)
+        self.site.hold(self.chance.uniform(5, 12), lambda: self.site.put(other, "large", LARGE), "")
+
+    def hung_disk(self):
+        machine = self.choose_node(WITH_DATA)
+        with frozen(self.site.file_systems[machine].pid):
+            self.serve_beside(machine)
+
+    def link_without_large_packets(self):
+        machine = self.choose_node()
+        ip("link", "set", "to-" + machine.name, "mtu", "1400")
+        self.serve_beside(machine)
+        ip("link", "set", "to-" + machine.name, "mtu", "1500")
+
+    def deaf_to_the_leader(self):
+        machine, leader = self.choose_node(("voter", "standby", "spare")), self.site.with_role("leader")
+        ip("neigh", "replace", self.site.addresses[machine], "lladdr", NOBODY, "dev", "eth0", "nud", "permanent", namespace=leader.name)
+        self.serve_beside(machine)
+        ip("neigh", "delete", self.site.addresses[machine], "dev", "eth0", namespace=leader.name)
+
+    def bucket_away(self):
+        away = self.site.bucket.rename(self.site.bucket.with_name("away"))
+        self.pass_time(4, 12)
+        away.rename(self.site.bucket)
+
+    def damage_file(self, surroundings):
+        machine, kind, change = self.choose_node(WITH_DATA), self.chance.choice(list(KINDS)), self.chance.choice(CHANGES)
+        self.site.note(f"  {change.__name__}: {kind}")
+        self.site.flush(machine)
+        with surroundings(machine):
+            damage_kind(machine, kind, change)
+        await_sound(self.site, machine)
+
+    def damage_while_running(self):
+        self.damage_file(contextlib.nullcontext)
+
+    def damage_while_off(self):
+        self.damage_file(self.without_power)
+
+    def two_damaged_stores(self):
+        leader, voters, _ = self.site.roles()
+        lose_stores(self.site, self.chance.sample([leader, *voters], 2), *self.chance.choice([(TABLES, delete), (STORE, shutil.rmtree)]))
+
+    def wipe(self, machine):
+        with self.without_power(machine):
+            shutil.rmtree(data_of(machine))
+
+    def wiped_disk(self):
+        self.wipe(self.choose_node())
+
+    def wiped_first_node(self):
+        self.wipe(self.nodes[0])
+
+    def older_copy(self):
+        machine = self.choose_node()
+        copy_disk(machine)
+        self.pass_time(1, 6)
+        with self.without_power(machine):
+            turn_back(machine)
+
+    def older_disk_after_power_failure(self):
+        outlast_older_disk(self.site, off_seconds=self.chance.uniform(3, 6), alone_seconds=4)
+        self.site.switch_on(*(one for one in self.nodes if one not in self.site.starts))
+
+    def full_disk_at_boot(self):
+        machine = self.choose_node(WITH_DATA)
+        boot_with_full_disk(self.site, machine, disk_of(machine), seconds=3)
+
+    def all_disks_full(self):
+        self.await_watches()  # the leader may compact the history
+        with full(*map(disk_of, self.nodes)):
+            write_until_refused(self.site, self.nodes[0])
+
+    def quota_reached(self):
+        self.await_watches()
+        write_until_refused(self.site, self.choose_node())
+
+    def boot_with_modem(self):
+        with self.without_power(*self.nodes):
+            for machine in self.nodes:
+                add_modem(machine)
+        self.site.await_whole()
+        for machine in self.nodes:
+            ip("link", "delete", "modem-" + machine.name)
+
+    def boot_with_second_address(self):
+        """Without a default route."""
+        with self.without_power(*self.nodes):
+            for number, machine in enumerate(self.nodes):
+                ip("link", "add", "name", "cni0", "up", "type", "veth", "peer", "name", "pod0", namespace=machine.name)
+                ip("link", "set", "pod0", "up", namespace=machine.name)
+                ip("addr", "add", f"10.244.{number}.1/24", "dev", "cni0", namespace=machine.name)
+        self.site.await_whole()
+        for machine in self.nodes:
+            ip("link", "delete", "cni0", namespace=machine.name)
+
+    def all_addresses_change(self):
+        with self.without_power(*self.nodes):
+            for machine, address in zip(self.nodes, lan(*self.chance.sample(range(10, 250), NODES)), strict=True):
+                self.site.move(machine, address)
+
+    def swapped_addresses(self):
+        pair = self.chance.sample(self.nodes, 2)
+        with self.without_power(*pair):
+            for machine, address in zip(pair, [self.site.addresses[one] for one in reversed(pair)], strict=True):
+                self.site.move(machine, address)
+
+    def short_lived_nodes(self):
+        for _ in range(4):
+            self.visitors += 1
+            install(self.site, self.visitor, f"visitor{self.visitors}", self.target(), self.site.settings)
+            depart(self.site, self.visitor)
+
+    def namesake(self):
+        machine = self.choose_node(WITH_DATA)
+        meet_namesake(self.site, machine, self.visitor, self.target(absent=machine), self.site.settings)
+        depart(self.site, self.visitor)
+
+
+EVENTS = [Year.power_failure, Year.power_failure, Year.flickering_power, Year.dead_machine, Year.cut_cable, Year.slow_link, Year.slow_processor,
+          Year.damage_while_running, Year.damage_while_running, Year.damage_while_off, Year.damage_while_off, Year.two_damaged_stores,
+          Year.wiped_disk, Year.wiped_first_node, Year.older_copy, Year.older_disk_after_power_failure, Year.full_disk_at_boot,
+          Year.all_disks_full, Year.quota_reached, Year.boot_with_modem, Year.boot_with_second_address, Year.all_addresses_change,
+          Year.swapped_addresses, Year.short_lived_nodes, Year.namesake, Year.long_absence, Year.stuttering_disk, Year.hung_disk,
+          Year.link_without_large_packets, Year.deaf_to_the_leader, Year.bucket_away]
+RESTARTS_OF_ALL = {Year.power_failure, Year.flickering_power, Year.older_disk_after_power_failure, Year.boot_with_modem,
+                   Year.boot_with_second_address, Year.all_addresses_change}
+
+
+def choose_events(seed, count):
+    """Every kind occurs once before the next round begins. A restart hides leaks, so the last quarter has those of all nodes first."""
+    chance, events = random.Random(seed), []
+    while len(events) < count:
+        events += chance.sample(EVENTS, len(EVENTS))
+    last = count - count // 4
+    return events[:last] + sorted(events[last:count], key=lambda event: event not in RESTARTS_OF_ALL)
