@@ -2,6 +2,9 @@
 //
 // The check-ins show that both members can use the bucket. They also hold back a member whose log ends below one of them
 // (server/members/history_guard.h): an old image, or a loser whose bucket has lost the bids.
+//
+// An old image may know none of the IDs that check in today. The check-ins of the former IDs hold it back, unless the bucket has lost
+// them. So a member that finds no check-in at its start *searches* for those of any ID, and writes the newest as its own.
 #pragma once
 
 #include <cstdint>
@@ -22,6 +25,7 @@ struct CheckInPlan {
   uint64_t pact = 0;                    // 0: it looks for no bid
   std::optional<raft::LogEnd> applied =
       std::nullopt;  // to write, unless it has read a later own check-in; nullopt: nothing
+  bool may_search = false;
 };
 
 struct CheckInResult {

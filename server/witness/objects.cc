@@ -10,9 +10,9 @@ namespace {
 
 constexpr uint64_t kCheckedInMax = uint64_t{1} << 60;  // a term or an index; far from an overflow
 
-std::string WitnessFolder(uint32_t witness) { return "witness/" + storage::ToHex(witness, 8) + "/"; }
-
 }  // namespace
+
+std::string WitnessFolder(uint32_t witness) { return "witness/" + storage::ToHex(witness, 8) + "/"; }
 
 std::string CheckInName(uint32_t witness, raft::NodeId member) {
   return WitnessFolder(witness) + storage::ToHex(member.value);

@@ -18,6 +18,7 @@ namespace regent::server {
 
 inline constexpr size_t kWitnessObjectBytesMax = 200;
 
+std::string WitnessFolder(uint32_t witness);  // with its last slash
 std::string CheckInName(uint32_t witness, raft::NodeId member);
 std::string BidName(uint32_t witness, uint64_t pact, raft::NodeId member, uint64_t number);
 std::string TrialName(uint64_t number);

@@ -171,7 +171,8 @@ void Witness::BeginCheckIn() {
       .self = self_,
       .read = Others(/*only_checked_in=*/false),
       .pact = IsInForce(configuration.pact) ? configuration.pact : 0,
-      .applied = std::max({membership_.history.newest_applied(), known_.members_entry, known_.applied[self_]})};
+      .applied = std::max({membership_.history.newest_applied(), known_.members_entry, known_.applied[self_]}),
+      .may_search = !known_.has_read_own && configuration.voters.size() < 3};
   if (!known_.has_read_own) plan.read.push_back(self_);
   is_busy_ = true;
   line_.Run(

@@ -58,7 +58,6 @@ class PairDays {
       Start(first);
       site_.RunFor(seconds(1));
       lone_image_ = {&first, first.disks().OnlySynced()};
-      lone_id_ = first.id();
     }
     site_.Join(site_.Add(), site_.IssueToken(first));
     site_.RunFor(seconds(starts_alone ? 0 : 3));
@@ -251,8 +250,6 @@ class PairDays {
   void EmptyBucket() {
     Part();
     witness_.bucket().objects().clear();
-    // That image reads only the check-in of its own ID, which no member writes again (docs/two-machines.md).
-    if (one_->id() != lone_id_ && other_->id() != lone_id_) lone_image_ = {};
     one_->Kill();
     Expect(!Serves(*one_, seconds(80)), "the loser serves");
   }
@@ -321,7 +318,6 @@ class PairDays {
   std::string fault_ = "the start";
   Installation *one_ = nullptr, *other_ = nullptr;
   std::pair<Installation*, std::shared_ptr<Disks>> lone_image_;  // from before the second machine joined
-  uint64_t lone_id_ = 0;
   uint64_t probes_ = 0;
   bool is_over_ = false;
   Site site_;
