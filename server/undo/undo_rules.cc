@@ -170,7 +170,9 @@ absl::StatusOr<std::string> UndoRules::WhyUnreadable(std::string_view resource, 
     REGENT_RETURN_IF_ERROR(present_.Visit(KeyOfObject("serviceaccounts", "", ""), compare));
   std::string why;
   if (!has_alike && object.form == Form::kHidden) {
-    why = "no present object of its kind is encrypted with " + object.encoding;
+    const bool is_encrypted = object.encoding.find(':') != std::string::npos;  // PROVIDER:VERSION:KEY
+    why = std::string("no present object of its kind is ") + (is_encrypted ? "encrypted" : "stored") + " with " +
+          object.encoding;
   } else if (!has_alike && has_any) {
     why = "no present object of its kind is stored as " + object.encoding + " without encryption";
   } else if (is_custom) {
