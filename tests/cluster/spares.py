@@ -31,8 +31,8 @@ def changing_roles(options):
     shutil.rmtree(folder, ignore_errors=True)
     os.makedirs(folder)
     with contextlib.ExitStack() as stack:
-        first, second, third, spare, last = nodes = [
-            stack.enter_context(HealingNode(options.binary, folder, f"n{number}", FAST_FLAGS)) for number in range(1, 6)]
+        first, second, third, spare, *newcomers = nodes = [
+            stack.enter_context(HealingNode(options.binary, folder, f"n{number}", FAST_FLAGS)) for number in range(1, 7)]
         first.start()
         first.settle()
         first.regent("set", "standbys=0")
@@ -58,12 +58,15 @@ def changing_roles(options):
         third.start()
         third.settle()
         with Load(types.SimpleNamespace(members=[third]), pause=0.02) as later:
-            require(f":{third.peer_port}/" not in third.token(), "a spare's token does not lead to a member")
-            last.start(f"--join={token_of_member}")
-            last.settle()
-        last.regent("remove", "n5")
+            token_of_spare = third.token()
+            require(f":{third.peer_port}/" not in token_of_spare, "a spare's token does not lead to a member")
+            for node, token in zip(newcomers, (token_of_member, token_of_spare), strict=True):
+                node.start(f"--join={token}")
+                node.settle()
+        last = newcomers[-1]
+        last.regent("remove", last.name)
         until(lambda: not last.running(), "the removed spare to end")
-        require(last.process.returncode == 0 and "n5" not in second.roles(), "the spare is not removed in order")
+        require(last.process.returncode == 0 and last.name not in second.roles(), "the spare is not removed in order")
         return f"{load}; after a restart of the spare {later}"
 
 
@@ -88,13 +91,18 @@ def join_all(site, machines, target):
     site.starts.update(dict.fromkeys(machines))
 
 
+def write_pressure(folder, io_percent):
+    """Makes a substitute for /proc/pressure."""
+    folder.mkdir(exist_ok=True)
+    for resource, value in ("cpu", 0), ("memory", 0), ("io", io_percent):
+        (folder / resource).write_text(f"some avg10={value}.00 avg60=0.00 avg300=0.00 total=0\n", encoding="ascii")
+
+
 def show_pressure(machine, percent):
     """All machines share one kernel, so each server gets figures of its own."""
     figures = Path(machine.folder, "pressure")
     is_mounted = figures.exists()
-    figures.mkdir(exist_ok=True)
-    for resource, value in ("cpu", 0), ("memory", 0), ("io", percent):
-        (figures / resource).write_text(f"some avg10={value}.00 avg60=0.00 avg300=0.00 total=0\n", encoding="ascii")
+    write_pressure(figures, percent)
     if not is_mounted:
         subprocess.run(["nsenter", f"--target={machine.pid()}", "--mount", "mount", "--bind", figures, "/proc/pressure"], check=True)
 
