@@ -86,7 +86,7 @@ func (d *dialogue) judge(r request, got, want answer) error {
 		d.rememberHash(r, want)
 		return nil
 	}
-	if !d.wasHashed(r, want) && explain(r, got, want) != nil {
+	if before := d.earlierHash(r, want); before == nil && explain(r, got, want) != nil || d.repeats(before, r, got, want) {
 		return nil
 	}
 	return fmt.Errorf("\n  %s\n  answer %v\n  etcd   %v", join(problems), describe(got), describe(want))
@@ -100,15 +100,30 @@ func (d *dialogue) rememberHash(r request, a answer) {
 	d.hashes = d.hashes[max(0, len(d.hashes)-hashesRemembered):]
 }
 
-// wasHashed reports whether both servers have returned this hash before. Neither may then return another one.
-func (d *dialogue) wasHashed(r request, a answer) bool {
+// earlierHash returns what both servers have answered for the same revisions before, or nil. The tested one must repeat it.
+func (d *dialogue) earlierHash(r request, a answer) *pb.HashKVResponse {
 	if r.method != "Maintenance/HashKV" || a.err != nil {
-		return false
+		return nil
 	}
 	now := a.messages[0].(*pb.HashKVResponse)
-	return slices.ContainsFunc(d.hashes, func(before *pb.HashKVResponse) bool {
+	found := slices.IndexFunc(d.hashes, func(before *pb.HashKVResponse) bool {
 		return before.HashRevision == now.HashRevision && before.CompactRevision == now.CompactRevision && now.HashRevision > 0
 	})
+	if found < 0 {
+		return nil
+	}
+	return d.hashes[found]
+}
+
+// repeats reports whether the tested server keeps to the earlier hash, which etcd has replaced with that of its compaction.
+// These two differ at a revision that deletes the last key (difference 2).
+func (d *dialogue) repeats(before *pb.HashKVResponse, r request, got, want answer) bool {
+	if before == nil || before.HashRevision > d.compacted {
+		return false
+	}
+	want.messages = clones(want.messages)
+	want.messages[0].(*pb.HashKVResponse).Hash = before.Hash
+	return len(compareAnswers(r, got, want)) == 0
 }
 
 // keep stores the first answers of each method as samples, and some of the later ones. Large answers would slow the
