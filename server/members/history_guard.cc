@@ -15,7 +15,8 @@
 namespace regent::server {
 namespace {
 
-constexpr int kReportsAwaited = 2;  // E
+constexpr int kReportsAwaited = 2, kCheckInsAwaited = 10;   // E
+constexpr uint64_t kCheckedInEntry = kOvertakingEntry - 1;  // like that one, in place of a member's ID
 constexpr Duration kSaveApplied = std::chrono::seconds(2);
 
 // A new cluster may lose its power before the setting is in the flushed store.
@@ -43,6 +44,7 @@ void HistoryGuard::Start() {
     const raft::LogEnd applied{{entry.term}, {entry.index}};
     if (entry.member == kShownEntry || entry.member == kOvertakingEntry) shown_ = applied;
     if (entry.member == kOvertakingEntry) GiveWay();
+    if (entry.member == kCheckedInEntry) checked_in_ = applied;
     if (!raft::IsMember(replica_.driver.configuration(), {entry.member})) continue;
     peers_[{entry.member}].applied = applied;
     replica_.driver.LearnCommitted(applied);
@@ -80,7 +82,8 @@ bool HistoryGuard::lacks_checked_in() const {
 }
 
 void HistoryGuard::OnCheckIns(raft::LogEnd newest) {
-  checked_in_ = newest;
+  if (newest > checked_in_ || !lacks_checked_in()) checked_in_ = newest;
+  if (lacks_checked_in() && save_at_ != MonotonicTime::max()) save_at_ = {};
   awaits_check_ins_ = false;
   UpdateFloor();
 }
@@ -258,7 +261,8 @@ void HistoryGuard::UpdateFloor() {
     }
   }
   const Duration waited = replica_.seams.raft_loop.Now() - started_;
-  if (all_report || driver.leader() != 0 || waited >= kReportsAwaited * replica_.options.election_timeout)
+  const int patience = awaits_check_ins_ && raft::IsSoleVoter(all, self_) ? kCheckInsAwaited : kReportsAwaited;
+  if (all_report || driver.leader() != 0 || waited >= patience * replica_.options.election_timeout)
     awaits_reports_ = false;
   facts.awaits_reports = awaits_reports_ || is_overtaken();
   driver.SetFloor(active() ? ChooseFloor(facts, replica_.options.mutants) : raft::LogEnd());
@@ -294,6 +298,7 @@ void HistoryGuard::Save() {
     entries.push_back({id.value, peer.applied.term.value, peer.applied.index.value});
   if (shown_ != raft::LogEnd{})
     entries.push_back({is_overtaken() ? kOvertakingEntry : kShownEntry, shown_.term.value, shown_.index.value});
+  if (lacks_checked_in()) entries.push_back({kCheckedInEntry, checked_in_.term.value, checked_in_.index.value});
   replica_.seams.background.Post([this, &loop, entries = std::move(entries)] {
     replica_.options.save_applied(entries);
     loop.Post([this, &loop] { save_at_ = loop.Now() + kSaveApplied; });

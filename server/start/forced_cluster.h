@@ -39,8 +39,8 @@ struct Recovery {
   int64_t unix_seconds = 0;
 };
 
-// Whether another node has shown this member a later history (server/members/history_guard.h). Then even a member that is
-// alone already must begin a new term.
+// Whether another node or a witness has shown this member a later history (server/members/history_guard.h). Then even a member
+// that is alone already must begin a new term.
 enum class LaterHistory : uint8_t { kNone, kShown };
 
 // `self`: this member, in case the store does not list it yet. Returns the ids of the members removed, and updates

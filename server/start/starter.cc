@@ -45,9 +45,12 @@ absl::Status WithAdvice(const absl::Status& status) {
 absl::Status Force(const Settings& settings, const std::optional<Recovery>& recovery, NodeStorage& opened) {
   api::Member self{.id = opened.facts.identity.node_id, .name = settings.name};
   self.peer_urls = UrlTexts(settings.initial_advertise_peer_urls);
-  const bool was_shown = std::ranges::any_of(
-      storage::ReadAppliedFile(*opened.files, opened.folder->applied_path()),
-      [](const auto& entry) { return entry.member == kShownEntry || entry.member == kOvertakingEntry; });
+  const auto is_later = [&log = opened.recovered](const storage::AppliedEntry& entry) {
+    return entry.member == kShownEntry || entry.member == kOvertakingEntry ||
+           raft::LogEnd{{entry.term}, {entry.index}} > raft::LogEnd{log.last_term, log.last_index};
+  };
+  const bool was_shown =
+      std::ranges::any_of(storage::ReadAppliedFile(*opened.files, opened.folder->applied_path()), is_later);
   REGENT_ASSIGN_OR_RETURN(const std::vector<uint64_t> dropped,
                           ForceNewCluster(*opened.log, *opened.state_machine, self, &opened.recovered, recovery,
                                           was_shown ? LaterHistory::kShown : LaterHistory::kNone));

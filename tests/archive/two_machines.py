@@ -2,13 +2,14 @@
 import contextlib
 import functools
 import json
+import shutil
 import signal
 from pathlib import Path
 
 from mock_bucket import MockBucket, Refusal
 from regent_test.healing_nodes import PATIENCE_SECONDS, until
 from regent_test.object_stores import MinIO, SeaweedFS
-from stage import PREFIX, leader_of, refused, succeeded
+from stage import PREFIX, Node, leader_of, refused, succeeded
 from unvisited import require
 
 
@@ -74,6 +75,41 @@ def witness_after_power_failure(stage):
     require(winner.state().kvs == state.kvs, "the winner has other keys after its restart")
 
 
+def witness_holds_an_image(stage):
+    """The image is from before the second machine joined, and the bucket has lost its check-in. Only a recovery lets it serve."""
+    store, (first,), image = stage.store(MinIO), stage.cluster(1), Path(stage.folder, "image")
+    first.regent("witness", "start", *store.flags(PREFIX))
+    state, own = first.change("old"), f"{first.status()['members'][0]['id']:0>16}"
+    check_in, = until(lambda: [name for name in store.objects(PREFIX) if name.endswith(own)], "the check-in")
+    first.stop(signal.SIGTERM)
+    shutil.copytree(first.data, image)
+    first.start()
+    first.settle()
+    second = stage.enter_context(Node(stage.program, stage.folder, "second"))
+    second.start("--join=" + first.token())
+    await_pair([first, second])
+    first.stop()
+    newest = second.change("new")
+    second.stop()
+    store.delete(check_in)
+    shutil.rmtree(first.data)
+    image.rename(first.data)
+
+    def start_image(when):
+        first.start()
+        until(lambda: "knows newer data" in first.run("status")[1], f"the image to hold back {when}")
+        with contextlib.closing(first.client()) as client:
+            require(client.put("lost", "") is None, f"the image accepts a write {when}")
+    start_image("beside the bucket")
+    first.stop()
+    store.stop()
+    start_image("after a restart without the bucket")
+    store.start()
+    first.regent("recover", "--yes")
+    recovered = first.state()
+    require(recovered.kvs == state.kvs and recovered.revision > newest.revision, "the recovered image has other keys, or repeats revisions")
+
+
 def witness_beside_archive(stage):
     """It copies the archive's place, follows new credentials only when asked, and outlasts the archive. No output has its secret."""
     store, nodes = stage.store(MinIO), stage.cluster(2)
@@ -134,19 +170,25 @@ def witness_refusals(stage):
     def deny(_):
         raise Refusal(403, "InvalidAccessKeyId", "The key does not exist.")
 
+    def deny_lists(request):
+        if not request.name:
+            raise Refusal(403, "AccessDenied", "Access Denied")
+
     missed = set()
 
     def cache_absence(request):
-        if request.command == "GET" and (request.name in missed or request.name not in store.stored):
+        if request.command == "GET" and request.name and (request.name in missed or request.name not in store.stored):
             missed.add(request.name)
             raise Refusal(404, "NoSuchKey", "The specified key does not exist.")
 
     def keep_apart(request):
-        request.name += f"-of-connection-{request.client_address[1]}"
+        if request.name:
+            request.name += f"-of-connection-{request.client_address[1]}"
 
-    for store.before, cause in (deny, "access key"), (cache_absence, "no cache"), (keep_apart, "the same storage"):
+    for store.before, cause in (deny, "access key"), (deny_lists, "s3:ListBucket"), (cache_absence, "no cache"), (keep_apart, "the same storage"):
         refused(start(*store.flags(PREFIX)), cause, "Nothing was changed")
         require("witness" not in nodes[1].status(), "a refused start has stored the witness")
 
 
-SCENARIOS = [witness_beside_archive, witness_in_seaweedfs, witness_in_minio, witness_after_power_failure, witness_is_not_restored, witness_refusals]
+SCENARIOS = [witness_beside_archive, witness_in_seaweedfs, witness_in_minio, witness_after_power_failure, witness_holds_an_image,
+             witness_is_not_restored, witness_refusals]

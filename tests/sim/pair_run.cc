@@ -278,8 +278,13 @@ class PairDays {
     if (lone_image_.first != one_) return;
     site_.Destroy(*one_, [this] { one_->RollBack(*lone_image_.second); });
     ExpectService(*other_, kResumesWithin);
+    if (site_.OneIn(2)) witness_.bucket().faults().delay = milliseconds(600);
     one_->SwitchOn();
     Expect(!Serves(*one_, seconds(25)), "the image of the single machine serves");
+    one_->SwitchOff();
+    witness_.bucket().faults().down_for.insert(one_->name());
+    one_->SwitchOn();
+    Expect(!Serves(*one_, seconds(25)), "the image serves after a restart without the bucket");
     is_over_ = true;
   }
 
