@@ -5,6 +5,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "server/control/describe_move.h"
+#include "server/move/direct_renewals.h"
 #include "server/move/mover.h"
 #include "tests/sim/forgotten_users.h"
 #include "tests/sim/kine_clients.h"
@@ -230,6 +231,7 @@ class MovingDays {
     LOG(INFO) << "== strike " << kind;
     ++(kind < 6 ? counters_.source_faults : counters_.site_faults);
     if (kind < 6) return StrikeSource(kind);
+    reports_expire_at_ = site_.now() + server::DirectRenewals::kMemory + seconds(15);
     if (kind >= 11) return faults_.InjectOne();
     faults_.NoteOutage();
     for (Installation* machine : kind == 6 ? site_.all() : Site::Machines{kind < 9 ? FindLeader() : site_.all()[0]}) {
@@ -344,6 +346,10 @@ class MovingDays {
     counters_.equal_hashes = static_cast<uint64_t>(record->evidence.equal_hashes);
     counters_.compared_reads = static_cast<uint64_t>(record->compared);
     server::HttpResponse finished = Ask("POST /move/finish");
+    if (site_.now() < reports_expire_at_ && finished.body.starts_with("A client renews a lease")) {
+      site_.RunFor(reports_expire_at_ - site_.now());
+      finished = Ask("POST /move/finish");
+    }
     // A former leader may have renewed the leases for a way back that was cancelled, and a member that missed the switch could
     // not report its renewals. The operator does as the refusal says.
     if ((counters_.cancels > 0 || missed_switch_) && finished.body.starts_with("A client renews a lease")) {
@@ -373,7 +379,8 @@ class MovingDays {
   Installation* asked_ = nullptr;
   storage::MoveState seen_;  // on the leader
   bool has_switched_ = false;
-  bool missed_switch_ = false;  // a member that was cut off
+  bool missed_switch_ = false;       // a member that was cut off
+  MonotonicTime reports_expire_at_;  // until then, a renewal whose report the last fault has lost counts as direct
   uint32_t restored_fence_ = 0;
 };
 
