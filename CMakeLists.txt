@@ -78,7 +78,7 @@ endif()
 # Libraries with planted bugs (raft/planted_bug.h) exist twice: <name> for the tests and <name>_shipped for targets with
 # the property REGENT_SHIPPED, such as the program.
 set(REGENT_LIBRARIES_WITH_PLANTED_BUGS regent_raft regent_log regent_storage regent_etcd_file regent_rocks_engine regent_watch
-    regent_replica regent_voters regent_members regent_node regent_peer regent_forward regent_start regent_life regent_archive
+    regent_replica regent_voters regent_members regent_witness regent_node regent_peer regent_forward regent_start regent_life regent_archive
     regent_move)
 
 # Links `target` with the variant of each library that the program or test at the end of the chain needs.
