@@ -16,15 +16,21 @@ RECORDED_SECONDS = 3  # a node records every 2 s what the members have applied
 REVISION_JUMP = 1_000_000_000
 
 
+@contextlib.contextmanager
+def frozen(pid):
+    os.kill(pid, signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        os.kill(pid, signal.SIGCONT)
+
+
 def copy_disk(machine):
     """Copies the disk of a running machine as it is at one moment."""
     shutil.rmtree(machine.folder + "/older", ignore_errors=True)
-    os.kill(machine.pid(), signal.SIGSTOP)
-    time.sleep(0.05)  # calls in progress end
-    try:
+    with frozen(machine.pid()):
+        time.sleep(0.05)  # calls in progress end
         subprocess.run(["cp", "-a", machine.folder + "/lib/.", machine.folder + "/older"], check=True)
-    finally:
-        os.kill(machine.pid(), signal.SIGCONT)
 
 
 def turn_back(machine):

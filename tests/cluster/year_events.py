@@ -1,16 +1,14 @@
 """The faults of year.py. Each is a method of Year that causes the fault, and then removes its cause."""
 import contextlib
-import os
 import random
 import shutil
-import signal
 import time
 from pathlib import Path
 
 from absence import depart, install, meet_namesake, narrow_link
 from addresses import add_modem, lan
 from any_file import CHANGES, KINDS, await_sound, damage_kind
-from back_in_time import copy_disk, outlast_older_disk, turn_back
+from back_in_time import copy_disk, frozen, outlast_older_disk, turn_back
 from copies import STORE, lose_stores
 from damage import TABLES, delete
 from half_broken import LARGE, send_single_packets
@@ -21,15 +19,6 @@ from unvisited import FAST, data_of, status_of
 from year_site import NODES
 
 WITH_DATA = ("leader", "voter", "standby")
-
-
-@contextlib.contextmanager
-def frozen(pid):
-    os.kill(pid, signal.SIGSTOP)
-    try:
-        yield
-    finally:
-        os.kill(pid, signal.SIGCONT)
 
 
 class Year:

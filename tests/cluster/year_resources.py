@@ -11,6 +11,7 @@ from pathlib import Path
 
 from canaries import must_fail
 from power import disk_of
+from regent_test.healing_nodes import until
 from unvisited import require
 
 GROWTH_MAX = 0.1
@@ -30,14 +31,14 @@ def disk_bytes(machine):
     return log, other
 
 
-def sample(machine):
+def sample(machine, log_bytes_max=LOG_BYTES_MAX):
     """None if a file has gone meanwhile."""
     process = Path(f"/proc/{machine.pid()}")
     try:
         log, other = disk_bytes(machine)
     except FileNotFoundError:
         return None
-    require(log <= LOG_BYTES_MAX, f"the log of {machine.name} has {log >> 20} MiB")
+    require(log <= log_bytes_max, f"the log of {machine.name} has {log >> 20} MiB")
     return {"KiB of memory": int(re.search(r"RssAnon:\s*(\d+)", (process / "status").read_text(encoding="ascii"))[1]),
             "descriptors": len(os.listdir(process / "fd")), "KiB on disk": other >> 10}
 
@@ -57,6 +58,7 @@ def measure_use(year):
     site.hold(SAMPLING_SECONDS, lambda: not samples.append(list(map(sample, year.nodes))), "")
     lowest = {kind: [min(one[kind] for one in of_node if one) for of_node in zip(*samples, strict=True)]
               for kind in ("KiB of memory", "descriptors", "KiB on disk")}
+    must_fail(lambda: until(lambda: sample(leader, log_bytes_max=0), "a sample"), "the log of")
     site.note(f"the nodes use {lowest}")
     return {kind: sum(values) for kind, values in lowest.items()}
 

@@ -12,12 +12,12 @@ from machines import SOCKET
 from power import PoweredSite
 from regent_test.clients import text
 from scrub import content_of
+from spares import IN_ORDER, write_pressure
 from unvisited import FAST, data_of, require, status_of
 
 NODES, COPIES = 7, 5
 PASSWORD = "password"
 TLS_SOCKET = "tls.sock"  # Go's clients expect this name in the certificate
-IN_ORDER = ("ready", "settling")
 
 
 def tls_endpoint(machine):
@@ -33,9 +33,7 @@ def as_user(machine, login):
 @contextlib.contextmanager
 def calm_kernel(folder):
     """All machines share one kernel. With its figures, all would count as busy, and each surplus copy would stay for minutes."""
-    folder.mkdir()
-    for resource in "cpu", "memory", "io":
-        (folder / resource).write_text("some avg10=0.00 avg60=0.00 avg300=0.00 total=0\n", encoding="ascii")
+    write_pressure(folder, 0)
     subprocess.run(["mount", "--bind", folder, "/proc/pressure"], check=True)
     try:
         yield
