@@ -199,11 +199,11 @@ def goes_on(server):
 
 
 def full_disk_etcd(folder, options):
-    """The control: what etcd does on the same disk. A put on the full disk must not be acknowledged."""
+    """The control: what etcd does on such a disk. A put on the full disk must not be acknowledged."""
     binary = programs.tool("etcd")
     if not os.path.exists(binary):
         raise Failed(f"{binary} is missing; tests/tools/build etcd builds it")
-    with SmallDisk(folder, "tmpfs", 128) as disk:
+    with SmallDisk(folder, "tmpfs", 256) as disk:  # etcd's two segments of 64 MB must fit after the space is freed
         server = Server(binary, os.path.join(disk.path, "data"), os.path.join(folder, "server.log"))
         try:
             server.start()
