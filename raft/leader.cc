@@ -41,8 +41,9 @@ uint64_t DataBytes(const std::vector<Entry>& entries) {
 
 }  // namespace
 
+// A node that an operator has forced to be alone must not depose the former members, which may have committed other entries.
 Leader::Leader(Node& node) : first_of_term_{node.log.last_index().value + 1} {
-  AddPeers(node, first_of_term_);
+  if (!IsAlone(node.membership.current(), node.id)) AddPeers(node, first_of_term_);
   node.Append({.index = first_of_term_, .term = node.term()});
 }
 

@@ -74,6 +74,21 @@ TEST(Membership, WhoVotesInAConfigurationThatMayCountMayCampaign) {
   EXPECT_TRUE(membership.MayCampaign({4}));
 }
 
+TEST(Change, ANewLeaderWithoutOtherMembersSendsNothingToFormerOnes) {
+  Bench bench({});
+  const Entry alone{.index = {1},
+                    .term = {1},
+                    .type = EntryType::kConfiguration,
+                    .data = Bytes(Encode(ConfigurationEntry{.configuration = MakeConfiguration(1), .context = {}}))};
+  bench.Step(2, 1, AppendRequest{.entries = {alone}});
+  bench.Drain();
+  while (bench.core().role() == Role::kFollower) bench.core().Tick();
+  const Output output = bench.Drain();
+  EXPECT_EQ(bench.core().role(), Role::kLeader);
+  EXPECT_EQ(output.apply.size(), 2u);
+  EXPECT_TRUE(output.send.empty());
+}
+
 TEST(Change, IsRefusedByAFollower) {
   Bench bench({});
   EXPECT_EQ(ReasonOf(bench.core().ProposeConfiguration({.target = MakeConfiguration(1)})), Reason::kNotLeader);
