@@ -5,7 +5,6 @@
 
 #include "raft/configuration.h"
 #include "raft/planted_bug.h"
-#include "raft/quorum.h"
 #include "server/members/find_member.h"
 #include "server/members/member_health.h"
 #include "server/runtime/json_log.h"
@@ -63,6 +62,8 @@ void HistoryGuard::Tick() {
   if (!active() || replica_.stopping.load()) return;
   for (const auto& [id, peer] : peers_) EnterTermOf(peer.applied);
   if (!PLANTED(replica_.options.mutants.follows_term_below_check_in)) EnterTermOf(CheckedIn());
+  // Old images that have not read the check-in in time may have elected this member in the very same term.
+  if (lacks_checked_in()) replica_.driver.StepDown();
   if (leadership_.leads()) ReportLoss();
   Save();
 }
@@ -250,7 +251,8 @@ void HistoryGuard::UpdateFloor() {
   FloorFacts facts{
       .applied = newest_applied(), .outdated = IsOutdated(), .best_log = raft::LogEnd{own.term, own.index}};
   const raft::Configuration& all = driver.configuration();
-  bool all_report = !awaits_testimonies_ && (!awaits_check_ins_ || all.voters.size() > 2);
+  const bool awaits_check_ins = awaits_check_ins_ && all.voters.size() < 3;
+  bool all_report = !awaits_testimonies_ && !awaits_check_ins;
   for (const auto* part : {&all.voters, &all.outgoing_voters, &all.learners}) {
     for (const raft::NodeId id : *part) {
       if (id == self_) continue;
@@ -261,7 +263,7 @@ void HistoryGuard::UpdateFloor() {
     }
   }
   const Duration waited = replica_.seams.raft_loop.Now() - started_;
-  const int patience = awaits_check_ins_ && raft::IsSoleVoter(all, self_) ? kCheckInsAwaited : kReportsAwaited;
+  const int patience = awaits_check_ins ? kCheckInsAwaited : kReportsAwaited;
   if (all_report || driver.leader() != 0 || waited >= patience * replica_.options.election_timeout)
     awaits_reports_ = false;
   facts.awaits_reports = awaits_reports_ || is_overtaken();

@@ -16,7 +16,7 @@
 //      *overtaken*. It then neither leads, votes nor acknowledges, also after a restart, until an operator recovers the
 //      cluster here or gives the data up.
 //   5. With fewer than three voters, rule 1 also holds for the check-ins at a witness (server/witness/check_in.h), and the wait after a
-//      start includes them: for a sole voter up to 10 E, while the bucket answers. One that the log lacks is stored until a recovery.
+//      start includes them: up to 10 E, while the bucket answers. While the log lacks one, it is stored, and the member does not lead.
 //
 // Owner: the raft loop.
 #pragma once

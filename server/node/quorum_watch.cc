@@ -49,10 +49,9 @@ void QuorumWatch::Tick() {
   said_ = now;
   const Field waited("waited-seconds", Seconds(now - *since_));
   if (missing.empty()) {
-    LOG(WARNING)
-        << "waiting for a leader: this member reaches a quorum, which has not elected one. If this lasts, look "
-           "for refused connections in the logs of all members"
-        << waited;
+    LOG(WARNING) << "waiting for a leader: this member reaches a quorum, which has not elected one. If this lasts, run "
+                    "regent status, and look for refused connections in the logs of all members"
+                 << waited;
   } else {
     LOG(WARNING) << "waiting for a quorum: " << JoinNames(missing) << (missing.size() == 1 ? " does" : " do")
                  << " not answer" << waited;

@@ -288,6 +288,32 @@ class PairDays {
     is_over_ = true;
   }
 
+  // Without the bucket, the images elect a leader, in the same term as the history that they lack.
+  void StartBothImages() {
+    const std::shared_ptr<Disks> image = one_->disks().OnlySynced(), other_image = other_->disks().OnlySynced();
+    const MonotonicTime taken = site_.now();
+    for (Installation* machine : site_.all()) machine->Kill();
+    Mend();
+    ExpectService(*one_, kResumesWithin, seconds(20));
+    site_.RunFor(seconds(45));
+    const auto lost_term = one_->node()->CurrentHeader().raft_term;
+    is_over_ = true;
+    site_.ExpectHistories();
+    site_.clients().ledger().OnRolledBack(taken);
+    const bool is_down = site_.OneIn(2);
+    witness_.bucket().faults() = {.is_down = is_down, .delay = milliseconds(900)};
+    RollBack(*one_, *image);
+    RollBack(*other_, *other_image);
+    Expect(Serves(*one_, seconds(15)) == is_down, "the images need the bucket, or do not wait for a slow one");
+    witness_.Mend();
+    site_.RunFor(seconds(17));
+    // After a split vote, their log has passed the check-ins.
+    if (is_down && one_->node()->CurrentHeader().raft_term > lost_term) return Kill();
+    Expect(!Serves(*one_, seconds(10)), "the images serve although they have read newer check-ins");
+    if (!site_.Command(*one_, "/recover?yes").has_value()) site_.Command(*other_, "/recover?yes");
+    Expect(Serves(*one_, seconds(30)), "a recovery does not help");
+  }
+
   // The leader sleeps, while the other machine goes on alone and then back in time. Only a recovery would help.
   void WakeOldLeader() {
     if (Status(*one_).leader != one_->id()) std::swap(one_, other_);
@@ -346,6 +372,7 @@ const std::array<PairDays::Kind, PairCounters::kKinds> PairDays::kTable = {{
     {"emptied-buckets", &PairDays::EmptyBucket},
     {"old-images", &PairDays::StartOldImage},
     {"lone-images", &PairDays::StartLoneImage},
+    {"two-images", &PairDays::StartBothImages},
     {"old-leaders", &PairDays::WakeOldLeader},
     {"third-machines", &PairDays::Grow},
 }};
