@@ -199,6 +199,7 @@ void SiteFaults::Die() {
     harm_.had_outage = true;
     NoteLoss(harm_.without_log, *machine);
     site_.Discard(*machine);
+    if (dead_.empty()) breaks_at_first_death_ = person_.breaks();
     dead_.push_back(machine);
     if (is_epidemic || site_.OneIn(2)) site_.RunFor(seconds(25));
   }
@@ -283,6 +284,7 @@ void SiteFaults::RollBack() {
   Site::Machines chosen = PickSeveral();
   if (!dead_.empty() && site_.OneIn(2)) {
     chosen = std::exchange(dead_, {});
+    harm_.undoes_order |= breaks_at_first_death_ != person_.breaks();  // also for a machine without an image
     for (Installation* machine : chosen) Return(*machine);
   }
   const std::optional<Disks::Which> only = site_.OneIn(3) ? std::optional(kData) : std::nullopt;

@@ -117,6 +117,7 @@ class SiteFaults {
   MonotonicTime images_at_;
   uint64_t breaks_at_images_ = 0;
   Site::Machines dead_;
+  uint64_t breaks_at_first_death_ = 0;
   Site::Machines absent_;
   bool absent_missed_break_ = false;
 };

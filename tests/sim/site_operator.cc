@@ -173,7 +173,8 @@ std::string SiteOperator::EndMaintenance() {
 bool SiteOperator::IsOnSideOf(Installation& machine, const server::ClusterStatus& wanted) {
   const std::vector<server::MemberStatus> nodes = NodesOf(wanted);
   const auto node = std::ranges::find(nodes, machine.id(), &server::MemberStatus::id);
-  if (node == nodes.end() || node->state == server::MemberState::kUnreachable ||
+  // A restore derives the ID from the address, which another machine may have had.
+  if (node == nodes.end() || node->name != machine.name() || node->state == server::MemberState::kUnreachable ||
       node->state == server::MemberState::kNotStarted)
     return false;
   const std::optional<server::ClusterStatus> own = site_.StatusOf(machine);
