@@ -24,10 +24,11 @@ CLAIM = STORAGE | {"resources": {"requests": {"storage": "1Mi"}}}
 
 
 class ControlPlane:
-    def __init__(self, stage, *key_names):
+    def __init__(self, stage, *key_names, flags=()):
         self.stage, (self.node,) = stage, archiving(stage)
+        self.metadata = {}  # of each new object
         self.server = ApiServer(stage.folder, self.node.client_url, free_ports(1)[0])
-        self.server.command.append("--service-cluster-ip-range=10.96.0.0/16")
+        self.server.command += ["--service-cluster-ip-range=10.96.0.0/16", *flags]
         if key_names:
             self.server.command.append(f"--encryption-provider-config={stage.folder}/encryption.json")
             self.use_keys(*key_names)
@@ -62,7 +63,7 @@ class ControlPlane:
 
     def create(self, path, **fields):
         collection, name = path.rsplit("/", 1)
-        made = self.call("POST", collection, fields | {"metadata": {"name": name} | fields.get("metadata", {})})
+        made = self.call("POST", collection, fields | {"metadata": {"name": name} | self.metadata | fields.get("metadata", {})})
         if collection == "/namespaces":
             until(lambda: self.get(f"{name}/serviceaccounts/default"), "the account")
         return made
@@ -176,7 +177,10 @@ def undo_before_controllers(stage):
 
 
 def undo_taken_address(stage):
-    cluster = ControlPlane(stage)
+    return skip_taken_address(ControlPlane(stage))
+
+
+def skip_taken_address(cluster):
     cluster.create("/namespaces/shop")
     spec = {"type": "NodePort", "clusterIP": "10.96.0.77", "ports": [{"port": 80, "nodePort": 30077}]}
     cluster.create("shop/services/web", spec=spec)
@@ -187,6 +191,22 @@ def undo_taken_address(stage):
     require(not cluster.get("shop/services/web") and cluster.get("shop/services/free"), "the wrong Services have returned")
     expect_words(said, "shop/web: default/other has the cluster IP 10.96.0.77; default/other has the node port 30077")
     return "skipped"
+
+
+def compressed_objects(stage):
+    """Needs Kubernetes 1.38. Each of these objects is large enough to be compressed."""
+    rules = stage.folder / "compression.json"
+    rules.write_text(json.dumps({"apiVersion": "apiserver.config.k8s.io/v1alpha1", "kind": "StorageCompressionConfiguration",
+                                 "compressionResources": [{"resources": ["*.*"], "algorithm": "Deflate"}]}))
+    cluster = ControlPlane(stage, flags=[f"--storage-compression-config={rules}", "--min-compatibility-version=1.38"])
+    cluster.metadata = {"annotations": {"padding": "text " * 2000}}
+    cluster.create(f"/nodes/{cluster.node.name}", metadata={"labels": {"topology.kubernetes.io/zone": "north"}})
+    skip_taken_address(cluster)
+    for path in f"minions/{cluster.node.name}", "namespaces/shop", "services/specs/default/other", "services/specs/shop/free":
+        stored = cluster.node.client().post("/v3/kv/range", {"key": text("/registry/" + path)})["kvs"][0]["value"]
+        require(base64.b64decode(stored).startswith(b"\0k8s\1"), f"{path} is not compressed")
+    until(lambda: json.loads(cluster.node.run("status", "--json")[1])["members"][0]["zone"] == "north", "the zone of the Node", pause=1)
+    return "undo and the zone read them"
 
 
 def undo_emptied_namespace(stage):
@@ -210,4 +230,4 @@ def undo_emptied_namespace(stage):
     return offer[0]
 
 
-SCENARIOS = [undo_before_controllers, undo_after_rotation, undo_volume, undo_taken_address, undo_emptied_namespace]
+SCENARIOS = [undo_before_controllers, undo_after_rotation, undo_volume, undo_taken_address, undo_emptied_namespace, compressed_objects]

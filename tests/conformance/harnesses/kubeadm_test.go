@@ -21,7 +21,7 @@ func TestTheStaticPodOfKubeadm(t *testing.T) {
 	pki := t.TempDir()
 	configuration := &kubeadm.InitConfiguration{
 		ClusterConfiguration: kubeadm.ClusterConfiguration{
-			KubernetesVersion: "v1.37.3",
+			KubernetesVersion: "v1.38.0-rc.0",
 			CertificatesDir:   pki,
 			Networking:        kubeadm.Networking{ServiceSubnet: "10.96.0.0/12", DNSDomain: "cluster.local"},
 			Etcd:              kubeadm.Etcd{Local: &kubeadm.LocalEtcd{DataDir: t.TempDir()}},
