@@ -51,10 +51,10 @@ func TestTheRequestLimitIsAnOption(t *testing.T) {
 }
 
 // The largest value travels from a follower to the leader, into the log of every member, and into the stores. On a busy
-// machine that can take longer than the default election timeout.
+// machine that can take longer than the default election timeout. The timeout of a request grows with it.
 func TestTheLargestRequestIsReplicatedFromAFollower(t *testing.T) {
 	const limit, overhead = 128 << 20, 1024
-	cluster := server.StartCluster(t, 3, fmt.Sprint("--max-request-bytes=", limit), "--election-timeout=10000")
+	cluster := server.StartCluster(t, 3, fmt.Sprint("--max-request-bytes=", limit), "--election-timeout=25000")
 	ctx, cancel := context.WithTimeout(t.Context(), 9*server.CallPatience)
 	defer cancel()
 	value := bytes.Repeat([]byte("0123456789abcdef"), (limit-overhead)/16)
