@@ -296,7 +296,8 @@ class PairDays {
     Mend();
     ExpectService(*one_, kResumesWithin, seconds(20));
     site_.RunFor(seconds(45));
-    const auto lost_term = one_->node()->CurrentHeader().raft_term;
+    const auto term = [this] { return one_->node() == nullptr ? 0 : one_->node()->CurrentHeader().raft_term; };
+    const uint64_t lost_term = term();
     is_over_ = true;
     site_.ExpectHistories();
     site_.clients().ledger().OnRolledBack(taken);
@@ -308,7 +309,7 @@ class PairDays {
     witness_.Mend();
     site_.RunFor(seconds(17));
     // After a split vote, their log has passed the check-ins.
-    if (is_down && one_->node()->CurrentHeader().raft_term > lost_term) return Kill();
+    if (is_down && term() > lost_term) return Kill();
     Expect(!Serves(*one_, seconds(10)), "the images serve although they have read newer check-ins");
     if (!site_.Command(*one_, "/recover?yes").has_value()) site_.Command(*other_, "/recover?yes");
     Expect(Serves(*one_, seconds(30)), "a recovery does not help");
@@ -320,9 +321,12 @@ class PairDays {
     site_.clients().SetPaused(true);
     site_.RunFor(seconds(3));
     const std::shared_ptr<Disks> image = other_->disks().OnlySynced();
-    one_->process()->loop(Process::MemberLoop::kRaft).Stall(seconds(12));
+    one_->process()->loop(Process::MemberLoop::kRaft).Stall(seconds(25));
     witness_.bucket().faults().down_for.insert(one_->name());
+    other_->Kill();  // closes the connections: on dead ones, the leader would step down before it is heard
+    site_.RunFor(milliseconds(50));
     CutLink();
+    Expect(Serves(*other_, seconds(15)), "the other machine does not take over");
     ExpectService(*other_, kResumesWithin);
     RollBack(*other_, *image);
     site_.RunFor(seconds(3));
