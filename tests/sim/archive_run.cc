@@ -43,7 +43,7 @@ class ArchiveDays {
       site_.BeginStep(10 * round + 9);
       if (!broken()) Settle();
     }
-    if (!broken() && site_.OneIn(2)) DeleteAndUndo(site_, archive_, counters_.undo);
+    if (!broken() && (site_.OneIn(2) || !site_.spares().empty())) DeleteAndUndo(site_, archive_, counters_.undo);
     counters_.faults = faults_.counts();
     counters_.bucket = archive_.bucket().counters();
     counters_.checks = archive_.checker().counters();

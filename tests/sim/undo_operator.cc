@@ -128,7 +128,9 @@ class UndoOperator {
   Site& site_;
   SiteArchive& archive_;
   UndoCounters& counters_;
-  Installation& asked_ = *site_.InOrder()[site_.Draw(site_.all().size())];
+  // Few sites have a spare, so it is preferred.
+  Installation& asked_ = !site_.spares().empty() && !site_.OneIn(4) ? *site_.spares()[0]
+                                                                    : *site_.InOrder()[site_.Draw(site_.all().size())];
   std::map<std::string, std::string> keys_;  // as they must be afterwards
   uint64_t job_ = 1;
 };
