@@ -80,8 +80,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The certificate {{ $labels.file }} of the Regent member {{ $labels.instance }} expires within 30 days.
-          description: Renew it; with kubeadm, run "kubeadm certs renew all". Regent needs no restart.
+          summary: The certificate {{ $labels.file }} of the Regent member {{ $labels.instance }} expires within 30 days, or is unusable.
+          description: Its log says which. Renew it; with kubeadm, run "kubeadm certs renew all". Regent needs no restart.
       - alert: RegentBackupFailed
         expr: increase(regent_backup_failures_total[15m]) > 0
         labels:

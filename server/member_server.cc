@@ -17,6 +17,7 @@
 #include "server/control/witness_endpoints.h"
 #include "server/fixed_metrics.h"
 #include "server/forward/entrance.h"
+#include "server/front/client_tls.h"
 #include "server/front/front.h"
 #include "server/life/member_calls.h"
 #include "server/life/member_life.h"
@@ -267,7 +268,8 @@ void MemberServer::OpenBackups() {
 
 absl::Status MemberServer::OpenFront(BoundAddresses addresses) {
   OpenBackups();
-  certificates_ = std::make_unique<CertificateWatch>(settings_, background_, UnixSeconds, metrics_);
+  certificates_ =
+      std::make_unique<CertificateWatch>(settings_, AnyClientTls(settings_), background_, UnixSeconds, metrics_);
   control_ = std::make_unique<ControlEndpoints>(
       node().control(), calls_, UnixSeconds, [this](auto done) { life_->Recover(std::move(done)); }, backups_.get(),
       certificates_.get(), &life_->archive(), std::bind_front(&UsageMonitor::Read, &usage_monitor_));

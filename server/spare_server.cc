@@ -6,6 +6,7 @@
 
 #include "api/contract/status_macros.h"
 #include "server/control/certificate_watch.h"
+#include "server/front/client_tls.h"
 #include "server/front/front.h"
 #include "server/life/spare_calls.h"
 #include "server/life/spare_life.h"
@@ -35,7 +36,7 @@ class SpareServer final : public NodeServer {
   Metrics& metrics_ = parts_.metrics;
   Pool keeper_{"keeper", 1};  // waits for the disk
   Pool calls_{"calls", 1};
-  CertificateWatch certificates_{settings_, calls_, UnixSeconds, metrics_};
+  CertificateWatch certificates_{settings_, AnyClientTls(settings_), calls_, UnixSeconds, metrics_};
   SpareLife life_;
   ThreadLoop forwarding_{{.name = "forwarding"}};
   Upstream upstream_{forwarding_, MakeUpstreamLimits(settings_, parts_.response_memory)};

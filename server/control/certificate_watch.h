@@ -1,5 +1,5 @@
-// Watches when the certificates in the server's settings expire. Generated certificates are left out: nobody checks their
-// dates.
+// Watches when the certificates in the server's settings expire, and whether their files stay usable. Generated
+// certificates are left out: nobody checks their dates, or renews them.
 //
 // Thread-safe.
 #pragma once
@@ -12,6 +12,8 @@
 
 #include "server/config/settings.h"
 #include "server/members/cluster_status.h"
+#include "server/net/file_state.h"
+#include "server/net/tls.h"
 #include "server/runtime/loop.h"
 #include "server/runtime/metrics.h"
 #include "server/runtime/mutex.h"
@@ -22,20 +24,27 @@ class CertificateWatch {
  public:
   // Reads the files now, and every ten seconds on `loop`, which must stop before this object is destroyed. Warns in the log
   // once a day.
-  CertificateWatch(const Settings& settings, Loop& loop, std::function<double()> unix_seconds, Metrics& metrics);
+  CertificateWatch(const Settings& settings, const std::optional<TlsOptions>& client_tls, Loop& loop,
+                   std::function<double()> unix_seconds, Metrics& metrics);
 
-  // Of the files that are readable.
+  // Of the files that have been readable.
   std::vector<CertificateStatus> status() const;
 
  private:
   struct Watched {
     std::string path;
     bool has_authorities = false;
+    std::optional<int64_t> expires;
+    std::string problem;
   };
 
   void Refresh();
+  void ReadFiles();
 
   std::vector<Watched> files_;
+  std::vector<TlsOptions> uses_;
+  const std::vector<std::string> paths_;  // of all files of `uses_`
+  std::vector<FileState> usable_;         // their states at the last reading; empty if that found a problem
   Loop& loop_;
   const std::function<double()> unix_seconds_;
   Metrics& metrics_;

@@ -350,6 +350,10 @@ std::vector<std::string> CertificateWarnings(const std::vector<CertificateStatus
   constexpr int64_t kWarningSeconds = int64_t{30} * 24 * 3600;
   std::vector<std::string> texts;
   for (const CertificateStatus& certificate : certificates) {
+    if (!certificate.problem.empty()) {
+      texts.push_back("This node could not start again, because " + Printable(certificate.problem) +
+                      ". Repair the files; until then, it keeps the previous " + Printable(certificate.file));
+    }
     if (certificate.seconds_left > kWarningSeconds) continue;
     texts.push_back("The certificate " + Printable(certificate.file) +
                     (certificate.seconds_left > 0 ? " expires at " : " has expired at ") +

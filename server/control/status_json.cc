@@ -84,7 +84,11 @@ std::string FormerJson(const FormerMember& member) {
 }
 
 std::string CertificateJson(const CertificateStatus& certificate) {
-  return JsonObject().Text("file", certificate.file).Text("expires", TimeText(certificate.expires)).Take();
+  return JsonObject()
+      .Text("file", certificate.file)
+      .Text("expires", TimeText(certificate.expires))
+      .Text("problem", certificate.problem)
+      .Take();
 }
 
 std::string PressureJson(const Capacity& capacity) {

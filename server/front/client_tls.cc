@@ -56,6 +56,11 @@ std::optional<TlsOptions> ClientTls(const Settings& settings, ClientAddresses ad
   return tls;
 }
 
+std::optional<TlsOptions> AnyClientTls(const Settings& settings) {
+  const bool for_metrics = HasSecure(settings.listen_metrics_urls);
+  return ClientTls(settings, for_metrics ? ClientAddresses::kMetrics : ClientAddresses::kClients);
+}
+
 absl::Status EnsureClientCertificate(const Settings& settings) {
   if (!settings.auto_tls) return absl::OkStatus();
   if (HasCertificate(settings)) {

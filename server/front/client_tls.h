@@ -14,6 +14,8 @@ enum class ClientAddresses { kClients, kMetrics };
 
 // nullopt: no address of this kind has TLS.
 std::optional<TlsOptions> ClientTls(const Settings& settings, ClientAddresses addresses);
+// That of either kind; both have the same files.
+std::optional<TlsOptions> AnyClientTls(const Settings& settings);
 
 // Generates the certificate of --auto-tls in the data directory, if it is needed and missing. Call it before the listeners
 // are opened.

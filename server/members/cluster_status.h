@@ -86,6 +86,7 @@ struct CertificateStatus {
   std::string file;
   int64_t expires = 0;  // Unix seconds
   int64_t seconds_left = 0;
+  std::string problem;  // why it, or a file that goes with it, is unusable now; `expires` is then from before
 };
 
 struct ZoneStatus {

@@ -1,7 +1,5 @@
 #include "server/net/server_tls.h"
 
-#include <sys/stat.h>
-
 #include <algorithm>
 #include <string_view>
 #include <utility>
@@ -62,22 +60,12 @@ SslHandle ServerTls::NewSession() {
   return ssl;
 }
 
-std::vector<ServerTls::FileState> ServerTls::StateOfFiles() const {
+std::vector<FileState> ServerTls::StateOfFiles() const {
   std::vector<std::string> paths = {options_.certificate_file, options_.key_file};
   if (const auto* const callers = std::get_if<TrustedCallers>(&options_.callers)) {
     paths.push_back(callers->authorities_file);
   }
-  std::vector<FileState> states;
-  for (const std::string& path : paths) {
-    FileState& state = states.emplace_back();
-    struct stat facts {};
-    if (path.empty() || stat(path.c_str(), &facts) != 0) continue;
-    state = {.device = facts.st_dev,
-             .inode = facts.st_ino,
-             .size_bytes = facts.st_size,
-             .changed_nanoseconds = facts.st_ctim.tv_sec * 1'000'000'000 + facts.st_ctim.tv_nsec};
-  }
-  return states;
+  return FileStates(paths);
 }
 
 // `files` is their state from before this call. So if they change while they are read, the next connection reads them

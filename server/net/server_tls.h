@@ -18,7 +18,6 @@
 // Not thread-safe; owned by the thread that does the handshakes (tls_handshakes.h).
 #pragma once
 
-#include <cstdint>
 #include <memory>
 #include <string>
 #include <vector>
@@ -26,6 +25,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "server/net/byte_stream.h"
+#include "server/net/file_state.h"
 #include "server/net/tls.h"
 #include "server/runtime/loop.h"
 
@@ -42,12 +42,6 @@ class ServerTls {
   const TlsOptions& options() const { return options_; }
 
  private:
-  // Changes whenever the file is written or replaced.
-  struct FileState {
-    uint64_t device = 0, inode = 0;
-    int64_t size_bytes = 0, changed_nanoseconds = 0;
-    bool operator==(const FileState&) const = default;
-  };
   struct Loaded {
     ContextHandle context;
     std::vector<FileState> files;

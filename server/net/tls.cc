@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <memory>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -15,6 +16,7 @@
 #include "server/net/certificate_rules.h"
 #include "server/net/ip_address.h"
 #include "server/net/socket.h"
+#include "server/runtime/mutex.h"
 #include "server/runtime/system_error.h"
 
 namespace regent::server {
@@ -47,7 +49,12 @@ absl::Status UseFiles(SSL_CTX* context, const TlsOptions& options, Side side) {
   REGENT_RETURN_IF_ERROR(CheckReadable("the certificate", certificate));
   REGENT_RETURN_IF_ERROR(CheckReadable("the key", key));
   if (SSL_CTX_use_certificate_chain_file(context, certificate.c_str()) != 1) {
-    return SslError("the certificate " + certificate + " cannot be used");
+    if (ERR_peek_error() != ERR_PACK(ERR_LIB_EVP, 0, EVP_R_DECODE_ERROR))
+      return SslError("the certificate " + certificate + " cannot be used");
+    ERR_clear_error();
+    return absl::InvalidArgumentError(absl::StrCat(
+        "the certificate ", certificate, " cannot be used: OpenSSL ", OpenSSL_version(OPENSSL_VERSION_STRING),
+        " cannot read its kind of key. Use RSA or ECDSA; ML-DSA needs OpenSSL 3.5, which the static program has"));
   }
   if (SSL_CTX_use_PrivateKey_file(context, key.c_str(), SSL_FILETYPE_PEM) != 1) {
     return SslError("the key " + key + " cannot be used");
@@ -148,8 +155,44 @@ int ChooseHttp2(SSL*, const unsigned char** chosen, unsigned char* chosen_size, 
   return found == OPENSSL_NPN_NEGOTIATED ? SSL_TLSEXT_ERR_OK : SSL_TLSEXT_ERR_NOACK;
 }
 
-absl::StatusOr<SslHandle> NewSsl(SSL_CTX* context) {
-  SslHandle ssl(SSL_new(context));  // shares ownership of the context
+absl::StatusOr<ContextHandle> NewClientContext(const TlsOptions& options) {
+  REGENT_ASSIGN_OR_RETURN(ContextHandle context, NewContext(options, Side::kClient));
+  const auto* const hosts = std::get_if<TrustedHosts>(&options.hosts);
+  if (hosts != nullptr) REGENT_RETURN_IF_ERROR(UseAuthorities(context.get(), hosts->authorities_file));
+  if (std::holds_alternative<PinnedKeys>(options.hosts)) DemandAnyCertificate(context.get());
+  return context;
+}
+
+struct LoadedContext {
+  absl::Status files;
+  std::shared_ptr<SSL_CTX> context;  // of the last usable files; null if there were none
+};
+
+// The memory belongs to the process, as the files do: the transport and the questions to other nodes come and go.
+LoadedContext LoadContext(const TlsOptions& options, Side side) {
+  struct Usable {
+    TlsOptions options;
+    Side side;
+    std::shared_ptr<SSL_CTX> context;
+  };
+  struct Memory {
+    Mutex mutex;
+    std::vector<Usable> all ABSL_GUARDED_BY(mutex);
+  };
+  static Memory& memory = *new Memory;
+  absl::StatusOr<ContextHandle> read = side == Side::kServer ? NewServerContext(options) : NewClientContext(options);
+  const MutexLock lock(memory.mutex);
+  auto last =
+      std::ranges::find_if(memory.all, [&](const Usable& one) { return one.side == side && one.options == options; });
+  if (last == memory.all.end()) last = memory.all.insert(last, {options, side, nullptr});
+  if (read.ok()) last->context = std::move(*read);
+  return {read.status(), last->context};
+}
+
+absl::StatusOr<SslHandle> NewSsl(const TlsOptions& options, Side side) {
+  const LoadedContext loaded = LoadContext(options, side);
+  if (loaded.context == nullptr) return loaded.files;
+  SslHandle ssl(SSL_new(loaded.context.get()));  // shares ownership of the context
   if (ssl == nullptr) return SslError("cannot create an OpenSSL connection");
   return ssl;
 }
@@ -188,10 +231,8 @@ absl::Status CheckTls(const TlsOptions& options) {
   if (callers != nullptr && !callers->revocation_file.empty()) {
     REGENT_RETURN_IF_ERROR(ReadRevocations(callers->revocation_file).status());
   }
-  REGENT_RETURN_IF_ERROR(NewServerTls(options).status());
-  REGENT_ASSIGN_OR_RETURN(const ContextHandle context, NewContext(options, Side::kClient));
-  const auto* const hosts = std::get_if<TrustedHosts>(&options.hosts);
-  return hosts == nullptr ? absl::OkStatus() : UseAuthorities(context.get(), hosts->authorities_file);
+  REGENT_RETURN_IF_ERROR(LoadContext(options, Side::kServer).files);
+  return LoadContext(options, Side::kClient).files;
 }
 
 absl::StatusOr<ContextHandle> NewServerContext(const TlsOptions& options) {
@@ -216,20 +257,15 @@ absl::StatusOr<ContextHandle> NewServerContext(const TlsOptions& options) {
 }
 
 absl::StatusOr<SslHandle> NewServerTls(const TlsOptions& options) {
-  REGENT_ASSIGN_OR_RETURN(const ContextHandle context, NewServerContext(options));
-  REGENT_ASSIGN_OR_RETURN(SslHandle ssl, NewSsl(context.get()));
+  REGENT_ASSIGN_OR_RETURN(SslHandle ssl, NewSsl(options, Side::kServer));
   SSL_set_accept_state(ssl.get());
   return ssl;
 }
 
 absl::StatusOr<SslHandle> NewClientTls(const TlsOptions& options, const std::string& host) {
-  REGENT_ASSIGN_OR_RETURN(ContextHandle context, NewContext(options, Side::kClient));
-  const auto* const hosts = std::get_if<TrustedHosts>(&options.hosts);
-  if (hosts != nullptr) REGENT_RETURN_IF_ERROR(UseAuthorities(context.get(), hosts->authorities_file));
-  if (std::holds_alternative<PinnedKeys>(options.hosts)) DemandAnyCertificate(context.get());
-  REGENT_ASSIGN_OR_RETURN(SslHandle ssl, NewSsl(context.get()));
+  REGENT_ASSIGN_OR_RETURN(SslHandle ssl, NewSsl(options, Side::kClient));
   SSL_set_connect_state(ssl.get());
-  if (hosts == nullptr) return ssl;
+  if (!std::holds_alternative<TrustedHosts>(options.hosts)) return ssl;
   SSL_set_verify(ssl.get(), SSL_VERIFY_PEER, nullptr);
   X509_VERIFY_PARAM* const expected = SSL_get0_param(ssl.get());
   const bool is_ip = IsIpAddress(host);

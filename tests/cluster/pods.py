@@ -3,6 +3,7 @@ import contextlib
 import json
 import os
 import socket
+import ssl
 import stat
 import subprocess
 import tempfile
@@ -135,6 +136,31 @@ def expiring_certificate(options):
         files = [one["file"] for one in json.loads(execute(*status, "--json")[1])["certificates"]]
         require(files == [f"{pki}/peer.crt", f"{pki}/ca.crt"], f"the status lists {files}")
     return "status, log and metric follow the files"
+
+
+def unusable_renewal(options):
+    """The certificate is renewed without its key. The member says so, and still accepts a connection."""
+    folder = os.path.join(ROOT, "out/cluster", options.server, "unusable_renewal")
+    pki = Path(folder + "-certificates")
+    with Cluster(options.binary, folder, 1, peer_tls=certificates.peer_tls(pki)) as cluster:
+        [member] = cluster.members
+        status = [options.binary, "status", f"--data-dir={member.folder}/data"]
+
+        def alerts():
+            return 'peer.crt"} 0\n' in fetch(member.host, member.client_port, "/metrics", timeout=30)[1]
+
+        certificates.issue(pki, "next", ["127.0.0.1"], days=31)
+        (pki / "next.crt").rename(pki / "peer.crt")
+        eventually(lambda: f"could not start again, because the key {pki}/peer.key" in execute(*status)[1], "the warning")
+        require("peer.crt expires at" in execute(*status)[1] and alerts(), "the unusable certificate counts as renewed")
+        require("peer.key" in json.loads(execute(*status, "--json")[1])["certificates"][0]["problem"], "the JSON lacks the problem")
+        caller = ssl.create_default_context(cafile=pki / "ca.crt")
+        caller.verify_flags &= ~ssl.VERIFY_X509_STRICT
+        with caller.wrap_socket(socket.create_connection((member.host, member.peer_port), 30), server_hostname="127.0.0.1") as link:
+            require(link.getpeercert()["subject"] == ((("commonName", "peer"),),), "the previous certificate is not in use")
+        (pki / "next.key").rename(pki / "peer.key")
+        eventually(lambda: "peer.crt" not in execute(*status)[1] and not alerts(), "the end of the warning")
+    return "the previous certificate stays in use, with a warning"
 
 
 def start_without_quorum(cluster, _options):

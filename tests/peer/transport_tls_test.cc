@@ -1,5 +1,6 @@
 // The transport with TLS: which peers may connect, and certificates that change while the members run.
 #include <gmock/gmock.h>
+#include <openssl/pem.h>
 #include <signal.h>
 #include <unistd.h>
 
@@ -197,6 +198,32 @@ TEST_F(TransportTlsTest, ARenewedCertificateIsUsedFromTheNextConnection) {
   std::filesystem::copy_file(Path("new-ca", "crt"), Path("ca", "crt"),
                              std::filesystem::copy_options::overwrite_existing);
   EXPECT_TRUE(Await([&] { return b.Connected(a); }));
+}
+
+TEST_F(TransportTlsTest, UnusableFilesLeaveThePreviousOnesInUse) {
+  MakeAuthority("other-ca");
+  MakeCertificate("stranger", "other-ca", "node", "IP:127.0.0.1");
+  TlsOptions lenient = Tls();
+  lenient.callers = server::AnyCertificate{};
+  Member a(1, With(Tls())), b(2, With(Tls())), c(3, With(Tls())), stranger(4, With(Tls("stranger")));
+  ASSERT_TRUE(server::CheckTls(lenient).ok());
+  std::filesystem::copy_file(Path("ca", "key"), Path("node", "key"), std::filesystem::copy_options::overwrite_existing);
+  std::filesystem::remove(Path("ca", "crt"));
+  EXPECT_FALSE(server::CheckTls(Tls()).ok());
+  EXPECT_TRUE(Reaches(a, b));
+  EXPECT_FALSE(ReachesSoon(c, stranger)) << "other options for the same files do not count";
+}
+
+TEST_F(TransportTlsTest, AnUnknownKindOfKeyIsNamedAsTheCause) {
+  const auto file = [this](const char* mode) {
+    return server::BioHandle(BIO_new_file(Path("node", "crt").c_str(), mode));
+  };
+  const server::CertificateHandle certificate(PEM_read_bio_X509(file("r").get(), nullptr, nullptr, nullptr));
+  X509_PUBKEY_set0_param(X509_get_X509_PUBKEY(certificate.get()), OBJ_txt2obj("1.2.3.4", 1), V_ASN1_UNDEF, nullptr,
+                         nullptr, 0);
+  i2d_re_X509_tbs(certificate.get(), nullptr);
+  PEM_write_bio_X509(file("w").get(), certificate.get());
+  EXPECT_THAT(std::string(server::CheckTls(Tls()).message()), HasSubstr("cannot read its kind of key"));
 }
 
 TEST_F(TransportTlsTest, UnusableFilesAreReportedAtTheStart) {
