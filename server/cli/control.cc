@@ -89,7 +89,11 @@ int SendAndPrint(std::string_view name, const std::string& socket, const Control
     std::cerr << "regent " << name << ": " << response.status().message() << "\n";
     return kExitNoAnswer;
   }
-  constexpr int kOk = 200;
+  constexpr int kOk = 200, kUnknownPath = 404;
+  if (response->status == kUnknownPath) {
+    std::cerr << "regent " << name << ": the server runs an older version: upgrade and restart all nodes\n";
+    return kExitNoAnswer;
+  }
   (response->status == kOk ? std::cout : std::cerr) << response->body;
   return response->exit_code;
 }

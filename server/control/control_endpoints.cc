@@ -181,10 +181,12 @@ void ControlEndpoints::Await(const HttpRequest& request, HttpDone done) {
     const absl::StatusOr<const MemberStatus*> member = MemberOf(request, status);
     return member.ok() && Missing(states, status, **member, waited())->empty();
   };
-  // A new cluster switches healing on a moment after it serves, and `regent init` should not return before that.
+  // A new cluster switches healing on a moment after it serves, and `regent init` should not return before that. A node
+  // that has just started is in sync before it has heard from all others, and would advise starting them.
   const auto is_over = [this, reached, states](const ClusterStatus& status) {
-    const bool may_be_new = !status.healing && status.members.size() == 1 && loop_.Now() < begun_ + kListenAfterStart;
-    return reached(status) && !(may_be_new && states == "settled");
+    const bool may_be_new = states == "settled" && !status.healing && status.members.size() == 1;
+    const bool misses_reports = states == "synced" && !std::ranges::all_of(status.members, Responds);
+    return reached(status) && !((may_be_new || misses_reports) && loop_.Now() < begun_ + kListenAfterStart);
   };
   AwaitStatus(
       control_, loop_, *timeout, is_over,

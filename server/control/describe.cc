@@ -75,6 +75,8 @@ std::string QuorumAdvice(const ClusterStatus& status) {
            (missing.empty() ? "" : "start " + ListText(missing, "and") + " again, or ") + "run regent recover";
   }
   if (responding + missing.size() < majority) {
+    if (status.witness.has_value() && CouldContinueWithBucket(status))
+      return "repair the link to the witness's bucket. Only if it is lost for good, run regent recover";
     return "the data of " + ListText(waiting, "and") +
            " is damaged. A store is copied within moments; any other repair needs a quorum, so run regent recover";
   }
@@ -150,12 +152,12 @@ std::string AvailabilityAdvice(const ClusterStatus& status) {
   }
   if (!status.next_copy_why.empty() && status.next_copy_blocked_by.empty())
     return std::string(kWait) + ": " + status.next_copy_why;
+  const bool has_witness = status.witness.has_value();
   if (const auto small = std::ranges::find(status.spares, false, &MemberStatus::has_room);
-      small != status.spares.end() && status.members.size() < kVotersMin) {
+      small != status.spares.end() && status.members.size() + (has_witness ? 1 : 0) < kVotersMin) {
     return "give " + NameOf(status, small->id) + " " + BytesText(status.disk_bytes_needed) +
            " of free disk space, or add another machine";
   }
-  const bool has_witness = status.witness.has_value();
   if (status.members.size() == 1) return has_witness ? "add a second machine" : "add two more machines";
   if (status.members.size() == 2 && !has_witness) return "add a third machine, or a witness: regent witness start";
   if (status.voters_max < kVotersMin) return "allow more voters: regent set voters=3";

@@ -40,10 +40,14 @@ std::string WitnessAdvice(const ClusterStatus& status) {
   return "";
 }
 
+bool CouldContinueWithBucket(const ClusterStatus& status) {
+  return !status.quorum && Voters(status).size() == 2 && !status.witness->is_passed_over &&
+         status.witness->problems.contains(status.member_id);
+}
+
 std::string ReturnAdvice(const ClusterStatus& status, const std::string& name) {
-  const bool could_win = !status.quorum && Voters(status).size() == 2 && !status.witness->is_passed_over &&
-                         status.witness->problems.contains(status.member_id);
-  return "start " + name + " again, or repair the link to it" + (could_win ? " or to the witness's bucket" : "");
+  return "start " + name + " again, or repair the link to it" +
+         (CouldContinueWithBucket(status) ? " or to the witness's bucket" : "");
 }
 
 std::string WhyNotAlone(const ClusterStatus& status) {

@@ -17,6 +17,8 @@ bool IsWitnessInUse(const ClusterStatus& status);
 std::vector<std::string> WitnessWarnings(const ClusterStatus& status);
 // Why two members that run and are in sync are not highly available. Empty: they will be in a moment.
 std::string WitnessAdvice(const ClusterStatus& status);
+// Whether this member, one of two voters, may lack its quorum only because it cannot use the bucket.
+bool CouldContinueWithBucket(const ClusterStatus& status);
 // For the other of two machines, which does not respond. Nobody can tell whether it runs.
 std::string ReturnAdvice(const ClusterStatus& status, const std::string& name);
 // Why this member, which has no quorum, does not continue alone: a sentence with its full stop, or empty.

@@ -40,6 +40,22 @@ TEST(DescribeTest, AdvisesWhatMakesTheClusterHighlyAvailable) {
   EXPECT_EQ(AdviceText(status), "allow more voters: regent set voters=3");
 }
 
+TEST(DescribeTest, APairIsAdvisedToRepairWhatHasFailed) {
+  ClusterStatus status = TwoNodes();
+  status.witness.emplace();
+  status.members[1].state = MemberState::kUnreachable;
+  status.spares.push_back(Standby(3));
+  status.spares[0].has_room = false;
+  EXPECT_EQ(AdviceText(status), "start n2 again, or repair the link to it");
+  status.quorum = false;
+  status.members[1].role = MemberRole::kVoter;
+  status.members[1].problem = "the log is corrupted";
+  status.witness->problems[status.member_id] = "connection refused";
+  EXPECT_THAT(AdviceText(status), HasSubstr("repair the link to the witness's bucket"));
+  status.witness->is_passed_over = true;
+  EXPECT_THAT(AdviceText(status), HasSubstr("the data of n2 is damaged"));
+}
+
 TEST(DescribeTest, SaysHowFarACopyHasCome) {
   ClusterStatus status = OneLost();
   MemberStatus& member = status.members[1];

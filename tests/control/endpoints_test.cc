@@ -42,6 +42,19 @@ TEST_F(ControlEndpointsTest, ANodeThatHasJustStartedListensBeforeItReportsALostQ
   EXPECT_THAT(Shown(*response_), StartsWith("2 "));
 }
 
+TEST_F(ControlEndpointsTest, ANodeThatHasJustStartedListensBeforeItReportsThatItIsInSync) {
+  control_.status = OneLost();
+  Ask(Request("GET", "/status?wait=synced"));
+  scheduler_.RunFor(1s);
+  EXPECT_FALSE(response_.has_value());
+  control_.status = ThreeNodes();
+  scheduler_.RunFor(1s);
+  ASSERT_TRUE(response_.has_value());
+  EXPECT_THAT(Shown(*response_), StartsWith("0 Highly available: yes"));
+  control_.status = OneLost();
+  EXPECT_THAT(Get("/status?wait=synced"), StartsWith("0 Highly available: no"));
+}
+
 TEST_F(ControlEndpointsTest, ShowsOneMember) {
   EXPECT_THAT(Get("/status?node=n5"), StartsWith("0 n5\n  ID "));
   EXPECT_THAT(Get("/status?node=1005&format=json"), StartsWith("0 {\"id\":\"1005\""));

@@ -15,6 +15,8 @@ def upgrade_to_a_witness(options):
         replace_program(new, options.binary)
         await_synced(new)
         refused(new.run("witness", "start", *store.flags(PREFIX)), "older version", old.name, "Nothing was changed")
+        old.program = options.binary  # installed, but not restarted
+        refused(old.run("witness", "start", *store.flags(PREFIX)), "the server runs an older version")
         replace_program(old, options.binary)
         await_synced(old)
         new.regent("witness", "start", *store.flags(PREFIX))
