@@ -16,7 +16,8 @@ def upgrade_to_a_witness(options):
         await_synced(new)
         refused(new.run("witness", "start", *store.flags(PREFIX)), "older version", old.name, "Nothing was changed")
         old.program = options.binary  # installed, but not restarted
-        refused(old.run("witness", "start", *store.flags(PREFIX)), "the server runs an older version")
+        code, said = old.run("witness", "start", *store.flags(PREFIX))
+        require(code == 3 and "the server runs an older version" in said, f"the command exits with {code}: {said}")
         replace_program(old, options.binary)
         await_synced(old)
         new.regent("witness", "start", *store.flags(PREFIX))
