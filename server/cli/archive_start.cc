@@ -70,8 +70,7 @@ absl::StatusOr<std::string> ArchiveAnswer(absl::StatusOr<ControlResponse> respon
   constexpr int kUnknownPath = 404;
   if (!response.ok()) return absl::UnavailableError(response.status().message());
   if (response->exit_code == kExitDone) return response->body;
-  if (response->status == kUnknownPath)
-    return absl::FailedPreconditionError("the server runs an older version: upgrade and restart all nodes");
+  if (response->status == kUnknownPath) return absl::FailedPreconditionError(kOlderServer);
   if (response->body.ends_with('\n')) response->body.pop_back();
   if (response->status == kArchiveRefused) return absl::FailedPreconditionError(response->body);
   return response->exit_code == kExitNoAnswer ? absl::UnavailableError(response->body)

@@ -91,7 +91,7 @@ int SendAndPrint(std::string_view name, const std::string& socket, const Control
   }
   constexpr int kOk = 200, kUnknownPath = 404;
   if (response->status == kUnknownPath) {
-    std::cerr << "regent " << name << ": the server runs an older version: upgrade and restart all nodes\n";
+    std::cerr << "regent " << name << ": " << kOlderServer << "\n";
     return kExitNoAnswer;
   }
   (response->status == kOk ? std::cout : std::cerr) << response->body;

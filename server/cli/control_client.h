@@ -19,6 +19,9 @@ struct ControlResponse {
   std::string content_type = {};
 };
 
+// What the HTTP status 404 means to a command.
+inline constexpr char kOlderServer[] = "the server runs an older version: upgrade and restart all nodes";
+
 // Blocks. An error says why there is no response, and what to do; it is Unavailable if the server may just not run yet.
 // `socket` is the path of the control socket.
 absl::StatusOr<ControlResponse> SendToControlSocket(const std::string& socket, const ControlRequest& request);

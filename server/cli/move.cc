@@ -120,7 +120,6 @@ class MoveClient {
  private:
   static constexpr Duration kLastingReason = std::chrono::seconds(3);
   static constexpr int kSavesMax = 10;
-  static constexpr char kOlderServer[] = "the server runs an older version: upgrade and restart all nodes";
 
   absl::StatusOr<int> Status() {
     const char* const target = flags_.contains("json") ? "/move/status?format=json" : "/move/status";
