@@ -185,7 +185,7 @@ void ControlEndpoints::Await(const HttpRequest& request, HttpDone done) {
   // that has just started is in sync before it has heard from all others, and would advise starting them.
   const auto is_over = [this, reached, states](const ClusterStatus& status) {
     const bool may_be_new = states == "settled" && !status.healing && status.members.size() == 1;
-    const bool misses_reports = states == "synced" && !std::ranges::all_of(status.members, Responds);
+    const bool misses_reports = !std::ranges::all_of(status.members, Responds);
     return reached(status) && !((may_be_new || misses_reports) && loop_.Now() < begun_ + kListenAfterStart);
   };
   AwaitStatus(

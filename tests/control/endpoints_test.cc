@@ -44,7 +44,7 @@ TEST_F(ControlEndpointsTest, ANodeThatHasJustStartedListensBeforeItReportsALostQ
 
 TEST_F(ControlEndpointsTest, ANodeThatHasJustStartedListensBeforeItReportsThatItIsInSync) {
   control_.status = OneLost();
-  Ask(Request("GET", "/status?wait=synced"));
+  Ask(Request("GET", "/status?wait=synced,settled"));
   scheduler_.RunFor(1s);
   EXPECT_FALSE(response_.has_value());
   control_.status = ThreeNodes();
@@ -52,7 +52,7 @@ TEST_F(ControlEndpointsTest, ANodeThatHasJustStartedListensBeforeItReportsThatIt
   ASSERT_TRUE(response_.has_value());
   EXPECT_THAT(Shown(*response_), StartsWith("0 Highly available: yes"));
   control_.status = OneLost();
-  EXPECT_THAT(Get("/status?wait=synced"), StartsWith("0 Highly available: no"));
+  EXPECT_THAT(Get("/status?wait=synced,settled"), StartsWith("0 Highly available: no"));
 }
 
 TEST_F(ControlEndpointsTest, ShowsOneMember) {
