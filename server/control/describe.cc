@@ -353,7 +353,7 @@ std::vector<std::string> CertificateWarnings(const std::vector<CertificateStatus
   std::vector<std::string> texts;
   for (const CertificateStatus& certificate : certificates) {
     if (!certificate.problem.empty()) {
-      texts.push_back("This node could not start again, because " + Printable(certificate.problem) +
+      texts.push_back("This node would fail at its next start, because " + Printable(certificate.problem) +
                       ". Repair the files; until then, it keeps the previous " + Printable(certificate.file));
     }
     if (certificate.seconds_left > kWarningSeconds) continue;

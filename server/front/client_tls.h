@@ -14,7 +14,7 @@ enum class ClientAddresses { kClients, kMetrics };
 
 // nullopt: no address of this kind has TLS.
 std::optional<TlsOptions> ClientTls(const Settings& settings, ClientAddresses addresses);
-// That of either kind; both have the same files.
+// The options of either kind that has TLS, for checking the files, which both kinds share.
 std::optional<TlsOptions> AnyClientTls(const Settings& settings);
 
 // Generates the certificate of --auto-tls in the data directory, if it is needed and missing. Call it before the listeners

@@ -168,7 +168,8 @@ struct LoadedContext {
   std::shared_ptr<SSL_CTX> context;  // of the last usable files; null if there were none
 };
 
-// The memory belongs to the process, as the files do: the transport and the questions to other nodes come and go.
+// Reads the files anew. The last usable context is kept for the whole process, because objects that are created after
+// the files have become unusable need it, too.
 LoadedContext LoadContext(const TlsOptions& options, Side side) {
   struct Usable {
     TlsOptions options;
@@ -229,7 +230,9 @@ bool NamesAddressesAndNoHosts(X509* certificate) {
 absl::Status CheckTls(const TlsOptions& options) {
   const auto* const callers = std::get_if<TrustedCallers>(&options.callers);
   if (callers != nullptr && !callers->revocation_file.empty()) {
-    REGENT_RETURN_IF_ERROR(ReadRevocations(callers->revocation_file).status());
+    // An earlier list is no substitute, because it lacks the newest revocations.
+    const absl::Status list = ReadRevocations(callers->revocation_file).status();
+    if (!list.ok()) return {list.code(), absl::StrCat(list.message(), ". Without it, every new caller is refused")};
   }
   REGENT_RETURN_IF_ERROR(LoadContext(options, Side::kServer).files);
   return LoadContext(options, Side::kClient).files;

@@ -151,7 +151,7 @@ def unusable_renewal(options):
 
         certificates.issue(pki, "next", ["127.0.0.1"], days=31)
         (pki / "next.crt").rename(pki / "peer.crt")
-        eventually(lambda: f"could not start again, because the key {pki}/peer.key" in execute(*status)[1], "the warning")
+        eventually(lambda: f"would fail at its next start, because the key {pki}/peer.key" in execute(*status)[1], "the warning")
         require("peer.crt expires at" in execute(*status)[1] and alerts(), "the unusable certificate counts as renewed")
         require("peer.key" in json.loads(execute(*status, "--json")[1])["certificates"][0]["problem"], "the JSON lacks the problem")
         caller = ssl.create_default_context(cafile=pki / "ca.crt")

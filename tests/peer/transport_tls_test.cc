@@ -125,6 +125,7 @@ TEST_F(TransportTlsTest, ARevokedCertificateIsRefusedFromTheNextConnection) {
   }
   Callers(strict).revocation_file = Path("ca", "pem");
   EXPECT_THAT(std::string(server::CheckTls(strict).message()), HasSubstr("it must be in DER"));
+  EXPECT_THAT(std::string(server::CheckTls(strict).message()), HasSubstr("every new caller is refused"));
 }
 
 TEST_F(TransportTlsTest, OnlyAllowedVersionsAndCipherSuitesAreUsed) {
