@@ -7,4 +7,3 @@ regent_test(raft_tests OPTIMIZED
 target_compile_definitions(raft_tests PRIVATE REGENT_RAFT_GOLDEN="${CMAKE_CURRENT_SOURCE_DIR}/golden")
 # Without optimisation, the thousands of random schedules take minutes.
 regent_always_optimize(raft_tests)
-target_compile_options(raft_tests PRIVATE -O1)

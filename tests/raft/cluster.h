@@ -42,7 +42,7 @@ class Cluster {
     PlacedConfiguration applied_configuration;  // in the state machine at applied_durable
     std::deque<Entry> to_apply;
     std::vector<Entry> applied;  // in this run
-    std::vector<Read> reads;
+    std::vector<raft::Read> reads;
     std::vector<ReadId> reads_failed;
     uint64_t starts = 0;
     uint64_t installs = 0;     // of snapshots
