@@ -15,9 +15,9 @@ constexpr Duration kExpiryGranularity = std::chrono::milliseconds(50);
 constexpr Duration kEndAgain = std::chrono::milliseconds(500);
 constexpr int kDeadlinesPerSlice = 1000;
 
-// After a command that took less than kCommandQuick the next one has twice the size, after more than kCommandSlow half.
-constexpr Duration kCommandQuick = std::chrono::milliseconds(2);
-constexpr Duration kCommandSlow = std::chrono::milliseconds(8);
+// A command is slow if it takes this much longer than one with a single lease, whose time may vary by half. The next
+// one then has half the size, and otherwise twice.
+constexpr Duration kCommandSlow = std::chrono::milliseconds(4);
 constexpr Duration kRestMax = std::chrono::milliseconds(20);
 
 constexpr int64_t kShortTtlMax = 60;  // seconds; such leases get no checkpoints
@@ -307,8 +307,11 @@ void LeaseKeeper::OnEnded(uint64_t command, const absl::Status& status) {
   if (command != command_ || ending_.empty()) return;  // from an earlier leadership
   const std::vector<api::LeaseId> leases = std::exchange(ending_, {});
   const Duration took = Now() - proposed_;
-  if (took < kCommandQuick) leases_per_command_ = std::min(2 * leases_per_command_, options_.revokes_max);
-  if (took > kCommandSlow) leases_per_command_ = std::max<size_t>(leases_per_command_ / 2, 1);
+  if (leases.size() == 1) took_for_one_ = took;
+  const bool is_slow = took > took_for_one_ * 3 / 2 + kCommandSlow;
+  leases_per_command_ =
+      std::clamp<size_t>(is_slow ? leases_per_command_ / 2 : 2 * leases_per_command_, 1, options_.revokes_max);
+  if (to_end_.empty()) took_for_one_ = {};
   if (status.ok()) return RestFor(std::min(took, kRestMax));
   // The command was refused, or its outcome is unknown: retry with the leases that still exist.
   to_end_.insert(to_end_.begin(), leases.begin(), leases.end());

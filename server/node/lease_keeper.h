@@ -11,7 +11,8 @@
 //     proposed it, and apply refuses it if that leader was deposed. An expired lease stays in the table until apply
 //     reports that it is gone.
 //   * Only one such command is in flight. Its size adapts to how long the last one took, and the next one waits for as
-//     long, so that thousands of expiring leases do not delay writes.
+//     long, so that thousands of expiring leases do not delay writes. The time that even a single lease takes, as for the
+//     disk and the network, is no reason for a smaller command.
 //   * A renewal of an expired lease waits for the revocation and returns "gone" (TTL 0). So an acknowledged renewal is
 //     never followed by a revocation that was decided before it.
 //   * Only monotonic time is used, so jumps of the wall clock have no effect.
@@ -156,6 +157,7 @@ class LeaseKeeper {
   bool resting_ = false;              // pausing after a command, so that writes come in between
   MonotonicTime proposed_;
   size_t leases_per_command_;
+  Duration took_for_one_{};  // by the last command with a single lease; zero again when no lease waits
   Loop::TimerId timer_ = Loop::TimerId::kNone;
   MonotonicTime timer_due_;
   api::LeaseId next_to_check_{INT64_MIN};

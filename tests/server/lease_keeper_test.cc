@@ -131,11 +131,24 @@ TEST_F(LeaseKeeperTest, SlowCommandsBecomeSmallerAndAllLeasesEnd) {
   size_t ended = 0;
   for (size_t command = 0; command < commands_.size(); ++command) {
     ended += commands_[command].ids.size();
-    Finish(milliseconds(200));
-    scheduler_.RunFor(seconds(1));
+    EXPECT_LE(commands_[command].ids.size(), command < 4 ? first >> command : 2);
+    Finish(milliseconds(200) * static_cast<int>(commands_[command].ids.size()));
+    if (ended < 200) AwaitCommands(command + 2);
   }
   EXPECT_EQ(ended, 200u);
-  EXPECT_LT(commands_.back().ids.size(), first);
+}
+
+TEST_F(LeaseKeeperTest, ASlowDiskOrNetworkDoesNotKeepTheCommandsSmall) {
+  for (const int commit_ms : {3, 6, 12, 50, 300}) {
+    commands_.clear();
+    Grant(3200);
+    for (size_t ended = 0; ended < 3200 && !HasFatalFailure();) {
+      AwaitCommands(commands_.size() + 1);
+      ended += commands_.back().ids.size();
+      Finish(milliseconds(commit_ms * (commands_.size() % 10 == 0 ? 4 : 1)));
+    }
+    EXPECT_LE(commands_.size(), 120u) << "with commits of " << commit_ms << " ms; 100 full commands would do";
+  }
 }
 
 TEST_F(LeaseKeeperTest, ThousandsOfLeasesThatExpireTogetherEndInAFewCommands) {
