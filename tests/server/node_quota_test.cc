@@ -129,10 +129,13 @@ TEST_F(NodeQuotaTest, ThousandsOfLeasesThatExpireTogetherEndAtRevisionsOfTheirOw
   Start(options);
   std::atomic<int> granted{0};
   for (int id = 1; id <= kLeases; ++id) {
-    const auto answered = [&](const absl::StatusOr<api::WriteResult>& result) { granted += result.ok() ? 1 : 0; };
+    const auto answered = [&](const absl::StatusOr<api::WriteResult>& result) {
+      EXPECT_TRUE(result.ok()) << result.status();
+      ++granted;
+    };
     node_->Propose(api::LeaseGrantRequest{.id = {id}, .ttl = 1}, MonotonicTime::max(), answered);
     node_->Propose(api::PutRequest{.key = std::to_string(id), .lease = {id}}, MonotonicTime::max(), answered);
-    while (granted < 2 * id - 1000) std::this_thread::yield();
+    while (granted < 2 * id - 100) std::this_thread::yield();
   }
   while (granted < 2 * kLeases) std::this_thread::yield();
   while (Range({.key = "0", .range_end = ":", .count_only = true})->count > 0) std::this_thread::yield();
