@@ -92,6 +92,23 @@ absl::StatusOr<storage::WitnessRecord> WitnessEndpoints::MakeRecord(const std::s
       .id = IsSamePlace(place, present) ? running.id : 0, .to = place.to, .access = EncodePlace(place)};
 }
 
+// Call it before the setting changes. It also checks out after an error, because the change may have taken effect.
+WitnessEndpoints::Done WitnessEndpoints::CheckOutBefore(Done done, uint32_t next_witness) {
+  std::optional<storage::WitnessRecord> running = witness_.record();
+  if (!running.has_value() || running->id == next_witness) return done;
+  return [this, former = *std::move(running), done = std::move(done)](CommandAnswer answer) mutable {
+    witness_.CheckOut(former, [to = former.to, answer = std::move(answer),
+                               done = std::move(done)](const absl::Status& status) mutable {
+      if (!status.ok())
+        answer.text += "\nWarning: The last check-in at " + Printable(to) +
+                       " has failed: " + Printable(std::string(status.message())) +
+                       "\nThat witness could still choose a machine that starts from an older image. Discard such "
+                       "images, or revoke its access key.";
+      done(std::move(answer));
+    });
+  };
+}
+
 void WitnessEndpoints::Start(const std::string& body, Duration timeout, Done done) {
   const auto is_ready = [](const ClusterStatus& status) { return FindWitnessObstacle(status).empty(); };
   AwaitStatus(
@@ -114,7 +131,7 @@ void WitnessEndpoints::Start(const std::string& body, Duration timeout, Done don
         witness_.Prepare(*std::move(record), std::move(others),
                          [this, text, timeout,
                           done = std::move(done)](const absl::StatusOr<storage::WitnessRecord>& tested) mutable {
-                           tested.ok() ? Begin(*tested, text, timeout, std::move(done))
+                           tested.ok() ? Begin(*tested, text, timeout, CheckOutBefore(std::move(done), tested->id))
                                        : done(NotStarted(std::string(tested.status().message())));
                          });
       });
@@ -143,6 +160,7 @@ void WitnessEndpoints::Begin(const storage::WitnessRecord& record, const std::st
 void WitnessEndpoints::Stop(const std::string& /*body*/, Duration timeout, Done done) {
   AwaitQuorum(control_, loop_, std::move(done), [this, timeout](const ClusterStatus& before, Done answer) {
     if (!before.witness.has_value()) return answer({kExitDone, "The cluster has no witness."});
+    answer = CheckOutBefore(std::move(answer), /*next_witness=*/0);
     control_.ChangeSetting(
         {api::kWitnessSetting, ""},
         [this, timeout, to = before.witness->to, answer = std::move(answer)](const absl::Status& removed) mutable {

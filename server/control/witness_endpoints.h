@@ -5,6 +5,7 @@
 //                         witness elsewhere; its credentials, if any, replace those
 //   POST /witness/stop    ?timeout=60s   waits until no pact is left
 //
+// Both check out of a witness that they end (witness_control.h), and warn if that fails.
 // No response and no log line contains a secret of the place.
 //
 // Threads: any.
@@ -37,6 +38,7 @@ class WitnessEndpoints {
   void Start(const std::string& body, Duration timeout, Done done);
   void Begin(const storage::WitnessRecord& record, const std::string& text, Duration timeout, Done done);
   void Stop(const std::string& body, Duration timeout, Done done);
+  Done CheckOutBefore(Done done, uint32_t next_witness);
 
   ClusterControl& control_;
   WitnessControl& witness_;

@@ -206,6 +206,18 @@ void Witness::OnCheckedIn(const CheckInPlan& plan, const std::vector<raft::NodeI
   known_.problem = std::move(problem);
 }
 
+void Witness::CheckOut(storage::WitnessRecord former, absl::AnyInvocable<void(absl::Status)> done) {
+  replica_.seams.raft_loop.Post([this, former = std::move(former), done = std::move(done)]() mutable {
+    const RaftDriver::Position applied = replica_.driver.applied();
+    const CheckInPlan plan{.witness = former.id,
+                           .self = self_,
+                           .read = {self_},
+                           .applied = std::max(membership_.history.newest_applied(), {applied.term, applied.index})};
+    line_.Run(
+        former.access, [plan](storage::Bucket& bucket) { return CheckIn(bucket, plan).status; }, std::move(done));
+  });
+}
+
 void Witness::Learn(const CheckInResult& result) {
   for (const auto& [member, applied] : result.found) known_.applied[member] = std::max(known_.applied[member], applied);
   const std::vector<raft::NodeId> others = Others(/*only_checked_in=*/false);

@@ -45,6 +45,7 @@ class Witness final : public WitnessControl {
   std::optional<storage::WitnessRecord> record() const override { return membership_.directory.view()->witness; }
   void Prepare(storage::WitnessRecord record, std::vector<uint64_t> others,
                absl::AnyInvocable<void(absl::StatusOr<storage::WitnessRecord>)> done) override;
+  void CheckOut(storage::WitnessRecord former, absl::AnyInvocable<void(absl::Status)> done) override;
 
  private:
   // Of work that is repeated at once, and then ever more rarely.

@@ -22,6 +22,9 @@ class WitnessControl {
   // a new one. `done` runs on a loop of the member and must not block.
   virtual void Prepare(storage::WitnessRecord record, std::vector<uint64_t> others,
                        absl::AnyInvocable<void(absl::StatusOr<storage::WitnessRecord>)> done) = 0;
+  // Checks in once more at a witness that the cluster has left. An old image still has that witness and its pact, and
+  // would win it. `done`: as above.
+  virtual void CheckOut(storage::WitnessRecord former, absl::AnyInvocable<void(absl::Status)> done) = 0;
 };
 
 }  // namespace regent::server

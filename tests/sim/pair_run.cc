@@ -66,7 +66,7 @@ class PairDays {
   }
 
   void Start(Installation& machine) {
-    Expect(site_.Command(machine, "/witness/start", seconds(80), SiteWitness::Place()).has_value(),
+    Expect(site_.Command(machine, "/witness/start", seconds(80), SiteWitness::Place("secret", place_)).has_value(),
            "the witness does not start");
   }
 
@@ -261,15 +261,39 @@ class PairDays {
     machine.SwitchOn();
   }
 
+  void ExpectHeldBack(const Disks& image) {
+    Mend();
+    CutLink();
+    RollBack(*one_, image);
+    ExpectService(*other_, kResumesWithin);
+    Expect(!Serves(*one_, seconds(25)), "the old image serves");
+  }
+
   void StartOldImage() {
     const std::shared_ptr<Disks> image = one_->disks().OnlySynced();
     other_->SwitchOff();
     ExpectService(*one_, kResumesWithin);
-    Mend();
-    CutLink();
-    RollBack(*one_, *image);
-    ExpectService(*other_, kResumesWithin);
-    Expect(!Serves(*one_, seconds(25)), "the old image serves");
+    ExpectHeldBack(*image);
+  }
+
+  // The image still has a pact, for which nobody has bid.
+  void StartImageOfFormerWitness() {
+    site_.clients().SetPaused(site_.OneIn(2));
+    site_.RunFor(seconds(1));
+    const std::shared_ptr<Disks> image = one_->disks().OnlySynced();
+    Installation& asked = *site_.InOrder()[site_.Draw(2)];
+    if (site_.OneIn(2)) {
+      place_ += "/moved";
+    } else {
+      const bool is_down = witness_.bucket().faults().is_down = site_.OneIn(3);
+      const std::optional<std::string> answer = site_.Command(asked, "/witness/stop", seconds(80));
+      Expect(answer.has_value() && absl::StrContains(*answer, "Warning:") == is_down, "the stop has a wrong answer");
+      is_over_ = is_down;
+      if (is_over_) return;
+    }
+    Start(asked);
+    site_.clients().SetPaused(false);
+    ExpectHeldBack(*image);
   }
 
   // The link and the bucket work, but the image knows of no other member.
@@ -351,6 +375,7 @@ class PairDays {
 
   PairCounters counters_;
   std::string fault_ = "the start";
+  std::string place_ = "site";
   Installation *one_ = nullptr, *other_ = nullptr;
   std::pair<Installation*, std::shared_ptr<Disks>> lone_image_;  // from before the second machine joined
   uint64_t probes_ = 0;
@@ -375,6 +400,7 @@ const std::array<PairDays::Kind, PairCounters::kKinds> PairDays::kTable = {{
     {"late-bids", &PairDays::DelayBid},
     {"emptied-buckets", &PairDays::EmptyBucket},
     {"old-images", &PairDays::StartOldImage},
+    {"former-witnesses", &PairDays::StartImageOfFormerWitness},
     {"lone-images", &PairDays::StartLoneImage},
     {"two-images", &PairDays::StartBothImages},
     {"old-leaders", &PairDays::WakeOldLeader},

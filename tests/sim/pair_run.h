@@ -11,7 +11,7 @@
 namespace regent::sim {
 
 struct PairCounters {
-  static constexpr size_t kKinds = 19;
+  static constexpr size_t kKinds = 20;
   static const char* NameOf(size_t kind);
   std::array<uint64_t, kKinds> faults{};
   uint64_t writes = 0, requests = 0;

@@ -28,8 +28,8 @@ SiteWitness::SiteWitness(Site& site, uint64_t seed) : site_(site), bucket_(site.
   };
 }
 
-std::string SiteWitness::Place(const std::string& secret) {
-  return server::EncodePlace({.to = "s3://simulated/site",
+std::string SiteWitness::Place(const std::string& secret, const std::string& prefix) {
+  return server::EncodePlace({.to = "s3://simulated/" + prefix,
                               .endpoint = "http://127.0.0.1:9000",
                               .region = "simulated",
                               .access_key_id = "operator",

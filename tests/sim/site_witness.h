@@ -14,7 +14,8 @@ class SiteWitness {
   SiteWitness(Site& site, uint64_t seed);
   ~SiteWitness() { site_.Close(); }
 
-  static std::string Place(const std::string& secret = "the-secret-of-the-bucket");  // the body of /witness/start
+  // The body of /witness/start.
+  static std::string Place(const std::string& secret = "the-secret-of-the-bucket", const std::string& prefix = "site");
 
   void InjectFault();  // a random one
   void Mend();
