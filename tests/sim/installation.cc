@@ -139,6 +139,12 @@ server::Surveyed Installation::Look() {
   return server::Survey(*disks_->AfterKill(), settings);
 }
 
+bool Installation::HasRottenStore() {
+  const std::shared_ptr<Disks> copy = disks_->AfterKill();
+  storage::DataFolder folder(*copy, {.data_dir = kDataDir});
+  return folder.Read().ok() && folder.complete() && !CheckFileEngine(*copy, folder.store_path())->Step().ok();
+}
+
 void Installation::DamageStore(StoreDamage damage) {
   const std::shared_ptr<Disks> copy = disks_->AfterKill();
   storage::DataFolder folder(*copy, {.data_dir = kDataDir});

@@ -51,6 +51,7 @@ class Installation {
   // ---- the disks ----
   Disks& disks() { return *disks_; }  // valid until the process ends
   server::Surveyed Look();
+  bool HasRottenStore();
   // These do nothing if there is no such data.
   void DamageStore(StoreDamage damage);
   void ZeroLogAt(const std::string& text);  // the sector that holds it

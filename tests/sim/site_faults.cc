@@ -83,6 +83,9 @@ bool SiteFaults::MayInject(std::string_view kind) const {
 void SiteFaults::Begin() {
   const size_t voters = 1 + site_.followers().size();
   harm_ = {.voters = voters, .copies = voters + site_.standbys().size()};
+  for (Installation* machine : site_.all()) {
+    if (machine->HasRottenStore()) harm_.without_store.insert(machine);  // no scrub has found it yet
+  }
   if (images_.empty()) TakeImages();
 }
 

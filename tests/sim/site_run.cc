@@ -6,7 +6,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "glog/logging.h"
-#include "server/control/describe.h"
 #include "server/peer/peer_urls.h"
 #include "storage/disk/formats.h"
 #include "tests/sim/site_archive.h"
@@ -133,8 +132,7 @@ class BadDays {
     LOG(INFO) << "== the faults end";
     faults_.End(/*keep_handicap=*/false);
     std::string flaw = AwaitWhole(may_need_person ? seconds(50) : Patience());
-    if (!flaw.empty() && !may_need_person && !HasStrandedNode() && !WentOnWithDamage())
-      return Broken("without a person, " + flaw);
+    if (!flaw.empty() && !may_need_person && !HasStrandedNode()) return Broken("without a person, " + flaw);
     ++(flaw.empty() ? counters_.healed : counters_.mended);
     if (!flaw.empty() || has_orders || harm.MayLoseWrites()) faults_.NoteBreak();
     if (!flaw.empty()) CheckSides(has_orders);
@@ -215,15 +213,6 @@ class BadDays {
       return std::ranges::none_of(site_.all(), lists_it) &&
              std::ranges::none_of(KnownTo(*machine, /*with_spares=*/false), is_member);
     });
-  }
-
-  // The damage of an earlier round may have been found only after the other of two machines had failed.
-  bool WentOnWithDamage() {
-    Installation* const serving = is_pair_ && faults_.harm().had_outage ? person_.FindServing() : nullptr;
-    const std::optional<server::ClusterStatus> status = serving == nullptr ? std::nullopt : site_.StatusOf(*serving);
-    return status.has_value() && server::Voters(*status).size() == 1 &&
-           server::HasDamage(*server::Voters(*status)[0]) &&
-           status->changes.front().why.ends_with("the witness has chosen it");
   }
 
   Sides FindSides() {
