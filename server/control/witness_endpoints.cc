@@ -6,6 +6,7 @@
 
 #include "api/contract/limits.h"
 #include "api/contract/status_macros.h"
+#include "glog/logging.h"
 #include "server/bucket/place.h"
 #include "server/bucket/place_bytes.h"
 #include "server/config/duration.h"
@@ -99,11 +100,15 @@ WitnessEndpoints::Done WitnessEndpoints::CheckOutBefore(Done done, uint32_t next
   return [this, former = *std::move(running), done = std::move(done)](CommandAnswer answer) mutable {
     witness_.CheckOut(former, [to = former.to, answer = std::move(answer),
                                done = std::move(done)](const absl::Status& status) mutable {
-      if (!status.ok())
-        answer.text += "\nWarning: The last check-in at " + Printable(to) +
-                       " has failed: " + Printable(std::string(status.message())) +
-                       "\nThat witness could still choose a machine that starts from an older image. Discard such "
-                       "images, or revoke its access key.";
+      if (!status.ok()) {
+        const std::string warning =
+            Printable("The former witness " + to +
+                      " could still choose a machine that starts from an older image, so discard such images. The last "
+                      "check-in there has failed, and cannot be repeated: " +
+                      std::string(status.message()));
+        LOG(WARNING) << warning;
+        answer.text += "\nWarning: " + warning;
+      }
       done(std::move(answer));
     });
   };
