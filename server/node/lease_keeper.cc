@@ -15,8 +15,8 @@ constexpr Duration kExpiryGranularity = std::chrono::milliseconds(50);
 constexpr Duration kEndAgain = std::chrono::milliseconds(500);
 constexpr int kDeadlinesPerSlice = 1000;
 
-// A command is slow if it takes this much longer than one with a single lease, whose time may vary by half. The next
-// one then has half the size, and otherwise twice.
+// A command is slow if it takes longer than this plus 1.5 times the time for a single lease. After a slow command, the
+// next one has half as many leases, and otherwise twice as many.
 constexpr Duration kCommandSlow = std::chrono::milliseconds(4);
 constexpr Duration kRestMax = std::chrono::milliseconds(20);
 

@@ -42,9 +42,13 @@ TEST_F(ControlEndpointsTest, ANodeThatHasJustStartedListensBeforeItReportsALostQ
   EXPECT_THAT(Shown(*response_), StartsWith("2 "));
 }
 
-TEST_F(ControlEndpointsTest, ANodeThatHasJustStartedListensBeforeItReportsThatItIsInSync) {
+class WaitAfterStartTest : public ControlEndpointsTest, public ::testing::WithParamInterface<const char*> {};
+INSTANTIATE_TEST_SUITE_P(States, WaitAfterStartTest,
+                         ::testing::Values("/status?wait=synced", "/status?wait=synced,settled"));
+
+TEST_P(WaitAfterStartTest, ANodeListensBeforeItReportsThatItIsInSync) {
   control_.status = OneLost();
-  Ask(Request("GET", "/status?wait=synced,settled"));
+  Ask(Request("GET", GetParam()));
   scheduler_.RunFor(1s);
   EXPECT_FALSE(response_.has_value());
   control_.status = ThreeNodes();
@@ -52,7 +56,7 @@ TEST_F(ControlEndpointsTest, ANodeThatHasJustStartedListensBeforeItReportsThatIt
   ASSERT_TRUE(response_.has_value());
   EXPECT_THAT(Shown(*response_), StartsWith("0 Highly available: yes"));
   control_.status = OneLost();
-  EXPECT_THAT(Get("/status?wait=synced,settled"), StartsWith("0 Highly available: no"));
+  EXPECT_THAT(Get(GetParam()), StartsWith("0 Highly available: no"));
 }
 
 TEST_F(ControlEndpointsTest, ShowsOneMember) {

@@ -151,6 +151,17 @@ TEST_F(LeaseKeeperTest, ASlowDiskOrNetworkDoesNotKeepTheCommandsSmall) {
   }
 }
 
+TEST_F(LeaseKeeperTest, AnEarlierStallOfTheDiskDoesNotHideSlowCommands) {
+  Grant(1);
+  AwaitCommands(1);
+  Finish(seconds(3));
+  Grant(200);
+  AwaitCommands(2);
+  Finish(seconds(1));
+  AwaitCommands(3);
+  EXPECT_LT(commands_[2].ids.size(), commands_[1].ids.size());
+}
+
 TEST_F(LeaseKeeperTest, ThousandsOfLeasesThatExpireTogetherEndInAFewCommands) {
   Grant(5000);
   size_t ended = 0;

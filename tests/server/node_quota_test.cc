@@ -127,17 +127,17 @@ TEST_F(NodeQuotaTest, ThousandsOfLeasesThatExpireTogetherEndAtRevisionsOfTheirOw
   options.election_timeout = 200ms;
   options.heartbeat_interval = 20ms;
   Start(options);
-  std::atomic<int> granted{0};
+  std::atomic<int> answers{0};
   for (int id = 1; id <= kLeases; ++id) {
     const auto answered = [&](const absl::StatusOr<api::WriteResult>& result) {
       EXPECT_TRUE(result.ok()) << result.status();
-      ++granted;
+      ++answers;
     };
     node_->Propose(api::LeaseGrantRequest{.id = {id}, .ttl = 1}, MonotonicTime::max(), answered);
     node_->Propose(api::PutRequest{.key = std::to_string(id), .lease = {id}}, MonotonicTime::max(), answered);
-    while (granted < 2 * id - 100) std::this_thread::yield();
+    while (answers < 2 * id - 100) std::this_thread::yield();
   }
-  while (granted < 2 * kLeases) std::this_thread::yield();
+  while (answers < 2 * kLeases) std::this_thread::yield();
   while (Range({.key = "0", .range_end = ":", .count_only = true})->count > 0) std::this_thread::yield();
   const int64_t revision = state_machine_->view()->revision().value;
   EXPECT_EQ(revision, 1 + 2 * kLeases) << "each lease at a revision of its own";
