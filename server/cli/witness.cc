@@ -28,13 +28,12 @@ regent witness COMMAND --help explains a command. regent status says whether eit
 
 Command WitnessPart(bool starts) {
   if (!starts)
-    return {
-        .name = "witness stop",
-        .summary = "Stop the witness of the cluster.",
-        .details =
-            "The cluster forgets the credentials. Of two machines, one then votes alone.\n"
-            "A last check-in holds back older images of the machines. If it fails or is interrupted, discard them.\n",
-        .flags = {"--timeout="}};
+    return {.name = "witness stop",
+            .summary = "Stop the witness of the cluster.",
+            .details =
+                "The cluster forgets the credentials. Of two machines, one then votes alone.\n"
+                "A last check-in holds back older disk images. If it fails or is interrupted, discard those images.\n",
+            .flags = {"--timeout="}};
   return {
       .name = "witness start",
       .summary = "Start the witness, and wait until two machines are highly available.",

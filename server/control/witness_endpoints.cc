@@ -102,7 +102,7 @@ WitnessEndpoints::Done WitnessEndpoints::CheckOutBefore(Done done, uint32_t next
                                done = std::move(done)](const absl::Status& status) mutable {
       if (!status.ok()) {
         const std::string warning =
-            Printable("The former witness " + to +
+            Printable("The witness " + to +
                       " could still choose a machine that starts from an older image, so discard such images. The last "
                       "check-in there has failed, and cannot be repeated: " +
                       std::string(status.message()));
