@@ -33,9 +33,12 @@ absl::Status Inspect(const InspectArguments& arguments, Findings& findings) {
                                          " belongs to a spare, which has no data: inspect a voter or a standby");
   }
   std::vector<std::string> damage;
-  REGENT_ASSIGN_OR_RETURN(
-      const std::unique_ptr<storage::DataFolder> folder,
-      storage::DataFolder::OpenToLook(files, {.data_dir = arguments.data_dir, .wal_dir = arguments.wal_dir}, &damage));
+  const bool is_aside = files.Exists(layout::In(arguments.data_dir, layout::kIdentity)).value_or(false) &&
+                        !files.Exists(layout::MemberFolder(arguments.data_dir)).value_or(true);
+  const storage::DataFolderOptions places{
+      .data_dir = arguments.data_dir, .wal_dir = arguments.wal_dir, .is_aside = is_aside};
+  REGENT_ASSIGN_OR_RETURN(const std::unique_ptr<storage::DataFolder> folder,
+                          storage::DataFolder::OpenToLook(files, places, &damage));
   for (const std::string& what : damage) findings.Damage(what);
   Output output(STDOUT_FILENO);
   const bool log = arguments.subject == InspectArguments::Subject::kLog;

@@ -118,8 +118,8 @@ DataFolder::DataFolder(Files& files, DataFolderOptions options)
     : files_(files),
       options_(std::move(options)),
       data_dir_(WithoutTrailingSlashes(options_.data_dir)),
-      member_(layout::MemberFolder(data_dir_)),
-      wal_path_(options_.wal_dir.empty() ? layout::DefaultLogFolder(data_dir_)
+      member_(options_.is_aside ? data_dir_ : layout::MemberFolder(data_dir_)),
+      wal_path_(options_.wal_dir.empty() ? layout::In(member_, layout::kLog)
                                          : WithoutTrailingSlashes(options_.wal_dir)) {}
 
 // Runs before anything is created or locked: an existing directory must belong to Regent.

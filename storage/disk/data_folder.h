@@ -57,6 +57,7 @@ struct DataFolderOptions {
   // Called while another process holds the lock, with a text that names the lock file and its holder. It pauses for a
   // moment. Open then tries again if it returned true, and gives up if false. Null: Open does not wait.
   std::function<bool(const std::string& lock)> wait = nullptr;
+  bool is_aside = false;  // only for OpenToLook: `data_dir` is a member-ID that MoveAside has made
 };
 
 class DataFolder {

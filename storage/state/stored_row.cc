@@ -72,7 +72,8 @@ absl::StatusOr<StoredRow> ParseMemberKey(std::string_view id, std::string_view v
 
 absl::StatusOr<StoredRow> ParseSetting(std::string_view name, std::string_view value) {
   api::SettingRequest setting{.name = std::string(name), .value = std::string(value)};
-  const bool is_of_apply = IsHealingRecord(name) || (name.starts_with(kStrainedSettings) && value == kRelieved);
+  const bool is_of_apply =
+      IsHealingRecord(name) || name == kWriteFenceRecord || (name.starts_with(kStrainedSettings) && value == kRelieved);
   if (value.empty() || (!is_of_apply && !CheckSetting(setting).ok())) return Malformed("a setting");
   return setting;
 }

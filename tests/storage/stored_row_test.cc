@@ -54,6 +54,7 @@ std::vector<Row> RowOfEachKind() {
 
 TEST(StoredRowOfSetting, WhatOnlyApplyWritesIsNoDamage) {
   EXPECT_TRUE(ParseStoredRow("mgspare/1", "7 6b n1").ok());
+  EXPECT_TRUE(ParseStoredRow("mgwrite-fence", "7").ok());
   EXPECT_TRUE(ParseStoredRow("mgstrained/1", "relieved").ok());
   EXPECT_FALSE(ParseStoredRow("mgstrained/1", "other").ok());
 }
