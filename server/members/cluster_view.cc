@@ -19,7 +19,8 @@ ClusterView ReadClusterView(const storage::StateMachine& store) {
                    .has_automatic_alarm = rows.contains(storage::kAutomaticAlarmRecord),
                    .incidents = storage::IncidentsIn(rows),
                    .voter_changes = store.VoterChanges(),
-                   .terms = storage::TermsIn(rows)};
+                   .terms = storage::TermsIn(rows),
+                   .fingerprints = storage::FingerprintsIn(rows)};
   view.history = MakeKnownHistory(store.configuration(), store.LeftBehind(), view.admissions);
   for (const storage::NodeRecord& spare : view.spares) view.owners.emplace(spare.key, spare.id);
   for (const api::Member& member : view.members) view.owners.emplace(member.key, member.id);

@@ -41,11 +41,12 @@ struct ClusterView {
   std::optional<storage::WitnessRecord> witness;
 
   // What has happened:
-  std::vector<api::AlarmMember> alarms;           // the active ones, ascending
-  bool has_automatic_alarm = false;               // NOSPACE is active, and no client has raised it
-  std::vector<api::IncidentRequest> incidents;    // that no operator has confirmed; oldest first
-  std::vector<api::VotersRequest> voter_changes;  // newest first
-  std::vector<raft::TermRun> terms;               // ascending
+  std::vector<api::AlarmMember> alarms;                // the active ones, ascending
+  bool has_automatic_alarm = false;                    // NOSPACE is active, and no client has raised it
+  std::vector<api::IncidentRequest> incidents;         // that no operator has confirmed; oldest first
+  std::vector<api::VotersRequest> voter_changes;       // newest first
+  std::vector<raft::TermRun> terms;                    // ascending
+  std::vector<storage::TermFingerprint> fingerprints;  // likewise
   KnownHistory history;
 
   // The member or the spare that has this key (api::Member::key); 0: none.

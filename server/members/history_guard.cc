@@ -62,8 +62,10 @@ void HistoryGuard::Tick() {
   if (!active() || replica_.stopping.load()) return;
   for (const auto& [id, peer] : peers_) EnterTermOf(peer.applied);
   if (!PLANTED(replica_.options.mutants.follows_term_below_check_in)) EnterTermOf(CheckedIn());
-  // Old images that have not read the check-in in time may have elected this member in the very same term.
-  if (lacks_checked_in()) replica_.driver.StepDown();
+  // Old images that have not had a report or the check-in in time may have elected this member in the very same term.
+  const raft::LogEnd end_as_leader{{replica_.driver.term()}, {replica_.driver.last_index()}};
+  const auto is_ahead = [&end_as_leader](const auto& peer) { return peer.second.applied > end_as_leader; };
+  if (lacks_checked_in() || (leadership_.leads() && std::ranges::any_of(peers_, is_ahead))) replica_.driver.StepDown();
   if (leadership_.leads()) ReportLoss();
   Save();
 }
@@ -111,7 +113,7 @@ bool HistoryGuard::OnReport(raft::NodeId from, const MemberReport& report) {
   peer.leader = report.leader;
   if (!report.details.has_value() || !active()) return true;
   const ReportDetails& details = *report.details;
-  peer.conflict = ConflictsHere(details.applied) ? std::optional(details.applied) : std::nullopt;
+  FindConflict(peer, details);
   if (peer.conflict.has_value()) {
     peer.seen_here = {};
   } else {
@@ -128,13 +130,27 @@ bool HistoryGuard::OnReport(raft::NodeId from, const MemberReport& report) {
   return !peer.conflict.has_value();
 }
 
+void HistoryGuard::FindConflict(Peer& peer, const ReportDetails& details) const {
+  if (PLANTED(replica_.options.mutants.overwrite_conflict)) return;
+  const bool has_fingerprint = details.fingerprint.has_value();
+  const bool differs = has_fingerprint && (peer.contradicted_in == peer.log.term ||
+                                           Conflicts(directory_.view()->fingerprints, *details.fingerprint));
+  const bool is_told = has_fingerprint && details.receiver_differs;
+  peer.is_found_here = differs || ConflictsHere(details.applied);
+  peer.conflict = peer.is_found_here || is_told ? std::optional(details.applied) : std::nullopt;
+  if (differs || is_told) peer.applied = {};  // Forget cannot tell that the entry is lost
+}
+
 // A rejection makes the leader send older entries.
-bool HistoryGuard::Admits(const raft::Message& message) const {
+bool HistoryGuard::Admits(const raft::Message& message) {
   if (is_overtaken()) return false;
   if (PLANTED(replica_.options.mutants.overwrite_conflict)) return true;
   const auto peer = peers_.find(message.from);
   if (peer != peers_.end() && peer->second.conflict.has_value()) return false;
-  if (replica_.driver.Contradicts(message)) return !active();
+  if (replica_.driver.Contradicts(message)) {
+    if (peer != peers_.end()) peer->second.contradicted_in = message.term;
+    return !active();
+  }
   return !std::holds_alternative<raft::AppendRejected>(message.body) || MayOverwrite(message.from);
 }
 
@@ -150,12 +166,15 @@ void HistoryGuard::Describe(raft::NodeId to, ReportDetails& details) const {
   if (applied.term != raft::Term{}) details.applied = {applied.term, applied.index};
   if (const auto own = peers_.find(self_); own != peers_.end())
     details.applied = std::max(details.applied, own->second.applied);
+  const std::shared_ptr<const ClusterView> cluster = directory_.view();
+  if (!cluster->fingerprints.empty()) details.fingerprint = cluster->fingerprints.back();
   details.outdated = IsOutdated();
   const auto peer = peers_.find(to);
   if (peer == peers_.end()) return;
   details.receiver_applied = peer->second.applied.index;
+  details.receiver_differs = peer->second.is_found_here && IsHeard(peer->second);
   details.receiver_conflicts =
-      peer->second.conflict.has_value() && leadership_.leads() && directory_.view()->HasIncident(to.value);
+      peer->second.conflict.has_value() && leadership_.leads() && cluster->HasIncident(to.value);
 }
 
 void HistoryGuard::OnShown(raft::LogEnd entry) {

@@ -4,12 +4,14 @@
 // Members report the newest entry that they have applied, and each stores that of all members every two seconds.
 //   1. No member votes for a log that ends below such an entry. With sound disks, no such log could win. After a start, a
 //      voter first waits for the reports of all members, at most 2 E. It also enters the entry's term, which ends earlier leaders.
+//      A leader of that very term whose log ends below the entry steps down.
 //   2. A member whose log ends before an entry that it has applied is *outdated*. It has forgotten promises, so it votes only
 //      if all voters respond, and only for their best log. That ends when it has caught up with a leader. It keeps its ID:
 //      if several disks go back at once, no quorum would be left to replace them.
 //   3. If all members that know better are off, the others continue, and the writes are lost. A member that returns with
-//      them *conflicts* with the terms in the store. No member listens to it, so that nothing overwrites its data. The leader
-//      records an incident, which raises the revision, and then tells it to keep its data aside and be replaced.
+//      them *conflicts* with the terms in the store, or with their fingerprints. No member listens to it, so that nothing overwrites its
+//      data. The leader records an incident, which raises the revision, and then tells it to keep its data aside and be replaced.
+//      Often only one of two members can see their conflict, so it tells the other. Else rule 1 would keep both from leading.
 //   4. A node that is no member here, such as a spare, can show a later entry with other voters (other_histories.h). Rule 1
 //      holds for that entry, too, and the wait after a start includes those nodes. A member that only lags receives the entry.
 //      If this member's history has passed the entry without it, or lacks it after a linearizable read, the member is
@@ -42,7 +44,7 @@ class HistoryGuard {
   void Tick();
   // Returns false if the sender conflicts, so that the positions in its report mean nothing here.
   bool OnReport(raft::NodeId from, const MemberReport& report);
-  bool Admits(const raft::Message& message) const;
+  bool Admits(const raft::Message& message);
   // Whether the member may get older entries or a snapshot: a recent report of it shows no conflict.
   bool MayOverwrite(raft::NodeId member) const;
   // Fills the fields about entries, for a report to this member.
@@ -75,13 +77,16 @@ class HistoryGuard {
     std::optional<MonotonicTime> heard;
     raft::LogEnd log;
     raft::NodeId leader;
-    std::optional<raft::LogEnd> conflict;  // its applied entry, if that conflicts
+    std::optional<raft::LogEnd> conflict;       // its applied entry, if that conflicts
+    bool is_found_here = false;                 // the conflict, which the peer may also have told
+    std::optional<raft::Term> contradicted_in;  // it has led this term with other entries than are committed here
   };
 
   bool ConflictsHere(raft::LogEnd entry) const;
   bool IsHeard(const Peer& peer) const;
   bool IsOutdated() const;
   raft::LogEnd CheckedIn() const;
+  void FindConflict(Peer& peer, const ReportDetails& details) const;
   void EnterTermOf(raft::LogEnd applied);
   void Forget();
   void CheckShown();

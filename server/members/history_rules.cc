@@ -17,6 +17,11 @@ bool Conflicts(const std::vector<raft::TermRun>& terms, raft::Index applied, raf
   return std::prev(later)->term != entry.term;
 }
 
+bool Conflicts(const std::vector<storage::TermFingerprint>& own, storage::TermFingerprint other) {
+  if (own.empty() || other.term < own.front().term || other.term > own.back().term) return false;
+  return std::ranges::find(own, other) == own.end();
+}
+
 bool Contains(const std::vector<raft::TermRun>& terms, raft::Index applied, const TermSpan& span) {
   const auto run = std::ranges::find(terms, span.term, &raft::TermRun::term);
   if (run == terms.end() || run->first != span.first) return false;

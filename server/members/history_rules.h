@@ -7,6 +7,7 @@
 #include "raft/types.h"
 #include "server/replica/known_history.h"
 #include "server/replica/mutants.h"
+#include "storage/cluster/healing_records.h"
 
 namespace regent::server {
 
@@ -16,6 +17,8 @@ inline constexpr uint64_t kShownEntry = 0, kOvertakingEntry = UINT64_MAX;
 // Whether no log can contain both `entry` and the entries that a store has applied. `terms`: the store's newest ones
 // (storage/cluster/healing_records.h). They may reach beyond `applied`. False if they cannot tell.
 bool Conflicts(const std::vector<raft::TermRun>& terms, raft::Index applied, raft::LogEnd entry);
+// The same by the fingerprints of terms, which also differ where two histories have used the same terms and indices.
+bool Conflicts(const std::vector<storage::TermFingerprint>& own, storage::TermFingerprint other);
 
 // Whether a history has the entries of `span`, in a term that began at the same index. `applied`: any entry that it has.
 bool Contains(const std::vector<raft::TermRun>& terms, raft::Index applied, const TermSpan& span);

@@ -124,6 +124,7 @@ void MemberReports::SendTo(raft::NodeId id, const Own& own) {
     if (!PLANTED(options_.mutants.pads_no_report)) report.details->progress->padding.resize(kPaddingBytes);
   }
   if (report.details.has_value() && own.address) own.address(id, *report.details);
+  if (report.details.has_value() && format < storage::kFingerprintsFormat) report.details->fingerprint.reset();
   transport_.Tell(id, std::move(report));
 }
 
@@ -146,7 +147,13 @@ void MemberReports::OnReport(raft::NodeId from, const MemberReport& report) {
     raft::Index& wanted = committed_.front().last.index;
     wanted = std::max(wanted, report.applied);
   }
-  peer->second.report = report;
+  const raft::Index applied_before = std::exchange(peer->second.report, report).applied;
+  // The report of a member that conflicts comes without its positions. The earlier ones were of its other history, too.
+  if (report.last_index == raft::Index{} && applied_before != raft::Index{}) {
+    newest_committed_ = {};
+    for (const auto& [id, other] : peers_) newest_committed_ = std::max(newest_committed_, other.report.applied);
+    for (auto& sample : committed_) sample.last.index = std::min(sample.last.index, newest_committed_);
+  }
   if (HasProgress(report)) peer->second.report.details->progress->padding = {};
   // The end of a connection to an earlier process may be noticed late.
   if (ProgressIn(report).uptime < kSilentAfter * options_.election_timeout) {

@@ -44,7 +44,16 @@ enum class NoteKind : uint8_t {
   kReportWithWitness,
   kBucketProbe,
   kProbeAnswer,
+  kReportWithFingerprint,
 };
+
+NoteKind KindOf(const ReportDetails& details) {
+  if (!details.offer.has_value()) return NoteKind::kDetailedReport;
+  if (!details.progress.has_value())
+    return details.copies.empty() ? NoteKind::kReportWithOffer : NoteKind::kReportWithCopies;
+  if (details.fingerprint.has_value()) return NoteKind::kReportWithFingerprint;
+  return details.witness.has_value() ? NoteKind::kReportWithWitness : NoteKind::kReportWithProgress;
+}
 
 // ---- encoding ------------------------------------------------------------------------------------------------------
 
@@ -140,15 +149,7 @@ struct NoteWriter {
     for (const int64_t revision : {note.compacted, note.revision}) AppendSigned(out, revision);
   }
   void operator()(const MemberReport& note) const {
-    const bool has_offer = note.details.has_value() && note.details->offer.has_value();
-    const bool has_copies = has_offer && !note.details->copies.empty();
-    const bool has_progress = has_offer && note.details->progress.has_value();
-    AppendEnum(out, has_progress && note.details->witness.has_value() ? NoteKind::kReportWithWitness
-                    : has_progress                                    ? NoteKind::kReportWithProgress
-                    : has_copies                                      ? NoteKind::kReportWithCopies
-                    : has_offer                                       ? NoteKind::kReportWithOffer
-                    : note.details.has_value()                        ? NoteKind::kDetailedReport
-                                                                      : NoteKind::kMemberReport);
+    AppendEnum(out, note.details.has_value() ? KindOf(*note.details) : NoteKind::kMemberReport);
     for (const uint64_t number : {note.leader.value, note.last_term.value, note.last_index.value, note.applied.value,
                                   static_cast<uint64_t>(note.step.count())}) {
       AppendVarint(out, number);
@@ -190,6 +191,12 @@ struct NoteWriter {
     AppendVarint(out, details.progress->unreached.size());
     for (const raft::NodeId id : details.progress->unreached) AppendVarint(out, id.value);
     AppendText(out, details.progress->padding);
+    if (details.fingerprint.has_value()) {
+      AppendVarint(out, details.fingerprint->term.value);
+      AppendVarint(out, details.fingerprint->crc);
+      AppendEnum(out, details.receiver_differs);
+      AppendEnum(out, details.witness.has_value());
+    }
     if (details.witness.has_value()) Append(*details.witness);
   }
   void Append(const ReportWitness& witness) const {
@@ -342,9 +349,17 @@ struct NoteReader {
         EnumByte(Ailment::kCutOff), Time(), std::chrono::seconds(Hash()), Varint(), Members(), Text()};
     return report;
   }
+  ReportWitness Witness() { return {Hash(), Flag(), Members(), Varint(), Flag(), Flag(), Flag(), Text()}; }
   MemberReport ReportWithWitness() {
     MemberReport report = ReportWithProgress();
-    report.details->witness = {Hash(), Flag(), Members(), Varint(), Flag(), Flag(), Flag(), Text()};
+    report.details->witness = Witness();
+    return report;
+  }
+  MemberReport ReportWithFingerprint() {
+    MemberReport report = ReportWithProgress();
+    report.details->fingerprint = {{Position()}, Hash()};
+    report.details->receiver_differs = Flag();
+    if (Flag()) report.details->witness = Witness();
     return report;
   }
   std::vector<raft::NodeId> Members() {
@@ -359,7 +374,7 @@ struct NoteReader {
 
 PeerNote ReadNote(NoteReader& reader) {
   // The elements of a braced list are evaluated in order.
-  switch (reader.EnumByte(NoteKind::kProbeAnswer)) {
+  switch (reader.EnumByte(NoteKind::kReportWithFingerprint)) {
     case NoteKind::kForwardedWrites:
       return ForwardedWrites{.commands = reader.Texts()};
     case NoteKind::kWriteRefused:
@@ -395,6 +410,8 @@ PeerNote ReadNote(NoteReader& reader) {
       return reader.ReportWithProgress();
     case NoteKind::kReportWithWitness:
       return reader.ReportWithWitness();
+    case NoteKind::kReportWithFingerprint:
+      return reader.ReportWithFingerprint();
     case NoteKind::kBucketProbe:
       return BucketProbe{reader.Varint(), reader.EnumByte(BucketProbe::Kind::kDelete), reader.Text(), reader.Varint(),
                          reader.Text()};

@@ -34,6 +34,8 @@
 //                        only members that read command format 14 know this note and the next ones
 //   bucket probe      21: number:v kind:b access:t object:v bytes:t
 //   probe answer      22: number:v has_failed:b text:t
+//   report with fingerprint 23: as 19, then term:v crc:v receiver_differs:b has_witness:b, and if so the rest of 20
+//                        only members that read command format 15 know this note
 //
 // Example: a write with the sequence number 300 was refused with Unavailable, "no": 02 ac 02 0e 02 6e 6f
 #pragma once

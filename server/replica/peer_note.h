@@ -18,6 +18,7 @@
 #include "server/replica/copy_progress.h"
 #include "server/voters/ailment.h"
 #include "server/voters/capacity.h"
+#include "storage/cluster/healing_records.h"
 #include "storage/state/snapshot.h"
 
 namespace regent::server {
@@ -143,6 +144,9 @@ struct ReportDetails {
   std::optional<ReportProgress> progress = std::nullopt;  // only with an offer
   std::optional<ReportWitness> witness =
       std::nullopt;  // only with progress, and for members that read command format 14
+  // The newest one in its store. Only with progress, and for members that read command format 15.
+  std::optional<storage::TermFingerprint> fingerprint = std::nullopt;
+  bool receiver_differs = false;  // the sender has found that their histories conflict. Only with a fingerprint
   bool operator==(const ReportDetails&) const = default;
 };
 inline constexpr size_t kProblemBytesMax = 500;

@@ -266,6 +266,7 @@ absl::Status CheckOperatorSetting(const api::SettingRequest& setting) {
 uint8_t FormatOfSetting(std::string_view name) {
   if (const SettingRule* const rule = FindSettingRule(name)) return rule->format;
   if (name == api::kWitnessSetting) return kWitnessFormat;
+  if (name == kFingerprintsRecord) return kFingerprintsFormat;
   if (name == kWriteFenceRecord) return kNamedWritesFormat;
   return IsHealingRecord(name) ? kRepairsFormat : kFirstSettingFormat;
 }

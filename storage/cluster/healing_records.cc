@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "api/contract/hexadecimal.h"
+#include "storage/disk/crc32c.h"
 #include "storage/disk/hex.h"
 
 namespace regent::storage {
@@ -57,11 +58,39 @@ api::SettingRequest KeyRecord(std::string_view kind, const NodeRecord& node) {
           absl::StrCat(node.index, " ", absl::BytesToHexString(node.key), " ", node.name)};
 }
 
+struct NumberOfTerm {
+  raft::Term term;
+  uint64_t number = 0;
+};
+
+std::vector<NumberOfTerm> NumbersOfTerms(const SettingMap& settings, const std::string& name) {
+  std::vector<NumberOfTerm> all;
+  const auto found = settings.find(name);
+  if (found == settings.end()) return all;
+  for (const absl::string_view text : absl::StrSplit(found->second, ' ')) {
+    const std::pair<absl::string_view, absl::string_view> numbers = absl::StrSplit(text, ':');
+    NumberOfTerm one;
+    if (absl::SimpleAtoi(numbers.first, &one.term.value) && absl::SimpleAtoi(numbers.second, &one.number))
+      all.push_back(one);
+  }
+  return all;
+}
+
+api::SettingRequest WithNumberOfTerm(const SettingMap& settings, const std::string& name, NumberOfTerm newest) {
+  std::vector<NumberOfTerm> all = NumbersOfTerms(settings, name);
+  all.push_back(newest);
+  api::SettingRequest record{.name = name};
+  for (size_t i = all.size() - std::min(all.size(), kTermsKept); i < all.size(); ++i) {
+    absl::StrAppend(&record.value, record.value.empty() ? "" : " ", all[i].term.value, ":", all[i].number);
+  }
+  return record;
+}
+
 }  // namespace
 
 bool IsHealingRecord(std::string_view name) {
   return name == kQuotaRecord || name == kAutomaticAlarmRecord || name == kTermsRecord || name == kRaisedRecord ||
-         IsMemberRecord(name) || name.starts_with(kSpareRecords);
+         name == kFingerprintsRecord || IsMemberRecord(name) || name.starts_with(kSpareRecords);
 }
 
 bool MayChangeRecord(const api::SettingRequest& change) {
@@ -76,25 +105,25 @@ int64_t NumberIn(const SettingMap& settings, const std::string& name) {
 
 std::vector<raft::TermRun> TermsIn(const SettingMap& settings) {
   std::vector<raft::TermRun> runs;
-  const auto found = settings.find(kTermsRecord);
-  if (found == settings.end()) return runs;
-  for (const absl::string_view text : absl::StrSplit(found->second, ' ')) {
-    const std::pair<absl::string_view, absl::string_view> numbers = absl::StrSplit(text, ':');
-    raft::TermRun run;
-    if (absl::SimpleAtoi(numbers.first, &run.term.value) && absl::SimpleAtoi(numbers.second, &run.first.value))
-      runs.push_back(run);
-  }
+  for (const auto& [term, first] : NumbersOfTerms(settings, kTermsRecord)) runs.push_back({{first}, term});
   return runs;
 }
 
 api::SettingRequest WithTerm(const SettingMap& settings, raft::TermRun newest) {
-  std::vector<raft::TermRun> runs = TermsIn(settings);
-  runs.push_back(newest);
-  api::SettingRequest record{.name = kTermsRecord};
-  for (size_t i = runs.size() - std::min(runs.size(), kTermsKept); i < runs.size(); ++i) {
-    absl::StrAppend(&record.value, record.value.empty() ? "" : " ", runs[i].term.value, ":", runs[i].first.value);
-  }
-  return record;
+  return WithNumberOfTerm(settings, kTermsRecord, {newest.term, newest.first.value});
+}
+
+std::vector<TermFingerprint> FingerprintsIn(const SettingMap& settings) {
+  std::vector<TermFingerprint> fingerprints;
+  for (const auto& [term, crc] : NumbersOfTerms(settings, kFingerprintsRecord))
+    fingerprints.push_back({term, static_cast<uint32_t>(crc)});
+  return fingerprints;
+}
+
+api::SettingRequest WithFingerprint(const SettingMap& settings, const raft::Entry& first_command) {
+  const std::vector<TermFingerprint> earlier = FingerprintsIn(settings);
+  const uint32_t crc = ExtendCrc32c(earlier.empty() ? 0 : earlier.back().crc, first_command.data);
+  return WithNumberOfTerm(settings, kFingerprintsRecord, {first_command.term, crc});
 }
 
 std::vector<api::IncidentRequest> IncidentsIn(const SettingMap& settings) {

@@ -5,6 +5,7 @@
 //   quota             BYTES                          for members without --quota-backend-bytes; the leader sets it
 //   automatic-alarm   on                             no client has raised one of the active NOSPACE alarms
 //   terms             TERM:INDEX (" " TERM:INDEX)*   the first applied entry of each of the last 512 terms
+//   fingerprints      TERM:CRC (" " TERM:CRC)*       of the last 512 terms that have a command; from command format 15 on
 //   revisions-raised  TERM                           in which revisions were last skipped because of a loss
 //   incident/ID       ("loss" | "difference") " " UNIX-SECONDS " " NAME
 //   retired/ID        INDEX " " KEY " " NAME         the entry that retired the member, and its key in hexadecimal
@@ -31,6 +32,7 @@ using SettingMap = std::map<std::string, std::string>;
 inline constexpr char kQuotaRecord[] = "quota";
 inline constexpr char kAutomaticAlarmRecord[] = "automatic-alarm";
 inline constexpr char kTermsRecord[] = "terms";
+inline constexpr char kFingerprintsRecord[] = "fingerprints";
 inline constexpr char kRaisedRecord[] = "revisions-raised";
 // A named write that was born before this log index has no effect (server/replica/named_writes.h). It only rises.
 inline constexpr char kWriteFenceRecord[] = "write-fence";
@@ -50,6 +52,16 @@ int64_t NumberIn(const SettingMap& settings, const std::string& name);
 
 std::vector<raft::TermRun> TermsIn(const SettingMap& settings);  // ascending
 api::SettingRequest WithTerm(const SettingMap& settings, raft::TermRun newest);
+
+// Disks that go back in time forget their votes, and can elect a second leader of a term. The first command of the term tells the
+// two histories apart, because each process numbers its commands from a random start. No write of the term precedes it.
+struct TermFingerprint {
+  raft::Term term;
+  uint32_t crc = 0;  // CRC-32C of the first commands of all terms up to this one
+  bool operator==(const TermFingerprint&) const = default;
+};
+std::vector<TermFingerprint> FingerprintsIn(const SettingMap& settings);  // ascending
+api::SettingRequest WithFingerprint(const SettingMap& settings, const raft::Entry& first_command);
 
 std::vector<api::IncidentRequest> IncidentsIn(const SettingMap& settings);  // oldest first; without term and revisions
 api::SettingRequest RecordOf(const api::IncidentRequest& incident);

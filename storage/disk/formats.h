@@ -35,6 +35,7 @@ inline constexpr uint8_t kRowFormat = 1;                 // storage/engine/keys.
 // 12: the names of forwarded writes, and their fence.
 // 13: reports with a member's progress; the checkpoints of leases.
 // 14: the witness: its setting, configurations with a pact, and its notes and reports.
+// 15: the fingerprints of terms, in the store and in reports.
 inline constexpr uint8_t kRepairsFormat = 3;
 inline constexpr uint8_t kAuthFormat = 4;
 inline constexpr uint8_t kSparesFormat = 5;
@@ -51,7 +52,8 @@ inline constexpr uint8_t kNamedWritesFormat = 12;
 inline constexpr uint8_t kProgressFormat = 13;
 inline constexpr uint8_t kLeaseCheckpointsFormat = 13;
 inline constexpr uint8_t kWitnessFormat = 14;
-inline constexpr uint8_t kCommandFormatNewest = 14;
+inline constexpr uint8_t kFingerprintsFormat = 15;
+inline constexpr uint8_t kCommandFormatNewest = 15;
 
 inline constexpr std::string_view kBackupFormat = "format 1\n";  // storage/backup/backup_folder.h
 

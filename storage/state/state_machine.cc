@@ -136,6 +136,7 @@ class Machine final : public StateMachine {
   bool HasAutomaticAlarm() const { return cluster_->settings().contains(kAutomaticAlarmRecord); }
   void SkipRevisions(int64_t count, ApplyOutcome& outcome);
   void RecordTerm(const raft::Entry& entry, ApplyOutcome& outcome);
+  void RecordFingerprint(const raft::Entry& entry, ApplyOutcome& outcome);
   void AdoptSettings();
   // A recovery or a forced cluster may have lost the removal of a lease's checkpoint. Both remove members.
   uint64_t CheckpointEra() const { return cluster_->removed_members().size(); }
@@ -157,7 +158,8 @@ class Machine final : public StateMachine {
   MovingStore move_;
   int64_t quota_bytes_ = 0;
   uint64_t write_fence_ = 0;
-  raft::Term term_;  // of the entry that is being applied
+  raft::Term fingerprinted_term_;  // the newest one
+  raft::Term term_;                // of the entry that is being applied
   std::shared_ptr<SharedState> shared_;
   Published<const View> view_;
 };
@@ -191,6 +193,7 @@ void Machine::ApplyEntry(const raft::Entry& entry, ApplyOutcome& outcome) {
                                .count = expiry == nullptr ? 1 : expiry->ids.size(),
                                .name = command.caller.name.id,
                                .index = entry.index.value});
+    if (format_.number >= kFingerprintsFormat && entry.term != fingerprinted_term_) RecordFingerprint(entry, outcome);
   }
   if (format_.number >= kRepairsFormat && (format < kRepairsFormat || entry.term != applied_term()))
     RecordTerm(entry, outcome);
@@ -221,6 +224,12 @@ Machine::Result Machine::RaiseWriteFence(const std::string& value, ApplyOutcome&
 
 void Machine::RecordTerm(const raft::Entry& entry, ApplyOutcome& outcome) {
   cluster_->Set(WithTerm(cluster_->settings(), {.first = entry.index, .term = entry.term}));
+  outcome.members_changed = true;
+}
+
+void Machine::RecordFingerprint(const raft::Entry& entry, ApplyOutcome& outcome) {
+  cluster_->Set(WithFingerprint(cluster_->settings(), entry));
+  fingerprinted_term_ = entry.term;
   outcome.members_changed = true;
 }
 
@@ -536,6 +545,8 @@ void Machine::Load(std::shared_ptr<Engine> engine) {
   archive_ = LoadArchive(*engine);
   move_.Load(*engine);
   AdoptSettings();
+  const std::vector<TermFingerprint> fingerprints = FingerprintsIn(cluster_->settings());
+  fingerprinted_term_ = fingerprints.empty() ? raft::Term() : fingerprints.back().term;
   const absl::Status readable = CheckReadable(format_, options_.command_format_max);
   CHECK(readable.ok()) << readable.message();
   shared_ = std::make_shared<SharedState>();

@@ -69,6 +69,16 @@ TEST(MessageCodecTest, ChangedBytesNeverCrash) {
   }
 }
 
+void ExpectRoundTrip(const PeerNote& note) {
+  std::string bytes;
+  AppendNote(bytes, note);
+  const absl::StatusOr<PeerNote> back = DecodeNote(bytes);
+  ASSERT_TRUE(back.ok()) << back.status();
+  EXPECT_EQ(*back, note);
+  for (size_t size = 0; size < bytes.size(); ++size) EXPECT_FALSE(DecodeNote(bytes.substr(0, size)).ok()) << size;
+  EXPECT_FALSE(DecodeNote(bytes + 'x').ok());
+}
+
 TEST(NoteCodecTest, NotesRoundTripAndAnythingElseIsRefused) {
   const PeerNote notes[] = {
       ForwardedWrites{},
@@ -121,18 +131,22 @@ TEST(NoteCodecTest, NotesRoundTripAndAnythingElseIsRefused) {
       HashQuestion{.number = 300, .revision = INT64_MAX, .compacted = 7},
       HashAnswer{.number = 300, .hash = UINT32_MAX, .compacted = 7, .revision = INT64_MAX},
       HashAnswer{.outcome = HashAnswer::Outcome::kFailed}};
-  for (const PeerNote& note : notes) {
-    std::string bytes;
-    AppendNote(bytes, note);
-    const absl::StatusOr<PeerNote> back = DecodeNote(bytes);
-    ASSERT_TRUE(back.ok()) << back.status();
-    EXPECT_EQ(*back, note);
-    for (size_t size = 0; size < bytes.size(); ++size) EXPECT_FALSE(DecodeNote(bytes.substr(0, size)).ok()) << size;
-    EXPECT_FALSE(DecodeNote(bytes + 'x').ok());
-  }
+  for (const PeerNote& note : notes) ExpectRoundTrip(note);
   std::string refused;
   AppendNote(refused, notes[2]);
   EXPECT_EQ(refused, "\x02\xac\x02\x0e\x02no");
+}
+
+TEST(NoteCodecTest, AReportHasAFingerprintAWitnessOrBoth) {
+  ReportDetails details{.offer = ReportOffer(), .progress = ReportProgress()};
+  details.fingerprint = {{300}, UINT32_MAX};
+  ExpectRoundTrip(MemberReport{.details = details});
+  details.receiver_differs = true;
+  details.witness = ReportWitness{.id = 7, .problem = "bad"};
+  ExpectRoundTrip(MemberReport{.details = details});
+  details.fingerprint.reset();
+  details.receiver_differs = false;
+  ExpectRoundTrip(MemberReport{.details = details});
 }
 
 TEST(NoteCodecTest, ChangedBytesNeverCrash) {

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "raft/configuration.h"
+#include "storage/disk/crc32c.h"
 #include "storage/disk/formats.h"
 #include "storage/engine/memory_engine.h"
 #include "storage/state/command.h"
@@ -87,6 +88,19 @@ TEST_F(ClusterViewTest, SettingsAndRecordsHaveTypes) {
   EXPECT_EQ(view.voter_changes.size(), 1u);
   EXPECT_THAT(view.alarms, ::testing::ElementsAre(api::AlarmMember{1, api::AlarmType::kNoSpace}));
   EXPECT_TRUE(view.has_automatic_alarm);
+}
+
+TEST_F(ClusterViewTest, TheFirstCommandOfEachTermExtendsTheFingerprint) {
+  const storage::TermFingerprint first = Read().fingerprints.at(0);
+  for (const uint64_t term : {3U, 4U}) {
+    term_ = {term};
+    ApplyEntry(raft::EntryType::kNormal, "");
+  }
+  const std::string command = storage::EncodeCommand({.body = api::PutRequest{.key = "a"}});
+  ApplyEntry(raft::EntryType::kNormal, command);
+  Apply(api::PutRequest{.key = "b"});
+  EXPECT_THAT(Read().fingerprints,
+              ::testing::ElementsAre(first, storage::TermFingerprint{{4}, storage::ExtendCrc32c(first.crc, command)}));
 }
 
 TEST_F(ClusterViewTest, ASpareKeepsItsKeyAndARetiredNodeDoesNot) {

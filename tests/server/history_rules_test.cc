@@ -25,6 +25,18 @@ TEST(HistoryRules, AnEntryConflictsIfItsIndexHasAnotherTerm) {
   EXPECT_FALSE(Conflicts({}, {30}, {{3}, {5}}));
 }
 
+TEST(HistoryRules, AFingerprintConflictsIfTheStoreHasPassedItsTermWithoutIt) {
+  const std::vector<storage::TermFingerprint> own = {{{2}, 20}, {{5}, 50}};
+  EXPECT_FALSE(Conflicts(own, {{2}, 20}));
+  EXPECT_FALSE(Conflicts(own, {{5}, 50}));
+  EXPECT_TRUE(Conflicts(own, {{2}, 21}));
+  EXPECT_TRUE(Conflicts(own, {{5}, 20}));
+  EXPECT_TRUE(Conflicts(own, {{3}, 30})) << "the term has no command here";
+  EXPECT_FALSE(Conflicts(own, {{6}, 60})) << "ahead of this store";
+  EXPECT_FALSE(Conflicts(own, {{1}, 10})) << "before the records";
+  EXPECT_FALSE(Conflicts({}, {{2}, 20}));
+}
+
 TEST(HistoryRules, NoEntryOfTheSameHistoryConflicts) {
   std::mt19937_64 random(1);
   for (int round = 0; round < 300; ++round) {
