@@ -111,6 +111,9 @@ Ending OnUnrecorded(const LifeFacts& facts, Ending ending, const absl::Status& e
   // A start with this record asks the cluster for the role.
   ending.message = role != nullptr ? ForRepair(facts, DamageRecord::Kind::kReplaced, "this node has become a spare")
                                    : std::monostate();
+  // The next process meets the same event, and only a supervisor pauses before it starts one.
+  if (ending.kind == Ending::Kind::kRestart && std::holds_alternative<std::monostate>(ending.message))
+    return {Ending::Kind::kFail, ending.reason + ". It cannot record that for its next start: " + why};
   return ending;
 }
 

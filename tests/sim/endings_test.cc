@@ -175,6 +175,27 @@ TEST_F(Endings, WithHealingOffNoneLeavesARecordOfDamage) {
     EXPECT_TRUE(arrow.find("--> copy") == std::string::npos) << arrow;
 }
 
+// The next process would meet the same event, and restart without a pause.
+TEST_F(Endings, OnAFullDiskNoneRestartsWithoutItsRecord) {
+  Installation& member = *site_.followers()[0];
+  const server::LastKnowledge last{member.Look().member_file.value().value()};
+  const server::LifeFacts facts{.node_id = member.id(), .self_help = server::SelfHelp::kRepairs};
+  int failures = 0;
+  for (const Case& one : EventsOfMember(member.id())) {
+    const Ending wanted = server::OnEvent(facts, one.event);
+    if (wanted.kind != Ending::Kind::kRestart || std::holds_alternative<std::monostate>(wanted.message)) continue;
+    const std::shared_ptr<Disks> disks = member.disks().AfterKill();
+    disks->Fill(Disks::Which::kData, 0);
+    server::Lifetime lifetime(member.process()->settings(), *disks, [](const Ending&) {});
+    lifetime.SetRole({member.id(), false, [&last] { return server::LastKnowledge(last); }});
+    const Ending ending = lifetime.Report(one.event);
+    EXPECT_NE(ending.kind, Ending::Kind::kRestart) << wanted.reason;
+    EXPECT_THAT(ending.reason, ::testing::HasSubstr("no space left"));
+    failures += ending.kind == Ending::Kind::kFail ? 1 : 0;
+  }
+  EXPECT_GT(failures, 0);
+}
+
 TEST_F(Endings, TheTestSeesARepeatedOrder) {
   planted_.node.restart_repeats_orders = true;
   Installation& member = *site_.followers()[0];
