@@ -405,6 +405,12 @@ std::vector<std::string> WarningTexts(const ClusterStatus& status) {
                       " has damaged data, which is not repaired while healing is off: run regent set healing=on");
     }
   }
+  const auto is_sound = [](const MemberStatus& member) { return IsAble(member) && member.problem.empty(); };
+  if (std::ranges::any_of(status.members, HasDamage) && std::ranges::none_of(status.members, is_sound)) {
+    texts.emplace_back(
+        "No member is both undamaged and in sync, so no repair can begin. Start or reconnect any missing member. If "
+        "that does not help, restore the archive or a backup");
+  }
   if (const std::string why = WhyBackupsEnded(status); !why.empty()) {
     texts.push_back("Backups have ended: " + why +
                     ". Give --backup-dir to all nodes, or run regent set expect-backups=off");

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "server/control/describe.h"
 #include "server/move/source_wire.h"
 #include "tests/sim/client_call.h"
 #include "tests/sim/site.h"
@@ -108,6 +109,41 @@ TEST_F(FoundFaults, ADamagedLeaderLetsAnotherMemberSendTheSnapshot) {
   site_.RunFor(seconds(15));
   AddThrough(*site_.followers()[1]);
   EXPECT_EQ(FindLastingFlaw(), "");
+}
+
+TEST_F(FoundFaults, TheStatusSaysThatNoSoundCopyIsLeft) {
+  Build(0);
+  Installation &leader = site_.leader(), &behind = *site_.followers()[0], &other = *site_.followers()[1];
+  const auto advises_restore = ::testing::Contains(::testing::HasSubstr("restore the archive or a backup"));
+  behind.SwitchOff();
+  other.DamageStore(StoreDamage::kRotten);
+  site_.RunFor(seconds(120));
+  EXPECT_THAT(server::WarningTexts(site_.StatusOf(leader).value()), ::testing::Not(advises_restore));
+  EXPECT_FALSE(site_.LacksSoundCopy());
+  leader.DamageStore(StoreDamage::kRotten);
+  behind.SwitchOn();
+  site_.RunFor(seconds(60));
+  EXPECT_TRUE(site_.LacksSoundCopy());
+  for (Installation* machine : site_.InOrder())
+    EXPECT_THAT(server::WarningTexts(site_.StatusOf(*machine).value()), advises_restore);
+}
+
+TEST_F(FoundFaults, ASpareOnAnImageWithAnEarlierIdStillReplacesAMember) {
+  Build(1);
+  Installation &spare = *site_.spares()[0], &voter = *site_.followers()[0];
+  const uint64_t earlier = spare.id();
+  const Images images = {{&spare, spare.disks().OnlySynced()}};
+  for (const char* command : {"/set?standbys=1", "/set?standbys=0"}) {
+    ASSERT_TRUE(site_.Command(site_.leader(), command).has_value());
+    site_.RunFor(seconds(90));
+  }
+  ASSERT_TRUE(spare.is_spare() && spare.id() != earlier);
+  RollBack(images);
+  EXPECT_EQ(FindLastingFlaw(), "");
+  site_.Discard(voter);
+  site_.RunFor(seconds(30));
+  EXPECT_EQ(FindLastingFlaw(), "");
+  EXPECT_FALSE(spare.is_spare());
 }
 
 TEST_F(FoundFaults, ALateCopyDoesNotMakeItsSenderTheLeader) {

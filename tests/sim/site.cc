@@ -9,6 +9,16 @@
 #include "server/control/describe.h"
 
 namespace regent::sim {
+namespace {
+
+// Members know a spare by its key. On an old image, it remembers an earlier ID.
+uint64_t ListedId(const Installation& machine, const Site::Machines& all) {
+  const auto member = std::ranges::find_if(all, [](const Installation* one) { return one->node() != nullptr; });
+  if (!machine.is_spare() || machine.plug().port == nullptr || member == all.end()) return machine.id();
+  return (*member)->node()->directory().view()->OwnerOf(machine.plug().port->key());
+}
+
+}  // namespace
 
 using std::chrono::milliseconds;
 using std::chrono::seconds;
@@ -161,12 +171,28 @@ std::string Site::FindFlaw() {
   return status.has_value() ? NoteRoles(*status) : "no member runs";
 }
 
+bool Site::LacksSoundCopy() {
+  raft::Index sound_end;
+  std::vector<const storage::LogStore*> rotten;
+  for (Installation* machine : all_) {
+    if (machine->node() == nullptr) continue;
+    const storage::LogStore& log = *machine->process()->storage()->log;
+    if (machine->HasRottenStore()) {
+      rotten.push_back(&log);
+    } else {
+      sound_end = std::max(sound_end, log.last_index());
+    }
+  }
+  const auto has_gap = [sound_end](const storage::LogStore* log) { return log->base_index() > sound_end; };
+  return !rotten.empty() && std::ranges::all_of(rotten, has_gap);
+}
+
 std::string Site::NoteRoles(const server::ClusterStatus& status) {
   Installation* leader = nullptr;
   Machines followers, standbys, spares;
   for (Installation* machine : all_) {
     const std::vector<server::MemberStatus>& nodes = machine->is_spare() ? status.spares : status.members;
-    const auto node = std::ranges::find(nodes, machine->id(), &server::MemberStatus::id);
+    const auto node = std::ranges::find(nodes, ListedId(*machine, all_), &server::MemberStatus::id);
     if (node == nodes.end()) return machine->name() + " is not listed in its role";
     if (node->lost || node->outdated || node->state != server::MemberState::kReady || !node->problem.empty())
       return machine->name() + " is not sound. " + node->problem;

@@ -71,6 +71,8 @@ class Site {
   void ExpectHistories() { has_one_history_ = false; }
   // Whether two processes were seen to lead the same term, as disks that forget their votes allow.
   bool had_two_leaders() const { return had_two_leaders_; }
+  // Whether each member with a sound store is so far behind that it needs a snapshot of a rotten one.
+  bool LacksSoundCopy();
   // Checks that each acknowledged write is on some disk.
   void CheckCopies();
   // Runs a fault that destroys data of this machine.

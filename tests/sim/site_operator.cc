@@ -2,13 +2,11 @@
 
 #include <algorithm>
 #include <functional>
-#include <map>
 
 #include "absl/strings/str_cat.h"
 #include "api/contract/hexadecimal.h"
 #include "glog/logging.h"
 #include "server/control/describe.h"
-#include "tests/sim/histories.h"
 
 namespace regent::sim {
 namespace {
@@ -166,7 +164,8 @@ std::string SiteOperator::EndMaintenance() {
   }
   if (!witness_place_.empty() && !status->witness.has_value()) commands.emplace_back("/witness/start?timeout=1s");
   for (const std::string& command : commands) site_.Command(*serving, command, seconds(8), witness_place_);
-  if (site_.all().size() < (server::Voters(*status).size() > 2 ? 3 : machines_min())) AddMachine();
+  const size_t voters = server::Voters(*status).size();  // a failure does not lower their number
+  if (site_.all().size() < (voters > 2 ? (voters + 3) / 2 : machines_min())) AddMachine();
   return commands.empty() ? "" : "the operator needs " + commands[0];
 }
 
@@ -228,35 +227,13 @@ void SiteOperator::Mend() {
   const std::string token = site_.IssueToken(*serving);
   for (Installation* machine : outside) token.empty() ? machine->Enable() : JoinAgain(*machine, token);
   site_.Command(*serving, "/confirm");
-  Disarm(*serving, *wanted, api::AlarmType::kNoSpace);
+  DisarmNoSpace(*serving, *wanted);
 }
 
-// The alarm has stopped all writes, so the members are at the same entry.
-bool SiteOperator::MendDifference() {
-  Installation* const serving = FindServing();
-  const std::optional<server::ClusterStatus> status = serving == nullptr ? std::nullopt : site_.StatusOf(*serving);
-  if (!status.has_value() || status->failure_tolerance < 1 ||
-      std::ranges::count(status->alarms, api::AlarmType::kCorrupt, &api::AlarmMember::alarm) == 0)
-    return false;
-  std::map<Histories::Keys, Site::Machines> groups;
-  for (Installation* machine : site_.InOrder()) {
-    if (!IsOnSideOf(*machine, *status) || machine->node() == nullptr) continue;
-    groups[Histories::KeysOf(*machine->process()->storage()->state_machine->view())].push_back(machine);
-  }
-  if (groups.size() < 2) {
-    Disarm(*serving, *status, api::AlarmType::kCorrupt);
-    return true;
-  }
-  const auto smallest = std::ranges::min_element(groups, {}, [](const auto& group) { return group.second.size(); });
-  smallest->second.front()->Disable();
-  site_.RunFor(seconds(15));
-  Mend();
-  return true;
-}
-
-void SiteOperator::Disarm(Installation& serving, const server::ClusterStatus& status, api::AlarmType type) {
+// The alarm CORRUPT stays, and fails the run: members must never have different data.
+void SiteOperator::DisarmNoSpace(Installation& serving, const server::ClusterStatus& status) {
   for (const api::AlarmMember& alarm : status.alarms) {
-    if (alarm.alarm != type || serving.node() == nullptr) continue;
+    if (alarm.alarm != api::AlarmType::kNoSpace || serving.node() == nullptr) continue;
     serving.node()->Propose(
         api::AlarmRequest{.action = api::AlarmAction::kDeactivate, .member_id = alarm.member_id, .alarm = alarm.alarm},
         site_.now() + seconds(5), [](const absl::StatusOr<api::WriteResult>&) {});

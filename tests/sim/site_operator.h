@@ -39,8 +39,6 @@ class SiteOperator {
   std::string EndMaintenance();
   // One attempt at what needs a person: continues or restores the cluster, and lets all nodes outside it join again.
   void Mend();
-  // One attempt at the alarm CORRUPT: replaces a member whose keys differ from most, or else disarms it. False: there is none.
-  bool MendDifference();
   void RemoveLostNodes(Installation& serving);
   int64_t restores() const { return restores_; }
   // Whether any order has been given since the last call.
@@ -56,7 +54,7 @@ class SiteOperator {
   void Revive();
   bool Order(Installation& machine);
   bool IsOnSideOf(Installation& machine, const server::ClusterStatus& wanted);
-  void Disarm(Installation& serving, const server::ClusterStatus& status, api::AlarmType type);
+  void DisarmNoSpace(Installation& serving, const server::ClusterStatus& status);
 
   Site& site_;
   std::optional<storage::MemoryDisk> backup_;

@@ -119,12 +119,8 @@ class BadDays {
     return site_.Await(find, patience);
   }
 
-  // The only cause of different data that docs/limits.md admits. After any other, the alarm stays and fails the run.
-  bool MayDiffer() const { return had_old_images_ && site_.had_two_leaders(); }
-
   void Settle() {
     const Harm& harm = faults_.harm();
-    had_old_images_ |= harm.old_images > 0;
     bool has_orders = person_.TakeOrders() || harm.undoes_order;
     const bool may_need_person = has_orders || harm.MayNeedPerson();
     if (is_pair_) witness_->Mend();
@@ -132,13 +128,13 @@ class BadDays {
     LOG(INFO) << "== the faults end";
     faults_.End(/*keep_handicap=*/false);
     std::string flaw = AwaitWhole(may_need_person ? seconds(50) : Patience());
-    if (!flaw.empty() && !may_need_person && !HasStrandedNode()) return Broken("without a person, " + flaw);
+    if (!flaw.empty() && !may_need_person && CanHeal()) return Broken("without a person, " + flaw);
     ++(flaw.empty() ? counters_.healed : counters_.mended);
     if (!flaw.empty() || has_orders || harm.MayLoseWrites()) faults_.NoteBreak();
     if (!flaw.empty()) CheckSides(has_orders);
     for (int i = 0; i < kMendsMax && !flaw.empty() && !broken(); ++i) {
       LOG(INFO) << "== a person is needed: " << flaw;
-      if (!MayDiffer() || !person_.MendDifference()) person_.Mend();
+      person_.Mend();
       flaw = AwaitWhole(seconds(50));
     }
     if (!flaw.empty()) return Broken("although the operator follows the manual, " + flaw);
@@ -177,9 +173,12 @@ class BadDays {
       return status.has_value() && status->failure_tolerance > 0 ? "" : "the cluster is not highly available";
     };
     const std::string flaw = site_.Await(find, Patience());
-    if (!flaw.empty() && !HasStrandedNode())
+    if (!flaw.empty() && CanHeal())
       Broken(absl::StrCat("while ", faults_.harm().handicapped->name(), " is handicapped, ", flaw));
   }
+
+  // The cases of "What heals by itself" in docs/self-healing.md that the faults alone do not tell.
+  bool CanHeal() { return !HasStrandedNode() && !site_.LacksSoundCopy(); }
 
   // The running machines that have the address of a node in this one's member file.
   Site::Machines KnownTo(Installation& machine, bool with_spares) {
@@ -207,7 +206,8 @@ class BadDays {
                std::ranges::count(other->node()->directory().view()->members, machine->id(), &api::Member::id) > 0;
       };
       const auto is_known = [machine](Installation* other) {
-        return other != machine && other->node() != nullptr && KnowsKey(*machine, *other);
+        return other != machine && other->node() != nullptr && !other->plug().accepts_no_connections &&
+               KnowsKey(*machine, *other);
       };
       if (machine->node() != nullptr && std::ranges::none_of(site_.all(), is_known)) return true;
       return std::ranges::none_of(site_.all(), lists_it) &&
@@ -278,7 +278,6 @@ class BadDays {
   const uint64_t seed_;
   SiteCounters counters_;
   bool is_built_ = false;
-  bool had_old_images_ = false;
   Site site_;
   std::unique_ptr<SiteArchive> archive_;
   std::unique_ptr<SiteWitness> witness_;
