@@ -21,6 +21,8 @@ constexpr Duration kBreakCounts = std::chrono::seconds(8);
 // A link between followers carries nothing large until the leader fails, which is too late to notice that it cannot.
 constexpr size_t kPaddingBytes = 1500;
 constexpr Duration kPaddingInterval = std::chrono::seconds(3);
+// A dead machine stays a member where nobody removes it, and must not hold the others' memory forever.
+constexpr Duration kRebootMax = std::chrono::minutes(10);
 
 bool HasProgress(const MemberReport& report) {
   return report.details.has_value() && report.details->progress.has_value();
@@ -212,7 +214,9 @@ std::map<raft::NodeId, Hearing> MemberReports::Hearings() const {
 
 raft::Index MemberReports::ShortestLog() const {
   raft::Index shortest = newest_committed_;
-  for (const auto& [id, peer] : peers_) shortest = std::min(shortest, peer.report.last_index);
+  for (const auto& [id, peer] : peers_) {
+    if (peer.judgement.silence < kRebootMax) shortest = std::min(shortest, peer.report.last_index);
+  }
   return shortest;
 }
 

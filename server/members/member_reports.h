@@ -87,7 +87,7 @@ class MemberReports {
   // All members except those that are silent and lost. So a member that restarts is one of them for 7 E.
   std::vector<raft::NodeId> Running() const;
   std::map<raft::NodeId, Hearing> Hearings() const;  // for FindBrokenLinks
-  raft::Index ShortestLog() const;                   // by the last report of each member, however old
+  raft::Index ShortestLog() const;                   // of the members that were heard within ten minutes
   uint64_t LeasesMax() const;                        // for which all members have memory, as far as they have said
   // The leader has been the same for 3 E, so the judgements of all members are complete.
   bool settled() const { return settled_; }

@@ -82,6 +82,18 @@ TEST_F(MemberReportsTest, AMemberIsAbleReadyAndThenSilentAndLost) {
   EXPECT_TRUE(Other().lost);
 }
 
+TEST_F(MemberReportsTest, EntriesStayInMemoryForARebootButNotForADeadMachine) {
+  configuration_.voters = {kObserver, kOther};
+  Pass(seconds(2));
+  own_.report.last_index = own_.report.applied = own_.committed.index = {500};
+  Pass(std::chrono::minutes(9), false);
+  EXPECT_EQ(reports_->ShortestLog().value, 100U);
+  Pass(std::chrono::minutes(2), false);
+  EXPECT_EQ(reports_->ShortestLog().value, 500U);
+  Pass(seconds(2));
+  EXPECT_EQ(reports_->ShortestLog().value, 100U);
+}
+
 TEST_F(MemberReportsTest, EveryMemberThatCanReadAReportGetsOnePerSecond) {
   Pass(seconds(10));
   EXPECT_GE(transport_.told.size(), 10u);
