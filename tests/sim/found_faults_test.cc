@@ -11,80 +11,12 @@
 #include "server/control/describe.h"
 #include "server/move/source_wire.h"
 #include "tests/sim/client_call.h"
-#include "tests/sim/site.h"
+#include "tests/sim/found_faults.h"
 
 namespace regent::sim {
 namespace {
 
 using std::chrono::seconds;
-using Images = std::vector<std::pair<Installation*, std::shared_ptr<Disks>>>;
-
-class FoundFaults : public ::testing::Test {
- protected:
-  // Three voters, whose log no longer begins with its first entry.
-  void Build(int spares) {
-    site_.prepare = [](Installation& machine) { machine.flags()["scrub-interval"] = "10s"; };
-    Installation& first = site_.Init();
-    ASSERT_TRUE(site_.Command(first, "/set?standbys=0").has_value());
-    const std::string token = site_.IssueToken(first);
-    for (int i = 0; i < 2 + spares; ++i) {
-      site_.Join(site_.Add(), token);
-      site_.RunFor(seconds(1));
-    }
-    site_.RunFor(seconds(60));
-    ASSERT_EQ(FindLastingFlaw(), "");
-  }
-
-  std::string FindLastingFlaw() {
-    return site_.Await([this] { return site_.FindFlaw(); }, seconds(120));
-  }
-  void AddThrough(Installation& member) { site_.Join(site_.Add(), site_.IssueToken(member)); }
-  Images TakeImagesOfMembers() {
-    Images images;
-    for (Installation* machine : site_.InOrder()) {
-      if (!machine->is_spare()) images.emplace_back(machine, machine->disks().OnlySynced());
-    }
-    return images;
-  }
-  void RollBack(const Images& images) {
-    for (const auto& one : images) site_.Destroy(*one.first, [&one] { one.first->RollBack(*one.second); });
-    for (const auto& [machine, image] : images) machine->SwitchOn();
-  }
-  // Spares take the votes of all three members. Returns the images of two.
-  Images ReplaceAllVoters() {
-    Build(3);
-    Images images = TakeImagesOfMembers();
-    for (const auto& [machine, image] : images) {
-      site_.Withdraw(*machine);
-      site_.RunFor(seconds(40));
-    }
-    images.pop_back();
-    return images;
-  }
-  void Return(const Images& images) {
-    for (const auto& [machine, image] : images) site_.Return(*machine);
-    RollBack(images);
-  }
-  void ExpectToStayOut(const Images& images) {
-    site_.RunFor(seconds(90));
-    for (const auto& [machine, image] : images) {
-      const server::ClusterStatus status = site_.StatusOf(*machine).value_or(server::ClusterStatus());
-      EXPECT_EQ(status.leader, 0U);
-      EXPECT_THAT(status.other_histories, ::testing::Contains(::testing::Field(&server::OtherHistory::kind,
-                                                                               server::OtherHistory::Kind::kLater)));
-    }
-  }
-  void RestartLeader() {
-    for (Installation* machine : site_.InOrder()) {
-      if (site_.StatusOf(*machine).value_or(server::ClusterStatus{.leader = 1}).leader == machine->id())
-        machine->Kill();
-    }
-    site_.RunFor(seconds(6));
-  }
-
-  const Mutants none_{};
-  Site site_{1, none_};
-};
 
 TEST_F(FoundFaults, AScrubDoesNotRestartANodeWhoseRepairHasToWait) {
   Build(0);
@@ -356,98 +288,6 @@ TEST_F(FoundFaults, OldImagesThatHaveRunApartStayOutAfterARestart) {
   site_.RunFor(seconds(10));
   for (const auto& [machine, image] : images) machine->SwitchOn();
   ExpectToStayOut(images);
-}
-
-// The images are taken while all machines are off, so both histories begin the same term at the same index.
-class RepeatedTerm : public FoundFaults {
- protected:
-  void RunFirstHistory(Duration duration) {
-    site_.ExpectHistories();
-    Build(0);
-    for (Installation* machine : site_.all()) machine->SwitchOff();
-    images_ = TakeImagesOfMembers();
-    present_ = images_.back().first;
-    images_.pop_back();
-    for (Installation* machine : site_.all()) machine->SwitchOn();
-    site_.RunFor(duration);
-  }
-  void RunSecondHistory(Duration duration) {
-    present_->SwitchOff();
-    RollBack(images_);
-    site_.RunFor(duration);
-    EXPECT_TRUE(site_.had_two_leaders());
-  }
-  Installation& AwaitLeaderAfter(uint64_t term) {
-    for (int i = 0; i < 1000; ++i) {
-      site_.RunFor(std::chrono::milliseconds(10));
-      for (Installation* machine : site_.all()) {
-        if (machine->node() != nullptr && machine->node()->led_term() > term) return *machine;
-      }
-    }
-    ADD_FAILURE() << "no leader";
-    return *present_;
-  }
-  void ReturnAndExpectLosses(size_t count) {
-    present_->SwitchOn();
-    EXPECT_EQ(FindLastingFlaw(), "");
-    site_.CheckCopies();
-    EXPECT_EQ(site_.verdict().what(), "");
-    const server::ClusterStatus status = site_.StatusOf(site_.leader()).value_or(server::ClusterStatus());
-    EXPECT_EQ(status.incidents.size(), count);
-    for (const api::IncidentRequest& incident : status.incidents)
-      EXPECT_EQ(incident.kind, api::IncidentRequest::Kind::kLoss);
-  }
-
- private:
-  Images images_;
-  Installation* present_ = nullptr;
-};
-
-TEST_F(RepeatedTerm, AVoterWithAShorterLogKeepsItsWrites) {
-  RunFirstHistory(seconds(20));
-  RunSecondHistory(seconds(120));
-  ReturnAndExpectLosses(1);
-}
-
-TEST_F(RepeatedTerm, AVoterWithALongerLogKeepsItsWrites) {
-  RunFirstHistory(seconds(60));
-  RunSecondHistory(seconds(15));
-  ReturnAndExpectLosses(1);
-}
-
-TEST_F(RepeatedTerm, AVoterWithALaterTermTellsOfTheConflict) {
-  RunFirstHistory(seconds(60));
-  RestartLeader();
-  site_.RunFor(seconds(10));
-  RunSecondHistory(seconds(15));
-  site_.clients().SetPaused(true);  // so the log never reaches the index that the voter reports at first
-  ReturnAndExpectLosses(1);
-}
-
-// The voter crashes before it records what it has applied. Its log has the later term, so it wins an election when it returns.
-TEST_F(RepeatedTerm, ALeaderThatContradictsCommittedEntriesIsReplaced) {
-  RunFirstHistory(seconds(0));
-  Installation& first = AwaitLeaderAfter(0);
-  const uint64_t term = first.node()->led_term();
-  first.Kill();
-  AwaitLeaderAfter(term);
-  site_.RunFor(std::chrono::milliseconds(50));
-  RunSecondHistory(seconds(15));
-  site_.InOrder()[0]->SwitchOff();
-  site_.InOrder()[2]->SwitchOn();
-  site_.RunFor(seconds(10));
-  site_.InOrder()[0]->SwitchOn();
-  ReturnAndExpectLosses(1);
-}
-
-TEST_F(RepeatedTerm, NothingIsLostIfTheImagesHaveWrittenNothing) {
-  RunFirstHistory(seconds(60));
-  site_.clients().SetPaused(true);
-  site_.RunFor(seconds(10));
-  RunSecondHistory(seconds(8));
-  ReturnAndExpectLosses(0);
-  site_.clients().SetPaused(false);
-  EXPECT_EQ(site_.FindContradiction(), "");
 }
 
 TEST_F(FoundFaults, ASoleVoterThatWasLeftBehindDoesNotElectItself) {
