@@ -15,6 +15,7 @@ from members import Cluster
 from regent_test import ROOT, Failed
 from time_limits import allowed
 
+FIRST_RELEASE = "3d53d3069ceb44664ecb91a09f0328feac123536"
 OLDER = "1a4d039817046a1c388faaaf2c1091f6145ea13f"  # the last commit without a command format
 PATIENCE = 120  # seconds; the machine may be busy
 RAISING = "all members can read a newer command format"  # in the leader's log
@@ -170,3 +171,14 @@ def upgrade(options):
                 refused_after_the_raise_is_flushed(cluster, older, newest)
         end = "all members returned" if newest == 1 else f"the format rose to {newest}, and the older program was refused"
         return f"{end}; writes paused {check_writes(load):.1f} s at most; {load}"
+
+
+def upgrade_from_first_release(options):
+    """It has no way back, because it refuses a data directory that is protected from etcd."""
+    with Cluster(build_older(FIRST_RELEASE), os.path.join(ROOT, "out/cluster", options.server, "upgrade_from_first_release")) as cluster:
+        with Load(cluster) as load:
+            time.sleep(1)
+            for member in cluster.members:
+                restart_with(member, options.binary)
+            await_raise(cluster, newest_format())
+        return f"writes paused {check_writes(load):.1f} s at most; {load}"
