@@ -71,6 +71,7 @@ class YamlReader {
   absl::Status ReadMerge(YamlNode& map);
   absl::Status SetEntry(YamlNode& map, const std::string& key, YamlNode::Entry entry);
   bool IsMergeKey() const;
+  bool IsEmptyBeforeComma() const;
   absl::Status Next();
   size_t line() const { return event_.start_mark.line + 1; }
 
@@ -133,6 +134,9 @@ absl::StatusOr<const YamlNode*> YamlReader::ReadAlias() const {
 absl::Status YamlReader::ReadScalar(YamlNode& node) const {
   node.text.assign(reinterpret_cast<const char*>(event_.data.scalar.value), event_.data.scalar.length);
   std::string tag = FromYaml(event_.data.scalar.tag);
+  if (!tag.empty() && IsEmptyBeforeComma()) {
+    return BadYaml(line(), "a value is missing between a tag and a comma; quote a value that begins with !");
+  }
   if (tag.empty() && event_.data.scalar.style != YAML_PLAIN_SCALAR_STYLE) tag = std::string(kYamlTagPrefix) + "str";
   absl::StatusOr<YamlScalar> scalar = ResolveYamlScalar(tag, node.text);
   if (!scalar.ok()) return BadYaml(line(), std::string(scalar.status().message()));
@@ -206,6 +210,14 @@ bool YamlReader::IsMergeKey() const {
   const auto& scalar = event_.data.scalar;
   return scalar.length == 2 && FromYaml(scalar.value) == "<<" &&
          (scalar.plain_implicit != 0 || FromYaml(scalar.tag) == std::string(kYamlTagPrefix) + "merge");
+}
+
+// For etcd, a comma right after a tag is a part of the tag, so that [!a, b] has one item. For libyaml, it has two.
+bool YamlReader::IsEmptyBeforeComma() const {
+  const auto& scalar = event_.data.scalar;
+  if (scalar.length != 0 || scalar.style != YAML_PLAIN_SCALAR_STYLE || parser_.token_available == 0) return false;
+  const yaml_token_t& next = *parser_.tokens.head;
+  return next.type == YAML_FLOW_ENTRY_TOKEN && next.start_mark.index == event_.end_mark.index;
 }
 
 absl::Status YamlReader::Next() {

@@ -45,8 +45,8 @@ def build_oracle():
 def why_ended(ended):
     if b"unrecognized level" in ended.stderr:
         return "invalid log level"
-    # docs/differences.md: Regent takes the rest of such a URL as a path.
-    return "invalid unix URL" if re.search(rb'parse "unixs?://', ended.stderr) else f"exit {ended.returncode}"
+    # docs/differences.md: Regent takes the rest of such a URL as a path or a zone.
+    return "invalid URL" if re.search(rb'parse "(unixs?://|https?://\[[0-9a-f:]+%)', ended.stderr) else f"exit {ended.returncode}"
 
 
 def read_all(program, texts):

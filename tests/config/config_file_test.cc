@@ -218,6 +218,13 @@ TEST(ConfigFileTest, EveryIgnoredPartGetsAWarning) {
   EXPECT_THAT(Accepted(ParseConfigText("c.yml", "---\n<<: {name: a}\nname: b\n...\n")).file_warnings, IsEmpty());
 }
 
+TEST(ConfigFileTest, ACommaRightAfterATagIsRefused) {
+  for (const std::string text : {"cipher-suites: [!a, b]", "cipher-suites: [&x !, b]", "{name: !!null, data-dir: d}"})
+    EXPECT_THAT(Complaint("\n" + text), HasSubstr("line 2: a value is missing between a tag and a comma"));
+  EXPECT_THAT(File("cipher-suites: [!!str a, '!b', !c d]").cipher_suites, ElementsAre("a", "!b", "d"));
+  EXPECT_EQ(File("{data-dir: !!null , wal-dir: !!str '', name: n}").name, "n");
+}
+
 TEST(ConfigFileTest, AliasesCannotExpandWithoutLimit) {
   std::string aliases;
   for (int i = 0; i < 1000; ++i) aliases += "*a, ";
