@@ -58,6 +58,9 @@ TEST_F(FoundFaults, TheStatusSaysThatNoSoundCopyIsLeft) {
   EXPECT_TRUE(site_.LacksSoundCopy());
   for (Installation* machine : site_.InOrder())
     EXPECT_THAT(server::WarningTexts(site_.StatusOf(*machine).value()), advises_restore);
+  behind.Disable();
+  site_.RunFor(seconds(15));
+  EXPECT_FALSE(site_.LacksSoundCopy()) << "a sound member that does not start is no excuse";
 }
 
 TEST_F(FoundFaults, ASpareOnAnImageWithAnEarlierIdStillReplacesAMember) {

@@ -175,7 +175,13 @@ bool Site::LacksSoundCopy() {
   raft::Index sound_end;
   std::vector<const storage::LogStore*> rotten;
   for (Installation* machine : all_) {
-    if (machine->node() == nullptr) continue;
+    if (machine->node() == nullptr) {
+      const server::Surveyed found = machine->Look();
+      const bool should_run =
+          machine->is_on() && found.has_sound_log && !found.is_spare && !found.damage && !found.removed_by;
+      if (should_run && !machine->HasRottenStore()) return false;
+      continue;
+    }
     const storage::LogStore& log = *machine->process()->storage()->log;
     if (machine->HasRottenStore()) {
       rotten.push_back(&log);
