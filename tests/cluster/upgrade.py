@@ -77,8 +77,8 @@ def restart_with(member, program):
     time.sleep(1)  # under load
 
 
-def older_cluster(options, scenario):
-    return Cluster(build_older(), os.path.join(ROOT, "out/cluster", options.server, scenario))
+def older_cluster(options, scenario, commit=OLDER):
+    return Cluster(build_older(commit), os.path.join(ROOT, "out/cluster", options.server, scenario))
 
 
 def upgrade_halfway_and_back(options):
@@ -175,7 +175,7 @@ def upgrade(options):
 
 def upgrade_from_first_release(options):
     """It has no way back, because it refuses a data directory that is protected from etcd."""
-    with Cluster(build_older(FIRST_RELEASE), os.path.join(ROOT, "out/cluster", options.server, "upgrade_from_first_release")) as cluster:
+    with older_cluster(options, "upgrade_from_first_release", FIRST_RELEASE) as cluster:
         with Load(cluster) as load:
             time.sleep(1)
             for member in cluster.members:
