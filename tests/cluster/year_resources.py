@@ -1,8 +1,8 @@
 """Checks that the nodes of year.py end with the memory, descriptors and disk space that they had after its first quarter.
 
-Caches, write buffers and old revisions come and go, so both measurements follow the same steps: the store is filled to its quota,
-compacted and defragmented. The log grows and shrinks by whole segments, which are larger than everything else here. It has a
-limit of its own.
+Caches, write buffers and old revisions come and go, so both measurements follow the same steps: the site serves its clients for ten
+minutes without a fault, and the store is filled to its quota, compacted and defragmented. The log grows and shrinks by whole segments,
+which are larger than everything else here. It has a limit of its own.
 """
 import functools
 import os
@@ -16,6 +16,7 @@ from unvisited import require
 
 GROWTH_MAX = 0.1
 LOG_BYTES_MAX = 4 * (64 << 20)  # two segments in use, and two to recycle
+CALM_SECONDS = 600  # for so long, members keep up to 64 MiB of the log in memory for a machine that has left
 SAMPLING_SECONDS = 25  # the allocator returns free memory within 10 s
 
 
@@ -46,6 +47,7 @@ def sample(machine, log_bytes_max=LOG_BYTES_MAX):
 def measure_use(year):
     """Returns the sums of each node's lowest values, which leave out scrubs and calls in progress."""
     site = year.site
+    site.hold(CALM_SECONDS, lambda: True, "")
     year.quota_reached()
     site.await_whole()
     revision = year.await_watches()
