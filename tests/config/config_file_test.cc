@@ -221,8 +221,8 @@ TEST(ConfigFileTest, EveryIgnoredPartGetsAWarning) {
 TEST(ConfigFileTest, ACommaRightAfterATagIsRefused) {
   for (const std::string text : {"cipher-suites: [!a, b]", "cipher-suites: [&x !, b]", "{name: !!null, data-dir: d}"})
     EXPECT_THAT(Complaint("\n" + text), HasSubstr("line 2: a value is missing between a tag and a comma"));
-  EXPECT_THAT(File("cipher-suites: [!!str a, '!b', !c d]").cipher_suites, ElementsAre("a", "!b", "d"));
-  EXPECT_EQ(File("{data-dir: !!null , wal-dir: !!str '', name: n}").name, "n");
+  EXPECT_THAT(File("cipher-suites: ['!a', !!str b, !c d]").cipher_suites, ElementsAre("!a", "b", "d"));
+  EXPECT_EQ(File("{data-dir: !!null , wal-dir: !!str '', name: a}").name, "a");
 }
 
 TEST(ConfigFileTest, AliasesCannotExpandWithoutLimit) {
