@@ -220,8 +220,7 @@ void Leader::OnHeartbeatReply(Node& node, NodeId from, const HeartbeatReply& rep
   if (found == peers_.end()) return;
   Progress& peer = found->second;
   peer.recently_heard = true;
-  peer.probe_out = false;
-  peer.nudge |= peer.match < node.log.last_index();
+  peer.nudge |= peer.probe_out || peer.match < node.log.last_index();
   // Ignore a context that this leader has not sent yet.
   if (reply.context > peer.read_context && reply.context <= reads_.context()) {
     peer.read_context = reply.context;
@@ -338,7 +337,7 @@ void Leader::SendAppends(Node& node, NodeId to, Progress& peer) {
     sent = true;
   // Without new entries, an empty append announces the commit index or, after a nudge, finds out what the peer has
   // missed.
-  if (!sent && !peer.fetching && peer.state != Progress::State::kSnapshot && !peer.probe_out && (news || peer.nudge)) {
+  if (!sent && !peer.fetching && peer.state != Progress::State::kSnapshot && (news || peer.nudge)) {
     SendEmpty(node, to, peer);
   }
 }
@@ -358,7 +357,6 @@ bool Leader::SendOne(Node& node, NodeId to, Progress& peer) {
                                  .entries = std::move(entries)});
   peer.Sent(last, bytes);
   peer.commit_sent = node.commit;
-  peer.nudge = false;
   return true;
 }
 

@@ -19,6 +19,7 @@ bool Progress::MaySendEntries(const CoreOptions& options) const {
 }
 
 void Progress::Sent(Index last, uint64_t bytes) {
+  nudge = false;
   if (state == State::kProbe) {
     probe_out = true;
     return;

@@ -1,7 +1,8 @@
 // What the leader knows about another node, and how much it may send to it.
 //
 //   kProbe      The leader looks for the last common entry. It sends one append at a time, and the next one after an
-//               answer to the append or to a heartbeat.
+//               answer to it. After an answer to a heartbeat, it repeats the append without the entries, which may still
+//               be on their way.
 //   kReplicate  The leader sends entries without waiting for acknowledgements, up to a limit of messages and bytes.
 //   kSnapshot   The log no longer holds the entries that the node needs. Nothing is sent until SnapshotReported.
 //

@@ -219,6 +219,21 @@ TEST_F(FetchForPeer, AnAnswerWithOnlyTheEntryBeforeIsFollowedByAnotherFetch) {
   EXPECT_EQ(next.fetch[0].from, Index{3});
 }
 
+TEST_F(FetchForPeer, ARepeatedProbeHasNoEntries) {
+  Lead();
+  const std::vector<Entry> disk = EntriesOfTerms({1, 1, 1, 2, 2, 2});
+  const auto probes_after = [&](MessageBody answer) {
+    Step(3, std::move(answer));
+    core_.Fetched(Drain().fetch.at(0), std::vector<Entry>(disk.begin() + 1, disk.end()));
+    return Bodies<AppendRequest>(Drain().send);
+  };
+  EXPECT_EQ(probes_after(AppendRejected{.rejected = {6}, .hint_index = {2}, .hint_term = {1}}).size(), 1U);
+  const auto repeated = probes_after(HeartbeatReply{});
+  ASSERT_EQ(repeated.size(), 1U);
+  EXPECT_EQ(repeated[0].prev_index, Index{2});
+  EXPECT_TRUE(repeated[0].entries.empty());
+}
+
 TEST_F(FetchForPeer, AnAnswerAfterTheTermIsDropped) {
   Lead();
   Step(3, AppendRejected{.rejected = {6}, .hint_index = {2}, .hint_term = {1}});

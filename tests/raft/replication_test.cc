@@ -172,6 +172,24 @@ TEST(Leader, ProbesUntilItKnowsTheLastCommonEntryThenRunsAhead) {
   EXPECT_EQ(appends[0].entries.size(), 2u);
 }
 
+// A follower with a slow disk answers several heartbeats in a row, while a large probe is still on a thin link.
+TEST(Leader, RepeatsAProbeWithoutItsEntries) {
+  Bench bench({.terms = {1, 1, 1}});
+  bench.BecomeLeader({2});
+  bench.Drain();
+  bench.Step(3, 2, AppendRejected{.rejected = {3}, .hint_index = {1}, .hint_term = {1}});
+  ASSERT_EQ(Bodies<AppendRequest>(bench.Drain().send).at(0).entries.size(), 3U);
+  for (int reply = 0; reply < 3; ++reply) {
+    bench.Step(3, 2, HeartbeatReply{});
+    const auto probes = Bodies<AppendRequest>(bench.Drain().send);
+    ASSERT_EQ(probes.size(), 1U);
+    EXPECT_EQ(probes[0].prev_index, Index{1});
+    EXPECT_TRUE(probes[0].entries.empty());
+  }
+  bench.Step(3, 2, AppendAccepted{.match = {1}});
+  EXPECT_EQ(Bodies<AppendRequest>(bench.Drain().send).at(0).entries.size(), 3U) << "the first probe was lost";
+}
+
 TEST(Leader, FindsTheCommonEntryInARoundTripPerTerm) {
   // The follower's log has the terms 1 1 1 2 2 2 3 3 3 (paper, figure 7, case f).
   Bench bench({.terms = {1, 1, 1, 4, 4, 5, 5, 6, 6, 6}});
