@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "api/contract/free_memory.h"
+#include "api/contract/reused_buffer.h"
 #include "storage/disk/crc32c.h"
 #include "storage/disk/log_bytes.h"
 
@@ -33,8 +34,8 @@ void EndFrame(std::string& frame) {
 
 std::span<char> FrameReader::Room() {
   if (begin_ == end_) {
+    if (buffer_.size() > kKeptBytesMax || (end_ > 0 && IsOversized(buffer_.size(), end_))) FreeMemory(buffer_);
     begin_ = end_ = 0;
-    if (buffer_.size() > kKeptBytesMax) FreeMemory(buffer_);
   } else if (begin_ > buffer_.size() / 2) {
     buffer_.erase(0, begin_);
     end_ -= begin_;

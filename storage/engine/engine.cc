@@ -1,5 +1,7 @@
 #include "storage/engine/engine.h"
 
+#include "api/contract/reused_buffer.h"
+
 namespace regent::storage {
 
 void Batch::Add(bool put, std::string_view row, std::string_view value) {
@@ -22,8 +24,8 @@ void Batch::Append(const Batch& other) {
 }
 
 void Batch::Clear() {
-  bytes_.clear();
-  entries_.clear();
+  ClearForReuse(bytes_);
+  ClearForReuse(entries_);
 }
 
 Batch::Operation Batch::at(size_t position) const {

@@ -4,6 +4,7 @@
 #include <cstring>
 
 #include "api/contract/free_memory.h"
+#include "api/contract/reused_buffer.h"
 #include "glog/logging.h"
 #include "raft/planted_bug.h"
 #include "storage/disk/crc32c.h"
@@ -139,7 +140,8 @@ void BatchEncoder::Begin(uint64_t seed, LogPosition where) {
   records_checksum_ = 0;
   checksum_ = 0;
   if (buffer_.capacity() > kBufferBytesKept) FreeMemory(buffer_);
-  buffer_.assign(kBatchHeaderBytes, '\0');
+  ClearForReuse(buffer_);
+  buffer_.resize(kBatchHeaderBytes);
 }
 
 void BatchEncoder::Add(RecordKind kind, uint64_t term, uint64_t index, std::string_view payload) {

@@ -1,6 +1,6 @@
 # oracle.cc compares our decoders with the protobuf library. The fuzz target uses it, too.
 regent_test(api_tests
-            SOURCES errors_test.cc key_range_test.cc wire_test.cc validate_test.cc decode_test.cc encode_test.cc
+            SOURCES errors_test.cc key_range_test.cc reused_buffer_test.cc wire_test.cc validate_test.cc decode_test.cc encode_test.cc
                     services_test.cc auth_service_test.cc contenders_test.cc guard_test.cc key_set_test.cc kv_service_test.cc other_services_test.cc range_stream_test.cc oracle.cc
             DEPS regent_service regent_contract regent_proto)
 

@@ -93,6 +93,20 @@ TEST(FrameTest, AnAnnouncedSizeCostsNoMemoryBeforeItsBytesArrive) {
   EXPECT_LT(reader.held_bytes(), size_t{1} << 20);
 }
 
+TEST(FrameTest, ALargeBufferStaysOnlyWhileLargeFramesArrive) {
+  FrameReader reader(1 << 20);
+  const auto held_after = [&](size_t bytes) {
+    Feed(reader, MakeFrame(FrameKind::kRaftMessage, std::string(bytes, 'x')));
+    EXPECT_TRUE(reader.Next().value().has_value());
+    reader.Room();  // for a read that finds nothing
+    reader.Room();
+    return reader.held_bytes();
+  };
+  EXPECT_GT(held_after(800'000), 800'000U);
+  EXPECT_GT(held_after(200'000), 800'000U);
+  EXPECT_LT(held_after(100), 100'000U);
+}
+
 TEST(FrameTest, TooLongAndEmptyFramesAreRefused) {
   for (const uint32_t bytes : {0u, 4097u, UINT32_MAX}) {
     std::string header(kFrameHeaderBytes, '\0');
