@@ -15,6 +15,7 @@
 #include "api/contract/methods.h"
 #include "api/service/service_context.h"
 #include "glog/logging.h"
+#include "server/runtime/allocation_cache.h"
 #include "server/runtime/clock.h"
 #include "server/runtime/thread_priority.h"
 
@@ -351,6 +352,7 @@ void GrpcCalls::End(const Running& call) {
 
 void GrpcCalls::Run() {
   PreferShortTimeSlice();
+  CacheAllocationsOfThisThread();
   void* tag = nullptr;
   bool ok = false;
   while (queue_->Next(&tag, &ok)) (*FromTag(tag))(ok);

@@ -27,6 +27,7 @@
 #include "server/peer/note_codec.h"
 #include "server/peer/outgoing.h"
 #include "server/peer/transport_tasks.h"
+#include "server/runtime/allocation_cache.h"
 #include "server/runtime/clock.h"
 #include "server/runtime/json_log.h"
 #include "server/runtime/mutex.h"
@@ -211,6 +212,7 @@ bool EpollTransport::SendFrames(Place to, std::string frames) {
 // ---- the transport's thread ----------------------------------------------------------------------------------------
 
 void EpollTransport::Run() {
+  CacheAllocationsOfThisThread();
   std::array<epoll_event, 64> ready;
   MonotonicTime next_tick = SteadyNow();
   while (!stopping_.load()) {

@@ -7,6 +7,7 @@
 
 #include "glog/logging.h"
 #include "server/runtime/after_task.h"
+#include "server/runtime/allocation_cache.h"
 #include "server/runtime/thread_loop.h"
 #include "server/runtime/thread_priority.h"
 
@@ -55,6 +56,7 @@ void Pool::Cancel(TimerId timer) {
 }
 
 void Pool::Run(int niceness) {
+  CacheAllocationsOfThisThread();
   if (niceness > 0) {
     ThreadLoop::NeverHelpOnThisThread();
     LowerThreadPriority(niceness);

@@ -8,6 +8,7 @@
 
 #include "glog/logging.h"
 #include "server/runtime/after_task.h"
+#include "server/runtime/allocation_cache.h"
 #include "server/runtime/thread_priority.h"
 
 namespace regent::server {
@@ -119,6 +120,7 @@ void ThreadLoop::Cancel(TimerId timer) {
 
 void ThreadLoop::Run() {
   PreferShortTimeSlice();
+  CacheAllocationsOfThisThread();
   this_thread.home = this;
   std::vector<Task> batch;
   while (TakeBatch(batch)) {
@@ -287,6 +289,7 @@ void ThreadLoop::StartDeputy() {
 
 void ThreadLoop::RunDeputy() {
   PreferShortTimeSlice();
+  CacheAllocationsOfThisThread();
   std::vector<Task> batch;
   while (TakeBatchAsDeputy(batch)) {
     for (Task& task : batch) Execute(task);

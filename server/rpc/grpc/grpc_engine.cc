@@ -29,6 +29,7 @@
 #include "server/rpc/grpc/grpc_convert.h"
 #include "server/rpc/grpc/grpc_wire.h"
 #include "server/rpc/grpc/method_table.h"
+#include "server/runtime/allocation_cache.h"
 #include "server/runtime/clock.h"
 #include "server/runtime/mutex.h"
 
@@ -156,6 +157,7 @@ class WaitingCalls {
 
  private:
   void Run() {
+    CacheAllocationsOfThisThread();
     void* tag = nullptr;
     bool ok = false;
     while (queue_->Next(&tag, &ok)) {

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "glog/logging.h"
+#include "server/runtime/allocation_cache.h"
 #include "server/runtime/clock.h"
 #include "server/runtime/thread_priority.h"
 
@@ -110,6 +111,7 @@ void H2Worker::Join() {
 
 void H2Worker::Run() {
   PreferShortTimeSlice();
+  CacheAllocationsOfThisThread();
   this_worker = this;
   CallThread::SetCurrent(shared_from_this());
   std::array<epoll_event, 128> ready;
