@@ -11,6 +11,7 @@
 
 #include "api/contract/status_macros.h"
 #include "glog/logging.h"
+#include "rocksdb/cache.h"
 #include "rocksdb/metadata.h"
 
 namespace regent::storage {
@@ -148,7 +149,10 @@ void RocksSpace::SetOptions(const std::unordered_map<std::string, std::string>& 
 absl::Status RocksSpace::Defragment() {
   CommitDeletions(db_.GetName());
   REGENT_RETURN_IF_ERROR(CompactAll(0));
-  return RewriteBlobFiles();
+  REGENT_RETURN_IF_ERROR(RewriteBlobFiles());
+  // It is the block cache, too. RocksDB would keep the blocks of the deleted files until the cache is full.
+  options_.blob_cache->EraseUnRefEntries();
+  return absl::OkStatus();
 }
 
 // RocksDB can collect only the oldest files. Each pass takes as many as fit into half of the free space.

@@ -71,6 +71,7 @@ absl::Status Compact(int64_t revision, Mvcc& mvcc) {
   counters.size -= dead - counters.dead_released;
   counters.dead_released = dead;
   counters.compacted = revision;
+  mvcc.AgeHeads();
   return absl::OkStatus();
 }
 

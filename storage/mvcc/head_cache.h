@@ -39,6 +39,8 @@ class HeadCache {
 
   // Drops the old generation if the cache exceeds its bound. REQUIRES: the rows of all cached heads are in the engine.
   void Trim();
+  // Makes the next Trim drop the old generation in any case.
+  void Age() { young_bytes_ = half_bytes_max_ + 1; }
 
  private:
   using Heads = absl::flat_hash_map<std::string, Head>;

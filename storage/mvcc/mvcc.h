@@ -105,6 +105,8 @@ class Mvcc {
   void EndEntry(uint64_t index, uint64_t term);
   // Writes the batch. Returns the events of the turn; null if there are none.
   std::shared_ptr<const EventBatch> EndTurn();
+  // Keys that are unused between two calls leave the cache. Most of them are deleted, or are never written again.
+  void AgeHeads() { heads_.Age(); }
 
   // ---- reads; they see all operations so far ----------------------------------------------------------------------
 

@@ -59,6 +59,20 @@ TEST(StorePut, IgnoreValueKeepsALargeValueAndTakesTheNewLease) {
   EXPECT_EQ(store.Get("a"), (KeyValue{"a", 2, 3, 2, large, 7}));
 }
 
+TEST(HeadCache, AgeDropsUnusedKeysAtTheNextTrim) {
+  HeadCache cache(1 << 20);
+  for (const char* key : {"unused", "used", "used before the trim"}) cache.Set(key, {});
+  cache.Age();
+  cache.Trim();
+  cache.Trim();
+  EXPECT_NE(cache.Find("used"), nullptr);
+  cache.Age();
+  EXPECT_NE(cache.Find("used before the trim"), nullptr);
+  cache.Trim();
+  EXPECT_NE(cache.Find("used"), nullptr);
+  EXPECT_EQ(cache.Find("unused"), nullptr);
+}
+
 TEST(HeadCache, ALargeValueLeavesNoMemoryBehind) {
   Head head;
   head.rest = std::string(100'000, 'x');
