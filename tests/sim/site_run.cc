@@ -137,6 +137,7 @@ class BadDays {
       person_.Mend();
       flaw = AwaitWhole(seconds(50));
     }
+    if (!flaw.empty() && harm.disturbed_join && !broken()) flaw = AwaitWhole(kUnfinishedJoin);
     if (!flaw.empty()) return Broken("although the operator follows the manual, " + flaw);
     has_orders = person_.TakeOrders() || has_orders;
     CheckHistory(has_orders, has_orders || harm.MayLoseWrites());
