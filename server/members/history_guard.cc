@@ -100,7 +100,8 @@ bool HistoryGuard::OnReport(raft::NodeId from, const MemberReport& report) {
   const uint64_t leader = replica_.driver.leader();
   // The leader may have joined while this member was away.
   const bool is_believed = leader == from.value || (leader == 0 && is_member);
-  const bool conflicts = report.details.has_value() && report.details->receiver_conflicts && active();
+  // Also with healing off here, because the write that turned it off may be among the lost ones.
+  const bool conflicts = report.details.has_value() && report.details->receiver_conflicts;
   if (conflicts && is_believed && !std::exchange(has_given_up_, true)) {
     replica_.driver.SetSilent(true);
     replica_.options.on_event(
@@ -174,7 +175,7 @@ void HistoryGuard::Describe(raft::NodeId to, ReportDetails& details) const {
   details.receiver_applied = peer->second.applied.index;
   details.receiver_differs = peer->second.is_found_here && IsHeard(peer->second);
   details.receiver_conflicts =
-      peer->second.conflict.has_value() && leadership_.leads() && cluster->HasIncident(to.value);
+      active() && peer->second.conflict.has_value() && leadership_.leads() && cluster->HasIncident(to.value);
 }
 
 void HistoryGuard::OnShown(raft::LogEnd entry) {

@@ -24,12 +24,13 @@ constexpr Duration kAskAgain = std::chrono::milliseconds(500);  // a member that
 }  // namespace
 
 DataComparison::DataComparison(Replica& replica, Proposer& proposer, Reads& reads, const Directory& directory,
-                               const Leadership& leadership)
+                               const Leadership& leadership, const HistoryGuard& history)
     : replica_(replica),
       proposer_(proposer),
       reads_(reads),
       directory_(directory),
       leadership_(leadership),
+      history_(history),
       self_(replica.options.member_id),
       questions_(replica,
                  [this](uint64_t member, const HashAnswer& answer) {
@@ -164,6 +165,10 @@ bool DataComparison::IsComplete(MonotonicTime now) const {
 
 void DataComparison::Finish() {
   Round round = *std::exchange(round_, std::nullopt);
+  const auto may_conflict = [this](const auto& one) {
+    return one.first != self_ && !history_.MayOverwrite({one.first});
+  };
+  if (!serve_) std::erase_if(round.answers, may_conflict);
   LogLeftOut(round);
   if (serve_) return JudgeOwn(round);
   // Afterwards, everything is applied here that the others had applied when they answered.

@@ -13,7 +13,8 @@
 // ComparisonOptions turn each of them on. One comparison has these steps:
 //   1. All members hash their data at the newest revision of the member that asks (hash_questions.h), at the same time.
 //      It asks those again that are behind or have restarted.
-//   2. Members that are not connected or do not answer in time are left out. A log line names them.
+//   2. Members that are not connected or do not answer in time are left out. A log line names them. The leader also leaves
+//      out those that may have returned with lost writes: they must differ, and the history guard replaces them.
 //   3. different_members.h decides who differs.
 // So neither a lagging member nor a compaction in the meantime causes a false alarm.
 //
@@ -28,6 +29,7 @@
 #include <string>
 
 #include "server/members/directory.h"
+#include "server/members/history_guard.h"
 #include "server/members/leadership.h"
 #include "server/node/different_members.h"
 #include "server/node/hash_questions.h"
@@ -39,7 +41,7 @@ namespace regent::server {
 class DataComparison {
  public:
   DataComparison(Replica& replica, Proposer& proposer, Reads& reads, const Directory& directory,
-                 const Leadership& leadership);
+                 const Leadership& leadership, const HistoryGuard& history);
 
   // `serve` runs on the apply loop, at once or after the comparison with the others. If this member differs, on_fatal is
   // called instead. Call it once, on the apply loop, when everything committed before the start is applied here.
@@ -81,6 +83,7 @@ class DataComparison {
   Reads& reads_;
   const Directory& directory_;
   const Leadership& leadership_;
+  const HistoryGuard& history_;
   const uint64_t self_;
   HashQuestions questions_;
   uint64_t last_number_;

@@ -60,7 +60,7 @@ Node::Node(NodeSeams seams, NodeOptions options, NodeStart start)
       scrub_(replica_, seams.seed,
              {.can_leave = [this] { return membership_.CanLeaveForRepair(); },
               .sound_voter = [this] { return membership_.FindSoundVoter(); }}),
-      comparison_(replica_, proposer_, reads_, membership_.directory, leadership_),
+      comparison_(replica_, proposer_, reads_, membership_.directory, leadership_, membership_.history),
       zones_(replica_, proposer_, membership_.directory, leadership_),
       snapshots_(
           replica_, proposer_.random().Next(),

@@ -24,7 +24,8 @@ Ending Decide(const LifeFacts& facts, const Damaged& damaged) {
   if (damaged.part == Damage::kRead) return {Ending::Kind::kFail, what, ForRepair(facts, kSuspect, what)};
   if (damaged.part == Damage::kUniqueData) {
     if (facts.self_help < SelfHelp::kChangesRoles) return {};
-    return {Ending::Kind::kFail, what, ForRepair(facts, kUnique, what)};
+    if (facts.self_help == SelfHelp::kRepairs) return {Ending::Kind::kFail, what, DamageRecord{kUnique, what}};
+    return {Ending::Kind::kFail, what + ". To keep its data and add it again, use regent join --move-data-aside"};
   }
   if (facts.self_help != SelfHelp::kRepairs) return {};
   // The next start finds a damaged log by itself.
