@@ -8,7 +8,7 @@ import time
 
 from canaries import must_fail
 from damage import aside
-from unvisited import alarms_of, id_of, metric_of, require, status_of, unvisited
+from unvisited import alarms_of, id_of, log_of, metric_of, require, status_of, unvisited
 from watches import Watcher
 
 DEFAULT_TIMEOUTS = "ETCD_ELECTION_TIMEOUT=1000\nETCD_HEARTBEAT_INTERVAL=100\n"
@@ -142,6 +142,29 @@ def lost_writes(options):
         return site.result()
 
 
+def lost_healing_off(options):
+    """One of the lost writes turns healing off, so the node that has them cannot repair itself. An operator follows its advice."""
+    with unvisited(options, "lost_healing_off", 3) as site:
+        site.build()
+        leader, older, _ = site.roles()
+        former = id_of(leader)
+        for machine in older:
+            copy_disk(machine)
+        leader.regent("set", "healing=off")
+        site.flush(leader)
+        site.switch_off(*site.members)
+        for machine in older:
+            turn_back(machine)
+        site.switch_on(*older)
+        site.write(older[0])
+        site.switch_on(leader)
+        site.wait(lambda: "regent join --move-data-aside" in log_of(leader), "the advice")
+        leader.regent("join", "--move-data-aside", older[0].token())
+        site.await_whole()
+        confirm_incident(site, "loss", leader, former)
+        return site.result()
+
+
 def confirm_incident(site, kind, machine, former):
     """Checks that all members report the incident until `regent confirm`, and that the node keeps its former data."""
     for observer in site.members:
@@ -155,4 +178,4 @@ def confirm_incident(site, kind, machine, former):
     require(kept and any(kept[0].glob("wal/*.log")), f"{machine.name} has not kept its former data")
 
 
-SCENARIOS = [older_disk, only_standby_knows, lost_writes]
+SCENARIOS = [older_disk, only_standby_knows, lost_writes, lost_healing_off]
