@@ -275,8 +275,8 @@ void DataComparison::LogLeftOut(const Round& round) const {
     absl::StrAppend(&names, names.empty() ? "" : ", ", NameOf(cluster->members, member.id));
   }
   if (names.empty()) return;
-  LOG(WARNING) << "the comparison of the members' data leaves some out: they are not connected, are behind, or have "
-                  "compacted the revision"
+  LOG(WARNING) << "the comparison of the members' data leaves some out: they are not connected, are behind, have "
+                  "compacted the revision, or may have writes that the cluster has lost"
                << Field("members", names);
 }
 
