@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/base/dynamic_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "api/contract/errors.h"
 #include "api/contract/limits.h"
@@ -41,6 +42,14 @@ std::unique_ptr<Completion> FromTag(void* tag) {
   __tsan_acquire(tag);
 #endif
   return std::unique_ptr<Completion>(static_cast<Completion*>(tag));
+}
+
+// Nor does it see the order of gRPC's inline code in here. Each call would be dozens of false races, which are slow.
+bool AwaitTag(grpc::CompletionQueue& queue, void** tag, bool* ok) {
+  ABSL_ANNOTATE_IGNORE_READS_AND_WRITES_BEGIN();
+  const bool has_tag = queue.Next(tag, ok);
+  ABSL_ANNOTATE_IGNORE_READS_AND_WRITES_END();
+  return has_tag;
 }
 
 constexpr size_t kUnsentBytesMax = 256 << 10;  // in each direction of a stream; then the sender waits
@@ -355,7 +364,7 @@ void GrpcCalls::Run() {
   CacheAllocationsOfThisThread();
   void* tag = nullptr;
   bool ok = false;
-  while (queue_->Next(&tag, &ok)) (*FromTag(tag))(ok);
+  while (AwaitTag(*queue_, &tag, &ok)) (*FromTag(tag))(ok);
 }
 
 }  // namespace regent::server

@@ -1,5 +1,6 @@
 """The commands of the manual, and their refusals."""
 import contextlib
+import itertools
 import os
 import re
 import signal
@@ -54,7 +55,10 @@ def unbroken_watch(member):
     yield
     last = member.revision()
     until(lambda: last in revisions() or not processes.running(watch), "the last event")
-    require(revisions() == list(range(2, last + 1)), f"the watch has not got the revisions up to {last}: see {log}")
+    errors = [line[:300] for line in log.read_text().splitlines() if '"Header"' not in line]
+    require(processes.running(watch), f"the watch on {member.name} has ended: {errors[-3:]}")
+    jumps = [pair for pair in itertools.pairwise([1, *revisions(), last + 1]) if pair[1] != pair[0] + 1]
+    require(not jumps, f"the revisions of the watch on {member.name} jump: {jumps[:5]}. The last is {last}")
 
 
 def through_a_spare(site):
