@@ -34,6 +34,7 @@
 #include "server/net/uninterrupted.h"
 #include "server/peer/join_token.h"
 #include "server/program_pages.h"
+#include "server/runtime/allocation_cache.h"
 #include "server/runtime/json_log.h"
 #include "server/runtime/printable.h"
 #include "server/runtime/server_log.h"
@@ -258,6 +259,7 @@ void HideTokens(int argc, char** argv) {
 }
 
 int Main(int argc, char** argv) {
+  CacheAllocationsOfThisThread();
   const PrintableStream output(std::cout), errors(std::cerr);
   const std::vector<std::string> arguments(argv + 1, argv + argc);
   HideTokens(argc, argv);

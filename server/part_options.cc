@@ -9,6 +9,7 @@
 #include "api/contract/limits.h"
 #include "glog/logging.h"
 #include "server/front/front.h"
+#include "server/runtime/allocation_cache.h"
 #include "server/runtime/clock.h"
 #include "server/runtime/json_log.h"
 #include "server/runtime/machine_load.h"
@@ -56,7 +57,8 @@ StorageParts MakeStorageParts(const Settings& settings, int64_t quota_bytes, std
           .open_engine =
               [settings, memory, on_damage = std::move(on_damage)](const std::string& directory, uint64_t generation) {
                 storage::RocksOptions options{.memory_bytes = memory.cache_bytes(),
-                                              .unsafe_no_sync = settings.unsafe_no_fsync};
+                                              .unsafe_no_sync = settings.unsafe_no_fsync,
+                                              .before_table = CacheAllocationsOfThisThread};
                 const bool is_received = generation == 0;  // a snapshot that is not installed yet
                 if (!is_received) options.on_damage = on_damage;
                 return storage::OpenRocksEngine(directory, generation, options);

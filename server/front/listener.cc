@@ -29,6 +29,7 @@
 #include "server/rpc/http/client_refusals.h"
 #include "server/rpc/http/http_connection.h"
 #include "server/rpc/json/json_routes.h"
+#include "server/runtime/allocation_cache.h"
 
 namespace regent::server {
 namespace {
@@ -229,6 +230,7 @@ void EpollListener::Stop() {
 }
 
 void EpollListener::Run() {
+  CacheAllocationsOfThisThread();
   std::array<epoll_event, kEventsPerTurn> events;
   while (!stopping_.load()) {
     const int count = epoll_wait(epoll_.get(), events.data(), kEventsPerTurn, -1);

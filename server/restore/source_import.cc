@@ -11,6 +11,7 @@
 #include "server/restore/microk8s_archive.h"
 #include "server/restore/source_file.h"
 #include "server/restore/take_over.h"
+#include "server/runtime/allocation_cache.h"
 #include "server/runtime/terminal_line.h"
 #include "server/runtime/time_text.h"
 #include "storage/cluster/archive_rows.h"
@@ -99,7 +100,8 @@ absl::Status CheckStore(const std::string& directory, const storage::FoundBackup
                              std::string(status.message()) + "): restore an older backup, or one of another member");
 }
 
-absl::StatusOr<ImportedStore> OpenRestoredStore(const ImportTarget& target, const storage::RocksOptions& options = {}) {
+absl::StatusOr<ImportedStore> OpenRestoredStore(const ImportTarget& target, storage::RocksOptions options = {}) {
+  options.before_table = CacheAllocationsOfThisThread;
   ImportedStore store;
   REGENT_ASSIGN_OR_RETURN(store.engine, storage::OpenRocksEngine(target.directory, target.generation, options));
   return store;

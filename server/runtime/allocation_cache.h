@@ -4,7 +4,8 @@
 
 namespace regent::server {
 
-// For threads that serve requests. It has no effect in a program without jemalloc.
+// For threads that serve requests or process much data. Without a cache, each block that LZ4 compresses costs page faults.
+// It has no effect in a program without jemalloc.
 void CacheAllocationsOfThisThread();
 
 }  // namespace regent::server

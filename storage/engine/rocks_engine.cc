@@ -44,6 +44,16 @@ class KeyPrefixTransform final : public rocksdb::SliceTransform {
   bool FullLengthEnabled(size_t* /*length*/) const override { return false; }
 };
 
+class TableListener final : public rocksdb::EventListener {
+ public:
+  explicit TableListener(const RocksOptions& options) : before_table_(options.before_table) {}
+
+  void OnTableFileCreationStarted(const rocksdb::TableFileCreationBriefInfo&) override { before_table_(); }
+
+ private:
+  const std::function<void()> before_table_;
+};
+
 // Event rows are written in ascending order, and every batch writes the counters. The memtable can insert such a row beside
 // the previous one without a search.
 class InsertHintTransform final : public rocksdb::SliceTransform {
@@ -429,6 +439,7 @@ absl::StatusOr<std::shared_ptr<Engine>> OpenRocksEngine(const std::string& direc
   const auto disk = options.environment == nullptr ? FullDiskGuard::Disk::kReal : FullDiskGuard::Disk::kSimulated;
   const auto guard = std::make_shared<FullDiskGuard>(*rocks.env, disk, directory);
   rocks.listeners = {std::make_shared<DamageListener>(options), guard};  // the guard ends the process
+  if (options.before_table) rocks.listeners.push_back(std::make_shared<TableListener>(options));
   rocks.env = guard->environment();
   // A compaction must not take the space that the rest of the start needs.
   rocks.disable_auto_compactions = guard->FreeBytes() < rocks.target_file_size_base;

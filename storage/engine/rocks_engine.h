@@ -42,6 +42,8 @@ struct RocksOptions {
   // Called on any thread when a read finds damage, just before the process ends. May be null.
   std::function<void(const std::string& what)> on_damage;
   bool is_filled_in_order = false;  // old rows are not read again, so the cache needs only the size of a memtable
+  // Called on the thread of a flush or a compaction before it writes a table. May be null.
+  std::function<void()> before_table;
 };
 
 // Opens the store, or creates it if `directory` is missing or empty; the parent directory must exist. `generation`

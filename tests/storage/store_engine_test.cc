@@ -178,6 +178,19 @@ TEST(RocksEngine, ACheckpointHoldsWhatWasNotFlushedYet) {
   EXPECT_EQ(copy->generation(), 2u);
 }
 
+TEST(RocksEngine, AnnouncesATableOnTheThreadThatWritesIt) {
+  const std::string folder = ::testing::TempDir() + "regent_table_thread_test";
+  std::filesystem::remove_all(folder);
+  std::atomic<std::thread::id> writer = std::this_thread::get_id();
+  const RocksOptions options{.memory_bytes = 8 << 20, .before_table = [&] { writer = std::this_thread::get_id(); }};
+  const std::shared_ptr<Engine> engine = *OpenRocksEngine(folder, 1, options);
+  Batch batch;
+  batch.Put("a", "1");
+  engine->Write(batch);
+  ASSERT_TRUE(engine->Flush().ok());
+  EXPECT_NE(writer.load(), std::this_thread::get_id());
+}
+
 TEST(RocksEngine, ACheckpointBesideWritesHoldsAllUpToOneOfThem) {
   const std::string folder = ::testing::TempDir() + "regent_checkpoint_beside_test";
   std::filesystem::remove_all(folder);
