@@ -119,9 +119,8 @@ absl::Status Process::OpenStorage(int64_t quota_bytes, const BoundAddresses& add
     return events_.may_wait(why);
   };
   REGENT_ASSIGN_OR_RETURN(storage_, OpenNodeStorage(settings_, std::move(parts), DrawSeed(), metrics_, may_wait));
-  storage::SyncAncestors(*files_, storage_->folder->wal_path());
-  storage::SyncAncestors(*files_, PeerFixtures(settings_));
-  return absl::OkStatus();
+  REGENT_RETURN_IF_ERROR(storage::SyncAncestors(*files_, storage_->folder->wal_path()));
+  return storage::SyncAncestors(*files_, PeerFixtures(settings_));
 }
 
 std::string Process::WithProgress(const std::string& obstacle) {

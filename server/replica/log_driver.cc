@@ -223,8 +223,9 @@ void LogDriver::MeasureSpace() {
   store_fits_ = spare >= wanted;
   // An appended byte takes space in the log, in the store and in a compaction, and small entries grow.
   unmeasured_bytes_left_ = std::max(spare / 16, kUnmeasuredBytesMin);
-  if (room_low_ && reserve_ != nullptr && reserve_->space_is_low())
-    reserve_->Hold().IgnoreError();  // tried again later
+  if (!room_low_ || reserve_ == nullptr || !reserve_->space_is_low()) return;
+  // The node can work without the reserve, so only a failed sync stops it.
+  if (const absl::Status held = reserve_->Hold(); absl::IsAborted(held)) Check(held);
 }
 
 void LogDriver::Shrink() {

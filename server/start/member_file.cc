@@ -72,7 +72,7 @@ absl::Status WriteCopy(storage::Files& files, const CopyPlace& place, const std:
   if (storage::PeekCheckedFile(files, place.folder, place.name).value_or(std::nullopt) == lines)
     return absl::OkStatus();
   REGENT_RETURN_IF_ERROR(files.CreateFolder(place.folder));
-  storage::SyncAncestors(files, place.folder);
+  REGENT_RETURN_IF_ERROR(storage::SyncAncestors(files, place.folder));
   return storage::ReplaceCheckedFile(files, place.folder, place.name, lines);
 }
 

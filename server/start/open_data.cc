@@ -55,7 +55,8 @@ absl::Status OpenLog(const StorageParts& parts, uint64_t seed, Metrics& metrics,
       << "the data directory is not fully protected: an etcd that is started in it may delete the log"
       << Field("data-dir", folder.places().data) << Field("error", unprotected);
   opened.reserve = std::make_unique<storage::ReserveFile>(files, folder.reserve_path(), parts.reserve);
-  if (const absl::Status held = opened.reserve->Hold(); !held.ok()) {
+  if (absl::Status held = opened.reserve->Hold(); !held.ok()) {
+    if (absl::IsAborted(held)) return held;
     LOG(WARNING) << (absl::IsResourceExhausted(held) ? "the disk has too little space for the reserve file"
                                                      : "cannot create the reserve file")
                  << Field("error", std::string(held.message()));

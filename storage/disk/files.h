@@ -97,7 +97,7 @@ class Files {
   [[nodiscard]] virtual absl::Status CreateFolder(const std::string& folder) = 0;
   [[nodiscard]] virtual absl::Status RemoveEmptyFolder(const std::string& folder) = 0;
 
-  // Makes the names in the folder durable (fsync of the directory).
+  // Makes the names in the folder durable (fsync of the directory). Unimplemented if its file system cannot do that.
   [[nodiscard]] virtual absl::Status SyncFolder(const std::string& folder) = 0;
 
   // How much this process can still write to the disk that holds the folder; kUnknownFreeBytes if it reports no size.

@@ -275,7 +275,10 @@ absl::Status PosixFiles::SyncFolder(const std::string& folder) {
     result = ::fsync(descriptor.number());
   } while (result != 0 && errno == EINTR);
   if (result == 0) return absl::OkStatus();
-  return absl::InternalError("sync folder " + folder + ": " + std::generic_category().message(errno));
+  const int error = errno;
+  const std::string message = "sync folder " + folder + ": " + std::generic_category().message(error);
+  const bool cannot_sync = error == EINVAL || error == EROFS || error == ENOTSUP || error == ENOSYS;
+  return cannot_sync ? absl::UnimplementedError(message) : absl::InternalError(message);
 }
 
 absl::StatusOr<uint64_t> PosixFiles::FreeBytes(const std::string& folder) {

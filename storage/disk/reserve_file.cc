@@ -23,7 +23,7 @@ absl::Status ReserveFile::Hold() {
   }
   held_ = held.ok();
   space_is_low_ = absl::IsResourceExhausted(held);
-  if (held_) return absl::OkStatus();
+  if (held_ || absl::IsAborted(held)) return held;
   REGENT_RETURN_IF_ERROR(Release(path_));
   if (start_missing > 0 && free_bytes / 2 >= start_missing)
     REGENT_RETURN_IF_ERROR(Take(start_path(), sizes_.for_start_bytes));
@@ -61,8 +61,10 @@ absl::Status ReserveFile::Take(const std::string& path, uint64_t bytes) {
   REGENT_RETURN_IF_ERROR((*file)->Allocate(bytes));
   if (before >= bytes) return absl::OkStatus();
   // After a power failure, other programs may fill the disk before this one starts.
-  REGENT_RETURN_IF_ERROR((*file)->SyncData());
-  return files_.SyncFolder(ParentOf(path));
+  absl::Status synced = (*file)->SyncData();
+  if (synced.ok()) synced = files_.SyncFolder(ParentOf(path));
+  // Later syncs of this folder would prove nothing.
+  return synced.ok() ? synced : absl::AbortedError(synced.message());
 }
 
 absl::Status ReserveFile::Release(const std::string& path) {

@@ -28,8 +28,8 @@ class ReserveFile {
   ReserveFile(Files& files, std::string path, Sizes sizes) : files_(files), path_(std::move(path)), sizes_(sizes) {}
 
   // Reserves the space if it is not reserved yet. Called at the start, and periodically after the reserve was released.
-  // ResourceExhausted if the disk has too little free space; the node can still start. In that case it reserves only
-  // the part for a start, if that fits. It does not try to allocate more than there is, because others need that space.
+  // ResourceExhausted if the disk is too full; the node can still start. It then reserves only the part for a start, if
+  // that fits, and leaves the remaining space to others. Aborted if a sync has failed: the node must stop.
   [[nodiscard]] absl::Status Hold();
 
   // Releases the reserve except for the part for a start. False if nothing could be released.

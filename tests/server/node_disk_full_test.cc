@@ -71,6 +71,26 @@ class NodeOnSmallDisk {
   std::unique_ptr<VirtualNode> node_;
 };
 
+TEST(NodeDiskFull, AFailedSyncOfTheReturningReserveStopsTheNode) {
+  // The reserve's calls: it checks the part for a start, then creates, allocates and syncs the rest, and syncs its name.
+  for (uint64_t call = 1; call <= 5; ++call) {
+    testing::MemoryDisk disk, disk_of_reserve;
+    storage::ReserveFile reserve(disk_of_reserve, "/reserve", {.bytes = 512 << 10, .for_start_bytes = 64 << 10});
+    ASSERT_TRUE(reserve.Hold().ok());
+    VirtualNode::Setup setup{.reserve = &reserve};
+    int stops = 0;
+    setup.options.on_fatal = [&stops](const std::string&) { ++stops; };
+    VirtualNode node(disk, std::move(setup));
+    ASSERT_TRUE(reserve.GiveUp());
+    disk_of_reserve.FailCalls(disk_of_reserve.calls() + call, 1, testing::DiskFault::kNoSpace);
+    node.RunFor(5s);
+    const bool is_sync = call >= 4;
+    EXPECT_EQ(disk_of_reserve.faults_injected(), 1u);
+    EXPECT_EQ(stops, is_sync ? 1 : 0) << call;
+    EXPECT_EQ(reserve.held(), !is_sync) << call;
+  }
+}
+
 TEST(NodeDiskFull, RK59_TheReserveRaisesTheAlarmAndServesDeletesAndCompaction) {
   NodeOnSmallDisk node(NodeOnSmallDisk::Reserve::kWatched);
   EXPECT_EQ(node.FillUp(), api::ErrNoSpace());

@@ -22,7 +22,7 @@ class VirtualNode {
 
   struct Setup {
     storage::LogOptions log{.segment_bytes = 1 << 20, .prefill_bytes = 1 << 16};
-    NodeOptions options{};                    // the ids and on_fatal are filled in
+    NodeOptions options{};                    // the ids are filled in; without on_fatal, a fatal error fails the test
     storage::ReserveFile* reserve = nullptr;  // must outlive the node
     std::shared_ptr<storage::Engine> engine =
         std::make_shared<storage::MemoryEngine>(std::make_shared<storage::MemoryDisk>());
@@ -37,7 +37,7 @@ class VirtualNode {
     state_machine_ = *storage::StateMachine::Open(std::move(setup.engine), {});
     setup.options.cluster_id = 7;
     setup.options.member_id = kMemberId;
-    setup.options.on_fatal = [](const std::string& why) { ADD_FAILURE() << why; };
+    if (!setup.options.on_fatal) setup.options.on_fatal = [](const std::string& why) { ADD_FAILURE() << why; };
     const NodeSeams seams{.raft_loop = *raft_loop_,
                           .log_loop = *log_loop_,
                           .apply_loop = *apply_loop_,

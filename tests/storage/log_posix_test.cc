@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "storage/disk/sync_ancestors.h"
 #include "tests/storage/log_workload.h"
 
 namespace {
@@ -43,6 +44,12 @@ class LogPosix : public ::testing::Test {
   storage::PosixFiles files_;
   std::string folder_;
 };
+
+// Like procfs, the squashfs at the root of an immutable system has no fsync.
+TEST_F(LogPosix, AncestorsThatAreMissingOrCannotBeSyncedAreSkipped) {
+  EXPECT_FALSE(files_.SyncFolder("/proc").ok());
+  EXPECT_EQ(storage::SyncAncestors(files_, "/proc/missing/data"), absl::OkStatus());
+}
 
 TEST_F(LogPosix, TheLogLivesOverRestartsOnARealDisk) {
   LogDriver driver(3, {});
