@@ -62,6 +62,8 @@ absl::StatusOr<Descriptor> OpenDescriptor(const std::string& path, int flags) {
   do {
     number = ::open(path.c_str(), flags | O_CLOEXEC, kFileMode);
   } while (number < 0 && errno == EINTR);
+  if (number < 0 && errno == ENOTDIR && (flags & O_DIRECTORY) != 0)
+    return absl::NotFoundError(ErrorOf(ENOTDIR, "open", path).message());  // a file is in the place of the folder
   if (number < 0) return ErrorOf(errno, "open", path);
   return Descriptor(number);
 }

@@ -49,6 +49,7 @@ class LogPosix : public ::testing::Test {
 TEST_F(LogPosix, AncestorsThatAreMissingOrCannotBeSyncedAreSkipped) {
   EXPECT_FALSE(files_.SyncFolder("/proc").ok());
   EXPECT_EQ(storage::SyncAncestors(files_, "/proc/missing/data"), absl::OkStatus());
+  EXPECT_EQ(storage::SyncAncestors(files_, "/proc/version/data"), absl::OkStatus());
 }
 
 TEST_F(LogPosix, TheLogLivesOverRestartsOnARealDisk) {
