@@ -10,6 +10,7 @@
 #include <cerrno>
 #include <cstdio>
 #include <filesystem>
+#include <iostream>
 #include <memory>
 #include <system_error>
 #include <vector>
@@ -21,6 +22,8 @@
 #include "server/cli/unit_text.h"
 #include "server/net/socket.h"
 #include "server/runtime/system_error.h"
+#include "storage/disk/posix_files.h"
+#include "storage/disk/sync_ancestors.h"
 
 namespace regent::server {
 namespace {
@@ -109,6 +112,13 @@ absl::Status CreateUser() {
                        "both systemd-sysusers and useradd fail. Create this system user, and run the command again");
 }
 
+// systemctl does not sync the link that it creates.
+absl::Status EnableService() {
+  if (!Run({"systemctl", "enable", "regent"})) return absl::UnavailableError("systemctl cannot enable the service");
+  storage::PosixFiles files;
+  return storage::SyncAncestors(files, "/etc/systemd/system/multi-user.target.wants");
+}
+
 }  // namespace
 
 // The directory that systemd's sd_booted() looks for, too.
@@ -127,7 +137,10 @@ absl::StatusOr<std::string> InstallService() {
 }
 
 ServiceStart::ServiceStart(bool has_new_settings) {
-  Run({"systemctl", "enable", "regent"});
+  if (const absl::Status enabled = EnableService(); !enabled.ok()) {
+    std::cerr << "Warning: Regent may not start after a reboot: " << enabled.message()
+              << ". Run \"systemctl enable regent\".\n";
+  }
   systemctl_ = Spawn({"systemctl", has_new_settings ? "restart" : "start", "regent"});
 }
 

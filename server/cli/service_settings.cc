@@ -11,6 +11,8 @@
 #include "server/config/healing_defaults.h"
 #include "server/net/socket.h"
 #include "server/runtime/system_error.h"
+#include "storage/disk/posix_files.h"
+#include "storage/disk/sync_ancestors.h"
 
 namespace regent::server {
 namespace {
@@ -75,7 +77,9 @@ absl::Status WritePrivateFile(const std::string& path, std::string_view text) {
   if (write(fd.get(), text.data(), text.size()) != static_cast<ssize_t>(text.size()) || fsync(fd.get()) != 0) {
     return fail();
   }
-  return rename(written.c_str(), path.c_str()) == 0 ? absl::OkStatus() : fail();
+  if (rename(written.c_str(), path.c_str()) != 0) return fail();
+  storage::PosixFiles files;
+  return storage::SyncAncestors(files, storage::ParentOf(path));
 }
 
 }  // namespace regent::server

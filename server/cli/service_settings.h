@@ -28,7 +28,7 @@ std::string ClientSocketOf(const EnvironmentFile& file);
 // Returns "" if the file does not exist or cannot be read.
 std::string ReadSmallFile(const std::string& path);
 
-// Replaces the file atomically. Only its owner can read it, because it may contain a join token.
+// Replaces the file atomically and durably. Only its owner can read it, because it may contain a join token.
 absl::Status WritePrivateFile(const std::string& path, std::string_view text);
 
 }  // namespace regent::server
