@@ -189,6 +189,8 @@ class HalfBrokenDays {
     static const auto read = server::RangeOnSource({.key = "health"});
     for (Installation* machine : site_.InOrder()) {
       if (std::ranges::count(probes_, machine, &Probe::machine) > 0) continue;
+      // The real server lets clients wait while its member starts.
+      if (machine->node() != nullptr && !machine->process()->has_served()) continue;
       probes_.push_back({machine, site_.now(), ClientCall::Start(machine->process(), {put.path, put.message}),
                          ClientCall::Start(machine->process(), {read.path, read.message})});
     }
