@@ -22,7 +22,7 @@ def hold_lock(member, ttl, token):
 
 def renew_during(command, has_applied, members, ttl, token=""):
     """Renews a lease through each member, from before the command until it is applied. Returns how many rounds of renewals began and
-    ended during the command."""
+    ended while the first member applied it."""
     leases = {member: hold_lock(member, ttl, token) for member in members}
 
     def renew():
@@ -34,10 +34,13 @@ def renew_during(command, has_applied, members, ttl, token=""):
     renew()
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
         pool.submit(command)  # it may time out, and is applied nevertheless
-        while not has_applied():
+        while not has_applied(members[0]):
             rounds += 1
             time.sleep(PAUSE_SECONDS)
             renew()
+    while not all(has_applied(member) for member in members):  # a read would wait for a slower member, and nobody would renew meanwhile
+        time.sleep(PAUSE_SECONDS)
+        renew()
     renew()
     for member, lease in leases.items():
         require("kvs" in call(member, "kv/range", token, key=text(f"k-lock-{lease}")), f"the lock of {member.name}'s client is gone")
@@ -57,7 +60,7 @@ def renewals_beside_large_revoke(options):
         fill(leader, 400_000, 9, LEASE)
         token = log_in_without_root(leader)
         wait(cluster, lambda: count_keys(follower, token) == 400_000, "the keys on a follower")
-        rounds = renew_during(lambda: attempt(leader, "lease/revoke", token, ID=LEASE), lambda: is_gone_on(leader, "k00000000", token),
+        rounds = renew_during(lambda: attempt(leader, "lease/revoke", token, ID=LEASE), lambda member: is_gone_on(member, "k00000000", token),
                               (leader, follower), 2, token)
     return f"{rounds} rounds of renewals during the revocation of 400,000 keys"
 
@@ -76,7 +79,7 @@ def renewals_beside_slow_reads(options):
         leader, follower = cluster.leader(), cluster.followers()[0]
         deletes = [{"request_delete_range": {"key": text(key)}} for key in keys[::100]]
         with throttled_disk(leader, 30, "pread64"):
-            rounds = renew_during(lambda: attempt(leader, "kv/txn", success=deletes), lambda: is_gone_on(leader, keys[0]),
+            rounds = renew_during(lambda: attempt(leader, "kv/txn", success=deletes), lambda member: is_gone_on(member, keys[0]),
                                   (leader, follower), 5)
         left = int(call(leader, "kv/range", **KEYS | {"key": text(keys[0])}, count_only=True)["count"])
         require(left == len(keys) - len(deletes), f"{left} keys are left")
