@@ -3,17 +3,16 @@ import os
 import shutil
 
 from regent_test.healing_nodes import until
-from stage import PREFIX, execute, succeeded
+from regent_test.mounts import tmpfs
+from stage import PREFIX, succeeded
 from unvisited import require
 
 MIB = 1 << 20
 
 
 def node_on_small_disk(stage):
-    disk, node = stage.folder / "disk", stage.node("n1")
-    disk.mkdir()
-    succeeded(execute("mount", "-t", "tmpfs", "-o", "size=500m", "none", disk))
-    stage.callback(execute, "umount", "--lazy", disk)
+    node = stage.node("n1")
+    disk = stage.enter_context(tmpfs(stage.folder / "disk", "500m"))
     node.data = str(disk / "data")
     node.start()
     node.settle()

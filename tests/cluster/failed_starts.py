@@ -15,6 +15,7 @@ from kept_data import etcdctl
 from members import PATIENCE, Cluster, binary_of
 from progress import WAITING_PAGE, await_progress, await_progress_of_start, copy_seen_by
 from regent_test import ROOT
+from regent_test.mounts import tmpfs
 from spares import copies_of, rows_of
 from time_limits import allowed
 from unvisited import FAST, data_of, id_of, log_of, require, status_of, unvisited
@@ -281,11 +282,9 @@ def full_member_file_dir(options):
         site.switch_off(spare)
         content = (data_of(spare) / MEMBER_FILES[0]).read_bytes()
         second_copy = Path(spare.folder, "full/membership-2")
-        second_copy.parent.mkdir()
         with open(Path(spare.folder, "default/regent"), "a", encoding="ascii") as settings:
             settings.write(f"ETCD_MEMBER_FILE_DIR={second_copy.parent}\n")
-        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=64k", "tmpfs", second_copy.parent], check=True)
-        mounted.callback(subprocess.run, ["umount", "--lazy", second_copy.parent], check=True)
+        mounted.enter_context(tmpfs(second_copy.parent, "64k"))
         second_copy.write_bytes(content)
         with contextlib.suppress(OSError):
             (second_copy.parent / "filler").write_bytes(bytes(1 << 20))

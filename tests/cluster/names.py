@@ -3,7 +3,6 @@ import contextlib
 import os
 import socket
 import struct
-import subprocess
 import threading
 import time
 from pathlib import Path
@@ -11,20 +10,16 @@ from pathlib import Path
 import certificates
 from members import Cluster
 from regent_test import ROOT
+from regent_test.mounts import mounted
 from unvisited import require
 
 HOSTS = "".join(f"{address} m{number}.etcd\n" for number in range(1, 5) for address in ("::1", "127.0.0.1"))
 
 
-@contextlib.contextmanager
 def replaced(path, text, folder):
     own = Path(folder, os.path.basename(path))
     own.write_text(text, encoding="ascii")
-    subprocess.run(["mount", "--bind", own, path], check=True)
-    try:
-        yield
-    finally:
-        subprocess.run(["umount", path], check=True)
+    return mounted(path, "--bind", own)
 
 
 @contextlib.contextmanager

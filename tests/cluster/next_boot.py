@@ -6,25 +6,20 @@ from pathlib import Path
 
 from machines import Machines, target_in
 from regent_test import Failed
+from regent_test.mounts import mounted
 
 FILES = {"default": "regent", "units": "multi-user.target.wants/regent.service"}
 
 
-@contextlib.contextmanager
-def mounted(image, folder):
+def mounted_image(image, folder):
     """The journal is written only for a sync."""
-    subprocess.run(["mount", "-o", "loop,commit=600", image, folder], check=True)
-    try:
-        yield
-    finally:
-        subprocess.run(["umount", "--lazy", folder], check=True)
+    return mounted(folder, "-o", "loop,commit=600", image)
 
 
 def survives(folder, name):
     """Whether a copy of the disk of `folder` has the file as it is now."""
     copy = folder.with_suffix(".after")
-    copy.mkdir(exist_ok=True)
-    with mounted(shutil.copy(folder.with_suffix(".image"), folder.with_suffix(".copy")), copy):
+    with mounted_image(shutil.copy(folder.with_suffix(".image"), folder.with_suffix(".copy")), copy):
         return (copy / name).exists() and (copy / name).read_bytes() == (folder / name).read_bytes()
 
 
@@ -34,7 +29,7 @@ def power_fails_after_setup(options):
         files = [(Path(machine.folder, folder), name) for machine in (first, second) for folder, name in FILES.items()]
         for folder, _ in files:
             subprocess.run(["mkfs.ext4", "-q", folder.with_suffix(".image"), "8M"], check=True, stdout=subprocess.DEVNULL)
-            disks.enter_context(mounted(folder.with_suffix(".image"), folder))
+            disks.enter_context(mounted_image(folder.with_suffix(".image"), folder))
         second.join(target_in(first.regent("init")))
         if lost := [str(folder / name) for folder, name in files if not survives(folder, name)]:
             raise Failed(f"a power failure would lose {lost}")

@@ -1,5 +1,4 @@
 """File systems and settings that few machines have."""
-import contextlib
 import json
 import mmap
 import os
@@ -8,6 +7,7 @@ from pathlib import Path
 
 from heavy_clients import fresh_folder, metric, script
 from regent_test.healing_nodes import HealingNode, until
+from regent_test.mounts import mounted
 from unvisited import require
 
 NO_LINKS = """
@@ -16,16 +16,6 @@ int link(const char* from, const char* to) { return errno = EPERM, -1; }
 int linkat(int from_folder, const char* from, int to_folder, const char* to, int flags) { return errno = EPERM, -1; }
 """
 VALUE = os.urandom(50_000).hex()
-
-
-@contextlib.contextmanager
-def mounted(path, *source):
-    path.mkdir()
-    subprocess.run(["mount", *source, path], check=True)
-    try:
-        yield path
-    finally:
-        subprocess.run(["umount", "--lazy", path], check=True)
 
 
 def fill(node):

@@ -1,10 +1,10 @@
 """Full disks and a reached quota stop the writes only while they must."""
 import contextlib
 import os
-import subprocess
 
 from disks import fill
 from regent_test.clients import text
+from regent_test.mounts import tmpfs
 from unvisited import alarms_of, require, row_of, status_of, unvisited
 
 QUOTA = "ETCD_QUOTA_BACKEND_BYTES=8000000\n"
@@ -18,9 +18,7 @@ def small_disks(folders):
     """Mounts an empty disk on each folder."""
     with contextlib.ExitStack() as mounted:
         for folder in folders:
-            os.makedirs(folder, exist_ok=True)
-            subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={DISK_MEGABYTES}m", "tmpfs", folder], check=True)
-            mounted.callback(subprocess.run, ["umount", "--lazy", folder], check=True)
+            mounted.enter_context(tmpfs(folder, f"{DISK_MEGABYTES}m"))
         yield
 
 

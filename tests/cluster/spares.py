@@ -14,6 +14,7 @@ from load import Load
 from machines import SOCKET, target_in
 from regent_test import ROOT
 from regent_test.healing_nodes import HealingNode, until
+from regent_test.mounts import tmpfs
 from unvisited import data_of, require, status_of, unvisited
 from watches import Watcher, check_events
 
@@ -111,8 +112,7 @@ def chosen_by_capacity(options):
     """A machine with too little disk space never gets a copy, and one under pressure only as the last one."""
     with unvisited(options, "chosen_by_capacity", 6) as site, contextlib.ExitStack() as mounted:
         first, _, _, small, *equal = site.build(3)
-        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=100m", "tmpfs", Path(small.folder, "lib")], check=True)
-        mounted.callback(subprocess.run, ["umount", "--lazy", Path(small.folder, "lib")], check=True)
+        mounted.enter_context(tmpfs(Path(small.folder, "lib"), "100m"))
         require("as a spare" in small.join(first.token()), "the machine with a small disk has got a copy")
         first.regent("set", "standbys=0")
         join_all(site, equal, first.token())

@@ -2,7 +2,6 @@
 import contextlib
 import copy
 import os
-import subprocess
 from pathlib import Path
 
 import certificates
@@ -11,6 +10,7 @@ from damage import MEMBER_FILES
 from machines import SOCKET
 from power import PoweredSite
 from regent_test.clients import text
+from regent_test.mounts import mounted
 from scrub import content_of
 from spares import IN_ORDER, write_pressure
 from unvisited import FAST, data_of, require, status_of
@@ -30,15 +30,10 @@ def as_user(machine, login):
     return other
 
 
-@contextlib.contextmanager
 def calm_kernel(folder):
     """All machines share one kernel. With its figures, all would count as busy, and each surplus copy would stay for minutes."""
     write_pressure(folder, 0)
-    subprocess.run(["mount", "--bind", folder, "/proc/pressure"], check=True)
-    try:
-        yield
-    finally:
-        subprocess.run(["umount", "/proc/pressure"], check=True)
+    return mounted("/proc/pressure", "--bind", folder)
 
 
 class YearSite(PoweredSite):

@@ -5,6 +5,7 @@ programs         where the program under test and the tools are
 conda            programs from conda-forge
 server_process   a server with its log; healing_nodes and object_stores build on it
 ports            ports that no other test uses
+mounts           small disks and other mounts
 planting         a copy of the program with a planted bug
 clients          HTTP and etcd's JSON API
 threads          clients that work beside a test
