@@ -11,8 +11,8 @@
 
 #include "api/contract/status_macros.h"
 #include "glog/logging.h"
-#include "rocksdb/cache.h"
 #include "rocksdb/metadata.h"
+#include "storage/engine/rocks_versions.h"
 
 namespace regent::storage {
 namespace {

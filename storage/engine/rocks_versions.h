@@ -5,10 +5,16 @@
 #include <memory>
 #include <string>
 
+#include "rocksdb/cache.h"
 #include "rocksdb/db.h"
 #include "rocksdb/version.h"
 
 #define REGENT_ROCKSDB_RELEASE (ROCKSDB_MAJOR * 100 + ROCKSDB_MINOR)
+
+// Newer releases define the class Cache in a header of its own.
+#if __has_include("rocksdb/advanced_cache.h")
+#include "rocksdb/advanced_cache.h"
+#endif
 
 namespace regent::storage {
 
