@@ -192,6 +192,14 @@ class Repairs {
     const uint64_t last_write = PrepareLoss();
     const int64_t revision = cluster_.clients().ledger().revision();
     Boot({&Follower(0), &Follower(1)}, seconds(5 + cluster_.Draw(20)));
+    // Nothing is lost until they have elected a leader, which split votes delay.
+    const auto leads = [](Installation* machine) {
+      return machine->node() != nullptr && machine->node()->led_term() != 0;
+    };
+    for (int waited = 0; std::ranges::none_of(cluster_.all(), leads); ++waited) {
+      if (waited == 15) return Broken("two of three voters elect no leader");
+      cluster_.RunFor(seconds(1));
+    }
     Site::Machines knowing = cluster_.standbys();
     knowing.push_back(&leader);
     may_give_up_.insert(knowing.begin(), knowing.end());
