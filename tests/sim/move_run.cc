@@ -331,11 +331,24 @@ class MovingDays {
     Require(loss);
   }
 
+  // A dead member prevents the switch. The operator removes it once it counts as lost, which a new leader cannot tell yet.
+  void AwaitVerdictOnSilentMembers() {
+    const auto is_in_doubt = [](const server::MemberStatus& member) {
+      return member.state == server::MemberState::kUnreachable && !member.lost;
+    };
+    for (int left = 15; left > 0; --left) {
+      const std::optional<server::ClusterStatus> status = site_.StatusOf(site_.leader());
+      if (!status.has_value() || std::ranges::none_of(status->members, is_in_doubt)) return;
+      site_.RunFor(seconds(1));
+    }
+  }
+
   void Finish() {
     forgotten_.StopHolder();
     site_.RunFor(seconds(kIsKine ? 0 : 9));  // until its lease and other forgotten ones have ended
     Require(forgotten_.violation());
     for (int left = 3; left > 0 && seen_.phase != MovePhase::kServing; --left) {
+      AwaitVerdictOnSilentMembers();
       person_.RemoveLostNodes(site_.leader());
       asked_ = nullptr;
       Switch(/*is_calm=*/true);
