@@ -121,7 +121,7 @@ class ClusterSimulation {
       if (std::holds_alternative<server::Forgot>(event)) OnEnd(id, server::Reaction::kFail);
       if (!std::holds_alternative<server::WasLeftBehind>(event)) return;
       ++result_.counters.left_behind;
-      recoveries_.OnLeftBehind({id, &Find(id)->machine});
+      recoveries_.OnLeftBehind({id, &Find(id)->machine}, std::get<server::WasLeftBehind>(event).by);
     };
     options.node.on_members = [this, id](const std::vector<api::Member>& list) { network_.SetMembers(id, list); };
     options.mutants = options_.mutants.store;

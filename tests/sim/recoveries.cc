@@ -8,7 +8,7 @@
 namespace regent::sim {
 namespace {
 
-constexpr uint64_t kElsewhere = 999;  // the ID of the member that refuses the others
+constexpr uint64_t kElsewhere = 999;  // the ID of the member on the first recovered side; the others count up
 
 // Whether the entry removes this member.
 bool Removes(const raft::Entry& entry, uint64_t id) {
@@ -35,17 +35,18 @@ std::optional<Recoveries::Member> Recoveries::ChooseSurvivor(const std::vector<M
 }
 
 void Recoveries::RecoverElsewhere(const Member& member) {
-  if (const raft::LogEnd end = member.machine->log_end(); end != raft::LogEnd{}) elsewhere_ = end;
+  if (const raft::LogEnd end = member.machine->log_end(); end != raft::LogEnd{}) elsewhere_.push_back(end);
 }
 
 void Recoveries::RefuseAll(const std::vector<Member>& running) const {
-  if (!elsewhere_.has_value()) return;
-  for (const Member& member : running) member.machine->node()->OnLeftBehind({kElsewhere}, *elsewhere_);
+  if (elsewhere_.empty()) return;
+  const raft::NodeId by{kElsewhere + elsewhere_.size() - 1};
+  for (const Member& member : running) member.machine->node()->OnLeftBehind(by, elsewhere_.back());
 }
 
 // The recovered side ends before this entry. If the member's log has the committed one, the member must keep it.
-void Recoveries::OnLeftBehind(const Member& member) const {
-  const raft::Index next{elsewhere_->index.value + 1};
+void Recoveries::OnLeftBehind(const Member& member, raft::NodeId by) const {
+  const raft::Index next{elsewhere_.at(by.value - kElsewhere).index.value + 1};
   const std::optional<raft::Entry> entry = member.machine->LogEntry(next);
   if (!entry.has_value() || next > truth_.replay().applied() || truth_.Contradicts(*entry)) return;
   verdict_.Broken(absl::StrCat("m", member.id, " gives up acknowledged entries that the recovered side lacks"));

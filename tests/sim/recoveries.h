@@ -28,15 +28,15 @@ class Recoveries {
 
   // This member's data is recovered on the other side of a partition; the simulation does not run that side.
   void RecoverElsewhere(const Member& member);
-  // The recovered side refuses the members. Call it every half second.
+  // The side that was recovered last refuses the members. Call it every half second.
   void RefuseAll(const std::vector<Member>& running) const;
-  // The member wants to join the recovered side, and would lose its data.
-  void OnLeftBehind(const Member& member) const;
+  // The member wants to join the side of `by`, which has refused it, and would lose its data.
+  void OnLeftBehind(const Member& member, raft::NodeId by) const;
 
  private:
   const Truth& truth_;
   Verdict& verdict_;
-  std::optional<raft::LogEnd> elsewhere_;  // the last entry of the recovered side
+  std::vector<raft::LogEnd> elsewhere_;  // the last entry of each recovered side
 };
 
 }  // namespace regent::sim
