@@ -58,16 +58,24 @@ absl::Status ParseArchiveKey(const std::string& text, storage::ArchiveKey& key) 
 
 bool HasSiteContent(const std::string& line) { return !line.empty() && line[0] != '#' && line[0] != ';'; }
 
-// In a note, a label may precede it.
+bool NamesPlaceField(const std::string& line) {
+  const std::optional<NamedValue> given = SplitNamedValue(line);
+  const auto is_named = [&given](const SiteField& field) { return FoldedName(field.name) == given->name; };
+  return given.has_value() && std::ranges::any_of(kSiteFields, is_named);
+}
+
+// In a note, a label may precede the header. A field is no label: its value may be s3://regent-archive-1.
+bool MayHoldHeader(const std::string& line) { return HasSiteContent(line) && !NamesPlaceField(line); }
+
 bool IsHeaderLine(const std::string& line, const std::string& header) {
-  return HasSiteContent(line) && FoldedName(line.substr(0, line.find(" #"))).ends_with(FoldedName(header));
+  return MayHoldHeader(line) && FoldedName(line.substr(0, line.find(" #"))).ends_with(FoldedName(header));
 }
 
 // A field for passwords drops line breaks, or turns them into spaces, and JSON escapes them. This restores them.
 std::vector<std::string> SiteLines(std::string_view text) {
   std::vector<std::string> lines = SavedLines(text);
   const auto joined = std::ranges::find_if(lines, [](const std::string& line) {
-    return HasSiteContent(line) && absl::StrContains(FoldedName(line), "regentarchive") &&
+    return MayHoldHeader(line) && absl::StrContains(FoldedName(line), "regentarchive") &&
            absl::StrContains(line, "key = ");
   });
   if (joined == lines.end()) return lines;
@@ -89,9 +97,8 @@ std::vector<std::string> SiteLines(std::string_view text) {
 // A password manager appends fields of its own, such as "URL: …".
 bool IsOfPasswordManager(const std::string& line) {
   const std::optional<NamedValue> given = SplitNamedValue(line);
-  const auto is_named = [&](const SiteField& field) { return FoldedName(field.name) == given->name; };
   return !given.has_value() ||
-         (line[line.find_first_of("=:")] == ':' && given->name != "key" && std::ranges::none_of(kSiteFields, is_named));
+         (line[line.find_first_of("=:")] == ':' && given->name != "key" && !NamesPlaceField(line));
 }
 
 // Errors do not repeat an unknown name, because it may be a piece of a secret.

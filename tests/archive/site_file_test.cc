@@ -83,6 +83,32 @@ TEST(SiteFileText, KeepsOddSecrets) {
   }
 }
 
+TEST(SiteFileText, KeepsAPlaceThatEndsLikeTheHeader) {
+  SiteFile site = ExampleSite();
+  site.place.to = "s3://regent-archive-1";
+  for (const char* line_end : {"\n", " ", "\\n"}) {
+    const std::string saved = absl::StrReplaceAll(FormatSiteFile(site), {{"\n", line_end}});
+    EXPECT_TRUE(ParseSiteFile(saved).value_or(SiteFile()) == site) << ParseSiteFile(saved).status();
+  }
+}
+
+TEST(SiteFileText, KeepsValuesWithTheWordsOfTheFormat) {
+  const auto words = {"",   "regent archive 1",           "key = ", "to = ", "\\n", " # Keep", "\",",
+                      ": ", "-----BEGIN CERTIFICATE-----"};
+  for (const auto field :
+       {&BucketPlace::to, &BucketPlace::access_key_id, &BucketPlace::secret_access_key, &BucketPlace::session_token}) {
+    for (const char* first : words) {
+      for (const char* second : words) {
+        for (const char* third : words) {
+          SiteFile site = ExampleSite();
+          (site.place.*field).append(first).append(second).append(third);
+          ASSERT_TRUE(ParseSiteFile(FormatSiteFile(site)).value_or(SiteFile()) == site) << site.place.*field;
+        }
+      }
+    }
+  }
+}
+
 TEST(SiteFileText, ErrorsNameTheCauseButNoSecret) {
   for (const auto& [from, to, cause] : {std::tuple{"0a0b", "0b0a", "line 9: the key is mistyped"},
                                         {"0a0b", "Oa0b", "9 groups"},
