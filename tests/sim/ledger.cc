@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <iterator>
 #include <string_view>
 
 #include "absl/strings/str_cat.h"
@@ -56,7 +57,7 @@ void Ledger::OnAcknowledged(const Write& write, const api::TxnResult& result, Mo
   version_ = std::max(version_, version);
   revision_ = std::max(revision_, result.revision.value);
   kept_.insert(write.number);
-  copied_.emplace(write.number, now);
+  if (!destroyed_.contains(write.number)) copied_.emplace(write.number, now);
 }
 
 Ledger::Numbers Ledger::MissingIn(const storage::View& store, const Numbers& writes) {
@@ -91,7 +92,8 @@ uint64_t Ledger::FindUncopied(const Numbers& found) const {
   return lost == copied_.end() ? 0 : lost->first;
 }
 
-void Ledger::OnDestroyed(const Numbers& left, MonotonicTime recent) {
+void Ledger::OnDestroyed(const Numbers& before, const Numbers& left, MonotonicTime recent) {
+  std::ranges::set_difference(before, left, std::inserter(destroyed_, destroyed_.end()));
   std::erase_if(copied_, [&](const auto& one) { return !left.contains(one.first) || one.second >= recent; });
 }
 

@@ -48,7 +48,7 @@ class Ledger {
   // A write that needs a copy and is not among `found`; 0: none.
   uint64_t FindUncopied(const Numbers& found) const;
   // A fault has destroyed data. Nodes cannot know that they have the last copy of a write that was acknowledged since `recent`.
-  void OnDestroyed(const Numbers& left, MonotonicTime recent);
+  void OnDestroyed(const Numbers& before, const Numbers& left, MonotonicTime recent);
   // A disk has gone back to an image. That may have a write which was not committed yet, and which a new leader then overwrites.
   void OnRolledBack(MonotonicTime image_at);
 
@@ -59,6 +59,7 @@ class Ledger {
   std::set<int64_t> versions_;
   Numbers kept_;
   std::map<uint64_t, MonotonicTime> copied_;  // the writes that need a copy, and when they were acknowledged
+  Numbers destroyed_;  // a fault took their last copy, perhaps while the acknowledgement was on its way
   std::string contradiction_;
 };
 

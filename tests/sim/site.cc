@@ -313,8 +313,9 @@ void Site::CheckCopies() {
 
 void Site::Destroy(Installation& machine, const std::function<void()>& fault) {
   CheckCopies();
+  const Ledger::Numbers before = FindWrites();
   fault();
-  clients_.ledger().OnDestroyed(FindWrites(), now() - seconds(5));
+  clients_.ledger().OnDestroyed(before, FindWrites(), now() - seconds(5));
   lives_.OnChanged(machine);
 }
 

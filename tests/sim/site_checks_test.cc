@@ -43,5 +43,19 @@ TEST(SiteChecks, FindTheDeletionOfTheLastCopy) {
   EXPECT_THAT(site.verdict().what(), HasSubstr("has deleted the last copy"));
 }
 
+TEST(SiteChecks, ExcuseALateAcknowledgementOnlyIfAFaultTookTheLastCopy) {
+  for (const auto& [had_copy, has_copy] : {std::pair{true, false}, {true, true}, {false, false}}) {
+    Ledger ledger;
+    const Ledger::Write write = ledger.Begin();
+    const Ledger::Numbers copy = {write.number}, none;
+    ledger.OnDestroyed(had_copy ? copy : none, has_copy ? copy : none, {});
+    api::TxnResult result;
+    result.responses.emplace_back(api::PutResult());
+    ledger.OnAcknowledged(write, result, {});
+    EXPECT_EQ(ledger.FindUncopied(none), had_copy && !has_copy ? 0 : write.number);
+    EXPECT_EQ(ledger.kept(), copy);
+  }
+}
+
 }  // namespace
 }  // namespace regent::sim
