@@ -12,6 +12,7 @@ from members import Cluster
 from membership import etcdctl, id_of
 from operators import await_status, regent, run, spread, status, voters
 from regent_test import ROOT, Failed
+from regent_test.mounts import tmpfs
 from time_limits import allowed
 
 LARGE_VALUES, LARGE_BYTES = 700, 200_000
@@ -25,18 +26,12 @@ def small_disk(cluster, victim, megabytes):
     disk = victim.folder + "/data"
     victim.end("SIGTERM")
     os.rename(disk, victim.folder + "/before")
-    os.makedirs(disk)
-    done = subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={megabytes}m", "tmpfs", disk], capture_output=True, text=True, check=False)
-    if done.returncode != 0:
-        raise Failed(f"cannot mount a small disk: {done.stderr.strip()}")
-    try:
+    with tmpfs(disk, f"{megabytes}m"):
         subprocess.run(["cp", "-a", victim.folder + "/before/.", disk], check=True)
         victim.start()
         cluster.await_serving([victim])
         yield disk + "/ballast"
         victim.end("SIGTERM")
-    finally:
-        subprocess.run(["umount", "--lazy", disk], check=True)
 
 
 def fill(path):

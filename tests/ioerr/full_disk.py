@@ -9,6 +9,7 @@ import time
 from harness import Loss, Server, Writers, verify
 from regent_test import Failed, programs
 from regent_test.clients import fetch, plain, text
+from regent_test.mounts import mounted, tmpfs
 
 NO_SPACE = "mvcc: database space exceeded"
 
@@ -23,21 +24,18 @@ class SmallDisk:
 
     def __enter__(self):
         if self.kind == "tmpfs":
-            command = ["mount", "-t", "tmpfs", "-o", f"size={self.megabytes}m", "tmpfs", self.path]
+            self.mount = tmpfs(self.path, f"{self.megabytes}m")
         else:
             with open(self.image, "wb") as image:
                 image.truncate(self.megabytes << 20)
             flags = ["-m", "0"] if self.kind == "ext4" else []
             subprocess.run([f"mkfs.{self.kind}", "-q", *flags, self.image], check=True, stdout=subprocess.DEVNULL)
-            command = ["mount", "-o", "loop", self.image, self.path]
-        result = subprocess.run(command, capture_output=True, text=True, check=False)
-        if result.returncode != 0:
-            raise Failed(f"mounting a small file system needs root: {result.stderr.strip()}")
+            self.mount = mounted(self.path, "-o", "loop", self.image)
+        self.mount.__enter__()
         return self
 
-    def __exit__(self, *_):
-        if subprocess.run(["umount", self.path], capture_output=True, check=False).returncode != 0:
-            subprocess.run(["umount", "-l", self.path], check=False)
+    def __exit__(self, *failure):
+        self.mount.__exit__(*failure)
 
     def free_bytes(self):
         facts = os.statvfs(self.path)

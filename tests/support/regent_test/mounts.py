@@ -3,13 +3,17 @@ import contextlib
 import os
 import subprocess
 
+from regent_test import Failed
+
 
 @contextlib.contextmanager
 def mounted(path, *source):
     """Yields `path`, which becomes a directory if it is missing. `source` has the other arguments of mount(8)."""
     if not os.path.exists(path):
         os.makedirs(path)
-    subprocess.run(["mount", *source, path], check=True)
+    done = subprocess.run(["mount", *source, path], capture_output=True, text=True, check=False)
+    if done.returncode != 0:
+        raise Failed(f"cannot mount {path}, which needs root: {done.stderr.strip()}")
     try:
         yield path
     finally:
