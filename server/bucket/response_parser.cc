@@ -13,6 +13,8 @@ namespace {
 
 namespace http = boost::beast::http;
 
+constexpr std::string_view kShortestLastChunk = "0\r\n\r\n";
+
 std::optional<int64_t> ParseHttpDate(const std::string& text) {
   std::tm time{};
   if (strptime(text.c_str(), "%a, %d %b %Y %H:%M:%S GMT", &time) == nullptr || time.tm_year < 70) return std::nullopt;
@@ -60,6 +62,8 @@ absl::Status ResponseParser::Parse(std::string_view bytes) {
   while (!bytes.empty() && !is_done_) {
     // Beast 1.74 may overlook the end of a header that it gets in pieces.
     if (response_.status == 0 && bytes.starts_with('H') && bytes.find("\r\n\r\n") == std::string_view::npos) break;
+    // It aborts when it resumes the last chunk with fewer bytes than this. The rest of a chunked body is never shorter.
+    if (beast_->parser.chunked() && bytes.size() < kShortestLastChunk.size()) break;
     boost::beast::error_code error;
     bytes.remove_prefix(beast_->parser.put(boost::asio::const_buffer(bytes.data(), bytes.size()), error));
     if (error == http::error::need_more) break;
