@@ -1,6 +1,6 @@
 # A fuzz target is a file with LLVMFuzzerTestOneInput. With REGENT_FUZZ (clang) it becomes fuzz_<name>. In builds without
 # sanitizers, <name>_replay_test.cc runs it with fixed inputs under gtest. All those tests share one program, in which each
-# target's function has a name of its own.
+# target's function has a name of its own. Their inputs are also the fuzzers' seeds (save_seed.h).
 if(REGENT_FUZZ)
   add_custom_target(fuzz_targets)
   add_dependencies(fuzz_targets fuzz_request)
@@ -20,6 +20,14 @@ function(regent_fuzz name)
     file(CONFIGURE OUTPUT ${name}_replay.cc @ONLY CONTENT [[
 #define LLVMFuzzerTestOneInput Fuzz_@name@
 #include "tests/fuzz/@name@.cc"
+#include "tests/fuzz/save_seed.h"
+#undef LLVMFuzzerTestOneInput
+#define LLVMFuzzerTestOneInput Replay_@name@
+extern "C" int Replay_@name@(const uint8_t* data, size_t size) {
+  static size_t count = 0;
+  regent::testing::SaveSeed("fuzz_@name@", count++, {reinterpret_cast<const char*>(data), size});
+  return Fuzz_@name@(data, size);
+}
 #include "tests/fuzz/@name@_replay_test.cc"
 ]])
     target_sources(replay_tests PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/${name}_replay.cc)

@@ -1,15 +1,26 @@
-// Runs the fuzz target with up to five random changes of the archive, with a fixed seed.
+// Runs the fuzz target on valid names and times, and with up to five random changes of the archive, with a fixed seed.
 #include <gtest/gtest.h>
 
 #include <cstddef>
 #include <cstdint>
 #include <random>
+#include <string>
 #include <vector>
+
+#include "storage/archive/names.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
 
 namespace regent::testing {
 namespace {
+
+TEST(FuzzArchive, NamesAndTimesAreRead) {
+  const storage::ObjectName name{{1, storage::SeriesKind::kLog, {2, 5, 20, 1, 2}}, 1, true};
+  for (const std::string& input :
+       std::vector<std::string>{name.Text(), "1970-01-02T03:04:05Z", "1970-01-02 04:04 +01:00", "@7", "2 days ago"}) {
+    ASSERT_EQ(LLVMFuzzerTestOneInput(reinterpret_cast<const uint8_t*>(input.data()), input.size()), 0);
+  }
+}
 
 TEST(FuzzArchive, ChangedArchivesAreRestoredOrRefused) {
   std::mt19937_64 random(3);

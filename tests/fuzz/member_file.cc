@@ -1,4 +1,4 @@
-// Parses arbitrary lines as a member file. What is accepted must be written and read again without a change.
+// Parses arbitrary lines as a member file of each format. What is accepted must be written and read again without a change.
 #include "server/start/member_file.h"
 
 #include <cstddef>
@@ -6,9 +6,13 @@
 #include <cstdlib>
 #include <string>
 
+#include "storage/disk/formats.h"
+
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using regent::server::ParseMemberFile;
-  const auto file = ParseMemberFile("regent member 1\nprivate-key 00\n" + std::string(data, data + size));
-  if (file.has_value() && ParseMemberFile(EncodeMemberFile(*file)) != file) std::abort();
+  for (const std::string format : {regent::storage::kMemberFileFormat, regent::storage::kSpareFileFormat}) {
+    const auto file = ParseMemberFile(format + "\nprivate-key 00\n" + std::string(data, data + size));
+    if (file.has_value() && ParseMemberFile(EncodeMemberFile(*file)) != file) std::abort();
+  }
   return 0;
 }

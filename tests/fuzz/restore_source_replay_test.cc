@@ -7,6 +7,8 @@
 
 #include "tests/fuzz/mutate_text.h"
 
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
+
 namespace regent::server {
 
 size_t CountRestored(std::string_view input);
@@ -35,6 +37,7 @@ TEST(FuzzRestoreSource, ValidInputsAreReadAndMutantsAreReadOrRefused) {
   std::mt19937_64 random(3);
   for (const auto& [input, accepted] : kValidInputs) {
     EXPECT_EQ(CountRestored(input), accepted) << "kind " << int{input[0]};
+    ASSERT_EQ(LLVMFuzzerTestOneInput(reinterpret_cast<const uint8_t*>(input.data()), input.size()), 0);
     int harmed = 0;
     for (int i = 0; i < 300; ++i) {
       const std::string rest =
