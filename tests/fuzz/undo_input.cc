@@ -1,4 +1,4 @@
-// Takes arbitrary bytes as a key, an object of each kind that undo decodes, and a report of an undo job.
+// Takes arbitrary bytes as a key, an object of each kind that undo decodes, an order and a report of an undo job.
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>
@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "absl/strings/str_split.h"
 #include "server/runtime/printable.h"
 #include "server/undo/kubernetes_keys.h"
 #include "server/undo/undo_messages.h"
@@ -37,6 +38,20 @@ void PlanAsEachKind(std::string_view value) {
   if (plan.Text().find('\x1b') != std::string::npos) std::abort();
 }
 
+// `query` is "name=value&name=value", without escapes.
+void ReadAsOrder(const std::string& query) {
+  UndoFields fields;
+  for (const absl::string_view field : absl::StrSplit(query, '&'))
+    fields.push_back(absl::StrSplit(field, absl::MaxSplits('=', 1)));
+  const absl::StatusOr<UndoOrder> order = ParseUndoOrder(fields);
+  if (!order.ok()) {
+    if (const std::string error(order.status().message()); Printable(error) != error) std::abort();
+    return;
+  }
+  const absl::StatusOr<UndoOrder> sent = ParseUndoOrder(FieldsOfOrder(*order));
+  if (!sent.ok() || FieldsOfOrder(*sent) != FieldsOfOrder(*order)) std::abort();
+}
+
 }  // namespace
 }  // namespace regent::server
 
@@ -48,6 +63,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     std::abort();
   }
   server::PlanAsEachKind(input);
+  server::ReadAsOrder(std::string(input));
   const bool is_read = server::PhaseOfNamespace(input) != server::NamespacePhase::kUnreadable;
   if (is_read && input.starts_with("k8s:")) std::abort();
   const std::optional<server::UndoReport> report = server::DecodeUndoReport(input);

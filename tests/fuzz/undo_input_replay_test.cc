@@ -19,6 +19,8 @@ constexpr std::string_view kSeeds[] = {
     R"({"metadata": {}, "spec": {"claimRef": {"uid": "u"}, "ports": [{"nodePort": 1}], "csi": {}}})",
     "k8s:enc:kms:v2:name:\x12\x01k",
     "/registry/example.com/widgets/a/b",
+    "namespace=shop&revision=7&take-back=8-9&yes",
+    "prefix=/a&time=1700000000&resumed=8-&force",
     "running\n7\nnote\noutput\n"};
 constexpr std::string_view kTokens[] = {"/", "\n", "'", "\x1b", "[", "1e999", "services", "k8s:", "\xff\xff\xff\x7f"};
 
