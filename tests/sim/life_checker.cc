@@ -40,6 +40,7 @@ void LifeChecker::OnExit(Installation& machine, const server::Ending& ending) {
   } else if (life.needs_member_file && ending.reason.starts_with("failed to start")) {
     verdict_.Broken(machine.name() + " has deleted its member file, and has " + ending.reason);
   }
+  if (ending.kind == server::Ending::Kind::kLeave) return;  // no start follows
   const bool has_message = !std::holds_alternative<std::monostate>(ending.message);
   const bool is_ordered = std::holds_alternative<server::RecoveryRequested>(ending.message);
   if (is_ordered || (ending.kind != server::Ending::Kind::kRestart && !has_message)) return;

@@ -43,6 +43,18 @@ TEST(SiteChecks, FindTheDeletionOfTheLastCopy) {
   EXPECT_THAT(site.verdict().what(), HasSubstr("has deleted the last copy"));
 }
 
+// A removed node stays down, and leaves again whenever its machine boots.
+TEST(SiteChecks, FindALoopOnlyInEndingsThatLeadToAStart) {
+  using enum server::Ending::Kind;
+  for (const server::Ending::Kind kind : {kRestart, kFail, kLeave}) {
+    const Mutants none{};
+    Site site(1, none);
+    Installation& machine = site.Add();
+    for (int i = 0; i < 3; ++i) site.lives().OnExit(machine, {kind, "removed", server::RemovalRecord()});
+    EXPECT_EQ(site.verdict().what(), kind == kLeave ? "" : "m1 restarts again and again without progress: removed");
+  }
+}
+
 TEST(SiteChecks, ExcuseALateAcknowledgementOnlyIfAFaultTookTheLastCopy) {
   for (const auto& [had_copy, has_copy] : {std::pair{true, false}, {true, true}, {false, false}}) {
     Ledger ledger;
