@@ -215,19 +215,24 @@ def thin_copy(options):
         return said
 
 
+def restore_filled(site, machine):
+    """The log of a restored cluster lacks the data, so a new node needs a snapshot."""
+    fill(site, machine)
+    etcdctl(machine, "snapshot", "save", "/var/lib/backup.db")
+    site.switch_off(machine)
+    shutil.rmtree(data_of(machine))
+    url = f"https://{site.network.address(machine.name)}:2380"
+    machine.regent("restore", "/var/lib/backup.db", "--data-dir=/var/lib/regent", f"--name={machine.name}",
+                   f"--initial-advertise-peer-urls={url}", f"--initial-cluster={machine.name}={url}")
+    site.switch_on(machine)
+    site.write(machine)
+
+
 def thin_snapshot(options):
-    """The log of a restored cluster lacks the data, so a new node gets a snapshot, over 5 Mbit/s."""
+    """A new node gets a snapshot over 5 Mbit/s."""
     with unvisited(options, "thin_snapshot", 2) as site:
         first, new = site.build(1)
-        fill(site, first)
-        etcdctl(first, "snapshot", "save", "/var/lib/backup.db")
-        site.switch_off(first)
-        shutil.rmtree(data_of(first))
-        url = f"https://{site.network.address(first.name)}:2380"
-        first.regent("restore", "/var/lib/backup.db", "--data-dir=/var/lib/regent", "--name=n1", f"--initial-advertise-peer-urls={url}",
-                     f"--initial-cluster=n1={url}")
-        site.switch_on(first)
-        site.write(first)
+        restore_filled(site, first)
         link = ThinLink(new, "5mbit")
         join_by_file(site, new)
         for observer in first, new:
@@ -243,6 +248,20 @@ def thin_snapshot(options):
         said = await_data(site, new, link)
         require("snapshot installed" in log_of(new), "the node has needed no snapshot")
         return said
+
+
+def long_join(options):
+    """`regent join` waits longer than its usual 30 seconds for a snapshot, which needs at least 38 on this link."""
+    with unvisited(options, "long_join", 2) as site:
+        first, new = site.build(1)
+        restore_filled(site, first)
+        ThinLink(new, "2500kbit")
+        target, begun = first.token(), time.monotonic()
+        new.join(target)
+        seconds = time.monotonic() - begun
+        require(seconds > 35, f"the join took only {seconds:.0f} s, so the link is too fast for this test")
+        require("snapshot installed" in log_of(new), "the node has needed no snapshot")
+        return f"joined after {seconds:.0f} s"
 
 
 def thin_join(options):
@@ -299,5 +318,5 @@ def full_member_file_dir(options):
         return f"highly available after {took:.0f} s"
 
 
-SCENARIOS = [failed_first_join, unknown_leader, token_of_dead_issuer, expired_token, thin_copy, thin_snapshot, thin_join,
-             unreachable_spare, full_member_file_dir]
+SCENARIOS = [failed_first_join, unknown_leader, token_of_dead_issuer, expired_token, thin_copy, thin_snapshot, long_join,
+             thin_join, unreachable_spare, full_member_file_dir]

@@ -11,7 +11,6 @@ from machines import SOCKET, Machines, is_complete, target_in
 from operators import without_quorum
 from regent_test import ROOT, Failed, programs
 from time_limits import allowed
-from volume import LOADER
 
 AVAILABLE_SECONDS_MAX = 15  # from the start of the third node
 REPLACED_SECONDS_MAX = 30  # from the command on the machine that was set up anew
@@ -164,22 +163,6 @@ def token_through_an_open_pipe(options):
             if join.wait(120) != 0:
                 raise Failed(f"the join fails: {join.stdout.read()}")
         return f"{len(first.status()['members'])} members"
-
-
-def large_join(options):
-    """`regent join` waits for a copy that takes longer than its usual 30 seconds."""
-    with Machines(options, "large_join", ["n1", "n2"]) as machines:
-        first, second = machines
-        target = target_in(first.regent("init"))
-        code, said = first.run(LOADER, "--endpoint", SOCKET, "--workload", "fill", "--keys", "200000", "--value-bytes", "16384", "--clients", "4")
-        if code != 0:
-            raise Failed(f"the store cannot be filled: {said}")
-        begun = time.monotonic()
-        second.join(target)
-        seconds = time.monotonic() - begun
-        if seconds < 30:
-            raise Failed(f"the join took only {seconds:.0f} s, so the store is too small for this test")
-    return f"joined after {seconds:.0f} s"
 
 
 def removed_machine(options):
