@@ -132,3 +132,8 @@ def read_state(node):
 def differences(expected, found):
     names = sorted(name for name in expected.keys() | found.keys() if expected.get(name) != found.get(name))
     return [f"{name}: {found.get(name)} instead of {expected.get(name)}" for name in names]
+
+
+def require_equal(step, expected, found):
+    if lines := differences(expected, found):
+        raise Failed("\n  ".join([f"{step}: {len(lines)} facts differ", *lines[:10]]))

@@ -3,7 +3,7 @@ A later program must read the data without etcd's help, and then use the stored 
 
 import shutil
 
-from contents import add_user, differences, put, read_state, write_round
+from contents import add_user, put, read_state, require_equal, write_round
 from nodes import PASSWORD, PATIENCE_SECONDS, Node, execute
 from regent_test import Failed, programs
 
@@ -62,8 +62,7 @@ def check_move(check_data, program, folder, states):
     with Node(program, folder) as node:
         require_all_commands(node)
         node.start()
-        if lines := differences(states[node.name], read_state(node)):
-            raise Failed(f"the data differs on the way back: {lines[:10]}")
+        require_equal("on the way back", states[node.name], read_state(node))
         return_and_switch(node, folder)
         node.control("move", "finish")
     check_data(program, folder, states)

@@ -1,7 +1,7 @@
 """The deb's program and the static one take turns on one data directory. With --arm64, they also differ in their architecture."""
 import signal
 
-from contents import differences, put, read_state, write_round
+from contents import differences, put, read_state, require_equal, write_round
 from nodes import Node
 from regent_test import ROOT, programs
 from unvisited import require
@@ -18,8 +18,7 @@ def data_is_exchangeable(program, _work, logs):
         with Node(writer, folder) as node:
             node.start()
             if written:
-                lines = differences(written, read_state(node))
-                require(not lines, f"in turn {number}, {writer} reads other data: {lines[:10]}")
+                require_equal(f"{writer} in turn {number}", written, read_state(node))
             write_round(node, number)
             put(node, "changing", "after the compaction")
             before, written = written, read_state(node)
