@@ -1,0 +1,3 @@
+"""Links that break between two members, while both machines run."""
+
+SCENARIOS = []

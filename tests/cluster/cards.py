@@ -1,0 +1,3 @@
+"""Machines with several network cards, or with cards that change their names."""
+
+SCENARIOS = []

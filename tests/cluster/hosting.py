@@ -1,0 +1,3 @@
+"""What distributions and their tools expect of a node."""
+
+SCENARIOS = []

@@ -1,0 +1,3 @@
+"""Data disks that are mounted after the node has started."""
+
+SCENARIOS = []

@@ -1,0 +1,3 @@
+"""Other programs truncate or delete the files of the log."""
+
+SCENARIOS = []

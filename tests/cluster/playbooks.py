@@ -1,0 +1,3 @@
+"""Commands that automation repeats, or runs in quick succession."""
+
+SCENARIOS = []
