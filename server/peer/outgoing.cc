@@ -131,9 +131,30 @@ void Outgoing::Forget() {
 
 void Outgoing::SetUrls(std::vector<PeerUrl> urls) {
   if (urls == urls_) return;
-  urls_ = std::move(urls);
+  const std::vector<PeerUrl> before = std::exchange(urls_, std::move(urls));
+  const auto added =
+      std::ranges::find_if(urls_, [&](const PeerUrl& url) { return std::ranges::count(before, url) == 0; });
+  // The address that is being dialled has failed before, and is silent now.
+  if (phase_ == Phase::kConnecting && failures_ > 0 && added != urls_.end()) return StartOverAt(*added);
+  if (phase_ != Phase::kWaiting) Select(dialled_);  // so that another URL is next if this one fails
   // An open connection still leads to the peer, so it stays open. A pending attempt starts at once with the new URLs.
   if (phase_ == Phase::kWaiting) due_ = MonotonicTime();
+}
+
+void Outgoing::Follow(const Outgoing& open) {
+  const bool has_same_ends = dialled_ == open.dialled_ && (phase_ != Phase::kOpen || local_host_ == open.local_host_);
+  if (phase_ == Phase::kWaiting || !has_same_ends) StartOverAt(open.dialled_);
+}
+
+void Outgoing::StartOverAt(const PeerUrl& next) {
+  if (phase_ != Phase::kWaiting) Close();
+  Select(next);
+  due_ = MonotonicTime();
+}
+
+void Outgoing::Select(const PeerUrl& next) {
+  if (std::ranges::count(urls_, next) == 0) return;
+  while (url() != next) ++attempt_;
 }
 
 void Outgoing::Tick(MonotonicTime now) {
@@ -142,6 +163,7 @@ void Outgoing::Tick(MonotonicTime now) {
     handshake_growth_ = std::min(2 * handshake_growth_, kHandshakeGrowthMax);
   if (phase_ != Phase::kWaiting) return Fail("timed out", now);
   if (urls_.empty()) return;
+  dialled_ = url();
   if (!NeedsLookUp(url().address)) return Dial(url().address, now);
   phase_ = Phase::kLookingUp;
   due_ = now + kLookUpTimeout;
@@ -316,6 +338,7 @@ void Outgoing::OnAnswer(const Frame& frame, MonotonicTime now) {
   // Bitnami's start script waits for these words of etcd.
   LOG(INFO) << "established TCP streaming connection with remote peer"
             << Field("remote-peer-id", Hexadecimal(peer_.value)) << Field("version", welcome->version);
+  environment_.opened(*this);
   const MutexLock lock(mutex_);
   may_write_ = true;
   command_format_ = welcome->command_format;
@@ -343,8 +366,7 @@ void Outgoing::SetActive(bool active) {
   if (lane_ == Lane::kRaft) metrics_.active.Set(active ? 1 : 0);
 }
 
-void Outgoing::Fail(const std::string& why, MonotonicTime now) {
-  const bool was_open = phase_ == Phase::kOpen;
+void Outgoing::Close() {
   {
     const MutexLock lock(mutex_);
     open_since_.store(MonotonicTime(), std::memory_order_relaxed);
@@ -354,6 +376,12 @@ void Outgoing::Fail(const std::string& why, MonotonicTime now) {
   }
   connecting_.reset();
   EndTurn();
+  phase_ = Phase::kWaiting;
+}
+
+void Outgoing::Fail(const std::string& why, MonotonicTime now) {
+  const bool was_open = phase_ == Phase::kOpen;
+  Close();
   if (was_open) {
     metrics_.disconnected.Increment();
     SetActive(false);
@@ -361,10 +389,9 @@ void Outgoing::Fail(const std::string& why, MonotonicTime now) {
                  << Field("error", why);
   } else if (said_.size() < kSaidMax && said_.insert(why).second) {  // log each reason once, not at every attempt
     LOG(WARNING) << "cannot connect to a peer" << Field("remote-peer-id", Hexadecimal(peer_.value))
-                 << Field("address", urls_.empty() ? std::string() : ToText(url().address)) << Field("error", why);
+                 << Field("address", ToText(dialled_.address)) << Field("error", why);
   }
   if (was_open && now - opened_at_ >= kStable) failures_ = 0;
-  phase_ = Phase::kWaiting;
   ++attempt_;
   const Duration longest = std::min(options_.retry_max, options_.retry_min * (1 << std::min(failures_++, 10)));
   // Random delay between half of the longest and all of it, so that two members that lost each other at the same moment

@@ -41,6 +41,7 @@ class Outgoing {
     std::function<void(const std::string& host)> look_up;  // the result arrives in OnAddresses
     std::function<void()> go_on_later;                     // requests a call of OnReady; from any thread
     std::function<uint64_t(uint64_t limit)> random_below;
+    std::function<void(const Outgoing&)> opened;
     std::function<void(const Refusal&)> refused;
     std::function<absl::Status(raft::NodeId peer, uint8_t readable)> check_format;  // as in TransportEvents
   };
@@ -70,6 +71,9 @@ class Outgoing {
   }
 
   void SetUrls(std::vector<PeerUrl> urls);
+  // Connects anew, unless this connection has the same two ends as `open`, another lane to the same peer. After one end has got a
+  // new address, an idle lane would otherwise notice that only seconds later.
+  void Follow(const Outgoing& open);
   // Starts an attempt to connect when it is due, and aborts one that takes too long.
   void Tick(MonotonicTime now);
   void OnReady(MonotonicTime now);  // the socket has an event, or go_on_later was called
@@ -97,6 +101,9 @@ class Outgoing {
   void OnAnswer(const Frame& frame, MonotonicTime now);
   void WatchOpen(MonotonicTime now);
   void Fail(const std::string& why, MonotonicTime now);
+  void Close();
+  void StartOverAt(const PeerUrl& next);
+  void Select(const PeerUrl& next);
   void SetActive(bool active);
   absl::Status CheckFormat(uint8_t readable) const {
     return environment_.check_format ? environment_.check_format(peer_, readable) : absl::OkStatus();
@@ -119,6 +126,7 @@ class Outgoing {
   std::vector<PeerUrl> urls_;
   Phase phase_ = Phase::kWaiting;
   std::optional<Connecting> connecting_;  // in Phase::kConnecting
+  PeerUrl dialled_;                       // by the last attempt
   std::string turn_at_;                   // the address of the attempt, in Environment::addresses; empty: none
   MonotonicTime due_;                     // time of the next attempt, or deadline of the current one
   uint64_t attempt_ = 0;

@@ -342,6 +342,11 @@ std::shared_ptr<Outgoing> EpollTransport::NewOutgoing(Place place, std::vector<P
             tasks->Wake();
           },
       .random_below = [this](uint64_t limit) { return limit == 0 ? 0 : random_() % limit; },
+      .opened =
+          [this, place](const Outgoing& open) {
+            const std::shared_ptr<Outgoing> bulk = Find({place.first, Lane::kBulk});
+            if (place.second == Lane::kRaft && bulk != nullptr) bulk->Follow(open);
+          },
       .refused =
           [this, peer = place.first](const Refusal& refusal) {
             if (events_.on_refused) events_.on_refused(peer, refusal);
