@@ -7,7 +7,7 @@
 #include <system_error>
 
 #include "api/contract/status_macros.h"
-#include "server/net/own_address.h"
+#include "server/runtime/printable.h"
 #include "storage/disk/layout.h"
 
 namespace regent::server {
@@ -22,14 +22,12 @@ Url TcpUrl(std::string_view scheme, const std::string& host, uint32_t port) {
   return url;
 }
 
-bool IsEveryAddress(const Url& url) { return url.host.empty() || url.host == "0.0.0.0" || url.host == "::"; }
-
 // Replaces each listener on all addresses by the machine's own address, because other members cannot connect to
 // 0.0.0.0.
 std::vector<Url> Advertised(const std::vector<Url>& listeners, const std::string& address) {
   std::vector<Url> urls;
   for (const Url& url : listeners) {
-    urls.push_back(!url.is_unix() && IsEveryAddress(url) ? TcpUrl(url.scheme, address, url.port) : url);
+    urls.push_back(IsEveryAddress(url) ? TcpUrl(url.scheme, address, url.port) : url);
   }
   return urls;
 }
@@ -39,20 +37,24 @@ absl::Status SetPeerDefaults(const Machine& machine, ParsedFlags& flags) {
   settings.peer_auto_tls |= settings.peer_cert_file.empty() && settings.peer_key_file.empty();
   const bool listens = flags.given.contains("listen-peer-urls");
   const bool advertises = flags.given.contains("initial-advertise-peer-urls");
+  const std::string wanted = FindAddress(settings.address, machine.cards);
+  const absl::StatusOr<std::string> own = wanted.empty() ? machine.address : wanted;
   if (!listens) {
-    const bool only_ipv6 = machine.address.ok() && IsIpv6(*machine.address);
+    const bool only_ipv6 = own.ok() && IsIpv6(*own);
     settings.listen_peer_urls = {TcpUrl("https", only_ipv6 ? "::" : "0.0.0.0", kPeerPort)};
   }
   if (advertises) return absl::OkStatus();
-  std::string address = "127.0.0.1";  // a machine without a network can be a cluster of one
-  if (machine.address.ok()) {
-    address = *machine.address;
-  } else if (!absl::IsNotFound(machine.address.status())) {
-    return machine.address.status();
-  }
-  settings.initial_advertise_peer_urls = Advertised(settings.listen_peer_urls, address);
+  // A machine without a network can be a cluster of one.
+  settings.initial_advertise_peer_urls = Advertised(settings.listen_peer_urls, own.value_or("127.0.0.1"));
   settings.advertises_own_address = settings.initial_advertise_peer_urls != settings.listen_peer_urls;
-  return absl::OkStatus();
+  if (!settings.advertises_own_address) return absl::OkStatus();
+  if (!settings.address.empty() && wanted.empty()) {
+    flags.dropped.push_back("this machine has no address and no connected card \"" + Printable(settings.address) +
+                            "\", which --address or ETCD_ADDRESS names. The node uses another address until it has");
+  }
+  // A node that joins offers the address from which it reaches the cluster.
+  const bool must_choose = settings.join.empty() && settings.address.empty();
+  return must_choose && !absl::IsNotFound(own.status()) ? own.status() : absl::OkStatus();
 }
 
 void SetClientDefaults(ParsedFlags& flags) {
@@ -66,10 +68,14 @@ void SetClientDefaults(ParsedFlags& flags) {
 
 }  // namespace
 
+bool IsEveryAddress(const Url& url) {
+  return !url.is_unix() && (url.host.empty() || url.host == "0.0.0.0" || url.host == "::");
+}
+
 Machine ThisMachine() {
   std::array<char, 256> name{};
   if (gethostname(name.data(), name.size() - 1) != 0) name[0] = '\0';
-  return {.host_name = name.data(), .address = OwnAddress()};
+  return {.host_name = name.data(), .address = OwnAddress(), .cards = CardAddresses()};
 }
 
 std::string ClientSocketPath(const Settings& settings) {

@@ -182,6 +182,10 @@ constexpr auto kTable = std::to_array<Option>({
     {"zone", kHealing, kActive, &Settings::zone,
      "Failure domain of this machine; for example, a data center. By default, the zone of the Kubernetes node with the "
      "member's name. Voters are spread over the zones."},
+    {"address", kHealing, kActive, &Settings::address,
+     "Address at which the other nodes reach this one; an IP address of this machine, or the name of a network card. "
+     "By default, and while the machine lacks it, the node finds its address out. Ignored if other flags name the "
+     "addresses of the peer URLs."},
     {"client-socket", kHealing, kActive, &Settings::client_socket,
      "Path of the socket for clients; client/client.sock in the data directory if empty. Ignored with "
      "--listen-client-urls, unless they name it."},
@@ -198,7 +202,7 @@ constexpr auto kTable = std::to_array<Option>({
      "disk."},
     {"local-announcements", kHealing, kActive, &Settings::local_announcements,
      "Find members whose addresses changed. While a member misses a leader or a spare, it broadcasts to the peer "
-     "port (UDP) on the networks where it has met members."},
+     "port (UDP) on the networks where it has met members, or on all if it has lost its address."},
     {"scrub-interval", kHealing, kActive, &Settings::scrub_interval,
      "Time between two scrubs. They read the log and the store of a self-healing node slowly to find damage; 0 means "
      "never. The first one runs within ten minutes of the start."},

@@ -50,6 +50,7 @@ struct Settings {
   bool self_healing = false;
   std::string join;                 // "ADDRESS/TOKEN" or "@FILE" (join_address.h); empty: this member joins no cluster
   std::string zone;                 // empty: the cluster finds it out
+  std::string address;              // an IP address or the name of a card; empty: the node finds its address out
   std::string member_file_dir;      // empty: the data directory
   std::string client_socket;        // empty: inside data_dir
   std::string client_socket_group;  // empty: only the server's user and root may connect

@@ -209,13 +209,13 @@ std::vector<std::string> PeerNetwork::CurrentPeerUrls() const {
   const std::shared_ptr<const ClusterView> view = node_->directory().view();
   const api::Member* const own = FindMember(view->members, facts_.identity.node_id);
   const std::string published = own == nullptr ? "" : OwnHostIn(settings_, own->peer_urls);
-  return PeerUrlsAt(settings_, view->members.size() == 1 ? host_.OwnAddress().value_or(published) : published);
+  const std::string offered = view->members.size() == 1 ? OfferedAddress(settings_, host_, {}) : "";
+  return PeerUrlsAt(settings_, offered.empty() ? published : offered);
 }
 
 void PeerNetwork::CheckReachable() const {
   LOG_IF(ERROR, !was_reached_.load()) << "no member of the cluster can connect to this node, so it receives no data: "
-                                         "open the port in the firewalls, or "
-                                         "set --initial-advertise-peer-urls to an address that the members can reach"
+                                         "open the port in the firewalls, or choose another address with --address"
                                       << Field("peer-urls", absl::StrJoin(CurrentPeerUrls(), " "));
 }
 

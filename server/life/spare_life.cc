@@ -1,12 +1,15 @@
 #include "server/life/spare_life.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "api/contract/hexadecimal.h"
 #include "server/config/version.h"
 #include "server/life/role_rules.h"
+#include "server/peer/address_keeper.h"
 #include "server/peer/address_rules.h"
+#include "server/peer/peer_urls.h"
 #include "server/runtime/json_log.h"
 #include "server/start/joining_node.h"
 
@@ -22,12 +25,10 @@ MemberLinks::Options MakeLinkOptions(const Settings& settings, const NodeStorage
                                      std::function<Capacity()> measure) {
   const auto describe = [settings, &storage, process, measure = std::move(measure)] {
     const JoinRequest own = MakeJoinRequest(settings, *storage.files);
-    const absl::StatusOr<std::string> address =
-        settings.advertises_own_address ? storage.host->OwnAddress() : absl::NotFoundError("");
     SpareReport report{.process = process,
                        .version = std::string(kRegentVersion),
                        .zone = settings.zone,
-                       .peer_urls = address.ok() ? PeerUrlsAt(settings, *address) : own.peer_urls,
+                       .peer_urls = own.peer_urls,
                        .capacity = measure()};
     report.capacity.disk_bytes = own.free_bytes;
     report.has_backup_dir = !settings.backup_dir.empty();
@@ -47,6 +48,8 @@ MemberLinks::Options SpareLife::Connect(MemberLinks::Options options) {
   options.describe = [this, describe = std::move(options.describe)] {
     SpareReport report = describe();
     report.has_former_data = has_former_data_.load();
+    const MutexLock lock(mutex_);
+    report.peer_urls = peer_urls_;
     return report;
   };
   options.on_answer = [this](const SpareAnswer& answer) { parts_.loop.Post([this, answer] { OnAnswer(answer); }); };
@@ -58,6 +61,7 @@ void SpareLife::Start(MemberLinks& links, MemberLinks::Options options, std::vec
   links_ = &links;
   parts_.lifetime.SetRole(
       {.node_id = file_.node_id, .is_spare = true, .last = [this] { return LastKnowledge{CurrentFile()}; }});
+  FindOwnUrls(options.members);
   links.Start(Connect(std::move(options)));
   absl::StatusOr<std::unique_ptr<SparePort>> port =
       SparePort::Open(settings_, parts_.storage, std::move(listen), links, parts_.metrics);
@@ -92,18 +96,32 @@ void SpareLife::Watch() {
   parts_.loop.PostAfter(kAskAfter * settings_.election_timeout, [this] { Watch(); });
   if (!has_served_) events_.on_waiting_for_quorum();
   const std::shared_ptr<const SpareAnswer> answer = links_->answer();
-  const std::map<uint64_t, std::string> announced = announcements_.Receive(file_.peers);
+  FindOwnUrls(links_->members());
+  const Announcements::Hosts announced = announcements_.Receive(file_.peers);
   if (answer != nullptr && answer->serves) return;
   if (!announced.empty()) TryAddresses(announced);
   if (parts_.loop.Now() >= ask_at_) AskCluster();
 }
 
+// The default route may lead through a card that the members cannot reach.
+void SpareLife::FindOwnUrls(const std::vector<ListedMember>& members) {
+  std::vector<std::string> hosts;
+  for (const ListedMember& member : members) {
+    for (const PeerUrl& url : ParsePeerUrls(member.peer_urls)) hosts.push_back(url.address.host);
+  }
+  std::vector<std::string> urls = PeerUrlsAt(settings_, OfferedAddress(settings_, *parts_.storage.host, hosts));
+  const MutexLock lock(mutex_);
+  peer_urls_ = std::move(urls);
+}
+
 // The addresses in the member file stay, so a wrong announcement loses nothing. A member that serves then names the right ones.
-void SpareLife::TryAddresses(const std::map<uint64_t, std::string>& hosts) {
+void SpareLife::TryAddresses(const Announcements::Hosts& hosts) {
   std::vector<ListedMember> members = links_->members();
   for (ListedMember& member : members) {
     if (!hosts.contains(member.id)) continue;
-    member.peer_urls = PeerUrlsAt(settings_, hosts.at(member.id));
+    member.peer_urls.clear();
+    for (const std::string& host : hosts.at(member.id))
+      std::ranges::copy(PeerUrlsAt(settings_, host), std::back_inserter(member.peer_urls));
     for (const std::string& url : std::ranges::find(file_.peers, member.id, &api::Member::id)->peer_urls) {
       if (std::ranges::count(member.peer_urls, url) == 0) member.peer_urls.push_back(url);
     }

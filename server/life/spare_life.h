@@ -9,7 +9,6 @@
 
 #include <atomic>
 #include <functional>
-#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -17,6 +16,7 @@
 #include "server/forward/member_links.h"
 #include "server/life/spare_port.h"
 #include "server/peer/announcements.h"
+#include "server/runtime/mutex.h"
 #include "server/start/applicant.h"
 #include "server/start/ending.h"
 #include "server/start/node_storage.h"
@@ -55,7 +55,8 @@ class SpareLife {
   MemberLinks::Options Connect(MemberLinks::Options options);
   void OnAnswer(const SpareAnswer& answer);
   void Watch();
-  void TryAddresses(const std::map<uint64_t, std::string>& hosts);
+  void FindOwnUrls(const std::vector<ListedMember>& members);
+  void TryAddresses(const Announcements::Hosts& hosts);
   void AskCluster();
   void OnRole(const absl::StatusOr<JoinAnswer>& answer);
   MemberFile CurrentFile() const;
@@ -71,6 +72,8 @@ class SpareLife {
   Announcements announcements_;
   std::atomic<bool> has_former_data_{true};
   std::atomic<bool> is_ending_{false};
+  Mutex mutex_;
+  std::vector<std::string> peer_urls_ ABSL_GUARDED_BY(mutex_);  // for the reports
   MemberFile file_ = *parts_.storage.member_file;
   MonotonicTime write_file_at_;  // again, in case it is damaged
   MonotonicTime ask_at_;

@@ -147,8 +147,8 @@ absl::Status CheckJoin(const JoinFacts& facts, const api::MemberJoinRequest& joi
       ++replaced;
     } else if (ShareUrl(member, join) && !facts.is_gone(member.id)) {
       return absl::AlreadyExistsError(absl::StrCat("member ", NameOf(facts.members, member.id),
-                                                   " has the same peer URL: choose another one with "
-                                                   "--initial-advertise-peer-urls"));
+                                                   " has the same peer URL as this node: choose another address with "
+                                                   "--address"));
     }
   }
   const api::Member* const old = FindMember(facts.members, join.replaces);

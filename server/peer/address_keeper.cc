@@ -12,7 +12,9 @@ namespace regent::server {
 namespace {
 
 constexpr Duration kAddressTick = std::chrono::seconds(1);
-constexpr int kAnnounceAfter = 10;  // election timeouts
+// In election timeouts without a leader:
+constexpr int kAnnounceAfter = 10;
+constexpr int kAnnounceEverywhereAfter = 30;
 
 // Returns whether one was new.
 bool AddUrls(std::vector<PeerUrl>& urls, const std::vector<PeerUrl>& more) {
@@ -25,6 +27,15 @@ bool AddUrls(std::vector<PeerUrl>& urls, const std::vector<PeerUrl>& more) {
 
 }  // namespace
 
+std::string OfferedAddress(const Settings& settings, Host& host, const std::vector<std::string>& members) {
+  if (!settings.advertises_own_address) return "";
+  std::string own = settings.address.empty() ? "" : FindAddress(settings.address, host.CardAddresses());
+  for (const std::string& member : members) {
+    if (own.empty()) own = host.AddressTowards(member);
+  }
+  return own.empty() ? host.OwnAddress().value_or("") : own;
+}
+
 AddressKeeper::AddressKeeper(Environment environment, std::set<std::string> interfaces,
                              const std::vector<api::Member>& remembered)
     : environment_(std::move(environment)), interfaces_(std::move(interfaces)) {
@@ -34,7 +45,8 @@ AddressKeeper::AddressKeeper(Environment environment, std::set<std::string> inte
 void AddressKeeper::Start() {
   if (!settings_.advertises_own_address) return;
   announcements_.Open(settings_, environment_.host);
-  announce_at_ = call_spares_at_ = environment_.loop.Now() + kAnnounceAfter * settings_.election_timeout;
+  had_leader_at_ = environment_.loop.Now();
+  announce_at_ = call_spares_at_ = had_leader_at_ + kAnnounceAfter * settings_.election_timeout;
   Tick();
 }
 
@@ -72,18 +84,26 @@ void AddressKeeper::Tick() {
   if (own == members_.end()) return;
   const MonotonicTime now = environment_.loop.Now();
   if (environment_.has_leader()) {
+    had_leader_at_ = now;
     announce_at_ = now + kAnnounceAfter * settings_.election_timeout;
     if (std::erase_if(hints_, [this](const auto& hint) { return IsConnected(hint.first); }) > 0) Connect();
     if (!publishing_) Publish(*own);
   } else if (now >= announce_at_) {
     announce_at_ = now + 2 * kAddressTick;
     if (IsKeyed(settings_) && !asking_) AskForAddresses();
-    announcements_.Send(*own, interfaces_);
+    Announce(*own);
   }
   const bool misses_spare = environment_.misses_spare();
   if (misses_spare && now < call_spares_at_) return;
   call_spares_at_ = now + kAnnounceAfter * settings_.election_timeout;
-  if (misses_spare) announcements_.Send(*own, interfaces_);
+  if (misses_spare) Announce(*own);
+}
+
+void AddressKeeper::Announce(const api::Member& own) {
+  const bool is_late =
+      environment_.loop.Now() - had_leader_at_ >= kAnnounceEverywhereAfter * settings_.election_timeout;
+  announcements_.Send(
+      own, ChooseCards(interfaces_, OwnHostIn(settings_, own.peer_urls), environment_.host.CardAddresses(), is_late));
 }
 
 void AddressKeeper::AskForAddresses() {
@@ -110,11 +130,13 @@ void AddressKeeper::OnAddresses(const std::vector<api::Member>& theirs) {
 
 void AddressKeeper::Listen() {
   const PeerUrls before = hints_;
-  for (const auto& [member, host] : announcements_.Receive(members_)) {
+  for (const auto& [member, hosts] : announcements_.Receive(members_)) {
     if (member == environment_.self) continue;
-    PeerUrl url = ToPeerUrl(settings_.listen_peer_urls.front());
-    url.address.host = host;
-    hints_[{member}] = {url};
+    std::vector<PeerUrl>& urls = hints_[{member}] = {};
+    for (const std::string& host : hosts) {
+      urls.push_back(ToPeerUrl(settings_.listen_peer_urls.front()));
+      urls.back().address.host = host;
+    }
   }
   if (hints_ != before) Connect();
 }
@@ -129,8 +151,11 @@ void AddressKeeper::Publish(const api::Member& own) {
     if (IsConnected(peer)) facts.reached.push_back(host);
   }
   // Listing the addresses takes long on a machine with many containers.
-  if (std::count(facts.reached.begin(), facts.reached.end(), facts.published) < std::ssize(facts.reached))
-    facts.local = environment_.host.LocalAddresses();
+  const bool may_have_moved = std::ranges::count(facts.reached, facts.published) < std::ssize(facts.reached);
+  if (may_have_moved) facts.local = environment_.host.LocalAddresses();
+  if (!settings_.address.empty() && (may_have_moved || facts.is_alone || wanted_ != facts.published))
+    wanted_ = FindAddress(settings_.address, environment_.host.CardAddresses());
+  facts.wanted = wanted_;
   if (facts.is_alone) facts.by_default_route = environment_.host.OwnAddress().value_or("");
   const std::string host = ChooseAddress(facts);
   std::vector<std::string> urls = PeerUrlsAt(settings_, host, others);

@@ -2,8 +2,8 @@
 //
 //   * Each hello names the address from which it is sent, so the receiver can connect back.
 //   * This member publishes the address at which the others reach it (address_rules.h).
-//   * After 10 election timeouts without a leader, it broadcasts an announcement every two seconds, on the interfaces through
-//     which members have reached it before. Receivers try the sender's address after the one in the member list.
+//   * After 10 election timeouts without a leader, it broadcasts an announcement every two seconds, on the cards that
+//     ChooseCards names. Receivers try the sender's address after the one in the member list.
 //   * At the same times, it asks a member that it reaches for the addresses of those that it does not reach. Otherwise two
 //     members that have both moved would not meet.
 //   * While a spare does not report, it announces itself every 10 election timeouts. Spares only listen.
@@ -26,6 +26,10 @@
 #include "server/replica/transport.h"
 
 namespace regent::server {
+
+// The address that a node offers before members have reached it: that of --address, or else the one from which it sends to the
+// first of these IP addresses of members to which it has a route, or else a guess. Empty: it has none, or flags name its URLs.
+std::string OfferedAddress(const Settings& settings, Host& host, const std::vector<std::string>& members);
 
 class AddressKeeper {
  public:
@@ -55,6 +59,7 @@ class AddressKeeper {
   void Tick();
   void Connect() const;
   void Publish(const api::Member& own);
+  void Announce(const api::Member& own);
   void Listen();
   void AskForAddresses();
   void OnAddresses(const std::vector<api::Member>& theirs);
@@ -69,6 +74,8 @@ class AddressKeeper {
   std::map<raft::NodeId, std::string> reached_;
   Announcements announcements_;
   MonotonicTime announce_at_, call_spares_at_;
+  MonotonicTime had_leader_at_;
+  std::string wanted_;  // as in AddressFacts, when the addresses were last listed
   bool publishing_ = false;
   bool asking_ = false;
   size_t asked_ = 0;  // number of questions

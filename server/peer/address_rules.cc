@@ -12,6 +12,7 @@ bool FollowsAddress(const Settings& settings, size_t url) {
 }  // namespace
 
 std::string ChooseAddress(const AddressFacts& facts) {
+  if (!facts.wanted.empty()) return facts.wanted;
   if (facts.is_alone && !facts.by_default_route.empty()) return facts.by_default_route;
   std::string chosen = facts.published;
   for (const std::string& address : facts.reached) {
@@ -20,6 +21,19 @@ std::string ChooseAddress(const AddressFacts& facts) {
     if (chosen == facts.published) break;
   }
   return chosen;
+}
+
+std::set<std::string> ChooseCards(const std::set<std::string>& remembered, const std::string& published,
+                                  const std::vector<CardAddress>& all, bool is_late) {
+  std::set<std::string> cards;
+  for (const CardAddress& one : all) {
+    if (!IsIpv6(one.address) && (remembered.contains(one.card) || one.address == published)) cards.insert(one.card);
+  }
+  if (!FindAddress(published, all).empty() || (!cards.empty() && !is_late)) return cards;
+  for (const CardAddress& one : Candidates(all)) {
+    if (!IsIpv6(one.address)) cards.insert(one.card);
+  }
+  return cards;
 }
 
 std::vector<std::string> PeerUrlsAt(const Settings& settings, const std::string& host,

@@ -10,6 +10,7 @@ namespace regent::server {
 namespace {
 
 constexpr int kAnnouncementsReadMax = 256;  // in one call
+constexpr size_t kHostsMax = 4;             // of one member
 
 std::string AnnouncementOf(const api::Member& member) { return "REGENT HERE 1\n" + member.key; }
 
@@ -27,13 +28,14 @@ void Announcements::Send(const api::Member& own, const std::set<std::string>& in
   for (const std::string& interface : interfaces) socket_->Send(interface, AnnouncementOf(own));
 }
 
-std::map<uint64_t, std::string> Announcements::Receive(const std::vector<api::Member>& members) {
-  std::map<uint64_t, std::string> hosts;
+Announcements::Hosts Announcements::Receive(const std::vector<api::Member>& members) {
+  Hosts hosts;
   for (int i = 0; socket_ != nullptr && i < kAnnouncementsReadMax; ++i) {
     const std::optional<BroadcastSocket::Datagram> heard = socket_->Receive();
     if (!heard.has_value()) break;
     for (const api::Member& member : members) {
-      if (!member.key.empty() && heard->bytes == AnnouncementOf(member)) hosts[member.id] = heard->from;
+      if (member.key.empty() || heard->bytes != AnnouncementOf(member)) continue;
+      if (hosts[member.id].size() < kHostsMax) hosts[member.id].insert(heard->from);
     }
   }
   return hosts;

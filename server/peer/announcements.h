@@ -21,12 +21,14 @@ namespace regent::server {
 
 class Announcements {
  public:
+  using Hosts = std::map<uint64_t, std::set<std::string>>;
+
   // Nothing is sent or received before this call, or if the settings name an address or turn announcements off.
   void Open(const Settings& settings, Host& host);
 
   void Send(const api::Member& own, const std::set<std::string>& interfaces);
-  // The addresses that these members have announced since the last call, by ID.
-  std::map<uint64_t, std::string> Receive(const std::vector<api::Member>& members);
+  // The addresses that these members have announced since the last call, by ID. A member may share several networks with this node.
+  Hosts Receive(const std::vector<api::Member>& members);
 
  private:
   std::unique_ptr<BroadcastSocket> socket_;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "api/contract/status_macros.h"
+#include "server/config/url.h"
 #include "server/net/ip_address.h"
 #include "server/net/look_up.h"
 #include "server/net/public_key.h"
@@ -71,6 +72,10 @@ absl::StatusOr<BlockingConnection> BlockingConnection::Open(const PeerUrl& url, 
 }
 
 std::string BlockingConnection::key() const { return PublicKeyDigest(stream_); }
+
+std::string BlockingConnection::remote_host() const {
+  return ParseUrl("https://" + PeerText(stream_.fd())).value_or(Url()).host;
+}
 
 // Requests are small and the first bytes of the connection, so the socket's buffer has space for them.
 absl::Status BlockingConnection::Send(std::string_view frames) {

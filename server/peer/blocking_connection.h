@@ -24,6 +24,7 @@ class BlockingConnection {
 
   // The public key of the other side (server/net/public_key.h).
   std::string key() const;
+  std::string remote_host() const;  // its IP address
 
   absl::Status Send(std::string_view frames);
   // The frame is valid until the next call.

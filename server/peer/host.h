@@ -7,9 +7,11 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "server/net/broadcast.h"
+#include "server/net/own_address.h"
 #include "server/peer/questions.h"
 #include "server/peer/tcp_transport.h"
 #include "server/runtime/stoppable_loop.h"
@@ -40,6 +42,8 @@ class Host {
   virtual absl::StatusOr<std::unique_ptr<BroadcastSocket>> OpenBroadcasts(uint16_t port) = 0;
   // As in server/net/own_address.h.
   virtual absl::StatusOr<std::string> OwnAddress() = 0;
+  virtual std::string AddressTowards(const std::string& other) = 0;
+  virtual std::vector<CardAddress> CardAddresses() = 0;
   virtual std::map<std::string, std::string> LocalAddresses() = 0;
 
   virtual std::unique_ptr<StoppableLoop> NewLoop(const std::string& name) = 0;

@@ -60,18 +60,20 @@ std::string AddressOf(const JoinTarget& target) {
 }  // namespace
 
 absl::StatusOr<JoinAnswer> JoinCluster(const JoinTarget& target, const TlsOptions& tls, JoinRequest request,
-                                       std::chrono::milliseconds patience) {
+                                       std::chrono::milliseconds patience, const OfferUrls& offer) {
   const PeerUrl url{.secure = true, .address = {.host = target.host, .port = target.port}};
   const MonotonicTime deadline = SteadyNow() + patience;
   REGENT_ASSIGN_OR_RETURN(const std::string own_key, FileKeyDigest(tls.certificate_file));
   request.secret = target.token.secret;
-  REGENT_ASSIGN_OR_RETURN(const std::string join, EncodeJoin(request));
+  REGENT_RETURN_IF_ERROR(EncodeJoin(request).status());  // also if the cluster cannot be reached
   absl::StatusOr<BlockingConnection> connection = BlockingConnection::Open(url, tls, deadline);
   if (!connection.ok()) {
     return absl::UnavailableError("cannot reach the cluster at " + AddressOf(target) + ": " +
                                   std::string(connection.status().message()));
   }
   if (connection->key() != target.token.issuer_key) return OtherIssuerError(target);
+  if (offer) request.peer_urls = offer(connection->remote_host());
+  REGENT_ASSIGN_OR_RETURN(const std::string join, EncodeJoin(request));
   REGENT_RETURN_IF_ERROR(connection->Send(EncodeHello({.lane = Lane::kJoin}) + join));
   return ReadJoinAnswer(target, own_key, [&] { return connection->Receive(deadline); });
 }

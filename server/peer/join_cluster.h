@@ -8,6 +8,9 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
+#include <string>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
@@ -18,8 +21,12 @@
 
 namespace regent::server {
 
+// Returns the peer URLs of a node that has reached a member at this IP address.
+using OfferUrls = std::function<std::vector<std::string>(const std::string& member)>;
+
 // Asks the member at the target's address once. Blocks the calling thread for at most `patience`. `request` needs no
-// secret and no key: they come from the token and from the certificate in `tls`. Errors, with a text for the operator:
+// secret and no key: they come from the token and from the certificate in `tls`. `offer`, if given, replaces its
+// peer URLs. Errors, with a text for the operator:
 //   Unavailable         the member cannot be reached, or the cluster has no leader at the moment: try again. The
 //                       error of a spare may have a referral (join_requests.h)
 //   AlreadyExists       a member has this machine's key: generate another one and try again
@@ -28,7 +35,7 @@ namespace regent::server {
 //   NotFound            without a token: the cluster does not admit this key
 //   FailedPrecondition  the cluster refuses; the text has its reason, such as an expired token
 absl::StatusOr<JoinAnswer> JoinCluster(const JoinTarget& target, const TlsOptions& tls, JoinRequest request,
-                                       std::chrono::milliseconds patience);
+                                       std::chrono::milliseconds patience, const OfferUrls& offer = nullptr);
 
 // The parts of JoinCluster that need no socket. The error if another key answers at the target's address:
 absl::Status OtherIssuerError(const JoinTarget& target);

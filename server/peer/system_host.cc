@@ -8,6 +8,8 @@
 
 #include "server/net/own_address.h"
 #include "server/net/public_key.h"
+#include "server/peer/address_keeper.h"
+#include "server/peer/address_rules.h"
 #include "server/peer/fetch_members.h"
 #include "server/peer/join_cluster.h"
 #include "server/peer/peer_urls.h"
@@ -35,7 +37,7 @@ class KeyFiles final : public OwnKey {
 
 class SocketQuestions final : public Questions {
  public:
-  explicit SocketQuestions(std::optional<TlsOptions> tls) : tls_(std::move(tls)) {}
+  SocketQuestions(std::optional<TlsOptions> tls, OfferUrls offer) : tls_(std::move(tls)), offer_(std::move(offer)) {}
 
   void AskForMembers(api::Member node, std::chrono::milliseconds patience_each, Loop& loop, MembersDone done) override {
     Ask([=, this] { return FetchMembers(ParsePeerUrls(node.peer_urls), tls_, patience_each, node.key); }, NoThread(),
@@ -43,8 +45,8 @@ class SocketQuestions final : public Questions {
   }
   void AskToJoin(JoinTarget target, JoinRequest request, std::chrono::milliseconds patience, Loop& loop,
                  JoinDone done) override {
-    Ask([=, this] { return JoinCluster(target, tls_.value_or(TlsOptions()), request, patience); }, NoThread(), loop,
-        std::move(done));
+    Ask([=, this] { return JoinCluster(target, tls_.value_or(TlsOptions()), request, patience, offer_); }, NoThread(),
+        loop, std::move(done));
   }
   void AskForHistory(api::Member node, Testimony question, std::chrono::milliseconds patience_each, Loop& loop,
                      TestimonyDone done) override {
@@ -80,13 +82,17 @@ class SocketQuestions final : public Questions {
   }
 
   const std::optional<TlsOptions> tls_;
+  const OfferUrls offer_;
   Mutex mutex_;
   std::list<std::future<void>> running_ ABSL_GUARDED_BY(mutex_);
 };
 
 class SystemHost final : public Host {
  public:
-  explicit SystemHost(const Settings& settings) : key_(settings), questions_(PeerTls(settings)) {}
+  explicit SystemHost(const Settings& settings)
+      : key_(settings), questions_(PeerTls(settings), [this, settings](const std::string& member) {
+          return PeerUrlsAt(settings, OfferedAddress(settings, *this, {member}));
+        }) {}
 
   OwnKey& key() override { return key_; }
   Questions& questions() override { return questions_; }
@@ -97,6 +103,8 @@ class SystemHost final : public Host {
     return BroadcastSocket::Open(port);
   }
   absl::StatusOr<std::string> OwnAddress() override { return server::OwnAddress(); }
+  std::string AddressTowards(const std::string& other) override { return server::AddressTowards(other); }
+  std::vector<CardAddress> CardAddresses() override { return server::CardAddresses(); }
   std::map<std::string, std::string> LocalAddresses() override { return server::LocalAddresses(); }
   std::unique_ptr<StoppableLoop> NewLoop(const std::string& name) override {
     return std::make_unique<ThreadLoop>(ThreadLoop::Options{.name = name});

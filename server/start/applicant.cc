@@ -1,5 +1,6 @@
 #include "server/start/applicant.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -43,6 +44,14 @@ std::vector<JoinTarget> TargetsOf(const api::Member& member) {
   return targets;
 }
 
+// Adds the target's address to the URLs of the member that has the target's key.
+api::Member AlsoAt(const JoinTarget& target, api::Member member) {
+  const auto is_same = [&target](const JoinTarget& one) { return one.host == target.host && one.port == target.port; };
+  if (member.key == target.token.issuer_key && std::ranges::none_of(TargetsOf(member), is_same))
+    member.peer_urls.push_back("https://" + ToText(SocketAddress{.host = target.host, .port = target.port}));
+  return member;
+}
+
 absl::Status ReplaceKey(OwnKey& key) {
   LOG(WARNING)
       << "a member of the cluster has the same key as this machine, which is probably a copy: this machine gets "
@@ -52,6 +61,17 @@ absl::Status ReplaceKey(OwnKey& key) {
 }
 
 }  // namespace
+
+// A member that has met no other one has only guessed its address, so this node remembers where it has reached the member.
+void Applicant::Ask(JoinTarget target, JoinRequest request, std::chrono::milliseconds patience, JoinDone done) {
+  auto on_answer = [target, done = std::move(done)](absl::StatusOr<JoinAnswer> answer) mutable {
+    if (answer.ok()) {
+      for (api::Member& member : answer->members) member = AlsoAt(target, member);
+    }
+    done(std::move(answer));
+  };
+  environment_.host.questions().AskToJoin(std::move(target), std::move(request), patience, loop_, std::move(on_answer));
+}
 
 // ---- one member ----------------------------------------------------------------------------------------------------
 
@@ -82,9 +102,8 @@ void Applicant::AskMember(JoinTarget target, Patience patience, JoinDone done) {
 // An issuer that has become a spare names a member instead. Each attempt begins at the issuer, because that member may change.
 void Applicant::Attempt(const std::shared_ptr<Attempts>& attempts) {
   const auto ask = [this, attempts](const JoinTarget& target, JoinDone done) {
-    environment_.host.questions().AskToJoin(
-        target, MakeJoinRequest(settings_, environment_.files),
-        attempts->patience == Patience::kBrief ? 6 * PatienceForMemberList(settings_) : kAnswerTimeout, loop_,
+    Ask(target, MakeJoinRequest(settings_, environment_.files),
+        attempts->patience == Patience::kBrief ? 6 * PatienceForMemberList(settings_) : kAnswerTimeout,
         std::move(done));
   };
   ask(attempts->target, [this, attempts, ask](absl::StatusOr<JoinAnswer> answer) {
@@ -152,7 +171,9 @@ void Applicant::AskNextPeer(const std::shared_ptr<Round>& round) {
   const MemberFile& file = round->file;
   if (round->next_peer == file.peers.size()) return round->done(round->best);
   const api::Member& peer = file.peers[round->next_peer++];
-  round->targets = TargetsOf(peer);
+  // The address in --join may be the only one at which this node has ever reached the member.
+  const absl::StatusOr<JoinTarget> given = ReadJoinTarget(settings_);
+  round->targets = TargetsOf(given.ok() ? AlsoAt(*given, peer) : peer);
   if (file.role == MemberFile::Role::kMember || file.history == KnownHistory()) return AskNextUrl(round);
   const Testimony question{.cluster_id = file.cluster_id,
                            .origin = file.origin,
@@ -172,13 +193,12 @@ void Applicant::AskNextUrl(const std::shared_ptr<Round>& round) {
   if (round->targets.empty()) return AskNextPeer(round);
   JoinTarget target = std::move(round->targets.front());
   round->targets.erase(round->targets.begin());
-  environment_.host.questions().AskToJoin(std::move(target), round->request, 6 * PatienceForMemberList(settings_),
-                                          loop_, [this, round](absl::StatusOr<JoinAnswer> answer) {
-                                            if (answer.ok() || absl::IsAborted(answer.status()))
-                                              return round->done(std::move(answer));
-                                            if (!IsRefusal(round->best)) round->best = answer.status();
-                                            loop_.PostAfter(kBetweenPeers, [this, round] { AskNextUrl(round); });
-                                          });
+  Ask(std::move(target), round->request, 6 * PatienceForMemberList(settings_),
+      [this, round](absl::StatusOr<JoinAnswer> answer) {
+        if (answer.ok() || absl::IsAborted(answer.status())) return round->done(std::move(answer));
+        if (!IsRefusal(round->best)) round->best = answer.status();
+        loop_.PostAfter(kBetweenPeers, [this, round] { AskNextUrl(round); });
+      });
 }
 
 void Applicant::AskUntilAgreed(MemberFile file, const std::string& why, JoinDone done) {

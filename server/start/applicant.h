@@ -6,6 +6,7 @@
 // Owner: the loop in Environment, which must be stopped before the applicant is destroyed. `done` may run within the call.
 #pragma once
 
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <string>
@@ -59,6 +60,7 @@ class Applicant {
   struct Rounds;
   struct Returns;
 
+  void Ask(JoinTarget target, JoinRequest request, std::chrono::milliseconds patience, JoinDone done);
   void Attempt(const std::shared_ptr<Attempts>& attempts);
   void OnAttempt(const std::shared_ptr<Attempts>& attempts, absl::StatusOr<JoinAnswer> answer);
   void AskNextPeer(const std::shared_ptr<Round>& round);

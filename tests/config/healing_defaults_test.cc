@@ -84,6 +84,19 @@ TEST(HealingDefaultsTest, AMachineWithoutANetworkStartsAndOneWithSeveralAddresse
   ParsedFlags flags = Parse({"--self-healing"});
   const Machine unclear{.host_name = "n1", .address = absl::FailedPreconditionError("choose one")};
   EXPECT_EQ(SetHealingDefaults(unclear, flags).message(), "choose one");
+  EXPECT_TRUE(Started({"--join=10.0.0.1:2380/" + kToken}, unclear).advertises_own_address);
+}
+
+TEST(HealingDefaultsTest, AWantedAddressCountsIfTheMachineHasIt) {
+  Machine machine = Usual();
+  machine.cards = {{"10.0.0.1", "eth0"}, {"10.8.0.1", "wg0"}};
+  const Settings settings = Started({"--self-healing", "--address=wg0"}, machine);
+  EXPECT_EQ(JoinUrls(settings.initial_advertise_peer_urls), "https://10.8.0.1:2380");
+  EXPECT_TRUE(settings.advertises_own_address);
+  ParsedFlags flags = Parse({"--self-healing", "--address=wg1"});
+  EXPECT_TRUE(SetHealingDefaults(machine, flags).ok());
+  EXPECT_EQ(JoinUrls(flags.settings.initial_advertise_peer_urls), "https://10.0.0.1:2380");
+  EXPECT_THAT(flags.dropped, testing::ElementsAre(HasSubstr("\"wg1\"")));
 }
 
 TEST(JoinAddressTest, TheTokenIsNeverShown) {

@@ -44,6 +44,8 @@ class SimulatedHost final : public server::Host, private server::OwnKey, private
                                                                       server::Metrics& metrics) override;
   absl::StatusOr<std::unique_ptr<server::BroadcastSocket>> OpenBroadcasts(uint16_t port) override;
   absl::StatusOr<std::string> OwnAddress() override { return parts_.plug.address; }
+  std::string AddressTowards(const std::string& /*other*/) override { return parts_.plug.address; }
+  std::vector<server::CardAddress> CardAddresses() override { return {{parts_.plug.address, "eth0"}}; }
   std::map<std::string, std::string> LocalAddresses() override { return {{parts_.plug.address, "eth0"}}; }
   std::unique_ptr<server::StoppableLoop> NewLoop(const std::string& name) override;
   double UnixSeconds() override;
