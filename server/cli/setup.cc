@@ -14,10 +14,12 @@
 #include <system_error>
 #include <utility>
 
+#include "api/contract/hexadecimal.h"
 #include "api/contract/status_macros.h"
 #include "server/cli/control_client.h"
 #include "server/cli/service.h"
 #include "server/cli/service_settings.h"
+#include "server/cli/setup_address.h"
 #include "server/cli/setup_restore.h"
 #include "server/cli/start_deadline.h"
 #include "server/config/healing_defaults.h"
@@ -40,6 +42,7 @@ namespace regent::server {
 namespace {
 
 constexpr std::chrono::seconds kPatience{30};
+constexpr std::chrono::seconds kSyncPatience{5};
 constexpr int kPollMilliseconds = 200;
 constexpr const char* kClusterState = "ETCD_INITIAL_CLUSTER_STATE";
 
@@ -51,8 +54,8 @@ const std::array<Command, 2>& SetupTable() {
         .details =
             "Writes the settings to /etc/default/regent, starts the system service, and prints the command that\n"
             "adds another machine.\n",
-        .flags = {"--name=", "--zone=", "--restore=", "--time=", "--revision=", "--timeline=", "--rehearsal",
-                  "--credentials=", "--endpoint=", "--region=", "--cacert=", "--proxy="},
+        .flags = {"--name=", "--zone=", "--address=", "--restore=", "--time=", "--revision=", "--timeline=",
+                  "--rehearsal", "--credentials=", "--endpoint=", "--region=", "--cacert=", "--proxy="},
         .words = {},
         .asks_server = false},
        {.name = "join",
@@ -60,7 +63,7 @@ const std::array<Command, 2>& SetupTable() {
         .summary = "Add this machine to a cluster.",
         .details = "regent token prints the command on a machine of the cluster. With - instead of ADDRESS/TOKEN, the\n"
                    "command reads it from standard input; with @FILE, from a file.\n",
-        .flags = {"--name=", "--zone=", "--move-data-aside"},
+        .flags = {"--name=", "--zone=", "--address=", "--move-data-aside"},
         .words = {},
         .asks_server = false}}};
   return kCommands;
@@ -69,6 +72,8 @@ const std::array<Command, 2>& SetupTable() {
 constexpr auto kSetupFlags = std::to_array<FlagText>({
     {"--name=", "  --name=NAME         the name of the node; by default, that of the last call, else the host name\n"},
     {"--zone=", "  --zone=ZONE         the failure domain of this machine, such as a data center\n"},
+    {"--address=",
+     "  --address=IP|CARD   where the other machines reach this one; by default, the node finds that out\n"},
     {"--restore=", "  --restore=FILE      begin with the data in the archive of this site file, and archive again\n"},
     {"--time=", "  --time=TIME         restore this second, such as 2026-01-02T03:04:05Z or \"10m ago\"\n"},
     {"--revision=", "  --revision=N        restore this revision; by default, the newest one\n"},
@@ -96,12 +101,22 @@ bool IsPlain(std::string_view text) {
 
 bool IsWithoutMember(const Surveyed& found) { return found.problem.ok() && !found.owner.has_value(); }
 
+// The time of the last change of a file in the folder.
+std::filesystem::file_time_type LastChangeIn(const std::string& folder) {
+  std::filesystem::file_time_type last = std::filesystem::file_time_type::min();
+  std::error_code error, ignored;
+  for (std::filesystem::directory_iterator file(folder, error), end; !error && file != end; file.increment(error))
+    last = std::max(last, file->last_write_time(ignored));
+  return last;
+}
+
 // Steps of a setup. They share the settings of the service.
 class Setup {
  public:
   explicit Setup(const SetupPlan& plan) : plan_(plan) {}
 
   absl::Status ReadSettings();
+  absl::Status CheckPlan();
   absl::Status CheckData();
   absl::Status Configure();
   absl::Status Start();
@@ -117,7 +132,12 @@ class Setup {
   std::string name() const;
   absl::StatusOr<ControlResponse> Ask(std::string method, std::string target, std::chrono::seconds timeout) const;
   std::string wal_dir() const { return DirectoryIn(settings_, "ETCD_WAL_DIR"); }
+  bool IsInSync(const std::string& node, std::chrono::milliseconds patience) const;
   Settings Directories() const;
+  SettingChanges Changes() const;
+  absl::Status Write(const SettingChanges& changes);
+  bool IsRepeated(const Surveyed& found) const;
+  absl::Status CheckOwnAddress(const Surveyed& found) const;
   absl::Status ForgetMember() const;
   absl::Status KeepFormerMember(absl::Status failure) const;
   Surveyed Look() const;
@@ -131,6 +151,7 @@ class Setup {
 
   SetupPlan plan_;
   EnvironmentFile settings_;
+  bool is_repeated_ = false;  // the node runs as the command wants it
   bool has_new_settings_ = false;
   std::string moved_to_;                     // the old data; empty: there was none
   std::optional<MemberFile> former_member_;  // of a node without data that joins
@@ -203,15 +224,62 @@ void Setup::ForgetReturn() const {
   std::filesystem::remove(layout::In(data_dir(), layout::kReturn), ignored);
 }
 
-absl::Status Setup::CheckData() {
+// `node`: an ID; empty: this node.
+bool Setup::IsInSync(const std::string& node, std::chrono::milliseconds patience) const {
+  const absl::StatusOr<ControlResponse> response =
+      Ask("GET", "/status?wait=synced&timeout=" + std::to_string(patience.count()) + "ms&node=" + node,
+          std::chrono::ceil<std::chrono::seconds>(patience));
+  return response.ok() && response->exit_code == kExitDone;
+}
+
+// A playbook runs the same command again and again, but with a new token each time. A node with data ignores that token. A
+// spare must try it, unless the issuer still belongs to the spare's cluster: a recovered or restored node keeps its key.
+bool Setup::IsRepeated(const Surveyed& found) const {
+  if (!plan_.restore.empty() || plan_.moves_data_aside || found.removed_by.has_value()) return false;
+  if (!found.is_spare && found.contents != Contents::kMember) return false;
+  const std::string former = SettingIn(settings_, "ETCD_JOIN");
+  for (const auto& [variable, value] : Changes()) {
+    const bool is_same_cluster = variable == "ETCD_JOIN" && HaveSameIssuer(value, former);
+    if (SettingIn(settings_, variable) != value && !is_same_cluster) return false;
+  }
+  if (!IsInSync("", kSyncPatience)) return false;
+  if (!found.is_spare || plan_.target == former) return true;
+  const std::vector<api::Member> members = found.member_file.value_or(std::nullopt).value_or(MemberFile()).peers;
+  return std::ranges::any_of(members, [this](const api::Member& member) {
+    return IsFromThatCluster({member.key}, plan_.target) && IsInSync(Hexadecimal(member.id), kSyncPatience);
+  });
+}
+
+absl::Status Setup::CheckOwnAddress(const Surveyed& found) const {
+  if (!plan_.address.empty()) return CheckAddress(plan_.address, settings_, CardAddresses());
+  if (joins() || !IsWithoutMember(found) || NamesPeerUrls(settings_) || !SettingIn(settings_, kAddressVariable).empty())
+    return absl::OkStatus();
+  const absl::Status guessed = OwnAddress().status();
+  return absl::IsNotFound(guessed) ? absl::OkStatus() : guessed;
+}
+
+// Changes nothing.
+absl::Status Setup::CheckPlan() {
+  const Surveyed found = Look();
   if (joins()) {
     REGENT_ASSIGN_OR_RETURN(plan_.target, ReadJoinAddress(plan_.target));
-    REGENT_RETURN_IF_ERROR(ParseJoinTarget(plan_.target).status());
+    REGENT_ASSIGN_OR_RETURN(const JoinTarget target, ParseJoinTarget(plan_.target));
+    const bool is_new = !found.owner.has_value() && !found.member_file.value_or(std::nullopt).has_value();
+    if (is_new || plan_.moves_data_aside)
+      REGENT_RETURN_IF_ERROR(CheckTargetIsElsewhere(target, settings_, CardAddresses()));
   }
+  REGENT_RETURN_IF_ERROR(CheckOwnAddress(found));
+  is_repeated_ = IsRepeated(found);
+  return absl::OkStatus();
+}
+
+absl::Status Setup::CheckData() {
   const Surveyed found = Look();
+  if (is_repeated_ && found.is_spare) return absl::OkStatus();
   if (!plan_.restore.empty()) {
     const std::string node = plan_.name.empty() ? name() : plan_.name;
-    REGENT_ASSIGN_OR_RETURN(site_, RestoreForService(plan_.restore, settings_, node, found));
+    REGENT_ASSIGN_OR_RETURN(const EnvironmentFile after, ParseEnvironmentFile(ChangeSettings(settings_, Changes())));
+    REGENT_ASSIGN_OR_RETURN(site_, RestoreForService(plan_.restore, after, node, found));
     return absl::OkStatus();
   }
   const bool is_etcds = found.contents == Contents::kEtcd || found.contents == Contents::kEtcdMovedAside;
@@ -320,17 +388,26 @@ absl::Status Setup::MoveDataAside(std::string_view why) {
 }
 
 // The token stays in the file: without it, a node that has lost its disk would start a cluster of its own.
-absl::Status Setup::Configure() {
+SettingChanges Setup::Changes() const {
   SettingChanges changes = {{"ETCD_SELF_HEALING", joins() ? "" : "true"}, {"ETCD_JOIN", plan_.target}};
   if (!plan_.name.empty()) changes.emplace_back("ETCD_NAME", plan_.name);
   if (!plan_.zone.empty()) changes.emplace_back("ETCD_ZONE", plan_.zone);
+  if (!plan_.address.empty()) changes.emplace_back(kAddressVariable, plan_.address);
   if (joins() || IsWithoutMember(Look())) changes.emplace_back(kClusterState, "");
-  const std::string changed = ChangeSettings(settings_, changes);
-  has_new_settings_ = changed != settings_.text;
-  REGENT_ASSIGN_OR_RETURN(settings_, ParseEnvironmentFile(changed));
+  return changes;
+}
+
+absl::Status Setup::Write(const SettingChanges& changes) {
+  REGENT_ASSIGN_OR_RETURN(settings_, ParseEnvironmentFile(ChangeSettings(settings_, changes)));
   std::error_code ignored;  // the file cannot be written either
   std::filesystem::create_directories(std::filesystem::path(kServiceSettings).parent_path(), ignored);
-  REGENT_RETURN_IF_ERROR(WritePrivateFile(kServiceSettings, changed));
+  return WritePrivateFile(kServiceSettings, settings_.text);
+}
+
+absl::Status Setup::Configure() {
+  const auto before = settings_.variables;
+  if (!is_repeated_) REGENT_RETURN_IF_ERROR(Write(Changes()));
+  has_new_settings_ = settings_.variables != before;
   REGENT_ASSIGN_OR_RETURN(const std::string program, InstallService());
   if (!program.empty()) std::cerr << "The program is installed as " << program << ".\n";
   return absl::OkStatus();
@@ -343,14 +420,16 @@ absl::Status Setup::Start() {
   const Surveyed found = Look();
   if (!found.removed_by.has_value()) return KeepFormerMember(started);
   REGENT_RETURN_IF_ERROR(CheckJoin(found));
+  if (std::exchange(is_repeated_, false)) REGENT_RETURN_IF_ERROR(Configure());
   return AwaitStart();
 }
 
 // From now on, a start without data is an error. Otherwise, the first node of a cluster would begin a new, empty one if its
 // disk is lost or not mounted.
 absl::Status Setup::KeepCluster() {
-  if (joins()) return absl::OkStatus();
-  return WritePrivateFile(kServiceSettings, ChangeSettings(settings_, {{kClusterState, "existing"}}));
+  if (joins() || SettingIn(settings_, kClusterState) == "existing") return absl::OkStatus();
+  is_repeated_ = false;
+  return Write({{kClusterState, "existing"}});
 }
 
 // The reason in the answer to a wait that has timed out, or else its first line.
@@ -378,10 +457,16 @@ absl::Status Setup::AwaitStart() {
   std::string missing = "the server is starting";
   ServiceStart start(has_new_settings_);
   std::optional<absl::Status> started;
+  const std::string log = wal_dir().empty() ? layout::DefaultLogFolder(data_dir()) : wal_dir();
+  std::filesystem::file_time_type log_changed = LastChangeIn(log);
   while (!deadline.HasPassed(SteadyNow())) {
     if (const std::optional<std::string> copy = DescribeCopy()) {
       missing = *copy;
       deadline.OnCopying(SteadyNow());
+    } else if (const auto before = std::exchange(log_changed, LastChangeIn(log));
+               joins() && before != log_changed && !IsInSync("", std::chrono::milliseconds(1))) {
+      missing = Printable(name()) + " is receiving the cluster's log";
+      deadline.OnLogChanged(SteadyNow());
     }
     progress.Show(missing);
     if (!started) {
@@ -400,22 +485,33 @@ absl::Status Setup::AwaitStart() {
     if (!response.ok()) poll(nullptr, 0, kPollMilliseconds);
     missing = WhatIsMissing(response.ok() ? response->body : std::string(response.status().message()));
   }
-  return absl::DeadlineExceededError("the service runs, but " + missing +
-                                     ". It goes on by itself; regent status --wait=settled waits for it.");
+  const bool may_be_cut_off = joins() && !IsInSync("", std::chrono::milliseconds(1));
+  return absl::DeadlineExceededError(
+      "the service runs, but " + missing + ". It goes on by itself; regent status --wait=settled waits for it." +
+      (may_be_cut_off ? "\nThe machines must reach each other on their peer ports, in both directions. Check the "
+                        "firewalls. If the machines share another network, put the member's address in that network "
+                        "before the token, or name this machine's card with --address."
+                      : ""));
 }
 
 void Setup::PrintResult() {
   const std::string socket = "unix://" + ClientSocketOf(settings_);
-  const absl::StatusOr<std::string> address = OwnAddress();
+  const absl::StatusOr<ControlResponse> token =
+      joins() ? absl::StatusOr<ControlResponse>(ControlResponse()) : Ask("POST", "/token", kPatience);
+  const std::string command = token.ok() ? token->body : "";
+  const std::string address = ParseJoinTarget(ReadJoinAddress(command).value_or("")).value_or(JoinTarget()).host;
+  if (is_repeated_) std::cout << "Nothing has changed: the node already runs with these settings.\n";
   std::cout << (joins()
                     ? Printable(name()) + (Look().is_spare ? " has joined the cluster as a spare."
                                                            : " has joined the cluster and is in sync.")
-                    : "Regent is running on " + Printable(name()) + (address.ok() ? " (" + *address + ")" : "") + ".")
+                    : "Regent is running on " + Printable(name()) + (address.empty() ? "" : " (" + address + ")") + ".")
             << " To use it for Kubernetes on this machine:\n  kube-apiserver --etcd-servers="
             << SettingIn(settings_, "ETCD_ADVERTISE_CLIENT_URLS", socket) << " …\n";
   if (!joins()) {
-    const absl::StatusOr<ControlResponse> token = Ask("POST", "/token", kPatience);
-    if (token.ok()) std::cout << token->body;
+    const bool is_guess = !address.empty() && !NamesPeerUrls(settings_) &&
+                          SettingIn(settings_, kAddressVariable).empty() &&
+                          Look().member_file.value_or(std::nullopt).value_or(MemberFile()).peers.empty();
+    std::cout << command << (is_guess ? DescribeAlternatives(address, CardAddresses()) : "");
     std::cout << "Status page: " << SettingIn(settings_, "ETCD_LISTEN_METRICS_URLS", "http://127.0.0.1:2381") << "\n";
   }
   const absl::StatusOr<ControlResponse> status = Ask("GET", "/status", kPatience);
@@ -442,6 +538,8 @@ SetupPlan PlanSetup(std::string_view name, const std::vector<std::string>& argum
     if (flag == "move-data-aside") plan.moves_data_aside = true;
     if (flag == "name") plan.name = value;
     if (flag == "zone") plan.zone = value;
+    if (flag == "address") plan.address = value;
+    if (flag == "address" && value.empty()) plan.error = "--address needs an IP address or the name of a network card";
     if (flag == "restore" || flag == "rehearsal" || IsTargetOption(flag) || IsPlaceFlag(flag))
       plan.restore[flag] = value;
     const bool is_valid = (flag != "name" && flag != "zone") || (!value.empty() && IsPlain(value));
@@ -488,6 +586,7 @@ int RunSetup(std::string_view name, const std::vector<std::string>& arguments) {
     return Fail(name,
                 "this machine has no systemd. Start the server with a flag instead, which does the same:\n  regent " +
                     std::string(name == "init" ? "--self-healing" : "--join=@FILE") + " --data-dir=" + kDataDirectory +
+                    (plan.address.empty() ? "" : " --address=" + Printable(plan.address)) +
                     (name == "init" ? "" : "\nFILE contains ADDRESS/TOKEN."));
   }
   if (geteuid() != 0) return Fail(name, "run the command as root: it changes a system service");
@@ -505,7 +604,7 @@ int RunSetup(std::string_view name, const std::vector<std::string>& arguments) {
       return Fail(name, "the standard input has no address and token");
   }
   Setup setup(plan);
-  for (const auto step : {&Setup::ReadSettings, &Setup::CheckData, &Setup::Configure, &Setup::Start,
+  for (const auto step : {&Setup::ReadSettings, &Setup::CheckPlan, &Setup::CheckData, &Setup::Configure, &Setup::Start,
                           &Setup::KeepCluster, &Setup::Archive}) {
     if (const absl::Status done = (setup.*step)(); !done.ok()) return Fail(name, std::string(done.message()));
   }

@@ -2,7 +2,7 @@
 //
 // Both only write the settings of the system service (service_settings.h), install the service if it is missing, start
 // it, and wait until the node has its final role. The server does the rest, so any other tool can write the same
-// settings. Both commands can be repeated.
+// settings. Both commands can be repeated, and then leave a node that is in sync alone.
 #pragma once
 
 #include <map>
@@ -25,7 +25,7 @@ struct SetupPlan {
   bool help = false;
   std::string error;   // set if the arguments are wrong
   std::string target;  // to join: ADDRESS/TOKEN, "-" or @FILE; empty: a new cluster
-  std::string name, zone;
+  std::string name, zone, address;
   bool moves_data_aside = false;
   std::map<std::string, std::string> restore;  // RestoreFlags of setup_restore.h
 };

@@ -1,3 +1,81 @@
-"""Commands that automation repeats, or runs in quick succession."""
+"""Commands that a playbook runs again and again, or on a slow link."""
+import time
+from pathlib import Path
 
-SCENARIOS = []
+from failed_starts import ThinLink, fill
+from machines import target_in
+from unvisited import log_of, require, unvisited
+
+UNCHANGED = "Nothing has changed"
+
+
+def traces_of(machine):
+    """What a restart of the server or a new settings file changes."""
+    settings = Path(machine.folder, "default/regent")
+    return machine.pid(), settings.stat().st_mtime_ns, settings.read_text(encoding="ascii")
+
+
+def repeat(machine, *words):
+    before = traces_of(machine)
+    said = machine.regent(*words)
+    require(traces_of(machine) == before and machine.runs(), f"regent {words[0]} has restarted {machine.name}, or changed its settings")
+    require(UNCHANGED in said, f"regent {words[0]} says: {said}")
+    return said
+
+
+def change(machine, *words):
+    """Returns what the command says, which must start a new process."""
+    before = machine.pid() if machine.runs() else None
+    said = machine.regent(*words)
+    require(machine.pid() != before and UNCHANGED not in said, f"regent {words[0]} has not started {machine.name} anew: {said}")
+    return said
+
+
+def repeated_init(options):
+    """A new flag and a stopped service are changes. The place of a line in the settings is not."""
+    with unvisited(options, "repeated_init", 1) as site:
+        machine, = site.machines
+        change(machine, "init", "--zone=a")
+        for flags in ["--zone=a"], ["--zone=a"], []:
+            target_in(repeat(machine, "init", *flags))
+        with open(machine.folder + "/default/regent", "a", encoding="ascii") as settings:
+            settings.write("# managed by a playbook\n")
+        repeat(machine, "init")
+        change(machine, "init", "--zone=b")
+        repeat(machine, "init", "--zone=b")
+        machine.kill()
+        change(machine, "init")
+        return "5 repetitions changed nothing"
+
+
+def repeated_join(options):
+    """A member and a spare, with the same token, and with the new one that each run of the playbook gets."""
+    with unvisited(options, "repeated_join", 4) as site:
+        first, second, third, spare = site.machines
+        target = target_in(first.regent("init"))
+        for machine in second, third:
+            change(machine, "join", target)
+        first.regent("set", "standbys=0")
+        require("as a spare" in change(spare, "join", target), "the fourth machine is no spare")
+        for again in target, target_in(repeat(first, "init")):
+            for machine in second, spare:
+                repeat(machine, "join", again)
+        change(second, "join", target, "--zone=b")
+        return "4 repetitions changed nothing"
+
+
+def join_of_young_cluster(options):
+    """`regent join` waits longer than its usual 30 seconds for the log, which needs at least 38 on this link."""
+    with unvisited(options, "join_of_young_cluster", 2) as site:
+        first, new = site.build(1)
+        fill(site, first)
+        ThinLink(new, "2500kbit")
+        target, begun = first.token(), time.monotonic()
+        new.join(target)
+        seconds = time.monotonic() - begun
+        require(seconds > 35, f"the join took only {seconds:.0f} s, so the link is too fast for this test")
+        require("snapshot" not in log_of(new), "the node has got a snapshot")
+        return f"joined after {seconds:.0f} s"
+
+
+SCENARIOS = [repeated_init, repeated_join, join_of_young_cluster]

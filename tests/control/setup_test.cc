@@ -124,6 +124,10 @@ TEST(StartDeadline, IsThirtySecondsOrThreeMinutesAfterACopyButAtMostAnHour) {
     return !deadline.HasPassed(at(seconds - 1)) && deadline.HasPassed(at(seconds));
   };
   EXPECT_TRUE(passes_at(30));
+  deadline.OnLogChanged(at(2));
+  EXPECT_TRUE(passes_at(30));
+  deadline.OnLogChanged(at(15));
+  EXPECT_TRUE(passes_at(195));
   deadline.OnCopying(at(20));
   EXPECT_TRUE(passes_at(200));
   deadline.OnCopying(at(3500));
