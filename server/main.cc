@@ -214,6 +214,7 @@ int Run(const ParsedFlags& flags, ServiceNotices& notices, const std::vector<std
     if (number == 0) ReceiveWithin(time, signals, &number);
   };
   events.recent_log = [&log] { return log.RecentText(); };
+  events.restart = [&command_line] { Restart(command_line); };
   bool has_announced = false;  // the signal
   events.on_stopping = [&](const Ending& ending) {
     has_announced = number != 0;
@@ -231,7 +232,7 @@ int Run(const ParsedFlags& flags, ServiceNotices& notices, const std::vector<std
     LOG_IF(ERROR, absl::IsDataLoss(ending.status()))
         << "to recover from damaged or missing data, restore a snapshot with regent restore into an empty "
            "directory, not over newer files; in a cluster, replace this member instead: regent join --move-data-aside, "
-           "or etcdctl member remove and add";
+           "or etcdctl member remove and add. If only the log is lost and no other member is left, use regent recover";
     return EXIT_FAILURE;
   }
   if (ending->kind == Ending::Kind::kLeave) return EXIT_SUCCESS;

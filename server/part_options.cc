@@ -13,6 +13,7 @@
 #include "server/runtime/clock.h"
 #include "server/runtime/json_log.h"
 #include "server/runtime/machine_load.h"
+#include "server/start/watched_files.h"
 #include "storage/engine/rocks_check.h"
 #include "storage/engine/rocks_engine.h"
 
@@ -37,7 +38,7 @@ MemoryPlan PlanMemory(const Settings& settings) {
   return {settings.memory_bytes, limit};
 }
 
-StorageParts MakeStorageParts(const Settings& settings, int64_t quota_bytes, std::shared_ptr<storage::Files> files,
+StorageParts MakeStorageParts(const Settings& settings, int64_t quota_bytes, std::shared_ptr<WatchedFiles> files,
                               std::function<void(const std::string& what)> on_damage) {
   if (settings.unsafe_no_fsync) {
     LOG(WARNING)
@@ -53,19 +54,22 @@ StorageParts MakeStorageParts(const Settings& settings, int64_t quota_bytes, std
   for (size_t* bytes :
        {&state_machine.chunk_bytes_max, &state_machine.head_cache_bytes_max, &state_machine.posted_bytes_max})
     *bytes = memory.Share(*bytes);
-  return {.files = std::move(files),
+  return {.files = files,
           .open_engine =
-              [settings, memory, on_damage = std::move(on_damage)](const std::string& directory, uint64_t generation) {
+              [settings, memory, files, on_damage = std::move(on_damage)](const std::string& directory,
+                                                                          uint64_t generation) {
                 storage::RocksOptions options{.memory_bytes = memory.cache_bytes(),
                                               .unsafe_no_sync = settings.unsafe_no_fsync,
-                                              .before_table = CacheAllocationsOfThisThread};
+                                              .before_table = CacheAllocationsOfThisThread,
+                                              .check_directory = [files] { return files->Check(); }};
                 const bool is_received = generation == 0;  // a snapshot that is not installed yet
                 if (!is_received) options.on_damage = on_damage;
                 return storage::OpenRocksEngine(directory, generation, options);
               },
           .state_machine = state_machine,
           .log = {},
-          .check_store = storage::CheckRocksStore};
+          .check_store = storage::CheckRocksStore,
+          .watched = files};
 }
 
 namespace {

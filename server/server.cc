@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <memory>
 #include <random>
 #include <utility>
@@ -26,9 +27,11 @@
 #include "server/runtime/json_log.h"
 #include "server/runtime/mutex.h"
 #include "server/runtime/system_error.h"
+#include "server/runtime/thread_loop.h"
 #include "server/spare_server.h"
 #include "server/start/joining_node.h"
 #include "server/start/open_node_storage.h"
+#include "server/start/watched_files.h"
 #include "storage/disk/posix_files.h"
 #include "storage/disk/sync_ancestors.h"
 
@@ -44,11 +47,17 @@ uint64_t DrawSeed() {
 class Process {
  public:
   Process(const Settings& settings, const ServerEvents& events) : settings_(settings), events_(events) {}
-  ~Process() { WatchAssertions(nullptr); }
+  ~Process() {
+    directory_loop_.Stop();
+    WatchAssertions(nullptr);
+  }
 
   absl::Status Start();
   Ending ending();
-  void AwaitEnding() { events_.node.await(ended_.get()); }
+  void AwaitEnding() {
+    events_.node.await(ended_.get());
+    is_stopping_ = true;
+  }
   bool Stop() { return server_->Stop(); }
 
  private:
@@ -60,6 +69,7 @@ class Process {
   const Settings& settings_;
   const ServerEvents& events_;
   const OwnedFd ended_{eventfd(0, EFD_CLOEXEC)};
+  std::atomic<bool> is_stopping_ = false;
   Mutex mutex_;
   Ending ending_ ABSL_GUARDED_BY(mutex_);
   std::optional<CopyProgress> copy_ ABSL_GUARDED_BY(mutex_);  // of the store that the start fetches
@@ -71,8 +81,11 @@ class Process {
   const std::shared_ptr<RequestMemory> request_memory_ =
       std::make_shared<RequestMemory>(RequestMemoryBytes(settings_, PlanMemory(settings_)));
   const std::shared_ptr<ClientMemory> client_memory_ = std::make_shared<ClientMemory>(ClientMemoryBytes(settings_));
-  const std::shared_ptr<storage::Files> files_ = std::make_shared<storage::PosixFiles>(
-      settings_.unsafe_no_fsync ? storage::Syncs::kSkippedUnsafely : storage::Syncs::kDone);
+  ThreadLoop directory_loop_{{.name = "directory"}};
+  const std::shared_ptr<WatchedFiles> files_ = std::make_shared<WatchedFiles>(
+      std::make_shared<storage::PosixFiles>(settings_.unsafe_no_fsync ? storage::Syncs::kSkippedUnsafely
+                                                                      : storage::Syncs::kDone),
+      directory_loop_, [this](const Displaced& displaced) { lifetime_.Report(displaced); });
   Lifetime lifetime_{settings_, *files_, std::bind_front(&Process::OnEnd, this)};
   std::unique_ptr<NodeStorage> storage_;
   std::unique_ptr<ControlSocket> control_socket_;  // null: it could not be opened
@@ -153,7 +166,11 @@ void Process::OpenControlSocket() {
 
 // From any thread.
 void Process::OnEnd(const Ending& ending) {
-  if (ending.kind == Ending::Kind::kFail) EndProcess(ending.reason);
+  if (ending.kind == Ending::Kind::kAbandon && !is_stopping_) {  // a new process would not know of the signal
+    LOG(WARNING) << "restarting: " << ending.reason;
+    events_.restart();
+  }
+  if (ending.kind == Ending::Kind::kFail || ending.kind == Ending::Kind::kAbandon) EndProcess(ending.reason);
   const MutexLock lock(mutex_);
   ending_ = ending;
   eventfd_write(ended_.get(), 1);

@@ -13,7 +13,7 @@
 
 namespace regent::server {
 
-// What the server needs from its process. All but `node` and `recent_log` are called on the thread of RunServer.
+// What the server needs from its process. All but `node`, `recent_log` and `restart` are called on the thread of RunServer.
 struct ServerEvents {
   NodeServer::Events node;
   // Repeatedly, while the start waits for the given reason. False: the process is to end.
@@ -24,10 +24,12 @@ struct ServerEvents {
   std::function<void(const Ending&)> on_stopping;
   // The end of this process's log.
   std::function<std::string()> recent_log;
+  // Replaces the process at once. Returns only if that fails.
+  std::function<void()> restart;
 };
 
 // Returns the ending when the server has stopped. An error says why it could not start and what to
-// do. An ending of the kind kFail ends the process instead.
+// do. An ending of the kind kFail or kAbandon ends the process instead.
 absl::StatusOr<Ending> RunServer(const Settings& settings, const ServerEvents& events);
 
 }  // namespace regent::server

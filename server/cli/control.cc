@@ -9,6 +9,7 @@
 
 #include "server/cli/control_arguments.h"
 #include "server/cli/control_client.h"
+#include "server/cli/recover.h"
 #include "server/cli/service.h"
 #include "server/cli/service_settings.h"
 #include "server/config/help.h"
@@ -23,21 +24,21 @@ std::string Find(const std::map<std::string, std::string>& environment, const st
   return found == environment.end() ? "" : found->second;
 }
 
+// A setting of the server with this data directory: from the environment, or else from the system service. Empty: unknown.
+std::string FindServerPath(const std::string& variable, const std::string& data_dir,
+                           const std::map<std::string, std::string>& environment) {
+  if (std::string named = Find(environment, variable); !named.empty()) return named;
+  const absl::StatusOr<EnvironmentFile> service = ReadServiceSettings(kServiceSettings);
+  std::error_code ignored;
+  const bool is_own = service.ok() && std::filesystem::equivalent(
+                                          data_dir, DirectoryIn(*service, "ETCD_DATA_DIR", kDataDirectory), ignored);
+  return is_own ? DirectoryIn(*service, variable) : "";
+}
+
 // With --wait, the server may still be starting, or restarting.
 absl::StatusOr<ControlResponse> Send(const std::string& socket, const ControlRequest& request) {
   if (!request.awaits_server) return SendToControlSocket(socket, request);
   return PollControlSocket(socket, request, [](const ControlResponse&) { return true; }, {request.timeout});
-}
-
-// `regent recover --yes` restarts the server. The command ends when it serves again, so that the next one finds it.
-int AwaitRecovery(const std::string& socket) {
-  constexpr std::chrono::seconds kPatience{60};
-  const absl::StatusOr<ControlResponse> response =
-      Send(socket,
-           {.method = "GET", .target = "/status?wait=synced&timeout=60s", .timeout = kPatience, .awaits_server = true});
-  if (response.ok() && response->exit_code == kExitDone) return kExitDone;
-  std::cerr << "regent recover: the server does not serve yet; its log says why\n";
-  return kExitNot;
 }
 
 }  // namespace
@@ -58,13 +59,7 @@ std::string FindControlSocket(const ControlRequest& request, const std::map<std:
   const std::string data_dir = request.data_dir.empty() ? FindDataDirectory(environment) : request.data_dir;
   std::error_code ignored;
   if (std::filesystem::exists(ControlSocketPath(data_dir), ignored)) return ControlSocketPath(data_dir);
-  std::string given = Find(environment, "ETCD_CONTROL_SOCKET");
-  const absl::StatusOr<EnvironmentFile> service = ReadServiceSettings(kServiceSettings);
-  if (given.empty() && service.ok() &&
-      std::filesystem::equivalent(data_dir, DirectoryIn(*service, "ETCD_DATA_DIR", kDataDirectory), ignored)) {
-    given = DirectoryIn(*service, "ETCD_CONTROL_SOCKET");
-  }
-  return ControlSocketPath(data_dir, given);
+  return ControlSocketPath(data_dir, FindServerPath("ETCD_CONTROL_SOCKET", data_dir, environment));
 }
 
 int RunControl(std::string_view name, const std::vector<std::string>& words,
@@ -79,8 +74,13 @@ int RunControl(std::string_view name, const std::vector<std::string>& words,
     return kExitNoAnswer;
   }
   const std::string socket = FindControlSocket(*parsed.request, environment);
-  const int exit_code = SendAndPrint(name, socket, *parsed.request);
-  return name == "recover" && exit_code == kExitDone ? AwaitRecovery(socket) : exit_code;
+  if (name != "recover") return SendAndPrint(name, socket, *parsed.request);
+  const ControlRequest& request = *parsed.request;
+  // A socket that was given may be that of another node than the default directory's.
+  std::string data_dir = request.data_dir;
+  if (data_dir.empty()) data_dir = request.socket.empty() ? FindDataDirectory(environment) : storage::ParentOf(socket);
+  return RunRecover(socket, {.data_dir = data_dir, .wal_dir = FindServerPath("ETCD_WAL_DIR", data_dir, environment)},
+                    request);
 }
 
 int SendAndPrint(std::string_view name, const std::string& socket, const ControlRequest& request) {

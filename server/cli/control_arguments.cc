@@ -59,9 +59,12 @@ const std::vector<Command>& Commands() {
       {.name = "recover",
        .arguments = "",
        .summary = "Continue on this node after the quorum was lost for good.",
-       .details = "Without --yes, the command lists the nodes that respond and names the one with the most up-to-date\n"
-                  "log. With --yes, that node continues alone; run the command there. Writes that only the lost nodes\n"
-                  "have are lost. As long as enough of the lost nodes can be started again, start them instead.\n",
+       .details =
+           "Without --yes, the command lists the nodes that respond and names the one with the most up-to-date\n"
+           "log. With --yes, that node continues alone; run the command there. Writes that only the lost nodes\n"
+           "have are lost. As long as enough of the lost nodes can be started again, start them instead.\n"
+           "If no node can start because their logs are lost, it shows how far this machine's store reaches, and\n"
+           "--yes continues with that store. For a separate log directory, set ETCD_WAL_DIR.\n",
        .flags = {"--yes"},
        .words = {}},
       {.name = "confirm",

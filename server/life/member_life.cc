@@ -6,6 +6,7 @@
 #include "api/contract/status_macros.h"
 #include "server/archive/archiver.h"
 #include "server/control/describe.h"
+#include "server/life/log_keeper.h"
 #include "server/members/find_member.h"
 #include "server/move/mover.h"
 #include "server/peer/peer_urls.h"
@@ -58,6 +59,9 @@ absl::StatusOr<std::unique_ptr<MemberLife>> MemberLife::Open(const Parts& parts,
                         .snapshots = storage.snapshots.get(),
                         .calls = loops.calls,
                         .disk_reads = loops.disk_reads};
+  life.log_keeper_ = std::make_unique<LogKeeper>(LogKeeper::Parts{storage, loops.log, loops.apply, loops.background,
+                                                                  [&life] { return life.node_->command_format(); },
+                                                                  options.on_fatal, options.mutants});
   const Duration request_timeout = options.request_timeout();
   const bool compacts = !options.compaction.off();
   REGENT_ASSIGN_OR_RETURN(life.node_, Node::Open(seams, std::move(options), storage.recovered));
@@ -143,6 +147,7 @@ void MemberLife::Start(Events events) {
     events_.on_ready();
   });
   archiver_->Start();
+  log_keeper_->Start();
   mover_->OnApplied({});
   if (const MutexLock lock(mutex_); starts_alone || !std::exchange(may_start_network_, false)) return;
   StartNetwork();  // without the lock, because it may run the task above. StopNetwork follows on this thread

@@ -21,6 +21,7 @@
 namespace regent::server {
 
 class Archiver;
+class LogKeeper;
 class Mover;
 
 class MemberLife {
@@ -86,6 +87,7 @@ class MemberLife {
   std::unique_ptr<Node> node_;
   std::unique_ptr<Archiver> archiver_;
   std::unique_ptr<Mover> mover_;
+  std::unique_ptr<LogKeeper> log_keeper_;
   std::optional<MemberFileKeeper> member_file_;  // only for a node that repairs itself
   Applicant applicant_{{parts_.settings, *parts_.storage.files, host_, parts_.loops.background}};
   Mutex mutex_;

@@ -79,6 +79,9 @@ struct NodeMutants {
   bool serve_before_admission = false;          // a new member shows the past that it replays
   bool report_only_to_known = false;            // a leader that joined in a member's absence gets no report from it
   bool wait_for_unreachable = false;            // a standby that accepts no connection counts as catching up
+  bool ignores_late_mount = false;              // a process goes on although its data directory was replaced
+  bool ignores_lost_segment = false;            // a running member does not look at the files of its log
+  bool recovery_needs_log = false;              // `regent recover` refuses a store without a log
   bool ignores_store_waits = false;             // a member is judged only by its log
   bool leads_with_broken_link = false;
   bool pads_no_report = false;

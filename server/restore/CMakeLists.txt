@@ -1,4 +1,4 @@
-regent_library(regent_new_node SOURCES archive_target.cc new_node.cc take_over.cc
+regent_library(regent_new_node SOURCES archive_target.cc new_node.cc stranded_store.cc take_over.cc
                DEPS regent_members regent_config regent_runtime regent_etcd_file regent_storage regent_contract regent_proto absl::strings absl::time)
 if(REGENT_ROCKSDB)
   regent_library(regent_restore SOURCES restore.cc restore_arguments.cc key_import.cc kine_file.cc microk8s_archive.cc source_file.cc

@@ -119,6 +119,7 @@ std::string RestoreHelp() {
          "FILE may also be the SQLite database of kine or k8s-dqlite (keep its -wal file beside it), the data\n"
          "directory of a stopped etcd, or a backup of MicroK8s. Each may be in a directory, or in a zip, tar or\n"
          "gzip file, such as the directory server/db of k3s, a snapshot of RKE, or the archive of k0s backup.\n"
+         "FILE may be a data directory of Regent that has lost its log or its identity, too.\n"
          "The source is never changed. Read the warnings: they say if data may be missing.\n"
          "\n"
          "If FILE is the site file of an archive, the newest state is restored, or the one that these flags choose.\n"

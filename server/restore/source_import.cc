@@ -1,7 +1,9 @@
 #include "server/restore/source_import.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <optional>
+#include <system_error>
 #include <utility>
 
 #include "absl/strings/str_replace.h"
@@ -85,16 +87,11 @@ absl::Status CheckSnapshotHash(storage::File& file, const RestoreArguments& argu
 absl::Status CheckStore(const std::string& directory, const storage::FoundBackup& found) {
   const Progress progress(found.backup.bytes());
   uint64_t bytes = 0;
-  absl::Status status;
-  if (const auto store = storage::RocksReader::Open(directory); store.ok()) {
-    status = storage::ForEachTallied(**store, [&](std::string_view row, std::string_view value) {
-      const uint64_t before = std::exchange(bytes, bytes + row.size() + value.size());
-      if (bytes / kReadBytes != before / kReadBytes) progress.Show("checking", bytes);
-      return absl::OkStatus();
-    });
-  } else {
-    status = store.status();
-  }
+  const absl::Status status = ReadRocksRows(directory, [&](std::string_view row, std::string_view value) {
+    const uint64_t before = std::exchange(bytes, bytes + row.size() + value.size());
+    if (bytes / kReadBytes != before / kReadBytes) progress.Show("checking", bytes);
+    return absl::OkStatus();
+  });
   if (status.ok()) return status;
   return absl::DataLossError("the store was damaged before " + found.path + " was made (" +
                              std::string(status.message()) + "): restore an older backup, or one of another member");
@@ -175,6 +172,42 @@ absl::StatusOr<ImportedStore> ImportStoppedEtcd(const std::string& path, int64_t
   return store;
 }
 
+absl::Status CopyFiles(const std::string& from, const std::string& to) {
+  std::error_code error;
+  std::filesystem::copy(from, to, error);
+  if (error) return absl::InternalError("cannot copy " + from + " to " + to + ": " + error.message());
+  storage::PosixFiles files;
+  REGENT_ASSIGN_OR_RETURN(const std::vector<std::string> names, files.List(to));
+  for (const std::string& name : names) {
+    REGENT_ASSIGN_OR_RETURN(const auto file, files.Open(layout::In(to, name), storage::OpenMode::kExisting));
+    REGENT_RETURN_IF_ERROR(file->SyncData());
+  }
+  return files.SyncFolder(to);
+}
+
+// `path`: a data directory of Regent, or its member/ under any name. nullopt: it is neither, or a server could start with it.
+absl::StatusOr<std::optional<ImportedStore>> ImportStranded(const std::string& path, int64_t bump_revision,
+                                                            const ImportTarget& target) {
+  storage::ReadOnlyPosixFiles files;
+  const bool is_aside = files.Exists(layout::In(path, layout::kStorePointer)).value_or(false);
+  const std::string member = is_aside ? path : layout::MemberFolder(path);
+  if (!files.Exists(layout::In(member, layout::kStorePointer)).value_or(false)) return std::nullopt;
+  const auto lock = files.Lock(layout::In(member, layout::kLock));
+  if (absl::IsFailedPrecondition(lock.status()))
+    return absl::FailedPreconditionError("a server uses the data directory " + path + ": stop it first");
+  REGENT_RETURN_IF_ERROR(lock.status());
+  REGENT_ASSIGN_OR_RETURN(const std::optional<StrandedStore> found,
+                          FindStrandedStore(files, {.data_dir = path, .is_aside = is_aside}, ReadRocksRows));
+  if (!found.has_value()) return std::nullopt;
+  REGENT_RETURN_IF_ERROR(CopyFiles(found->path, target.directory));
+  REGENT_ASSIGN_OR_RETURN(ImportedStore store, OpenRestoredStore(target));
+  REGENT_ASSIGN_OR_RETURN(const int64_t revision, storage::DetachStore(*store.engine, bump_revision));
+  store.summary = "revision " + std::to_string(revision) + " from the store " + found->path;
+  store.warnings = {"only the store is restored, without the log: " + found->problem,
+                    MissingWritesText(found->applied, found->known)};
+  return store;
+}
+
 absl::StatusOr<ImportedStore> ImportUnpackedBackup(const RestoreSource& source, int64_t bump_revision,
                                                    const ImportTarget& target) {
   // A server may still write to a directory, so the command's rules for choosing a backup must apply.
@@ -195,6 +228,11 @@ absl::StatusOr<ImportedStore> ImportByKind(const RestoreSource& source, const Re
 }
 
 }  // namespace
+
+absl::Status ReadRocksRows(const std::string& store, RowVisitor visit) {
+  REGENT_ASSIGN_OR_RETURN(const auto reader, storage::RocksReader::Open(store));
+  return storage::ForEachTallied(*reader, visit);
+}
 
 absl::StatusOr<ImportedStore> ImportBackup(const storage::FoundBackup& found, int64_t bump_revision,
                                            const ImportTarget& target) {
@@ -234,6 +272,9 @@ absl::StatusOr<ImportedStore> ImportPlannedState(const storage::ArchiveSource& s
 }
 
 absl::StatusOr<ImportedStore> ImportSource(const RestoreArguments& arguments, const ImportTarget& target) {
+  REGENT_ASSIGN_OR_RETURN(std::optional<ImportedStore> stranded,
+                          ImportStranded(arguments.source, arguments.bump_revision, target));
+  if (stranded.has_value()) return *std::move(stranded);
   REGENT_ASSIGN_OR_RETURN(const RestoreSource source, LocateSource(arguments.source, target.scratch));
   // The operator knows the files by their names in the archive.
   const bool is_unpacked = source.path.starts_with(target.scratch);

@@ -8,6 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "server/restore/restore_arguments.h"
+#include "server/restore/stranded_store.h"
 #include "storage/archive/archive_import.h"
 #include "storage/backup/backup_reader.h"
 #include "storage/engine/engine.h"
@@ -30,11 +31,14 @@ struct ImportedStore {
 absl::StatusOr<ImportedStore> ImportBackup(const storage::FoundBackup& found, int64_t bump_revision,
                                            const ImportTarget& target);
 
+// As ReadRows in stranded_store.h.
+absl::Status ReadRocksRows(const std::string& store, RowVisitor visit);
+
 absl::StatusOr<ImportedStore> ImportPlannedState(const storage::ArchiveSource& source, const storage::RestorePlan& plan,
                                                  const storage::ArchiveImportOptions& options,
                                                  const ImportTarget& target);
 
-// For everything that source_file.h finds.
+// For a stranded store, and everything that source_file.h finds.
 absl::StatusOr<ImportedStore> ImportSource(const RestoreArguments& arguments, const ImportTarget& target);
 
 }  // namespace regent::server

@@ -59,8 +59,9 @@ SelfHelp Lifetime::self_help() const {
 }
 
 Ending Lifetime::Report(const Event& event) {
-  // The disk may hang, and another thread with it.
-  Ending ending = std::holds_alternative<Failed>(event) ? OnEvent(LifeFacts(), event) : Prepare(event);
+  // The disk may hang, and another thread with it. Or the disk is another one, and must not get a record.
+  const bool avoids_disk = std::holds_alternative<Failed>(event) || std::holds_alternative<Displaced>(event);
+  Ending ending = avoids_disk ? OnEvent(LifeFacts(), event) : Prepare(event);
   if (ending.kind != Ending::Kind::kGoOn) on_end_(ending);
   return ending;
 }

@@ -27,7 +27,7 @@ absl::Status Record(storage::Files& files, const Settings& settings, const Endin
 // Thread-safe. The functions wait for the disk.
 class Lifetime {
  public:
-  // Told of each ending but kGoOn, after its message is durable. It must not return from kFail, or else silence the node.
+  // Told of each ending but kGoOn, after its message is durable. It must not return from kFail or kAbandon, or else silence the node.
   using OnEnd = std::function<void(const Ending&)>;
   // The node that this process has become.
   struct Role {

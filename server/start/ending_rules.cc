@@ -95,6 +95,11 @@ Ending Decide(const LifeFacts& facts, const Forgot&) { return {Ending::Kind::kFa
 
 Ending Decide(const LifeFacts&, const Failed& failed) { return {Ending::Kind::kFail, failed.why}; }
 
+// Without data, a node with etcd's flags would come back as an empty cluster. That is left to its supervisor.
+Ending Decide(const LifeFacts&, const Displaced& displaced) {
+  return {displaced.has_data ? Ending::Kind::kAbandon : Ending::Kind::kFail, displaced.why};
+}
+
 }  // namespace
 
 Ending OnEvent(const LifeFacts& facts, const Event& event) {

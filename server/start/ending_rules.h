@@ -40,8 +40,14 @@ struct Failed {
   std::string why;
 };
 
-using Event =
-    std::variant<Damaged, Refused, Removed, BecameSpare, Called, AskedToReturn, RecoveryRequested, Forgot, Failed>;
+// The paths of the data directory no longer lead to the files that this process has opened (watched_files.h).
+struct Displaced {
+  std::string why;
+  bool has_data = false;  // they lead to the data of a member
+};
+
+using Event = std::variant<Damaged, Refused, Removed, BecameSpare, Called, AskedToReturn, RecoveryRequested, Forgot,
+                           Failed, Displaced>;
 
 // How much a node can do for itself. Each includes the earlier ones.
 enum class SelfHelp : uint8_t {
@@ -65,6 +71,7 @@ struct Ending {
   enum class Kind : uint8_t {
     kGoOn,
     kRestart,  // the process stops in order, and replaces itself
+    kAbandon,  // it replaces itself at once, and writes nothing more
     kLeave,    // it stops in order, and exits with success
     kFail,     // it exits at once with an error. Only a supervisor starts the next one
   };

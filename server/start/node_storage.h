@@ -26,6 +26,8 @@
 
 namespace regent::server {
 
+class WatchedFiles;
+
 struct NodeStorage {
   std::shared_ptr<storage::Files> files;
   std::shared_ptr<Host> host;
@@ -54,7 +56,8 @@ struct StorageParts {
   std::shared_ptr<Host> host = nullptr;     // null: this machine
   std::function<void()> on_locked = [] {};  // the data directory belongs to this process from now on
   CheckStore check_store = nullptr;
-  std::vector<PeerUrl> peer_addresses = {};  // bound, for a copy of the store; the start leaves them open
+  std::shared_ptr<WatchedFiles> watched = nullptr;  // the same object as `files`; null: nothing is watched
+  std::vector<PeerUrl> peer_addresses = {};         // bound, for a copy of the store; the start leaves them open
   NodeMutants mutants = {};
   // As StoreCopy::Options::on_progress, from any thread. It gets nullopt when the copy has ended.
   std::function<void(std::optional<CopyProgress>)> on_copy = [](std::optional<CopyProgress>) {};

@@ -33,7 +33,9 @@ StartStep NextStep(const StartFacts& facts) {
   // The other facts can change while another process has the lock.
   if (facts.stage == Stage::kBegun) return StartStep::kLock;
   if (facts.returning == Returning::kNamesOwner || facts.repair == Repair::kAgreed) return StartStep::kMoveAside;
-  if (facts.contents == Contents::kMemberWithoutLog) return StartStep::kRefuse;
+  // With --force-new-cluster alone, the operator may only have forgotten --wal-dir.
+  if (facts.contents == Contents::kMemberWithoutLog)
+    return facts.recovery == RecoveryWish::kRecent ? StartStep::kSalvage : StartStep::kRefuse;
   if (facts.remembered == Remembered::kAnotherMember) return StartStep::kDiscardMemberFile;
   if (facts.remembered == Remembered::kSpare && facts.contents != Contents::kNothing) {
     const bool wants_data = facts.forces || facts.recovery == RecoveryWish::kRecent;
@@ -46,6 +48,7 @@ StartStep NextStep(const StartFacts& facts) {
   const bool wants_repair = is_damaged || (facts.is_suspect && facts.repair == Repair::kNotAsked);
   if (wants_repair && may_repair && facts.has_sound_log && !facts.has_tried_copy) return StartStep::kCopyStore;
   if (is_damaged) {
+    if (facts.recovery == RecoveryWish::kRecent || (facts.forces && !facts.has_forced)) return StartStep::kSalvage;
     return may_repair ? StartStep::kAskForRepair : StartStep::kRefuse;
   }
   if (facts.is_suspect) return may_repair && wants_repair ? StartStep::kAskForRepair : StartStep::kDropSuspicion;

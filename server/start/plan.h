@@ -97,6 +97,7 @@ enum class StartStep : uint8_t {
   kRecover,
   kDropRecovery,
   kContinueAlone,
+  kSalvage,  // either order, for a member that cannot start with its data
   kGiveUpData,
   kServeAsSpare,  // ends the start, like the next one
   kRun,

@@ -9,6 +9,7 @@
 #include "server/members/history_rules.h"
 #include "server/runtime/json_log.h"
 #include "server/start/open_data.h"
+#include "server/start/watched_files.h"
 #include "storage/cluster/healing_records.h"
 #include "storage/disk/applied_file.h"
 
@@ -127,11 +128,12 @@ absl::Status RepairSteps::RecordRepair(const DamageRecord& record) {
 
 // The next steps look at the data again: what looked like damage may have passed.
 void RepairSteps::Postpone(const std::string& why, StepDone done) {
+  const std::string advice = state_.Advice();
   state_.CloseData();
   facts_.repair = Repair::kPostponed;
   if (why.empty()) return done(absl::OkStatus());
   LOG(WARNING) << "waiting for a repair" << Field("reason", why);
-  state_.obstacle = why;
+  state_.obstacle = why + advice;
   state_.loop.PostAfter(kLookAgain, [done = std::move(done)]() mutable { done(absl::OkStatus()); });
 }
 
@@ -149,6 +151,7 @@ absl::Status RepairSteps::MoveAside() {
   using Log = storage::DataFolder::Log;
   const bool repairs = facts_.repair == Repair::kAgreed;
   state_.CloseData();
+  if (state_.parts.watched != nullptr) state_.parts.watched->ReleaseMemberFolder();
   REGENT_ASSIGN_OR_RETURN(const std::string aside,
                           opened_.folder->MoveAside(repairs ? Log::kMayBeLost : Log::kExpected));
   LOG_IF(INFO, found_.is_spare) << "this spare keeps its former data until enough other copies are in sync"
@@ -159,8 +162,7 @@ absl::Status RepairSteps::MoveAside() {
       << "the cluster continued without this member, which joins again. Its former data directory is not "
          "needed any more when the node is in sync"
       << Field("moved-to", aside);
-  opened_.folder = nullptr;
-  facts_ = {};
+  state_.Unlock();
   return absl::OkStatus();
 }
 

@@ -6,6 +6,7 @@
 #include "api/contract/status_macros.h"
 #include "server/runtime/random.h"
 #include "server/start/open_data.h"
+#include "server/start/watched_files.h"
 
 namespace regent::server {
 
@@ -35,6 +36,13 @@ absl::Status StartState::Problem() const {
       MemberFilePaths(settings));
 }
 
+std::string StartState::Advice() const {
+  if (facts.contents == Contents::kDamaged || facts.repair == Repair::kNeeded)
+    return ". If no member can run, regent recover on each machine shows whether its store can continue the cluster";
+  if (facts.contents != Contents::kNothing || facts.remembered == Remembered::kNothing || found.is_spare) return "";
+  return ". If the data is on a disk that is not mounted yet, mount it: the node then continues by itself";
+}
+
 absl::Status StartState::RestoreKey() const {
   if (facts.remembered != Remembered::kNothing && found.member_file.ok()) {
     REGENT_RETURN_IF_ERROR(host.key().Restore((*found.member_file)->private_key));
@@ -56,6 +64,13 @@ void StartState::CloseData() {
   opened.log = nullptr;
   opened.recovered = {};
   facts.stage = std::min(facts.stage, Stage::kPrepared);
+}
+
+void StartState::Unlock() {
+  CloseData();
+  if (parts.watched != nullptr) parts.watched->ReleaseMemberFolder();
+  opened.folder = nullptr;
+  facts = {};
 }
 
 }  // namespace regent::server

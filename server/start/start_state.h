@@ -30,7 +30,7 @@ struct StartState {
   StartFacts facts;
   absl::Status damage;   // that opening the log or the store has found
   std::string obstacle;  // for which the step waits; empty: none
-  Applicant applicant{{settings, files, host, loop, [this](const std::string& why) { obstacle = why; }}};
+  Applicant applicant{{settings, files, host, loop, [this](const std::string& why) { obstacle = why + Advice(); }}};
 
   // Of the data directory. A new one gets a random number. So does one from before incarnations existed, which was not lost.
   uint64_t incarnation() const;
@@ -38,12 +38,16 @@ struct StartState {
   int64_t unix_seconds() const { return static_cast<int64_t>(host.UnixSeconds()); }
   // Why the node cannot run with its data, and what to do.
   absl::Status Problem() const;
+  // Sentences after the obstacle of a node that waits for its cluster: what else an operator can do on this machine.
+  std::string Advice() const;
 
   // From the member file, if that belongs to this node. Otherwise, a missing key is generated.
   absl::Status RestoreKey() const;
   // Log and store. `first_members`: of a new cluster.
   absl::Status OpenData(const storage::NodeFacts& owner, const std::vector<api::Member>& first_members = {});
   void CloseData();
+  // Gives up the lock and forgets what it has read, so that the start begins again.
+  void Unlock();
 };
 
 }  // namespace regent::server

@@ -6,19 +6,13 @@
 #include <vector>
 
 #include "absl/strings/str_join.h"
-#include "api/contract/hexadecimal.h"
 #include "api/contract/status_macros.h"
 #include "raft/planted_bug.h"
-#include "server/config/version.h"
-#include "server/members/bootstrap.h"
-#include "server/members/history_rules.h"
-#include "server/peer/peer_urls.h"
 #include "server/restore/new_node.h"
 #include "server/restore/take_over.h"
 #include "server/runtime/json_log.h"
-#include "server/start/forced_cluster.h"
 #include "server/start/open_data.h"
-#include "storage/disk/applied_file.h"
+#include "server/start/watched_files.h"
 #include "storage/disk/stored_mode.h"
 
 namespace regent::server {
@@ -39,37 +33,6 @@ absl::Status WarnOfUnknownNames(const storage::DataFolder& folder) {
 absl::Status WithAdvice(const absl::Status& status) {
   if (!absl::IsPermissionDenied(status) && !absl::IsNotFound(status)) return status;
   return absl::Status(status.code(), std::string(status.message()) + kDirectoryAdvice);
-}
-
-// Carries out --force-new-cluster or `regent recover`. Log and store must be open.
-absl::Status Force(const Settings& settings, const std::optional<Recovery>& recovery, NodeStorage& opened) {
-  api::Member self{.id = opened.facts.identity.node_id, .name = settings.name};
-  self.peer_urls = UrlTexts(settings.initial_advertise_peer_urls);
-  const auto is_later = [&log = opened.recovered](const storage::AppliedEntry& entry) {
-    return entry.member == kShownEntry || entry.member == kOvertakingEntry ||
-           raft::LogEnd{{entry.term}, {entry.index}} > raft::LogEnd{log.last_term, log.last_index};
-  };
-  const bool was_shown =
-      std::ranges::any_of(storage::ReadAppliedFile(*opened.files, opened.folder->applied_path()), is_later);
-  REGENT_ASSIGN_OR_RETURN(const std::vector<uint64_t> dropped,
-                          ForceNewCluster(*opened.log, *opened.state_machine, self, &opened.recovered, recovery,
-                                          was_shown ? LaterHistory::kShown : LaterHistory::kNone));
-  // The operator accepts that entries are lost.
-  REGENT_RETURN_IF_ERROR(storage::WriteAppliedFile(*opened.files, opened.folder->applied_path(), {}));
-  std::string ids;
-  for (const uint64_t id : dropped) ids += (ids.empty() ? "" : " ") + Hexadecimal(id);
-  if (recovery.has_value()) {
-    LOG(WARNING) << "regent recover: this member continues the cluster alone"
-                 << Field("member-id", Hexadecimal(self.id)) << Field("removed", ids)
-                 << Field("last-index", opened.recovered.last_index.value);
-    return absl::OkStatus();
-  }
-  LOG(WARNING) << (dropped.empty() ? "--force-new-cluster: this member is the only one already"
-                                   : "--force-new-cluster: THIS MEMBER IS A CLUSTER OF ITS OWN NOW; the others are "
-                                     "removed for ever, never start them again, add new ones instead")
-               << "; start it without the flag from now on" << Field("member-id", Hexadecimal(self.id))
-               << Field("removed", ids) << Field("last-index", opened.recovered.last_index.value);
-  return absl::OkStatus();
 }
 
 }  // namespace
@@ -93,6 +56,9 @@ void Starter::Cancel() {
 
 void Starter::TakeStep() {
   state_.found = Survey(files_, settings_);
+  // An operator may have copied a member's data into the directory while the last step waited.
+  if (facts_.stage >= Stage::kPrepared && found_.owner.has_value() && found_.owner != opened_.folder->facts())
+    state_.Unlock();
   UpdateFacts(found_, settings_, state_.unix_seconds(), facts_);
   if (PLANTED(state_.parts.mutants.new_token_outdates_member_file) &&
       facts_.remembered == Remembered::kPeersAndNewToken)
@@ -118,6 +84,7 @@ void Starter::Fail(const absl::Status& why) {
 absl::Status Starter::RemoveFailedStart() {
   const Surveyed found = Survey(files_, settings_);
   if (found.contents != Contents::kNothing || found.damage.has_value()) return absl::OkStatus();
+  if (state_.parts.watched != nullptr) state_.parts.watched->ReleaseMemberFolder();
   const bool keeps_key = facts_.has_token || facts_.remembered != Remembered::kNothing || found.returning.has_value();
   for (const std::string_view name : {layout::kControlSocket, layout::kMode, layout::kFixtures}) {
     if (std::ranges::count(earlier_names_, name) > 0 || (keeps_key && name == layout::kFixtures)) continue;
@@ -176,16 +143,16 @@ void Starter::Begin(StartStep step, StepDone done) {
     case StartStep::kEndReturn:
       return done(RemoveReturnRequest(files_, data_dir_));
     case StartStep::kAskVoters:
-      return AskVoters(std::move(done));
+      return recoveries_.AskVoters(std::move(done));
     case StartStep::kRecover:
-      return done(Recover());
+      return done(recoveries_.Recover());
     case StartStep::kDropRecovery:
-      LOG(WARNING) << "an unfinished regent recover is not carried out: "
-                   << (facts_.recovery == RecoveryWish::kOld ? "it was requested too long ago" : "most voters respond");
-      return done(opened_.folder->RemoveRecoveryRequest());
+      return done(recoveries_.DropRequest(facts_.recovery == RecoveryWish::kOld ? "it was requested too long ago"
+                                                                                : "most voters respond"));
     case StartStep::kContinueAlone:
-      facts_.has_forced = true;
-      return done(Force(settings_, std::nullopt, opened_));
+      return done(recoveries_.ContinueAlone());
+    case StartStep::kSalvage:
+      return recoveries_.Salvage(std::move(done));
     case StartStep::kGiveUpData:
       return done(repairs_.GiveUpData());
     case StartStep::kServeAsSpare:
@@ -209,6 +176,8 @@ void Starter::Lock(Duration waited, StepDone done) {
   lock_error_ = opened_.folder->TakeLocks();
   if (held_lock_.empty()) {
     facts_.stage = Stage::kLocked;
+    if (lock_error_.ok() && state_.parts.watched != nullptr && !PLANTED(state_.parts.mutants.ignores_late_mount))
+      lock_error_ = state_.parts.watched->Watch(opened_.folder->places());
     if (lock_error_.ok()) state_.parts.on_locked();
     return done(lock_error_);
   }
@@ -251,37 +220,6 @@ absl::Status Starter::ServeAsSpare() {
   opened_.is_spare = true;
   LOG_IF(WARNING, facts_.forces) << "--force-new-cluster has no effect: a spare has no data";
   return found_.returning.has_value() ? RemoveReturnRequest(files_, data_dir_) : absl::OkStatus();
-}
-
-void Starter::AskVoters(StepDone done) {
-  absl::StatusOr<std::vector<api::Member>> others =
-      StoredMembers(*opened_.log, *opened_.state_machine, opened_.recovered);
-  if (!others.ok()) return done(others.status());
-  const storage::NodeFacts& own = opened_.facts;
-  std::erase_if(*others, [](const api::Member& member) { return member.is_learner || member.awaits_vote; });
-  const size_t voters = others->size();
-  std::erase_if(*others, [&own](const api::Member& member) { return member.id == own.identity.node_id; });
-  const auto is_silent = [&own](const absl::StatusOr<ClusterMembers>& known) {
-    return !RefuseForeignList(known, own.identity.cluster_id, own.origin).ok();
-  };
-  AskAllForMembers(state_.host.questions(), *others, PatienceForMemberList(settings_), state_.loop,
-                   [this, voters, is_silent, done = std::move(done)](const MemberLists& lists) mutable {
-                     const size_t responding = voters - static_cast<size_t>(std::ranges::count_if(lists, is_silent));
-                     // A majority that responded when the operator decided has no log that it may elect.
-                     const size_t too_few = std::max(voters / 2, opened_.folder->VotersAtRecoveryRequest());
-                     facts_.voters =
-                         voters > 1 && responding > too_few ? StoredVoters::kMostRespond : StoredVoters::kMostAreSilent;
-                     done(absl::OkStatus());
-                   });
-}
-
-// The request is removed last. After a crash, the next start repeats everything, which changes nothing that is complete. A
-// request that cannot be carried out is removed, too.
-absl::Status Starter::Recover() {
-  absl::Status forced = Force(settings_, Recovery{std::string(kRegentVersion), state_.unix_seconds()}, opened_);
-  if (!forced.ok() && !absl::IsFailedPrecondition(forced)) return forced;
-  REGENT_RETURN_IF_ERROR(opened_.folder->RemoveRecoveryRequest());
-  return forced;
 }
 
 }  // namespace regent::server

@@ -10,6 +10,7 @@
 
 #include "server/start/join_steps.h"
 #include "server/start/node_storage.h"
+#include "server/start/recovery_steps.h"
 #include "server/start/repair_steps.h"
 #include "server/start/start_state.h"
 
@@ -38,13 +39,12 @@ class Starter {
   absl::Status Prepare();
   absl::Status Reopen();
   absl::Status ServeAsSpare();
-  void AskVoters(StepDone done);
-  absl::Status Recover();
 
   std::unique_ptr<NodeStorage> storage_ = std::make_unique<NodeStorage>();
   StartState state_;
   JoinSteps joins_{state_};
   RepairSteps repairs_{state_, joins_};
+  RecoverySteps recoveries_{state_};
   const Settings& settings_ = state_.settings;
   storage::Files& files_ = state_.files;
   const std::string& data_dir_ = state_.data_dir;

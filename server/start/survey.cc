@@ -53,15 +53,22 @@ absl::StatusOr<Contents> FindContents(storage::Files& files, storage::DataFolder
   found.removed_by = folder.RemovedBy().value_or(std::nullopt);  // only a hint: every start finds it out again
   const bool lacks_log = absl::IsFailedPrecondition(found.problem) && folder.complete();
   if (!lacks_log && !folder.has_lost_identity() && !folder.has_lost_store()) REGENT_RETURN_IF_ERROR(found.problem);
+  if (folder.complete()) {
+    REGENT_ASSIGN_OR_RETURN(found.recovery_requested, folder.RecoveryRequested());
+  }
   REGENT_ASSIGN_OR_RETURN(found.damage, ReadDamageRecord(files, layout::MemberFolder(data_dir)));
   if (found.damage.has_value() && found.damage->kind != DamageRecord::Kind::kSuspect)
     return absl::DataLossError(found.damage->what);
-  if (lacks_log) return Contents::kMemberWithoutLog;
+  if (lacks_log) {
+    // Term and vote show that this is the right directory.
+    REGENT_ASSIGN_OR_RETURN(const bool has_vote, files.Exists(layout::In(folder.wal_path(), layout::kHardStates[0])));
+    if (has_vote) return absl::DataLossError("all segments of the log in " + folder.wal_path() + " are missing");
+    return Contents::kMemberWithoutLog;
+  }
   if (folder.has_lost_identity()) return Contents::kDamaged;
   found.has_sound_log = folder.complete();
   if (folder.has_lost_store()) return Contents::kDamaged;
   if (!folder.complete()) return found.owner.has_value() ? Contents::kUnfinished : Contents::kNothing;
-  REGENT_ASSIGN_OR_RETURN(found.recovery_requested, folder.RecoveryRequested());
   return Contents::kMember;
 }
 

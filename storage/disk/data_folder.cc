@@ -47,9 +47,7 @@ absl::StatusOr<std::vector<std::string>> NamesIn(Files& files, const std::string
   return files.List(folder);
 }
 
-bool AnyEndsWith(const std::vector<std::string>& names, std::string_view suffix) {
-  return std::any_of(names.begin(), names.end(), [&](const std::string& name) { return name.ends_with(suffix); });
-}
+bool HasSegment(const std::vector<std::string>& names) { return std::ranges::any_of(names, layout::IsSegment); }
 
 bool Contains(const std::vector<std::string>& names, std::string_view wanted) {
   return std::find(names.begin(), names.end(), wanted) != names.end();
@@ -161,10 +159,7 @@ absl::Status DataFolder::RefuseLostIdentity() {
   const bool has_store = std::any_of(names.begin(), names.end(), [](const std::string& name) {
     return name.starts_with(layout::kStorePrefix) && !name.ends_with(layout::kReplacementSuffix);
   });
-  if (!has_store && !AnyEndsWith(inner_wal_names, layout::kSegmentSuffix) &&
-      !AnyEndsWith(wal_names, layout::kSegmentSuffix)) {
-    return absl::OkStatus();
-  }
+  if (!has_store && !HasSegment(inner_wal_names) && !HasSegment(wal_names)) return absl::OkStatus();
   return absl::FailedPreconditionError("data directory " + options_.data_dir + " has been in use, but " + member_ +
                                        "/" + layout::kIdentity +
                                        ", which identifies its owner, is missing: restore the whole directory, or "
@@ -209,12 +204,14 @@ absl::Status DataFolder::ReadIdentity() {
     rest.remove_prefix(std::min(line.size() + 1, rest.size()));
     const std::string_view word = line.substr(0, line.find(' '));
     const std::string_view value = line.substr(std::min(word.size() + 1, line.size()));
-    if (word == "format" && value != kFolderFormat && value != kFolderFormatWithOrigin) {
+    if (word == "format" && value != kFolderFormat && value != kFolderFormatWithOrigin &&
+        value != kFolderFormatNewest) {
       return absl::FailedPreconditionError("data directory " + options_.data_dir + " has format version " +
                                            std::string(value) + ", this program knows version " +
-                                           std::string(kFolderFormatWithOrigin) +
+                                           std::string(kFolderFormatNewest) +
                                            ": start the version of Regent that wrote it");
     }
+    if (word == "format") has_newest_format_ = value == kFolderFormatNewest;
     if (word == "cluster") facts.identity.cluster_id = FromHex(value).value_or(0);
     if (word == "node") facts.identity.node_id = FromHex(value).value_or(0);
     if (word == "incarnation") facts.incarnation = FromHex(value).value_or(0);
@@ -245,10 +242,11 @@ absl::Status DataFolder::ReadStorePointer() {
 
 absl::Status DataFolder::CheckLog() {
   REGENT_ASSIGN_OR_RETURN(const std::vector<std::string> wal_names, NamesIn(files_, wal_path_));
-  if (!AnyEndsWith(wal_names, layout::kSegmentSuffix)) {
+  if (!HasSegment(wal_names)) {
     return absl::FailedPreconditionError("data directory " + options_.data_dir +
                                          " has been in use, but its log is not in " + wal_path_ +
-                                         ": start with the --wal-dir that it was created with");
+                                         ": start with the --wal-dir that it was created with, or mount its disk. If "
+                                         "the log is lost, regent recover continues with the store alone");
   }
   return absl::OkStatus();
 }
@@ -271,6 +269,11 @@ absl::Status DataFolder::Claim(const NodeFacts& facts) {
                                          ", not to " + words(facts) + ": give another --data-dir");
   }
   if (facts_ == facts) return absl::OkStatus();
+  REGENT_ASSIGN_OR_RETURN(const bool has_identity, files_.Exists(layout::In(member_, layout::kIdentity)));
+  if (has_identity && !facts_) {
+    return absl::FailedPreconditionError("data directory " + options_.data_dir +
+                                         " has received the data of a member during this start: start again");
+  }
   facts_ = facts;
   return WriteIdentity();
 }
@@ -281,6 +284,13 @@ absl::Status DataFolder::Complete() {
       Replace(layout::kStorePointer, std::string(layout::kStorePrefix) + ToHex(store_generation_) + "\n"));
   complete_ = true;
   return WriteIdentity();
+}
+
+absl::Status DataFolder::RaiseFormat() {
+  if (std::exchange(has_newest_format_, true)) return absl::OkStatus();
+  absl::Status written = WriteIdentity();
+  has_newest_format_ = written.ok();
+  return written;
 }
 
 absl::Status DataFolder::RecordRemoval(const std::vector<std::string>& keys) {
@@ -406,7 +416,8 @@ absl::Status DataFolder::WriteIdentity() { return Replace(layout::kIdentity, Ide
 
 std::string DataFolder::IdentityLines() const {
   const bool has_origin = facts_->origin != 0;
-  return std::string(kTitle) + "format " + std::string(has_origin ? kFolderFormatWithOrigin : kFolderFormat) +
+  const std::string_view former_format = has_origin ? kFolderFormatWithOrigin : kFolderFormat;
+  return std::string(kTitle) + "format " + std::string(has_newest_format_ ? kFolderFormatNewest : former_format) +
          "\ncluster " + ToHex(facts_->identity.cluster_id) + "\nnode " + ToHex(facts_->identity.node_id) +
          "\nincarnation " + ToHex(facts_->incarnation) + "\nname " + facts_->name + "\ncomplete " +
          (complete_ ? "1" : "0") + "\n" + (facts_->restored ? "restored 1\n" : "") +

@@ -1,9 +1,9 @@
 // The data directory of a node: its owner, and the lock that admits one process at a time. layout.h lists its names.
 //
-//   identity      := "regent data folder\n" "format " ("1" | "2") "\n" fact* checksum
+//   identity      := "regent data folder\n" "format " ("1" | "2" | "3") "\n" fact* checksum
 //   fact          := name " " value "\n"        cluster, node and incarnation (16 hex digits), name (no line break),
 //                                               complete (0 or 1), restored (1; otherwise missing),
-//                                               origin (16 hex digits; in format 2, and only there)
+//                                               origin (16 hex digits; always in format 2, never in format 1)
 //   store-current := "store-" 16 hex digits "\n" checksum
 //   removed       := "regent removed\n" ("key " 64 hex digits "\n")* checksum
 //   checksum      see checked_file.h
@@ -17,7 +17,7 @@
 // a complete directory, a missing log or store is an error: starting with an empty one would forget votes and
 // acknowledged writes.
 //
-// Owner: the code that starts the node, then the apply loop (SwitchStore).
+// Owner: the code that starts the node, then the apply loop (SwitchStore, RaiseFormat).
 #pragma once
 
 #include <cstdint>
@@ -74,6 +74,8 @@ class DataFolder {
   [[nodiscard]] absl::Status RefuseForeign();
   [[nodiscard]] absl::Status TakeLocks();
   [[nodiscard]] absl::Status Read();
+  // Finds the store even if Read has stopped at the identity.
+  [[nodiscard]] absl::Status ReadStorePointer();
 
   // Opens the directory of a node that is not running, or a copy of one, for inspection. Creates nothing, provided that
   // `files` is read-only. Damage to the small files is added to `damage`; the rest can still be inspected.
@@ -92,10 +94,13 @@ class DataFolder {
   // The names in <data-dir> that Regent does not use. In a new directory, they suggest that --data-dir is wrong.
   absl::StatusOr<std::vector<std::string>> UnknownNames() const;
 
-  // Records this member as the owner. FailedPrecondition if the directory belongs to another member.
+  // Records this member as the owner. FailedPrecondition if the directory belongs to another member, or has an
+  // identity that Read has not seen.
   [[nodiscard]] absl::Status Claim(const NodeFacts& facts);
   // Marks the directory as complete. REQUIRES: the log and the store exist.
   [[nodiscard]] absl::Status Complete();
+  // Gives the directory the newest format, which earlier versions refuse. REQUIRES: Claim.
+  [[nodiscard]] absl::Status RaiseFormat();
 
   // The request to continue the cluster alone (server/start/forced_cluster.h). It is durable on return. Remove it when
   // everything that it asks for is durable. `voters`: how many of them respond.
@@ -139,7 +144,6 @@ class DataFolder {
   absl::Status RefuseLostIdentity();
   absl::Status TakeLock(const std::string& folder, const std::string& advice, std::unique_ptr<FileLock>* lock);
   absl::Status ReadIdentity();
-  absl::Status ReadStorePointer();
   absl::Status CheckLog();
   absl::Status CheckParts();
   absl::Status MoveLogAside(const std::string& to);
@@ -158,6 +162,7 @@ class DataFolder {
   std::unique_ptr<FileLock> wal_lock_;  // only with --wal-dir
   std::optional<NodeFacts> facts_;
   bool complete_ = false;
+  bool has_newest_format_ = false;
   bool has_lost_identity_ = false;
   bool has_lost_store_ = false;
   bool store_known_ = false;

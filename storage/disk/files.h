@@ -59,6 +59,9 @@ class File {
   // When the content was last changed, in nanoseconds since 1970. Only for finding out whether it has changed.
   virtual absl::StatusOr<uint64_t> ModifiedAt() = 0;
   virtual const std::string& path() const = 0;
+  // False if `path` leads to another file or to none: this one was deleted or replaced, or a mount hides it. True if the
+  // system cannot tell. From any thread.
+  virtual bool IsAt(const std::string& /*path*/) { return true; }
 };
 
 // The lock is held until this object is destroyed.
@@ -70,6 +73,7 @@ class FileLock {
 enum class OpenMode : uint8_t {
   kExisting,   // read and write; NotFound if the file does not exist
   kCreateNew,  // AlreadyExists if the file exists
+  kFolder,     // an existing folder, only for File::IsAt
 };
 
 // The folder that contains a file or folder. "." for a name without a slash.

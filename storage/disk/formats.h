@@ -10,8 +10,10 @@
 namespace regent::storage {
 
 // data_folder.h. 2: the identity has an origin. Directories without one keep format 1.
+// 3: the log's segments end in ".seg", and the origin is optional. A directory gets it with command format 16.
 inline constexpr std::string_view kFolderFormat = "1";
 inline constexpr std::string_view kFolderFormatWithOrigin = "2";
+inline constexpr std::string_view kFolderFormatNewest = "3";
 
 inline constexpr char kMemberFileFormat[] = "regent member 1";  // server/start/member_file.h
 inline constexpr char kSpareFileFormat[] = "regent member 2";   // the same, of a node without data
@@ -36,6 +38,7 @@ inline constexpr uint8_t kRowFormat = 1;                 // storage/engine/keys.
 // 13: reports with a member's progress; the checkpoints of leases.
 // 14: the witness: its setting, configurations with a pact, and its notes and reports.
 // 15: the fingerprints of terms, in the store and in reports.
+// 16: every member can read a data directory of format 3.
 inline constexpr uint8_t kRepairsFormat = 3;
 inline constexpr uint8_t kAuthFormat = 4;
 inline constexpr uint8_t kSparesFormat = 5;
@@ -53,7 +56,8 @@ inline constexpr uint8_t kProgressFormat = 13;
 inline constexpr uint8_t kLeaseCheckpointsFormat = 13;
 inline constexpr uint8_t kWitnessFormat = 14;
 inline constexpr uint8_t kFingerprintsFormat = 15;
-inline constexpr uint8_t kCommandFormatNewest = 15;
+inline constexpr uint8_t kSegmentNamesFormat = 16;
+inline constexpr uint8_t kCommandFormatNewest = 16;
 
 inline constexpr std::string_view kBackupFormat = "format 1\n";  // storage/backup/backup_folder.h
 

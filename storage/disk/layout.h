@@ -70,7 +70,9 @@ inline constexpr char kReceived[] = "received";
 inline constexpr std::string_view kOutgoingPrefix = "outgoing-";
 
 // In the directory of the log:
-inline constexpr std::string_view kSegmentSuffix = ".log";
+inline constexpr std::string_view kSegmentSuffix = ".seg";
+inline constexpr std::string_view kFormerSegmentSuffix = ".log";  // storage/log/log_folder.h
+inline constexpr std::string_view kDamagedSuffix = ".damaged";    // storage/log/log_restart.h
 inline constexpr std::string_view kSparePrefix = "spare-";
 inline constexpr const char* kHardStates[] = {"term-and-vote-1", "term-and-vote-2"};
 inline constexpr std::string_view kEtcdLogSuffix = ".wal";
@@ -91,6 +93,9 @@ inline std::string ClientCertificateFolder(const std::string& data_dir) {
 inline std::string ClientSocket(const std::string& data_dir) { return In(In(data_dir, kClient), "client.sock"); }
 
 inline bool IsMovedAside(std::string_view name) { return name.starts_with(kAsidePrefix); }
+inline bool IsSegment(std::string_view name) {
+  return name.ends_with(kSegmentSuffix) || name.ends_with(kFormerSegmentSuffix);
+}
 inline bool IsNoteForEtcd(std::string_view name) { return name.starts_with(kNoteForEtcd); }
 
 // Whether this name is to be expected in a <data-dir> that has no member yet.

@@ -142,6 +142,13 @@ class PosixFile : public File {
 
   const std::string& path() const override { return path_; }
 
+  // The open descriptor keeps the inode's number from being reused.
+  bool IsAt(const std::string& path) override {
+    struct stat named, own;
+    if (::stat(path.c_str(), &named) != 0) return errno != ENOENT && errno != ENOTDIR;
+    return ::fstat(descriptor_.number(), &own) != 0 || (own.st_dev == named.st_dev && own.st_ino == named.st_ino);
+  }
+
  private:
   // Always Internal, even if the disk is full: like any failed sync it has lost writes, so the caller must not treat it
   // as a full disk and retry.
@@ -216,7 +223,9 @@ ssize_t PreadFully(int descriptor, uint64_t offset, char* buffer, size_t size) {
 }
 
 absl::StatusOr<std::unique_ptr<File>> PosixFiles::Open(const std::string& path, OpenMode mode) {
-  const int flags = mode == OpenMode::kCreateNew ? O_RDWR | O_CREAT | O_EXCL : O_RDWR;
+  const int flags = mode == OpenMode::kFolder      ? O_RDONLY | O_DIRECTORY
+                    : mode == OpenMode::kCreateNew ? O_RDWR | O_CREAT | O_EXCL
+                                                   : O_RDWR;
   REGENT_ASSIGN_OR_RETURN(Descriptor descriptor, OpenDescriptor(path, flags));
   return std::make_unique<PosixFile>(std::move(descriptor), path, syncs_);
 }

@@ -19,6 +19,7 @@
 #include "rocksdb/write_buffer_manager.h"
 #include "storage/engine/keys.h"
 #include "storage/engine/rocks_cached_reads.h"
+#include "storage/engine/rocks_checked_paths.h"
 #include "storage/engine/rocks_damage.h"
 #include "storage/engine/rocks_key_scans.h"
 #include "storage/engine/rocks_log.h"
@@ -437,7 +438,10 @@ absl::StatusOr<std::shared_ptr<Engine>> OpenRocksEngine(const std::string& direc
   // Otherwise Open logs an error about the missing directory.
   rocksdb::Status status = rocks.env->CreateDirIfMissing(directory);
   const auto disk = options.environment == nullptr ? FullDiskGuard::Disk::kReal : FullDiskGuard::Disk::kSimulated;
-  const auto guard = std::make_shared<FullDiskGuard>(*rocks.env, disk, directory);
+  // On a real disk, the guard keeps only the file system of its base.
+  const bool checks_paths = options.check_directory && disk == FullDiskGuard::Disk::kReal;
+  const auto checked = checks_paths ? WithCheckedPaths(*rocks.env, options.check_directory) : nullptr;
+  const auto guard = std::make_shared<FullDiskGuard>(checks_paths ? *checked : *rocks.env, disk, directory);
   rocks.listeners = {std::make_shared<DamageListener>(options), guard};  // the guard ends the process
   if (options.before_table) rocks.listeners.push_back(std::make_shared<TableListener>(options));
   rocks.env = guard->environment();

@@ -44,6 +44,8 @@ struct RocksOptions {
   bool is_filled_in_order = false;  // old rows are not read again, so the cache needs only the size of a memtable
   // Called on the thread of a flush or a compaction before it writes a table. May be null.
   std::function<void()> before_table;
+  // Called on any thread before a file is opened, renamed or removed. An error prevents that. May be null.
+  std::function<absl::Status()> check_directory;
 };
 
 // Opens the store, or creates it if `directory` is missing or empty; the parent directory must exist. `generation`

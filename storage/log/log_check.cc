@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "api/contract/status_macros.h"
+#include "storage/log/log_folder.h"
 #include "storage/log/log_format.h"
 #include "storage/log/log_scan.h"
 
@@ -20,7 +21,8 @@ class SegmentCheck final : public FileCheck {
 
  private:
   absl::Status Check(const WrittenSegment& segment) {
-    const absl::StatusOr<std::unique_ptr<File>> file = files_.Open(segment.path, OpenMode::kExisting);
+    absl::StatusOr<std::unique_ptr<File>> file = files_.Open(segment.path, OpenMode::kExisting);
+    if (absl::IsNotFound(file.status())) file = files_.Open(RenamedSegment(segment.path), OpenMode::kExisting);
     if (absl::IsNotFound(file.status())) return absl::DataLossError(segment.path + " is missing");
     REGENT_RETURN_IF_ERROR(file.status());
     (*file)->DropCache();

@@ -12,6 +12,19 @@
 #include "storage/log/log_hard_state.h"
 
 namespace regent::storage {
+namespace {
+
+// Another program may have deleted the file.
+absl::Status RemoveIfPresent(Files& files, const std::string& path) {
+  const absl::Status removed = files.Remove(path);
+  return absl::IsNotFound(removed) ? absl::OkStatus() : removed;
+}
+
+}  // namespace
+
+std::string RenamedSegment(const std::string& path) {
+  return path.substr(0, path.rfind('.')) + std::string(layout::kSegmentSuffix);
+}
 
 absl::Status WriteZeroes(File& file, uint64_t from, uint64_t to) {
   static const std::array<char, 256 << 10> zeroes{};
@@ -32,7 +45,8 @@ LogFolder::LogFolder(Files& files, std::string directory, const LogOptions& opti
       mutant_(options.mutant) {}
 
 std::string LogFolder::PathOf(uint64_t sequence) const {
-  return directory_ + "/" + ToHex(sequence) + std::string(layout::kSegmentSuffix);
+  return directory_ + "/" + ToHex(sequence) +
+         std::string(formerly_named_.contains(sequence) ? layout::kFormerSegmentSuffix : layout::kSegmentSuffix);
 }
 
 absl::StatusOr<LogFolderContent> LogFolder::List() {
@@ -40,9 +54,13 @@ absl::StatusOr<LogFolderContent> LogFolder::List() {
   REGENT_ASSIGN_OR_RETURN(const std::vector<std::string> names, files_.List(directory_));
   for (const std::string& name : names) {
     const std::string_view view = name;
-    if (view.ends_with(layout::kSegmentSuffix)) {
-      if (const auto sequence = FromHex(view.substr(0, view.size() - layout::kSegmentSuffix.size())); sequence) {
+    const bool has_former_suffix = view.ends_with(layout::kFormerSegmentSuffix);
+    // A cleaner that meets the renaming creates an empty file under the former name.
+    if (layout::IsSegment(view) && !(has_former_suffix && std::ranges::binary_search(names, RenamedSegment(name)))) {
+      if (const auto sequence = FromHex(view.substr(0, view.rfind('.'))); sequence) {
         content.segments.push_back(*sequence);
+        if (has_former_suffix) formerly_named_.insert(*sequence);
+        uses_former_suffix_ = uses_former_suffix_ && has_former_suffix;
         continue;
       }
     }
@@ -70,6 +88,8 @@ absl::StatusOr<std::unique_ptr<File>> LogFolder::OpenSegment(uint64_t sequence) 
 }
 
 absl::StatusOr<Segment> LogFolder::CreateSegment(SegmentHeader header) {
+  if (uses_former_suffix_) formerly_named_.insert(header.sequence);
+  if (!uses_former_suffix_) formerly_named_.erase(header.sequence);  // an attempt on a full disk has added it
   std::string name;
   REGENT_ASSIGN_OR_RETURN(std::unique_ptr<File> file, TakeSpareOrCreate(&name, &header.recycled));
   if (const absl::Status status = WriteHeaderAndName(*file, name, &header); !status.ok()) {
@@ -83,15 +103,16 @@ absl::StatusOr<Segment> LogFolder::CreateSegment(SegmentHeader header) {
 
 absl::StatusOr<std::unique_ptr<File>> LogFolder::TakeSpareOrCreate(std::string* name, bool* recycled) {
   filling_.reset();
-  if (spares_.empty()) {
-    *name = NewSpareName();
-    *recycled = false;
-    return files_.Open(directory_ + "/" + *name, OpenMode::kCreateNew);
+  while (!spares_.empty()) {
+    *name = spares_.front().name;
+    *recycled = spares_.front().recycled;
+    spares_.erase(spares_.begin());
+    absl::StatusOr<std::unique_ptr<File>> file = files_.Open(directory_ + "/" + *name, OpenMode::kExisting);
+    if (!absl::IsNotFound(file.status())) return file;
   }
-  *name = spares_.front().name;
-  *recycled = spares_.front().recycled;
-  spares_.erase(spares_.begin());
-  return files_.Open(directory_ + "/" + *name, OpenMode::kExisting);
+  *name = NewSpareName();
+  *recycled = false;
+  return files_.Open(directory_ + "/" + *name, OpenMode::kCreateNew);
 }
 
 absl::Status LogFolder::WriteHeaderAndName(File& file, const std::string& name, SegmentHeader* header) {
@@ -102,17 +123,27 @@ absl::Status LogFolder::WriteHeaderAndName(File& file, const std::string& name, 
   return Sync();
 }
 
+absl::StatusOr<std::unique_ptr<File>> LogFolder::Rename(uint64_t sequence) {
+  uses_former_suffix_ = false;
+  if (!formerly_named_.contains(sequence)) return nullptr;
+  REGENT_RETURN_IF_ERROR(files_.Rename(PathOf(sequence), RenamedSegment(PathOf(sequence))));
+  formerly_named_.erase(sequence);
+  return OpenSegment(sequence);
+}
+
 absl::Status LogFolder::Retire(uint64_t sequence, std::unique_ptr<File> file) {
   REGENT_ASSIGN_OR_RETURN(const uint64_t bytes, file->Size());
+  const bool is_present = file->IsAt(PathOf(sequence));
   file.reset();
-  if (spares_.size() < spares_max_ && bytes <= segment_bytes_) {
+  if (is_present && spares_.size() < spares_max_ && bytes <= segment_bytes_) {
     filling_.reset();
     const std::string name = NewSpareName();
     REGENT_RETURN_IF_ERROR(files_.Rename(PathOf(sequence), directory_ + "/" + name));
     spares_.push_back({.name = name, .bytes = bytes});
   } else {
-    REGENT_RETURN_IF_ERROR(files_.Remove(PathOf(sequence)));
+    REGENT_RETURN_IF_ERROR(RemoveIfPresent(files_, PathOf(sequence)));
   }
+  formerly_named_.erase(sequence);
   return Sync();
 }
 
@@ -136,7 +167,7 @@ absl::StatusOr<bool> LogFolder::PrepareSpare() {
 absl::Status LogFolder::DropSpares() {
   filling_.reset();
   for (; !spares_.empty(); spares_.pop_back())
-    REGENT_RETURN_IF_ERROR(files_.Remove(directory_ + "/" + spares_.back().name));
+    REGENT_RETURN_IF_ERROR(RemoveIfPresent(files_, directory_ + "/" + spares_.back().name));
   return absl::OkStatus();
 }
 

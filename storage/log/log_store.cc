@@ -39,6 +39,12 @@ absl::Status RecordSuccessor(const Segment& segment) {
   return segment.file->SyncData();
 }
 
+// `end`: of its batches. A truncated segment has its size again after the next write, but not its header.
+bool IsLost(const Segment& segment, const std::string& path, uint64_t end) {
+  File& file = *segment.file;
+  return !file.IsAt(path) || file.Size().value_or(end) < end || absl::IsDataLoss(ReadSegmentHeader(file, 0).status());
+}
+
 class SegmentedLog : public LogStore {
  public:
   SegmentedLog(Files& files, const std::string& directory, LogIdentity identity, LogOptions options)
@@ -63,6 +69,9 @@ class SegmentedLog : public LogStore {
   absl::StatusOr<bool> Prepare() override;
   std::unique_ptr<FileCheck> Check() override;
   absl::StatusOr<bool> MendHardState() override;
+  absl::Status RenameSegments() override;
+  std::string FindLostSegment() override;
+  absl::Status ReplaceLostSegments(raft::Index flushed) override;
   raft::Index base_index() const override { return {index_.base_index()}; }
   raft::Index last_index() const override { return {index_.last_index()}; }
   uint64_t bytes_on_disk() const override;
@@ -74,6 +83,7 @@ class SegmentedLog : public LogStore {
   absl::Status Roll();
   absl::Status CreateSegment(const SegmentHeader& header);
   absl::Status RetireReleased(uint64_t through);
+  uint64_t EndOf(uint64_t sequence) const;  // of the batches in a segment
 
   // Remembers the first error other than a full disk. From then on every call fails with it.
   absl::Status Fence(absl::Status status) {
@@ -90,6 +100,7 @@ class SegmentedLog : public LogStore {
   LogIndex index_;
   std::map<uint64_t, Segment> segments_;  // by sequence, contiguous; the writer is at the end of the last one
   std::vector<uint64_t> strays_;          // removed by the first Release, when the owner has checked log and store
+  uint64_t newest_lost_ = 0;              // the sequence that FindLostSegment has found
   absl::Status failed_;
 };
 
@@ -309,11 +320,40 @@ absl::StatusOr<bool> SegmentedLog::Prepare() {
 
 std::unique_ptr<FileCheck> SegmentedLog::Check() {
   std::vector<WrittenSegment> written;
-  for (const auto& [sequence, segment] : segments_) {
-    if (!written.empty()) written.back().end = segment.header.previous_end;
-    written.push_back({folder_.PathOf(sequence), writer_.position().offset});
-  }
+  for (const auto& [sequence, segment] : segments_) written.push_back({folder_.PathOf(sequence), EndOf(sequence)});
   return CheckSegments(files_, std::move(written));
+}
+
+uint64_t SegmentedLog::EndOf(uint64_t sequence) const {
+  const auto next = segments_.find(sequence + 1);
+  return next == segments_.end() ? writer_.position().offset : next->second.header.previous_end;
+}
+
+absl::Status SegmentedLog::RenameSegments() {
+  if (!failed_.ok()) return failed_;
+  for (auto& [sequence, segment] : segments_) {
+    absl::StatusOr<std::unique_ptr<File>> renamed = folder_.Rename(sequence);
+    if (!renamed.ok()) return Fence(renamed.status());
+    if (*renamed == nullptr) continue;
+    segment.file = *std::move(renamed);
+    if (sequence == writer_.position().sequence) writer_.UseFile(segment.file.get());
+  }
+  return Fence(folder_.Sync());
+}
+
+std::string SegmentedLog::FindLostSegment() {
+  for (const auto& [sequence, segment] : segments_) {
+    if (sequence > newest_lost_ && IsLost(segment, folder_.PathOf(sequence), EndOf(sequence))) newest_lost_ = sequence;
+  }
+  return segments_.contains(newest_lost_) ? folder_.PathOf(newest_lost_) : "";
+}
+
+absl::Status SegmentedLog::ReplaceLostSegments(raft::Index flushed) {
+  if (!failed_.ok() || !segments_.contains(newest_lost_)) return failed_;
+  REGENT_RETURN_IF_ERROR(Fence(hard_state_.Mend().status()));
+  if (writer_.position().sequence == newest_lost_) REGENT_RETURN_IF_ERROR(Fence(Roll()));
+  // An idle log has no later entry that could become its base.
+  return flushed == last_index() ? Reset(flushed, {index_.last_term()}) : Release(flushed);
 }
 
 absl::StatusOr<bool> SegmentedLog::MendHardState() {

@@ -129,6 +129,15 @@ class LogStore {
   // Writes a copy of term and vote again if it is damaged or missing. Returns whether one was.
   virtual absl::StatusOr<bool> MendHardState() { return false; }
 
+  // Gives all segments the suffix that cleaners ignore and earlier versions do not know (log_folder.h). Durable on return.
+  [[nodiscard]] virtual absl::Status RenameSegments() { return absl::OkStatus(); }
+  // The path of a segment that another program has deleted, replaced or truncated; empty: there is none. It reads only the
+  // headers, so the owner can call it every second.
+  virtual std::string FindLostSegment() { return ""; }
+  // After that: continues in a new segment, and releases the entries up to `flushed`, which must be durable in the store. The log
+  // is whole again when no lost segment has a later entry.
+  [[nodiscard]] virtual absl::Status ReplaceLostSegments(raft::Index /*flushed*/) { return absl::OkStatus(); }
+
   virtual raft::Index base_index() const = 0;
   virtual raft::Index last_index() const = 0;
   virtual uint64_t bytes_on_disk() const = 0;

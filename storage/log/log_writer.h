@@ -41,6 +41,9 @@ class LogWriter {
     reach_ = {};
   }
 
+  // The segment was opened again.
+  void UseFile(File* file) { at_.file = file; }
+
   // Whether the batch fits into the segment. An empty segment accepts a batch of any size, so a batch larger than a
   // segment gets a segment of its own.
   bool Fits(uint64_t batch_bytes) const {

@@ -175,7 +175,7 @@ def confirm_incident(site, kind, machine, former):
     site.members[0].regent("confirm")
     site.wait(lambda: all(status_of(one).get("incidents") == [] for one in site.members), "the end of the incident")
     kept = [folder for folder in aside(machine) if folder.name == "member-" + former.rjust(16, "0")]
-    require(kept and any(kept[0].glob("wal/*.log")), f"{machine.name} has not kept its former data")
+    require(kept and any(kept[0].glob("wal/0*")), f"{machine.name} has not kept its former data")
 
 
 SCENARIOS = [older_disk, only_standby_knows, lost_writes, lost_healing_off]

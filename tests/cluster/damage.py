@@ -7,7 +7,7 @@ from checked_files import read_checked, write_checked
 from unvisited import data_of, require
 
 MEMBER_FILES = ["membership-1", "../regent-member/membership-2"]
-LOG, TABLES, BLOBS = "member/wal/*.log", "member/store-*/*.sst", "member/store-*/*.blob"
+LOG, TABLES, BLOBS = "member/wal/0*", "member/store-*/*.sst", "member/store-*/*.blob"
 MONTH_SECONDS = 30 * 24 * 3600
 
 

@@ -1,3 +1,165 @@
-"""Data disks that are mounted after the node has started."""
+"""Data disks that are mounted after the node has started. No supervisor runs, so a node that exits fails the scenario."""
+import contextlib
+import hashlib
+import os
+import shutil
+import signal
+from pathlib import Path
 
-SCENARIOS = []
+from heavy_clients import fresh_folder
+from members import Cluster
+from regent_test.healing_nodes import HealingNode, form_cluster, until
+from regent_test.mounts import mounted
+from spares import FAST_FLAGS
+from unvisited import require
+
+REPLACED = "was replaced, for example by a mount"
+KEYS = {f"kept/{number}" for number in range(20)}
+
+
+@contextlib.contextmanager
+def healing_nodes(options, scenario, count=3):
+    """Yields a cluster that has KEYS. As with systemd, a copy of each member file is outside the data directory."""
+    folder = fresh_folder(options, scenario)
+    with contextlib.ExitStack() as stack:
+        nodes = [stack.enter_context(HealingNode(options.binary, folder, f"n{number}", (*FAST_FLAGS, f"--member-file-dir={folder}/system{number}")))
+                 for number in range(1, count + 1)]
+        form_cluster(nodes)
+        write_keys(nodes[0])
+        for number in range(1, count + 1):
+            until((folder / f"system{number}/membership-2").exists, "the member file")
+        yield nodes, stack
+
+
+def write_keys(node):
+    for key in KEYS:
+        until(lambda key=key: node.client().put(key, "value"), f"a put on {node.name}")
+
+
+def await_keys(node):
+    def answer():
+        node.require_running()
+        return node.client(timeout=2).keys("kept/") == KEYS
+    until(answer, f"all keys on {node.name}; see {node.log}")
+
+
+def await_whole(nodes):
+    for node in nodes:
+        await_keys(node)
+    until(lambda: nodes[0].roles() == {node.name: "voter" for node in nodes}, "all voters")
+
+
+def id_of(node):
+    return until(node.client().status, f"the status of {node.name}")["header"]["member_id"]
+
+
+def take_disk(data):
+    """Leaves an empty mount point, and returns a function that mounts the data there."""
+    os.rename(data, f"{data}-disk")
+    os.mkdir(data)
+    return lambda: mounted(data, "--bind", f"{data}-disk")
+
+
+def all_disks_late(options):
+    with healing_nodes(options, "all_disks_late") as (nodes, stack):
+        ids = [id_of(node) for node in nodes]
+        for node in nodes:
+            node.kill()
+        disks = [take_disk(node.data) for node in nodes]
+        for node in nodes:
+            node.start()
+        for node in nodes:
+            node.await_log("waiting for a repair")
+        for disk in disks:
+            stack.enter_context(disk())
+        await_whole(nodes)
+        require([id_of(node) for node in nodes] == ids, "an intact member has got another ID")
+    return "the members have kept their IDs and their data"
+
+
+def one_disk_late(options):
+    with healing_nodes(options, "one_disk_late") as (nodes, stack):
+        late = nodes[1]
+        former = id_of(late)
+        late.kill()
+        disk = take_disk(late.data)
+        late.start()
+        await_whole(nodes)
+        require(id_of(late) != former, "the node has not repaired itself onto the root disk")
+        stack.enter_context(disk())
+        until(lambda: late.run("status")[0] < 3 or not late.running(), "the control socket on the mounted disk")
+        late.await_log(REPLACED)
+        late.await_log("older copy")  # that ending is for a supervisor
+        until(lambda: not late.running(), "the exit")
+        late.start()
+        await_whole(nodes)
+    return "the node has moved to its disk"
+
+
+def data_copied_during_the_start(options):
+    """An operator copies the data into the directories in which the nodes wait."""
+    with healing_nodes(options, "data_copied_during_the_start") as (nodes, _):
+        for node in nodes:
+            node.kill()
+        for node in nodes:
+            take_disk(node.data)
+            node.start()
+        for node in nodes:
+            until(lambda node=node: "mount it" in node.run("status")[1], "the advice to mount the disk")
+            node.process.send_signal(signal.SIGSTOP)  # or it might look at half of the copy
+            shutil.copytree(f"{node.data}-disk", node.data, dirs_exist_ok=True, ignore=shutil.ignore_patterns("*.sock"))
+            node.process.send_signal(signal.SIGCONT)
+        await_whole(nodes)
+    return "the members have taken the copied data"
+
+
+def digests(folder):
+    return {path: hashlib.sha256(path.read_bytes()).hexdigest() for path in Path(folder).glob("member/store-*/*") if path.is_file()}
+
+
+def stop_after_a_late_mount(options):
+    """With etcd's flags, a node without its disk begins an empty cluster. A stop flushes its store, by the paths of the real one."""
+    with Cluster(options.binary, fresh_folder(options, "stop_after_a_late_mount"), size=1) as cluster:
+        [member] = cluster.members
+        data = member.folder + "/data"
+        write_keys(member)
+        member.end("SIGTERM")
+        before, disk = digests(data), take_disk(data)
+        member.start()
+        until(lambda: member.client().put("other", "value"), "a put in the empty cluster")
+        member.process.send_signal(signal.SIGSTOP)
+        with disk():
+            member.process.send_signal(signal.SIGTERM)
+            member.end("SIGCONT")
+            require(digests(data) == before or "restarting: " in member.logged(), "the stop has changed the store on the disk")
+            member.start()
+            await_keys(member)
+    return "the store on the disk is intact"
+
+
+def late_disks_with_etcd_flags(options):
+    """The members form an empty cluster with the same IDs, and get their disks one after the other."""
+    with Cluster(options.binary, fresh_folder(options, "late_disks_with_etcd_flags"), flags=FAST_FLAGS) as cluster, contextlib.ExitStack() as stack:
+        write_keys(cluster.members[0])
+        for member in cluster.members:
+            member.kill()
+        disks = [take_disk(member.folder + "/data") for member in cluster.members]
+        for member in cluster.members:
+            member.start()
+        for number in range(3 * len(KEYS)):  # a longer log than the real one
+            until(lambda number=number: cluster.members[0].client().put(f"other/{number}", "value"), "a put in the empty cluster")
+        for member, disk in zip(cluster.members, disks, strict=True):
+            stack.enter_context(disk())
+            until(lambda member=member: REPLACED in member.logged() or not member.running(), "the end of the process")
+
+        def have_keys():
+            for member in cluster.members:
+                if not member.running():  # the two clusters refuse each other, which is left to a supervisor
+                    member.start()
+            return all(member.client(timeout=2).keys("kept/") == KEYS for member in cluster.members)
+        until(have_keys, "the real cluster")
+        require(not cluster.members[0].client().keys("other/"), "the real cluster has writes of the empty one")
+    return "the real cluster is back"
+
+
+SCENARIOS = [all_disks_late, one_disk_late, data_copied_during_the_start, stop_after_a_late_mount, late_disks_with_etcd_flags]

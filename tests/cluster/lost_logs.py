@@ -1,3 +1,143 @@
 """Other programs truncate or delete the files of the log."""
+import os
+import re
+import shutil
+import signal
+import subprocess
+from pathlib import Path
 
-SCENARIOS = []
+from damage import delete, empty
+from heavy_clients import fresh_folder
+from late_disks import await_keys, await_whole, healing_nodes, id_of, write_keys
+from members import Cluster
+from regent_test.healing_nodes import until
+from unvisited import require
+
+SKIPPED_REVISIONS = 1_000_000_000
+
+
+def segments(data):
+    return [path for path in Path(data, "member/wal").iterdir() if path.suffix in (".seg", ".log")]
+
+
+def lose_segments(data, change):
+    for path in segments(data):
+        change(path)
+
+
+def cleanup_script(options):
+    with healing_nodes(options, "cleanup_script") as (nodes, _):
+        ids = [id_of(node) for node in nodes]
+        for node in nodes:
+            until(lambda node=node: any(path.suffix == ".seg" for path in segments(node.data)), "a segment that does not end in .log")
+            node.kill()  # so the writes are only in the log
+        for node in nodes:
+            subprocess.run(["find", node.data, "-name", "*.log", "-exec", "truncate", "-s", "0", "{}", "+"], check=True)
+            node.start()
+        await_whole(nodes)
+        require([id_of(node) for node in nodes] == ids, "a member has needed a repair")
+    return "the script has done no harm"
+
+
+def segments_lost_while_running(options):
+    with healing_nodes(options, "segments_lost_while_running") as (nodes, _):
+        ids = [id_of(node) for node in nodes]
+        lose_segments(nodes[0].data, empty)
+        lose_segments(nodes[1].data, delete)
+        for path in Path(nodes[2].data, "member/wal").iterdir():
+            path.unlink()
+        revision = until(lambda: nodes[0].client().put("later", "value"), "a put")
+        for node in nodes:
+            node.await_log("the log is complete again")
+        for node in nodes:
+            node.kill()
+        for node in nodes:
+            node.start()
+        await_whole(nodes)
+        require(nodes[2].client().get("later")[:2] == ("value", revision), "a write is lost")
+        require([id_of(node) for node in nodes] == ids, "a member has needed a repair")
+    return "all members have replaced their segments"
+
+
+def store_end(node):
+    code, said = node.run("recover")
+    found = re.search(r"ends at term (\d+), index (\d+)", said)
+    require(code == 1 and found and "regent recover --yes" in said, f"regent recover on {node.name} exits with {code}: {said}")
+    return tuple(map(int, found.groups()))
+
+
+def recover_without_logs(options):
+    """The operator follows the status. The node that stopped first has the oldest store."""
+    with healing_nodes(options, "recover_without_logs") as (nodes, _):
+        nodes[0].stop(signal.SIGTERM)
+        revision = until(lambda: nodes[1].client().put("later", "value"), "a put")
+        until(lambda: nodes[2].client().get("later"), "a read")
+        for node in nodes[1:]:
+            node.process.send_signal(signal.SIGTERM)
+        for node, change in zip(nodes, (empty, empty, delete), strict=True):
+            node.process.wait()
+            lose_segments(node.data, change)
+        for node in nodes:
+            node.start()
+        for node in nodes:
+            until(lambda node=node: "regent recover on each machine" in node.run("status")[1], f"the advice of {node.name}")
+        best = max(nodes, key=store_end)
+        require(best is not nodes[0], "the oldest store looks best")
+        require("missing" in best.regent("recover", "--yes"), "the command does not say what may be missing")
+        await_whole(nodes)
+        value, _, now = nodes[0].client().get("later")
+        require(value == "value" and now >= revision + SKIPPED_REVISIONS, f"the last write is {value}, at revision {now}")
+    return "one command has brought all nodes back"
+
+
+def single_node_without_log(options):
+    """Each way continues with a copy of the same data directory."""
+    with Cluster(options.binary, fresh_folder(options, "single_node_without_log"), size=1) as cluster:
+        [member] = cluster.members
+        data, saved = member.folder + "/data", member.folder + "/saved"
+
+        def regent(*words):
+            return subprocess.run([options.binary, *words], capture_output=True, text=True, check=False, timeout=120)
+
+        def check_and_reset():
+            await_keys(member)
+            require(member.client().put("new", "value") > SKIPPED_REVISIONS, "revisions may be used again")
+            member.kill()
+            member.start()
+            await_keys(member)
+            member.kill()
+            shutil.rmtree(data)
+            shutil.copytree(saved, data)
+
+        write_keys(member)
+        member.end("SIGTERM")
+        require("Start Regent with it" in regent("restore", data, f"--data-dir={saved}").stderr, "a restore drops a sound log")
+        lose_segments(data, empty)
+        shutil.copytree(data, saved)
+        member.start()
+        require(member.process.wait(60) == 1 and "regent recover" in member.logged(), "the start does not fail with advice")
+
+        member.start(flags=["--force-new-cluster"])
+        check_and_reset()
+
+        shutil.rmtree(data + "/member/wal")
+        member.start(flags=["--force-new-cluster"])
+        require(member.process.wait(60) == 1, "the flag gives up a log that may be in another --wal-dir")
+        with subprocess.Popen([options.binary, "recover", "--yes", f"--data-dir={data}"], stdout=subprocess.DEVNULL) as recover:
+            until(Path(data, "member/recover").exists, "the request")
+            member.start()
+        require(recover.returncode == 0, f"regent recover exits with {recover.returncode}")
+        check_and_reset()
+
+        shutil.rmtree(data)
+        os.remove(saved + "/member/identity")
+        require("regent restore" in regent("recover", f"--data-dir={saved}").stdout, "there is no advice for a lost identity")
+        done = regent("restore", saved, f"--data-dir={data}", f"--name={member.name}", f"--initial-cluster={cluster.initial()}",
+                      f"--initial-advertise-peer-urls={member.peer_url}", f"--bump-revision={SKIPPED_REVISIONS}", "--mark-compacted")
+        require(done.returncode == 0 and "writes are missing" in done.stderr, f"regent restore exits with {done.returncode}: {done.stderr}")
+        member.start()
+        check_and_reset()
+    return "--force-new-cluster, recover and restore have each continued with the store"
+
+
+SCENARIOS = [cleanup_script, segments_lost_while_running, recover_without_logs, single_node_without_log]

@@ -20,7 +20,9 @@ from upgrade import RAISING, build_older, newest_format
 
 RELEASE = "c97e74cd0cade15ef2b6108f7fa83e1adba68bec"
 SECOND_RELEASE = "42324dd551980fcae9df9416a7bfe9d526b8715a"
-LAST_RELEASE = "ae94e0dd5087cc4a12089d82b42a30ff2deaea7c"  # 0.2.0
+THIRD_RELEASE = "ae94e0dd5087cc4a12089d82b42a30ff2deaea7c"  # 0.2.0
+FOURTH_RELEASE = "5d445a57be6f6f9039be4888a2153f3962312056"  # 0.3.0
+LAST_RELEASE = FOURTH_RELEASE
 ARCHIVE_FORMAT = 7  # kArchiveFormat
 LOGIN = "--user=root:secret"
 
@@ -92,6 +94,10 @@ def upgrade_from_release(options):
 
 def upgrade_with_spares_and_users(options):
     return upgrade_five_nodes(options, "upgrade_with_spares_and_users", LAST_RELEASE, load_of_root)
+
+
+def upgrade_from_third_release(options):
+    return upgrade_five_nodes(options, "upgrade_from_third_release", THIRD_RELEASE, load_of_root)
 
 
 def upgrade_from_second_release(options):

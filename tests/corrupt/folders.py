@@ -58,7 +58,7 @@ class Folder:
 
 def segment(place):
     folder = os.path.join(place, "member/wal")
-    return os.path.join(folder, sorted(name for name in os.listdir(folder) if name.endswith(".log"))[0])
+    return os.path.join(folder, sorted(name for name in os.listdir(folder) if name.endswith((".seg", ".log")))[0])
 
 
 def store_file(place, prefix="", suffix=""):

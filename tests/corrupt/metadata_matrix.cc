@@ -111,7 +111,7 @@ std::string LinesOf(const std::string& content) { return content.substr(0, conte
 
 // An unknown format version must be reported as such, even with a correct checksum.
 void ChangeFormat(OutcomeTable& table) {
-  for (const std::string format : {"0", "3", "10", "", "one"}) {
+  for (const std::string format : {"0", "4", "10", "", "one"}) {
     MemoryDisk disk;
     MakeFolder(disk);
     const std::string path = std::string(kMember) + "identity";

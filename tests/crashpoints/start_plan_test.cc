@@ -33,6 +33,16 @@ bool Combination(size_t number, StartFacts& facts) {
   return number == 0;
 }
 
+bool IsDataWanted(const StartFacts& facts) {
+  return facts.contents == Contents::kMember && (facts.forces || facts.recovery == RecoveryWish::kRecent);
+}
+
+bool MaySalvage(const StartFacts& facts) {
+  if (facts.contents == Contents::kMemberWithoutLog) return facts.recovery == RecoveryWish::kRecent;
+  return (facts.contents == Contents::kDamaged || facts.repair == Repair::kNeeded) &&
+         (facts.recovery == RecoveryWish::kRecent || facts.forces);
+}
+
 // What must hold for each step, stated without the order of the rules.
 bool IsSafe(const StartFacts& facts, StartStep step) {
   using enum StartStep;
@@ -41,11 +51,9 @@ bool IsSafe(const StartFacts& facts, StartStep step) {
                          facts.repair != Repair::kNeeded && facts.repair != Repair::kAgreed;
   const bool is_open = is_member && facts.stage >= Stage::kLogIsEmpty;
   const bool has_entries = is_member && facts.stage == Stage::kLogHasEntries;
-  const bool is_etcds = facts.contents == Contents::kEtcd || facts.contents == Contents::kEtcdMovedAside;
-  const bool is_data_wanted =
-      facts.contents == Contents::kMember && (facts.forces || facts.recovery == RecoveryWish::kRecent);
   if (facts.contents == Contents::kUnusable) return step == kRefuse;
-  if (is_etcds) return step == (facts.contents == Contents::kEtcd ? kTakeOver : kFinishTakeOver);
+  if (facts.contents == Contents::kEtcd) return step == kTakeOver;
+  if (facts.contents == Contents::kEtcdMovedAside) return step == kFinishTakeOver;
   if (facts.stage == Stage::kBegun) return step == kLock;
   switch (step) {
     case kTakeOver:
@@ -58,9 +66,9 @@ bool IsSafe(const StartFacts& facts, StartStep step) {
       return facts.returning == Returning::kNamesOwner || facts.repair == Repair::kAgreed;
     case kDiscardMemberFile:
       return facts.remembered == Remembered::kAnotherMember ||
-             (facts.remembered == Remembered::kSpare && is_data_wanted);
+             (facts.remembered == Remembered::kSpare && IsDataWanted(facts));
     case kGiveUpData:
-      return facts.remembered == Remembered::kSpare && !is_data_wanted && facts.contents != Contents::kNothing;
+      return facts.remembered == Remembered::kSpare && !IsDataWanted(facts) && facts.contents != Contents::kNothing;
     case kServeAsSpare:
       return facts.remembered == Remembered::kSpare && facts.contents == Contents::kNothing;
     case kCopyStore:
@@ -99,6 +107,8 @@ bool IsSafe(const StartFacts& facts, StartStep step) {
              (facts.recovery == RecoveryWish::kRecent && facts.voters == StoredVoters::kMostRespond);
     case kContinueAlone:
       return is_open && facts.forces && !facts.has_forced;
+    case kSalvage:
+      return MaySalvage(facts);
     case kRun:  // no request is skipped
       return is_open && (facts.has_enrolled ||
                          (has_entries && facts.recovery == RecoveryWish::kNone && (!facts.forces || facts.has_forced)));
@@ -109,8 +119,8 @@ bool IsSafe(const StartFacts& facts, StartStep step) {
 // Each combination is also judged with dangerous steps planted in place of the right one.
 TEST(StartPlan, NoCombinationDeletesDataOrCreatesAClusterOverIt) {
   constexpr size_t kSteps = static_cast<size_t>(StartStep::kRun) + 1;
-  constexpr std::array kPlanted = {StartStep::kCreate, StartStep::kMoveAside, StartStep::kRemoveTakeOverRemains,
-                                   StartStep::kGiveUpData, StartStep::kRun};
+  constexpr std::array kPlanted = {StartStep::kCreate,     StartStep::kMoveAside, StartStep::kRemoveTakeOverRemains,
+                                   StartStep::kGiveUpData, StartStep::kSalvage,   StartStep::kRun};
   std::array<std::array<bool, kPlanted.size()>, kSteps> found{};
   StartFacts facts;
   for (size_t number = 0; Combination(number, facts); ++number) {

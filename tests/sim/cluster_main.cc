@@ -5,6 +5,7 @@
 // sim_cluster --canaries [--mutant NAME]      checks that some seed finds each mutant, or the named one
 // sim_cluster --disasters ...                 restores and forced clusters instead of these faults (disaster_run.h)
 // sim_cluster --repairs ...                   faults that a cluster heals by itself (repair_run.h)
+// sim_cluster --untidy ...                    late mounts, lost segments, and an operator who follows advice (untidy_run.h)
 // sim_cluster --spares ...                    more machines than copies (spare_run.h)
 // sim_cluster --forwarding ...                clients on every node, while one machine after the other fails (forwarding_run.h)
 // sim_cluster --half-broken ...               slow and hung loops, and links that lose large messages (half_broken_run.h)
@@ -174,7 +175,7 @@ int Main(int argc, char** argv) {
       std::fprintf(stderr,
                    "usage: sim_cluster [--seeds N] [--ops N] [--seed S] [--jobs N] [--trace N] [--mutant NAME] "
                    "[--verbose] [--canaries [--quick]] [--disasters] [--repairs] [--spares] [--site] [--archive] "
-                   "[--move] [--kine] [--forwarding] [--half-broken] [--pair] [--pair-site]\n");
+                   "[--move] [--kine] [--forwarding] [--half-broken] [--pair] [--pair-site] [--untidy]\n");
       return EXIT_FAILURE;
     }
   }

@@ -1,6 +1,7 @@
 #include "tests/sim/disks.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "glog/logging.h"
 #include "storage/disk/layout.h"
@@ -23,10 +24,24 @@ void Disks::Replace(Which which, const Disks& image) {
   Free(which);
 }
 
+void Disks::Unmount() {
+  if (!std::exchange(is_mounted_, false)) return;
+  std::swap(data_, hidden_);
+  if (data_ == nullptr) Erase(Which::kData);
+}
+
+void Disks::Mount() {
+  if (std::exchange(is_mounted_, true)) return;
+  data_->Cover();
+  std::swap(data_, hidden_);
+}
+
 std::shared_ptr<Disks> Disks::CopyBoth(const Copy& copy) const {
   auto after = std::make_shared<Disks>();
   after->data_ = copy(*data_);
   after->system_ = copy(*system_);
+  if (hidden_ != nullptr) after->hidden_ = copy(*hidden_);
+  after->is_mounted_ = is_mounted_;
   after->free_bytes_ = free_bytes_;
   return after;
 }

@@ -31,6 +31,12 @@ class Disks final : public storage::Files {
   void Erase(Which which);
   void Replace(Which which, const Disks& image);
 
+  // The data directory is a mount point. Unmount shows the directory below it, with whatever a process has left there before.
+  // REQUIRES for Unmount: no process uses the disks.
+  void Unmount();
+  void Mount();
+  bool is_mounted() const { return is_mounted_; }
+
   void Fill(Which which, uint64_t bytes_left) { of(which).set_capacity(of(which).bytes_used() + bytes_left); }
   void Free(Which which) { of(which).set_capacity(UINT64_MAX); }
   // What FreeBytes says of a disk that was not filled.
@@ -65,6 +71,9 @@ class Disks final : public storage::Files {
   }
 
   std::unique_ptr<testing::MemoryDisk> data_, system_;
+  std::unique_ptr<testing::MemoryDisk>
+      hidden_;  // the side of the mount point that is not visible; null: never unmounted
+  bool is_mounted_ = true;
   uint64_t free_bytes_ = kFreeBytesDefault;
 };
 

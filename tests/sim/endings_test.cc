@@ -42,7 +42,9 @@ std::vector<Case> EventsOfMember(uint64_t id) {
                              {"", server::AskedToReturn{absl::UnavailableError("x")}},
                              {"regent recover", server::RecoveryRequested()},
                              {"", server::Forgot()},
-                             {"the disk fails", server::Failed{"x"}}};
+                             {"the disk fails", server::Failed{"x"}},
+                             {"its directory is replaced", server::Displaced{"x", /*has_data=*/true}},
+                             {"", server::Displaced{"x", /*has_data=*/false}}};
   for (const Reaction reaction : {Reaction::kIgnore, Reaction::kShun, Reaction::kLeave, Reaction::kFail,
                                   Reaction::kBeSpare, Reaction::kJoinAgain}) {
     cases.push_back({"", server::Refused{reaction, "x"}});

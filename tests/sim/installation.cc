@@ -109,7 +109,7 @@ void Installation::OnExit(const server::Ending& ending) {
   last_error_ = ending.reason;
   if (std::exchange(restarts_after_stop_, false) || ending.kind == kFail) {
     Supervise(kRestartAfter);
-  } else if (ending.kind == kRestart) {
+  } else if (ending.kind == kRestart || ending.kind == kAbandon) {
     loop_->Post([this] { Start(std::vector(arguments_), server::StartedBy::kItself); });
   }
   on_exit(ending);
@@ -160,6 +160,35 @@ void Installation::ZeroLogAt(const std::string& text) {
     if (at != std::string::npos)
       disk.Damage(path, at - at % testing::kDiskSectorBytes, std::string(testing::kDiskSectorBytes, '\0'));
   }
+}
+
+void Installation::CleanLog(Cleaning how) {
+  const uint64_t calls = std::exchange(calls_until_failure_, 0);
+  const std::string folder = layout::DefaultLogFolder(kDataDir);
+  std::vector<std::string> paths = disks_->FilesBelow(folder);
+  if (how != Cleaning::kDeleteWholeLog) std::erase_if(paths, std::not_fn(layout::IsSegment));
+  if (how == Cleaning::kTruncateNewest && !paths.empty()) paths.erase(paths.begin(), paths.end() - 1);
+  for (const std::string& path : paths) {
+    if (how == Cleaning::kDelete || how == Cleaning::kDeleteWholeLog) {
+      CHECK(disks_->Remove(path).ok() && disks_->SyncFolder(folder).ok());
+    } else {
+      const auto file = disks_->Open(path, storage::OpenMode::kExisting).value();
+      CHECK(file->Truncate(0).ok() && file->SyncData().ok());
+    }
+  }
+  calls_until_failure_ = calls;
+}
+
+void Installation::MountData() {
+  LOG(INFO) << "== " << name_ << " mounts its data disk";
+  disks_->Mount();
+  UseDisks(disks_);
+}
+
+void Installation::UnmountData() {
+  SwitchOff();
+  disks_->Unmount();
+  UseDisks(disks_);
 }
 
 void Installation::Erase(Disks::Which which) {

@@ -55,7 +55,12 @@ class Installation {
   // These do nothing if there is no such data.
   void DamageStore(StoreDamage damage);
   void ZeroLogAt(const std::string& text);  // the sector that holds it
+  // As a cleanup script: for all segments of the log, or only the newest.
+  enum class Cleaning : uint8_t { kTruncate, kDelete, kTruncateNewest, kDeleteWholeLog };
+  void CleanLog(Cleaning how);
+  void MountData();
   // These switch the machine off.
+  void UnmountData();
   void Erase(Disks::Which which);
   void RollBack(const Disks& image, std::optional<Disks::Which> only = std::nullopt);
 

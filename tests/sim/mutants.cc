@@ -109,6 +109,12 @@ constexpr Named kOfRepairs[] = {
     {"replace_running_member", [](Mutants& mutants) -> bool& { return mutants.node.accept_copied_machine; }},
 };
 
+constexpr Named kOfUntidy[] = {
+    {"ignores_late_mount", [](Mutants& mutants) -> bool& { return mutants.node.ignores_late_mount; }},
+    {"ignores_lost_segment", [](Mutants& mutants) -> bool& { return mutants.node.ignores_lost_segment; }},
+    {"recovery_needs_log", [](Mutants& mutants) -> bool& { return mutants.node.recovery_needs_log; }},
+};
+
 constexpr Named kOfForwarding[] = {
     {"repeats_unknown_write", [](Mutants& mutants) -> bool& { return mutants.node.repeats_unknown_write; }},
     {"repeats_without_fence", [](Mutants& mutants) -> bool& { return mutants.node.repeats_without_fence; }},
@@ -363,6 +369,7 @@ std::vector<std::string_view> MutantNames() { return NamesOf(kOfSingleNodes); }
 std::vector<std::string_view> ClusterMutantNames() { return NamesOf(kOfClusters); }
 std::vector<std::string_view> DisasterMutantNames() { return NamesOf(kOfDisasters); }
 std::vector<std::string_view> RepairMutantNames() { return NamesOf(kOfRepairs); }
+std::vector<std::string_view> UntidyMutantNames() { return NamesOf(kOfUntidy); }
 std::vector<std::string_view> SpareMutantNames() { return NamesOf(kOfSpares); }
 std::vector<std::string_view> ForwardingMutantNames() { return NamesOf(kOfForwarding); }
 std::vector<std::string_view> HalfBrokenMutantNames() { return NamesOf(kOfHalfBroken); }
@@ -376,10 +383,10 @@ std::vector<std::string_view> KineMutantNames() { return NamesOf(kOfKine); }
 bool Plant(std::string_view name, Mutants* mutants) {
   for (const std::span<const Named> table :
        {std::span<const Named>(kOfSingleNodes), std::span<const Named>(kOfClusters),
-        std::span<const Named>(kOfDisasters), std::span<const Named>(kOfRepairs), std::span<const Named>(kOfSpares),
-        std::span<const Named>(kOfSites), std::span<const Named>(kOfArchives), std::span<const Named>(kOfMoves),
-        std::span<const Named>(kOfKine), std::span<const Named>(kOfForwarding), std::span<const Named>(kOfHalfBroken),
-        std::span<const Named>(kOfPairs)}) {
+        std::span<const Named>(kOfDisasters), std::span<const Named>(kOfRepairs), std::span<const Named>(kOfUntidy),
+        std::span<const Named>(kOfSpares), std::span<const Named>(kOfSites), std::span<const Named>(kOfArchives),
+        std::span<const Named>(kOfMoves), std::span<const Named>(kOfKine), std::span<const Named>(kOfForwarding),
+        std::span<const Named>(kOfHalfBroken), std::span<const Named>(kOfPairs)}) {
     for (const Named& mutant : table) {
       if (mutant.name == name) return mutant.flag(*mutants) = true;
     }

@@ -40,6 +40,7 @@ std::vector<std::string_view> MutantNames();
 std::vector<std::string_view> ClusterMutantNames();
 std::vector<std::string_view> DisasterMutantNames();    // disaster_run.h
 std::vector<std::string_view> RepairMutantNames();      // repair_run.h
+std::vector<std::string_view> UntidyMutantNames();      // untidy_run.h
 std::vector<std::string_view> SpareMutantNames();       // spare_run.h
 std::vector<std::string_view> ForwardingMutantNames();  // forwarding_run.h
 std::vector<std::string_view> HalfBrokenMutantNames();  // half_broken_run.h

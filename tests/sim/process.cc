@@ -33,7 +33,9 @@ Process::Process(Parts parts, server::Settings settings)
       host_(std::make_shared<SimulatedHost>(SimulatedHost::Parts{
           world_.scheduler, world_.wires, parts_.plug, *parts_.disks, settings_, parts_.traits.command_format,
           world_.random(), [&traits = parts_.traits] { return traits.clock_offset; }})),
-      lifetime_(settings_, *parts_.disks, std::bind_front(&Process::OnEnd, this), world_.mutants.node),
+      files_(std::make_shared<server::WatchedFiles>(
+          parts_.disks, *main_, [this](const server::Displaced& displaced) { lifetime_.Report(displaced); })),
+      lifetime_(settings_, *files_, std::bind_front(&Process::OnEnd, this), world_.mutants.node),
       starter_(std::make_unique<server::Starter>(settings_, MakeStorageParts(), *main_, world_.random(), metrics_)) {
   main_->Post([this] {
     const absl::Status usable = server::CheckJoinTarget(settings_, *parts_.disks);
@@ -49,9 +51,9 @@ Process::~Process() {
 
 server::StorageParts Process::MakeStorageParts() {
   const StoreMutants& mutants = world_.mutants.store;
-  Disks& disks = *parts_.disks;
+  storage::Files& disks = *files_;
   server::StorageParts parts{
-      .files = parts_.disks,
+      .files = files_,
       .open_engine = [&disks](const std::string& folder,
                               uint64_t generation) { return OpenFileEngine(disks, folder, generation); },
       .state_machine = {.mutant_start_raises_auth_revision = mutants.start_raises_auth_revision,
@@ -60,6 +62,7 @@ server::StorageParts Process::MakeStorageParts() {
       .reserve = {.bytes = 16 << 10, .for_start_bytes = 4 << 10},
       .host = host_,
       .check_store = [&disks](std::string folder) { return CheckFileEngine(disks, std::move(folder)); },
+      .watched = files_,
       .mutants = world_.mutants.node};
   if (mutants.zeroes_end_the_log) parts.log.mutant = storage::LogMutant::kZeroesEndTheLog;
   return parts;
@@ -215,7 +218,7 @@ void Process::Terminate() {
 
 void Process::OnEnd(const Ending& ending) {
   if (running().expired()) return;
-  if (ending.kind == Ending::Kind::kFail)
+  if (ending.kind == Ending::Kind::kFail || ending.kind == Ending::Kind::kAbandon)
     return parts_.on_exit(is_stopping_ && storage_ == nullptr ? Ending() : ending);
   main_->PostAfter(ending.delay, [this, ending] { Stop(ending); });
 }

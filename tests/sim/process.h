@@ -16,6 +16,7 @@
 #include "server/life/spare_life.h"
 #include "server/start/start_settings.h"
 #include "server/start/starter.h"
+#include "server/start/watched_files.h"
 #include "tests/sim/disks.h"
 #include "tests/sim/mutants.h"
 #include "tests/sim/only_certificates.h"
@@ -127,6 +128,7 @@ class Process final : public CalledMember {
   const std::shared_ptr<SimulatedHost> host_;
   const std::shared_ptr<SimulatedLoop> main_ = host_->NewSimulatedLoop("main");
   std::vector<std::shared_ptr<SimulatedLoop>> loops_;
+  const std::shared_ptr<server::WatchedFiles> files_;
   server::Lifetime lifetime_;
   std::unique_ptr<server::Starter> starter_;
   std::unique_ptr<server::NodeStorage> storage_;

@@ -14,6 +14,7 @@
 #include "tests/sim/seeds.h"
 #include "tests/sim/site_run.h"
 #include "tests/sim/spare_run.h"
+#include "tests/sim/untidy_run.h"
 
 namespace regent::sim {
 namespace {
@@ -49,6 +50,31 @@ int RepairMain(const std::vector<std::string_view>& canaries, const Mutants& mut
       .fields = RepairFields,
       .vacuous = [](const RepairCounters& counters) { return std::string(counters.writes == 0 ? "no writes" : ""); },
       .replay = "sim_cluster --repairs"};
+  return runs.Run(seed, seeds, jobs);
+}
+
+CounterFields UntidyFields(UntidyCounters& c) {
+  return {{"late-mounts", &c.late_mounts},
+          {"hidden-repairs", &c.hidden_repairs},
+          {"cleaned-running", &c.cleaned_running},
+          {"cleaned-stopped", &c.cleaned_stopped},
+          {"recoveries", &c.recoveries},
+          {"recoveries-without-log", &c.recoveries_without_log},
+          {"interrupted-recoveries", &c.interrupted_recoveries},
+          {"writes", &c.writes}};
+}
+
+int UntidyMain(const std::vector<std::string_view>& canaries, const Mutants& mutants, uint64_t seed, uint64_t seeds,
+               uint64_t jobs) {
+  if (!canaries.empty()) {
+    return RunCanaries(canaries, seed, kCanarySeeds,
+                       [](const Mutants& planted, uint64_t one) { return RunUntidy(one, planted).broken; });
+  }
+  const SeedRuns<UntidyResult> runs{
+      .run = [&](uint64_t one) { return RunUntidy(one, mutants); },
+      .fields = UntidyFields,
+      .vacuous = [](const UntidyCounters& counters) { return std::string(counters.writes == 0 ? "no writes" : ""); },
+      .replay = "sim_cluster --untidy"};
   return runs.Run(seed, seeds, jobs);
 }
 
@@ -295,6 +321,7 @@ int MoveMain(const std::vector<std::string_view>& canaries, const Mutants& mutan
 }
 
 constexpr SiteKind kSiteKinds[] = {{"--repairs", RepairMain, RepairMutantNames},
+                                   {"--untidy", UntidyMain, UntidyMutantNames},
                                    {"--spares", SpareMain, SpareMutantNames},
                                    {"--forwarding", ForwardingMain, ForwardingMutantNames},
                                    {"--half-broken", HalfBrokenMain, HalfBrokenMutantNames},

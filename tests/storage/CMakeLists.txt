@@ -1,6 +1,6 @@
 regent_test(log_tests OPTIMIZED
   SOURCES log_benchmark_test.cc log_check_test.cc log_crash_test.cc log_damage_test.cc log_error_test.cc log_format_test.cc
-          log_inspection_test.cc log_model_test.cc log_posix_test.cc log_regressions_test.cc log_rules_test.cc
+          log_inspection_test.cc log_lost_segments_test.cc log_model_test.cc log_posix_test.cc log_regressions_test.cc log_rules_test.cc
           log_workload.cc damaged_log.cc
   DEPS regent_log regent_test_support TIMEOUT 900)
 regent_test(data_folder_tests SOURCES data_folder_test.cc etcd_guard_test.cc DEPS regent_log regent_test_support)

@@ -54,6 +54,17 @@ void ExpectRefusal(const absl::Status& status, const std::string& words) {
   EXPECT_NE(status.message().find(words), std::string::npos) << status;
 }
 
+TEST(DataFolder, AClaimNeverReplacesAnIdentityThatWasNotRead) {
+  MemoryDisk disk;
+  DataFolder stale(disk, {.data_dir = kDataDir});
+  ASSERT_TRUE(stale.Read().ok());
+  ASSERT_TRUE(StartNode(disk).ok());
+  NodeFacts other = kFacts;
+  ++other.incarnation;
+  ExpectRefusal(stale.Claim(other), "has received the data of a member");
+  EXPECT_EQ((*OpenFolder(disk))->facts(), kFacts);
+}
+
 TEST(DataFolder, ARequestToRecoverStaysUntilItIsRemoved) {
   MemoryDisk disk;
   ASSERT_TRUE(StartNode(disk).ok());
@@ -197,11 +208,11 @@ TEST(DataFolder, AnotherMembersFolderIsRefused) {
 
 TEST(DataFolder, AnUnknownFormatIsRefused) {
   MemoryDisk disk;
-  const std::string lines = "regent data folder\nformat 3\ncluster 1\n";
+  const std::string lines = "regent data folder\nformat 4\ncluster 1\n";
   char checksum[16];
   std::snprintf(checksum, sizeof(checksum), "%08x\n", Crc32c(lines));
   Create(disk, "/var/regent/member/identity", lines + "checksum " + checksum);
-  ExpectRefusal(OpenFolder(disk).status(), "has format version 3, this program knows version 2");
+  ExpectRefusal(OpenFolder(disk).status(), "has format version 4, this program knows version 3");
 }
 
 TEST(DataFolder, EveryFlippedByteOfIdentityAndPointerIsSeen) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "glog/logging.h"
+#include "storage/disk/layout.h"
 
 namespace regent::testing {
 
@@ -150,7 +151,7 @@ std::vector<std::string> SegmentPaths(MemoryDisk& disk) {
   const auto names = disk.List(kTestFolder);
   CHECK(names.ok()) << names.status();
   for (const std::string& name : *names) {
-    if (name.ends_with(".log")) paths.push_back(std::string(kTestFolder) + "/" + name);
+    if (layout::IsSegment(name)) paths.push_back(std::string(kTestFolder) + "/" + name);
   }
   return paths;
 }

@@ -98,10 +98,13 @@ class MemoryDisk::OpenFile : public storage::File {
   absl::StatusOr<uint64_t> Size() override { return node_->now.size(); }
   absl::StatusOr<uint64_t> ModifiedAt() override { return node_->modified; }
   const std::string& path() const override { return path_; }
+  bool IsAt(const std::string& path) override {
+    return !disk_.is_covered_ && (node_ == nullptr ? disk_.folders_.contains(path) : disk_.Find(path) == node_);
+  }
 
  private:
   MemoryDisk& disk_;
-  std::shared_ptr<Node> node_;
+  std::shared_ptr<Node> node_;  // null: a folder
   std::string path_;
 };
 
@@ -119,6 +122,10 @@ MemoryDisk::MemoryDisk() { folders_["/"]; }
 MemoryDisk::~MemoryDisk() = default;
 
 absl::StatusOr<std::unique_ptr<storage::File>> MemoryDisk::Open(const std::string& path, storage::OpenMode mode) {
+  if (mode == storage::OpenMode::kFolder) {
+    if (!folders_.contains(path)) return NoSuch(path);
+    return std::make_unique<OpenFile>(*this, nullptr, path);
+  }
   Folder* folder = FolderOf(path);
   if (folder == nullptr) return NoSuch(path);
   const auto found = folder->names.find(NameOf(path));

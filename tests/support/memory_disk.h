@@ -114,6 +114,9 @@ class MemoryDisk : public storage::Files {
   std::string Content(const std::string& path) const;
   void Damage(const std::string& path, uint64_t offset, std::string_view bytes);
 
+  // Another disk is mounted over this one, so no open file is at its path any more.
+  void Cover() { is_covered_ = true; }
+
   // A hash of all names and contents as a reader sees them.
   uint64_t Hash() const;
 
@@ -190,6 +193,7 @@ class MemoryDisk : public storage::Files {
   uint64_t calls_ = 0;
   std::array<uint64_t, 9> calls_of_{};
   bool count_reads_ = false;
+  bool is_covered_ = false;
   uint64_t fail_first_ = 0;
   uint64_t fail_count_ = 0;
   DiskFault fault_ = DiskFault::kIoError;

@@ -100,7 +100,7 @@ BANNED = {
     r"\bEndProcess\(": ["server/fatal.", "server/server.cc"],
     r"\b(WriteDamageRecord|WriteReturnRequest|RequestRecovery|RecordRemoval)\(": [
         "server/start/ending.cc", "server/start/join_steps.cc", "server/start/repair", "server/start/returning.",
-        "storage/disk/data_folder.", "tests/"],
+        "server/start/recovery_steps.cc", "server/start/stranded_recovery.cc", "storage/disk/data_folder.", "tests/"],
     r"\bthrow\b": ["tests/"],
     r"^ *[\w.>-]+ = std::string\(\);": ["tests/"],  # keeps the memory: api/contract/free_memory.h
     r"\bTODO\b|\bFIXME\b|\bXXX\b": [],

@@ -1,8 +1,8 @@
-"""A machine with the last release uses a token whose issuer has become a spare."""
+"""A machine with 0.2.0 uses a token whose issuer has become a spare."""
 from pathlib import Path
 
 from regent_test.healing_nodes import HealingNode, form_cluster, until
-from release_upgrade import LAST_RELEASE
+from release_upgrade import THIRD_RELEASE
 from spares import FAST_FLAGS
 from stage import Stage
 from upgrade import build_older
@@ -19,7 +19,7 @@ def older_newcomer_at_a_spare(options):
         until(lambda: first.roles().get(spare.name) == "voter", "the spare to vote")
         issuer.start()
         until(lambda: issuer.roles().get(issuer.name) == "spare", "the issuer to be a spare")
-        newcomer.program = build_older(LAST_RELEASE)
+        newcomer.program = build_older(THIRD_RELEASE)
         newcomer.start(join)
         until(lambda: "for a new join command" in Path(newcomer.log).read_text(encoding="utf-8"), "the advice")
         newcomer.stop()

@@ -1,6 +1,6 @@
 """Two machines get a witness only when both run the new program."""
 from mock_bucket import MockBucket
-from release_upgrade import LAST_RELEASE
+from release_upgrade import THIRD_RELEASE
 from rolling import await_synced, replace_program
 from stage import PREFIX, Stage, refused
 from unvisited import require
@@ -9,7 +9,7 @@ from upgrade import build_older
 
 def upgrade_to_a_witness(options):
     with Stage("upgrade_to_a_witness", options.seed, suite="upgrade") as stage:
-        stage.program = build_older(LAST_RELEASE)
+        stage.program = build_older(THIRD_RELEASE)
         store, (new, old) = stage.enter_context(MockBucket(stage.folder)), stage.random.sample(stage.cluster(2), 2)
         state = old.change("before")
         replace_program(new, options.binary)

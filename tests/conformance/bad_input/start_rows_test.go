@@ -197,7 +197,7 @@ var folderRows = []startRow{
 	{"an interrupted restore", func(t *testing.T, p *place) { write(t, p.data("restoring", "member", "lock"), "") }, 1,
 		"run regent restore again"},
 	{"a format of the future", edit("identity", func(text string) string {
-		return strings.Replace(text, "format 1\n", "format 3\n", 1)
+		return strings.Replace(text, "\nformat ", "\nformat 1", 1)
 	}), 1, "identity"},
 	{"a bit of the identity", edit("identity", flipped(30)), 1, "identity"},
 	{"an empty identity", edit("identity", func(string) string { return "" }), 1, "identity"},

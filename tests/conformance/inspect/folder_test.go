@@ -195,7 +195,7 @@ func TestADamagedByteIsNamedWithItsFile(t *testing.T) {
 		}
 		return strings.TrimPrefix(found[len(found)-1], folder+"/")
 	}
-	segment, table, manifest := only("wal/*.log"), only("store-*/*.sst"), only("store-*/MANIFEST-*")
+	segment, table, manifest := only("wal/0*"), only("store-*/*.sst"), only("store-*/MANIFEST-*")
 	for _, row := range []damaged{
 		{"log", segment, 20, " at offset 0, index ", 1},     // the segment's header
 		{"log", segment, 4096 + 10, " at offset 4096, ", 1}, // the header of a batch
@@ -237,7 +237,7 @@ func TestADamagedByteIsNamedWithItsFile(t *testing.T) {
 func TestWhatStandsBeforeTheDamageIsShown(t *testing.T) {
 	folder, _ := stopped(t)
 	whole := inspect(t, "log", folder).out
-	segments, _ := filepath.Glob(folder + "/member/wal/*.log")
+	segments, _ := filepath.Glob(folder + "/member/wal/0*")
 	content, err := os.ReadFile(segments[0])
 	if err != nil {
 		t.Fatal(err)
