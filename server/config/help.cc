@@ -36,7 +36,6 @@ std::string Introduction(const std::vector<SubCommand>& commands) {
   return text +
          "\n"
          "regent help COMMAND explains a command.\n"
-         "\n"
          "Each flag can also be set by an environment variable, --data-dir by\n"
          "ETCD_DATA_DIR. Setting both is an error. Lists are comma-separated; durations\n"
          "are written as 300ms, 5s or 1h30m.\n";
