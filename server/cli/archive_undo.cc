@@ -31,8 +31,10 @@ Command UndoCommand() {
       .details =
           "Without --yes, it only prints its plan. It changes no existing key, and skips those that would do harm. By\n"
           "default, it takes the keys from just before the namespace last began to terminate, or from just before\n"
-          "the last deletion under the prefix. After an interruption, the command can be repeated.\n",
-      .flags = {"--namespace=", "--prefix=", "--time=", "--revision=", "--force", "--take-back=", "--yes"},
+          "the last deletion under the prefix. After an interruption, the command can be repeated.\n"
+          "Objects of Kubernetes return only after a restart of kube-controller-manager, as the plan explains.\n",
+      .flags = {"--namespace=", "--prefix=", "--time=", "--revision=", "--force", "--skip-restart-check",
+                "--take-back=", "--yes"},
       .words = {}};
 }
 
@@ -43,6 +45,9 @@ std::vector<FlagText> UndoFlagTexts() {
       {"--time=", "  --time=T         take the keys of this time, such as 2026-01-02T03:04:05Z or \"10m ago\"\n"},
       {"--revision=", "  --revision=R     instead, take the keys of this revision\n"},
       {"--force", "  --force          go on where the plan only suspects harm, as it explains\n"},
+      {"--skip-restart-check",
+       "  --skip-restart-check\n"
+       "                   kube-controller-manager is stopped, or you have restarted it since the deletion\n"},
       {"--take-back=",
        "  --take-back=A-B  delete the keys that an undo has created at these revisions; it prints them\n"},
       {"--yes", "  --yes            write the keys\n"},

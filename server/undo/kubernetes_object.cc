@@ -112,6 +112,7 @@ KubernetesObject ReadObjectParts(std::string_view resource, const ObjectPart& to
   if (resource == kClaimResource) object.volume = spec.Text(3, "volumeName");
   if (resource == "secrets" || resource == "configmaps") top.AddEntries(2, "data", object.entries);
   if (resource == "configmaps") top.AddEntries(3, "binaryData", object.entries);
+  if (resource == "leases") object.holder = spec.Text(1, "holderIdentity");
   if (resource == "jobs") object.expires = !spec.All(8, "ttlSecondsAfterFinished").empty();
   if (resource == kDefinitionResource) {
     object.defined_kind = spec.Child(3, "names").Text(4, "kind");

@@ -35,6 +35,7 @@ struct KubernetesObject {
   std::vector<std::string> versions;           // of a definition
   std::string defined_kind;                    // likewise
   std::string volume;                          // to which a claim is bound
+  std::string holder;                          // of a Lease
   // Of a volume:
   std::optional<ObjectReference> claim;  // while it is bound
   bool deletes_data = false;             // when its claim is gone

@@ -6,6 +6,7 @@
 #include "api/contract/status_macros.h"
 #include "glog/logging.h"
 #include "server/runtime/json_log.h"
+#include "server/undo/controller_restart.h"
 #include "server/undo/deletion_rules.h"
 #include "server/undo/deletion_search.h"
 #include "server/undo/endangered_volumes.h"
@@ -19,6 +20,9 @@ namespace {
 
 constexpr std::chrono::milliseconds kUploadPollInterval{50};
 constexpr std::chrono::seconds kUploadErrorPatience{15};  // an error in the status may be outdated
+
+// A new controller manager takes the Lease when that of its predecessor has expired, by default after 15 s.
+constexpr std::chrono::seconds kNewHolderTimeout{30};
 
 // Changes after the last mark cannot matter for an earlier target.
 bool IsTargetArchived(const UndoOrder& order, const storage::Mark& restorable) {
@@ -48,13 +52,17 @@ class UndoJob {
 
  private:
   absl::Status RefuseTerminating();
-  absl::StatusOr<storage::Mark> ArchiveLatestChanges();
+  absl::StatusOr<storage::Mark> ArchiveLatestChanges(const UndoOrder& order);
   absl::StatusOr<storage::Catalog> ListOwnHistory(const storage::Mark& newest);
   absl::StatusOr<storage::RestorePlan> ChooseTarget();
   // Returns the target as a text.
   absl::StatusOr<std::string> ReadKeys(const storage::RestorePlan& target,
                                        absl::FunctionRef<absl::Status(const UndoKey&)> visit);
-  absl::Status MakePlan(const storage::RestorePlan& target, UndoWriter& writer);
+  absl::Status MakePlan(const storage::RestorePlan& target, UndoRules& rules, UndoWriter& writer);
+  absl::Status DemandRestart(const UndoRules& rules);
+  absl::StatusOr<std::optional<std::string>> ReadHolder();
+  absl::StatusOr<ControllerRestart> FindRestart(const UndoRules& rules, const std::string& holder);
+  absl::Status AwaitNewHolder(const std::string& former);
   absl::Status OfferEarlierTarget(const storage::RestorePlan& target);
   absl::Status TakeBack(const storage::RestorePlan& target);
   absl::Status Delete(SortedKeys& keys);
@@ -74,9 +82,18 @@ absl::Status UndoJob::Run() {
   if (order_.takes_back()) return TakeBack(target);
   UndoWriter writer(parts_.scratch, live_, progress_);
   const int64_t first = order_.resumed.first != 0 ? order_.resumed.first : live_.revision() + 1;
-  REGENT_RETURN_IF_ERROR(MakePlan(target, writer));
-  if (writer.count() > 0) progress_.SetPlanned(target.revision, {first});
-  REGENT_RETURN_IF_ERROR(OfferEarlierTarget(target));
+  {
+    UndoRules rules(live_, order_.is_forced, order_.resumed);
+    REGENT_RETURN_IF_ERROR(MakePlan(target, rules, writer));
+    // The command offers to take back a plan that is set, so a refusal must come first.
+    const bool demands_restart = rules.ReturnsUids() && !order_.skips_restart_check;
+    if (writer.count() > 0 && !demands_restart) progress_.SetPlanned(target.revision, {first});
+    REGENT_RETURN_IF_ERROR(OfferEarlierTarget(target));
+    if (demands_restart) {
+      REGENT_RETURN_IF_ERROR(DemandRestart(rules));
+      progress_.SetPlanned(target.revision, {first});
+    }
+  }
   if (writer.count() == 0) progress_.Print("\nThere is nothing to create.\n");
   if (writer.count() == 0 || !order_.writes) return absl::OkStatus();
   REGENT_RETURN_IF_ERROR(RefuseTerminating());
@@ -96,8 +113,8 @@ absl::Status UndoJob::RefuseTerminating() {
                                        scope_.name);
 }
 
-// Returns the newest restorable mark.
-absl::StatusOr<storage::Mark> UndoJob::ArchiveLatestChanges() {
+// Returns the newest restorable mark, once it has the target of `order`, or else the latest changes.
+absl::StatusOr<storage::Mark> UndoJob::ArchiveLatestChanges(const UndoOrder& order) {
   progress_.Show("Waiting for the latest changes to reach the archive");
   const api::MonotonicTime begun = progress_.Now();
   std::optional<uint64_t> awaited;
@@ -107,7 +124,7 @@ absl::StatusOr<storage::Mark> UndoJob::ArchiveLatestChanges() {
       return absl::AbortedError("the archive has stopped or has begun a new timeline. See regent status");
     }
     const storage::Mark& restorable = status->progress.restorable;
-    if (IsTargetArchived(order_, restorable) || restorable.number >= awaited.value_or(UINT64_MAX)) return restorable;
+    if (IsTargetArchived(order, restorable) || restorable.number >= awaited.value_or(UINT64_MAX)) return restorable;
     if (!status->progress.error.empty() && progress_.Now() - begun > kUploadErrorPatience) {
       return absl::UnavailableError("the latest changes do not reach the archive: " + status->progress.error +
                                     ". Repair that, or name a target up to " + storage::MarkText(restorable));
@@ -135,7 +152,7 @@ absl::StatusOr<storage::Catalog> UndoJob::ListOwnHistory(const storage::Mark& ne
 }
 
 absl::StatusOr<storage::RestorePlan> UndoJob::ChooseTarget() {
-  REGENT_ASSIGN_OR_RETURN(const storage::Mark newest, ArchiveLatestChanges());
+  REGENT_ASSIGN_OR_RETURN(const storage::Mark newest, ArchiveLatestChanges(order_));
   if (order_.revision.value_or(0) > newest.revision || (newest.time != 0 && order_.time.value_or(0) > newest.time)) {
     return absl::OutOfRangeError("the target is after the last change, which is " + storage::MarkText(newest) +
                                  ". Name a moment before the deletion");
@@ -187,9 +204,8 @@ absl::StatusOr<std::string> UndoJob::ReadKeys(const storage::RestorePlan& target
   return moment;
 }
 
-absl::Status UndoJob::MakePlan(const storage::RestorePlan& target, UndoWriter& writer) {
+absl::Status UndoJob::MakePlan(const storage::RestorePlan& target, UndoRules& rules, UndoWriter& writer) {
   UndoPlan plan(scope_);
-  UndoRules rules(live_, order_.is_forced, order_.resumed);
   SortedKeys candidates(parts_.scratch);
   const auto judge = [&](const UndoKey& key) -> absl::Status {
     REGENT_ASSIGN_OR_RETURN(const UndoVerdict verdict, rules.Judge(key));
@@ -210,6 +226,52 @@ absl::Status UndoJob::MakePlan(const storage::RestorePlan& target, UndoWriter& w
     return absl::NotFoundError(scope_.Text() + " had no keys at " + moment + ". Check the name and the target");
   progress_.Print("Plan for " + scope_.Text() + " as of " + moment + ":\n\n" + plan.Text());
   return absl::OkStatus();
+}
+
+absl::Status UndoJob::DemandRestart(const UndoRules& rules) {
+  REGENT_ASSIGN_OR_RETURN(const std::optional<std::string> holder, ReadHolder());
+  absl::StatusOr<ControllerRestart> found = ControllerRestart::kUnknown;
+  if (holder.has_value()) found = holder->empty() ? ControllerRestart::kDone : FindRestart(rules, *holder);
+  REGENT_RETURN_IF_ERROR(progress_.Check());
+  if (!found.ok()) progress_.Print("\nWarning: " + std::string(found.status().message()) + "\n");
+  const ControllerRestart restart = found.value_or(ControllerRestart::kUnknown);
+  progress_.Print(RestartText(restart, holder.value_or("")));
+  if (!order_.writes || restart == ControllerRestart::kDone) return absl::OkStatus();
+  if (holder.has_value()) return AwaitNewHolder(*holder);
+  return absl::FailedPreconditionError(
+      "Regent cannot check whether kube-controller-manager has restarted since the deletion, so nothing was written. "
+      "Restart it, and add --skip-restart-check");
+}
+
+absl::StatusOr<std::optional<std::string>> UndoJob::ReadHolder() {
+  REGENT_RETURN_IF_ERROR(live_.CatchUp());
+  REGENT_ASSIGN_OR_RETURN(const std::optional<UndoKey> lease, live_.Find(kControllerLeaseKey));
+  return lease.has_value() ? HolderOfLease(lease->value) : std::nullopt;
+}
+
+absl::StatusOr<ControllerRestart> UndoJob::FindRestart(const UndoRules& rules, const std::string& holder) {
+  REGENT_ASSIGN_OR_RETURN(const storage::Mark newest, ArchiveLatestChanges({}));
+  REGENT_ASSIGN_OR_RETURN(const storage::Catalog catalog, ListOwnHistory(newest));
+  progress_.Show("Searching for a restart of kube-controller-manager");
+  return FindControllerRestart(source_, catalog.histories[0], holder,
+                               [&rules](std::string_view key) { return rules.ReturnsUid(key); });
+}
+
+// The planned keys were absent when `former` was read, so any later holder will do.
+absl::Status UndoJob::AwaitNewHolder(const std::string& former) {
+  progress_.Print("Waiting up to " + std::to_string(kNewHolderTimeout.count()) +
+                  " s for a new one to become active.\n");
+  for (const api::MonotonicTime end = progress_.Now() + kNewHolderTimeout; progress_.Now() < end;) {
+    REGENT_RETURN_IF_ERROR(progress_.Pause(std::chrono::seconds(1)));
+    REGENT_ASSIGN_OR_RETURN(const std::optional<std::string> holder, ReadHolder());
+    if (holder.value_or(former) == former) continue;
+    progress_.Print(RestartText(ControllerRestart::kDone, *holder));
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(
+      "kube-controller-manager " + QuoteKey(former) +
+      " still has its Lease, so nothing was written. Restart it, and repeat the command. If it is stopped, or has "
+      "started after the deletion, add --skip-restart-check");
 }
 
 absl::Status UndoJob::OfferEarlierTarget(const storage::RestorePlan& target) {

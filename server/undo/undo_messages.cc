@@ -75,6 +75,7 @@ absl::StatusOr<UndoOrder> ParseUndoOrder(const UndoFields& fields) {
     }
     order.writes |= name == "yes";
     order.is_forced |= name == "force";
+    order.skips_restart_check |= name == "skip-restart-check";
   }
   if (scopes != 1) return absl::InvalidArgumentError("name either one --namespace or one --prefix");
   if (targets > 1) return absl::InvalidArgumentError("name at most one --time or --revision");
@@ -90,6 +91,7 @@ UndoFields FieldsOfOrder(const UndoOrder& order) {
   if (order.revision.has_value()) fields.emplace_back("revision", std::to_string(*order.revision));
   if (order.time.has_value()) fields.emplace_back("time", std::to_string(*order.time));
   if (order.is_forced) fields.emplace_back("force", "");
+  if (order.skips_restart_check) fields.emplace_back("skip-restart-check", "");
   if (order.takes_back()) fields.emplace_back("take-back", SpanText(order.taken_back));
   if (order.resumed.first != 0) fields.emplace_back("resumed", SpanText(order.resumed));
   if (order.writes) fields.emplace_back("yes", "");

@@ -46,11 +46,13 @@ struct UndoOrder {
   bool writes = false;
   bool is_forced = false;
   UndoSpan taken_back = {};
-  UndoSpan resumed = {};  // of a job that was lost with its member
+  UndoSpan resumed = {};             // of a job that was lost with its member
+  bool skips_restart_check = false;  // controller_restart.h
   bool takes_back() const { return taken_back.first != 0; }
 };
 
-// Flags or a query: namespace, prefix, revision, time (in Unix seconds), force, take-back, resumed and yes. Other names are ignored.
+// Flags or a query: namespace, prefix, revision, time (in Unix seconds), force, skip-restart-check, take-back, resumed and yes. Other
+// names are ignored.
 using UndoFields = std::vector<std::pair<std::string, std::string>>;
 
 // InvalidArgument, with a text for the operator.

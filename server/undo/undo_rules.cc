@@ -128,7 +128,8 @@ absl::StatusOr<UndoVerdict> UndoRules::Judge(const UndoKey& archived) {
   absent_.push_back({verdict.fate,
                      object.form == Form::kHidden,
                      {StageOf(archived.key, object.form), archived.create_revision},
-                     IdOf(NamespaceOfKey(archived.key))});
+                     IdOf(NamespaceOfKey(archived.key)),
+                     object.form == Form::kHidden || !object.uid.empty()});
   if (verdict.fate == UndoFate::kUnreadable && ResourceOfKey(archived.key) == kClaimResource)
     lacking_claims_.insert(absent_.back().space);
   indexes_[IdOf(archived.key)] = index;
@@ -393,6 +394,15 @@ absl::StatusOr<UndoVerdict> UndoRules::Conclude(const UndoKey& archived) {
     verdict.detail =
         "for up to three minutes, the API server may give " + object.holds.back() + " to a new Service, too";
   return verdict;
+}
+
+bool UndoRules::ReturnsUids() const {
+  return std::ranges::any_of(absent_, [](const Absent& one) { return one.fate == UndoFate::kCreate && one.has_uid; });
+}
+
+bool UndoRules::ReturnsUid(std::string_view key) const {
+  const auto found = indexes_.find(IdOf(key));
+  return found != indexes_.end() && absent_[found->second].fate == UndoFate::kCreate && absent_[found->second].has_uid;
 }
 
 absl::StatusOr<std::string> UndoRules::WarnOfVolume(const KubernetesObject& claim) {

@@ -87,6 +87,9 @@ class UndoRules {
   absl::StatusOr<UndoVerdict> Judge(const UndoKey& archived);
   void Finish();
   absl::StatusOr<UndoVerdict> Conclude(const UndoKey& archived);
+  // After Finish: whether any UID returns, and whether that of this key does. An encrypted object has one, too.
+  bool ReturnsUids() const;
+  bool ReturnsUid(std::string_view key) const;
 
  private:
   enum class Presence : uint8_t { kUnknown, kPresent, kAbsent };
@@ -104,6 +107,7 @@ class UndoRules {
     bool is_hidden = false;
     UndoPlace place;
     uint64_t space = 0;  // a hash
+    bool has_uid = false;
     bool has_unknown_owner = false;
   };
 

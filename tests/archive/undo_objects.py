@@ -4,9 +4,11 @@ import json
 import os
 import re
 import shutil
+import signal
 import tempfile
 import time
 
+from canaries import must_fail
 from kubernetes import TOKEN, ApiServer
 from regent_test import processes, programs
 from regent_test.clients import text
@@ -17,14 +19,17 @@ from undo import Running, archiving, expect_words, undo_without_check, way_back
 from unvisited import require
 
 RUNS = 20
+UNCHECKED = "--skip-restart-check"  # so that the controllers which have seen the deletion also race with the undo
 TEMPLATE = {"metadata": {"labels": {"app": "db"}}, "spec": {"containers": [{"name": "db", "image": "absent"}]}}
 WORKLOAD = {"selector": {"matchLabels": {"app": "db"}}, "template": TEMPLATE}
 STORAGE = {"accessModes": ["ReadWriteOnce"], "storageClassName": ""}
 CLAIM = STORAGE | {"resources": {"requests": {"storage": "1Mi"}}}
+GROUPS = {"statefulsets": "apis/apps/v1", "deployments": "apis/apps/v1", "databases": "apis/example.com/v1",
+          "customresourcedefinitions": "apis/apiextensions.k8s.io/v1"}
 
 
 class ControlPlane:
-    def __init__(self, stage, *key_names, flags=()):
+    def __init__(self, stage, *key_names, flags=(), elects=False):
         self.stage, (self.node,) = stage, archiving(stage)
         self.metadata = {}  # of each new object
         self.server = ApiServer(stage.folder, self.node.client_url, free_ports(1)[0])
@@ -37,9 +42,15 @@ class ControlPlane:
                   "clusters": [{"name": "c", "cluster": {"server": f"https://127.0.0.1:{self.server.port}", "insecure-skip-tls-verify": True}}],
                   "contexts": [{"name": "c", "context": {"cluster": "c", "user": "c"}}]}
         (stage.folder / "kubeconfig").write_text(json.dumps(config))
-        command = [programs.tool("kube-controller-manager"), f"--kubeconfig={stage.folder}/kubeconfig", "--leader-elect=false", "--secure-port=0",
-                   "--kube-api-qps=1000", "--kube-api-burst=1000", f"--flex-volume-plugin-dir={stage.scratch}"]
-        stage.callback(processes.kill, processes.start(command, stage.folder / "controllers.log"))
+        self.elects, self.controllers = elects, None
+        stage.callback(lambda: processes.kill(self.controllers))
+        self.restart_controllers()
+
+    def restart_controllers(self):
+        processes.kill(self.controllers)
+        command = [programs.tool("kube-controller-manager"), f"--kubeconfig={self.stage.folder}/kubeconfig", f"--leader-elect={str(self.elects).lower()}",
+                   "--secure-port=0", "--kube-api-qps=1000", "--kube-api-burst=1000", f"--flex-volume-plugin-dir={self.stage.scratch}"]
+        self.controllers = processes.start(command, self.stage.folder / "controllers.log")
 
     def use_keys(self, *names):
         keys = [{"name": name, "secret": text(name.ljust(32))} for name in names]
@@ -53,7 +64,7 @@ class ControlPlane:
     def call(self, method, path, body=None):
         """`path` is like "shop/secrets/name", with nothing before the first slash for an object of the cluster. None: it is absent."""
         space, resource = path.split("/", 1)
-        group = "apis/apps/v1" if resource.startswith(("statefulsets", "deployments")) else "api/v1"
+        group = GROUPS.get(resource.split("/")[0], "api/v1")
         status, answer = self.client.call(method, f"/{group}/{f'namespaces/{space}/' if space else ''}{resource}", body)
         require(status in (200, 201, 202) or (status, method) == (404, "GET"), f"{method} {path}: {status} {answer}")
         return None if status == 404 else json.loads(answer)
@@ -86,7 +97,7 @@ class ControlPlane:
         return self.node.regent("archive", "undo", *flags)
 
     def undo(self, *flags):
-        return succeeded(undo_without_check(self.stage, self.node, *flags))
+        return succeeded(undo_without_check(self.stage, self.node, UNCHECKED, *flags))
 
 
 def undo_after_rotation(stage):
@@ -130,11 +141,11 @@ def undo_volume(stage):
     os.mkdir(folder)
     plan, prefix = cluster.plan("--namespace=shop"), "--prefix=/registry/persistentvolumes/disk"
     target = "--revision=" + re.search(r"as of revision (\d+)", plan)[1]
-    expect_words(succeeded(Running(stage, cluster.node, prefix, target).end()), "first bring back the claim data in the namespace shop")
+    expect_words(succeeded(Running(stage, cluster.node, prefix, target, UNCHECKED).end()), "first bring back the claim data in the namespace shop")
     expect_words(succeeded(Running(stage, cluster.node, prefix).end()), "already deleting", "For the moment before that")
     expect_words(plan, "its volume is absent")
     back = way_back(cluster.undo("--namespace=shop"))
-    expect_words(succeeded(Running(stage, cluster.node, prefix, target).end()), "all created keys still exist")
+    expect_words(succeeded(Running(stage, cluster.node, prefix, target, UNCHECKED).end()), "all created keys still exist")
     until(is_bound, "the new binding")
     refused(cluster.node.run("archive", "undo", "--namespace=shop", target, back, "--yes"), "may delete the data")
     require(os.path.exists(folder), "Kubernetes has deleted the files again")
@@ -165,15 +176,96 @@ def undo_before_controllers(stage):
     cluster.delete(*(f"/namespaces/{space}" for space in spaces))
     for space in spaces[1:]:
         cluster.undo("--namespace=" + space)
-    succeeded(Running(stage, cluster.node, "--namespace=" + spaces[0]).end())
+    succeeded(Running(stage, cluster.node, "--namespace=" + spaces[0], UNCHECKED).end())
     lost = [path for path, uid in cluster.uids(*before).items() if uid != before[path]]
     require(all(before.values()) and not lost, f"controllers have replaced or deleted {lost}")
     cluster.delete("/namespaces/shop0")
-    running = Running(stage, cluster.node, "--namespace=shop0").reach("Checking in")
+    running = Running(stage, cluster.node, "--namespace=shop0", UNCHECKED).reach("Checking in")
     cluster.delete("shop0/secrets/password")
     cluster.create("shop0/secrets/password", stringData={"word": "second"})
     refused(running.end(), "differs from the plan", "/registry/secrets/shop0/password")
     return f"{RUNS} of {RUNS} runs"
+
+
+def define_databases(cluster):
+    schema = {"openAPIV3Schema": {"type": "object"}}
+    cluster.create("/customresourcedefinitions/databases.example.com", spec={
+        "group": "example.com", "scope": "Namespaced", "names": {"plural": "databases", "kind": "Database"},
+        "versions": [{"name": "v1", "served": True, "storage": True, "schema": schema}]})
+    until(lambda: cluster.client.call("GET", "/apis/example.com/v1/databases")[0] == 200, "the definition")
+
+
+def build_owned_database(cluster, space):
+    """A custom resource owns a StatefulSet, which owns its claims. Returns the UIDs of what must outlast a scaling to one pod."""
+    cluster.create(f"/namespaces/{space}")
+    kind = {"apiVersion": "example.com/v1", "kind": "Database"}
+    owner = kind | {"name": "db", "uid": cluster.create(f"{space}/databases/db", **kind)["metadata"]["uid"]}
+    cluster.create(f"{space}/statefulsets/db", metadata={"ownerReferences": [owner]}, spec=WORKLOAD | {
+        "replicas": 2, "podManagementPolicy": "Parallel", "volumeClaimTemplates": [{"metadata": {"name": "data"}, "spec": CLAIM}],
+        "persistentVolumeClaimRetentionPolicy": {"whenDeleted": "Delete", "whenScaled": "Delete"}})
+    until(lambda: (cluster.get(f"{space}/persistentvolumeclaims/data-db-1") or {}).get("metadata", {}).get("ownerReferences"), "the second claim")
+    return cluster.uids(f"{space}/statefulsets/db", f"{space}/persistentvolumeclaims/data-db-0")
+
+
+def delete_owner_first(cluster, *spaces):
+    """Returns the flag for the moment before. The deletion of a namespace has this order only by chance."""
+    target = f"--revision={cluster.node.state().revision}"
+    cluster.delete(*(f"{space}/databases/db" for space in spaces))
+    until(lambda: not any(cluster.get(f"{space}/statefulsets/db") for space in spaces), "the garbage collector")
+    cluster.delete(*(f"/namespaces/{space}" for space in spaces))
+    return target
+
+
+def require_safe_scaling(cluster, space, before):
+    cluster.update(f"{space}/statefulsets/db", lambda database: database["spec"].update(replicas=1))
+    until(lambda: not cluster.get(f"{space}/persistentvolumeclaims/data-db-1"), "the end of the second claim")
+    time.sleep(5)
+    require(cluster.uids(*before) == before, f"Kubernetes has deleted objects in {space}: {cluster.uids(*before)}")
+
+
+def undo_needs_new_controllers(stage):
+    """The namespace "lost" skips the restart, and shows the loss that it prevents. A restart before the deletion does not count."""
+    cluster = ControlPlane(stage, elects=True)
+    define_databases(cluster)
+    before = {space: build_owned_database(cluster, space) for space in ("shop", "second", "lost")}
+    target = delete_owner_first(cluster, *before)
+    flags = ["--namespace=shop", target]
+    said = Running(stage, cluster.node, *flags).end()
+    if said[0] == 0:
+        require_safe_scaling(cluster, "shop", before["shop"])
+    refused(said, "still has its Lease, so nothing was written")
+    require(not cluster.get("/namespaces/shop") and "take it back" not in said[1], f"the refused undo has written: {said[1]}")
+    cluster.undo("--namespace=lost", target)
+    must_fail(lambda: require_safe_scaling(cluster, "lost", before["lost"]), "has deleted objects")
+
+    expect_words(cluster.plan(*flags), "Restart kube-controller-manager before the undo", "The active one is")
+    cluster.restart_controllers()
+    until(lambda: "has restarted since" in cluster.plan("--namespace=second", target), "the new controller manager", pause=2)
+    for space in "shop", "second":
+        succeeded(undo_without_check(stage, cluster.node, "--namespace=" + space, target))
+    require_safe_scaling(cluster, "shop", before["shop"])
+
+    cluster.delete("/namespaces/second")
+    expect_words(cluster.plan("--namespace=second", target), "Restart kube-controller-manager")
+    running = Running(stage, cluster.node, "--namespace=second", target).reach("Waiting up to")
+    processes.kill(cluster.controllers)
+    cluster.node.call("kv/deleterange", key=text("/registry/leases/kube-system/kube-controller-manager"))  # spares its expiry
+    cluster.restart_controllers()
+    succeeded(running.reach("Checking in").end(signal.SIGINT))
+    require_safe_scaling(cluster, "second", before["second"])
+    return "refused before the restart, and no loss after it"
+
+
+def undo_without_lease(stage):
+    cluster = ControlPlane(stage)
+    cluster.create("/namespaces/shop")
+    cluster.delete("/namespaces/shop")
+    expect_words(cluster.plan("--namespace=shop"), "Restart kube-controller-manager", "cannot check the restart", UNCHECKED)
+    refused(cluster.node.run("archive", "undo", "--namespace=shop", "--force", "--yes"), "nothing was written", UNCHECKED)
+    require(not cluster.get("/namespaces/shop"), "the refused undo has written")
+    cluster.undo("--namespace=shop")
+    require(cluster.get("/namespaces/shop"), "the namespace has not returned")
+    return "the operator confirms the restart"
 
 
 def undo_taken_address(stage):
@@ -230,4 +322,5 @@ def undo_emptied_namespace(stage):
     return offer[0]
 
 
-SCENARIOS = [undo_before_controllers, undo_after_rotation, undo_volume, undo_taken_address, undo_emptied_namespace, compressed_objects]
+SCENARIOS = [undo_needs_new_controllers, undo_before_controllers, undo_without_lease,
+             undo_after_rotation, undo_volume, undo_taken_address, undo_emptied_namespace, compressed_objects]

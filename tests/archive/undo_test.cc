@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "api/contract/wire.h"
+#include "server/undo/controller_restart.h"
 #include "server/undo/deletion_search.h"
 #include "server/undo/kubernetes_keys.h"
 #include "server/undo/undo_plan.h"
@@ -158,6 +159,28 @@ class UndoSearch : public ::testing::Test, storage::Bucket {
     return found.ok() ? std::to_string(*found) : found.status().ToString();
   }
 
+  // Writes a letter as a renewal of the Lease by that holder, '-' as a deletion of the namespace, and '|' as the end of a log.
+  ControllerRestart FindRestartOfB(std::string_view events) {
+    std::string records;
+    int64_t revision = mark_.revision;
+    for (const char event : std::string(events) + "|") {
+      if (event == '|') {
+        mark_ = {mark_.number + 1, revision, mark_.time + 1, mark_.id, mark_.id + 1};
+        Store(storage::SeriesKind::kLog, 0, true, std::exchange(records, ""));
+        continue;
+      }
+      const std::string lease = R"({"metadata": {}, "spec": {"holderIdentity": ")" + std::string(1, event) + "\"}}";
+      const api::Revision next{++revision};
+      const std::string rest = event == '-' ? "" : api::EncodeKeyValueRest(next, next, 1, lease, {});
+      AppendRecord(records, storage::ChangeRecord{
+                                {revision, 0}, event == '-' ? std::string_view(kShop) : kControllerLeaseKey, rest});
+    }
+    const storage::Catalog catalog = storage::ReadCatalog(*this, key_).value();
+    return FindControllerRestart({*this, key_}, catalog.histories[0], "b",
+                                 [](std::string_view key) { return key == kShop; })
+        .value();
+  }
+
   std::map<std::string, std::string> objects_;
   int downloads_ = 0;
 
@@ -192,6 +215,23 @@ class UndoSearch : public ::testing::Test, storage::Bucket {
   storage::Mark mark_{1, 1, 1000, 0, 1};
   std::map<std::string, std::string> live_;
 };
+
+TEST_F(UndoSearch, OnlyANewHolderAfterTheLastDeletionIsARestart) {
+  EXPECT_EQ(FindRestartOfB("-|b"), ControllerRestart::kUnknown);
+  for (const auto& [events, expected] :
+       std::map<std::string, ControllerRestart>{{"a-abb", ControllerRestart::kDone},
+                                                {"a-bb", ControllerRestart::kDone},
+                                                {"a-a-b", ControllerRestart::kDone},
+                                                {"ab-b", ControllerRestart::kNeeded},
+                                                {"a-ab-", ControllerRestart::kNeeded},
+                                                {"a-b-b", ControllerRestart::kNeeded}}) {
+    for (unsigned cuts = 0; cuts < 1U << (events.size() - 1); ++cuts) {
+      std::string logs;
+      for (size_t i = 0; i < events.size(); ++i) logs += events.substr(i, 1) + ((cuts >> i & 1U) != 0 ? "|" : "");
+      EXPECT_EQ(FindRestartOfB(logs), expected) << logs;
+    }
+  }
+}
 
 TEST_F(UndoSearch, FindsTheLastChangeToTerminating) {
   Create(kActive);

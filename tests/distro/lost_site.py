@@ -91,6 +91,10 @@ def delete_and_undo(host):
     host.run("kubectl delete clusterrole shop; kubectl delete namespace shop")
     plan = host.run(blocks("archive.md", "Undo a deletion")[0].splitlines()[0].removeprefix("n1# "))
     require(changed(host, before) == sorted(before), "the plan has written something, or the comparison misses a deletion")
+    require("Restart kube-controller-manager" in plan, f"the plan demands no restart:\n{plan}")
+    containers = """ctr --namespace k8s.io containers list --quiet 'labels."io.kubernetes.container.name"==kube-controller-manager'"""
+    host.run(f"for id in $({containers}); do ctr --namespace k8s.io tasks kill $id || true; done")  # the hosts have no crictl
+    eventually(lambda: host.run(plan.splitlines()[-1].removesuffix(" --yes") + " | grep 'has restarted since'"), "a new controller manager")
     said = host.run(plan.splitlines()[-1])
     require((found := changed(host, before)) == ["ClusterRole /shop"], f"after the undo, {found} differ:\n{said}")
     await_pods(host)
