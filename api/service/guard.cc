@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "api/contract/errors.h"
+#include "api/contract/hexadecimal.h"
 #include "api/contract/permissions.h"
 #include "api/service/serial.h"
 
@@ -15,6 +16,8 @@ namespace {
 
 // Of the messages of a stream that waits.
 constexpr size_t kGuardedBytesMax = 4 << 20;
+
+constexpr std::string_view kMoveVersionPrefix = "regent-move-";
 
 struct GuardedMethod {
   ServiceContext& context;
@@ -39,6 +42,11 @@ struct GuardedMethod {
   }
 
   absl::Status Check(const Call& call) const {
+    if (const std::string_view version = call.Metadata("client-api-version").value_or("");
+        version.starts_with(kMoveVersionPrefix) &&
+        version == ApiVersionOfMove(context.backend().CurrentHeader().cluster_id)) {
+      return absl::FailedPreconditionError(kCallOfOwnMove);
+    }
     if (rule.has_value() && (rule->kind == MethodRule::Kind::kOpen || rule->kind == MethodRule::Kind::kByRequest)) {
       return absl::OkStatus();
     }
@@ -122,6 +130,8 @@ class WaitingStream : public std::enable_shared_from_this<WaitingStream> {
 };
 
 }  // namespace
+
+std::string ApiVersionOfMove(uint64_t cluster_id) { return std::string(kMoveVersionPrefix) + Hexadecimal(cluster_id); }
 
 Method Guard(ServiceContext& context, Method method) {
   Method guarded{.path = method.path, .kind = method.kind, .unary = nullptr, .stream = nullptr};

@@ -6,10 +6,19 @@
 //   * The token comes from a login that this member has not applied yet.
 #pragma once
 
+#include <cstdint>
+#include <string>
+
 #include "api/service/call.h"
 #include "api/service/service_context.h"
 
 namespace regent::api {
+
+// The client-api-version with which a live move of this cluster calls its source. The cluster refuses such calls, so that it never
+// follows or forwards to itself. The cluster ID of a response cannot show that: an etcd with the same peer URLs and token has the
+// same ID. Spares pass this metadata on, and etcd only counts it.
+std::string ApiVersionOfMove(uint64_t cluster_id);
+inline constexpr char kCallOfOwnMove[] = "the server is this cluster itself";
 
 // `context` must outlive the method and its calls.
 Method Guard(ServiceContext& context, Method method);

@@ -40,7 +40,9 @@ struct MoveParts {
 };
 
 struct MoveContext : MoveParts {
-  explicit MoveContext(MoveParts parts) : MoveParts(std::move(parts)) {}
+  explicit MoveContext(MoveParts parts) : MoveParts(std::move(parts)) {
+    options.own_cluster_id = node.CurrentHeader().cluster_id;
+  }
 
   // Never null.
   std::shared_ptr<const storage::MoveRecord> record() const {

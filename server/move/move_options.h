@@ -18,6 +18,7 @@ struct MoveOptions {
   std::function<std::shared_ptr<Channel>(const std::string& url, const storage::MoveSource&)> open_channel;
   std::function<std::shared_ptr<Worker>(const std::string& name)> new_worker;
   Upstream* upstream = nullptr;  // for the calls of clients
+  uint64_t own_cluster_id = 0;   // MoveContext sets it
 
   size_t batch_bytes = 1 << 20;         // of a command with revisions
   int64_t page_keys = 500;              // of a list of kine

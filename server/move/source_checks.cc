@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "api/contract/hexadecimal.h"
 #include "api/contract/status_macros.h"
+#include "api/service/guard.h"
 #include "server/config/url.h"
 #include "server/control/describe.h"
 #include "server/move/kine_lists.h"
@@ -20,6 +21,8 @@ constexpr size_t kSourceUrlsMax = 15;
 absl::Status WithSourceAdvice(const absl::Status& status, const SourceMember& member) {
   if (status.ok() || absl::IsAborted(status)) return status;
   const auto mentions = [&status](const char* text) { return absl::StrContains(status.message(), text); };
+  if (mentions(api::kCallOfOwnMove))
+    return absl::InvalidArgumentError(member.url() + " is this cluster itself: give the URLs of etcd");
   const char* advice =
       member.url().starts_with("http:")
           ? "Check that a voter of etcd serves clients there. With TLS, give --cacert, --cert and --key"
@@ -90,8 +93,6 @@ absl::StatusOr<IdentifiedSource> IdentifySource(MoveJob& job, const std::shared_
     found.source.is_kine = !of_users.ok() && status.cluster_id == 0;
     if (!found.source.is_kine) REGENT_RETURN_IF_ERROR(WithSourceAdvice(of_users, member));
     const SourceVersion version = SourceVersion::Of(status.version);
-    if (status.cluster_id == job.context().node.CurrentHeader().cluster_id)
-      return absl::InvalidArgumentError(member.url() + " is this cluster itself: give the URLs of etcd");
     if (member.index > 0 && status.cluster_id != found.source.cluster_id) return OfDifferentSources(member);
     if (!found.source.is_kine && !version.CanBeFenced()) {
       return absl::FailedPreconditionError(absl::StrCat(

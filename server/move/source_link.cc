@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "api/contract/errors.h"
 #include "api/contract/hexadecimal.h"
+#include "api/service/guard.h"
 #include "server/forward/attempt_rules.h"
 
 namespace regent::server {
@@ -34,8 +35,10 @@ class StreamReceiver final : public api::Call {
 };
 
 // A stream on a member without a leader would stay silent for ever.
-CallHeader HeaderOnSource(const char* path, MonotonicTime deadline, const std::string& token) {
+CallHeader HeaderOnSource(const MoveOptions& options, const char* path, MonotonicTime deadline,
+                          const std::string& token) {
   CallHeader header{path, deadline};
+  header.metadata.emplace_back("client-api-version", api::ApiVersionOfMove(options.own_cluster_id));
   if (deadline == MonotonicTime::max()) header.metadata.emplace_back("hasleader", "true");
   if (!token.empty()) header.metadata.emplace_back("token", token);
   return header;
@@ -100,7 +103,8 @@ void SourceLink::TryNewChannel(size_t member) {
   };
   std::string token;
   if (const MutexLock lock(mutex_); tokens_[member].has_value()) token = *tokens_[member];
-  fresh->Unary(HeaderOnSource(read.path, clock_.Now() + kProbePatience, token), read.message, std::move(done));
+  fresh->Unary(HeaderOnSource(options_, read.path, clock_.Now() + kProbePatience, token), read.message,
+               std::move(done));
 }
 
 void SourceLink::OnProbed(size_t member, MonotonicTime asked_at, const absl::Status& status) {
@@ -172,7 +176,7 @@ std::unique_ptr<api::StreamHandler> SourceLink::Open(size_t member, const char* 
     const MutexLock lock(mutex_);
     token = tokens_[member].value_or("");
   }
-  return channel(member)->Stream(HeaderOnSource(path, MonotonicTime::max(), token),
+  return channel(member)->Stream(HeaderOnSource(options_, path, MonotonicTime::max(), token),
                                  std::make_shared<StreamReceiver>(std::move(receiver)));
 }
 
@@ -226,7 +230,7 @@ void SourceLink::Send(const Question& question, const std::string& token, api::D
     }
     done(std::move(response));
   };
-  CallHeader header = HeaderOnSource(question.path, question.deadline, token);
+  CallHeader header = HeaderOnSource(options_, question.path, question.deadline, token);
   if (!question.client.has_value()) {
     channel(question.member)->Unary(header, *question.message, std::move(on_end));
     return;

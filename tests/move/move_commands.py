@@ -3,6 +3,7 @@ import contextlib
 import itertools
 import os
 import re
+import shutil
 import signal
 import subprocess
 import time
@@ -142,6 +143,32 @@ def refused_starts(site):
     return "each refusal names its cause"
 
 
+def equal_cluster_ids(site):
+    """With the default name, peer URL and token, both sides have the same IDs. A spare is this cluster, too."""
+    def side(kind, *arguments):
+        made = kind(site, *arguments)
+        made.kill()
+        shutil.rmtree(made.first.data)
+        made.first.identity = [f"--data-dir={made.first.data}"]
+        made.start()
+        return made
+
+    etcd, regent = side(Etcd), side(Regent)
+    ids = {one.first.ask("get", "nothing")["header"]["cluster_id"] for one in (etcd, regent)}
+    require(len(ids) == 1, f"the cluster IDs differ: {ids}")
+    etcd.first.change("before")
+    refused(regent.move("start", "--from=" + regent.urls), "this cluster itself")
+    regent.follow(etcd)
+    require(regent.last.change("trial") == etcd.first.state(), "the calls do not reach etcd")
+    summary = regent.switch_and_compare(etcd)
+    regent.last.change("switched")
+    regent.go_back(etcd)
+    require(regent.last.change("back") == etcd.first.state(), "the way back has failed")
+    spared = Regent(site, 4, healing=True, name="s")
+    refused(spared.move("start", "--from=" + spared.last.client_url), "this cluster itself")
+    return summary
+
+
 def refused_switches(site):
     etcd, regent = Etcd(site), Regent(site, 3)
     regent.follow(etcd)
@@ -202,4 +229,4 @@ def trial_without_quorum(site):
     return f"revision {state.revision} is followed by {found.revision}"
 
 
-SCENARIOS = [whole_move, through_a_spare, interrupted_way_back, refused_starts, refused_switches, source_is_gone, trial_without_quorum]
+SCENARIOS = [whole_move, through_a_spare, interrupted_way_back, refused_starts, equal_cluster_ids, refused_switches, source_is_gone, trial_without_quorum]
