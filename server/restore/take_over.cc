@@ -228,8 +228,13 @@ absl::StatusOr<size_t> ImportEtcdDirectory(const std::string& data_dir, const st
         cause + ". Start etcd again, save a snapshot, and restore that. To do without the last writes, restore " +
         path + " with --skip-hash-check");
   };
-  REGENT_ASSIGN_OR_RETURN(const std::unique_ptr<storage::File> file,
-                          storage::ReadOnlyPosixFiles().Open(path, storage::OpenMode::kExisting));
+  storage::ReadOnlyPosixFiles files;
+  if (files.Exists(path).value_or(false) && !storage::HoldsEtcdStore(files, {.data = data_dir}).value_or(true)) {
+    return absl::InvalidArgumentError(
+        "it is a data directory of Regent that has lost member/identity, and member/snap/db holds no data. Restore a "
+        "backup, or the directory of another member");
+  }
+  REGENT_ASSIGN_OR_RETURN(const std::unique_ptr<storage::File> file, files.Open(path, storage::OpenMode::kExisting));
   REGENT_ASSIGN_OR_RETURN(const std::unique_ptr<storage::FileLock> lock, LockEtcdOut(path));
   REGENT_ASSIGN_OR_RETURN(const std::unique_ptr<storage::BoltReader> database, storage::BoltReader::Open(*file));
   const absl::StatusOr<EtcdMember> etcd = ReadEtcdMember(*database, layout::DefaultLogFolder(data_dir));

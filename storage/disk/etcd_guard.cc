@@ -8,11 +8,14 @@
 #include <vector>
 
 #include "api/contract/status_macros.h"
+#include "storage/disk/data_folder.h"
 #include "storage/disk/layout.h"
 
 namespace regent::storage {
 namespace {
 
+// Regent recognises its own member/snap/db by the beginning of the text, so that must never change.
+constexpr std::string_view kTextBegin = "This is a data directory of Regent";
 constexpr std::string_view kText =
     R"(This is a data directory of Regent, a server with etcd's API. etcd cannot read it.
 
@@ -21,9 +24,11 @@ If etcd refused to start here, no data is lost:
   * To run etcd, give it another --data-dir (and --wal-dir). To reuse these directories, empty them first, which deletes
     this data.
 
-Regent has added this file, the directory "proxy", the directory "member/snap/db" and a file *.wal beside its log. They
-make etcd refuse to start; without them, etcd would delete the log. Do not remove them.
+Regent has added this file, the directory "proxy", "member/snap/db" and a file *.wal beside its log. They make etcd
+refuse to start; without them, etcd would delete the log. Do not remove them. "member/snap/db" holds no data, so a copy
+of it is no backup: use "etcdctl snapshot save".
 )";
+static_assert(kText.starts_with(kTextBegin));
 
 absl::StatusOr<bool> HasEtcdLog(Files& files, const std::string& folder) {
   REGENT_ASSIGN_OR_RETURN(const bool exists, files.Exists(folder));
@@ -45,14 +50,65 @@ absl::Status AddFolder(Files& files, const std::string& parent, std::string_view
   return files.SyncFolder(parent);
 }
 
+absl::Status WriteNote(Files& files, const std::string& path) {
+  REGENT_ASSIGN_OR_RETURN(const std::unique_ptr<File> file, files.Open(path, OpenMode::kCreateNew));
+  REGENT_RETURN_IF_ERROR(file->WriteAt(0, kText));
+  return file->SyncData();
+}
+
+// At most as many bytes as kTextBegin has.
+absl::StatusOr<std::string> ReadBegin(Files& files, const std::string& path) {
+  REGENT_ASSIGN_OR_RETURN(const std::unique_ptr<File> file, files.Open(path, OpenMode::kExisting));
+  std::string begin(kTextBegin.size(), '\0');
+  REGENT_ASSIGN_OR_RETURN(const size_t size, file->ReadAt(0, begin.data(), begin.size()));
+  begin.resize(size);
+  return begin;
+}
+
 absl::Status AddNote(Files& files, const std::string& folder, std::string_view suffix) {
   const std::string path = folder + "/" + layout::kNoteForEtcd + std::string(suffix);
   REGENT_ASSIGN_OR_RETURN(const bool exists, files.Exists(path));
   if (exists) return absl::OkStatus();
-  REGENT_ASSIGN_OR_RETURN(const std::unique_ptr<File> file, files.Open(path, OpenMode::kCreateNew));
-  REGENT_RETURN_IF_ERROR(file->WriteAt(0, kText));
-  REGENT_RETURN_IF_ERROR(file->SyncData());
+  REGENT_RETURN_IF_ERROR(WriteNote(files, path));
   return files.SyncFolder(folder);
+}
+
+absl::Status AddStoreFolder(Files& files, const std::string& data_dir) {
+  REGENT_RETURN_IF_ERROR(AddFolder(files, layout::SnapshotFolder(data_dir), layout::kEtcdStore));
+  const std::string store = layout::EtcdStore(data_dir);
+  return IsFolder(files, store) ? AddNote(files, store, "") : absl::OkStatus();
+}
+
+// Replaces the directory, or an empty file. After a crash, `db` may be missing until the next start; `proxy` protects meanwhile.
+absl::Status AddStoreFile(Files& files, const std::string& data_dir) {
+  const std::string store = layout::EtcdStore(data_dir);
+  REGENT_ASSIGN_OR_RETURN(const bool exists, files.Exists(store));
+  const absl::StatusOr<std::vector<std::string>> names = files.List(store);
+  if (exists && !names.ok()) {
+    // A file that root has left may be unreadable. It stays in any case.
+    if (const absl::StatusOr<std::string> begin = ReadBegin(files, store); !begin.ok() || !begin->empty())
+      return absl::OkStatus();
+  }
+  if (names.ok() && !std::ranges::all_of(*names, layout::IsNoteForEtcd))
+    return absl::PermissionDeniedError("cannot replace " + store + " by a file: it has files that are not Regent's");
+  const std::string replacement = store + std::string(layout::kReplacementSuffix);
+  REGENT_ASSIGN_OR_RETURN(const bool was_interrupted, files.Exists(replacement));
+  if (was_interrupted) REGENT_RETURN_IF_ERROR(files.Remove(replacement));
+  REGENT_RETURN_IF_ERROR(WriteNote(files, replacement));
+  if (names.ok()) {
+    for (const std::string& name : *names) REGENT_RETURN_IF_ERROR(files.Remove(layout::In(store, name)));
+    REGENT_RETURN_IF_ERROR(files.SyncFolder(store));
+    REGENT_RETURN_IF_ERROR(files.RemoveEmptyFolder(store));
+  }
+  REGENT_RETURN_IF_ERROR(files.Rename(replacement, store));
+  return files.SyncFolder(layout::SnapshotFolder(data_dir));
+}
+
+absl::Status AddStore(Files& files, const DataPlaces& places) {
+  DataFolder folder(files, {.data_dir = places.data, .wal_dir = places.wal});
+  // Only the identity counts: a member with a damaged store has joined, too.
+  if (absl::Status read = folder.Read(); !read.ok() && !folder.facts().has_value()) return read;
+  return folder.complete() ? AddStoreFile(files, places.data) : AddStoreFolder(files, places.data);
 }
 
 }  // namespace
@@ -65,17 +121,19 @@ absl::StatusOr<bool> HoldsEtcdLog(Files& files, const DataPlaces& places) {
 absl::StatusOr<bool> HoldsEtcdStore(Files& files, const DataPlaces& places) {
   const std::string store = layout::EtcdStore(places.data);
   REGENT_ASSIGN_OR_RETURN(const bool exists, files.Exists(store));
-  return exists && !IsFolder(files, store);
+  if (!exists || IsFolder(files, store)) return false;
+  // A file that cannot be read is not Regent's, which has created its own with this user.
+  const absl::StatusOr<std::string> begin = ReadBegin(files, store);
+  if (!begin.ok() && !absl::IsPermissionDenied(begin.status())) return begin.status();
+  return begin.value_or("") != kTextBegin;
 }
 
 absl::StatusOr<std::string> KeepEtcdOut(Files& files, const DataPlaces& places) {
-  const std::string store = layout::EtcdStore(places.data);
-  const std::array<std::function<absl::Status()>, 5> steps = {
+  const std::array<std::function<absl::Status()>, 4> steps = {
       [&] { return AddNote(files, places.wal, layout::kEtcdLogSuffix); },
       [&] { return AddFolder(files, places.data, layout::kProxy); },
       [&] { return AddNote(files, places.data, ""); },
-      [&] { return AddFolder(files, layout::SnapshotFolder(places.data), layout::kEtcdStore); },
-      [&] { return IsFolder(files, store) ? AddNote(files, store, "") : absl::OkStatus(); },
+      [&] { return AddStore(files, places); },
   };
   std::string lacking;
   for (const std::function<absl::Status()>& step : steps) {

@@ -17,6 +17,7 @@ using regent::testing::MemoryDisk;
 using regent::testing::UnsyncedPiece;
 
 constexpr char kNote[] = "/this-data-belongs-to-regent-start-regent-not-etcd";
+constexpr char kStore[] = "/data/member/snap/db";
 
 // A Regent data directory with the log in a separate directory.
 const DataPlaces kPlaces{.data = "/data", .wal = "/log"};
@@ -60,6 +61,51 @@ TEST(EtcdGuard, AStoreOfEtcdIsLeftAlone) {
   ASSERT_EQ(*KeepEtcdOut(*disk, kPlaces), "");
   EXPECT_TRUE(*HoldsEtcdStore(*disk, kPlaces));
   EXPECT_TRUE(*disk->Exists(kNames.back()));
+}
+
+// A complete data directory, whose guard was added before it became complete. Version 0.3.0 leaves it so.
+std::unique_ptr<MemoryDisk> JoinedDirectory() {
+  std::unique_ptr<MemoryDisk> disk = NewDirectory();
+  for (const char* parent : {"/", "/data", "/data/member"}) EXPECT_TRUE(disk->SyncFolder(parent).ok());
+  const std::unique_ptr<DataFolder> folder =
+      *DataFolder::Open(*disk, {.data_dir = kPlaces.data, .wal_dir = kPlaces.wal});
+  EXPECT_TRUE(folder->Claim({.identity = {.cluster_id = 1, .node_id = 2}, .name = "n"}).ok());
+  EXPECT_EQ(*KeepEtcdOut(*disk, kPlaces), "");
+  EXPECT_TRUE(disk->List(kStore).ok()) << "a node that has not joined has the file";
+  EXPECT_TRUE(folder->Complete().ok());
+  return disk;
+}
+
+bool HasOwnFile(Files& files) {
+  return *files.Exists(kStore) && !files.List(kStore).ok() && !*HoldsEtcdStore(files, kPlaces);
+}
+
+TEST(EtcdGuard, AMemberGetsItsFileAfterAnyCrashAndNeverAnEmptyOne) {
+  for (uint64_t call = 1;; ++call) {
+    const std::unique_ptr<MemoryDisk> disk = JoinedDirectory();
+    disk->FailCalls(disk->calls() + call, 1, DiskFault::kIoError);
+    const bool has_ended = KeepEtcdOut(*disk, kPlaces).ok();
+    for (unsigned kept = 0; kept < 32; ++kept) {
+      unsigned piece = 0;
+      const auto after = disk->AfterCrash([&](const UnsyncedPiece&) { return (kept >> (piece++ % 5) & 1U) != 0; });
+      EXPECT_FALSE(*HoldsEtcdStore(*after, kPlaces)) << call << " " << kept;
+      EXPECT_TRUE(HasOwnFile(*after) || !has_ended) << call << " " << kept;
+      ASSERT_EQ(*KeepEtcdOut(*after, kPlaces), "");
+      EXPECT_TRUE(HasOwnFile(*after)) << call << " " << kept;
+    }
+    if (disk->faults_injected() == 0) break;
+  }
+}
+
+TEST(EtcdGuard, AMemberReplacesAFileThatWasEmptiedButNoOther) {
+  const std::unique_ptr<MemoryDisk> disk = JoinedDirectory();
+  ASSERT_EQ(*KeepEtcdOut(*disk, kPlaces), "");
+  ASSERT_TRUE((*disk->Open(kStore, OpenMode::kExisting))->Truncate(0).ok());
+  ASSERT_EQ(*KeepEtcdOut(*disk, kPlaces), "");
+  EXPECT_TRUE(HasOwnFile(*disk));
+  ASSERT_TRUE((*disk->Open(kStore, OpenMode::kExisting))->WriteAt(0, "other").ok());
+  ASSERT_EQ(*KeepEtcdOut(*disk, kPlaces), "");
+  EXPECT_TRUE(*HoldsEtcdStore(*disk, kPlaces));
 }
 
 TEST(EtcdGuard, AFullDiskIsToldAndTheNextStartAddsWhatIsMissing) {

@@ -180,11 +180,11 @@ func TestDataWithoutTheGuardIsLostToEtcdAndGetsItAtTheNextStart(t *testing.T) {
 	}
 	guarded := contents(t, p.data())
 	unguard()
-	if missing := changes(guarded, contents(t, p.data())); len(missing) != 5 {
+	if missing := changes(guarded, contents(t, p.data())); len(missing) != 4 {
 		t.Errorf("the guard is %v", missing)
 	}
 	p.use(t, server.Binary())
-	for _, name := range []string{"proxy", note, "member/snap/db/" + note, "member/wal/" + note + ".wal"} {
+	for _, name := range []string{"proxy", note, "member/snap/db", "member/wal/" + note + ".wal"} {
 		if _, err := os.Stat(p.data(name)); err != nil {
 			t.Error(err)
 		}
