@@ -82,7 +82,10 @@ absl::Status OpenData(const StorageParts& parts, const std::vector<api::Member>&
                           parts.open_engine(folder.store_path(), folder.store_generation()));
   opened.snapshots->SetCurrent(engine);
   REGENT_ASSIGN_OR_RETURN(opened.state_machine, storage::StateMachine::Open(std::move(engine), parts.state_machine));
-  if (!folder.complete()) return folder.Complete();
+  if (!folder.complete()) {
+    REGENT_RETURN_IF_ERROR(folder.Complete());
+    return storage::KeepEtcdOut(*opened.files, folder.places()).status();
+  }
   REGENT_ASSIGN_OR_RETURN(
       std::shared_ptr<storage::Engine> installed,
       opened.snapshots->FinishInstall(opened.recovered.base_index, opened.state_machine->applied()));
