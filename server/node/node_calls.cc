@@ -9,6 +9,7 @@
 #include "raft/quorum.h"
 #include "server/members/event_guard.h"
 #include "server/node/node.h"
+#include "server/node/shared_sockets.h"
 #include "storage/cluster/healing_records.h"
 #include "storage/disk/formats.h"
 #include "storage/state/command_kind.h"
@@ -198,13 +199,13 @@ std::unique_ptr<api::WatchStream> Node::OpenWatch(std::shared_ptr<api::WatchSink
 
 void Node::MemberList(bool linearizable, api::MonotonicTime deadline, api::Done<std::vector<api::Member>> done) {
   if (replica_.stopping.load(std::memory_order_relaxed)) return done(api::ErrStopped());
-  auto list = [this, done = std::move(done)](absl::Status status) mutable {
+  auto list = [this, linearizable, deadline, done = std::move(done)](absl::Status status) mutable {
     if (!status.ok()) return done(std::move(status));
-    done(directory().view()->members);
+    CheckSharedSockets(replica_, membership_.reports, directory().view()->members, linearizable, deadline,
+                       std::move(done));
   };
-  if (!linearizable || PLANTED(options_.mutants.member_list_local)) {
+  if (!linearizable || PLANTED(options_.mutants.member_list_local))
     return reads_.WaitSerializable(deadline, std::move(list));
-  }
   reads_.WaitLinearizable(deadline, std::move(list));
 }
 
