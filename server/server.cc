@@ -12,6 +12,7 @@
 #include "api/contract/limits.h"
 #include "api/contract/status_macros.h"
 #include "server/addresses.h"
+#include "server/client_socket.h"
 #include "server/config/healing_defaults.h"
 #include "server/config/version.h"
 #include "server/control/describe.h"
@@ -87,6 +88,7 @@ class Process {
                                                                       : storage::Syncs::kDone),
       directory_loop_, [this](const Displaced& displaced) { lifetime_.Report(displaced); });
   Lifetime lifetime_{settings_, *files_, std::bind_front(&Process::OnEnd, this)};
+  std::optional<ClientSocketAccess> client_socket_access_;
   std::unique_ptr<NodeStorage> storage_;
   std::unique_ptr<ControlSocket> control_socket_;  // null: it could not be opened
   std::unique_ptr<NodeServer> server_;
@@ -100,6 +102,7 @@ absl::Status Process::Start() {
   REGENT_RETURN_IF_ERROR(CheckJoinTarget(settings_, *files_));
   REGENT_ASSIGN_OR_RETURN(LoginOptions logins, LoginOptions::From(settings_));
   REGENT_ASSIGN_OR_RETURN(BoundAddresses addresses, BindAddresses(settings_));
+  client_socket_access_.emplace(settings_);
   const int64_t quota_bytes = QuotaBytes(settings_);
   REGENT_RETURN_IF_ERROR(OpenStorage(quota_bytes, addresses));
   PublishVersions(settings_, metrics_);

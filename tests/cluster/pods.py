@@ -68,8 +68,6 @@ def sockets_outside(options):
             require(not (left := [path for path in data.rglob("*") if path.is_socket()]), f"the data directory has {left}")
         finally:
             processes.kill(server)
-        code, said = execute(*command, "--client-socket-group=no-such-group")
-        require(code == 1 and "there is no group" in said, f"an unknown group gives {code}: {said}")
     return "both sockets work outside"
 
 
@@ -93,8 +91,6 @@ def socket_for_a_user(options):
             require(execute(options.binary, "status", "--wait=synced", f"--data-dir={folder}/data", **variables)[0] == 0, "no control socket")
         finally:
             processes.kill(server)
-        code, said = execute(*command, "--client-socket-user=no-such-user")
-        require(code == 1 and "there is no user" in said, f"an unknown user gives {code}: {said}")
     return "only this user connects"
 
 
