@@ -1,3 +1,197 @@
 """What distributions and their tools expect of a node."""
+import contextlib
+import json
+import os
+import shutil
+import subprocess
+import tempfile
+from pathlib import Path
 
-SCENARIOS = []
+from machines import SOCKET
+from pods import eventually, execute
+from regent_test import programs
+from regent_test.clients import Client
+from regent_test.ports import free_ports
+from regent_test.runner import Workspace
+from regent_test.server_process import ServerProcess
+from unvisited import require, unvisited
+
+NOTE = "this-data-belongs-to-regent-start-regent-not-etcd"
+# Runs a server whose users and groups are in the files of a folder.
+WITH_ACCOUNTS = """set -e
+for name in passwd group; do mount --bind "$0/$name" "/etc/$name"; done
+mount --bind "$1" "$0/regent"
+shift
+exec setpriv --reuid=4000 --regid=4000 --groups=4010 "$0/regent" "$@"
+"""
+
+
+class Controller(ServerProcess):
+    """Starts its datastore as a controller of k0s does. Only a file at member/snap/db tells k0s that the node has joined."""
+
+    def __init__(self, program, folder, name, inviter=None):
+        super().__init__(name, folder / f"{name}.log")
+        self.program, self.data, self.inviter = program, folder / name, inviter
+        self.sign = self.data / "member/snap/db"
+        self.port, peer_port = free_ports(2)
+        self.peer_url = f"http://127.0.0.1:{peer_port}"
+
+    def flags(self):
+        return [f"--name={self.name}", f"--data-dir={self.data}", f"--listen-peer-urls={self.peer_url}",
+                f"--initial-advertise-peer-urls={self.peer_url}", *(f"--{kind}-client-urls=http://127.0.0.1:{self.port}" for kind in ("listen", "advertise"))]
+
+    def call(self, method, **message):
+        with contextlib.closing(Client("127.0.0.1", self.port)) as client:
+            return client.post("/v3/" + method, message)
+
+    def start(self):
+        joining = []
+        if self.inviter and not self.sign.is_file():
+            require(self.inviter.running(), f"{self.name} tries to join, but no other controller runs")
+            answers = []
+            eventually(lambda: answers.append(self.inviter.call("cluster/member/add", peerURLs=[self.peer_url])) or answers[-1], f"the addition of {self.name}")
+            peers = ",".join(f"{one.get('name', self.name)}={one['peerURLs'][0]}" for one in answers[-1]["members"])
+            joining = [f"--initial-cluster={peers}", "--initial-cluster-state=existing"]
+        self.spawn([self.program, *self.flags(), *joining])
+
+    def await_key(self):
+        self.await_ready(lambda: (self.call("kv/range", key="YQ==") or {}).get("kvs"))
+
+
+def contents(folder):
+    return {path: path.is_file() and path.read_bytes() for path in folder.rglob("*")}
+
+
+def require_refusal_by_etcd(controller):
+    """Without `proxy`, the etcd program gets as far as a program that embeds etcd."""
+    for expected in "both member and proxy", "member/snap/db":
+        before = contents(controller.data)
+        code, said = execute(programs.tool("etcd"), *controller.flags())
+        require(code != 0 and expected in said, f"etcd exits with {code}: {said}")
+        require(contents(controller.data) == before, "etcd has changed the data directory")
+        shutil.rmtree(controller.data / "proxy", ignore_errors=True)
+
+
+def hosted_by_k0s(options):
+    """After a power cut, the controllers that have joined start first. Then one has the directory of an earlier release."""
+    with Workspace("cluster", f"{options.server}/hosted_by_k0s") as space:
+        first = space.enter_context(Controller(options.binary, space.folder, "c1"))
+        second, third = (space.enter_context(Controller(options.binary, space.folder, name, first)) for name in ("c2", "c3"))
+        code, said = execute(options.binary, *second.flags(), "--initial-cluster-state=existing",
+                             f"--initial-cluster=c1={first.peer_url},c2={second.peer_url}")
+        require(code == 1 and not second.sign.is_file(), f"a join without a cluster exits with {code}, and may leave the file: {said}")
+        first.start()
+        first.await_ready(lambda: first.call("kv/put", key="YQ==", value="Yg=="))
+        for controller in second, third:
+            controller.start()
+            controller.await_key()
+        for controller in first, second, third:
+            controller.kill()
+        for controller in third, second:
+            controller.start()
+        third.await_key()
+
+        third.kill()
+        third.sign.rename(third.data / "note")
+        third.sign.mkdir()
+        (third.data / "note").rename(third.sign / NOTE)
+        third.spawn([options.binary, *third.flags()])
+        third.await_key()
+        third.kill()
+        require(third.sign.is_file(), "the directory of an earlier release has stayed")
+        require_refusal_by_etcd(third)
+        third.start()
+        third.await_key()
+
+        third.kill()
+        (third.data / "member/identity").unlink()
+        code, said = execute(options.binary, *third.flags())
+        require(code == 1 and "identity" in said and "etcd server" not in said, f"without its identity, the node exits with {code}: {said}")
+        code, said = execute(options.binary, "restore", third.data, f"--data-dir={space.folder}/restored")
+        require(code == 1 and "directory of Regent" in said, f"a restore of that directory exits with {code}: {said}")
+    return "no controller has joined twice"
+
+
+class Accounts:
+    """A server of an ordinary user, whose /etc/passwd and /etc/group the test rewrites."""
+
+    def __init__(self, folder, program, flag):
+        self.folder, self.socket = folder, folder / "own/run/api/client.sock"
+        self.server = ServerProcess("node", folder / "log")
+        folder.chmod(0o755)
+        (folder / "regent").touch()
+        (folder / "own").mkdir()
+        os.chown(folder / "own", 4000, 4000)
+        self.name(None)
+        self.command = ["unshare", "--mount", "bash", "-c", WITH_ACCOUNTS, folder, program, "--self-healing", f"--data-dir={folder}/own/data", flag,
+                        f"--client-socket={self.socket}", f"--listen-peer-urls=https://127.0.0.1:{free_ports(1)[0]}", "--listen-metrics-urls=http://127.0.0.1:0"]
+
+    def name(self, number):
+        """Gives this number to the user and the group "api". None deletes them."""
+        (self.folder / "passwd").write_text(f"api:x:{number}:0::/:/bin/false\n" if number else "")
+        (self.folder / "group").write_text(f"api:x:{number}:\n" if number else "")
+
+    def start(self):
+        self.server.kill()
+        self.server.spawn(self.command, env={"PATH": os.environ["PATH"]})
+        self.server.await_ready(lambda: self.connects(4000, 4000))
+
+    def connects(self, user, group):
+        return subprocess.run(["curl", "--silent", "--fail", "--unix-socket", self.socket, "http://localhost/version"], env={"PATH": os.defpath},
+                              user=user, group=group, extra_groups=[], capture_output=True, check=False).returncode == 0
+
+
+def follow_name(options, kind):
+    """The server's user is in the group 4010, but in no other one that gets the name."""
+    numbers = (4010, 4011, 4012, 4013)
+    with tempfile.TemporaryDirectory() as folder, (accounts := Accounts(Path(folder), options.binary, f"--client-socket-{kind}=api")).server:
+        def admitted():
+            return [one for one in numbers if (accounts.connects(one, 0) if kind == "user" else accounts.connects(4020, one))]
+
+        def rename(number):
+            accounts.name(number)
+            eventually(lambda: admitted() == ([number] if number else []), f"the permission for only the {kind} {number}")
+
+        accounts.start()
+        accounts.server.await_log(f"there is no {kind}")
+        require(not admitted(), "a stranger connects")
+        for number in 4010, None, 4011, 4010, 4012:
+            rename(number)
+        accounts.server.require_running()
+        accounts.server.kill()
+        accounts.name(4013)
+        accounts.start()
+        require(admitted() == [4013], f"after a restart, the {kind}s {admitted()} connect")
+    return f"the permission has followed the {kind}"
+
+
+def socket_follows_user(options):
+    return follow_name(options, "user")
+
+
+def socket_follows_group(options):
+    return follow_name(options, "group")
+
+
+def health_of_all_members(options):
+    """All members advertise the same socket path. A member loses its power, and etcdctl asks at once."""
+    def health(machine):
+        code, said = machine.run(programs.tool("etcdctl"), "--endpoints=" + SOCKET, "endpoint", "health", "--cluster", "--write-out=json")
+        rows = json.loads(next((line for line in said.splitlines() if line.startswith("[")), "[]"))
+        return code, sorted((row["endpoint"].removeprefix(SOCKET), row["health"]) for row in rows)
+
+    with unvisited(options, "health_of_all_members", 3) as site:
+        machines = site.build()
+        for victim, asked in (machines[2], machines[0]), (machines[0], machines[1]):
+            site.wait(lambda asked=asked: health(asked) == (0, [("", True)] * 3), "three healthy endpoints")
+            site.unplug(victim)
+            site.switch_off(victim)
+            dead = (f".{victim.name}-does-not-respond", False)
+            code, rows = health(asked)
+            require(code != 0 and [healthy for _, healthy in rows].count(True) < 3, f"without {victim.name}, etcdctl exits with {code}: {rows}")
+            site.wait(lambda asked=asked, dead=dead: health(asked) == (1, [("", True), ("", True), dead]), "two healthy endpoints")
+            site.switch_on(victim)
+    return "etcdctl names the dead member"
+
+
+SCENARIOS = [hosted_by_k0s, socket_follows_user, socket_follows_group, health_of_all_members]
