@@ -29,6 +29,7 @@ refuse to start; without them, etcd would delete the log. Do not remove them. "m
 of it is no backup: use "etcdctl snapshot save".
 )";
 static_assert(kText.starts_with(kTextBegin));
+constexpr std::string_view kBoltMagic = "\xed\xda\x0c\xed";  // at offset 16 of etcd's store
 
 absl::StatusOr<bool> HasEtcdLog(Files& files, const std::string& folder) {
   REGENT_ASSIGN_OR_RETURN(const bool exists, files.Exists(folder));
@@ -79,15 +80,15 @@ absl::Status AddStoreFolder(Files& files, const std::string& data_dir) {
   return IsFolder(files, store) ? AddNote(files, store, "") : absl::OkStatus();
 }
 
-// Replaces the directory, or an empty file. After a crash, `db` may be missing until the next start; `proxy` protects meanwhile.
+// Replaces the directory, or a damaged note. After a crash, `db` may be missing until the next start; `proxy` protects meanwhile.
 absl::Status AddStoreFile(Files& files, const std::string& data_dir) {
   const std::string store = layout::EtcdStore(data_dir);
   REGENT_ASSIGN_OR_RETURN(const bool exists, files.Exists(store));
   const absl::StatusOr<std::vector<std::string>> names = files.List(store);
   if (exists && !names.ok()) {
-    // A file that root has left may be unreadable. It stays in any case.
-    if (const absl::StatusOr<std::string> begin = ReadBegin(files, store); !begin.ok() || !begin->empty())
-      return absl::OkStatus();
+    // A real store of etcd stays, and so does a file that root has left unreadable.
+    const absl::StatusOr<std::string> begin = ReadBegin(files, store);
+    if (!begin.ok() || *begin == kTextBegin || begin->find(kBoltMagic) != std::string::npos) return absl::OkStatus();
   }
   if (names.ok() && !std::ranges::all_of(*names, layout::IsNoteForEtcd))
     return absl::PermissionDeniedError("cannot replace " + store + " by a file: it has files that are not Regent's");

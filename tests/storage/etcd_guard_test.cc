@@ -97,13 +97,16 @@ TEST(EtcdGuard, AMemberGetsItsFileAfterAnyCrashAndNeverAnEmptyOne) {
   }
 }
 
-TEST(EtcdGuard, AMemberReplacesAFileThatWasEmptiedButNoOther) {
+TEST(EtcdGuard, AMemberReplacesItsDamagedFileButNoStoreOfEtcd) {
   const std::unique_ptr<MemoryDisk> disk = JoinedDirectory();
   ASSERT_EQ(*KeepEtcdOut(*disk, kPlaces), "");
   ASSERT_TRUE((*disk->Open(kStore, OpenMode::kExisting))->Truncate(0).ok());
   ASSERT_EQ(*KeepEtcdOut(*disk, kPlaces), "");
   EXPECT_TRUE(HasOwnFile(*disk));
-  ASSERT_TRUE((*disk->Open(kStore, OpenMode::kExisting))->WriteAt(0, "other").ok());
+  ASSERT_TRUE((*disk->Open(kStore, OpenMode::kExisting))->WriteAt(0, "damage").ok());
+  ASSERT_EQ(*KeepEtcdOut(*disk, kPlaces), "");
+  EXPECT_TRUE(HasOwnFile(*disk));
+  ASSERT_TRUE((*disk->Open(kStore, OpenMode::kExisting))->WriteAt(16, "\xed\xda\x0c\xed").ok());
   ASSERT_EQ(*KeepEtcdOut(*disk, kPlaces), "");
   EXPECT_TRUE(*HoldsEtcdStore(*disk, kPlaces));
 }
