@@ -3,6 +3,7 @@ import contextlib
 import json
 import os
 import shutil
+import signal
 import subprocess
 import tempfile
 from pathlib import Path
@@ -103,12 +104,15 @@ def hosted_by_k0s(options):
         third.start()
         third.await_key()
 
-        third.kill()
+        third.stop(signal.SIGTERM)  # flushes the store
         (third.data / "member/identity").unlink()
         code, said = execute(options.binary, *third.flags())
         require(code == 1 and "identity" in said and "etcd server" not in said, f"without its identity, the node exits with {code}: {said}")
         code, said = execute(options.binary, "restore", third.data, f"--data-dir={space.folder}/restored")
-        require(code == 1 and "directory of Regent" in said, f"a restore of that directory exits with {code}: {said}")
+        require(code == 0 and (space.folder / "restored/member/snap/db").is_file(), f"a restore exits with {code}, or leaves no file: {said}")
+        (third.data / "member/store-current").unlink()
+        code, said = execute(options.binary, "restore", third.data, f"--data-dir={space.folder}/refused")
+        require(code == 1 and "directory of Regent" in said, f"without its store, a restore exits with {code}: {said}")
     return "no controller has joined twice"
 
 
