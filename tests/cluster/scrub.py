@@ -91,7 +91,7 @@ def scrubbed_store_and_log(options):
         check_copied(second, former, 0)
         require(re.search(r"the store is damaged: .* in \d+\.blob", log_of(second)), "the scrub does not name the damaged file")
         require(count_starts(second) > starts and second.client().get("large")[0] == LARGE, "the value differs")
-        damage(second, LOG, zero)
+        damage(second, LOG, flip)  # not in the header, which the node would notice at once
         site.wait(lambda: id_of(second) not in (None, former), "the repair of the log")
         await_repair(site, second, former)
         require(second.pid() == pid, "the server has ended instead of restarting itself")
