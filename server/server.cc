@@ -29,6 +29,7 @@
 #include "server/runtime/mutex.h"
 #include "server/runtime/system_error.h"
 #include "server/runtime/thread_loop.h"
+#include "server/socket_watch.h"
 #include "server/spare_server.h"
 #include "server/start/joining_node.h"
 #include "server/start/open_node_storage.h"
@@ -56,21 +57,25 @@ class Process {
   absl::Status Start();
   Ending ending();
   void AwaitEnding() {
+    phase_ = Phase::kRunning;
     events_.node.await(ended_.get());
-    is_stopping_ = true;
+    phase_ = Phase::kStopping;
   }
   bool Stop() { return server_->Stop(); }
 
  private:
+  enum class Phase : uint8_t { kStarting, kRunning, kStopping };
+
   absl::Status OpenStorage(int64_t quota_bytes, const BoundAddresses& addresses);
   void OpenControlSocket();
+  void RestartIfLost(const std::string& socket);
   std::string WithProgress(const std::string& obstacle);
   void OnEnd(const Ending& ending);
 
   const Settings& settings_;
   const ServerEvents& events_;
   const OwnedFd ended_{eventfd(0, EFD_CLOEXEC)};
-  std::atomic<bool> is_stopping_ = false;
+  std::atomic<Phase> phase_ = Phase::kStarting;
   Mutex mutex_;
   Ending ending_ ABSL_GUARDED_BY(mutex_);
   std::optional<CopyProgress> copy_ ABSL_GUARDED_BY(mutex_);  // of the store that the start fetches
@@ -104,6 +109,9 @@ absl::Status Process::Start() {
   REGENT_ASSIGN_OR_RETURN(BoundAddresses addresses, BindAddresses(settings_));
   client_socket_access_.emplace(settings_);
   const int64_t quota_bytes = QuotaBytes(settings_);
+  for (const ListenAddress& address : addresses.clients) {
+    if (address.is_unix) RestartIfLost(address.host);
+  }
   REGENT_RETURN_IF_ERROR(OpenStorage(quota_bytes, addresses));
   PublishVersions(settings_, metrics_);
   const NodeServer::Parts parts{
@@ -163,13 +171,24 @@ void Process::OpenControlSocket() {
     opened = ControlSocket::Open(DataDirectory(settings_), metrics_, "", texts);
   }
   if (opened.ok()) control_socket_ = *std::move(opened);
+  RestartIfLost(ControlSocketPath(DataDirectory(settings_)));
+  if (!settings_.control_socket.empty()) RestartIfLost(settings_.control_socket);
   LOG_IF(WARNING, !opened.ok()) << "regent status and other commands cannot reach this server"
                                 << Field("error", std::string(opened.status().message()));
 }
 
+// If the whole directory was replaced, the check ends the process instead.
+void Process::RestartIfLost(const std::string& socket) {
+  if (!settings_.self_healing) return;
+  WatchSocket(directory_loop_, socket, [this, socket] {
+    if (phase_ == Phase::kRunning && files_->Check().ok()) lifetime_.Report(SocketLost{socket});
+  });
+}
+
 // From any thread.
 void Process::OnEnd(const Ending& ending) {
-  if (ending.kind == Ending::Kind::kAbandon && !is_stopping_) {  // a new process would not know of the signal
+  if (ending.kind == Ending::Kind::kAbandon &&
+      phase_ != Phase::kStopping) {  // a new process would not know of the signal
     LOG(WARNING) << "restarting: " << ending.reason;
     events_.restart();
   }

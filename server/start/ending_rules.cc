@@ -100,6 +100,10 @@ Ending Decide(const LifeFacts&, const Displaced& displaced) {
   return {displaced.has_data ? Ending::Kind::kAbandon : Ending::Kind::kFail, displaced.why};
 }
 
+Ending Decide(const LifeFacts&, const SocketLost& lost) {
+  return {Ending::Kind::kRestart, "another program has deleted or replaced the socket " + lost.path};
+}
+
 }  // namespace
 
 Ending OnEvent(const LifeFacts& facts, const Event& event) {

@@ -46,8 +46,13 @@ struct Displaced {
   bool has_data = false;  // they lead to the data of a member
 };
 
+// Another program has deleted the socket for clients or for operators.
+struct SocketLost {
+  std::string path;
+};
+
 using Event = std::variant<Damaged, Refused, Removed, BecameSpare, Called, AskedToReturn, RecoveryRequested, Forgot,
-                           Failed, Displaced>;
+                           Failed, Displaced, SocketLost>;
 
 // How much a node can do for itself. Each includes the earlier ones.
 enum class SelfHelp : uint8_t {

@@ -1,4 +1,4 @@
-"""Other programs truncate or delete the files of the log."""
+"""Other programs truncate or delete the files of the log, or the sockets."""
 import os
 import re
 import shutil
@@ -10,7 +10,7 @@ from damage import delete, empty
 from heavy_clients import fresh_folder
 from late_disks import await_keys, await_whole, healing_nodes, id_of, write_keys
 from members import Cluster
-from regent_test.healing_nodes import until
+from regent_test.healing_nodes import HealingNode, until
 from unvisited import require
 
 SKIPPED_REVISIONS = 1_000_000_000
@@ -140,4 +140,17 @@ def single_node_without_log(options):
     return "--force-new-cluster, recover and restore have each continued with the store"
 
 
-SCENARIOS = [cleanup_script, segments_lost_while_running, recover_without_logs, single_node_without_log]
+def deleted_sockets(options):
+    with HealingNode(options.binary, fresh_folder(options, "deleted_sockets"), "n1") as node:
+        socket = Path(node.data, "client/client.sock")
+        node.start(f"--listen-client-urls={node.client_url},unix://{socket}")
+        for path in socket, Path(node.data, "control.sock"):
+            node.settle()
+            path.unlink()
+            until(path.exists, f"a new {path.name}")
+        node.settle()
+        require(node.logged().count("restarting: ") == 2, "the node has not restarted once for each socket")
+    return "both sockets are back"
+
+
+SCENARIOS = [cleanup_script, segments_lost_while_running, recover_without_logs, single_node_without_log, deleted_sockets]

@@ -44,7 +44,8 @@ std::vector<Case> EventsOfMember(uint64_t id) {
                              {"", server::Forgot()},
                              {"the disk fails", server::Failed{"x"}},
                              {"its directory is replaced", server::Displaced{"x", /*has_data=*/true}},
-                             {"", server::Displaced{"x", /*has_data=*/false}}};
+                             {"", server::Displaced{"x", /*has_data=*/false}},
+                             {"its socket is deleted", server::SocketLost{"x"}}};
   for (const Reaction reaction : {Reaction::kIgnore, Reaction::kShun, Reaction::kLeave, Reaction::kFail,
                                   Reaction::kBeSpare, Reaction::kJoinAgain}) {
     cases.push_back({"", server::Refused{reaction, "x"}});
