@@ -191,7 +191,7 @@ func TestDataWithoutTheGuardIsLostToEtcdAndGetsItAtTheNextStart(t *testing.T) {
 	}
 	unguard()
 	p.use(t, server.Tool(t, "etcd"))
-	if logs, _ := filepath.Glob(p.data("member/wal/0*")); len(logs) > 0 {
+	if logs, _ := filepath.Glob(p.data("member/wal/0*.[^w]*")); len(logs) > 0 { // all segments but etcd's *.wal
 		t.Error("etcd leaves Regent's log alone, and the guard is not needed any more")
 	}
 	if text := p.refusal(t, server.Binary()); !strings.Contains(text, "an etcd server has been started in it") {
