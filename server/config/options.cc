@@ -190,8 +190,7 @@ constexpr auto kTable = std::to_array<Option>({
      "Path of the socket for clients; client/client.sock in the data directory if empty. Ignored with "
      "--listen-client-urls, unless they name it."},
     {"client-socket-group", kHealing, kActive, &Settings::client_socket_group,
-     "Group that may use the socket for clients; a name or a number. The server's user must be in it. If empty, only "
-     "this user and root may."},
+     "Group that may use the socket for clients; a name or a number. If empty, only the server's user and root may."},
     {"client-socket-user", kHealing, kActive, &Settings::client_socket_user,
      "Further user of the socket for clients; a name or a number. The data directory stays private, so also "
      "set "
