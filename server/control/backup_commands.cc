@@ -42,6 +42,7 @@ CommandAnswer DescribeBackup(const absl::StatusOr<MadeBackup>& made, BackupForm 
 
 CommandAnswer DescribeBackups(const BackupStatus& status, BackupForm form) {
   const bool is_json = form == BackupForm::kJson;
+  if (!status.unknown.empty()) return {kExitNot, "cannot list the backups: " + Printable(status.unknown)};
   if (status.backups.empty() && !is_json) return {kExitDone, "There are no backups yet."};
   std::string list;
   for (const BackupSummary& backup : status.backups) {

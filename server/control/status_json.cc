@@ -34,10 +34,11 @@ std::string Array(const Items& items, ToJson to_json) {
 }
 
 std::string LastBackupJson(const BackupStatus& backup) {
-  return JsonObject()
-      .Text("at", backup.backups.empty() ? "" : TimeText(backup.backups.back().unix_seconds))
-      .Text("failure", backup.failure)
-      .Take();
+  JsonObject object;
+  object.Text("at", backup.backups.empty() ? "" : TimeText(backup.backups.back().unix_seconds))
+      .Text("failure", backup.failure);
+  if (!backup.unknown.empty()) object.Text("unknown", backup.unknown);
+  return object.Take();
 }
 
 std::string ChangeJson(const api::VotersRequest& change) {

@@ -228,9 +228,11 @@ std::string Backup(const ClusterStatus& status) {
   if (!status.backup.has_value()) return "";
   const std::vector<BackupSummary>& backups = status.backup->backups;
   const std::string& failure = status.backup->failure;
-  const std::string newest = backups.empty() ? "none" : TimeText(backups.back().unix_seconds);
+  const std::string& unknown = status.backup->unknown;
+  const std::string none = unknown.empty() ? "none" : "unknown, because " + unknown;
+  const std::string newest = backups.empty() ? none : TimeText(backups.back().unix_seconds);
   return "<section><h2>Backups of " + Escape(NameOf(status, status.member_id)) + "</h2><ul><li>" +
-         Mark(failure.empty() ? Level::kGood : Level::kBad, "Newest: " + newest) + "</li>" +
+         Mark(failure.empty() && unknown.empty() ? Level::kGood : Level::kBad, "Newest: " + newest) + "</li>" +
          (failure.empty() ? "" : "<li>" + Escape("The last attempt failed: " + failure) + "</li>") + "</ul></section>";
 }
 

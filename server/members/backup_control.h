@@ -22,6 +22,7 @@ struct BackupSummary {
 struct BackupStatus {
   std::vector<BackupSummary> backups;  // oldest first
   std::string failure;                 // why the last attempt failed; empty if it succeeded
+  std::string unknown = {};            // why `backups` is empty although there may be some; empty: the list is complete
 };
 
 struct MadeBackup {

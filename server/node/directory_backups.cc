@@ -21,6 +21,7 @@ namespace {
 constexpr int kNiceness = 10;
 constexpr Duration kAfterStart = std::chrono::seconds(10);
 constexpr Duration kAfterFailure = std::chrono::minutes(5);
+constexpr Duration kListAgain = std::chrono::seconds(2);
 constexpr Duration kCatchUpMax = std::chrono::seconds(1);  // how long a slow disk may exceed the rate afterwards
 
 std::string MessageOf(const absl::Status& status) { return std::string(status.message()); }
@@ -34,8 +35,12 @@ DirectoryBackups::DirectoryBackups(Options options, storage::Files& files, stora
       files_(files),
       state_machine_(state_machine),
       metrics_(metrics),
+      status_{
+          .backups = {}, .failure = "", .unknown = "the directory " + options_.directory + " has not been read yet"},
       watch_(options_.patience, [this] { OnHang(); }),
-      thread_("backup", 1, kNiceness) {}
+      thread_("backup", 1, kNiceness) {
+  thread_.Post([this] { ReadExisting(); });
+}
 
 void DirectoryBackups::Start() {
   metrics_.regent_backup_interval_seconds.Set(std::chrono::duration<double>(options_.interval).count());
@@ -75,15 +80,11 @@ void DirectoryBackups::Make(absl::AnyInvocable<void(absl::StatusOr<MadeBackup>)>
 // Only the wall clock tells how old the newest backup is. If the clock has jumped, the first backup is early or late by at
 // most one interval.
 void DirectoryBackups::PlanFirst() {
-  std::vector<BackupSummary> existing = ReadExisting();
+  ReadExisting();  // the disk may have been mounted since
+  const std::vector<BackupSummary> existing = status().backups;
   if (existing.empty()) return PlanNext(kAfterStart);
   const int64_t newest = existing.back().unix_seconds;
   const Duration age = std::chrono::seconds(static_cast<int64_t>(options_.unix_seconds()) - newest);
-  metrics_.regent_backup_last_success_timestamp_seconds.Set(static_cast<double>(newest));
-  {
-    const MutexLock lock(mutex_);
-    status_.backups = std::move(existing);
-  }
   PlanNext(std::max(options_.interval - age, kAfterStart));
 }
 
@@ -126,21 +127,18 @@ void DirectoryBackups::Report(const absl::StatusOr<MadeBackup>& made) {
   metrics_.regent_backup_duration_seconds.Set(std::chrono::duration<double>(made->took).count());
   metrics_.regent_backup_size_bytes.Set(static_cast<double>(made->summary.bytes));
   metrics_.regent_backup_last_success_timestamp_seconds.Set(static_cast<double>(made->summary.unix_seconds));
-  std::vector<BackupSummary> existing = ReadExisting();
+  ReadExisting();
   const MutexLock lock(mutex_);
-  status_ = {.backups = std::move(existing), .failure = ""};
+  status_.failure.clear();
 }
 
 absl::StatusOr<MadeBackup> DirectoryBackups::MakeOne() {
   REGENT_RETURN_IF_ERROR(Pace(0));
   const MonotonicTime begun = thread_.Now();
   watch_.Begin();
-  const absl::StatusOr<bool> exists = files_.Exists(options_.directory);
+  const absl::Status usable = CheckDirectory();
   watch_.End();
-  REGENT_RETURN_IF_ERROR(exists.status());
-  if (!*exists) {
-    return absl::NotFoundError("the directory " + options_.directory + " does not exist: create it, or mount its disk");
-  }
+  REGENT_RETURN_IF_ERROR(usable);
   if (!options_.is_admitted()) {
     return absl::FailedPreconditionError("this member is still copying the data: back up another one, or wait");
   }
@@ -184,20 +182,35 @@ absl::Status DirectoryBackups::RefuseDifferentData() const {
   return absl::OkStatus();
 }
 
-std::vector<BackupSummary> DirectoryBackups::ReadExisting() {
-  watch_.Begin();
-  std::vector<BackupSummary> existing = ListExisting();
-  watch_.End();
-  return existing;
+absl::Status DirectoryBackups::CheckDirectory() const {
+  REGENT_ASSIGN_OR_RETURN(const bool exists, files_.Exists(options_.directory));
+  if (exists) return absl::OkStatus();
+  return absl::NotFoundError("the directory " + options_.directory + " does not exist: create it, or mount its disk");
 }
 
-std::vector<BackupSummary> DirectoryBackups::ListExisting() const {
+void DirectoryBackups::ReadExisting() {
+  watch_.Begin();
+  const absl::StatusOr<std::vector<BackupSummary>> existing = ListExisting();
+  watch_.End();
+  thread_.Cancel(next_list_);
+  if (!existing.ok()) next_list_ = thread_.PostAfter(kListAgain, [this] { ReadExisting(); });
+  if (existing.ok() && !existing->empty())
+    metrics_.regent_backup_last_success_timestamp_seconds.Set(static_cast<double>(existing->back().unix_seconds));
+  const MutexLock lock(mutex_);
+  status_.backups = existing.value_or(std::vector<BackupSummary>());
+  status_.unknown = MessageOf(existing.status());
+}
+
+absl::StatusOr<std::vector<BackupSummary>> DirectoryBackups::ListExisting() const {
+  REGENT_RETURN_IF_ERROR(CheckDirectory());
   std::vector<BackupSummary> existing;
   const absl::StatusOr<std::vector<uint64_t>> numbers = storage::BackupNumbers(files_, folder_);
-  if (!numbers.ok()) return existing;  // usually there is no folder yet; otherwise, the next backup fails and says why
+  if (absl::IsNotFound(numbers.status())) return existing;  // the first backup creates the folder
+  REGENT_RETURN_IF_ERROR(numbers.status());
   for (const uint64_t number : *numbers) {
     const std::string path = storage::BackupPath(folder_, number);
     const absl::StatusOr<storage::Backup> backup = storage::ReadBackup(files_, path);
+    if (absl::IsPermissionDenied(backup.status())) return backup.status();
     LOG_IF(WARNING, !backup.ok()) << "a backup cannot be used" << Field("error", MessageOf(backup.status()));
     // After a restore, the folder may have backups of the former cluster. The next backup fails then, and says so.
     if (!backup.ok() || backup->facts.cluster_id != options_.cluster_id) continue;

@@ -45,7 +45,8 @@ class DirectoryBackups final : public BackupControl {
     std::function<bool()> is_admitted = [] { return true; };  // false while a new member replays earlier states
   };
 
-  // `files`, `state_machine` and `metrics` must outlive this object.
+  // `files`, `state_machine` and `metrics` must outlive this object. It reads the list of backups at once, because a member
+  // without a quorum never gets to Start, and that is when operators need the list.
   DirectoryBackups(Options options, storage::Files& files, storage::StateMachine& state_machine, Metrics& metrics);
   // Waits for the disk if Stop has returned false.
   ~DirectoryBackups() override { Stop(Duration{0}); }
@@ -70,8 +71,9 @@ class DirectoryBackups final : public BackupControl {
   void PlanNext(Duration delay);
   void PlanFirst();
   absl::Status RefuseDifferentData() const;
-  std::vector<BackupSummary> ReadExisting();
-  std::vector<BackupSummary> ListExisting() const;
+  absl::Status CheckDirectory() const;
+  void ReadExisting();  // into status_; repeats itself until it succeeds
+  absl::StatusOr<std::vector<BackupSummary>> ListExisting() const;
   absl::Status Pace(size_t bytes);
 
   const Options options_;
@@ -81,7 +83,7 @@ class DirectoryBackups final : public BackupControl {
   Metrics& metrics_;
 
   // Owned by thread_:
-  Loop::TimerId next_ = Loop::TimerId::kNone;
+  Loop::TimerId next_ = Loop::TimerId::kNone, next_list_ = Loop::TimerId::kNone;
   uint64_t own_last_ = 0;      // the number of the last backup; 0: none since the start
   MonotonicTime next_read_{};  // when the rate allows the next read
 
