@@ -51,6 +51,11 @@ bool WaitsForRepair(const MemberStatus& member) {
   return !Responds(member) && (!member.problem.empty() || member.copy.has_value());
 }
 
+std::string SpaceAdvice(const ClusterStatus& status, const MemberStatus& member) {
+  const std::string name = NameOf(status, member.id);
+  return member.lacks_inodes ? "delete files on " + name + " to free inodes, see df -i" : "free disk space on " + name;
+}
+
 std::string QuorumAdvice(const ClusterStatus& status) {
   if (status.continued_by != 0) return LeftBehindAdvice(status);
   if (status.lacks_data) return "start or reconnect the voters, so that this node can copy their data";
@@ -81,8 +86,7 @@ std::string QuorumAdvice(const ClusterStatus& status) {
            " is damaged. A store is copied within moments; any other repair needs a quorum, so run regent recover";
   }
   for (const MemberStatus* voter : voters) {
-    if (responding >= majority && voter->state == MemberState::kDiskFull)
-      return "free disk space on " + NameOf(status, voter->id);
+    if (responding >= majority && voter->state == MemberState::kDiskFull) return SpaceAdvice(status, *voter);
   }
   if (responding >= majority) return "wait for the election of a leader; if it takes long, check disks and network";
   const size_t needed = majority - responding;
@@ -106,7 +110,7 @@ std::string TroubleText(const ClusterStatus& status, const MemberStatus& member)
     case MemberState::kCatchingUp:
       return "wait until " + name + " is in sync";
     case MemberState::kDiskFull:
-      return "free disk space on " + name;
+      return SpaceAdvice(status, member);
     case MemberState::kStopping:
     case MemberState::kUnreachable:
       if (WaitsForRepair(member)) return "wait for the repair of " + name;
@@ -141,11 +145,20 @@ std::string ReplacementAdvice(const ClusterStatus& status, const MemberStatus& m
 
 std::string AvailabilityAdvice(const ClusterStatus& status) {
   constexpr size_t kVotersMin = 3;
+  if (const MemberStatus* const full = FindStoppingDisk(status))
+    return FullDiskText(status, *full) + ": " + SpaceAdvice(status, *full);
   if (!status.alarms.empty())
     return "the alarm " + std::string(api::AlarmName(status.alarms.front().alarm)) + " stops writes";
   if (!status.missing_link.empty()) {
     return "repair the network between " + NameOf(status, status.missing_link[0]) + " and " +
            NameOf(status, status.missing_link[1]);
+  }
+  for (const auto& [one, other] : status.broken_links) {
+    const MemberStatus* const hidden = FindId(status, one == status.member_id ? other : one);
+    if (status.leader == status.member_id || (one != status.member_id && other != status.member_id)) continue;
+    if (hidden == nullptr || hidden->role != MemberRole::kVoter || hidden->id == status.leader) continue;
+    return "this node does not reach " + NameOf(status, hidden->id) + ": repair that link, and see the status on " +
+           NameOf(status, status.leader);
   }
   if (!status.next_voters.empty() && status.next_blocked_by.empty()) {
     return std::string(kWait) + ": " + status.next_why;
@@ -197,6 +210,23 @@ bool WaitsForBetterLog(const ClusterStatus& status) {
   const bool too_few_vote =
       static_cast<size_t>(std::count_if(voters.begin(), voters.end(), votes)) <= voters.size() / 2;
   return status.lacks_writes || (too_few_vote && !std::all_of(voters.begin(), voters.end(), responds));
+}
+
+const MemberStatus* FindStoppingDisk(const ClusterStatus& status) {
+  const MemberStatus* full = nullptr;
+  size_t able = 0, responding = 0;
+  const std::vector<const MemberStatus*> voters = Voters(status);
+  for (const MemberStatus* voter : voters) {
+    const bool is_full = voter->state == MemberState::kDiskFull;
+    if (is_full && (full == nullptr || voter->id == status.member_id)) full = voter;
+    able += IsAble(*voter) ? 1 : 0;
+    responding += IsAble(*voter) || is_full ? 1 : 0;
+  }
+  return able <= voters.size() / 2 && responding > voters.size() / 2 ? full : nullptr;
+}
+
+std::string FullDiskText(const ClusterStatus& status, const MemberStatus& member) {
+  return "the disk of " + NameOf(status, member.id) + (member.lacks_inodes ? " has no free inodes" : " is full");
 }
 
 bool IsAble(const MemberStatus& member) {
@@ -291,7 +321,7 @@ std::string StateText(const MemberStatus& member) {
     case MemberState::kCatchingUp:
       return "catching up";
     case MemberState::kDiskFull:
-      return "disk full";
+      return member.lacks_inodes ? "no free inodes" : "disk full";
     case MemberState::kStopping:
       return "stopping";
     case MemberState::kUnreachable:
@@ -336,8 +366,11 @@ std::vector<std::string> AlarmTexts(const ClusterStatus& status) {
     const bool is_corrupt = alarm.alarm == api::AlarmType::kCorrupt;
     const bool is_of_all = alarm.member_id == 0;
     const std::string name = is_of_all ? "the cluster" : NameOf(status, alarm.member_id);
+    const MemberStatus* const full = FindStoppingDisk(status);
     const std::string what =
-        !is_corrupt ? name + " has no space, so writes that add data fail. Free space"
+        !is_corrupt
+            ? (full != nullptr ? FullDiskText(status, *full) : name + " has no space") +
+                  ", so writes that add data fail. Free " + (full != nullptr && full->lacks_inodes ? "inodes" : "space")
         : is_of_all
             ? "the members have different data, so all writes fail. Find out which member is wrong and replace it"
             : name + " has different data, so all writes fail. Replace " + name;

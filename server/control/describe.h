@@ -18,6 +18,10 @@ bool IsAble(const MemberStatus& member);  // in sync, so that its vote counts
 // No leader can be elected although the voters may respond (server/members/history_guard.h).
 bool WaitsForBetterLog(const ClusterStatus& status);
 
+// A voter whose disk is full, if a majority is missing only because of such voters. Otherwise null.
+const MemberStatus* FindStoppingDisk(const ClusterStatus& status);
+std::string FullDiskText(const ClusterStatus& status, const MemberStatus& member);  // "the disk of n1 is full"
+
 std::vector<const MemberStatus*> Voters(const ClusterStatus& status);
 
 // Finds a member or a spare by its name or its ID in hexadecimal. The error for an unknown or ambiguous name lists the members.

@@ -84,6 +84,8 @@ std::string Headline(const ClusterStatus& status) {
   const std::string advice = AdviceText(status);
   if (!status.quorum && status.lacks_data)
     return "Highly available: unknown. This new node reaches no quorum.\nWhat to do: " + advice;
+  if (const MemberStatus* const full = FindStoppingDisk(status); full != nullptr && !status.quorum)
+    return "Highly available: no. All writes fail, and " + FullDiskText(status, *full) + ".\nWhat to do: " + advice;
   if (!status.quorum) {
     const std::string why = status.witness.has_value() ? WhyNotAlone(status) : "";
     return "Highly available: no. " +
@@ -96,7 +98,7 @@ std::string Headline(const ClusterStatus& status) {
 }
 
 std::string LastBackup(const BackupStatus& backup, int64_t now) {
-  std::string text = "none";
+  std::string text = backup.unknown.empty() ? "none" : "unknown, because " + backup.unknown;
   if (!backup.backups.empty()) {
     text = DurationText(std::chrono::seconds(std::max<int64_t>(now - backup.backups.back().unix_seconds, 0))) + " ago";
   }

@@ -73,6 +73,7 @@ struct MemberStatus {
   bool has_backup_dir = false;
   std::optional<CopyProgress> copy;  // of the store that it receives, to catch up or in a repair
   Ailment ailment = Ailment::kNone;
+  bool lacks_inodes = false;  // the cause of kDiskFull; known only of the member that answers
 };
 
 inline constexpr uint64_t kRepairsOfFailingDisk = 3;

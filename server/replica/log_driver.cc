@@ -207,11 +207,13 @@ void LogDriver::FreeSpace(Loop::Task done) {
 
 void LogDriver::MeasureSpace() {
   const std::shared_ptr<storage::EngineSpace> space = store_.space();
-  const auto measure = [this, &space] {
+  uint64_t inodes = UINT64_MAX;
+  const auto measure = [this, &space, &inodes] {
     if (space == nullptr) return INT64_MAX;
     const storage::EngineSpace::Use use = space->Measure();
     store_bytes_.store(use.file_bytes);
     free_bytes_.store(use.free_bytes < storage::Files::kUnknownFreeBytes ? use.free_bytes : 0);
+    inodes = use.free_inodes;
     return use.spare_bytes;
   };
   const int64_t wanted = store_fits_ ? 0 : kSpareBytesAfterLow;
@@ -221,6 +223,7 @@ void LogDriver::MeasureSpace() {
     spare = measure();
   }
   store_fits_ = spare >= wanted;
+  lacks_inodes_.store(store_fits_ && inodes < (lacks_inodes_ ? 2 : 1) * storage::EngineSpace::kInodesMin);
   // An appended byte takes space in the log, in the store and in a compaction, and small entries grow.
   unmeasured_bytes_left_ = std::max(spare / 16, kUnmeasuredBytesMin);
   if (!room_low_ || reserve_ == nullptr || !reserve_->space_is_low()) return;
@@ -236,10 +239,12 @@ void LogDriver::Shrink() {
 }
 
 void LogDriver::PublishRoom() {
-  const bool low = !store_fits_ || (reserve_ != nullptr && reserve_->space_is_low());
+  const bool low = !store_fits_ || lacks_inodes_ || (reserve_ != nullptr && reserve_->space_is_low());
   if (low == room_low_.load()) return;
   room_low_.store(low);
-  LOG_IF(WARNING, low) << "the disk is full or nearly full: delete keys and compact, or free other disk space";
+  LOG_IF(WARNING, low) << (lacks_inodes_
+                               ? "the disk has few or no free inodes: delete files that you do not need (see df -i)"
+                               : "the disk is full or nearly full: delete keys and compact, or free other disk space");
   LOG_IF(INFO, !low) << "the disk has free space again";
   events_.on_room_changed();
   if (!low) StartIdleTimer();

@@ -78,6 +78,7 @@ class LogDriver {
 
   // Space is low, see above.
   bool room_low() const { return room_low_.load(); }
+  bool lacks_inodes() const { return lacks_inodes_.load(); }  // and nothing else, so that room_low is set
   // The disk is full, and the outstanding step waits for space.
   bool waits_for_space() const { return waits_for_space_.load(); }
   // As last measured; 0 if the store has no disk, or that does not tell.
@@ -109,7 +110,7 @@ class LogDriver {
   const NodeMutants mutants_;
   const Events events_;
   static constexpr uint64_t kNothingHeld = UINT64_MAX;
-  std::atomic<bool> waits_for_space_{false};
+  std::atomic<bool> waits_for_space_{false}, lacks_inodes_{false};
   std::atomic<uint64_t> held_above_{kNothingHeld};
   std::atomic<uint64_t> committed_{0};
   std::atomic<uint64_t> store_bytes_{0}, free_bytes_{0};

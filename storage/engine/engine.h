@@ -98,8 +98,11 @@ class EngineSpace {
     uint64_t file_bytes = 0;
     // The free space that remains after a flush and a compaction. Negative: they do not fit.
     int64_t spare_bytes = 0;
-    uint64_t free_bytes = 0;  // on the disk
+    uint64_t free_bytes = 0;            // on the disk
+    uint64_t free_inodes = UINT64_MAX;  // the maximum: the file system has no limit, or does not tell
   };
+
+  static constexpr uint64_t kInodesMin = 16;  // for the files of a flush, a compaction and the log
 
   virtual ~EngineSpace() = default;
   virtual Use Measure() const = 0;

@@ -452,6 +452,11 @@ absl::StatusOr<std::shared_ptr<Engine>> OpenRocksEngine(const std::string& direc
   const auto open = [&] { return OpenRocks(rocks, directory, RocksAccess::kReadWrite, &db); };
   if (status.ok()) status = open();
   if (status.IsCorruption() && CutManifest(rocks.env, directory)) status = open();
+  if (status.IsNoSpace() && guard->FreeInodes() < EngineSpace::kInodesMin && guard->FreeBytes() > 0) {
+    return absl::ResourceExhaustedError(
+        "the disk has no free inodes, and the store in " + directory +
+        " cannot be opened: delete files that you do not need (see df -i), and start again");
+  }
   if (status.IsNoSpace()) {
     return absl::ResourceExhaustedError("the disk is full, and the store in " + directory +
                                         " cannot be opened: free some disk space, and start again");

@@ -1,5 +1,7 @@
 #include "storage/engine/rocks_full_disk.h"
 
+#include <fcntl.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -119,6 +121,19 @@ void FullDiskGuard::Stop() {
 uint64_t FullDiskGuard::FreeBytes() const {
   uint64_t bytes = 0;
   return environment_.GetFreeSpace(directory_, &bytes).ok() && bytes < kUnknownFreeBytes ? bytes : kUnknownFreeBytes;
+}
+
+// Some file systems count only the inodes in use, so a count of 0 needs a proof. The directory of a new store may be missing.
+uint64_t FullDiskGuard::FreeInodes() const {
+  const std::string folder =
+      ::access(directory_.c_str(), F_OK) == 0 ? directory_ : directory_.substr(0, directory_.rfind('/'));
+  struct statvfs facts {};
+  if (guarded_ == nullptr || ::statvfs(folder.c_str(), &facts) != 0 || facts.f_files == 0) return UINT64_MAX;
+  if (facts.f_favail > 0) return facts.f_favail;
+  const int file = ::open(folder.c_str(), O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
+  if (file < 0) return errno == ENOSPC ? 0 : UINT64_MAX;
+  ::close(file);
+  return UINT64_MAX;
 }
 
 bool FullDiskGuard::AwaitSpace() {

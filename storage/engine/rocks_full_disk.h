@@ -40,6 +40,7 @@ class FullDiskGuard final : public rocksdb::EventListener {
 
   // A very large number if it is unknown.
   uint64_t FreeBytes() const;
+  uint64_t FreeInodes() const;
   // Pauses before another attempt to write. False: give up.
   bool AwaitSpace();
   // Whether a compaction has run out of space since the last call.

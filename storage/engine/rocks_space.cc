@@ -84,7 +84,8 @@ EngineSpace::Use RocksSpace::MeasureOnce() const {
   }
   return {.file_bytes = tables + blobs,
           .spare_bytes = static_cast<int64_t>(available) - static_cast<int64_t>(needed),
-          .free_bytes = available};
+          .free_bytes = available,
+          .free_inodes = guard_.FreeInodes()};
 }
 
 bool RocksSpace::FlushFits() const {
