@@ -96,7 +96,7 @@ Permission MayChange(const VotersView& view, const Choice& choice, const VotersM
   const bool all_able =
       std::ranges::all_of(view.members, [](const MemberView& member) { return !member.votes || member.able; });
   const bool keeps_leader = std::ranges::binary_search(choice.voters, view.leader);
-  Permission permission{.raises_tolerance = after > before};
+  Permission permission{.raises_tolerance = after > before || (after == before && choice.why == Why::kLinks)};
   const bool checked = !PLANTED(mutants.ignore_majorities);
   if (checked && before < 0) {
     permission.blocked_by = Block::kNoQuorum;

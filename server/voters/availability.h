@@ -47,7 +47,7 @@ std::string_view Text(Block block);
 
 struct Permission {
   Block blocked_by = Block::kNone;
-  bool raises_tolerance = false;  // such a change is exempt from rate limits
+  bool raises_tolerance = false;  // or avoids a broken link; such a change is exempt from rate limits
 
   bool granted() const { return blocked_by == Block::kNone; }
 };

@@ -45,12 +45,18 @@ class Candidates {
  private:
   bool MeetsMajorityRule(MemberSet set, int size) const;
   Rank RankOf(MemberSet set, int size) const;
+  void NoteLinks(const VotersView& view);
+  bool IsFragile(MemberSet set) const;
+  uint32_t Fragility(MemberSet set) const;
 
   const VotersMutants& mutants_;
   // By id, descending: of two sets of the same size, the larger number has the lower ids.
   std::vector<const MemberView*> members_;
   std::vector<uint32_t> steps_;  // the exponents of the times to make a write durable
   std::vector<MemberSet> zones_;
+  std::vector<MemberSet> unlinked_;  // for each member; empty: no link is broken
+  std::map<int, std::vector<MemberSet>>
+      sound_;  // by size: the sets that are not fragile, without lost or drained members
   MemberSet votes_ = 0;
   MemberSet able_voters_ = 0;
   MemberSet lost_ = 0;
@@ -89,6 +95,44 @@ Candidates::Candidates(const VotersView& view, const VotersMutants& mutants) : m
     steps_.push_back(step == 0 ? kUnknownStep : static_cast<uint32_t>(std::bit_width(step)));
   }
   for (const auto& [name, zone] : zones) zones_.push_back(zone);
+  if (!PLANTED(mutants.ignore_broken_links)) NoteLinks(view);
+}
+
+void Candidates::NoteLinks(const VotersView& view) {
+  for (const auto& [one_id, other_id] : view.broken_links) {
+    const MemberSet one = Find(one_id), other = Find(other_id);
+    if (one == 0 || other == 0) continue;
+    unlinked_.resize(members_.size());
+    unlinked_[std::countr_zero(one)] |= other;
+    unlinked_[std::countr_zero(other)] |= one;
+  }
+  if (unlinked_.empty()) return;
+  for (MemberSet set = 1; set < MemberSet{1} << members_.size(); ++set) {
+    const bool may_vote = Count(set) % 2 == 1 && static_cast<size_t>(Count(set)) <= view.voters_max;
+    if (may_vote && (set & (lost_ | drained_)) == 0 && !IsFragile(set)) sound_[Count(set)].push_back(set);
+  }
+}
+
+bool Candidates::IsFragile(MemberSet set) const {
+  const int majority = Count(set) / 2 + 1;
+  if (unlinked_.empty() || majority >= Count(set)) return false;  // without any failure tolerance, links change nothing
+  for (MemberSet failing = set; failing != 0; failing &= failing - 1) {
+    const MemberSet rest = set & ~(failing & -failing);
+    bool can_elect = false;
+    for (MemberSet leaders = rest; leaders != 0 && !can_elect; leaders &= leaders - 1)
+      can_elect = Count(rest & ~unlinked_[std::countr_zero(leaders)]) >= majority;
+    if (!can_elect) return true;
+  }
+  return false;
+}
+
+uint32_t Candidates::Fragility(MemberSet set) const {
+  if (!IsFragile(set)) return 0;
+  int replaced = Count(set);
+  if (const auto sound = sound_.find(Count(set)); sound != sound_.end()) {
+    for (const MemberSet other : sound->second) replaced = std::min(replaced, Count(set & ~other));
+  }
+  return replaced;
 }
 
 MemberSet Candidates::Find(raft::NodeId id) const {
@@ -125,6 +169,7 @@ Rank Candidates::RankOf(MemberSet set, int size) const {
   const auto row = [&rank](Row name) -> uint32_t& { return rank[static_cast<size_t>(name)]; };
   row(Row::kLost) = Count(set & lost_);
   row(Row::kDrained) = Count(set & drained_);
+  row(Row::kLinks) = Fragility(set);
   row(Row::kZone) = std::max(0, largest_zone - minority);
   row(Row::kSlow) = Count(set & slow_);
   row(Row::kPressure) = Count(set & pressed_);
@@ -175,6 +220,7 @@ Why Candidates::Compare(const Best& best) const {
   const auto better = [&](Row row) { return best.rank[static_cast<size_t>(row)] < today[static_cast<size_t>(row)]; };
   if (better(Row::kLost)) return Why::kLost;
   if (better(Row::kDrained)) return Why::kDrained;
+  if (better(Row::kLinks)) return Why::kLinks;
   if (better(Row::kZone)) return Why::kZone;
   return better(Row::kSlow) ? Why::kSlow : Why::kPressure;
 }
@@ -226,6 +272,8 @@ std::string_view Name(Why why) {
       return "lost";
     case Why::kDrained:
       return "drained";
+    case Why::kLinks:
+      return "links";
     case Why::kZone:
       return "zone";
     case Why::kSlow:
@@ -253,6 +301,7 @@ std::string Describe(const VotersView& view, const Choice& choice,
     return Join(leaving) + (leaving.size() == 1 ? " no longer votes: " : " no longer vote: ") + enough + " enough";
   }
   const std::string text = Join(joining) + (joining.size() == 1 ? " replaces " : " replace ") + Join(leaving);
+  if (choice.why == Why::kLinks) return text + " to avoid a broken link";
   return choice.why == Why::kZone ? text + " to spread the voters over the zones" : text;
 }
 
@@ -285,6 +334,8 @@ std::string_view Text(WhyNot why) {
       return "it is lost";
     case WhyNot::kDrained:
       return "it is drained";
+    case WhyNot::kLinks:
+      return "a link between the voters would be broken";
     case WhyNot::kZone:
       return "too many voters would be in one zone";
     case WhyNot::kSlow:

@@ -14,6 +14,9 @@
 // the right size meets the rule, the set grows in steps: the size is reduced by two until one does, but not below
 // today's number. If still none does, too few voters are able, and today's voters stay.
 //
+// Broken links: a set is fragile if the failure of one voter can leave no other that has links to a majority. The majority rule
+// may allow no sound set at once, so a fragile set is the better, the fewer of its members must be replaced to get a sound one.
+//
 // Choose returns the set that is smallest in the order of the enum Row. For an unchanged view, at most three changes
 // lead to a stable set, or four in clusters of more than 7 members (tests/voters).
 #pragma once
@@ -37,6 +40,7 @@ inline constexpr size_t kCandidatesMax = 15;
 enum class Row : uint8_t {
   kLost,       // lost members
   kDrained,    // drained members, and those whose data differs
+  kLinks,      // the set is fragile
   kZone,       // voters in one zone beyond a minority: any zone may fail if the distribution over zones allows it
   kSlow,       // slow members
   kPressure,   // strained members, and busy ones that do not vote today: a short peak moves no vote
@@ -48,7 +52,7 @@ enum class Row : uint8_t {
 };
 
 // Why a choice differs from today's voters.
-enum class Why : uint8_t { kUnchanged, kMoreVoters, kFewerVoters, kLost, kDrained, kZone, kSlow, kPressure };
+enum class Why : uint8_t { kUnchanged, kMoreVoters, kFewerVoters, kLost, kDrained, kLinks, kZone, kSlow, kPressure };
 
 struct Choice {
   std::vector<raft::NodeId> voters;  // ascending
@@ -71,6 +75,7 @@ enum class WhyNot : uint8_t {
   // The first row in which the best set with this member is worse than the chosen one.
   kLost,
   kDrained,
+  kLinks,
   kZone,
   kSlow,
   kPressure,

@@ -7,12 +7,16 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "raft/types.h"
 
 namespace regent::server {
+
+using MemberLink = std::pair<raft::NodeId, raft::NodeId>;  // the lower ID first
 
 struct MemberView {
   raft::NodeId id;
@@ -63,6 +67,7 @@ struct VotersView {
   size_t voters_max = 3;            // how many voters the operator wants
   bool has_witness = false;         // and healing is on
   Pact pact = Pact::kNone;
+  std::set<MemberLink> broken_links = {};  // between members that run (server/members/progress_rules.h)
 };
 
 }  // namespace regent::server

@@ -33,6 +33,7 @@ constexpr Canary kCanaries[] = {
     {"ignore-able-voters", {.ignore_able_voters = true}},
     {"shrink-after-failure", {.shrink_after_failure = true}},
     {"ignore-majorities", {.ignore_majorities = true}},
+    {"ignore-broken-links", {.ignore_broken_links = true}},
     {"move-at-peak", {.move_at_peak = true}},
 };
 

@@ -12,7 +12,7 @@ namespace {
 using Members = std::vector<const MemberView*>;  // ascending by id
 
 struct Score {
-  std::array<int64_t, 9> rows{};
+  std::array<int64_t, 10> rows{};
   std::vector<uint64_t> ids;  // the last row
   auto operator<=>(const Score&) const = default;
 };
@@ -43,31 +43,59 @@ int64_t VotersBeyondMinority(const Members& set) {
   return beyond;
 }
 
-Score Rate(const VotersView& view, const Members& set) {
-  Score score;
-  bool leader_stays = false;
-  for (const MemberView* member : set) {
-    score.rows[0] += member->lost;
-    score.rows[1] += member->drained;
-    score.rows[3] += member->slow;
-    score.rows[4] += member->votes ? member->strained : member->strained || member->busy;
-    score.rows[5] += !member->votes;
-    leader_stays = leader_stays || member->id == view.leader;
-    score.rows[7] += StepCost(*member);
-    score.rows[8] += member->shortage;
-    score.ids.push_back(member->id.value);
-  }
-  score.rows[2] = VotersBeyondMinority(set);
-  score.rows[6] = !leader_stays;
-  return score;
-}
-
 Members Eligible(const VotersView& view) {
   Members eligible;
   for (const MemberView& member : view.members) {
     if (member.votes || (member.ready && member.started)) eligible.push_back(&member);
   }
   return eligible;
+}
+
+bool SurvivesAnyFailure(const VotersView& view, const Members& set) {
+  return std::ranges::all_of(set, [&](const MemberView* failed) {
+    return std::ranges::any_of(set, [&](const MemberView* leader) {
+      const int followers = CountIf(set, [&](const MemberView* member) {
+        return member != failed && !view.broken_links.contains(std::minmax(leader->id, member->id));
+      });
+      return leader != failed && 2 * followers > static_cast<int>(set.size());
+    });
+  });
+}
+
+int StepsToSoundSet(const VotersView& view, const Members& set) {
+  if (set.size() < 3 || view.broken_links.empty() || SurvivesAnyFailure(view, set)) return 0;
+  Members usable = Eligible(view);
+  std::erase_if(usable, [](const MemberView* member) { return member->lost || member->drained; });
+  int steps = static_cast<int>(set.size());
+  for (uint32_t number = 1; number < 1u << usable.size(); ++number) {
+    Members other;
+    for (size_t i = 0; i < usable.size(); ++i) {
+      if (number & 1u << i) other.push_back(usable[i]);
+    }
+    if (other.size() != set.size() || !SurvivesAnyFailure(view, other)) continue;
+    steps = std::min(steps, CountIf(other, [&](const MemberView* one) { return std::ranges::count(set, one) == 0; }));
+  }
+  return steps;
+}
+
+Score Rate(const VotersView& view, const Members& set) {
+  Score score;
+  bool leader_stays = false;
+  for (const MemberView* member : set) {
+    score.rows[0] += member->lost;
+    score.rows[1] += member->drained;
+    score.rows[4] += member->slow;
+    score.rows[5] += member->votes ? member->strained : member->strained || member->busy;
+    score.rows[6] += !member->votes;
+    leader_stays = leader_stays || member->id == view.leader;
+    score.rows[8] += StepCost(*member);
+    score.rows[9] += member->shortage;
+    score.ids.push_back(member->id.value);
+  }
+  score.rows[2] = StepsToSoundSet(view, set);
+  score.rows[3] = VotersBeyondMinority(set);
+  score.rows[7] = !leader_stays;
+  return score;
 }
 
 std::optional<Score> BestOfSize(const VotersView& view, int size, std::optional<raft::NodeId> with) {

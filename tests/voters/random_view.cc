@@ -1,5 +1,7 @@
 #include "tests/voters/random_view.h"
 
+#include <algorithm>
+
 #include "tests/model/random.h"
 
 namespace regent::server {
@@ -46,6 +48,10 @@ VotersView MakeRandomView(uint64_t seed, size_t members_min, size_t members_max)
   }
   const MemberView& leader = random.Pick(view.members);
   if (leader.able && (leader.votes || random.OneIn(10))) view.leader = leader.id;
+  for (uint64_t links = members <= 9 && random.OneIn(3) ? 1 + random.Below(members) : 0; links > 0; --links) {
+    const raft::NodeId one = random.Pick(view.members).id, other = random.Pick(view.members).id;
+    if (one != other) view.broken_links.insert(std::minmax(one, other));
+  }
   return view;
 }
 
@@ -65,6 +71,8 @@ std::string Print(const VotersView& view) {
     if (member.id == view.leader) text += " leader";
     text += " zone=" + member.zone + " step=" + std::to_string(member.step.count()) + "\n";
   }
+  for (const auto& [one, other] : view.broken_links)
+    text += "  no link between " + std::to_string(one.value) + " and " + std::to_string(other.value) + "\n";
   return text;
 }
 
