@@ -1,8 +1,11 @@
 #include "server/control/await_status.h"
 
+#include <algorithm>
 #include <chrono>
 #include <memory>
 #include <utility>
+
+#include "server/control/describe.h"
 
 namespace regent::server {
 namespace {
@@ -32,6 +35,12 @@ void Read(std::shared_ptr<Wait> wait) {
 void AwaitStatus(ClusterControl& control, Loop& loop, Duration timeout, std::function<bool(const ClusterStatus&)> holds,
                  absl::AnyInvocable<void(const ClusterStatus& last, bool holds)> done) {
   Read(std::make_shared<Wait>(Wait{control, loop, loop.Now() + timeout, std::move(holds), std::move(done)}));
+}
+
+bool HaveReportedWithin(const ClusterStatus& status, Duration time, uint64_t except) {
+  return std::ranges::all_of(Voters(status), [&](const MemberStatus* voter) {
+    return voter->id == except || voter->id == status.member_id || !Responds(*voter) || voter->silence <= time;
+  });
 }
 
 }  // namespace regent::server

@@ -15,4 +15,8 @@ namespace regent::server {
 void AwaitStatus(ClusterControl& control, Loop& loop, Duration timeout, std::function<bool(const ClusterStatus&)> holds,
                  absl::AnyInvocable<void(const ClusterStatus& last, bool holds)> done);
 
+// A machine without power counts as working for a few seconds, so a command that follows the failure at once must not rely on
+// older reports. Returns whether each voter but `except` has reported within `time`, or is known not to respond.
+bool HaveReportedWithin(const ClusterStatus& status, Duration time, uint64_t except = 0);
+
 }  // namespace regent::server

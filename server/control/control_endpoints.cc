@@ -22,6 +22,7 @@ namespace {
 
 constexpr std::chrono::seconds kTimeoutDefault{60};
 constexpr std::chrono::seconds kListenAfterStart{3};
+constexpr std::chrono::seconds kTimeForReports{2};        // each member reports at least once a second
 constexpr std::chrono::seconds kListenBeforeRecovery{5};  // after a start, other members need a moment to report
 
 HttpResponse Refuse(std::string why) { return Answer({kExitNoAnswer, std::move(why)}); }
@@ -48,13 +49,6 @@ absl::StatusOr<const MemberStatus*> MemberOf(const HttpRequest& request, const C
   return absl::NotFoundError("this node is not a member of the cluster yet");
 }
 
-// A crash is noticed after a few seconds. A command that follows one at once must not rely on older reports.
-bool HaveReportedWithin(const ClusterStatus& status, Duration time) {
-  const std::vector<const MemberStatus*> voters = Voters(status);
-  return std::all_of(voters.begin(), voters.end(),
-                     [time](const MemberStatus* voter) { return !Responds(*voter) || voter->silence <= time; });
-}
-
 // What the states of ?wait still need, `waited` after the request began; empty if they are reached, nullopt if one is
 // unknown.
 std::optional<std::string> Missing(std::string_view states, const ClusterStatus& status, const MemberStatus& member,
@@ -75,7 +69,11 @@ std::optional<std::string> Missing(std::string_view states, const ClusterStatus&
       if (!status.quorum) missing.push_back(name + " may not be in sync: it finds no quorum");
       if (status.quorum && !IsAble(member)) missing.push_back(name + " is not in sync: " + StateText(member));
     } else if (state == "stoppable") {
-      if (!member.stoppable) missing.push_back("the cluster would have no quorum without " + name);
+      if (!member.stoppable) {
+        missing.push_back("the cluster would have no quorum without " + name);
+      } else if (member.role == MemberRole::kVoter && !HaveReportedWithin(status, waited, member.id)) {
+        missing.push_back("not all other voters have responded yet");
+      }
     } else if (state == "settled") {
       const bool is_ready = member.role == MemberRole::kVoter ? IsAble(member) : member.state == MemberState::kReady;
       if (!status.quorum || !is_ready)
@@ -176,6 +174,7 @@ void ControlEndpoints::Await(const HttpRequest& request, HttpDone done) {
   absl::StatusOr<std::chrono::nanoseconds> timeout = kTimeoutDefault;
   if (request.HasQuery("timeout")) timeout = ParseDuration(request.Query("timeout"));
   if (!timeout.ok()) return done(Refuse(std::string(timeout.status().message())));
+  if (states.find("stoppable") != std::string::npos) *timeout = std::max<Duration>(*timeout, kTimeForReports);
   const auto waited = [this, begun = loop_.Now()] { return loop_.Now() - begun; };
   const auto reached = [request, states, waited](const ClusterStatus& status) {
     const absl::StatusOr<const MemberStatus*> member = MemberOf(request, status);

@@ -27,6 +27,10 @@ constexpr std::chrono::milliseconds kRetryInterval{200};
 
 CommandAnswer Failed(std::string text) { return {kExitNot, std::move(text)}; }
 
+CommandAnswer NoQuorum(const ClusterStatus& status) {
+  return Failed("the cluster has no quorum, so it cannot be changed: " + AdviceText(status));
+}
+
 bool HasMoved(const ClusterStatus& status, uint64_t id) {
   const MemberStatus* const member = FindId(status, id);
   return member == nullptr || (member->role != MemberRole::kVoter && status.leader != id);
@@ -95,7 +99,7 @@ void AwaitQuorum(ClusterControl& control, Loop& loop, OperatorCommands::Done don
   AwaitStatus(control, loop, kStartPatience, has_quorum,
               [done = std::move(done), then = std::move(then)](const ClusterStatus& status, bool holds) mutable {
                 if (holds) return then(status, std::move(done));
-                done(Failed("the cluster has no quorum, so it cannot be changed: " + AdviceText(status)));
+                done(NoQuorum(status));
               });
 }
 
@@ -112,6 +116,30 @@ void OperatorCommands::Find(std::string node, Done done,
                              (*member)->drained},
                       std::move(answer));
               });
+}
+
+void OperatorCommands::FindLeaving(std::string node, Duration timeout, Done done,
+                                   absl::AnyInvocable<void(const ClusterStatus&, Target, Done)> found) {
+  auto await = [this, timeout, begun = loop_.Now(), found = std::move(found)](const ClusterStatus& first, Target target,
+                                                                              Done answer) mutable {
+    if (FindId(first, target.id)->role != MemberRole::kVoter) return found(first, std::move(target), std::move(answer));
+    const auto is_recent = [this, begun, id = target.id](const ClusterStatus& status) {
+      return status.quorum && HaveReportedWithin(status, loop_.Now() - begun, id);
+    };
+    const auto is_over = [this, begun, is_recent](const ClusterStatus& status) {
+      return is_recent(status) || (!status.quorum && loop_.Now() - begun >= kStartPatience);
+    };
+    AwaitStatus(control_, loop_, std::max<Duration>(timeout, kStartPatience), is_over,
+                [is_recent, target = std::move(target), answer = std::move(answer), found = std::move(found)](
+                    const ClusterStatus& status, bool) mutable {
+                  if (!status.quorum) return answer(NoQuorum(status));
+                  if (FindId(status, target.id) == nullptr) return answer(Failed(target.name + " was just removed"));
+                  if (is_recent(status)) return found(status, std::move(target), std::move(answer));
+                  answer(Failed("another voter has not responded in time, so the cluster may need " + target.name +
+                                ". Check regent status, and try again."));
+                });
+  };
+  Find(std::move(node), std::move(done), std::move(await));
 }
 
 // Retries until the deadline while the cluster's command format is too old, or the leader changes.
@@ -170,7 +198,7 @@ OperatorCommands::Done OperatorCommands::CancelOnFailure(const Target& target, D
 }
 
 void OperatorCommands::Drain(std::string node, Duration timeout, Done done) {
-  Find(std::move(node), std::move(done), [this, timeout](const ClusterStatus& status, Target target, Done answer) {
+  auto drain = [this, timeout](const ClusterStatus& status, Target target, Done answer) {
     if (IsStuck(status, target.id) && !FindId(status, target.id)->stoppable) {
       return answer(DescribeDrained(status, target.id, target.name));
     }
@@ -182,7 +210,8 @@ void OperatorCommands::Drain(std::string node, Duration timeout, Done done) {
             finish(DescribeDrained(drained, target.id, target.name));
           });
     });
-  });
+  };
+  FindLeaving(std::move(node), timeout, std::move(done), drain);
 }
 
 void OperatorCommands::Undrain(std::string node, Done done) {
@@ -239,29 +268,30 @@ void OperatorCommands::Remove(std::string node, Duration timeout, Confirmed conf
 }
 
 void OperatorCommands::RemoveListed(std::string node, Duration timeout, Confirmed confirmed, Done done) {
-  Find(std::move(node), std::move(done),
-       [this, timeout, confirmed](const ClusterStatus& status, Target target, Done answer) {
-         if (FindId(status, target.id)->role == MemberRole::kSpare) return RemoveNow(status, target, std::move(answer));
-         if (status.members.size() == 1) return answer(Failed(WhyNotRemovable(status, target.id)));
-         const auto objection = [confirmed, id = target.id, argument = target.argument](const ClusterStatus& seen) {
-           const std::string loss = confirmed == Confirmed::kNo ? LossByRemoval(seen, id) : "";
-           return loss.empty() ? "" : loss + "\nTo remove it anyway: regent remove " + argument + " --yes";
-         };
-         if (const std::string text = objection(status); !text.empty()) return answer(Failed(text));
-         // With healing off, a drain moves nothing. It would also fail if the node is dead since before the others were
-         // upgraded, because the node then holds the command format back.
-         if (!status.healing) return RemoveNow(status, target, std::move(answer));
-         const std::string setting = storage::MemberSetting(storage::kDrainedSettings, target.id);
-         Change(setting, "on", std::move(answer),
-                [this, timeout, status, objection, target = std::move(target)](Done finish) mutable {
-                  AwaitDrained(target.id, timeout,
-                               [this, target, status, objection, finish = CancelOnFailure(target, std::move(finish))](
-                                   const ClusterStatus& drained, bool) mutable {
-                                 const std::string text = objection(WithoutLeaving(status, drained, target.id));
-                                 text.empty() ? RemoveNow(drained, target, std::move(finish)) : finish(Failed(text));
-                               });
-                });
-       });
+  FindLeaving(
+      std::move(node), timeout, std::move(done),
+      [this, timeout, confirmed](const ClusterStatus& status, Target target, Done answer) {
+        if (FindId(status, target.id)->role == MemberRole::kSpare) return RemoveNow(status, target, std::move(answer));
+        if (status.members.size() == 1) return answer(Failed(WhyNotRemovable(status, target.id)));
+        const auto objection = [confirmed, id = target.id, argument = target.argument](const ClusterStatus& seen) {
+          const std::string loss = confirmed == Confirmed::kNo ? LossByRemoval(seen, id) : "";
+          return loss.empty() ? "" : loss + "\nTo remove it anyway: regent remove " + argument + " --yes";
+        };
+        if (const std::string text = objection(status); !text.empty()) return answer(Failed(text));
+        // With healing off, a drain moves nothing. It would also fail if the node is dead since before the others were
+        // upgraded, because the node then holds the command format back.
+        if (!status.healing) return RemoveNow(status, target, std::move(answer));
+        const std::string setting = storage::MemberSetting(storage::kDrainedSettings, target.id);
+        Change(setting, "on", std::move(answer),
+               [this, timeout, status, objection, target = std::move(target)](Done finish) mutable {
+                 AwaitDrained(target.id, timeout,
+                              [this, target, status, objection, finish = CancelOnFailure(target, std::move(finish))](
+                                  const ClusterStatus& drained, bool) mutable {
+                                const std::string text = objection(WithoutLeaving(status, drained, target.id));
+                                text.empty() ? RemoveNow(drained, target, std::move(finish)) : finish(Failed(text));
+                              });
+               });
+      });
 }
 
 void OperatorCommands::RemoveNow(const ClusterStatus& status, const Target& target, Done done) {

@@ -66,6 +66,9 @@ class OperatorCommands {
   void RemoveListed(std::string node, Duration timeout, Confirmed confirmed, Done done);
   struct Target;
   void Find(std::string node, Done done, absl::AnyInvocable<void(const ClusterStatus&, Target, Done)> found);
+  // As Find. For a voter, the status counts only other voters that have reported since this call.
+  void FindLeaving(std::string node, Duration timeout, Done done,
+                   absl::AnyInvocable<void(const ClusterStatus&, Target, Done)> found);
   void ChangeSetting(api::SettingRequest setting, MonotonicTime deadline, absl::AnyInvocable<void(absl::Status)> done);
   void Change(std::string name, std::string value, Done done, absl::AnyInvocable<void(Done)> changed);
   void AwaitDrained(uint64_t id, Duration timeout, absl::AnyInvocable<void(const ClusterStatus&, bool moved)> done);

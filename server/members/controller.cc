@@ -55,20 +55,23 @@ void Controller::Tick() {
   Watch(seen);
   WatchTolerance(seen);
   const Plan plan = seen.leads && (seen.healing || is_pair) ? MakePlan(seen) : Plan();
-  if (AwaitsSuccessor(seen, is_pair ? plan : Plan()) || !seen.leads) return;
+  if (AwaitsReports(seen, plan) || !seen.leads) return;
   if (!plan.voters.empty() && plan.blocked_by.empty()) return Propose(plan);
   if (seen.healing && seen.settled && !RemoveReplaced(seen)) RemoveUnstarted(seen);
 }
 
-// Once the change is in its log, this member cannot go on without the other, which may just have lost its power.
-bool Controller::AwaitsSuccessor(const Observation& seen, const Plan& plan) {
-  if (plan.voters.size() != 1 || plan.voters[0] == seen.view.leader) {
-    hands_over_since_.reset();
-    return false;
-  }
-  if (!hands_over_since_.has_value()) hands_over_since_ = loop_.Now();
-  return std::ranges::find(seen.view.members, plan.voters[0], &MemberView::id)->silence >=
-         loop_.Now() - *hands_over_since_;
+// Once the change is in its log, this member cannot go on without the new voters, which may just have lost their power.
+bool Controller::AwaitsReports(const Observation& seen, const Plan& plan) {
+  const MonotonicTime now = loop_.Now();
+  const MonotonicTime since = std::exchange(awaits_reports_since_, std::nullopt).value_or(now);
+  if (!plan.needs_reports) return false;
+  const auto has_reported = [&](raft::NodeId id) {
+    return id == seen.view.leader || std::ranges::find(seen.view.members, id, &MemberView::id)->silence < now - since;
+  };
+  if (2 * std::ranges::count_if(plan.voters, has_reported) > std::ssize(plan.voters)) return false;
+  awaits_reports_since_ = since;
+  next_ = now;
+  return true;
 }
 
 void Controller::Propose(const Plan& plan) {
@@ -84,11 +87,17 @@ Controller::Plan Controller::MakePlan(const Observation& seen) const {
   const auto name = [&seen](raft::NodeId id) { return NameOf(*seen.members, id.value); };
   if (const std::optional<PairChoice> pair = ChoosePair(seen.view)) {
     if (pair->why == PairChoice::Why::kUnchanged) return {};
-    return {pair->voters, Describe(seen.view, *pair, name), FindBusyLeader(seen), pair->why == PairChoice::Why::kPact};
+    return {.voters = pair->voters,
+            .why = Describe(seen.view, *pair, name),
+            .blocked_by = FindBusyLeader(seen),
+            .with_pact = pair->why == PairChoice::Why::kPact,
+            .needs_reports = pair->voters.size() == 1};
   }
   const Choice choice = Choose(seen.view, options_.mutants.voters);
   if (choice.why == Why::kUnchanged) return {};
-  return {.voters = choice.voters, .why = Describe(seen.view, choice, name), .blocked_by = FindBlock(seen, choice)};
+  Plan plan{.voters = choice.voters, .why = Describe(seen.view, choice, name), .blocked_by = FindBlock(seen, choice)};
+  plan.needs_reports = plan.blocked_by.empty() && (choice.why == Why::kDrained || choice.why == Why::kFewerVoters);
+  return plan;
 }
 
 std::string Controller::FindBlock(const Observation& seen, const Choice& choice) const {

@@ -14,7 +14,9 @@
 //      * no client has changed the members in the last 10 E (a node that joins with a token is no such change), and
 //      * there were fewer than 5 changes of voters in the last 10 minutes. Changes that follow from an operator's request
 //        do not wait for that: a drain, another number of voters, more or fewer members.
-// No voter can be replaced often under the first part of rule 5, because a voter is lost only after 7 E.
+//   6. For a drain or fewer voters, a majority of the new voters has reported since the other rules hold.
+// No voter can be replaced often under the first part of rule 5, because a voter is lost only after 7 E, and a link counts as
+// broken only after about as long.
 //
 // With a witness and fewer than three voters, server/voters/pair.h chooses instead. Its changes wait only for rule 1, and are decided at
 // every heartbeat. The leader gives its own vote away only after a new report of the other member.
@@ -69,6 +71,7 @@ class Controller {
     std::string why;
     std::string blocked_by;  // empty: the change comes next
     bool with_pact = false;
+    bool needs_reports = false;  // rule 6
   };
 
   Controller(Loop& loop, const NodeOptions& options, std::function<Observation()> observe, Actions actions);
@@ -82,7 +85,7 @@ class Controller {
   void WatchTolerance(const Observation& seen);
   Plan MakePlan(const Observation& seen) const;
   std::string FindBlock(const Observation& seen, const Choice& choice) const;
-  bool AwaitsSuccessor(const Observation& seen, const Plan& plan);
+  bool AwaitsReports(const Observation& seen, const Plan& plan);
   void Propose(const Plan& plan);
   bool ClientChanged(const Observation& seen, const std::map<uint64_t, bool>& members) const;
   bool RemoveReplaced(const Observation& seen);
@@ -96,7 +99,7 @@ class Controller {
   AwakeClock clock_;
   Duration asleep_{0};  // in total
   std::optional<MonotonicTime> woke_at_;
-  std::optional<MonotonicTime> hands_over_since_;  // the other of two members is to vote alone
+  std::optional<MonotonicTime> awaits_reports_since_;
 
   std::optional<api::VotersRequest> newest_change_;
   std::vector<MonotonicTime> changed_at_;        // the last changes of voters, oldest first

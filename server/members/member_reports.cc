@@ -42,7 +42,8 @@ MemberReports::MemberReports(Loop& loop, Transport& transport, const NodeOptions
       own_(std::move(own)),
       self_{options.member_id},
       clock_(options.heartbeat_interval, options.election_timeout),
-      leader_since_(loop.Now()) {}
+      leader_since_(loop.Now()),
+      ticked_at_(loop.Now()) {}
 
 MonotonicTime MemberReports::Now() {
   const MonotonicTime now = loop_.Now();
@@ -51,6 +52,7 @@ MonotonicTime MemberReports::Now() {
 
 void MemberReports::Tick(const raft::Configuration& configuration) {
   const MonotonicTime now = Now();
+  ticked_at_ = loop_.Now();
   const Own own = DescribeSelf();
   AdoptMembers(configuration, now);
   NoteCommitted(own, now);
@@ -167,10 +169,20 @@ void MemberReports::OnReport(raft::NodeId from, const MemberReport& report) {
     peer->second.judgement.able = false;  // another member may ask for permission to stop before the next tick
   }
   peer->second.heard = now;
+  peer->second.answered_at = loop_.Now();
   peer->second.problem.clear();
   peer->second.in_sync = InSync(report);
   peer->second.committed = newest_committed_;
   newest_committed_ = std::max(newest_committed_, report.applied);
+}
+
+void MemberReports::OnMessage(raft::NodeId from) {
+  if (const auto peer = peers_.find(from); peer != peers_.end()) peer->second.answered_at = loop_.Now();
+}
+
+bool MemberReports::HasAnswered(raft::NodeId id, MonotonicTime since) const {
+  const auto peer = peers_.find(id);
+  return id == self_ || (peer != peers_.end() && peer->second.answered_at > since);
 }
 
 // The next request to stop may arrive before the next tick.
@@ -273,7 +285,8 @@ void MemberReports::Update(Peer& peer, const Own& own, MonotonicTime now) const 
   const bool stopping = report.stopping || (peer.may_stop_until.has_value() && now < *peer.may_stop_until);
   const Ailment ailment = silent ? Ailment::kNone : ProgressIn(report).ailment;
   const bool keeps_up = peer.in_sync && ailment != Ailment::kStalled && ailment != Ailment::kCutOff;
-  const bool able = !silent && follows && keeps_up && report.has_space && !stopping;
+  const bool works = !silent && follows && keeps_up && !stopping;
+  const bool able = works && report.has_space;
   const Duration step = ailment == Ailment::kSlow ? std::max<Duration>(report.step, StepTimes::kSlowStep) : report.step;
   peer.health.Observe(now, able, std::chrono::ceil<std::chrono::microseconds>(silent ? Duration::zero() : step));
 
@@ -303,7 +316,9 @@ void MemberReports::Update(Peer& peer, const Own& own, MonotonicTime now) const 
                     .waits_for = silent && now < peer.problem_until ? peer.problem : "",
                     .unable_for = peer.health.unable_for(now),
                     .ailment = ailment,
-                    .keeps_breaking = peer.keeps_breaking && now - peer.reached < options_.election_timeout};
+                    .keeps_breaking = peer.keeps_breaking && now - peer.reached < options_.election_timeout,
+                    .lacks_only_space = works && !able,
+                    .leader = report.leader};
 }
 
 }  // namespace regent::server

@@ -65,6 +65,8 @@ class MemberReports {
     Duration unable_for{0};
     Ailment ailment = Ailment::kNone;  // unless it is silent
     bool keeps_breaking = false;       // this member's connection to it, which has just been there
+    bool lacks_only_space = false;     // to be able
+    raft::NodeId leader;               // that it follows, as reported
 
     std::optional<ReportProgress> progress() const { return details.has_value() ? details->progress : std::nullopt; }
     std::optional<ReportWitness> witness() const { return details.has_value() ? details->witness : std::nullopt; }
@@ -75,6 +77,7 @@ class MemberReports {
   // `configuration`: the newest one. Call it at every heartbeat interval.
   void Tick(const raft::Configuration& configuration);
   void OnReport(raft::NodeId from, const MemberReport& report);
+  void OnMessage(raft::NodeId from);  // of Raft
   // A process that is not in Raft has asked for the repair of this member.
   void OnWaiting(raft::NodeId id, const std::string& problem);
   // The member got permission to stop. It is not able until it has restarted, or for 15 E.
@@ -84,6 +87,10 @@ class MemberReports {
 
   // As of the last tick. For a member that is not in the configuration, returns an unreachable one.
   Judgement Judge(raft::NodeId id) const;
+  Duration SinceTick() const { return loop_.Now() - ticked_at_; }
+  // Whether a report or a message of the member has arrived after this time of the loop. Always true of this member. A machine
+  // without power stays able for 3 E, so a decision that depends on it must ask this, too.
+  bool HasAnswered(raft::NodeId id, MonotonicTime since) const;
   // All members except those that are silent and lost. So a member that restarts is one of them for 7 E.
   std::vector<raft::NodeId> Running() const;
   std::map<raft::NodeId, Hearing> Hearings() const;  // for FindBrokenLinks
@@ -116,6 +123,7 @@ class MemberReports {
     MonotonicTime breaks_until = {};                    // so long, its connection counts as one that keeps breaking
     MonotonicTime pad_at = {};                          // the next report to it that is large, on the loop's clock
     bool keeps_breaking = false, is_unreached = false;  // at the last tick
+    MonotonicTime answered_at = MonotonicTime::min();   // on the loop's clock
   };
   struct Committed {
     MonotonicTime at;
@@ -147,7 +155,7 @@ class MemberReports {
   raft::NodeId leader_;
   MonotonicTime leader_since_;
   bool settled_ = false;
-  MonotonicTime send_at_;  // on the loop's clock
+  MonotonicTime send_at_, ticked_at_;  // on the loop's clock
 };
 
 }  // namespace regent::server

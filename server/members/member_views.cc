@@ -87,6 +87,7 @@ VotersView MemberViews::Voters(const ClusterView& cluster) const {
          .partners = shares_witness ? witness.partners : std::vector<raft::NodeId>()});
     parts_.loads.Describe(cluster.settings, view.members.back());
   }
+  view.broken_links = parts_.progress.broken_links();
   view.pact = JudgePact(driver, cluster, view, has_bid);
   return view;
 }
@@ -125,14 +126,18 @@ int MemberViews::ToleranceOf(VotersView view) const {
 int MemberViews::ShownTolerance(VotersView view) const {
   if (EitherMayFail(view)) return 1;
   const int tolerance = ToleranceOf(view);
-  if (tolerance <= 0 || PLANTED(parts_.replica.options.mutants.counts_overloaded)) return tolerance;
+  if (tolerance < 0) {
+    for (MemberView& member : view.members) member.able |= parts_.reports.Judge(member.id).lacks_only_space;
+    return std::min(0, ToleranceOf(std::move(view)));
+  }
+  if (tolerance == 0 || PLANTED(parts_.replica.options.mutants.counts_overloaded)) return tolerance;
   for (MemberView& member : view.members) member.able = member.able && !member.is_overloaded;
   return FindMissingLink(view).has_value() ? 0 : std::max(0, ToleranceOf(std::move(view)));
 }
 
-bool MemberViews::HoldsWithout(VotersView view, raft::NodeId id) const {
+bool MemberViews::HoldsWithout(VotersView view, raft::NodeId id, std::optional<MonotonicTime> since) const {
   for (MemberView& member : view.members) {
-    if (member.id == id) member.able = false;
+    if (member.id == id || (since.has_value() && !parts_.reports.HasAnswered(member.id, *since))) member.able = false;
   }
   return IsStoppable(view, id) && ToleranceOf(std::move(view)) >= 0;
 }

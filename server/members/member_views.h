@@ -11,6 +11,7 @@
 #include "server/members/cluster_view.h"
 #include "server/members/member_reports.h"
 #include "server/members/node_loads.h"
+#include "server/members/own_progress.h"
 #include "server/members/spare_reports.h"
 #include "server/replica/replica.h"
 #include "server/voters/placement.h"
@@ -25,6 +26,7 @@ class MemberViews {
     const MemberReports& reports;
     const SpareReports& spare_reports;
     const NodeLoads& loads;
+    const OwnProgress& progress;
   };
 
   explicit MemberViews(const Parts& parts) : parts_(parts) {}
@@ -36,9 +38,10 @@ class MemberViews {
   // How many more voters may fail. Negative: the quorum is lost.
   int ToleranceOf(VotersView view) const;
   // The same as clients would notice it: without overloaded voters, and 0 if a link is missing that a failure would need.
+  // Full disks do not make it negative, because their members still answer reads and accept deletions.
   int ShownTolerance(VotersView view) const;
-  // The quorum remains if this member fails.
-  bool HoldsWithout(VotersView view, raft::NodeId id) const;
+  // The quorum remains if this member fails. With `since`, only members count that have answered after that time.
+  bool HoldsWithout(VotersView view, raft::NodeId id, std::optional<MonotonicTime> since = std::nullopt) const;
   bool IsGone(uint64_t id) const;  // as JoinFacts::is_gone
   // Healing is on and no copy is missing, so a new node joins as a spare.
   bool HasEnoughCopies(const ClusterView& cluster) const;

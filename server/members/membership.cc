@@ -39,18 +39,26 @@ Membership::Membership(Replica& replica, Proposer& proposer, const Leadership& l
                           LOG_IF(WARNING, !status.ok()) << "failed to remove the member: " << status;
                         });
                       }}),
-      stop_permission(
-          replica.seams.raft_loop, replica.seams.transport, replica.options, proposer.random().Next(),
-          {.look = [this] { return LookBeforeStop(); },
-           .holds_without = [this](raft::NodeId id) { return views.HoldsWithout(views.Voters(*directory.view()), id); },
-           .expect_stop = [this](raft::NodeId id) { reports.ExpectStop(id); },
-           .running = [this] { return reports.Running(); }}),
+      stop_permission(replica.seams.raft_loop, replica.seams.transport, replica.options, proposer.random().Next(),
+                      {.look = [this] { return LookBeforeStop(); },
+                       .holds_without =
+                           [this](raft::NodeId id, std::optional<MonotonicTime> since) {
+                             return views.HoldsWithout(views.Voters(*directory.view()), id, since);
+                           },
+                       .call_voters =
+                           [this] {
+                             replica_.gate.WaitOnRaftLoop(replica_.Bounded(MonotonicTime::max()),
+                                                          ReadGate::Until::kLeaderIsConfirmed,
+                                                          [](const absl::Status&) {});
+                           },
+                       .expect_stop = [this](raft::NodeId id) { reports.ExpectStop(id); },
+                       .running = [this] { return reports.Running(); }}),
       left_behind(replica.seams.raft_loop, replica.options),
       joining(replica, proposer, directory, reports),
       own_settings(replica, proposer, directory, leadership),
       spare_reports(replica.seams.raft_loop, replica.options),
       loads(replica.options.mutants),
-      views({replica, reports, spare_reports, loads}),
+      views({replica, reports, spare_reports, loads, progress}),
       copy_controller(replica.seams.raft_loop, replica.options, ForCopies()),
       other_histories({replica, directory, reports, spare_reports, history, left_behind}),
       spare_answers(
@@ -84,15 +92,30 @@ void Membership::OnReport(raft::NodeId from, MemberReport report) {
   reports.OnReport(from, report);
 }
 
+void Membership::OnMessage(raft::NodeId from) {
+  reports.OnMessage(from);
+  stop_permission.OnMessage();
+}
+
+// The note does not tell its reason.
+void Membership::OnOffer(raft::NodeId from) {
+  if (directory.view()->healing) progress.OnOffer(from);
+  if (replica_.options.on_offer_to_lead) replica_.options.on_offer_to_lead(from.value);
+}
+
 // A sole voter can never stop without a pause, and a copy needs no quorum.
-bool Membership::CanLeaveForRepair() const {
+bool Membership::CanLeaveForRepair() {
+  const std::optional<MonotonicTime> since = std::exchange(could_leave_since_, std::nullopt);
   const std::shared_ptr<const ClusterView> cluster = directory.view();
   if (!cluster->healing && !PLANTED(replica_.options.mutants.repair_without_healing)) return false;
   const raft::NodeId self{replica_.options.member_id};
   const VotersView view = views.Voters(*cluster);
   const bool has_source = std::ranges::any_of(view.members, std::bind_front(&Membership::IsSoundPeer, this));
-  return has_source && (views.HoldsWithout(view, self) || replica_.driver.configuration().voters.size() == 1) &&
-         (!replica_.options.can_be_repaired || replica_.options.can_be_repaired());
+  if (!has_source || (replica_.options.can_be_repaired && !replica_.options.can_be_repaired())) return false;
+  if (replica_.driver.configuration().voters.size() == 1) return true;
+  if (!views.HoldsWithout(view, self)) return false;
+  could_leave_since_ = since.value_or(replica_.seams.raft_loop.Now());
+  return views.HoldsWithout(view, self, could_leave_since_);
 }
 
 raft::NodeId Membership::FindSoundVoter() const {
@@ -185,6 +208,7 @@ MembershipChanges::Known Membership::ForChanges() const {
   const std::shared_ptr<const ClusterView> cluster = directory.view();
   return {.cluster = cluster,
           .is_gone = [this](uint64_t id) { return views.IsGone(id); },
+          .has_answered = std::bind_front(&MemberReports::HasAnswered, &reports),
           .make_room = [this, cluster] { return views.MakeRoom(*cluster); },
           .has_enough_copies = [this, cluster] { return views.HasEnoughCopies(*cluster); },
           .promoted = promoted_};

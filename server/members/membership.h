@@ -52,8 +52,11 @@ class Membership final : public ClusterControl {
 
   void Tick();
   void OnReport(raft::NodeId from, MemberReport report);
-  // Whether a restart now ends in a repair: healing is on, the quorum remains, and there is a member to copy from.
-  bool CanLeaveForRepair() const;
+  void OnMessage(raft::NodeId from);  // of Raft
+  void OnOffer(raft::NodeId from);    // to lead
+  // Whether a restart now ends in a repair: healing is on, the quorum remains, and there is a member to copy from. Call it at
+  // every tick: only voters count that have answered since the other conditions hold.
+  bool CanLeaveForRepair();
   // Another voter that is in sync and reports no damage. kNobody: there is none, or healing is off.
   raft::NodeId FindSoundVoter() const;
 
@@ -100,6 +103,7 @@ class Membership final : public ClusterControl {
   const Leadership& leadership_;
   const Events events_;
   MonotonicTime observe_loads_at_;
+  std::optional<MonotonicTime> could_leave_since_;
   uint64_t promoted_ = 0;  // as JoinFacts::promoted
 };
 

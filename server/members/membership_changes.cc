@@ -89,7 +89,7 @@ void MembershipChanges::Add(MembershipRequest request) {
   if (waiting_.size() >= kRequestsMax) return Refuse(request, api::ErrTooManyRequests());
   const MonotonicTime deadline =
       request.proposal.has_value() ? request.proposal->deadline : loop_.Now() + options_.request_timeout();
-  waiting_.push_back({std::move(request), std::move(command->body), deadline});
+  waiting_.push_back({std::move(request), std::move(command->body), loop_.Now(), deadline});
   Advance();
 }
 
@@ -164,9 +164,18 @@ bool MembershipChanges::Try(Waiting& waiting) {
     return true;
   }
   raft::Configuration target = std::visit(Target{driver_.configuration()}, waiting.body);
+  if (AwaitsAnswers(known, waiting, target)) return false;
   const bool proposed = driver_.ProposeConfiguration(std::move(target), waiting.request);
   if (promotes && proposed) metrics_.server_learner_promote_successes.Increment();
   return proposed;
+}
+
+// The connection to a machine without power stays open for seconds, and a change that needs that voter could never be committed.
+bool MembershipChanges::AwaitsAnswers(const Known& known, const Waiting& waiting,
+                                      const raft::Configuration& target) const {
+  if (!options_.strict_reconfiguration || target.voters == driver_.configuration().voters) return false;
+  const auto has_answered = [&](raft::NodeId id) { return known.has_answered(id, waiting.arrived); };
+  return static_cast<size_t>(std::ranges::count_if(target.voters, has_answered)) < QuorumOf(target.voters.size());
 }
 
 // A node that replaces another one gets a copy in any case. The controller removes the surplus.

@@ -31,7 +31,8 @@ class MembershipChanges {
  public:
   struct Known {
     std::shared_ptr<const ClusterView> cluster;
-    std::function<bool(uint64_t id)> is_gone;  // as JoinFacts::is_gone
+    std::function<bool(uint64_t id)> is_gone;                             // as JoinFacts::is_gone
+    std::function<bool(raft::NodeId, MonotonicTime since)> has_answered;  // MemberReports::HasAnswered
     // The removal that makes room for a join; nullopt: no node can be retired.
     std::function<std::optional<api::MemberRemoveRequest>()> make_room;
     std::function<bool()> has_enough_copies;  // so that a node joins as a spare
@@ -56,7 +57,7 @@ class MembershipChanges {
   struct Waiting {
     MembershipRequest request;
     api::WriteRequest body;
-    MonotonicTime deadline;
+    MonotonicTime arrived, deadline;
   };
 
   // Promotes members that were added as voters but started as learners (Member::awaits_vote), once they have caught up.
@@ -64,6 +65,7 @@ class MembershipChanges {
   bool CaughtUp(uint64_t id) const;
   // Returns false if the request must keep waiting.
   bool Try(Waiting& waiting);
+  bool AwaitsAnswers(const Known& known, const Waiting& waiting, const raft::Configuration& target) const;
   bool MakeRoom(const Known& known);
   static void ChooseRole(const Known& known, Waiting& waiting);
   bool Settled() const;

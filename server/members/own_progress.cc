@@ -8,6 +8,7 @@
 #include "glog/logging.h"
 #include "raft/configuration.h"
 #include "raft/planted_bug.h"
+#include "server/replica/lead_offers.h"
 #include "server/runtime/json_log.h"
 
 namespace regent::server {
@@ -17,6 +18,8 @@ constexpr Duration kSoundAfter = std::chrono::seconds(30);
 constexpr int kHandOverAgain = 5;  // E
 constexpr Duration kReportedByAll = std::chrono::milliseconds(1500);
 constexpr Duration kBrokenLately = std::chrono::minutes(10);
+constexpr Duration kBetweenOffers = std::chrono::minutes(1);
+constexpr Duration kDisconnectedLately = std::chrono::seconds(3);  // in addition to 3 E
 
 }  // namespace
 
@@ -37,6 +40,7 @@ void OwnProgress::Tick(bool is_healing) {
     Announce();
   }
   HandOver(now, is_healing);
+  if (is_healing) Offer(now);
 }
 
 Ailment OwnProgress::ailment() const {
@@ -125,11 +129,51 @@ void OwnProgress::HandOver(MonotonicTime now, bool is_healing) {
   if (!is_healing || links_.now.empty() || PLANTED(options.mutants.leads_with_broken_link)) return;
   std::vector<raft::NodeId> fit = replica_.driver.configuration().voters;
   std::erase_if(fit, [this](raft::NodeId id) { return replica_.FitnessOf(id) != Fitness::kFit; });
-  const raft::NodeId successor = FindBetterConnected(links_, {options.member_id}, fit);
-  if (successor == raft::kNobody) return;
-  hand_over_at_ = now + kHandOverAgain * options.election_timeout;
+  raft::NodeId successor = FindBetterConnected(links_, {options.member_id}, fit);
+  if (successor == raft::kNobody && now >= triangles_count_at_ && !PLANTED(options.mutants.leads_without_triangle)) {
+    successor =
+        FindInTriangle(links_.now, reports_.Hearings(), replica_.driver.configuration(), {options.member_id}, fit);
+    if (successor != raft::kNobody) triangles_count_at_ = now + kBrokenLately;
+  }
+  if (successor != raft::kNobody) HandOverForLink(successor);
+}
+
+void OwnProgress::HandOverForLink(raft::NodeId successor) {
+  hand_over_at_ = replica_.seams.raft_loop.Now() + kHandOverAgain * replica_.options.election_timeout;
   LOG(WARNING) << "this leader hands over because its link to another member is broken";
   replica_.HandOverTo(successor, [] {});
+}
+
+// A voter that has just started, or has just returned from a partition, also has no leader for a moment.
+void OwnProgress::Offer(MonotonicTime now) {
+  const NodeOptions& options = replica_.options;
+  if (!reports_.settled() || now < offers_count_at_ || PLANTED(options.mutants.offers_no_lead)) return;
+  const Duration a_while = kSilentAfter * options.election_timeout;
+  const auto has_lost_leader = [&](raft::NodeId id) {
+    const MemberReports::Judgement voter = reports_.Judge(id);
+    return voter.leader == raft::kNobody && voter.silence < a_while / 2 &&
+           voter.progress().value_or(ReportProgress()).uptime > a_while &&
+           now - replica_.seams.transport.ConnectedSince(id).value_or(now) > a_while &&
+           !links_.lately.contains(std::minmax(id, raft::NodeId{options.member_id}));
+  };
+  if (std::ranges::any_of(replica_.driver.configuration().voters, has_lost_leader)) LeadOffers(replica_).Offer();
+}
+
+void OwnProgress::OnOffer(raft::NodeId from) {
+  const NodeOptions& options = replica_.options;
+  const MonotonicTime now = replica_.seams.raft_loop.Now();
+  if (replica_.driver.role() != raft::Role::kLeader || now < std::max(hand_over_at_, offers_count_at_) ||
+      replica_.stopping.load() || PLANTED(options.mutants.leads_with_broken_link))
+    return;
+  const auto is_disconnected = [&](raft::NodeId id) {
+    return id.value != options.member_id && !replica_.seams.transport.ConnectedSince(id).has_value() &&
+           reports_.Judge(id).silence < kDisconnectedLately + kSilentAfter * options.election_timeout;
+  };
+  if (replica_.FitnessOf(from) != Fitness::kFit ||
+      std::ranges::none_of(replica_.driver.configuration().voters, is_disconnected))
+    return;
+  offers_count_at_ = now + kBetweenOffers;
+  HandOverForLink(from);
 }
 
 }  // namespace regent::server

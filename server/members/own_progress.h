@@ -1,6 +1,8 @@
 // Gathers the facts for progress_rules.h, and acts on its judgement of this member. E is the election timeout.
 //
 //   * A leader that is slow or stalled hands over. With healing on, so does one with a link that has been broken for 3 E.
+//   * The clients of a follower that has lost the leader cannot wait that long. So a voter that hears both offers to lead, and the
+//     leader accepts if it has just lost its connection to a voter. A thin link keeps its connection, and moves nothing.
 //   * The calls of a slow or stalled member should go to others, until it has been neither for 30 seconds and is able
 //     (member_reports.h).
 //
@@ -24,6 +26,7 @@ class OwnProgress {
 
   // Call it at every heartbeat interval. Reports changes of holds_up_clients to NodeOptions::on_slow_disk.
   void Tick(bool is_healing);
+  void OnOffer(raft::NodeId from);  // REQUIRES: healing is on
 
   bool holds_up_clients() const { return slow_at_.has_value(); }
   bool is_slow_now() const { return ailment() == Ailment::kSlow || ailment() == Ailment::kStalled; }
@@ -44,6 +47,8 @@ class OwnProgress {
   ProgressFacts Gather() const;
   void Announce() const;
   void HandOver(MonotonicTime now, bool is_healing);
+  void HandOverForLink(raft::NodeId successor);
+  void Offer(MonotonicTime now);
 
   Replica& replica_;
   const MemberReports& reports_;
@@ -56,6 +61,8 @@ class OwnProgress {
   std::atomic<MonotonicTime> ticked_at_;
   std::optional<MonotonicTime> slow_at_;  // the last time
   MonotonicTime hand_over_at_;            // not earlier
+  // These hand-overs rest on less evidence, so the leadership could circle without a pause:
+  MonotonicTime offers_count_at_, triangles_count_at_;
 };
 
 }  // namespace regent::server

@@ -11,22 +11,20 @@
 // A link is broken if one of its members cannot connect to the other, or keeps losing its connection, while a third member has no such
 // trouble. Silence does not count, because reports can wait behind data on a thin link.
 // A broken link does not tell which end is to blame. So a leader with a broken link hands over, and a member is cut off once more
-// of its links have broken than of its partners'.
+// of its links have broken than of its partners'. The choice of voters needs no blame: it avoids the link (server/voters/choose.h).
 #pragma once
 
 #include <map>
 #include <optional>
 #include <set>
-#include <utility>
 #include <vector>
 
 #include "raft/types.h"
 #include "server/replica/slow_waits.h"
 #include "server/voters/ailment.h"
+#include "server/voters/view.h"
 
 namespace regent::server {
-
-using MemberLink = std::pair<raft::NodeId, raft::NodeId>;  // the lower ID first
 
 struct BrokenLinks {
   std::set<MemberLink> now;
@@ -66,5 +64,11 @@ std::set<MemberLink> FindBrokenLinks(const std::map<raft::NodeId, Hearing>& memb
 
 // The first of `fit` with whom the leader's broken links would do no harm; kNobody: the leader stays.
 raft::NodeId FindBetterConnected(const BrokenLinks& links, raft::NodeId leader, const std::vector<raft::NodeId>& fit);
+
+// The leader gives votes only to members that it reaches. If no two of those reach each other, three voters cannot be highly available
+// under this leader. Returns the first of `fit` under whom they can; kNobody: the leader stays.
+raft::NodeId FindInTriangle(const std::set<MemberLink>& broken, const std::map<raft::NodeId, Hearing>& hearings,
+                            const raft::Configuration& configuration, raft::NodeId leader,
+                            const std::vector<raft::NodeId>& fit);
 
 }  // namespace regent::server

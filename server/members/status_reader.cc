@@ -26,6 +26,14 @@ std::string WhyNoVote(const VotersView& view, const MemberView& member) {
                                     : Text(FindWhyNot(view, member.id)));
 }
 
+// A follower takes a voter behind its own broken link for lost. The leader does not, so it has no such plan.
+bool RestsOnOwnLink(const Controller::Plan& plan, const VotersView& view, raft::NodeId self) {
+  return !plan.voters.empty() && view.leader != self &&
+         std::ranges::any_of(view.members, [&](const MemberView& member) {
+           return member.votes && member.lost && view.broken_links.contains(std::minmax(self, member.id));
+         });
+}
+
 MemberState StateOfSpare(const SpareReports::Judgement& judgement) {
   if (!judgement.responds) return MemberState::kUnreachable;
   return judgement.ready ? MemberState::kReady : MemberState::kSettling;
@@ -94,6 +102,7 @@ ClusterStatus StatusReader::Read() const {
   const VotersView view = parts_.views.Voters(*cluster);
   const int tolerance = parts_.views.ShownTolerance(view);
   Controller::Plan plan = parts_.controller.MakePlan();
+  if (RestsOnOwnLink(plan, view, {parts_.replica.options.member_id})) plan = {};
   ClusterStatus status{.cluster_id = parts_.replica.options.cluster_id,
                        .member_id = parts_.replica.options.member_id,
                        .leader = view.leader.value,
@@ -161,7 +170,7 @@ MemberStatus StatusReader::StatusOf(const ClusterView& cluster, const VotersView
           .slow = member.slow,
           .drained = member.drained,
           .stoppable = IsStoppable(view, member.id) || EitherMayFail(view),
-          .silence = std::chrono::duration_cast<std::chrono::milliseconds>(judgement.silence),
+          .silence = std::chrono::ceil<std::chrono::milliseconds>(judgement.silence + parts_.reports.SinceTick()),
           .behind = judgement.behind,
           .log = judgement.log,
           .step = member.step,
@@ -176,7 +185,8 @@ MemberStatus StatusReader::StatusOf(const ClusterView& cluster, const VotersView
           .busy = member.busy,
           .strained = member.strained,
           .has_room = member.has_room,
-          .ailment = judgement.ailment};
+          .ailment = judgement.ailment,
+          .lacks_inodes = member.id.value == parts_.replica.options.member_id && parts_.replica.log.lacks_inodes()};
 }
 
 void StatusReader::AddRepairs(const ClusterView& cluster, const VotersView& view, ClusterStatus& status) const {

@@ -16,7 +16,7 @@ StopPermission::StopPermission(Loop& loop, Transport& transport, const NodeOptio
 void StopPermission::Await(Loop::Task may_stop) {
   may_stop_ = std::move(may_stop);
   has_asked_ = true;
-  asked_at_ = loop_.Now();
+  asked_at_ = had_leader_at_ = loop_.Now();
   Tick();
 }
 
@@ -25,46 +25,69 @@ void StopPermission::Tick() {
   if (!may_stop_) return;
   const Situation now = events_.look();
   const Duration waited = loop_.Now() - asked_at_;
-  const bool can_ask = now.leader != raft::kNobody || waited < kSilentAfter * options_.election_timeout;
+  if (now.leader != raft::kNobody) had_leader_at_ = loop_.Now();
+  const bool can_ask = loop_.Now() - had_leader_at_ < kSilentAfter * options_.election_timeout;
   if (!now.healing || !now.votes || !now.quorum || !can_ask) return Finish("");
   if (waited >= std::min<Duration>(kStopPatience * options_.election_timeout, kStopPatienceMax)) {
     return Finish("this member stops without permission: the cluster may lose its quorum");
   }
   const raft::NodeId self{options_.member_id};
   if (now.leader == self) {
-    if (Grant(self)) Finish("");
+    Receive(self, number_);
   } else if (now.leader != raft::kNobody && transport_.CommandFormatOf(now.leader).value_or(0) >= kReportsFormat) {
     transport_.Tell(now.leader, StopRequest{.number = number_});
   }
 }
 
 void StopPermission::OnRequest(raft::NodeId from, const StopRequest& request) {
-  const bool leads = events_.look().leader == raft::NodeId{options_.member_id};
-  transport_.Tell(from, StopAnswer{.number = request.number, .yes = leads && Grant(from)});
+  if (events_.look().leader == raft::NodeId{options_.member_id}) Receive(from, request.number);
 }
 
 void StopPermission::OnAnswer(const StopAnswer& answer) {
   if (may_stop_ && answer.yes && answer.number == number_) Finish("");
 }
 
-// A repeated request of a member that has permission gets the same answer, because the others have not changed.
-bool StopPermission::Grant(raft::NodeId id) {
-  if (events_.holds_without(id)) {
-    refused_.erase(id);
-  } else {
-    refused_[id] = loop_.Now();
-    if (!AllAsk()) return false;
+void StopPermission::OnMessage() {
+  if (requests_.empty()) return;
+  ForgetEnded();
+  for (const auto& [id, request] : std::map(requests_)) {
+    const bool waits = !request.is_refused && !request.is_granted;
+    if (waits && events_.look().leader == raft::NodeId{options_.member_id}) Decide(id);
   }
-  events_.expect_stop(id);
-  return true;
 }
 
-// Members repeat their request at every tick.
-bool StopPermission::AllAsk() const {
-  const std::vector<raft::NodeId> running = events_.running();
-  return std::all_of(running.begin(), running.end(), [this](raft::NodeId id) {
-    const auto refused = refused_.find(id);
-    return refused != refused_.end() && loop_.Now() - refused->second <= options_.election_timeout;
+void StopPermission::Receive(raft::NodeId from, uint64_t number) {
+  ForgetEnded();
+  const bool is_new = !requests_.contains(from) || requests_[from].number != number;
+  if (is_new) requests_[from] = {.number = number, .first = loop_.Now(), .last = {}};
+  requests_[from].last = loop_.Now();
+  Decide(from);
+  if (is_new) events_.call_voters();
+}
+
+void StopPermission::ForgetEnded() {
+  std::erase_if(requests_,
+                [this](const auto& one) { return loop_.Now() - one.second.last > options_.election_timeout; });
+}
+
+void StopPermission::Decide(raft::NodeId id) {
+  Request& request = requests_.at(id);
+  if (!request.is_granted) {
+    request.is_refused = !events_.holds_without(id, std::nullopt);
+    const MonotonicTime since = std::max(request.first, loop_.Now() - options_.election_timeout);
+    request.is_granted = request.is_refused ? AllAreRefused() : events_.holds_without(id, since);
+    if (!request.is_granted) return;
+    events_.expect_stop(id);
+  }
+  const StopAnswer answer{.number = request.number, .yes = true};
+  if (id.value == options_.member_id) return OnAnswer(answer);
+  transport_.Tell(id, answer);
+}
+
+bool StopPermission::AllAreRefused() const {
+  return std::ranges::all_of(events_.running(), [this](raft::NodeId id) {
+    const auto request = requests_.find(id);
+    return request != requests_.end() && request->second.is_refused;
   });
 }
 

@@ -2,8 +2,8 @@
 // wait. With healing on, a voter asks the leader before it stops, and continues to serve until it has the answer
 // (E is the election timeout; member_reports.h defines "able"):
 //
-//   1. The leader agrees if the other able voters are a majority. From then on it does not count the member as able, so
-//      that a second voter gets another answer.
+//   1. The leader agrees if the other able voters are a majority. It counts only those that have answered since the request,
+//      and within the last E. From then on it does not count the member as able, so that a second voter gets another answer.
 //   2. The member announces its stop to all members (MemberReport::stopping) and hands over its leadership.
 //   3. The second voter asks again at every tick. It gets permission when the first one has returned, or when a standby
 //      has taken over its vote.
@@ -24,6 +24,7 @@
 #include <chrono>
 #include <functional>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "server/replica/node_options.h"
@@ -44,7 +45,8 @@ class StopPermission {
   };
   struct Events {
     std::function<Situation()> look;
-    std::function<bool(raft::NodeId)> holds_without;     // the quorum remains if this member stops
+    std::function<bool(raft::NodeId, std::optional<MonotonicTime>)> holds_without;  // MemberViews::HoldsWithout
+    std::function<void()> call_voters;                                              // sends heartbeats now
     std::function<void(raft::NodeId)> expect_stop;       // the member no longer counts as able
     std::function<std::vector<raft::NodeId>()> running;  // MemberReports::Running
   };
@@ -58,10 +60,21 @@ class StopPermission {
   void Tick();
   void OnRequest(raft::NodeId from, const StopRequest& request);
   void OnAnswer(const StopAnswer& answer);
+  void OnMessage();  // of Raft, which may be the answer that a request waits for
 
  private:
-  bool Grant(raft::NodeId id);
-  bool AllAsk() const;
+  // A member repeats its request at every tick, so one that is older than E has ended.
+  struct Request {
+    uint64_t number = 0;
+    MonotonicTime first, last;
+    bool is_refused = false;  // the other able voters are no majority
+    bool is_granted = false;  // neither: it waits for their answers
+  };
+
+  void Receive(raft::NodeId from, uint64_t number);
+  void ForgetEnded();
+  void Decide(raft::NodeId id);
+  bool AllAreRefused() const;
   void Finish(const char* why);
 
   Loop& loop_;
@@ -71,8 +84,8 @@ class StopPermission {
   const Events events_;
   Loop::Task may_stop_;  // null: this member is not waiting
   bool has_asked_ = false;
-  MonotonicTime asked_at_;
-  std::map<raft::NodeId, MonotonicTime> refused_;  // members whose last request was refused, and when
+  MonotonicTime asked_at_, had_leader_at_;
+  std::map<raft::NodeId, Request> requests_;  // that this member has received as the leader
 };
 
 }  // namespace regent::server

@@ -231,6 +231,7 @@ void Node::Step(raft::Message message) {
     }
     if (!membership_.history.Admits(message)) return;
     witness_.OnMessage(message);
+    membership_.OnMessage(message.from);
     replica_.driver.Step(std::move(message));
   });
 }
@@ -252,7 +253,7 @@ void Node::OnNote(raft::NodeId from, PeerNote note) {
     if (const auto* answer = std::get_if<StopAnswer>(&note)) membership_.stop_permission.OnAnswer(*answer);
     if (const auto* request = std::get_if<CopyRequest>(&note)) OnCopyRequest(from, *request);
     if (const auto* end = std::get_if<SnapshotEnd>(&note); end != nullptr && !end->installed) scrub_.Hurry();
-    if (std::holds_alternative<OfferToLead>(note) && options_.on_offer_to_lead) options_.on_offer_to_lead(from.value);
+    if (std::holds_alternative<OfferToLead>(note)) membership_.OnOffer(from);
     witness_.OnNote(from, note);
     comparison_.OnNote(from, note);
     leases_.OnNote(from, note);

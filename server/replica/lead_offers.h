@@ -1,4 +1,5 @@
-// The note OfferToLead, by which a voter that can use the archive's bucket takes over from a leader that cannot.
+// The note OfferToLead, by which a voter that can use the archive's bucket, or reach another voter, takes over from a leader that
+// cannot.
 //
 // Owner: the raft loop.
 #pragma once

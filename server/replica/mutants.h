@@ -84,6 +84,8 @@ struct NodeMutants {
   bool recovery_needs_log = false;              // `regent recover` refuses a store without a log
   bool ignores_store_waits = false;             // a member is judged only by its log
   bool leads_with_broken_link = false;
+  bool offers_no_lead = false;  // a follower that the leader does not reach waits until the link counts as broken
+  bool leads_without_triangle = false;  // only a voter without any broken link takes over from the leader
   bool pads_no_report = false;
   bool counts_overloaded = false;       // voters whose work hangs count for high availability
   bool renews_past_checkpoint = false;  // a renewal leaves the lease's checkpoint as it is

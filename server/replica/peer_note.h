@@ -210,7 +210,8 @@ struct CopyRequest {
   bool operator==(const CopyRequest&) const = default;
 };
 
-// To a leader that cannot use the archive's bucket, from a voter that can. Only for members that read command format 11.
+// To a leader that cannot use the archive's bucket or reach another voter, from a voter that can. Only for members that read command
+// format 11.
 struct OfferToLead {
   bool operator==(const OfferToLead&) const = default;
 };

@@ -1,10 +1,19 @@
 """The status tells the truth about the members, and a node that cannot serve explains why."""
 import concurrent.futures
+import contextlib
 import os
 import shutil
+import signal
+import time
+from pathlib import Path
 
 from damage import LOG, damage, zero
-from unvisited import data_of, id_of, require, row_of, status_of, unvisited
+from disks import fill
+from regent_test.clients import text
+from regent_test.mounts import mounted
+from unvisited import alarms_of, data_of, id_of, log_of, require, row_of, status_of, unvisited
+
+LATE_NOTICE = "ETCD_ELECTION_TIMEOUT=2000\nETCD_HEARTBEAT_INTERVAL=100\n"  # a failed machine counts as able for 6 s
 
 FETCH = """
 import http.client, sys
@@ -85,4 +94,141 @@ def simultaneous_removals(options):
         return f"{len(site.members)} members remain; {site.result()}"
 
 
-SCENARIOS = [facts_of_members, explained_wait, voters_apart, simultaneous_removals]
+@contextlib.contextmanager
+def without_power(site, machine):
+    """Its connections fall silent, and do not close."""
+    site.unplug(machine)
+    site.switch_off(machine)
+    yield
+    site.switch_on(machine)
+
+
+def commands_after_a_power_loss(options):
+    """Each command follows the failure of a voter at once, and would give up a second one."""
+    with unvisited(options, "commands_after_a_power_loss", 3, LATE_NOTICE) as site:
+        site.build()
+        allowed = []
+        for command in ("status", "--wait=stoppable", "--timeout=1s"), ("drain",), ("remove", "NODE", "--yes"):
+            leader, (failed, other), _ = site.roles()
+            with without_power(site, failed):
+                code, said = other.run("regent", *(other.name if word == "NODE" else word for word in command))
+                if code != 1 or (command[0] != "status" and "would have no quorum" not in said):
+                    allowed.append(f"{command[0]} exits with {code}: {said}")
+            require(not allowed or command[0] != "remove", "\n".join(allowed))
+            site.await_whole()
+        leader.regent("status", "--wait=stoppable", "--timeout=30s")
+        return site.result()
+
+
+def member_remove_after_a_power_loss(options):
+    """As with etcdctl."""
+    with unvisited(options, "member_remove_after_a_power_loss", 3, LATE_NOTICE) as site:
+        site.build()
+        leader, (failed, other), _ = site.roles()
+        removal = {"ID": int(id_of(other), 16)}
+        time.sleep(5)  # until then, the connections are too young for any removal
+        with without_power(site, failed), contextlib.closing(leader.client(timeout=60)) as client:
+            require(client.post("/v3/cluster/member/remove", removal) is None and "unhealthy" in client.error, f"the removal ends with: {client.error}")
+            site.write(other)
+        site.await_whole()
+        return site.result()
+
+
+def sigterm_after_a_power_loss(options):
+    """The second voter serves until the first one has returned."""
+    with unvisited(options, "sigterm_after_a_power_loss", 3, LATE_NOTICE) as site:
+        site.build()
+        for roles in (1, 2), (0, 1), (1, 0):
+            leader, followers, _ = site.roles()
+            failed, stopped = ([leader, *followers][role] for role in roles)
+            with without_power(site, failed):
+                os.kill(stopped.pid(), signal.SIGTERM)
+                del site.starts[stopped]
+                site.hold(8, stopped.runs, f"{stopped.name} stops although {failed.name} has no power")
+                site.write(stopped)
+            site.wait(lambda stopped=stopped: not stopped.runs(), "the stop")
+            site.switch_on(stopped)
+            site.await_whole()
+        return site.result()
+
+
+def use_all_inodes(folder):
+    with contextlib.suppress(OSError):
+        while True:
+            Path(folder, os.urandom(8).hex()).touch()
+
+
+def exhaust_disk(options, scenario, exhaust, cause):
+    """The node runs at first, and then starts on that disk."""
+    with unvisited(options, scenario, 1) as site, mounted(site.machines[0].folder + "/lib", "-t", "tmpfs", "-o", "size=600m,nr_inodes=500", "tmpfs") as disk:
+        node, = site.build()
+        ballast = Path(disk, "ballast")
+        ballast.mkdir()
+
+        def require_cause():
+            code, said = node.run("regent", "status")
+            require(code == 1 and cause in said.splitlines()[0] and "quorum" not in said, f"the status exits with {code}:\n{said}")
+            return said.splitlines()[0]
+
+        def is_refused():
+            exhaust(ballast)
+            with contextlib.closing(node.client()) as client:
+                return client.put("large", os.urandom(500_000)) is None and "space exceeded" in client.error
+
+        site.wait(is_refused, "a refused write")
+        site.wait(lambda: alarms_of(node) and status_of(node)["members"][0]["state"] == "disk_full", "the alarm")
+        headline = require_cause()
+        site.call(node, "kv/deleterange", key=text("large"))
+        for _ in range(3):  # the reserve for a start runs out
+            site.switch_off(node)
+            exhaust(ballast)
+            known = len(log_of(node))
+            if node.start()[0] == 0:
+                site.wait(lambda: status_of(node).get("leader") and status_of(node)["members"][0]["state"] == "disk_full", "the full disk")
+                require_cause()
+            else:
+                last = log_of(node)[known:].strip().splitlines()[-1]
+                require(cause.removeprefix("the disk of n1 ") in last, f"the start fails with: {last}")
+        shutil.rmtree(ballast)
+        site.switch_on(node)
+        site.await_whole()
+        return headline
+
+
+def full_disk_of_a_single_node(options):
+    return exhaust_disk(options, "full_disk_of_a_single_node", lambda folder: fill(folder / "bytes"), "the disk of n1 is full")
+
+
+def no_inodes_on_a_single_node(options):
+    return exhaust_disk(options, "no_inodes_on_a_single_node", use_all_inodes, "the disk of n1 has no free inodes")
+
+
+def backups_without_a_quorum(options):
+    """They are listed. While their directory is missing, they are unknown."""
+    with unvisited(options, "backups_without_a_quorum", 3, "ETCD_BACKUP_DIR=/var/lib/backups\n") as site:
+        for machine in site.machines:
+            Path(machine.folder, "lib/backups").mkdir()
+        first, *others = site.build()
+        path = first.regent("backup").splitlines()[-1]
+        directory = Path(first.folder, "lib/backups")
+
+        def listed():
+            return first.run("regent", "backup", "--list")
+
+        site.switch_off(first, *others)
+        site.switch_on(first)
+        site.wait(lambda: path in listed()[1], "the backup in the list")
+        require(status_of(first)["backup"]["at"] and not status_of(first)["quorum"], f"the status is {status_of(first)}")
+        site.switch_off(first)
+        directory.rename(directory.with_name("elsewhere"))
+        site.switch_on(first)
+        site.wait(lambda: (said := listed())[0] == 1 and "mount its disk" in said[1], "a list that fails")
+        said = first.run("regent", "status")[1]
+        require("Last backup: unknown" in said, said)
+        directory.with_name("elsewhere").rename(directory)
+        site.wait(lambda: path in listed()[1], "the backup on the disk that has returned")
+        return said.splitlines()[-1]
+
+
+SCENARIOS = [facts_of_members, explained_wait, voters_apart, simultaneous_removals, commands_after_a_power_loss, member_remove_after_a_power_loss,
+             sigterm_after_a_power_loss, full_disk_of_a_single_node, no_inodes_on_a_single_node, backups_without_a_quorum]

@@ -91,6 +91,24 @@ TEST_F(ControllerTest, ALostVoterIsReplacedWithinASecond) {
   EXPECT_THAT(proposed_, SizeIs(1)) << "a member that returns stays a standby";
 }
 
+TEST_F(ControllerTest, ADrainWaitsForNewReportsOfAMajorityOfTheNewVoters) {
+  Member(2).drained = true;
+  Member(3).silence = Member(4).silence = minutes(1);
+  Pass(seconds(3));
+  EXPECT_THAT(proposed_, IsEmpty());
+  Member(4).silence = milliseconds(50);
+  Pass(milliseconds(100));
+  EXPECT_THAT(proposed_, ElementsAre(ElementsAre(1, 3, 4)));
+}
+
+TEST_F(ControllerTest, TheRateLimitDoesNotKeepABrokenLinkBetweenVoters) {
+  for (size_t changes = 1; changes <= 8; ++changes) {
+    view_.broken_links = {{{Member(2).votes ? 2u : 3u}, {Member(4).votes ? 4u : 3u}}};
+    Pass(seconds(10));
+    EXPECT_THAT(proposed_, SizeIs(changes));
+  }
+}
+
 TEST_F(ControllerTest, OnlyALeaderWithHealingOnAndNoOtherChangeActs) {
   Lose(2);
   for (bool* condition : {&healing_, &leads_, &settled_}) {

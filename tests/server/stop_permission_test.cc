@@ -111,6 +111,23 @@ TEST_F(StopPermissionTest, WithoutAStandbyTheSecondVoterStopsAfterFifteenTimeout
   EXPECT_EQ(waited_.size(), 2u);
 }
 
+TEST_F(StopPermissionTest, AVoterThatHasJustFailedDoesNotCount) {
+  for (const bool leader_fails : {false, true}) {
+    for (const bool leader_stops : {false, true}) {
+      if (leader_fails && leader_stops) continue;
+      Start(4);
+      const std::vector<uint64_t> followers = Followers();
+      const uint64_t stops = leader_stops ? cluster_->leader() : followers[1];
+      cluster_->Crash(leader_fails ? cluster_->leader() : followers[0]);
+      Terminate(stops);
+      ASSERT_TRUE(cluster_->RunUntil([this] { return waited_.size() == 1; }, seconds(14)));
+      EXPECT_GE(waited_[stops], seconds(7)) << "no standby has the vote yet";
+      cluster_->RunFor(seconds(2));
+      waited_.clear(), stopped_.clear(), ended_ = 0;
+    }
+  }
+}
+
 TEST_F(StopPermissionTest, TheSecondVoterStopsWhenTheFirstOneHasReturned) {
   Start(3);
   const std::vector<uint64_t> ends = Followers();

@@ -36,6 +36,9 @@ class HalfBrokenDays {
       site_.OneIn(8) ? SlowDownAll() : Strike();
       Mend();
     }
+    site_.BeginStep(kFaults + 1);
+    if (!site_.verdict().broken()) AddStandbys();
+    if (!site_.verdict().broken()) BreakLinks();
     return {site_.verdict().what(), site_.trace_hash(), counters_};
   }
 
@@ -44,6 +47,7 @@ class HalfBrokenDays {
   static constexpr Duration kNoticedAfter = seconds(10);
   static constexpr Duration kCallTimeMax = seconds(7);  // as the server's own timeout
   static constexpr milliseconds kTurn{250};
+  static constexpr Duration kWaitBesideLinkMax = seconds(3);
 
   // A put, and beside it what /readyz does.
   struct Probe {
@@ -167,6 +171,99 @@ class HalfBrokenDays {
       site_.verdict().Broken(speaker + " says \"highly available\", but writes stop without " + victim.name());
   }
 
+  void AddStandbys() {
+    const uint64_t standbys = site_.OneIn(4) ? 1 : 2;
+    site_.Command(site_.leader(), absl::StrCat("/set?standbys=", standbys));
+    const std::string token = site_.IssueToken(site_.leader());
+    while (site_.all().size() < 3 + standbys) site_.Join(site_.Add(), token);
+    Mend();
+  }
+
+  void BreakLinks() {
+    Site::Machines members = site_.followers();
+    members.insert(members.begin(), &site_.leader());
+    const Site::Machines voters = members;
+    members.insert(members.end(), site_.standbys().begin(), site_.standbys().end());
+    const size_t changes_before = site_.StatusOf(site_.leader()).value_or(server::ClusterStatus()).changes.size();
+    const bool is_first_trouble = counters_.small_links == 0;
+    site_.RunFor(milliseconds(site_.Draw(1000)));
+    const bool is_single = site_.OneIn(3);
+    bool drops_all = true;
+    if (is_single) {
+      const size_t one = site_.Draw(3);
+      drops_all = BreakLink(*voters[one], *voters[(one + 1 + site_.Draw(2)) % 3]);
+    } else if (site_.OneIn(4)) {  // the leader is the only voter that reaches the other two, and reaches nothing else
+      BreakLink(*voters[1], *voters[2]);
+      for (Installation* standby : site_.standbys()) BreakLink(*voters[0], *standby);
+    } else {
+      for (uint64_t more = 2 + site_.Draw(4); more > 0; --more) {
+        const size_t one = site_.Draw(members.size());
+        BreakLink(*members[one], *members[(one + 1 + site_.Draw(members.size() - 1)) % members.size()]);
+      }
+    }
+    if (!DoEnoughReachEachOther(members, voters)) return;
+    if (is_single && drops_all && is_first_trouble) prompt_ = {voters.begin(), voters.end()};
+    const Installation* const leader = AwaitSoundVoters(is_single ? seconds(20) : seconds(120));
+    if (leader == nullptr)
+      return site_.verdict().Broken("enough members reach each other, but high availability does not return");
+    if (is_single && changes_ > changes_before + 2)
+      return site_.verdict().Broken("one broken link moves too many votes");
+    prompt_.clear();
+    TakeAtItsWord(leader->name());
+  }
+
+  // Returns whether the link loses all packets.
+  bool BreakLink(Installation& one, Installation& other) {
+    const uint64_t kind = site_.Draw(4);
+    LOG(INFO) << "== fault " << kind << " of the link from " << one.name() << " to " << other.name();
+    unlinked_.insert({{one.id(), other.id()}, {other.id(), one.id()}});
+    kind == 0 ? site_.wires().LoseLargeMessages(one.plug(), other.plug()) : site_.wires().Cut(one.plug(), other.plug());
+    if (kind > 1) site_.wires().Cut(other.plug(), one.plug());
+    return kind > 1;
+  }
+
+  bool DoEnoughReachEachOther(const Site::Machines& members, const Site::Machines& voters) const {
+    const auto are_linked = [this](const Installation* one, const Installation* other) {
+      return one != other && !unlinked_.contains({one->id(), other->id()});
+    };
+    for (const Installation* voter : voters) {
+      if (std::ranges::none_of(voters, std::bind_front(are_linked, voter))) continue;
+      for (const Installation* one : members) {
+        for (const Installation* other : members) {
+          if (are_linked(voter, one) && are_linked(voter, other) && are_linked(one, other)) return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  // Returns the leader once it has said "highly available" for 10 seconds, and rightly so. Null: that has not begun in time.
+  const Installation* AwaitSoundVoters(Duration patience) {
+    const MonotonicTime end = site_.now() + patience;
+    for (MonotonicTime doubted = site_.now(); doubted < end && !site_.verdict().broken();) {
+      Turn(MonotonicTime::max());
+      const Installation* const leader = FindLeaderOfSoundVoters();
+      if (leader == nullptr) doubted = site_.now();
+      if (site_.now() - doubted >= kNoticedAfter) return leader;
+    }
+    return nullptr;
+  }
+
+  const Installation* FindLeaderOfSoundVoters() {
+    for (Installation* machine : site_.InOrder()) {
+      const std::optional<server::ClusterStatus> status = site_.StatusOf(*machine);
+      if (!status.has_value() || status->leader != status->member_id || status->failure_tolerance == 0) continue;
+      const auto votes = [&status](uint64_t id) {
+        const auto member = std::ranges::find(status->members, id, &server::MemberStatus::id);
+        return member != status->members.end() && member->role == server::MemberRole::kVoter;
+      };
+      changes_ = status->changes.size();
+      if (std::ranges::none_of(unlinked_, [&](const auto& link) { return votes(link.first) && votes(link.second); }))
+        return machine;
+    }
+    return nullptr;
+  }
+
   void SlowDownAll() {
     ++counters_.all_slow;
     const std::optional<server::ClusterStatus> before = site_.StatusOf(site_.leader());
@@ -203,6 +300,9 @@ class HalfBrokenDays {
     const server::Node* const node = probe.machine->node();
     probe.is_ready &= node != nullptr ? node->CheckProgress().ok() : probe.machine->is_spare();
     const std::optional<absl::Status> put = probe.put->status();
+    const bool is_late = put.has_value() ? !put->ok() : site_.now() - probe.begun >= kWaitBesideLinkMax;
+    if (is_late && prompt_.contains(probe.machine))
+      site_.verdict().Broken("one broken link delays a put on " + probe.machine->name() + " for over 3 seconds");
     if (!put.has_value() && site_.now() - probe.begun < kCallTimeMax) return false;
     const bool serves = put == absl::OkStatus();
     written_ |= serves;
@@ -220,7 +320,10 @@ class HalfBrokenDays {
   const Installation* reads_at_ = nullptr;  // where a read of the disk hangs
   bool written_ = false;
   bool has_one_broken_link_ = false;
-  std::set<const Installation*> servers_;  // that have served since the fault had to be noticed
+  std::set<const Installation*> servers_;             // that have served since the fault had to be noticed
+  std::set<const Installation*> prompt_;              // whose puts must not wait
+  std::set<std::pair<uint64_t, uint64_t>> unlinked_;  // the IDs at the ends of the last broken links, in both orders
+  size_t changes_ = 0;                                // of the voters, as last seen
   Site site_;
   std::list<Probe> probes_;
 };

@@ -4,6 +4,10 @@
 //   * if only one link is broken, each node soon takes such a put;
 //   * if a member has said "highly available" for 10 seconds, any one machine can lose power, and writes go on.
 // At times all disks are equally slow. Then neither the leader nor the voters change.
+//
+// At last, random links between the members break:
+//   * high availability returns if three members reach each other, and one of them is a voter that reaches another voter;
+//   * after one broken link, that takes at most 20 seconds and two changes of the voters, and no put on a voter waits over 3 seconds.
 #pragma once
 
 #include <cstdint>

@@ -130,6 +130,9 @@ constexpr Named kOfForwarding[] = {
 constexpr Named kOfHalfBroken[] = {
     {"ignores_store_waits", [](Mutants& mutants) -> bool& { return mutants.node.ignores_store_waits; }},
     {"leads_with_broken_link", [](Mutants& mutants) -> bool& { return mutants.node.leads_with_broken_link; }},
+    {"ignore_broken_links", [](Mutants& mutants) -> bool& { return mutants.node.voters.ignore_broken_links; }},
+    {"offers_no_lead", [](Mutants& mutants) -> bool& { return mutants.node.offers_no_lead; }},
+    {"leads_without_triangle", [](Mutants& mutants) -> bool& { return mutants.node.leads_without_triangle; }},
     {"pads_no_report", [](Mutants& mutants) -> bool& { return mutants.node.pads_no_report; }},
     {"counts_overloaded", [](Mutants& mutants) -> bool& { return mutants.node.counts_overloaded; }},
 };
