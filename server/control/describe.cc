@@ -51,11 +51,6 @@ bool WaitsForRepair(const MemberStatus& member) {
   return !Responds(member) && (!member.problem.empty() || member.copy.has_value());
 }
 
-std::string SpaceAdvice(const ClusterStatus& status, const MemberStatus& member) {
-  const std::string name = NameOf(status, member.id);
-  return member.lacks_inodes ? "delete files on " + name + " to free inodes, see df -i" : "free disk space on " + name;
-}
-
 std::string QuorumAdvice(const ClusterStatus& status) {
   if (status.continued_by != 0) return LeftBehindAdvice(status);
   if (status.lacks_data) return "start or reconnect the voters, so that this node can copy their data";
@@ -212,23 +207,6 @@ bool WaitsForBetterLog(const ClusterStatus& status) {
   return status.lacks_writes || (too_few_vote && !std::all_of(voters.begin(), voters.end(), responds));
 }
 
-const MemberStatus* FindStoppingDisk(const ClusterStatus& status) {
-  const MemberStatus* full = nullptr;
-  size_t able = 0, responding = 0;
-  const std::vector<const MemberStatus*> voters = Voters(status);
-  for (const MemberStatus* voter : voters) {
-    const bool is_full = voter->state == MemberState::kDiskFull;
-    if (is_full && (full == nullptr || voter->id == status.member_id)) full = voter;
-    able += IsAble(*voter) ? 1 : 0;
-    responding += IsAble(*voter) || is_full ? 1 : 0;
-  }
-  return able <= voters.size() / 2 && responding > voters.size() / 2 ? full : nullptr;
-}
-
-std::string FullDiskText(const ClusterStatus& status, const MemberStatus& member) {
-  return "the disk of " + NameOf(status, member.id) + (member.lacks_inodes ? " has no free inodes" : " is full");
-}
-
 bool IsAble(const MemberStatus& member) {
   return member.state == MemberState::kReady || member.state == MemberState::kSettling;
 }
@@ -358,27 +336,6 @@ std::string AdviceText(const ClusterStatus& status) {
   }
   if (!status.quorum) return QuorumAdvice(status);
   return IsHighlyAvailable(status) ? "" : Printable(AvailabilityAdvice(status));
-}
-
-std::vector<std::string> AlarmTexts(const ClusterStatus& status) {
-  std::vector<std::string> texts;
-  for (const api::AlarmMember& alarm : status.alarms) {
-    const bool is_corrupt = alarm.alarm == api::AlarmType::kCorrupt;
-    const bool is_of_all = alarm.member_id == 0;
-    const std::string name = is_of_all ? "the cluster" : NameOf(status, alarm.member_id);
-    const MemberStatus* const full = FindStoppingDisk(status);
-    const std::string what =
-        !is_corrupt
-            ? (full != nullptr ? FullDiskText(status, *full) : name + " has no space") +
-                  ", so writes that add data fail. Free " + (full != nullptr && full->lacks_inodes ? "inodes" : "space")
-        : is_of_all
-            ? "the members have different data, so all writes fail. Find out which member is wrong and replace it"
-            : name + " has different data, so all writes fail. Replace " + name;
-    texts.push_back(
-        std::string(api::AlarmName(alarm.alarm)) + ": " + what +
-        (status.alarms_end && !is_corrupt ? "; the alarm then ends by itself" : ", then run etcdctl alarm disarm"));
-  }
-  return texts;
 }
 
 std::vector<std::string> CertificateWarnings(const std::vector<CertificateStatus>& certificates) {

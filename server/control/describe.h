@@ -21,6 +21,7 @@ bool WaitsForBetterLog(const ClusterStatus& status);
 // A voter whose disk is full, if a majority is missing only because of such voters. Otherwise null.
 const MemberStatus* FindStoppingDisk(const ClusterStatus& status);
 std::string FullDiskText(const ClusterStatus& status, const MemberStatus& member);  // "the disk of n1 is full"
+std::string SpaceAdvice(const ClusterStatus& status, const MemberStatus& member);   // "free disk space on n1"
 
 std::vector<const MemberStatus*> Voters(const ClusterStatus& status);
 
