@@ -1,6 +1,7 @@
 #include "server/members/own_progress.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 #include <vector>
 
@@ -129,11 +130,19 @@ void OwnProgress::HandOver(MonotonicTime now, bool is_healing) {
   if (!is_healing || links_.now.empty() || PLANTED(options.mutants.leads_with_broken_link)) return;
   std::vector<raft::NodeId> fit = replica_.driver.configuration().voters;
   std::erase_if(fit, [this](raft::NodeId id) { return replica_.FitnessOf(id) != Fitness::kFit; });
-  raft::NodeId successor = FindBetterConnected(links_, {options.member_id}, fit);
-  if (successor == raft::kNobody && now >= triangles_count_at_ && !PLANTED(options.mutants.leads_without_triangle)) {
-    successor =
-        FindInTriangle(links_.now, reports_.Hearings(), replica_.driver.configuration(), {options.member_id}, fit);
-    if (successor != raft::kNobody) triangles_count_at_ = now + kBrokenLately;
+  const raft::NodeId self{options.member_id};
+  const auto is_in_triangle = [this, hearings = reports_.Hearings()](raft::NodeId id) {
+    return IsInTriangle(links_.now, hearings, replica_.driver.configuration(), id);
+  };
+  const bool needs_triangle =
+      replica_.driver.configuration().voters.size() == 3 && !PLANTED(options.mutants.leads_without_triangle);
+  if (needs_triangle && is_in_triangle(self)) std::erase_if(fit, std::not_fn(is_in_triangle));
+  raft::NodeId successor = FindBetterConnected(links_, self, fit);
+  const auto better = std::ranges::find_if(fit, is_in_triangle);
+  if (successor == raft::kNobody && needs_triangle && !is_in_triangle(self) && better != fit.end() &&
+      now >= triangles_count_at_) {
+    successor = *better;
+    triangles_count_at_ = now + kBrokenLately;
   }
   if (successor != raft::kNobody) HandOverForLink(successor);
 }

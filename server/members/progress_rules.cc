@@ -125,28 +125,19 @@ raft::NodeId FindBetterConnected(const BrokenLinks& links, raft::NodeId leader, 
   return better == fit.end() ? raft::kNobody : *better;
 }
 
-raft::NodeId FindInTriangle(const std::set<MemberLink>& broken, const std::map<raft::NodeId, Hearing>& hearings,
-                            const raft::Configuration& configuration, raft::NodeId leader,
-                            const std::vector<raft::NodeId>& fit) {
-  const auto is_in_triangle = [&](raft::NodeId member) {
-    const auto hearing = hearings.find(member);
-    if (hearing == hearings.end()) return false;
-    std::vector<raft::NodeId> reached = configuration.voters;
-    reached.insert(reached.end(), configuration.learners.begin(), configuration.learners.end());
-    std::erase_if(reached, [&](raft::NodeId other) {
-      return other == member || broken.contains(std::minmax(member, other)) ||
-             std::ranges::count(hearing->second.unreached, other) > 0;
-    });
-    return std::ranges::any_of(reached, [&](raft::NodeId one) {
-      return std::ranges::any_of(reached, [&](raft::NodeId other) {
-        return one < other && !broken.contains({one, other});
-      });
-    });
+bool IsInTriangle(const std::set<MemberLink>& broken, const std::map<raft::NodeId, Hearing>& hearings,
+                  const raft::Configuration& configuration, raft::NodeId member) {
+  const auto reaches = [&](raft::NodeId one, raft::NodeId other) {
+    const auto hearing = hearings.find(one);
+    return one != other && !broken.contains(std::minmax(one, other)) &&
+           (hearing == hearings.end() || std::ranges::count(hearing->second.unreached, other) == 0);
   };
-  if (configuration.voters.size() != 3 || PartnersOf(broken, leader).empty() || is_in_triangle(leader))
-    return raft::kNobody;
-  const auto found = std::ranges::find_if(fit, is_in_triangle);
-  return found == fit.end() ? raft::kNobody : *found;
+  std::vector<raft::NodeId> reached = configuration.voters;
+  reached.insert(reached.end(), configuration.learners.begin(), configuration.learners.end());
+  std::erase_if(reached, [&](raft::NodeId other) { return !reaches(member, other) || !reaches(other, member); });
+  return std::ranges::any_of(reached, [&](raft::NodeId one) {
+    return std::ranges::any_of(reached, [&](raft::NodeId other) { return reaches(one, other) && reaches(other, one); });
+  });
 }
 
 }  // namespace regent::server

@@ -65,10 +65,9 @@ std::set<MemberLink> FindBrokenLinks(const std::map<raft::NodeId, Hearing>& memb
 // The first of `fit` with whom the leader's broken links would do no harm; kNobody: the leader stays.
 raft::NodeId FindBetterConnected(const BrokenLinks& links, raft::NodeId leader, const std::vector<raft::NodeId>& fit);
 
-// The leader gives votes only to members that it reaches. If no two of those reach each other, three voters cannot be highly available
-// under this leader. Returns the first of `fit` under whom they can; kNobody: the leader stays.
-raft::NodeId FindInTriangle(const std::set<MemberLink>& broken, const std::map<raft::NodeId, Hearing>& hearings,
-                            const raft::Configuration& configuration, raft::NodeId leader,
-                            const std::vector<raft::NodeId>& fit);
+// Whether the member reaches two others that reach each other. A leader gives votes only to members that it reaches, so three voters
+// can be highly available only under such a leader.
+bool IsInTriangle(const std::set<MemberLink>& broken, const std::map<raft::NodeId, Hearing>& hearings,
+                  const raft::Configuration& configuration, raft::NodeId member);
 
 }  // namespace regent::server

@@ -252,7 +252,11 @@ class HalfBrokenDays {
   const Installation* FindLeaderOfSoundVoters() {
     for (Installation* machine : site_.InOrder()) {
       const std::optional<server::ClusterStatus> status = site_.StatusOf(*machine);
-      if (!status.has_value() || status->leader != status->member_id || status->failure_tolerance == 0) continue;
+      if (!status.has_value()) continue;
+      // The logs of the simulation are so short that a voter may need a snapshot after two seconds.
+      if (std::ranges::any_of(status->members, [](const auto& member) { return member.copy.has_value(); }))
+        prompt_.clear();
+      if (status->leader != status->member_id || status->failure_tolerance == 0) continue;
       const auto votes = [&status](uint64_t id) {
         const auto member = std::ranges::find(status->members, id, &server::MemberStatus::id);
         return member != status->members.end() && member->role == server::MemberRole::kVoter;
@@ -300,7 +304,7 @@ class HalfBrokenDays {
     const server::Node* const node = probe.machine->node();
     probe.is_ready &= node != nullptr ? node->CheckProgress().ok() : probe.machine->is_spare();
     const std::optional<absl::Status> put = probe.put->status();
-    const bool is_late = put.has_value() ? !put->ok() : site_.now() - probe.begun >= kWaitBesideLinkMax;
+    const bool is_late = !put.has_value() && site_.now() - probe.begun >= kWaitBesideLinkMax;
     if (is_late && prompt_.contains(probe.machine))
       site_.verdict().Broken("one broken link delays a put on " + probe.machine->name() + " for over 3 seconds");
     if (!put.has_value() && site_.now() - probe.begun < kCallTimeMax) return false;

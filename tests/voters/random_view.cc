@@ -48,7 +48,7 @@ VotersView MakeRandomView(uint64_t seed, size_t members_min, size_t members_max)
   }
   const MemberView& leader = random.Pick(view.members);
   if (leader.able && (leader.votes || random.OneIn(10))) view.leader = leader.id;
-  for (uint64_t links = members <= 9 && random.OneIn(3) ? 1 + random.Below(members) : 0; links > 0; --links) {
+  for (uint64_t links = members <= 9 && random.OneIn(3) ? 1 + random.Below(2 * members) : 0; links > 0; --links) {
     const raft::NodeId one = random.Pick(view.members).id, other = random.Pick(view.members).id;
     if (one != other) view.broken_links.insert(std::minmax(one, other));
   }
