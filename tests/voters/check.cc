@@ -81,7 +81,10 @@ std::string CheckWhyNot(const VotersView& view, const std::vector<uint64_t>& cho
 }
 
 // The majority rule lets two voters grow to 3, 5, 9 and 15, so clusters of more than 7 members may need four changes.
-size_t ChangesMax(const VotersView& view) { return view.members.size() <= 7 ? 3 : 4; }
+// Three voters that must get away from broken links can be replaced only one at a time, which takes up to two more.
+size_t ChangesMax(const VotersView& view) {
+  return (view.members.size() <= 7 ? 3 : 4) + (view.broken_links.empty() ? 0 : 2);
+}
 
 }  // namespace
 
