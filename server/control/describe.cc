@@ -115,7 +115,7 @@ std::string TroubleText(const ClusterStatus& status, const MemberStatus& member)
                ArgumentFor(status, member.id);
       return "start " + name + " again, or add another machine";
     case MemberState::kNotStarted:
-      return "start " + name;
+      return "start " + name + "; if it runs, open its peer port in the firewalls";
   }
   return "";
 }

@@ -83,6 +83,19 @@ bool MemberReports::NoteConnections(MonotonicTime now) {
   return has_new;
 }
 
+void MemberReports::NoteAddresses(const std::vector<api::Member>& members) {
+  for (const api::Member& member : members) {
+    const auto moved = peers_.find({member.id});
+    if (moved == peers_.end() || moved->second.peer_urls == member.peer_urls) continue;
+    moved->second.peer_urls = member.peer_urls;
+    for (auto& [id, peer] : peers_) {
+      if (id != moved->first && self_ != moved->first) continue;
+      peer.broke_at.reset();
+      peer.breaks_until = {};
+    }
+  }
+}
+
 // Without its uptime, the break may be a restart.
 void MemberReports::NoteBreak(Peer& peer, MonotonicTime now) {
   if (!HasProgress(peer.report)) return;

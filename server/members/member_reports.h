@@ -76,6 +76,8 @@ class MemberReports {
 
   // `configuration`: the newest one. Call it at every heartbeat interval.
   void Tick(const raft::Configuration& configuration);
+  // A new address explains why a member's connections have broken, so those breaks no longer count. Call it before Tick.
+  void NoteAddresses(const std::vector<api::Member>& members);
   void OnReport(raft::NodeId from, const MemberReport& report);
   void OnMessage(raft::NodeId from);  // of Raft
   // A process that is not in Raft has asked for the repair of this member.
@@ -116,7 +118,8 @@ class MemberReports {
     Judgement judgement;
     bool connected = false;      // at the last tick
     MonotonicTime reached = {};  // when this member last had a connection to it, or since when it is known
-    std::string problem = {};    // from OnWaiting
+    std::vector<std::string> peer_urls = {};
+    std::string problem = {};  // from OnWaiting
     MonotonicTime problem_until = {};
     std::optional<MonotonicTime> connected_since = std::nullopt;  // at the last tick
     std::optional<MonotonicTime> broke_at = std::nullopt;         // the last connection to its present process

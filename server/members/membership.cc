@@ -73,6 +73,7 @@ Membership::Membership(Replica& replica, Proposer& proposer, const Leadership& l
 void Membership::Tick() {
   changes.Advance();
   history.Tick();
+  reports.NoteAddresses(directory.view()->members);
   reports.Tick(replica_.driver.configuration());
   replica_.driver.SetHeldByAll(reports.ShortestLog());
   progress.Tick(directory.view()->healing);

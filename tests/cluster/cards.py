@@ -181,6 +181,7 @@ def renamed_cards(options):
 def check_one_reconnection(machine, log):
     news = re.findall(r'"(established|lost) [^"]* peer","remote-peer-id":"(\w+)"', log)
     require(news, f"{machine.name} has not reconnected")
+    require("keeps breaking" not in log, f"{machine.name} takes two changes of addresses for a broken link")
     for peer in {peer for _, peer in news}:
         events = " ".join(event for event, other in news if other == peer)
         require("established lost" not in events, f"{machine.name} has lost a connection to {peer} after its reconnection: {events}")
