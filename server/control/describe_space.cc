@@ -1,8 +1,24 @@
 // The part of describe.h about full disks and alarms.
+#include "absl/strings/str_cat.h"
 #include "api/contract/request_text.h"
 #include "server/control/describe.h"
 
 namespace regent::server {
+namespace {
+
+std::string ExplainAlarm(const ClusterStatus& status, const api::AlarmMember& alarm) {
+  const bool is_of_all = alarm.member_id == 0;
+  const std::string name = is_of_all ? "the cluster" : NameOf(status, alarm.member_id);
+  if (alarm.alarm == api::AlarmType::kCorrupt) {
+    if (!is_of_all) return name + " has different data, so all writes fail. Replace " + name;
+    return "the members have different data, so all writes fail. Find out which member is wrong and replace it";
+  }
+  const MemberStatus* const full = FindStoppingDisk(status);
+  return (full != nullptr ? FullDiskText(status, *full) : name + " has no space") +
+         ", so writes that add data fail. Free " + (full != nullptr && full->lacks_inodes ? "inodes" : "space");
+}
+
+}  // namespace
 
 const MemberStatus* FindStoppingDisk(const ClusterStatus& status) {
   const MemberStatus* full = nullptr;
@@ -29,20 +45,9 @@ std::string SpaceAdvice(const ClusterStatus& status, const MemberStatus& member)
 std::vector<std::string> AlarmTexts(const ClusterStatus& status) {
   std::vector<std::string> texts;
   for (const api::AlarmMember& alarm : status.alarms) {
-    const bool is_corrupt = alarm.alarm == api::AlarmType::kCorrupt;
-    const bool is_of_all = alarm.member_id == 0;
-    const std::string name = is_of_all ? "the cluster" : NameOf(status, alarm.member_id);
-    const MemberStatus* const full = FindStoppingDisk(status);
-    const std::string what =
-        !is_corrupt
-            ? (full != nullptr ? FullDiskText(status, *full) : name + " has no space") +
-                  ", so writes that add data fail. Free " + (full != nullptr && full->lacks_inodes ? "inodes" : "space")
-        : is_of_all
-            ? "the members have different data, so all writes fail. Find out which member is wrong and replace it"
-            : name + " has different data, so all writes fail. Replace " + name;
-    texts.push_back(
-        std::string(api::AlarmName(alarm.alarm)) + ": " + what +
-        (status.alarms_end && !is_corrupt ? "; the alarm then ends by itself" : ", then run etcdctl alarm disarm"));
+    const bool ends = status.alarms_end && alarm.alarm != api::AlarmType::kCorrupt;
+    texts.push_back(absl::StrCat(std::string(api::AlarmName(alarm.alarm)), ": ", ExplainAlarm(status, alarm),
+                                 ends ? "; the alarm then ends by itself" : ", then run etcdctl alarm disarm"));
   }
   return texts;
 }
