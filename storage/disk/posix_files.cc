@@ -23,8 +23,15 @@ namespace {
 constexpr mode_t kFileMode = 0600;  // the log holds every value of the cluster, secrets included
 constexpr mode_t kFolderMode = 0700;
 
+bool LacksOnlyInodes(const std::string& folder) {
+  struct statvfs facts;
+  return ::statvfs(folder.c_str(), &facts) == 0 && facts.f_files > 0 && facts.f_favail == 0 && facts.f_bavail > 0;
+}
+
 absl::Status ErrorOf(int error, const std::string& operation, const std::string& path) {
-  const std::string message = operation + " " + path + ": " + std::generic_category().message(error);
+  const std::string message =
+      operation + " " + path + ": " + std::generic_category().message(error) +
+      (error == ENOSPC && LacksOnlyInodes(ParentOf(path)) ? " (no free inodes, see df -i)" : "");
   switch (error) {
     case ENOENT:
       return absl::NotFoundError(message);

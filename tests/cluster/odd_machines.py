@@ -49,6 +49,14 @@ def without_a_size(options):
         return check_copy_and_backup(options.binary, disk)
 
 
+def first_start_without_inodes(options):
+    folder = fresh_folder(options, "first_start_without_inodes")
+    with mounted(folder / "n1", "-t", "tmpfs", "-o", "size=100m,nr_inodes=3", "tmpfs"), HealingNode(options.binary, folder, "n1") as node:
+        node.start()
+        node.await_log("no free inodes")
+    return "the error names the inodes"
+
+
 def damage_below_the_cache(options):
     folder = fresh_folder(options, "damage_below_the_cache")
     image = folder / "image"
@@ -81,4 +89,4 @@ def zone_that_is_no_label(options):
     return "a new node refuses it, and an existing one starts"
 
 
-SCENARIOS = [without_hard_links, without_a_size, damage_below_the_cache, zone_that_is_no_label]
+SCENARIOS = [without_hard_links, without_a_size, first_start_without_inodes, damage_below_the_cache, zone_that_is_no_label]
