@@ -85,7 +85,8 @@ TEST_F(FoundFaults, ALateCopyDoesNotMakeItsSenderTheLeader) {
   Build(0);
   Installation &repaired = *site_.followers()[0], &source = *site_.followers()[1];
   site_.wires().Cut(site_.leader().plug(), repaired.plug());
-  site_.RunFor(seconds(4));
+  site_.RunFor(std::chrono::milliseconds(1500));  // after two seconds, the leader would hand over
+  ASSERT_EQ(site_.StatusOf(repaired).value().leader, 0U);
   source.node()->OnNote({repaired.id()}, server::CopyRequest());
   site_.RunFor(std::chrono::milliseconds(300));
   EXPECT_NE(site_.StatusOf(repaired).value().leader, source.id());
@@ -221,18 +222,20 @@ TEST_F(FoundFaults, ReplacedVotersReturnFromOldImages) {
 TEST_F(FoundFaults, AMemberThatCannotReachTheLeaderKeepsItsData) {
   Build(1);
   Installation &cut = *site_.followers()[0], &other = *site_.followers()[1], &leader = site_.leader();
-  // After a first broken link, the member is blamed for the second, so the leader stays.
-  ASSERT_TRUE(site_.Command(leader, "/set?healing=off").has_value());
-  site_.wires().Cut(cut.plug(), other.plug());
-  site_.RunFor(seconds(15));
-  site_.wires().Heal();
-  ASSERT_TRUE(site_.Command(leader, "/set?healing=on").has_value());
-  site_.RunFor(seconds(45));
   const uint64_t id = cut.id();
-  site_.wires().Cut(cut.plug(), leader.plug());
-  site_.wires().Cut(leader.plug(), cut.plug());
-  site_.RunFor(seconds(60));
+  const auto cut_from = [&](const Installation& machine) {
+    site_.wires().Cut(cut.plug(), machine.plug());
+    site_.wires().Cut(machine.plug(), cut.plug());
+  };
+  // The leader stays only if no other voter reaches the member either.
+  cut_from(leader);
+  cut_from(other);
+  site_.RunFor(seconds(30));
   ASSERT_EQ(site_.StatusOf(leader).value().changes.size(), 2U);
+  site_.wires().Heal();
+  cut_from(leader);
+  site_.RunFor(seconds(60));
+  ASSERT_EQ(site_.StatusOf(leader).value().leader, leader.id());
   EXPECT_EQ(cut.id(), id);
   site_.wires().Heal();
   EXPECT_EQ(FindLastingFlaw(), "");

@@ -61,7 +61,7 @@ TEST_F(RepeatedTerm, AVoterWithAShorterLogKeepsItsWrites) {
 }
 
 TEST_F(RepeatedTerm, AVoterWithALongerLogKeepsItsWrites) {
-  RunFirstHistory(seconds(60));
+  RunFirstHistory(seconds(50));
   RunSecondHistory(seconds(15));
   ReturnAndExpectLosses(1);
 }
