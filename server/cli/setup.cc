@@ -17,6 +17,7 @@
 #include "api/contract/hexadecimal.h"
 #include "api/contract/status_macros.h"
 #include "server/cli/control_client.h"
+#include "server/cli/missing_mount.h"
 #include "server/cli/service.h"
 #include "server/cli/service_settings.h"
 #include "server/cli/setup_address.h"
@@ -45,6 +46,17 @@ constexpr std::chrono::seconds kPatience{30};
 constexpr std::chrono::seconds kSyncPatience{5};
 constexpr int kPollMilliseconds = 200;
 constexpr const char* kClusterState = "ETCD_INITIAL_CLUSTER_STATE";
+
+// A playbook may repeat its command on a member whose disk is late. The command would take the data for lost.
+absl::Status CheckDiskIsMounted(const Surveyed& found, const std::string& data_dir) {
+  if (found.contents != Contents::kNothing || !found.member_file.value_or(std::nullopt).has_value())
+    return absl::OkStatus();
+  const std::string point = FindMissingMount(data_dir);
+  if (point.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "this machine belongs to a cluster, but the disk for " + point +
+      " is not mounted. Mount it. If the disk is gone for good, remove it from /etc/fstab");
+}
 
 const std::array<Command, 2>& SetupTable() {
   static const std::array<Command, 2> kCommands = {
@@ -297,6 +309,7 @@ absl::Status Setup::CheckData() {
         "a new cluster instead, stop the service and delete " +
         MemberFilePaths(Directories()));
   }
+  REGENT_RETURN_IF_ERROR(CheckDiskIsMounted(found, data_dir()));
   if (!found.has_member_folder || found.contents == Contents::kNothing || found.contents == Contents::kUnfinished) {
     if (joins()) former_member_ = found.member_file.value_or(std::nullopt);
     REGENT_RETURN_IF_ERROR(ForgetMember());
@@ -416,7 +429,8 @@ absl::Status Setup::Configure() {
 // The cluster may have removed this node while it was off. Its server learns that only now, and ends.
 absl::Status Setup::Start() {
   const absl::Status started = AwaitStart();
-  if (started.ok() || !joins()) return started;
+  if (started.ok() || absl::IsDeadlineExceeded(started)) return started;
+  if (!joins()) return {started.code(), std::string(started.message()) + "\nThe service is stopped."};
   const Surveyed found = Look();
   if (!found.removed_by.has_value()) return KeepFormerMember(started);
   REGENT_RETURN_IF_ERROR(CheckJoin(found));

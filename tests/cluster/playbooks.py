@@ -1,9 +1,11 @@
 """Commands that a playbook runs again and again, or on a slow link."""
+import shutil
 import time
 from pathlib import Path
 
 from failed_starts import ThinLink, fill
 from machines import target_in
+from regent_test.healing_nodes import until
 from unvisited import log_of, require, unvisited
 
 UNCHANGED = "Nothing has changed"
@@ -48,6 +50,22 @@ def repeated_init(options):
         return "5 repetitions changed nothing"
 
 
+def repeated_init_without_disk(options):
+    """An empty data directory gets a new cluster, unless it only lacks a disk that /etc/fstab lists."""
+    with unvisited(options, "repeated_init_without_disk", 1) as site:
+        machine, = site.machines
+        machine.regent("init")
+        until(lambda: list(Path(machine.folder, "lib").glob("*/membership*")), "the member file")
+        machine.kill()
+        shutil.rmtree(machine.folder + "/lib/regent/member")
+        fstab = Path(machine.folder, "fstab")
+        fstab.write_text("# the data\nLABEL=data  /var/lib/regent/  ext4  nofail  0 2\n", encoding="ascii")
+        code, said = machine.run("sh", "-c", 'mount --bind "$0" /etc/fstab && regent init', str(fstab))
+        require(code == 1 and "is not mounted" in said and not machine.runs(), f"regent init exits with {code}: {said}")
+        change(machine, "init")
+        return "only the machine without an entry has begun a new cluster"
+
+
 def repeated_join(options):
     """A member and a spare, with the same token, and with the new one that each run of the playbook gets."""
     with unvisited(options, "repeated_join", 4) as site:
@@ -78,4 +96,4 @@ def join_of_young_cluster(options):
         return f"joined after {seconds:.0f} s"
 
 
-SCENARIOS = [repeated_init, repeated_join, join_of_young_cluster]
+SCENARIOS = [repeated_init, repeated_init_without_disk, repeated_join, join_of_young_cluster]
