@@ -232,7 +232,7 @@ int Run(const ParsedFlags& flags, ServiceNotices& notices, const std::vector<std
     LOG_IF(ERROR, absl::IsDataLoss(ending.status()))
         << "to recover from damaged or missing data, restore a snapshot with regent restore into an empty "
            "directory, not over newer files; in a cluster, replace this member instead: regent join --move-data-aside, "
-           "or etcdctl member remove and add. If only the log is lost and no other member is left, use regent recover";
+           "or etcdctl member remove and add";
     return EXIT_FAILURE;
   }
   if (ending->kind == Ending::Kind::kLeave) return EXIT_SUCCESS;

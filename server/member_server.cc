@@ -324,7 +324,9 @@ bool MemberServer::Stop() {
   StopNode();
   life_->StopNetwork();
   front_->Shutdown();
-  return StopThreads() && have_tests_ended && has_undo_ended;
+  const bool have_threads_ended = StopThreads();
+  life_->FinishLog();
+  return have_threads_ended && have_tests_ended && has_undo_ended;
 }
 
 void MemberServer::StopNode() {

@@ -42,7 +42,8 @@ absl::StatusOr<OwnedFd> Connect(const SocketAddress& address, std::chrono::nanos
       return absl::PermissionDeniedError(denied.message());
     }
     return NoAnswer(socket, why,
-                    "Start the server on this machine. If it runs, name its data directory with --data-dir.");
+                    "Start the server on this machine. If it runs, name its data directory with --data-dir. If it "
+                    "keeps exiting, its log says why: journalctl --unit=regent");
   }
   fcntl(fd->get(), F_SETFL, fcntl(fd->get(), F_GETFL) & ~O_NONBLOCK);
   const timeval limit{.tv_sec = std::chrono::duration_cast<std::chrono::seconds>(patience).count(), .tv_usec = 0};

@@ -1,5 +1,6 @@
 #include "server/cli/recover.h"
 
+#include <poll.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -39,6 +40,24 @@ bool HasStarted(const std::string& socket) {
   return response.ok() && response->status != kHttpTryAgain;
 }
 
+// Says why if it returns false.
+bool AwaitStart(const std::string& socket, const std::string& declined) {
+  constexpr int kPauseMilliseconds = 200;
+  for (const MonotonicTime end = SteadyNow() + kServingPatience; SteadyNow() < end;
+       poll(nullptr, 0, kPauseMilliseconds)) {
+    const absl::StatusOr<ControlResponse> response =
+        SendToControlSocket(socket, {.method = "GET", .target = "/status"});
+    if (!response.ok()) continue;
+    if (response->status != kHttpTryAgain) return true;
+    const size_t at = response->body.find(declined);
+    if (at == std::string::npos) continue;
+    std::cerr << response->body.substr(at);
+    return false;
+  }
+  std::cerr << "regent recover: the server has not started yet. If it is stopped, start it: systemctl start regent\n";
+  return false;
+}
+
 // The server must be able to read a request that root has written.
 void GiveRequestToOwner(const std::string& member_folder) {
   struct stat owner {};
@@ -51,11 +70,13 @@ void GiveRequestToOwner(const std::string& member_folder) {
 
 int RunRecover(const std::string& socket, const storage::DataFolderOptions& directory, const ControlRequest& request) {
   const bool is_confirmed = request.target.find("?yes") != std::string::npos;
-  storage::PosixFiles files;
+  const auto now = static_cast<int64_t>(UnixSeconds());
+  storage::PosixFiles writable;
+  storage::ReadOnlyPosixFiles read_only;
   const std::optional<StrandedRecovery> stranded =
       HasStarted(socket)
           ? std::nullopt
-          : RecoverStranded(files, directory, ReadRocksRows, is_confirmed, static_cast<int64_t>(UnixSeconds()));
+          : RecoverStranded(is_confirmed ? writable : read_only, directory, ReadRocksRows, is_confirmed, now);
   if (!stranded.has_value()) {
     const int exit_code = SendAndPrint("recover", socket, request);
     return exit_code == kExitDone ? AwaitServing(socket) : exit_code;
@@ -63,7 +84,7 @@ int RunRecover(const std::string& socket, const storage::DataFolderOptions& dire
   if (stranded->is_requested) GiveRequestToOwner(layout::MemberFolder(directory.data_dir));
   for (const absl::string_view line : absl::StrSplit(stranded->text, '\n'))
     std::cout << Printable(std::string(line)) << std::endl;
-  return stranded->is_requested ? AwaitServing(socket) : kExitNot;
+  return stranded->is_requested && AwaitStart(socket, DeclinedText(now)) ? AwaitServing(socket) : kExitNot;
 }
 
 }  // namespace regent::server

@@ -47,10 +47,6 @@ std::string OtherHistoryText(const OtherHistory& other) {
   return "";
 }
 
-bool WaitsForRepair(const MemberStatus& member) {
-  return !Responds(member) && (!member.problem.empty() || member.copy.has_value());
-}
-
 std::string QuorumAdvice(const ClusterStatus& status) {
   if (status.continued_by != 0) return LeftBehindAdvice(status);
   if (status.lacks_data) return "start or reconnect the voters, so that this node can copy their data";
@@ -205,6 +201,10 @@ bool WaitsForBetterLog(const ClusterStatus& status) {
   const bool too_few_vote =
       static_cast<size_t>(std::count_if(voters.begin(), voters.end(), votes)) <= voters.size() / 2;
   return status.lacks_writes || (too_few_vote && !std::all_of(voters.begin(), voters.end(), responds));
+}
+
+bool WaitsForRepair(const MemberStatus& member) {
+  return !Responds(member) && (!member.problem.empty() || member.copy.has_value());
 }
 
 bool IsAble(const MemberStatus& member) {

@@ -14,6 +14,7 @@ namespace regent::server {
 bool IsHighlyAvailable(const ClusterStatus& status);
 
 bool Responds(const MemberStatus& member);
+bool WaitsForRepair(const MemberStatus& member);
 bool IsAble(const MemberStatus& member);  // in sync, so that its vote counts
 // No leader can be elected although the voters may respond (server/members/history_guard.h).
 bool WaitsForBetterLog(const ClusterStatus& status);

@@ -47,6 +47,14 @@ std::string ListMembers(const ClusterStatus& status, const MemberStatus& best) {
   return text;
 }
 
+std::string WarnOfStores(const std::vector<std::string>& waiting) {
+  if (waiting.empty()) return "";
+  return "Waiting for a repair: " + ListText(waiting, "and") +
+         ". Their data may be newer. Run regent recover on each machine, and continue on the one whose data or log "
+         "ends "
+         "at the highest term and index.\n";
+}
+
 std::string WarnOfLaterHistory(const ClusterStatus& status) {
   std::vector<std::string> names;
   for (const OtherHistory& other : status.other_histories) {
@@ -91,19 +99,23 @@ RecoveryPlan PlanRecovery(const ClusterStatus& status, OperatorCommands::Confirm
     return {.answer = {kExitNot, "The quorum is lost, and the nodes that respond have no data of the cluster yet."}};
   }
   const std::string best_name = NameOf(status, best->id);
-  std::vector<std::string> missing;
+  std::vector<std::string> missing, waiting;
   for (const MemberStatus& member : status.members) {
-    if (!Answers(status, member)) missing.push_back(NameOf(status, member.id));
+    if (!Answers(status, member)) (WaitsForRepair(member) ? waiting : missing).push_back(NameOf(status, member.id));
   }
   const std::string gone = missing.empty() ? "none" : ListText(missing, "and");
   const std::string list = "The quorum is lost. " + ListMembers(status, *best) + "No response: " + gone + ".\n" +
-                           WarnOfLaterHistory(status) + WarnOfWitness(status) + WarnOfArchive(status);
+                           WarnOfStores(waiting) + WarnOfLaterHistory(status) + WarnOfWitness(status) +
+                           WarnOfArchive(status);
   if (best->id != status.member_id) {
     return {.answer = {kExitNot, list + "Recover the cluster on " + best_name +
                                      ", which has the most up-to-date log: regent recover --yes"}};
   }
   if (confirmed == OperatorCommands::Confirmed::kNo) {
-    return {.answer = {kExitNot, list + "If you can, do this instead: " + AdviceText(status) + ".\n" +
+    return {.answer = {kExitNot, list +
+                                     (missing.empty() && !waiting.empty()
+                                          ? ""
+                                          : "If you can, do this instead: " + AdviceText(status) + ".\n") +
                                      "If these nodes are lost for good: regent recover --yes\n" +
                                      "The cluster then continues with the data of " + best_name +
                                      ". Writes that only the lost nodes have are lost."}};

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "raft/planted_bug.h"
+#include "server/replica/last_flush.h"
 #include "server/runtime/json_log.h"
 #include "storage/disk/formats.h"
 
@@ -51,8 +52,17 @@ void LogKeeper::Rename() {
 
 // On a full disk, the next check tries again.
 bool LogKeeper::Succeeds(const absl::Status& status) {
-  if (!status.ok() && !absl::IsResourceExhausted(status)) parts_.on_fatal("the log failed: " + status.ToString());
-  return status.ok();
+  if (status.ok() || absl::IsResourceExhausted(status)) return status.ok();
+  FlushIfLogIsLost(log_, *parts_.storage.state_machine);
+  parts_.on_fatal("the log failed: " + status.ToString());
+  return false;
+}
+
+void LogKeeper::Finish() {
+  if (log_.FindLostSegment().empty()) return;
+  const absl::StatusOr<raft::Index> flushed = parts_.storage.state_machine->PersistedApplied();
+  const absl::Status replaced = flushed.ok() ? log_.ReplaceLostSegments(*flushed) : flushed.status();
+  LOG_IF(ERROR, !replaced.ok()) << "cannot replace a lost segment of the log: " << replaced;
 }
 
 }  // namespace regent::server

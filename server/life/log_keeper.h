@@ -33,6 +33,8 @@ class LogKeeper {
 
   // From any thread.
   void Start() { CheckLater(); }
+  // A last look, after an orderly stop. REQUIRES: the loops have ended.
+  void Finish();
 
  private:
   void CheckLater();

@@ -124,6 +124,8 @@ void MemberLife::PrepareStop(Loop::Task may_stop) {
   archiver_->Flush([this, may_stop = std::move(may_stop)]() mutable { node_->AwaitPermission(std::move(may_stop)); });
 }
 
+void MemberLife::FinishLog() { log_keeper_->Finish(); }
+
 void MemberLife::StopBuckets() {
   archiver_->Stop();
   node_->witness().Stop();

@@ -63,6 +63,8 @@ class MemberLife {
   void PrepareStop(Loop::Task may_stop);
   // Call it after Node::Stop, or instead of Start.
   void StopNetwork();
+  // Call it after an orderly stop, when all loops have ended.
+  void FinishLog();
   // Call it after the raft loop has ended.
   void StopBuckets();  // of the archive and the witness
 

@@ -103,8 +103,10 @@ void LogDriver::FetchNow(const raft::LogFetch& fetch) {
   if (entries.ok()) {
     result = *std::move(entries);
   } else if (!absl::IsNotFound(entries.status())) {
-    Check(entries.status());
-    return;
+    // A lost segment is about to be released (server/life/log_keeper.h), and a snapshot has its applied entries.
+    const bool is_as_released = absl::IsDataLoss(entries.status()) && !log_.FindLostSegment().empty() &&
+                                fetch.from.value <= store_.view()->applied_index();
+    if (!is_as_released) return static_cast<void>(Check(entries.status()));
   }
   raft_loop_.Post(
       [this, fetch, result = std::move(result)]() mutable { events_.on_fetched(fetch, std::move(result)); });

@@ -6,6 +6,7 @@
 #include "glog/logging.h"
 #include "raft/planted_bug.h"
 #include "raft/quorum.h"
+#include "server/replica/last_flush.h"
 
 namespace regent::server {
 
@@ -24,7 +25,11 @@ Replica::Replica(const NodeSeams& node_seams, const NodeOptions& node_options, r
            .on_fetched = [this](const raft::LogFetch& fetch,
                                 raft::FetchResult result) { driver.OnFetched(fetch, std::move(result)); },
            .on_room_changed = std::move(events.on_room_changed),
-           .on_fatal = options.on_fatal}),
+           .on_fatal =
+               [this](const std::string& why) {
+                 FlushIfLogIsLost(seams.log, seams.state_machine);
+                 options.on_fatal(why);
+               }}),
       flusher(seams.apply_loop, seams.background, seams.state_machine, log, options.flush, options.mutants,
               options.on_fatal),
       defragmenter(seams, purger, log),

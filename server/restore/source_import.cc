@@ -26,8 +26,10 @@
 #include "storage/etcd_file/bolt_reader.h"
 #include "storage/etcd_file/etcd_import.h"
 #include "storage/etcd_file/sha256.h"
+#include "storage/log/log_inspection.h"
 #include "storage/mvcc/key_tally.h"
 #include "storage/state/detached_store.h"
+#include "storage/state/state_machine.h"
 
 namespace regent::server {
 namespace {
@@ -185,6 +187,17 @@ absl::Status CopyFiles(const std::string& from, const std::string& to) {
   return files.SyncFolder(to);
 }
 
+// As a recovery, it takes every entry for committed.
+absl::Status ReplayLog(const std::string& directory, const std::shared_ptr<storage::Engine>& engine) {
+  storage::ReadOnlyPosixFiles files;
+  REGENT_ASSIGN_OR_RETURN(const auto log, storage::LogInspection::Open(files, directory, std::nullopt));
+  REGENT_ASSIGN_OR_RETURN(const auto store, storage::StateMachine::Open(engine, {}));
+  return log->ForEach([&store](const raft::Entry& entry) {
+    if (entry.index > store->applied()) store->Apply({&entry, 1}, nullptr);
+    return absl::OkStatus();
+  });
+}
+
 // `path`: a data directory of Regent, or its member/ under any name. nullopt: it is neither, or a server could start with it.
 absl::StatusOr<std::optional<ImportedStore>> ImportStranded(const std::string& path, int64_t bump_revision,
                                                             const ImportTarget& target) {
@@ -201,10 +214,11 @@ absl::StatusOr<std::optional<ImportedStore>> ImportStranded(const std::string& p
   if (!found.has_value()) return std::nullopt;
   REGENT_RETURN_IF_ERROR(CopyFiles(found->path, target.directory));
   REGENT_ASSIGN_OR_RETURN(ImportedStore store, OpenRestoredStore(target));
+  if (!found->sound_log.empty()) REGENT_RETURN_IF_ERROR(ReplayLog(found->sound_log, store.engine));
   REGENT_ASSIGN_OR_RETURN(const int64_t revision, storage::DetachStore(*store.engine, bump_revision));
   store.summary = "revision " + std::to_string(revision) + " from the store " + found->path;
-  store.warnings = {"only the store is restored, without the log: " + found->problem,
-                    MissingWritesText(found->applied, found->known)};
+  if (found->sound_log.empty()) store.warnings = {"only the store is restored, without the log: " + found->problem};
+  store.warnings.push_back(MissingWritesText(found->end, found->known));
   return store;
 }
 

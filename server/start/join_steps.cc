@@ -77,10 +77,11 @@ void JoinSteps::Return(StepDone done) {
 }
 
 void JoinSteps::JoinAsSuccessor(StepDone done) {
-  AskCluster("this node has no data",
-             [this, done = std::move(done)](absl::StatusOr<std::optional<JoinAnswer>> answer) mutable {
-               done(answer.ok() && answer->has_value() ? Succeed(**std::move(answer)) : answer.status());
-             });
+  AskCluster(
+      found_.is_spare ? "this node has no data" : "this node has no data. If its disk is not mounted yet, mount it",
+      [this, done = std::move(done)](absl::StatusOr<std::optional<JoinAnswer>> answer) mutable {
+        done(answer.ok() && answer->has_value() ? Succeed(**std::move(answer)) : answer.status());
+      });
 }
 
 void JoinSteps::AskCluster(const std::string& why, Agreed done) {

@@ -103,7 +103,8 @@ absl::StatusOr<NamedCluster> FindNamedCluster(const Settings& settings) {
   }
   if (settings.self_healing && others.empty()) {
     return absl::FailedPreconditionError(
-        "the data of this node is gone. It does not begin a new cluster by itself: add it to its cluster again with "
+        "the data of this node is gone. It does not begin a new cluster by itself: mount its disk, add it to its "
+        "cluster again with "
         "regent join, or begin a new cluster with regent init");
   }
   return named;

@@ -6,6 +6,7 @@
 #include "api/contract/status_macros.h"
 #include "server/config/identity.h"
 #include "server/members/bootstrap.h"
+#include "server/restore/stranded_store.h"
 #include "server/runtime/clock.h"
 #include "server/runtime/json_log.h"
 
@@ -90,7 +91,8 @@ absl::Status OpenData(const StorageParts& parts, const std::vector<api::Member>&
       std::shared_ptr<storage::Engine> installed,
       opened.snapshots->FinishInstall(opened.recovered.base_index, opened.state_machine->applied()));
   if (installed != nullptr) opened.state_machine->Replace(std::move(installed));
-  REGENT_RETURN_IF_ERROR(CheckAgainstStore(opened.state_machine->applied(), opened.recovered));
+  REGENT_RETURN_IF_ERROR(
+      CheckLogFitsStore({opened.state_machine->applied_term(), opened.state_machine->applied()}, opened.recovered));
   return opened.snapshots->Clean();
 }
 

@@ -15,6 +15,7 @@
 #include "server/restore/new_node.h"
 #include "server/restore/stranded_store.h"
 #include "server/runtime/json_log.h"
+#include "server/start/stranded_recovery.h"
 #include "storage/disk/applied_file.h"
 #include "storage/log/log_restart.h"
 
@@ -101,18 +102,58 @@ absl::Status RecoverySteps::Force(const std::optional<Recovery>& recovery, Later
 
 // ---- with only a store ---------------------------------------------------------------------------------------------
 
-// A member that runs has a log, and the ordinary `regent recover` there loses less. It may also have been recovered a moment ago.
 void RecoverySteps::Salvage(StepDone done) {
   absl::StatusOr<SoundStore> store = ReadStore();
   if (!store.ok()) return done(store.status());
   if (facts_.recovery != RecoveryWish::kRecent) return done(ContinueWithStore(store->applied));
-  const uint64_t own = state_.found.owner->identity.node_id;
-  std::erase_if(store->members, [own](const api::Member& member) { return member.id == own; });
-  CountSilent(store->members, [this, store = *store, done = std::move(done)](size_t silent) mutable {
-    done(silent == store.members.size()
-             ? ContinueWithStore(store.applied)
-             : DropRequest("another member runs. Use regent status and regent recover there, or stop that member"));
-  });
+  FindObjection(
+      store->members, [this, applied = store->applied, done = std::move(done)](const std::string& why) mutable {
+        state_.declined = why.empty() ? "" : DeclinedText(*state_.found.recovery_requested) + ", because " + why;
+        done(why.empty() ? ContinueWithStore(applied) : DropRequest(why));
+      });
+}
+
+// A member without a leader is no obstacle, because this store may be newer than its log. A member that was recovered a moment ago
+// gives no member list to those that it has removed, but it tells them its history. With etcd's flags, there is only the list.
+void RecoverySteps::FindObjection(std::vector<api::Member> members, absl::AnyInvocable<void(std::string)> done) {
+  struct Inquiry {
+    size_t unanswered = 0, voters = 0, responding_voters = 0;
+    std::vector<api::Member> without_history = {};
+    std::string objection = {};
+    absl::AnyInvocable<void(std::string)> done = nullptr;
+  };
+  const storage::NodeFacts own = *state_.found.owner;
+  const auto votes = [](const api::Member& member) { return !member.is_learner && !member.awaits_vote; };
+  const auto inquiry = std::make_shared<Inquiry>(
+      Inquiry{.voters = static_cast<size_t>(std::ranges::count_if(members, votes)), .done = std::move(done)});
+  std::erase_if(members, [&own](const api::Member& member) { return member.id == own.identity.node_id; });
+  if (members.empty()) return inquiry->done("");
+  inquiry->unanswered = members.size();
+  const auto finish = [inquiry](size_t silent) {
+    if (silent < inquiry->without_history.size()) inquiry->objection = "another member runs: stop it first";
+    if (inquiry->responding_voters > inquiry->voters / 2) inquiry->objection = "most voters respond";
+    inquiry->done(inquiry->objection);
+  };
+  const Testimony question{.cluster_id = own.identity.cluster_id,
+                           .origin = own.origin,
+                           .node_id = own.identity.node_id,
+                           .name = own.name,
+                           .is_spare = true};
+  for (const api::Member& member : members) {
+    const auto hear = [=, this](const std::optional<HeardTestimony>& heard) {
+      const Testimony other = heard.value_or(HeardTestimony()).testimony;
+      if (other.cluster_id != question.cluster_id || other.origin != question.origin || other.is_spare) {
+        inquiry->without_history.push_back(member);
+      } else {
+        inquiry->responding_voters += votes(member) ? 1 : 0;
+        if (other.has_leader || other.continued_without.has_value())
+          inquiry->objection = "the cluster already continues on " + member.name;
+      }
+      if (--inquiry->unanswered == 0) CountSilent(inquiry->without_history, finish);
+    };
+    state_.host.questions().AskForHistory(member, question, 3 * PatienceForMemberList(state_.settings), state_.loop,
+                                          hear);
+  }
 }
 
 absl::StatusOr<RecoverySteps::SoundStore> RecoverySteps::ReadStore() {
@@ -124,8 +165,11 @@ absl::StatusOr<RecoverySteps::SoundStore> RecoverySteps::ReadStore() {
   REGENT_ASSIGN_OR_RETURN(std::shared_ptr<storage::Engine> engine,
                           state_.parts.open_engine(folder.store_path(), folder.store_generation()));
   REGENT_ASSIGN_OR_RETURN(const auto store, storage::StateMachine::Open(std::move(engine), state_.parts.state_machine));
-  if (store->applied() == raft::Index{}) return state_.Problem();
-  return SoundStore{{store->applied_term(), store->applied()}, store->Members()};
+  SoundStore sound{{store->applied_term(), store->applied()}, store->Members()};
+  // A store that was never flushed names no members.
+  if (sound.members.empty())
+    sound.members = state_.found.member_file.value_or(std::nullopt).value_or(MemberFile()).peers;
+  return sound;
 }
 
 absl::Status RecoverySteps::ContinueWithStore(raft::LogEnd applied) {
@@ -153,6 +197,7 @@ absl::Status RecoverySteps::ContinueWithStore(raft::LogEnd applied) {
 
 absl::Status RecoverySteps::RestartLog(raft::LogEnd applied, const absl::Status& why) {
   state_.CloseData();
+  if (applied.index == raft::Index{}) return why;  // there is no data at all
   const raft::LogEnd known = NewestKnownEntry(files_, *opened_.folder);
   LOG(WARNING) << "this member continues without its log. " << MissingWritesText(applied, known)
                << Field("error", std::string(why.message()));

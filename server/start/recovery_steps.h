@@ -2,6 +2,7 @@
 #pragma once
 
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -36,6 +37,8 @@ class RecoverySteps {
 
   // `done` gets the number of the other members that do not respond.
   void CountSilent(std::vector<api::Member> members, absl::AnyInvocable<void(size_t)> done);
+  // `done` gets the reason why this member must not continue alone; empty: there is none.
+  void FindObjection(std::vector<api::Member> members, absl::AnyInvocable<void(std::string)> done);
   absl::StatusOr<SoundStore> ReadStore();
   absl::Status ContinueWithStore(raft::LogEnd applied);
   absl::Status RestartLog(raft::LogEnd applied, const absl::Status& why);

@@ -9,6 +9,18 @@
 #include "server/start/watched_files.h"
 
 namespace regent::server {
+namespace {
+
+// A repair onto the root disk has then also replaced a separate log. Only the member file outside the data directory says so.
+bool HasSuccessorElsewhere(storage::Files& files, Settings settings, const storage::NodeFacts& owner) {
+  if (settings.wal_dir.empty() || settings.member_file_dir.empty()) return false;
+  settings.data_dir = settings.member_file_dir;
+  const std::optional<MemberFile> file = ReadMemberFile(files, settings).value_or(std::nullopt);
+  return file.has_value() && file->cluster_id == owner.identity.cluster_id && file->origin == owner.origin &&
+         file->node_id != owner.identity.node_id;
+}
+
+}  // namespace
 
 uint64_t StartState::new_incarnation() const { return Random(seed ^ 0x666f6c646572).Next() | 1; }
 
@@ -37,10 +49,9 @@ absl::Status StartState::Problem() const {
 }
 
 std::string StartState::Advice() const {
-  if (facts.contents == Contents::kDamaged || facts.repair == Repair::kNeeded)
-    return ". If no member can run, regent recover on each machine shows whether its store can continue the cluster";
-  if (facts.contents != Contents::kNothing || facts.remembered == Remembered::kNothing || found.is_spare) return "";
-  return ". If the data is on a disk that is not mounted yet, mount it: the node then continues by itself";
+  if (facts.contents != Contents::kDamaged && facts.repair != Repair::kNeeded) return "";
+  return ". If the others have no quorum, regent recover on each machine shows how far its data reaches" +
+         (declined.empty() ? "" : ". " + declined);
 }
 
 absl::Status StartState::RestoreKey() const {
@@ -53,7 +64,11 @@ absl::Status StartState::RestoreKey() const {
 absl::Status StartState::OpenData(const storage::NodeFacts& owner, const std::vector<api::Member>& first_members) {
   opened.facts = owner;
   opened.facts.incarnation = incarnation();
-  REGENT_RETURN_IF_ERROR(server::OpenData(parts, first_members, seed, metrics, opened));
+  const absl::Status status = server::OpenData(parts, first_members, seed, metrics, opened);
+  if (absl::IsFailedPrecondition(status) && opened.log == nullptr && HasSuccessorElsewhere(files, settings, owner))
+    return absl::DataLossError("this node was repaired while its data disk was away, and " +
+                               std::string(status.message()));
+  REGENT_RETURN_IF_ERROR(status);
   facts.stage = opened.recovered.last_index == raft::Index{} ? Stage::kLogIsEmpty : Stage::kLogHasEntries;
   return absl::OkStatus();
 }

@@ -30,6 +30,7 @@ struct StartState {
   StartFacts facts;
   absl::Status damage;   // that opening the log or the store has found
   std::string obstacle;  // for which the step waits; empty: none
+  std::string declined;  // why the last `regent recover` was not carried out; empty: there was none
   Applicant applicant{{settings, files, host, loop, [this](const std::string& why) { obstacle = why + Advice(); }}};
 
   // Of the data directory. A new one gets a random number. So does one from before incarnations existed, which was not lost.

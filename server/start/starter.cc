@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_join.h"
 #include "api/contract/status_macros.h"
 #include "raft/planted_bug.h"
@@ -33,6 +34,12 @@ absl::Status WarnOfUnknownNames(const storage::DataFolder& folder) {
 absl::Status WithAdvice(const absl::Status& status) {
   if (!absl::IsPermissionDenied(status) && !absl::IsNotFound(status)) return status;
   return absl::Status(status.code(), std::string(status.message()) + kDirectoryAdvice);
+}
+
+absl::Status WithRecoveryAdvice(const absl::Status& problem) {
+  if (!absl::IsDataLoss(problem) || !absl::StrContains(problem.message(), "the log")) return problem;
+  return absl::DataLossError(std::string(problem.message()) +
+                             ". If no other member has the data, regent recover continues with the store");
 }
 
 }  // namespace
@@ -102,7 +109,7 @@ void Starter::Begin(StartStep step, StepDone done) {
   const TakeOverOptions take_over{data_dir_, settings_.wal_dir, settings_.name, state_.new_incarnation()};
   switch (step) {
     case StartStep::kRefuse:
-      return done(state_.Problem());
+      return done(WithRecoveryAdvice(state_.Problem()));
     case StartStep::kTakeOver:
       return done(TakeOverEtcd(files_, state_.parts.open_engine, take_over));
     case StartStep::kFinishTakeOver:

@@ -1,6 +1,7 @@
 #include "server/start/stranded_recovery.h"
 
 #include "absl/strings/str_cat.h"
+#include "server/runtime/time_text.h"
 
 namespace regent::server {
 
@@ -15,7 +16,7 @@ std::optional<StrandedRecovery> RecoverStranded(storage::Files& files, const sto
   const StrandedStore& store = **found;
   const std::string facts =
       absl::StrCat("This node cannot start: ", store.problem, ".\nIts store is sound, and has revision ",
-                   store.revision, ". ", MissingWritesText(store.applied, store.known), "\n");
+                   store.revision, ". ", MissingWritesText(store.end, store.known), "\n");
   if (!store.has_identity) {
     return StrandedRecovery{.text = facts +
                                     "Without its identity, it can only begin a new cluster. Stop the server, move " +
@@ -24,17 +25,21 @@ std::optional<StrandedRecovery> RecoverStranded(storage::Files& files, const sto
   if (!is_confirmed) {
     return StrandedRecovery{
         .text = facts +
-                "If another member still runs, use regent status there instead. Otherwise, run regent recover on every "
-                "machine, and choose the store with the highest term, and then the highest index.\n"
+                "If the cluster has further machines, run regent recover on each, and choose the one whose data or log "
+                "ends at the highest term, and then at the highest index.\n"
                 "On that machine, and on no other: regent recover --yes"};
   }
   if (const absl::Status left = storage::DataFolder(files, options).RequestRecovery(unix_seconds); !left.ok())
     return StrandedRecovery{.text = absl::StrCat(facts, "The request cannot be saved: ", left.message(), ".")};
-  return StrandedRecovery{true,
-                          facts +
-                              "This node continues the cluster alone, unless another member responds. If its server is "
-                              "stopped, start it within five minutes.\nIn a self-healing cluster, the other nodes then "
-                              "join by themselves. With etcd's flags, add them as new members."};
+  return StrandedRecovery{
+      true, facts +
+                "This node continues the cluster alone, unless the others have a leader. If its server is "
+                "stopped, start it within five minutes.\nIn a self-healing cluster, the other nodes then "
+                "join by themselves. With etcd's flags, add them as new members."};
+}
+
+std::string DeclinedText(int64_t requested_at) {
+  return "The regent recover of " + TimeText(requested_at) + " was not carried out";
 }
 
 }  // namespace regent::server

@@ -1,6 +1,5 @@
 #include "server/start/watched_files.h"
 
-#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -8,20 +7,29 @@
 #include "storage/disk/layout.h"
 
 namespace regent::server {
+namespace {
+
+std::string DisplacedText(const std::string& folder, bool has_data) {
+  return "the directory " + folder +
+         (has_data ? " was replaced, for example by a mount," : " was deleted, moved, unmounted or hidden by a mount") +
+         " while this process used it";
+}
+
+}  // namespace
 
 absl::Status WatchedFiles::Watch(const storage::DataPlaces& places) {
   Folders opened;
-  for (const std::string& path : {places.data, layout::MemberFolder(places.data), places.wal}) {
-    REGENT_ASSIGN_OR_RETURN(opened.emplace_back(), Open(path, storage::OpenMode::kFolder));
-  }
+  REGENT_ASSIGN_OR_RETURN(opened.data, Open(places.data, storage::OpenMode::kFolder));
+  REGENT_ASSIGN_OR_RETURN(opened.member, Open(layout::MemberFolder(places.data), storage::OpenMode::kFolder));
+  REGENT_ASSIGN_OR_RETURN(opened.log, Open(places.wal, storage::OpenMode::kFolder));
   const MutexLock lock(mutex_);
-  if (std::exchange(folders_, std::move(opened)).empty()) CheckEverySecond();
+  if (std::exchange(folders_, std::move(opened)).data == nullptr) CheckEverySecond();
   return absl::OkStatus();
 }
 
 void WatchedFiles::ReleaseMemberFolder() {
   const MutexLock lock(mutex_);
-  if (!folders_.empty()) folders_.resize(1);
+  folders_.member = folders_.log = nullptr;
 }
 
 WatchedFiles::Folders WatchedFiles::folders() {
@@ -31,20 +39,24 @@ WatchedFiles::Folders WatchedFiles::folders() {
 
 absl::Status WatchedFiles::Check() {
   const Folders watched = folders();
-  for (const std::shared_ptr<storage::File>& folder : watched) {
+  for (const auto which : {&Folders::data, &Folders::member}) {
+    const std::shared_ptr<storage::File>& folder = watched.*which;
     // It may have been released during the look.
-    if (folder->IsAt(folder->path()) || std::ranges::count(folders(), folder) == 0) continue;
-    const std::string identity = layout::In(layout::MemberFolder(watched.front()->path()), layout::kIdentity);
-    const bool has_data = files_->Exists(folder->path()).value_or(false) && files_->Exists(identity).value_or(false);
-    const Displaced displaced{"the directory " + folder->path() +
-                                  (has_data ? " was replaced, for example by a mount,"
-                                            : " was deleted, moved, unmounted or hidden by a mount") +
-                                  " while this process used it",
-                              has_data};
+    if (folder == nullptr || folder->IsAt(folder->path()) || folders().*which != folder) continue;
+    const std::string identity = layout::In(layout::MemberFolder(watched.data->path()), layout::kIdentity);
+    const bool has_data = files_->Exists(identity).value_or(false);
+    const Displaced displaced{DisplacedText(folder->path(), has_data), has_data};
     on_displaced_(displaced);
     return absl::InternalError(displaced.why);
   }
   return absl::OkStatus();
+}
+
+absl::Status WatchedFiles::CheckPath(const std::string& path) {
+  REGENT_RETURN_IF_ERROR(Check());
+  const std::shared_ptr<storage::File> log = folders().log;
+  if (log == nullptr || !(path + "/").starts_with(log->path() + "/") || log->IsAt(log->path())) return absl::OkStatus();
+  return absl::InternalError(DisplacedText(log->path(), /*has_data=*/false));
 }
 
 void WatchedFiles::CheckEverySecond() {
@@ -54,42 +66,42 @@ void WatchedFiles::CheckEverySecond() {
 }
 
 absl::StatusOr<std::unique_ptr<storage::File>> WatchedFiles::Open(const std::string& path, storage::OpenMode mode) {
-  REGENT_RETURN_IF_ERROR(Check());
+  REGENT_RETURN_IF_ERROR(CheckPath(path));
   return files_->Open(path, mode);
 }
 
 absl::Status WatchedFiles::Rename(const std::string& from, const std::string& to) {
-  REGENT_RETURN_IF_ERROR(Check());
+  REGENT_RETURN_IF_ERROR(CheckPath(from));
   return files_->Rename(from, to);
 }
 
 absl::Status WatchedFiles::Remove(const std::string& path) {
-  REGENT_RETURN_IF_ERROR(Check());
+  REGENT_RETURN_IF_ERROR(CheckPath(path));
   return files_->Remove(path);
 }
 
 absl::StatusOr<std::vector<std::string>> WatchedFiles::List(const std::string& folder) {
-  REGENT_RETURN_IF_ERROR(Check());
+  REGENT_RETURN_IF_ERROR(CheckPath(folder));
   return files_->List(folder);
 }
 
 absl::StatusOr<bool> WatchedFiles::Exists(const std::string& path) {
-  REGENT_RETURN_IF_ERROR(Check());
+  REGENT_RETURN_IF_ERROR(CheckPath(path));
   return files_->Exists(path);
 }
 
 absl::Status WatchedFiles::CreateFolder(const std::string& folder) {
-  REGENT_RETURN_IF_ERROR(Check());
+  REGENT_RETURN_IF_ERROR(CheckPath(folder));
   return files_->CreateFolder(folder);
 }
 
 absl::Status WatchedFiles::RemoveEmptyFolder(const std::string& folder) {
-  REGENT_RETURN_IF_ERROR(Check());
+  REGENT_RETURN_IF_ERROR(CheckPath(folder));
   return files_->RemoveEmptyFolder(folder);
 }
 
 absl::StatusOr<std::unique_ptr<storage::FileLock>> WatchedFiles::Lock(const std::string& path) {
-  REGENT_RETURN_IF_ERROR(Check());
+  REGENT_RETURN_IF_ERROR(CheckPath(path));
   return files_->Lock(path);
 }
 

@@ -8,6 +8,9 @@
 // So the process keeps its directories open, and compares them with their paths before each call and once a second. After a
 // difference, it reports Displaced, and every call fails. This also covers directories that are unmounted, moved or deleted.
 //
+// If only the directory of the log is another one, only the calls for its paths fail. The store is still in place, and must be
+// flushed before the process ends (server/replica/last_flush.h).
+//
 // Thread-safe.
 #pragma once
 
@@ -49,9 +52,12 @@ class WatchedFiles final : public storage::Files {
   absl::StatusOr<std::unique_ptr<storage::FileLock>> Lock(const std::string& path) override;
 
  private:
-  using Folders = std::vector<std::shared_ptr<storage::File>>;  // the first one is the data directory
+  struct Folders {
+    std::shared_ptr<storage::File> data, member, log;  // null: not watched
+  };
 
   Folders folders();
+  absl::Status CheckPath(const std::string& path);
   void CheckEverySecond();
 
   const std::shared_ptr<storage::Files> files_;

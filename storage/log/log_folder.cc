@@ -135,6 +135,10 @@ absl::Status LogFolder::Retire(uint64_t sequence, std::unique_ptr<File> file) {
   REGENT_ASSIGN_OR_RETURN(const uint64_t bytes, file->Size());
   const bool is_present = file->IsAt(PathOf(sequence));
   file.reset();
+  if (!formerly_named_.contains(sequence)) {  // without its twin, a cleaner's empty file would count as a segment
+    const std::string former = directory_ + "/" + ToHex(sequence) + std::string(layout::kFormerSegmentSuffix);
+    REGENT_RETURN_IF_ERROR(RemoveIfPresent(files_, former));
+  }
   if (is_present && spares_.size() < spares_max_ && bytes <= segment_bytes_) {
     filling_.reset();
     const std::string name = NewSpareName();

@@ -29,7 +29,8 @@ absl::Status RestartLog(Files& files, const std::string& directory, LogIdentity 
                         raft::LogEnd base, raft::Term term) {
   const absl::StatusOr<std::optional<raft::HardState>> former =
       HardStateFiles(files, directory, identity, LogMutant::kNone).Load(HardStateFiles::Log::kPresent);
-  if (!former.ok() && !absl::IsDataLoss(former.status())) return former.status();
+  const bool is_useless = absl::IsDataLoss(former.status()) || absl::IsFailedPrecondition(former.status());
+  if (!former.ok() && !is_useless) return former.status();
   term = std::max({term, base.term, former.value_or(std::nullopt).value_or(raft::HardState()).term});
 
   LogFolder folder(files, directory, options);

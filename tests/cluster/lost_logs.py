@@ -90,6 +90,68 @@ def recover_without_logs(options):
     return "one command has brought all nodes back"
 
 
+def stop_without_logs(nodes):
+    for node in nodes:
+        node.stop(signal.SIGTERM)
+    for node in nodes:
+        lose_segments(node.data, empty)
+
+
+def request_recovery(node):
+    """For a node that is stopped. Returns the exit code and the text of the command."""
+    with subprocess.Popen([node.program, "recover", "--yes", f"--data-dir={node.data}"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                          text=True) as recover:
+        until(Path(node.data, "member/recover").exists, "the request")
+        node.start()
+        said = recover.communicate(timeout=120)[0]
+    return recover.returncode, said
+
+
+def second_recovery(options):
+    """The operator runs the command on one machine after the other."""
+    with healing_nodes(options, "second_recovery") as (nodes, _):
+        stop_without_logs(nodes)
+        code, said = request_recovery(nodes[2])
+        require(code == 0, f"the first recovery exits with {code}: {said}")
+        code, said = request_recovery(nodes[1])
+        require(code == 1 and "already continues on n3" in said, f"the second recovery exits with {code}: {said}")
+        nodes[0].start()
+        await_whole(nodes)
+    return "there is one cluster"
+
+
+def store_newer_than_a_log(options):
+    """The only node that still has a log has missed the last writes."""
+    with healing_nodes(options, "store_newer_than_a_log", count=2) as (nodes, _):
+        voter, standby = nodes
+        await_keys(standby)
+        standby.stop(signal.SIGTERM)
+        until(lambda: voter.client().put("later", "value"), "a put")
+        stop_without_logs([voter])
+        standby.start()
+        voter.start()
+        until(lambda: "Their data may be newer" in standby.run("recover")[1], "the warning of the standby")
+        voter.regent("recover", "--yes")
+        until(lambda: standby.client(timeout=2).get("later"), "the last write on the standby")
+    return "the newest data has survived"
+
+
+def log_lost_before_a_stop(options):
+    """The writes are only in the memory of the process, which must save them before it ends."""
+    with healing_nodes(options, "log_lost_before_a_stop", count=1) as ([node], _):
+        lose_segments(node.data, empty)
+        node.stop(signal.SIGTERM)
+        node.start()
+        await_keys(node)
+        until(lambda: node.client().put("later", "value"), "a put")
+        shutil.rmtree(node.data + "/member/wal")
+        until(lambda: not node.running(), "the exit")
+        code, said = request_recovery(node)
+        require(code == 0, f"regent recover exits with {code}: {said}")
+        require(node.client().keys("later") == {"later"}, "the last write is lost")
+    return "no write is lost"
+
+
 def single_node_without_log(options):
     """Each way continues with a copy of the same data directory."""
     with Cluster(options.binary, fresh_folder(options, "single_node_without_log"), size=1) as cluster:
@@ -153,4 +215,5 @@ def deleted_sockets(options):
     return "both sockets are back"
 
 
-SCENARIOS = [cleanup_script, segments_lost_while_running, recover_without_logs, single_node_without_log, deleted_sockets]
+SCENARIOS = [cleanup_script, segments_lost_while_running, recover_without_logs, second_recovery, store_newer_than_a_log,
+             log_lost_before_a_stop, single_node_without_log, deleted_sockets]

@@ -141,11 +141,10 @@ class Untidy {
   }
 
   void FollowAdvice() {
-    const auto told = [this](const char* words, bool must_run = false) {
+    const auto told = [this](const char* words) {
       Site::Machines machines = site_.InOrder();
-      std::erase_if(machines, [&](Installation* machine) {
-        return AdviceOf(*machine).find(words) == std::string::npos || (must_run && machine->node() == nullptr);
-      });
+      std::erase_if(machines,
+                    [&](Installation* machine) { return AdviceOf(*machine).find(words) == std::string::npos; });
       return machines;
     };
     Site::Machines late = told("mount it");
@@ -156,28 +155,40 @@ class Untidy {
       for (Installation* machine : told("regent join --move-data-aside")) {
         if (const std::string token = operator_.IssueToken(); !token.empty()) operator_.JoinAgain(*machine, token);
       }
-    } else if (!told("regent recover", /*must_run=*/true).empty()) {
-      const bool is_ordered = operator_.Recover();
-      counters_.recoveries += is_ordered;
-      has_ordered_ |= is_ordered;
     } else {
-      RecoverBestStore(told("regent recover on each machine"));
+      RecoverBest(told("regent recover"));
     }
   }
 
-  void RecoverBestStore(const Site::Machines& machines) {
-    std::multimap<std::pair<uint64_t, uint64_t>, Installation*, std::greater<>> stores;
-    for (Installation* machine : machines) {
-      const std::string text = Recover(*machine, /*is_confirmed=*/false).text;
-      if (text.find("regent recover --yes") == std::string::npos) continue;
-      uint64_t term = 0, index = 0;
-      CHECK_EQ(std::sscanf(&text[text.find("ends at term")], "ends at term %" SCNu64 ", index %" SCNu64, &term, &index),
-               2);
-      stores.emplace(std::pair(term, index), machine);
+  // nullopt: `regent recover` does not offer to continue there.
+  std::optional<raft::LogEnd> EndOfData(Installation& machine) {
+    if (const std::optional<server::ClusterStatus> status = site_.StatusOf(machine)) {
+      const auto own = std::ranges::find(status->members, status->member_id, &server::MemberStatus::id);
+      return own == status->members.end() ? std::nullopt : std::optional(own->log);
     }
-    if (stores.empty()) return;
-    Installation& best = *stores.begin()->second;
+    const std::string text = Recover(machine, /*is_confirmed=*/false).text;
+    if (text.find("regent recover --yes") == std::string::npos) return std::nullopt;
+    raft::LogEnd end;
+    CHECK_EQ(std::sscanf(&text[text.find("ends at term")], "ends at term %" SCNu64 ", index %" SCNu64, &end.term.value,
+                         &end.index.value),
+             2);
+    return end;
+  }
+
+  void RecoverBest(const Site::Machines& machines) {
+    std::multimap<raft::LogEnd, Installation*, std::greater<>> ends;
+    for (Installation* machine : machines) {
+      if (const std::optional<raft::LogEnd> end = EndOfData(*machine)) ends.emplace(*end, machine);
+    }
+    if (ends.empty()) return;
+    Installation& best = *ends.begin()->second;
     promised_ = WritesInStore(best);
+    if (best.node() != nullptr) {
+      const bool is_ordered = operator_.Recover();
+      counters_.recoveries += is_ordered;
+      has_ordered_ |= is_ordered;
+      return;
+    }
     has_ordered_ |= Recover(best, /*is_confirmed=*/true).is_requested;
     ++counters_.recoveries_without_log;
     if (site_.OneIn(2)) return;

@@ -65,9 +65,11 @@ TEST_F(LostSegments, RenamingKeepsAllEntriesAfterACrashAtAnyCall) {
 }
 
 TEST_F(LostSegments, AnEmptyFileUnderTheFormerNameIsNoSegment) {
-  const std::string former = SegmentPaths(disk_).back();
+  const std::vector<std::string> former = SegmentPaths(disk_);
   ASSERT_TRUE(log().RenameSegments().ok());
-  ASSERT_TRUE(disk_.Open(former, storage::OpenMode::kCreateNew).ok());
+  for (const std::string& path : former) ASSERT_TRUE(disk_.Open(path, storage::OpenMode::kCreateNew).ok());
+  EXPECT_EQ(Recovered(/*keeps_unsynced=*/true)->last_index.value, kEntries);
+  ASSERT_TRUE(log().Release({kEntries}).ok());
   EXPECT_EQ(Recovered(/*keeps_unsynced=*/true)->last_index.value, kEntries);
 }
 
