@@ -227,17 +227,19 @@ TEST_F(FoundFaults, AMemberThatCannotReachTheLeaderKeepsItsData) {
     site_.wires().Cut(cut.plug(), machine.plug());
     site_.wires().Cut(machine.plug(), cut.plug());
   };
-  // The leader stays only if no other voter reaches the member either.
+  // With healing on, the leader stays only if no other voter reaches the member either.
   cut_from(leader);
   cut_from(other);
   site_.RunFor(seconds(30));
   ASSERT_EQ(site_.StatusOf(leader).value().changes.size(), 2U);
+  ASSERT_TRUE(site_.Command(leader, "/set?healing=off").has_value());  // of which the member does not learn
   site_.wires().Heal();
   cut_from(leader);
   site_.RunFor(seconds(60));
   ASSERT_EQ(site_.StatusOf(leader).value().leader, leader.id());
   EXPECT_EQ(cut.id(), id);
   site_.wires().Heal();
+  ASSERT_TRUE(site_.Command(leader, "/set?healing=on").has_value());
   EXPECT_EQ(FindLastingFlaw(), "");
 }
 
