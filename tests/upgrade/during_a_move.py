@@ -12,7 +12,7 @@ from kine_server import Kine, change
 from regent_test import processes, threads
 from regent_test.clients import plain, text
 from regent_test.healing_nodes import until
-from release_upgrade import LAST_RELEASE
+from release_upgrade import LAST_RELEASE, THIRD_RELEASE
 from rolling import await_synced, in_turn, replace_program
 from sides import QUIET, Etcd, Regent, Site
 from stage import leader_of, refused, succeeded
@@ -66,11 +66,11 @@ def phase_on(node):
 
 
 class Move:
-    """Three members and a spare with the last release, and a source that they reach through a valve."""
+    """Three members and a spare with a release, and a source that they reach through a valve."""
 
-    def __init__(self, site, kind):
+    def __init__(self, site, kind, release):
         self.site, self.is_kine, self.new_program = site, kind is Kine, site.program
-        site.program = build_older(LAST_RELEASE)
+        site.program = build_older(release)
         self.source, self.regent = kind(site), Regent(site, 4, healing=True)
         self.valve, self.writers = site.enter_context(Valve(self.source.urls)), Writers(self.regent.members)
         self.switch_flags = [NO_FENCE] * self.is_kine
@@ -244,14 +244,16 @@ def leaving(move):
     return move.switch_and_finish()
 
 
-def scenario_of(kind, phase):
+def scenario_of(kind, phase, release=LAST_RELEASE):
     def scenario(options):
         with Site(scenario.__name__, options.seed, suite="upgrade") as site:
-            return phase(Move(site, kind))
+            return phase(Move(site, kind, release))
     scenario.__name__ = f"{kind.__name__.lower()}_{phase.__name__}"
     return scenario
 
 
 # There is no way back to kine, and a cluster that differs treats both sources alike.
-SCENARIOS = [*(scenario_of(Etcd, phase) for phase in (first_copy, following, copying, differs, holding, serving, leaving)),
-             *(scenario_of(Kine, phase) for phase in (first_copy, following, copying, holding, serving))]
+SCENARIOS = [*(scenario_of(Etcd, phase) for phase in (first_copy, following, differs, holding, serving, leaving)),
+             *(scenario_of(Kine, phase) for phase in (first_copy, following, holding, serving))]
+# Later releases enter this phase only when they have the whole snapshot, so the valve cannot keep them in it.
+SCENARIOS_OF_THIRD_RELEASE = [scenario_of(kind, copying, THIRD_RELEASE) for kind in (Etcd, Kine)]
