@@ -10,7 +10,7 @@ import time
 
 from canaries import must_fail
 from kubernetes import TOKEN, ApiServer
-from regent_test import processes, programs
+from regent_test import Failed, processes, programs
 from regent_test.clients import text
 from regent_test.healing_nodes import until
 from regent_test.ports import free_ports
@@ -81,6 +81,7 @@ class ControlPlane:
 
     def update(self, path, change):
         found = self.get(path)
+        require(found, f"{path} does not exist")
         del found["metadata"]["resourceVersion"]
         change(found)
         self.call("PUT", path, found)
@@ -217,7 +218,13 @@ def delete_owner_first(cluster, *spaces):
 
 
 def require_safe_scaling(cluster, space, before):
-    cluster.update(f"{space}/statefulsets/db", lambda database: database["spec"].update(replicas=1))
+    """The garbage collector may strike even before the scaling."""
+    path = f"{space}/statefulsets/db"
+    try:
+        cluster.update(path, lambda database: database["spec"].update(replicas=1))
+    except Failed:
+        require(cluster.get(path), f"Kubernetes has deleted objects in {space}: {path}")
+        raise
     until(lambda: not cluster.get(f"{space}/persistentvolumeclaims/data-db-1"), "the end of the second claim")
     time.sleep(5)
     require(cluster.uids(*before) == before, f"Kubernetes has deleted objects in {space}: {cluster.uids(*before)}")
