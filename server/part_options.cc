@@ -38,7 +38,7 @@ MemoryPlan PlanMemory(const Settings& settings) {
   return {settings.memory_bytes, limit};
 }
 
-StorageParts MakeStorageParts(const Settings& settings, int64_t quota_bytes, std::shared_ptr<WatchedFiles> files,
+StorageParts MakeStorageParts(const Settings& settings, int64_t quota_bytes, const std::shared_ptr<WatchedFiles>& files,
                               std::function<void(const std::string& what)> on_damage) {
   if (settings.unsafe_no_fsync) {
     LOG(WARNING)

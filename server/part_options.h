@@ -20,7 +20,7 @@ MemoryPlan PlanMemory(const Settings& settings);
 size_t ClientMemoryBytes(const Settings& settings);
 
 // The parts for production, with RocksDB. `on_damage`: as in storage::RocksOptions.
-StorageParts MakeStorageParts(const Settings& settings, int64_t quota_bytes, std::shared_ptr<WatchedFiles> files,
+StorageParts MakeStorageParts(const Settings& settings, int64_t quota_bytes, const std::shared_ptr<WatchedFiles>& files,
                               std::function<void(const std::string& what)> on_damage);
 
 // Adds what depends on the memory and the load of this machine.

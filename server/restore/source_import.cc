@@ -89,7 +89,7 @@ absl::Status CheckSnapshotHash(storage::File& file, const RestoreArguments& argu
 absl::Status CheckStore(const std::string& directory, const storage::FoundBackup& found) {
   const Progress progress(found.backup.bytes());
   uint64_t bytes = 0;
-  const absl::Status status = ReadRocksRows(directory, [&](std::string_view row, std::string_view value) {
+  absl::Status status = ReadRocksRows(directory, [&](std::string_view row, std::string_view value) {
     const uint64_t before = std::exchange(bytes, bytes + row.size() + value.size());
     if (bytes / kReadBytes != before / kReadBytes) progress.Show("checking", bytes);
     return absl::OkStatus();

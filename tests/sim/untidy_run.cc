@@ -207,10 +207,9 @@ class Untidy {
       for (const auto& [row, value] : stored->rows) REGENT_RETURN_IF_ERROR(visit(row, value));
       return absl::OkStatus();
     };
-    const server::StrandedRecovery result =
-        server::RecoverStranded(disks, {.data_dir = kDataDir}, read_rows, is_confirmed,
-                                site_.now().time_since_epoch() / Seconds(1))
-            .value_or(server::StrandedRecovery());
+    server::StrandedRecovery result = server::RecoverStranded(disks, {.data_dir = kDataDir}, read_rows, is_confirmed,
+                                                              site_.now().time_since_epoch() / Seconds(1))
+                                          .value_or(server::StrandedRecovery());
     LOG(INFO) << "== " << machine.name() << ": regent recover says: " << result.text;
     return result;
   }
