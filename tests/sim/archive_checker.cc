@@ -112,6 +112,10 @@ void ArchiveChecker::OnState(const storage::ArchiveState& state) {
             << progress.base.number << ", holes: " << progress.holes.size();
   if (progress.base != before.base) OnNewBase(state, before);
   counters_.verifications += progress.verified_number > before.verified_number ? 1 : 0;
+  // By the end of the run, retention may have deleted the objects that show it.
+  if (!before.holes.empty() && progress.holes.empty() &&
+      HaveHolesClosed(storage::ReadCatalog(*bucket_, parts_.site.key).value_or(storage::Catalog())))
+    effects_.holes.clear();
   before = progress;
   if (progress.restorable.number == 0 || IsRestorable(state.timeline, progress)) {
     true_at_ = parts_.clock.Now();
@@ -150,6 +154,13 @@ void ArchiveChecker::OnNewBase(const storage::ArchiveState& state, const storage
     effects_.early_bases.emplace(before.restorable.revision, state.progress.base.number);
 }
 
+// A leader that lacks events sends its base before its spool. The status shows a hole until the spools have closed it.
+bool ArchiveChecker::HaveHolesClosed(const storage::Catalog& catalog) const {
+  return std::ranges::any_of(catalog.histories, [this](const storage::ArchiveHistory& history) {
+    return history.spans.size() == 1 && history.spans[0].from.revision < causes_.lacked_revision;
+  });
+}
+
 void ArchiveChecker::CheckCauses() {
   const BucketCounters& bucket = parts_.bucket.counters();
   // An object is written, read by two verifications, and deleted. Each failure may cost a check and a verification.
@@ -165,12 +176,8 @@ void ArchiveChecker::CheckCauses() {
   if (!incidents_.empty()) Broken("an incident without a cause: " + *incidents_.begin());
   if (!effects_.unrestorable.empty()) Broken(effects_.unrestorable);
   if (causes_.dropped_history) return;
-  // A leader that lacks events sends its base before its spool. The status shows a hole until the spools have closed it.
-  const auto has_closed = [this](const storage::ArchiveHistory& history) {
-    return history.spans.size() == 1 && history.spans[0].from.revision < causes_.lacked_revision;
-  };
   const auto hole = effects_.holes.lower_bound(causes_.lacked_revision);
-  if (hole != effects_.holes.end() && std::ranges::none_of(ReadCatalog().histories, has_closed))
+  if (hole != effects_.holes.end() && !HaveHolesClosed(ReadCatalog()))
     Broken(absl::StrCat("a hole without a cause after revision ", *hole));
   if (causes_.wrong_times || causes_.unseen_base) return;
   if (const auto base = effects_.early_bases.lower_bound(causes_.lacked_revision); base != effects_.early_bases.end())

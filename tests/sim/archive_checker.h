@@ -91,6 +91,7 @@ class ArchiveChecker {
   void OnPut(const std::string& text, const std::string& bytes);
   void OnDelete(const std::string& text);
   void OnState(const storage::ArchiveState& state);
+  bool HaveHolesClosed(const storage::Catalog& catalog) const;
   void OnNewBase(const storage::ArchiveState& state, const storage::ArchiveProgress& before);
   bool IsRestorable(uint64_t timeline, const storage::ArchiveProgress& progress);
   storage::Catalog ReadCatalog();
