@@ -159,7 +159,7 @@ void RecoverySteps::FindObjection(std::vector<api::Member> members, absl::AnyInv
 absl::StatusOr<RecoverySteps::SoundStore> RecoverySteps::ReadStore() {
   state_.CloseData();
   storage::DataFolder& folder = *opened_.folder;
-  folder.Read().IgnoreError();  // the survey has reported it
+  if (absl::Status read = folder.Read(); absl::IsInternal(read)) return read;  // the survey has reported damage
   const bool has_store = folder.complete() && folder.has_store() && files_.Exists(folder.store_path()).value_or(false);
   if (!has_store || PLANTED(state_.parts.mutants.recovery_needs_log)) return state_.Problem();
   REGENT_ASSIGN_OR_RETURN(std::shared_ptr<storage::Engine> engine,

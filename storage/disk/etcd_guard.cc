@@ -107,8 +107,9 @@ absl::Status AddStoreFile(Files& files, const std::string& data_dir) {
 
 absl::Status AddStore(Files& files, const DataPlaces& places) {
   DataFolder folder(files, {.data_dir = places.data, .wal_dir = places.wal});
-  // Only the identity counts: a member with a damaged store has joined, too.
-  if (absl::Status read = folder.Read(); !read.ok() && !folder.facts().has_value()) return read;
+  // Only the identity counts: a member with a damaged store has joined, too. A failed sync must not be ignored.
+  if (absl::Status read = folder.Read(); absl::IsInternal(read) || (!read.ok() && !folder.facts().has_value()))
+    return read;
   return folder.complete() ? AddStoreFile(files, places.data) : AddStoreFolder(files, places.data);
 }
 
