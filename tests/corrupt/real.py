@@ -120,7 +120,7 @@ def log_older_than_store(place, base):
 
 def log_missing(place, base):
     os.remove(folders.segment(place))
-    return refused(place, base, "has been in use, but its log is not in")
+    return refused(place, base, "all segments of the log in .* are missing")
 
 
 def vote_one_copy(place, base):

@@ -103,7 +103,8 @@ class Node(ServerProcess):
     @contextlib.contextmanager
     def watch_all(self, revision):
         """Yields the responses as lines of JSON. The JSON API of the first releases has no watches."""
-        command = ["timeout", str(PATIENCE_SECONDS), ETCDCTL, f"--endpoints={self.client_url}", "--write-out=json"]
+        command = ["timeout", str(PATIENCE_SECONDS), ETCDCTL, f"--endpoints={self.client_url}", "--write-out=json",
+                   f"--dial-timeout={PATIENCE_SECONDS}s"]  # which also limits the check of the password
         command += ["watch", "", "--prefix", "--prev-kv", f"--rev={revision}", *([f"--user=root:{PASSWORD}"] if self.token else [])]
         with subprocess.Popen(command, stdout=subprocess.PIPE, env={}) as watch:
             try:
