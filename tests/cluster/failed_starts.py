@@ -250,16 +250,22 @@ def thin_snapshot(options):
         return said
 
 
+def join_slowly(first, new):
+    """Joins through a thin link, and returns the seconds that the command took."""
+    ThinLink(new, "2500kbit")
+    target, begun = first.token(), time.monotonic()
+    new.join(target)
+    seconds = time.monotonic() - begun
+    require(seconds > 35, f"the join took only {seconds:.0f} s, so the link is too fast for this test")
+    return seconds
+
+
 def long_join(options):
     """`regent join` waits longer than its usual 30 seconds for a snapshot, which needs at least 38 on this link."""
     with unvisited(options, "long_join", 2) as site:
         first, new = site.build(1)
         restore_filled(site, first)
-        ThinLink(new, "2500kbit")
-        target, begun = first.token(), time.monotonic()
-        new.join(target)
-        seconds = time.monotonic() - begun
-        require(seconds > 35, f"the join took only {seconds:.0f} s, so the link is too fast for this test")
+        seconds = join_slowly(first, new)
         require("snapshot installed" in log_of(new), "the node has needed no snapshot")
         return f"joined after {seconds:.0f} s"
 

@@ -1,9 +1,8 @@
 """Commands that a playbook runs again and again, or on a slow link."""
 import shutil
-import time
 from pathlib import Path
 
-from failed_starts import ThinLink, fill
+from failed_starts import fill, join_slowly
 from machines import target_in
 from regent_test.healing_nodes import until
 from unvisited import log_of, require, unvisited
@@ -87,11 +86,7 @@ def join_of_young_cluster(options):
     with unvisited(options, "join_of_young_cluster", 2) as site:
         first, new = site.build(1)
         fill(site, first)
-        ThinLink(new, "2500kbit")
-        target, begun = first.token(), time.monotonic()
-        new.join(target)
-        seconds = time.monotonic() - begun
-        require(seconds > 35, f"the join took only {seconds:.0f} s, so the link is too fast for this test")
+        seconds = join_slowly(first, new)
         require("snapshot" not in log_of(new), "the node has got a snapshot")
         return f"joined after {seconds:.0f} s"
 
