@@ -26,12 +26,9 @@ std::string WhyNoVote(const VotersView& view, const MemberView& member) {
                                     : Text(FindWhyNot(view, member.id)));
 }
 
-// A follower takes a voter behind its own broken link for lost. The leader does not, so it has no such plan.
-bool RestsOnOwnLink(const Controller::Plan& plan, const VotersView& view, raft::NodeId self) {
-  return !plan.voters.empty() && view.leader != self &&
-         std::ranges::any_of(view.members, [&](const MemberView& member) {
-           return member.votes && member.lost && view.broken_links.contains(std::minmax(self, member.id));
-         });
+// A follower takes a member behind its own broken link for lost. The leader does not, so it has no plan to replace that member.
+bool SeemsLostBehindOwnLink(const VotersView& view, raft::NodeId self, const MemberView& member) {
+  return view.leader != self && member.lost && view.broken_links.contains(std::minmax(self, member.id));
 }
 
 MemberState StateOfSpare(const SpareReports::Judgement& judgement) {
@@ -102,7 +99,9 @@ ClusterStatus StatusReader::Read() const {
   const VotersView view = parts_.views.Voters(*cluster);
   const int tolerance = parts_.views.ShownTolerance(view);
   Controller::Plan plan = parts_.controller.MakePlan();
-  if (RestsOnOwnLink(plan, view, {parts_.replica.options.member_id})) plan = {};
+  for (const MemberView& member : view.members) {
+    if (member.votes && SeemsLostBehindOwnLink(view, {parts_.replica.options.member_id}, member)) plan = {};
+  }
   ClusterStatus status{.cluster_id = parts_.replica.options.cluster_id,
                        .member_id = parts_.replica.options.member_id,
                        .leader = view.leader.value,
@@ -212,6 +211,9 @@ void StatusReader::AddRepairs(const ClusterView& cluster, const VotersView& view
 void StatusReader::AddSpares(const ClusterView& cluster, const VotersView& view, ClusterStatus& status) const {
   const PlacementView placement = parts_.views.Placement(cluster, view);
   CopyController::Plan plan = parts_.copy_controller.MakePlan(placement);
+  for (const MemberView& member : view.members) {
+    if (SeemsLostBehindOwnLink(view, {status.member_id}, member)) plan = {};
+  }
   status.standbys_max = cluster.settings.standbys;
   status.disk_bytes_needed = DiskBytesNeeded(parts_.replica.log.store_bytes());
   status.next_copy_why = std::move(plan.why);

@@ -16,6 +16,7 @@ using CopyWhy = CopyChoice::Why;
 
 constexpr int kVoterChangesMax = 4;  // until the voters are stable
 constexpr int kRelievedMax = 3;
+constexpr size_t kCopiesForLinksMax = 3;  // beyond the wanted ones
 
 bool IsInSync(const MemberView& member) { return member.ready && !member.differs; }
 
@@ -55,14 +56,48 @@ bool SettleVoters(VotersView& view) {
   return changes > 0;
 }
 
+VotersView WithStandby(VotersView view, MemberView spare) {
+  spare.started = spare.reports = spare.may_be_spare = true;
+  view.members.insert(std::ranges::lower_bound(view.members, spare.id, {}, &MemberView::id), spare);
+  return view;
+}
+
+// Rule 3. All spares look alike here, so only the best one is tried.
+CopyChoice FindCopyForLink(const PlacementView& view, const VotersMutants& mutants) {
+  const auto copies = static_cast<size_t>(std::ranges::count(view.voters.members, false, &MemberView::gone));
+  if (view.voters.broken_links.empty() || copies >= std::min(kMembersMax, view.copies_wanted + kCopiesForLinksMax))
+    return {};
+  const std::vector<const MemberView*> spares = EligibleSpares(view, mutants);
+  if (spares.empty()) return {};
+  VotersView later = view.voters;
+  for (MemberView& member : later.members) {
+    if (member.votes) member.drained = false;  // or Choose would name the drain as its reason, whatever the links
+    if (member.votes || member.gone) continue;
+    member.started = member.able = member.ready = true;
+    member.lost = false;
+  }
+  SettleVoters(later);
+  const bool helps = Choose(WithStandby(std::move(later), *spares.front()), mutants).why == Why::kLinks;
+  return helps ? CopyChoice{CopyWhy::kLinks, spares.front()->id} : CopyChoice();
+}
+
+bool IsStandbyWithBrokenLink(const VotersView& view, const MemberView& member) {
+  return !member.votes && std::ranges::any_of(view.broken_links, [&member](const MemberLink& link) {
+    return link.first == member.id || link.second == member.id;
+  });
+}
+
 const MemberView* FindSurplus(const VotersView& view, size_t copies_wanted, const VotersMutants& mutants) {
-  const auto counts = [&mutants](const MemberView& member) {
-    return IsInSync(member) || (PLANTED(mutants.drop_early) && !member.gone);
+  const auto is_sound = [&view](const MemberView& member) {
+    return IsInSync(member) && !IsStandbyWithBrokenLink(view, member);
+  };
+  const auto counts = [&](const MemberView& member) {
+    return is_sound(member) || (PLANTED(mutants.drop_early) && !member.gone);
   };
   const auto in_sync = static_cast<size_t>(std::ranges::count_if(view.members, counts));
   const MemberView* worst = nullptr;
   for (const MemberView& member : view.members) {
-    const bool may_leave = !member.votes && member.may_be_spare && member.reports && (IsInSync(member) || member.gone);
+    const bool may_leave = !member.votes && member.may_be_spare && member.reports && (is_sound(member) || member.gone);
     if (!may_leave || in_sync - (counts(member) ? 1 : 0) < copies_wanted) continue;
     if (worst == nullptr || RankAsCopy(view, *worst) < RankAsCopy(view, member)) worst = &member;
   }
@@ -71,10 +106,7 @@ const MemberView* FindSurplus(const VotersView& view, size_t copies_wanted, cons
 
 // What the cluster gains if the spare gets a copy, and the worst standby then gives up its own.
 CopyWhy FindGain(const PlacementView& view, const MemberView& spare, const VotersMutants& mutants) {
-  VotersView next = view.voters;
-  MemberView standby = spare;
-  standby.started = standby.reports = standby.may_be_spare = true;
-  next.members.insert(std::ranges::lower_bound(next.members, spare.id, {}, &MemberView::id), standby);
+  VotersView next = WithStandby(view.voters, spare);
   SettleVoters(next);
   const MemberView* const leaving = FindSurplus(next, view.copies_wanted, mutants);
   if (leaving == nullptr || leaving->gone) return CopyWhy::kUnchanged;
@@ -133,6 +165,7 @@ CopyChoice ChooseCopy(const PlacementView& view, const VotersMutants& mutants) {
     return spares.empty() ? CopyChoice() : CopyChoice{CopyWhy::kMissing, spares.front()->id};
   }
   if (VotersView settled = view.voters; SettleVoters(settled)) return {};
+  if (const CopyChoice choice = FindCopyForLink(view, mutants); choice.why != CopyWhy::kUnchanged) return choice;
   const MemberView* const surplus = FindSurplus(view.voters, view.copies_wanted, mutants);
   return surplus != nullptr ? CopyChoice{CopyWhy::kSurplus, surplus->id} : FindMove(view, mutants);
 }
@@ -145,6 +178,8 @@ std::string Describe(const CopyChoice& choice, const std::function<std::string(r
       return name(choice.id) + " becomes a standby: a copy is missing";
     case CopyWhy::kSurplus:
       return name(choice.id) + " becomes a spare: there are enough copies";
+    case CopyWhy::kLinks:
+      return name(choice.id) + " becomes a standby to avoid a broken link between the voters";
     case CopyWhy::kZone:
       return name(choice.id) + " becomes a standby to spread the copies over the zones";
     case CopyWhy::kPressure:

@@ -11,6 +11,7 @@ from time_limits import allowed
 from unvisited import id_of, require, status_of, unvisited
 
 AVAILABLE_SECONDS_MAX = 20
+AVAILABLE_WITH_SPARE_SECONDS_MAX = 40
 CHANGES_MAX = 2
 WAIT_SECONDS_MAX = 3
 
@@ -100,4 +101,29 @@ def only_one_standby_helps(options):
     return f"highly available after {took:.1f} s: {seen['changes'][0]['why']}"
 
 
-SCENARIOS = [leader_cannot_reach_a_voter, voter_cannot_reach_the_leader, only_one_standby_helps]
+def spare_takes_a_vote(options):
+    """There is no standby, and two followers are separated. The copy that this costs goes when the link is repaired."""
+    with unvisited(options, "spare_takes_a_vote", 5) as site:
+        site.build()
+        first = site.members[0]
+        first.regent("set", "standbys=0")
+        site.wait(lambda: [row["state"] for row in status_of(first).get("spares", [])] == ["ready"] * 2, "ready spares")
+        seen = site.wait(lambda: sound_status(site, []), "high availability")
+        ends = [one for one in site.members for row in seen["members"] if row["name"] == one.name and row["id"] != seen["leader"]]
+        leader = next(one for one in site.members for row in seen["members"] if row["name"] == one.name and one not in ends)
+        site.network.separate(*(end.name for end in ends))
+        seen, took = await_availability(site, [ends], AVAILABLE_WITH_SPARE_SECONDS_MAX)
+        require({row["id"] for row in status_of(leader)["members"]} == {row["id"] for row in seen["members"]}, "the copies change again")
+        leader.regent("set", "standbys=1")  # there are four copies, but each end sees only three
+        for end in ends:
+            site.wait(lambda end=end: status_of(end)["standbys"] == 1, "the setting")
+            said = end.run("regent", "status")[1]
+            require("Next change: none" in said, f"{end.name} expects a change that will not come:\n{said}")
+        site.network.heal()
+        leader.regent("set", "standbys=0")
+        seen = site.wait(lambda: len((seen := status_of(leader))["members"]) == 3 and seen["highly_available"] and seen, "three copies")
+        survive_the_leader(site, seen)
+    return f"highly available after {took:.1f} s"
+
+
+SCENARIOS = [leader_cannot_reach_a_voter, voter_cannot_reach_the_leader, only_one_standby_helps, spare_takes_a_vote]

@@ -5,6 +5,8 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <functional>
+#include <set>
 
 #include "server/voters/capacity.h"
 #include "server/voters/choose.h"
@@ -108,10 +110,64 @@ TEST(Placement, VotersInOneZoneSpreadEvenWithoutStandbys) {
   EXPECT_THAT(Nodes("aaa", "ab", 3), Chooses(Reason::kZone, 102));
 }
 
+void Separate(PlacementView& view, uint64_t one, uint64_t other) { view.voters.broken_links.insert({{one}, {other}}); }
+
+TEST(Placement, ASpareGetsACopyToTakeTheVoteOfOneEndOfABrokenLink) {
+  PlacementView view = Nodes("...", "..", 3);
+  Separate(view, 2, 3);
+  EXPECT_THAT(view, Chooses(Reason::kLinks, 101));
+  view.voters.members[2].drained = true;
+  EXPECT_THAT(view, Chooses(Reason::kLinks, 101));
+  for (MemberView& spare : view.spares) spare.has_room = false;
+  EXPECT_THAT(view, ChangesNothing());
+}
+
+TEST(Placement, ABrokenLinkCostsNoCopyIfAStandbyWillHelpOrNothingIsAtRisk) {
+  PlacementView view = Nodes("....", ".", 3);
+  Separate(view, 2, 3);
+  MemberView& standby = view.voters.members[3];
+  standby.started = standby.able = standby.ready = false;
+  standby.lost = true;
+  EXPECT_THAT(view, ChangesNothing()) << "it still copies the data";
+  standby.gone = true;
+  EXPECT_THAT(view, Chooses(Reason::kLinks, 101));
+
+  view = Nodes(".....", ".", 5);
+  view.voters.voters_max = 5;
+  for (MemberView& member : view.voters.members) member.votes = true;
+  Separate(view, 2, 3);
+  EXPECT_THAT(view, ChangesNothing()) << "five voters survive a failure with this link";
+}
+
+TEST(Placement, AtMostThreeSparesAreTriedForABrokenLink) {
+  for (const std::string_view members : {"....", ".....", "......"}) {
+    PlacementView view = Nodes(members, ".", 3);
+    for (uint64_t id = 3; id <= members.size(); ++id) {
+      for (uint64_t other = 2; other < id; ++other) Separate(view, other, id);
+    }
+    EXPECT_THAT(view, members.size() < 6 ? Chooses(Reason::kLinks, 101) : ChangesNothing()) << members.size();
+  }
+}
+
+TEST(Placement, TheEndOfABrokenLinkKeepsItsCopyUntilTheLinkIsRepaired) {
+  PlacementView view = Nodes("abac", "", 3);
+  Separate(view, 2, 4);
+  Separate(view, 3, 4);
+  EXPECT_THAT(view, ChangesNothing()) << "as a spare, it would get the copy back because of its zone";
+  view = Nodes("....", "", 3);
+  Separate(view, 2, 4);
+  EXPECT_THAT(view, ChangesNothing());
+  view.voters.broken_links.clear();
+  EXPECT_THAT(view, Chooses(Reason::kSurplus, 4));
+}
+
 // Carries out what the controllers want, as the cluster would. Returns the number of copies that are made.
-int Settle(PlacementView& view, model::Random& random, const VotersMutants& mutants) {
+// `find_links` returns the links that are broken between the present members.
+int Settle(PlacementView& view, model::Random& random, const VotersMutants& mutants,
+           const std::function<std::set<MemberLink>()>& find_links = nullptr) {
   std::vector<MemberView>& members = view.voters.members;
   for (int copies = 0, steps = 0; steps < 200; ++steps) {
+    if (find_links) view.voters.broken_links = find_links();
     if (const Choice voters = Choose(view.voters); voters.why != Why::kUnchanged) {
       for (MemberView& member : members) member.votes = std::ranges::binary_search(voters.voters, member.id);
       continue;
@@ -164,6 +220,32 @@ bool AllSettle(const VotersMutants& mutants) {
 TEST(Placement, RandomClustersSettle) {
   EXPECT_TRUE(AllSettle({}));
   EXPECT_FALSE(AllSettle({.move_without_gain = true}));
+}
+
+// A node gets a new ID with each copy, so its shortage identifies its machine.
+TEST(Placement, CopiesDoNotCircleBetweenMachinesWithBrokenLinks) {
+  for (uint64_t seed = 1; seed <= 1000; ++seed) {
+    model::Random random(seed);
+    PlacementView view = Nodes("abc", "abca", 3 + random.Below(3));
+    uint32_t machines = 0;
+    for (std::vector<MemberView>* nodes : {&view.voters.members, &view.spares}) {
+      for (MemberView& node : *nodes) node.shortage = machines++;
+    }
+    std::set<std::pair<uint64_t, uint64_t>> cuts = {{1, 2}};
+    for (uint64_t more = random.Below(12); more > 0; --more) cuts.emplace(random.Between(1, 6), random.Between(1, 6));
+    const auto find_links = [&] {
+      std::set<MemberLink> links;
+      for (const MemberView& one : view.voters.members) {
+        for (const MemberView& other : view.voters.members) {
+          if (one.id != other.id && cuts.contains({one.shortage, other.shortage}))
+            links.insert(std::minmax(one.id, other.id));
+        }
+      }
+      return links;
+    };
+    ASSERT_LE(Settle(view, random, {}, find_links), 8) << "seed " << seed;
+    ASSERT_LE(view.voters.members.size(), view.copies_wanted + 3) << "seed " << seed;
+  }
 }
 
 TEST(Capacity, RoomAndBusynessHaveAGapBetweenTheirLimits) {
