@@ -26,7 +26,7 @@ void LogKeeper::Check() {
   LOG_IF(INFO, !lost_.empty() && lost.empty()) << "the log is complete again";
   lost_ = lost;
   if (!lost.empty()) return ReplaceLost();
-  if (!is_renaming_ && parts_.command_format() >= storage::kSegmentNamesFormat) Rename();
+  if (renaming_ == Renaming::kPending && parts_.command_format() >= storage::kSegmentNamesFormat) Rename();
 }
 
 // New entries go to a sound segment at once, because the flush may take long. Entries that are not applied yet need another round.
@@ -42,10 +42,11 @@ void LogKeeper::ReplaceLost() {
 
 // The identity comes first, so that an earlier version names the format instead of missing the log.
 void LogKeeper::Rename() {
-  is_renaming_ = true;
+  renaming_ = Renaming::kInProgress;
   parts_.apply_loop.Post([this] {
     parts_.log_loop.Post([this, raised = parts_.storage.folder->RaiseFormat()] {
-      is_renaming_ = Succeeds(raised) && log_.FindLostSegment().empty() && Succeeds(log_.RenameSegments());
+      const bool has_renamed = Succeeds(raised) && log_.FindLostSegment().empty() && Succeeds(log_.RenameSegments());
+      renaming_ = has_renamed ? Renaming::kDone : Renaming::kPending;
     });
   });
 }

@@ -37,6 +37,8 @@ class LogKeeper {
   void Finish();
 
  private:
+  enum class Renaming : uint8_t { kPending, kInProgress, kDone };
+
   void CheckLater();
   void Check();
   void ReplaceLost();
@@ -47,7 +49,7 @@ class LogKeeper {
   storage::LogStore& log_ = *parts_.storage.log;
   std::string lost_;  // the segment that is being replaced
   bool is_flushing_ = false;
-  bool is_renaming_ = false;  // or has renamed
+  Renaming renaming_ = Renaming::kPending;
 };
 
 }  // namespace regent::server
