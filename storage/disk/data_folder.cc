@@ -160,10 +160,12 @@ absl::Status DataFolder::RefuseLostIdentity() {
     return name.starts_with(layout::kStorePrefix) && !name.ends_with(layout::kReplacementSuffix);
   });
   if (!has_store && !HasSegment(inner_wal_names) && !HasSegment(wal_names)) return absl::OkStatus();
-  return absl::FailedPreconditionError("data directory " + options_.data_dir + " has been in use, but " + member_ +
-                                       "/" + layout::kIdentity +
-                                       ", which identifies its owner, is missing: restore the whole directory, or "
-                                       "give an empty one (with an empty --wal-dir)");
+  const bool has_only_separate_log = !has_store && !HasSegment(inner_wal_names);
+  return absl::FailedPreconditionError(
+      "data directory " + options_.data_dir + " has been in use, but " + member_ + "/" + layout::kIdentity +
+      ", which identifies its owner, is missing" +
+      (has_only_separate_log ? ". If its disk is not mounted yet, mount it. Otherwise, " : ": ") +
+      "restore the whole directory, or give an empty one (with an empty --wal-dir)");
 }
 
 absl::StatusOr<std::vector<std::string>> DataFolder::UnknownNames() const {

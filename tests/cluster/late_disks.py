@@ -1,11 +1,13 @@
 """Data disks that are mounted after the node has started. No supervisor runs, so a node that exits fails the scenario."""
 import contextlib
 import hashlib
+import json
 import os
 import shutil
 import signal
 from pathlib import Path
 
+from checked_files import read_checked, write_checked
 from heavy_clients import fresh_folder
 from members import Cluster
 from regent_test.healing_nodes import HealingNode, form_cluster, until
@@ -18,17 +20,23 @@ KEYS = {f"kept/{number}" for number in range(20)}
 
 
 @contextlib.contextmanager
-def healing_nodes(options, scenario, count=3):
+def healing_nodes(options, scenario, count=3, has_separate_logs=False):
     """Yields a cluster that has KEYS. As with systemd, a copy of each member file is outside the data directory."""
     folder = fresh_folder(options, scenario)
     with contextlib.ExitStack() as stack:
         nodes = [stack.enter_context(HealingNode(options.binary, folder, f"n{number}", (*FAST_FLAGS, f"--member-file-dir={folder}/system{number}")))
                  for number in range(1, count + 1)]
+        for node in nodes if has_separate_logs else ():
+            node.flags += (f"--wal-dir={wal_dir_of(node)}",)
         form_cluster(nodes)
         write_keys(nodes[0])
         for number in range(1, count + 1):
             until((folder / f"system{number}/membership-2").exists, "the member file")
         yield nodes, stack
+
+
+def wal_dir_of(node):
+    return node.data + "-wal"
 
 
 def write_keys(node):
@@ -94,6 +102,61 @@ def one_disk_late(options):
         late.start()
         await_whole(nodes)
     return "the node has moved to its disk"
+
+
+def data_disk_late_beside_its_log(options):
+    """The repair onto the root disk replaces the log in --wal-dir, so the store on the late disk meets the log of another member."""
+    with healing_nodes(options, "data_disk_late_beside_its_log", has_separate_logs=True) as (nodes, stack):
+        late = nodes[1]
+        ids = [id_of(late)]
+        late.stop(signal.SIGTERM)
+        disk = take_disk(late.data)
+        late.start()
+        await_whole(nodes)
+        require("mount it" in late.logged(), "the node does not advise mounting its disk")
+        ids.append(id_of(late))
+        until(lambda: nodes[0].client().put("later", "value"), "a put")
+        stack.enter_context(disk())
+        late.await_log("this node was repaired while its data disk was away")
+        await_whole(nodes)
+        ids.append(id_of(late))
+        require(len(set(ids)) == 3, f"a member that has lost its log or its store has kept its ID: {ids}")
+        until(lambda: len(json.loads(nodes[0].run("status", "--json")[1])["members"]) == 3, "the removal of the former members")
+        late.kill()
+        late.start()
+        await_whole(nodes)
+        require(id_of(late) == ids[-1] and late.client().keys("later") == {"later"}, "the repair has not lasted")
+    return "the node has moved to its disk"
+
+
+def overwritten_identity(options):
+    """After a late mount, Regent 0.3.0 has written a new incarnation into each identity, and has deleted the member files."""
+    with healing_nodes(options, "overwritten_identity") as (nodes, _):
+        first, *others = nodes
+        first.stop(signal.SIGTERM)
+        first.start()
+        await_whole(nodes)
+        revision = until(lambda: first.client().put("later", "value"), "a put")  # only the log has it
+        for node in nodes:
+            node.kill()
+        for number, node in enumerate(nodes, 1):
+            identity, changed = Path(node.data, "member/identity"), {"format": "1", "incarnation": f"{number:016x}"}
+            write_checked(identity, [f"{word} {changed.get(word, value)}" for word, value in (line.split(" ", 1) for line in read_checked(identity))])
+            for segment in Path(node.data, "member/wal").glob("*.seg"):
+                segment.rename(segment.with_suffix(".log"))
+            Path(node.data, "membership-1").unlink()
+            Path(node.data, f"../system{number}/membership-2").unlink()
+        first.start()
+        until(lambda: not first.running(), "the exit")
+        code, said = first.run("recover", "--yes")
+        require(code == 1 and "give that copy to regent restore" in said, f"regent recover exits with {code}: {said}")
+        for node in nodes:
+            os.rename(node.data, node.data + "-harmed")
+        first.regent("restore", first.data + "-harmed")
+        form_cluster(nodes)
+        await_whole(nodes)
+        require(others[0].client().get("later")[:2] == ("value", revision), "the write in the log is lost")
+    return "the restore has all writes of the store and the log"
 
 
 def data_copied_during_the_start(options):
@@ -162,4 +225,5 @@ def late_disks_with_etcd_flags(options):
     return "the real cluster is back"
 
 
-SCENARIOS = [all_disks_late, one_disk_late, data_copied_during_the_start, stop_after_a_late_mount, late_disks_with_etcd_flags]
+SCENARIOS = [all_disks_late, one_disk_late, data_disk_late_beside_its_log, overwritten_identity, data_copied_during_the_start,
+             stop_after_a_late_mount, late_disks_with_etcd_flags]
