@@ -134,6 +134,9 @@ absl::Status Process::OpenStorage(int64_t quota_bytes, const BoundAddresses& add
     const MutexLock lock(mutex_);
     copy_ = copy;
   };
+  parts.on_declined = [this](int64_t requested_at, const std::string& why) {
+    if (control_socket_ != nullptr) control_socket_->SetDeclinedRecovery(requested_at, why);
+  };
   std::optional<WaitingPage> page;
   const auto may_wait = [&](const std::string& why) {
     if (!page.has_value() && settings_.self_healing) page.emplace(addresses.metrics, metrics_);

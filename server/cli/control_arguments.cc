@@ -169,6 +169,7 @@ ParsedControl ParseControl(std::string_view name, const std::vector<std::string>
       continue;
     }
     if (flag == "wait") request.awaits_server = true;
+    if (flag == "yes") request.is_confirmed = true;
     flag == "json" ? add("format", "json") : add(flag, value);
   }
   if (name == "token") {

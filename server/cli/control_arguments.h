@@ -21,7 +21,8 @@ struct ControlRequest {
   // How long the server may take. With --wait, the command also waits for a server that does not run yet.
   std::chrono::nanoseconds timeout{0};
   bool awaits_server = false;
-  std::string body;  // the place for secrets
+  std::string body;           // the place for secrets
+  bool is_confirmed = false;  // --yes
 };
 
 struct ParsedControl {

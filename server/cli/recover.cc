@@ -1,6 +1,5 @@
 #include "server/cli/recover.h"
 
-#include <poll.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -12,6 +11,7 @@
 #include "absl/strings/str_split.h"
 #include "server/cli/control.h"
 #include "server/cli/control_client.h"
+#include "server/control/control_socket.h"
 #include "server/control/operator_commands.h"
 #include "server/restore/source_import.h"
 #include "server/runtime/clock.h"
@@ -25,37 +25,33 @@ namespace {
 
 constexpr std::chrono::seconds kServingPatience{60};
 
+absl::StatusOr<ControlResponse> GetAfterStart(const std::string& socket, const std::string& target) {
+  const ControlRequest request{.method = "GET", .target = target, .timeout = kServingPatience};
+  return PollControlSocket(socket, request, [](const ControlResponse&) { return true; }, {kServingPatience});
+}
+
+bool HasStarted(const absl::StatusOr<ControlResponse>& response) {
+  return response.ok() && response->status != kHttpTryAgain;
+}
+
 int AwaitServing(const std::string& socket) {
-  const ControlRequest request{
-      .method = "GET", .target = "/status?wait=synced&timeout=60s", .timeout = kServingPatience, .awaits_server = true};
-  const absl::StatusOr<ControlResponse> response =
-      PollControlSocket(socket, request, [](const ControlResponse&) { return true; }, {kServingPatience});
+  const absl::StatusOr<ControlResponse> response = GetAfterStart(socket, "/status?wait=synced&timeout=60s");
   if (response.ok() && response->exit_code == kExitDone) return kExitDone;
   std::cerr << "regent recover: the server does not serve yet; its log says why\n";
   return kExitNot;
 }
 
-bool HasStarted(const std::string& socket) {
-  const absl::StatusOr<ControlResponse> response = SendToControlSocket(socket, {.method = "GET", .target = "/status"});
-  return response.ok() && response->status != kHttpTryAgain;
-}
-
-// Says why if it returns false.
-bool AwaitStart(const std::string& socket, const std::string& declined) {
-  constexpr int kPauseMilliseconds = 200;
-  for (const MonotonicTime end = SteadyNow() + kServingPatience; SteadyNow() < end;
-       poll(nullptr, 0, kPauseMilliseconds)) {
-    const absl::StatusOr<ControlResponse> response =
-        SendToControlSocket(socket, {.method = "GET", .target = "/status"});
-    if (!response.ok()) continue;
-    if (response->status != kHttpTryAgain) return true;
-    const size_t at = response->body.find(declined);
-    if (at == std::string::npos) continue;
-    std::cerr << response->body.substr(at);
-    return false;
+// For a request that was left in the data directory.
+int AwaitRecovery(const std::string& socket, int64_t requested_at) {
+  const absl::StatusOr<ControlResponse> response = GetAfterStart(socket, DeclinedRecoveryPath(requested_at));
+  if (!HasStarted(response)) {
+    std::cerr << "regent recover: the server has not started yet. If it is stopped, start it: systemctl start regent\n";
+    return kExitNot;
   }
-  std::cerr << "regent recover: the server has not started yet. If it is stopped, start it: systemctl start regent\n";
-  return false;
+  constexpr int kOk = 200;
+  if (response->status != kOk) return AwaitServing(socket);
+  std::cerr << response->body;
+  return kExitNot;
 }
 
 // The server must be able to read a request that root has written.
@@ -69,14 +65,14 @@ void GiveRequestToOwner(const std::string& member_folder) {
 }  // namespace
 
 int RunRecover(const std::string& socket, const storage::DataFolderOptions& directory, const ControlRequest& request) {
-  const bool is_confirmed = request.target.find("?yes") != std::string::npos;
   const auto now = static_cast<int64_t>(UnixSeconds());
   storage::PosixFiles writable;
   storage::ReadOnlyPosixFiles read_only;
   const std::optional<StrandedRecovery> stranded =
-      HasStarted(socket)
+      HasStarted(SendToControlSocket(socket, {.method = "GET", .target = "/status"}))
           ? std::nullopt
-          : RecoverStranded(is_confirmed ? writable : read_only, directory, ReadRocksRows, is_confirmed, now);
+          : RecoverStranded(request.is_confirmed ? writable : read_only, directory, ReadRocksRows, request.is_confirmed,
+                            now);
   if (!stranded.has_value()) {
     const int exit_code = SendAndPrint("recover", socket, request);
     return exit_code == kExitDone ? AwaitServing(socket) : exit_code;
@@ -84,7 +80,7 @@ int RunRecover(const std::string& socket, const storage::DataFolderOptions& dire
   if (stranded->is_requested) GiveRequestToOwner(layout::MemberFolder(directory.data_dir));
   for (const absl::string_view line : absl::StrSplit(stranded->text, '\n'))
     std::cout << Printable(std::string(line)) << std::endl;
-  return stranded->is_requested && AwaitStart(socket, DeclinedText(now)) ? AwaitServing(socket) : kExitNot;
+  return stranded->is_requested ? AwaitRecovery(socket, now) : kExitNot;
 }
 
 }  // namespace regent::server

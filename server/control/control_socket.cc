@@ -18,6 +18,8 @@ std::string ControlSocketPath(const std::string& data_dir, const std::string& gi
   return given.empty() ? layout::In(data_dir, layout::kControlSocket) : given;
 }
 
+std::string DeclinedRecoveryPath(int64_t requested_at) { return "/recover/declined/" + std::to_string(requested_at); }
+
 absl::StatusOr<std::unique_ptr<ControlSocket>> ControlSocket::Open(const std::string& data_dir, Metrics& metrics,
                                                                    const std::string& given, Texts texts) {
   std::unique_ptr<ControlSocket> socket(new ControlSocket(data_dir, std::move(texts)));
@@ -55,18 +57,25 @@ void ControlSocket::SetObstacle(const std::string& why) {
   obstacle_ = Printable(why);
 }
 
+void ControlSocket::SetDeclinedRecovery(int64_t requested_at, const std::string& why) {
+  const MutexLock lock(mutex_);
+  declined_[DeclinedRecoveryPath(requested_at)] = Printable(why);
+}
+
 void ControlSocket::Stop() { listener_->Stop(); }
 
 void ControlSocket::Handle(const HttpRequest& request, HttpDone done) {
   if (const auto text = texts_.find(request.path); text != texts_.end())
     return done({200, {{"Content-Type", "text/plain; charset=utf-8"}}, text->second()});
   std::shared_ptr<const HttpHandler> handle;
-  std::string obstacle;
+  std::string obstacle, declined;
   {
     const MutexLock lock(mutex_);
     handle = handle_;
     obstacle = obstacle_;
+    if (const auto found = declined_.find(request.path); found != declined_.end()) declined = found->second;
   }
+  if (!declined.empty()) return done(HttpResponse::Text(200, declined + ". Its log says more."));
   if (handle != nullptr) return (*handle)(request, std::move(done));
   if (obstacle.empty()) obstacle = "it reads its log and its store in " + data_dir_ + ", or waits for its cluster";
   HttpResponse response = HttpResponse::Text(503, "The node is starting: " + obstacle + ". Its log says more.");

@@ -5,6 +5,7 @@
 // open, every request for it gets the status 503 and a text that says what the process waits for.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -19,6 +20,9 @@
 namespace regent::server {
 
 std::string ControlSocketPath(const std::string& data_dir, const std::string& given = "");
+
+// The HTTP path that says why the start has declined the `regent recover` of this second. It exists only if the start has.
+std::string DeclinedRecoveryPath(int64_t requested_at);
 
 class ControlSocket {
  public:
@@ -36,6 +40,9 @@ class ControlSocket {
   // Says what the start waits for. Thread-safe.
   void SetObstacle(const std::string& why);
 
+  // Provides DeclinedRecoveryPath, also when the node serves later. Thread-safe.
+  void SetDeclinedRecovery(int64_t requested_at, const std::string& why);
+
   // Ends the thread of the socket and removes the socket. Pending requests are dropped.
   void Stop();
 
@@ -48,6 +55,7 @@ class ControlSocket {
   Mutex mutex_;
   std::shared_ptr<const HttpHandler> handle_ ABSL_GUARDED_BY(mutex_);  // null until the node is open
   std::string obstacle_ ABSL_GUARDED_BY(mutex_);
+  std::map<std::string, std::string> declined_ ABSL_GUARDED_BY(mutex_);  // by path
   std::unique_ptr<Listener> listener_;
 };
 

@@ -61,6 +61,8 @@ struct StorageParts {
   NodeMutants mutants = {};
   // As StoreCopy::Options::on_progress, from any thread. It gets nullopt when the copy has ended.
   std::function<void(std::optional<CopyProgress>)> on_copy = [](std::optional<CopyProgress>) {};
+  // The start does not carry out the `regent recover` of this second. `why` is a sentence for the operator.
+  std::function<void(int64_t requested_at, const std::string& why)> on_declined = [](int64_t, const std::string&) {};
 };
 
 // The end of an error about a directory that cannot be created or read.

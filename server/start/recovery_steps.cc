@@ -15,7 +15,7 @@
 #include "server/restore/new_node.h"
 #include "server/restore/stranded_store.h"
 #include "server/runtime/json_log.h"
-#include "server/start/stranded_recovery.h"
+#include "server/runtime/time_text.h"
 #include "storage/disk/applied_file.h"
 #include "storage/log/log_restart.h"
 
@@ -106,11 +106,19 @@ void RecoverySteps::Salvage(StepDone done) {
   absl::StatusOr<SoundStore> store = ReadStore();
   if (!store.ok()) return done(store.status());
   if (facts_.recovery != RecoveryWish::kRecent) return done(ContinueWithStore(store->applied));
-  FindObjection(
-      store->members, [this, applied = store->applied, done = std::move(done)](const std::string& why) mutable {
-        state_.declined = why.empty() ? "" : DeclinedText(*state_.found.recovery_requested) + ", because " + why;
-        done(why.empty() ? ContinueWithStore(applied) : DropRequest(why));
-      });
+  FindObjection(store->members,
+                [this, applied = store->applied, done = std::move(done)](const std::string& why) mutable {
+                  state_.declined.clear();
+                  done(why.empty() ? ContinueWithStore(applied) : Decline(why));
+                });
+}
+
+absl::Status RecoverySteps::Decline(const std::string& why) {
+  const int64_t requested_at = *state_.found.recovery_requested;
+  REGENT_RETURN_IF_ERROR(DropRequest(why));
+  state_.declined = "The regent recover of " + TimeText(requested_at) + " was not carried out, because " + why;
+  state_.parts.on_declined(requested_at, state_.declined);
+  return absl::OkStatus();
 }
 
 // A member without a leader is no obstacle, because this store may be newer than its log. A member that was recovered a moment ago

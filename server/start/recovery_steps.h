@@ -39,6 +39,7 @@ class RecoverySteps {
   void CountSilent(std::vector<api::Member> members, absl::AnyInvocable<void(size_t)> done);
   // `done` gets the reason why this member must not continue alone; empty: there is none.
   void FindObjection(std::vector<api::Member> members, absl::AnyInvocable<void(std::string)> done);
+  absl::Status Decline(const std::string& why);
   absl::StatusOr<SoundStore> ReadStore();
   absl::Status ContinueWithStore(raft::LogEnd applied);
   absl::Status RestartLog(raft::LogEnd applied, const absl::Status& why);

@@ -1,7 +1,6 @@
 #include "server/start/stranded_recovery.h"
 
 #include "absl/strings/str_cat.h"
-#include "server/runtime/time_text.h"
 
 namespace regent::server {
 
@@ -36,10 +35,6 @@ std::optional<StrandedRecovery> RecoverStranded(storage::Files& files, const sto
                 "This node continues the cluster alone, unless the others have a leader. If its server is "
                 "stopped, start it within five minutes.\nIn a self-healing cluster, the other nodes then "
                 "join by themselves. With etcd's flags, add them as new members."};
-}
-
-std::string DeclinedText(int64_t requested_at) {
-  return "The regent recover of " + TimeText(requested_at) + " was not carried out";
 }
 
 }  // namespace regent::server

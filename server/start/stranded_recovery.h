@@ -19,7 +19,4 @@ struct StrandedRecovery {
 std::optional<StrandedRecovery> RecoverStranded(storage::Files& files, const storage::DataFolderOptions& options,
                                                 const ReadRows& read_rows, bool is_confirmed, int64_t unix_seconds);
 
-// How the status of a waiting node begins to say that it has declined the request of this second.
-std::string DeclinedText(int64_t requested_at);
-
 }  // namespace regent::server

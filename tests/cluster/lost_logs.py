@@ -8,7 +8,7 @@ from pathlib import Path
 
 from damage import delete, empty
 from heavy_clients import fresh_folder
-from late_disks import await_keys, await_whole, healing_nodes, id_of, write_keys
+from late_disks import await_keys, await_whole, healing_nodes, id_of, take_disk, wal_dir_of, write_keys
 from members import Cluster
 from regent_test.healing_nodes import HealingNode, until
 from unvisited import require
@@ -97,12 +97,19 @@ def stop_without_logs(nodes):
         lose_segments(node.data, empty)
 
 
-def request_recovery(node):
-    """For a node that is stopped. Returns the exit code and the text of the command."""
+def request_recovery(node, wal_dir="", is_suspended=False):
+    """For a node that is stopped. Returns the exit code and the text of the command. If it is suspended, it misses the whole start."""
     with subprocess.Popen([node.program, "recover", "--yes", f"--data-dir={node.data}"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                          text=True) as recover:
+                          text=True, env=os.environ | {"ETCD_WAL_DIR": wal_dir}) as recover:
         until(Path(node.data, "member/recover").exists, "the request")
-        node.start()
+        if is_suspended:
+            recover.send_signal(signal.SIGSTOP)
+        try:
+            node.start()
+            if is_suspended:
+                await_keys(node)
+        finally:
+            recover.send_signal(signal.SIGCONT)
         said = recover.communicate(timeout=120)[0]
     return recover.returncode, said
 
@@ -115,7 +122,8 @@ def second_recovery(options):
         require(code == 0, f"the first recovery exits with {code}: {said}")
         code, said = request_recovery(nodes[1])
         require(code == 1 and "already continues on n3" in said, f"the second recovery exits with {code}: {said}")
-        nodes[0].start()
+        code, said = request_recovery(nodes[0], is_suspended=True)
+        require(code == 1 and "was not carried out" in said, f"after a repair, the declined recovery exits with {code}: {said}")
         await_whole(nodes)
     return "there is one cluster"
 
@@ -134,6 +142,56 @@ def store_newer_than_a_log(options):
         voter.regent("recover", "--yes")
         until(lambda: standby.client(timeout=2).get("later"), "the last write on the standby")
     return "the newest data has survived"
+
+
+def log_from_before_a_recovery(options):
+    """The operator gives up the disk of --wal-dir, which returns later. Its log is longer than the new one, but has other entries."""
+    with healing_nodes(options, "log_from_before_a_recovery", count=1, has_separate_logs=True) as ([node], stack):
+        node.stop(signal.SIGTERM)
+        node.start()
+        for number in range(100):
+            until(lambda number=number: node.client().put(f"given-up/{number}", "value"), "a put")
+        node.kill()
+        disk = take_disk(wal_dir_of(node))
+        code, said = request_recovery(node, wal_dir_of(node))
+        require(code == 0, f"the first recovery exits with {code}: {said}")
+        revision = until(lambda: node.client().put("later", "value"), "a put")
+        keys = node.client().keys("given-up/")
+        node.stop(signal.SIGTERM)
+        stack.enter_context(disk())
+        node.start()
+        until(lambda: not node.running() or node.client(timeout=2).status(), "the end of the start")
+        require(not node.running() and "the log is older than the store's last recovery" in node.logged(), "the start accepts the old log")
+        code, said = request_recovery(node, wal_dir_of(node))
+        require(code == 0, f"the second recovery exits with {code}: {said}")
+        await_keys(node)
+        require(node.client().get("later")[:2] == ("value", revision), "the write after the first recovery is lost")
+        require(node.client().keys("given-up/") == keys, "entries of the old log were applied to the recovered store")
+    return "the store has survived the old log"
+
+
+def follower_needs_a_lost_segment(options):
+    """After a restart, the leader has the entries only on its disk. It reads them before its first look for lost segments."""
+    with healing_nodes(options, "follower_needs_a_lost_segment", count=2) as (nodes, _):
+        leader, standby = nodes
+        ids = [id_of(node) for node in nodes]
+        standby.stop(signal.SIGTERM)
+        missed = {f"missed/{number}" for number in range(20)}
+        for key in missed:
+            until(lambda key=key: leader.client().put(key, "value"), "a put")
+        leader.stop(signal.SIGTERM)
+        standby.start()
+        until(lambda: standby.client(timeout=2).keys("kept/", True), "the start of the standby")
+        standby.process.send_signal(signal.SIGSTOP)
+        leader.start()
+        until(lambda: leader.client().put("later", "value"), "a put", pause=0.01)
+        lose_segments(leader.data, empty)
+        standby.process.send_signal(signal.SIGCONT)
+        until(lambda: not leader.running() or standby.client(timeout=2).keys("missed/", True) == missed, "the missed writes on the standby")
+        leader.require_running()
+        leader.await_log("the log is complete again")
+        require("restarting: " not in leader.logged() and [id_of(node) for node in nodes] == ids, "a member has needed a repair")
+    return "the standby has got a copy of the store instead"
 
 
 def log_lost_before_a_stop(options):
@@ -216,4 +274,4 @@ def deleted_sockets(options):
 
 
 SCENARIOS = [cleanup_script, segments_lost_while_running, recover_without_logs, second_recovery, store_newer_than_a_log,
-             log_lost_before_a_stop, single_node_without_log, deleted_sockets]
+             log_from_before_a_recovery, follower_needs_a_lost_segment, log_lost_before_a_stop, single_node_without_log, deleted_sockets]
