@@ -206,6 +206,8 @@ void ArchiveLead::OnDamage(const Moment& moment, const std::string& what) {
 // ---- upkeep --------------------------------------------------------------------------------------------------------
 
 // Retention goes on while uploads fail, because the bucket may be full. After damage, it waits for a new base.
+// It also waits until the cluster has recorded the newest base and the last verified one. The next leader starts from that record,
+// and would take a deleted base for damage.
 std::optional<UpkeepJob> ArchiveLead::NextUpkeep(const Moment& moment, bool uploads_fail) {
   if (std::exchange(interval_, moment.interval()) > moment.interval()) next_audit_ = next_survey_ = {};
   const bool awaits_base = uploads_fail ? progress_.restorable.number == 0 : needs_base();
@@ -218,14 +220,16 @@ std::optional<UpkeepJob> ArchiveLead::NextUpkeep(const Moment& moment, bool uplo
   Duration pruning_pause =
       std::clamp<Duration>(std::chrono::seconds(moment.settings.keep_seconds / 4), moment.interval(), kOneDay);
   if (failed_prunings_ > 0) pruning_pause = std::min(pruning_pause, Doubled(moment.interval(), failed_prunings_));
-  UpkeepJob job{
-      .timeline = timeline_,
-      .progress = progress_,
-      .verifies = !uploads_fail && !moment.settings.metered && progress_.verified_number != progress_.base.number &&
-                  moment.now >= next_verification_,
-      .prunes = moment.is_time_confirmed && (!pruned_at_.has_value() || moment.now >= *pruned_at_ + pruning_pause),
-      .keep_seconds = moment.settings.keep_seconds,
-      .now = moment.unix_seconds};
+  const storage::ArchiveProgress& recorded = moment.state.progress;
+  const bool is_recorded = recorded.base == progress_.base && recorded.verified_number == progress_.verified_number;
+  UpkeepJob job{.timeline = timeline_,
+                .progress = progress_,
+                .verifies = !uploads_fail && !moment.settings.metered &&
+                            progress_.verified_number != progress_.base.number && moment.now >= next_verification_,
+                .prunes = is_recorded && moment.is_time_confirmed &&
+                          (!pruned_at_.has_value() || moment.now >= *pruned_at_ + pruning_pause),
+                .keep_seconds = moment.settings.keep_seconds,
+                .now = moment.unix_seconds};
   if (PLANTED(options_.mutants.halves_keep)) job.keep_seconds /= 2;
   if (PLANTED(options_.mutants.deletes_nothing)) job.prunes = false;
   if (PLANTED(options_.mutants.verifies_across_holes)) job.progress.holes.clear();

@@ -16,6 +16,7 @@ namespace {
 
 using std::chrono::days;
 using std::chrono::hours;
+using std::chrono::milliseconds;
 using std::chrono::minutes;
 using std::chrono::seconds;
 using storage::SeriesKind;
@@ -178,6 +179,40 @@ TEST_F(ArchivedSite, RetentionFreesAFullBucket) {
   EXPECT_GT(bucket().deletes, 0U);
   faults() = {};
   archive_->AwaitComplete();
+}
+
+// The leader verified two further bases, could not commit that, and deleted the base that the cluster knew as the last verified
+// one. The next leader reported that base as missing.
+TEST_F(ArchivedSite, RetentionKeepsTheBasesThatTheNextLeaderStartsFrom) {
+  Build({}, 1);
+  Installation& machine = leader();
+  archive_->causes().dropped_history = archive_->causes().disturbed = true;
+  // The disk fills up while a base is being verified, and when there is a later mark for one more base.
+  faults().delay = milliseconds(100);
+  const auto is_due = [](const server::ArchiveStatus& now) {
+    return now.progress.verified_number < now.progress.base.number && now.newest.number > now.progress.base.number;
+  };
+  for (const MonotonicTime until = site_.now() + minutes(2); !is_due(status()); site_.RunFor(milliseconds(5)))
+    ASSERT_LT(site_.now(), until);
+  const uint64_t verified = status().progress.verified_number;
+  for (int i = 0; i < 16; ++i) {  // these use up the space that the log has reserved
+    machine.node()->Propose(api::DeleteRangeRequest{.key = std::string(48 << 10, 'b')}, MonotonicTime::max(),
+                            [](const auto&) {});
+  }
+  const MonotonicTime until = site_.now() + seconds(2 * archive_->setup().settings.keep_seconds);
+  for (; site_.now() < until; site_.RunFor(milliseconds(20))) machine.disks().Fill(Disks::Which::kData, 0);
+  ASSERT_EQ(status().progress.verified_number, verified);
+  const std::string base = storage::NumberPrefix(status().timeline, SeriesKind::kBase, verified);
+  EXPECT_THAT(FirstPart(SeriesKind::kBase, verified), ::testing::StartsWith(base));
+
+  machine.Kill();
+  machine.disks().Free(Disks::Which::kData);
+  faults() = {};
+  site_.RunFor(seconds(30));
+  archive_->AwaitComplete();
+  EXPECT_EQ(status().incident, "");
+  EXPECT_THAT(FirstPart(SeriesKind::kBase, verified), ::testing::Not(::testing::StartsWith(base)))
+      << "retention goes on";
 }
 
 TEST_F(ArchivedSite, ADayOfAQuietClusterTakesOneRequestForEachMarkAndSixInEightIntervals) {
