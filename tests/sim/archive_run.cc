@@ -118,6 +118,8 @@ class ArchiveDays {
     const bool has_orders = person_.TakeOrders();
     counters_.orders += has_orders ? 1 : 0;
     archive_.Resume(site_faults_.harm(), has_orders);
+    ++counters_.rounds;
+    counters_.excused_rounds += archive_.causes().second_history ? 1 : 0;
     PartFromClone();
     archive_.AwaitComplete();
   }

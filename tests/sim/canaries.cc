@@ -1,70 +1,91 @@
 #include "tests/sim/canaries.h"
 
-#include <sys/wait.h>
-#include <unistd.h>
+#include <fnmatch.h>
 
 #include <algorithm>
+#include <cinttypes>
 #include <cstdio>
 #include <cstdlib>
 #include <map>
-#include <thread>
 
-#include "glog/logging.h"
+#include "tests/sim/child.h"
 
 namespace regent::sim {
 namespace {
 
-struct Attempt {
-  std::string_view name;
-  uint64_t seed = 0;
-};
+class CanaryFinder {
+ public:
+  CanaryFinder(const Mode& mode, const CanarySearch& search) : mode_(mode), search_(search) {}
 
-// Runs in a child process, because a mutant may crash it. The child fails if it finds the mutant.
-pid_t Start(Attempt attempt, const std::function<std::string(const Mutants&, uint64_t seed)>& run) {
-  const auto [name, seed] = attempt;
-  std::fflush(nullptr);
-  const pid_t child = fork();
-  CHECK_GE(child, 0);
-  if (child == 0) {
-    Mutants mutants;
-    CHECK(Plant(name, &mutants)) << name;
-    const std::string broken = run(mutants, seed);
-    if (!broken.empty()) {
-      std::printf("%.*s: seed %llu: %s\n", static_cast<int>(name.size()), name.data(),
-                  static_cast<unsigned long long>(seed), broken.c_str());
+  bool Find(const Canary& canary) {
+    if (Finds(canary, canary.seed)) return true;
+    for (uint64_t seed = search_.first.seed, left = search_.seeds; left > 0; ++seed) {
+      const auto is_drawn = [&](std::string_view fault) { return fault.empty() || mode_.draws(seed, fault); };
+      if (seed == canary.seed || !std::ranges::all_of(canary.faults, is_drawn)) continue;
+      --left;
+      if (!Finds(canary, seed)) continue;
+      std::printf("%s: record seed %" PRIu64 " instead of %" PRIu64 " in tests/sim/canary_table.cc\n", canary.name,
+                  seed, canary.seed);
+      return true;
     }
-    std::fflush(nullptr);
-    _exit(broken.empty() ? 0 : 1);
+    std::printf("%s: NOT FOUND in %" PRIu64 " seeds by the check \"%s\"\n", canary.name, search_.seeds, canary.check);
+    return false;
   }
-  return child;
-}
+
+  int failed_controls() const {
+    return static_cast<int>(std::ranges::count(controls_, false, &Controls::value_type::second));
+  }
+
+ private:
+  using Controls = std::map<uint64_t, bool>;  // whether each seed passes without a planted bug
+
+  bool Finds(const Canary& canary, uint64_t seed) {
+    Mutants mutants;
+    canary.plant(mutants);
+    const std::string broken = RunApart(seed, mutants);
+    if (broken.empty()) return false;
+    if (fnmatch((std::string("*") + canary.check + "*").c_str(), broken.c_str(), 0) != 0) {
+      std::printf("%s: another check fails with seed %" PRIu64 ": %s\n", canary.name, seed, broken.c_str());
+      return false;
+    }
+    if (!PassesWithoutBug(seed)) return false;
+    std::printf("%s: seed %" PRIu64 ": %s\n", canary.name, seed, broken.c_str());
+    return true;
+  }
+
+  bool PassesWithoutBug(uint64_t seed) {
+    if (const auto known = controls_.find(seed); known != controls_.end()) return known->second;
+    const std::string broken = RunApart(seed, {});
+    if (!broken.empty()) {
+      std::printf("seed %" PRIu64 " FAILS without a planted bug: %s\n%s", seed, broken.c_str(),
+                  ReplayLine(search_.command, seed).c_str());
+    }
+    return controls_[seed] = broken.empty();
+  }
+
+  // Returns the broken guarantee. A planted bug may crash the process.
+  std::string RunApart(uint64_t seed, const Mutants& mutants) const {
+    Trial trial = search_.first;
+    trial.seed = seed;
+    trial.mutants = mutants;
+    const absl::StatusOr<std::string> broken = Child::Start([&] { return mode_.run(trial).broken; }).Await();
+    return broken.value_or(std::string(broken.status().message()));
+  }
+
+  const Mode& mode_;
+  const CanarySearch& search_;
+  Controls controls_;
+};
 
 }  // namespace
 
-int RunCanaries(const std::vector<std::string_view>& names, uint64_t first, uint64_t seeds,
-                const std::function<std::string(const Mutants&, uint64_t seed)>& run) {
-  const size_t jobs = std::max(1U, std::thread::hardware_concurrency());
-  int found = 0, missed = 0;
-  std::map<pid_t, Attempt> running;
-  const auto start = [&](Attempt attempt) { running.emplace(Start(attempt, run), attempt); };
-  for (auto next = names.begin(); next != names.end() || !running.empty();) {
-    while (next != names.end() && running.size() < jobs) start({.name = *next++, .seed = first});
-    int status = 0;
-    const auto ended = running.extract(wait(&status));
-    PCHECK(!ended.empty());
-    const auto [name, seed] = ended.mapped();
-    if (status != 0) {
-      ++found;
-    } else if (seed + 1 < first + seeds) {
-      start({.name = name, .seed = seed + 1});
-    } else {
-      std::printf("%.*s: NOT FOUND in %llu seeds\n", static_cast<int>(name.size()), name.data(),
-                  static_cast<unsigned long long>(seeds));
-      ++missed;
-    }
-  }
-  std::printf("sim canaries: %d passed, %d failed\n", found, missed);
-  return missed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+int RunCanaries(const Mode& mode, std::span<const Canary> canaries, const CanarySearch& search) {
+  CanaryFinder finder(mode, search);
+  int passed = 0, failed = 0;
+  for (const Canary& canary : canaries) ++(finder.Find(canary) ? passed : failed);
+  failed += finder.failed_controls();
+  std::printf("sim canaries: %d passed, %d failed\n", passed, failed);
+  return failed == 0 && passed > 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
 }  // namespace regent::sim

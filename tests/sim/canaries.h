@@ -1,20 +1,26 @@
-// Checks that the simulation finds each mutant (a bug planted for tests).
+// Checks that the simulation finds each planted bug with the check that is meant for it.
+//
+// A seed finds a bug if its first failure is that check, and if the seed passes without the bug. Any other failure, and any crash,
+// proves nothing about the check. The recorded seed runs first. When a change of the server or the simulation makes that seed miss
+// the bug, a search prints the seed to record instead.
 #pragma once
 
 #include <cstdint>
-#include <functional>
+#include <span>
 #include <string>
-#include <string_view>
-#include <vector>
 
-#include "tests/sim/mutants.h"
+#include "tests/sim/mode.h"
 
 namespace regent::sim {
 
-// Runs each mutant with up to `seeds` seeds, starting with `first`, until one run fails. Returns the exit code. The
-// last line of output is "sim canaries: N passed, N failed". `run` returns the broken guarantee; a crash also counts as
-// found. Each core tries one mutant at a time.
-int RunCanaries(const std::vector<std::string_view>& names, uint64_t first, uint64_t seeds,
-                const std::function<std::string(const Mutants&, uint64_t seed)>& run);
+struct CanarySearch {
+  Trial first;           // the later ones have the next seeds
+  uint64_t seeds = 300;  // for each bug, not counting those that cannot draw its faults
+  std::string command;   // for replay lines
+};
+
+// Returns the exit code. The last line of output is "sim canaries: N passed, N failed". A seed that fails without a planted bug has
+// found a real one, and counts as a failure of its own.
+int RunCanaries(const Mode& mode, std::span<const Canary> canaries, const CanarySearch& search);
 
 }  // namespace regent::sim

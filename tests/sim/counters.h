@@ -1,18 +1,13 @@
-// Lists all counters with their names, so that none is forgotten when they are added up and printed.
+// The counters that the modes with a workload share.
 #pragma once
 
-#include <cstdint>
-#include <utility>
-#include <vector>
-
+#include "tests/sim/mode.h"
 #include "tests/sim/watch_client.h"
 #include "tests/sim/workload.h"
 
 namespace regent::sim {
 
-using CounterFields = std::vector<std::pair<const char*, uint64_t*>>;
-
 // The counters of the clients, followed by `more`.
-CounterFields ClientFields(WorkloadCounters& work, WatchCounters& watch, const CounterFields& more);
+Counters ClientCounters(const WorkloadCounters& work, const WatchCounters& watch, const Counters& more);
 
 }  // namespace regent::sim

@@ -19,7 +19,10 @@ class FoundFaults : public ::testing::Test {
  protected:
   // Three voters, whose log no longer begins with its first entry.
   void Build(int spares) {
-    site_.prepare = [](Installation& machine) { machine.flags()["scrub-interval"] = "10s"; };
+    site_.prepare = [before = site_.prepare](Installation& machine) {
+      before(machine);
+      machine.flags()["scrub-interval"] = "10s";
+    };
     Installation& first = site_.Init();
     ASSERT_TRUE(site_.Command(first, "/set?standbys=0").has_value());
     const std::string token = site_.IssueToken(first);

@@ -156,7 +156,10 @@ void Machine::Start(server::Loop::Task ready, const std::optional<server::Recove
   state_machine_ = std::make_unique<WatchedStateMachine>(std::move(spoiled), truth_, scheduler_);
   if (state_machine_->applied() < recovered.base_index) {
     absl::StatusOr<std::shared_ptr<storage::Engine>> received = snapshots_->SwitchToReceived();
-    if (!received.ok()) return verdict_.Broken("the received snapshot does not open: " + received.status().ToString());
+    if (!received.ok()) {
+      return verdict_.Broken("the log has released entries that the store lacks, and no received snapshot opens: " +
+                             received.status().ToString());
+    }
     state_machine_->Replace(*std::move(received));
   }
 

@@ -284,6 +284,7 @@ class MovingDays {
       person_.Mend();
       flaw = AwaitWhole(seconds(50));
     }
+    ++counters_.rounds;
     const Harm& harm = faults_.harm();
     if (person_.TakeOrders() || harm.MayLoseWrites() || harm.undoes_order) {
       const bool may_lack_move = person_.restores() > 0 || harm.old_images > 0 || seen_.phase == MovePhase::kNone;

@@ -22,7 +22,7 @@ namespace regent::sim {
 
 struct MoveCounters {
   MoveClientCounters clients;
-  uint64_t site_faults = 0, source_faults = 0, late_alarms = 0;
+  uint64_t rounds = 0, site_faults = 0, source_faults = 0, late_alarms = 0;
   uint64_t switches = 0, abandoned = 0, returns = 0, cancels = 0, second_copies = 0, finished = 0;
   uint64_t refused_for_lock = 0, rivals = 0, restores_apart = 0, older_restores = 0;
   uint64_t equal_hashes = 0, compared_reads = 0, losses_survived = 0, ended_by_loss = 0, virtual_seconds = 0;

@@ -2,9 +2,11 @@
 // checkers of the simulation must find all of them.
 #pragma once
 
+#include <array>
+#include <cstdint>
 #include <memory>
+#include <span>
 #include <string_view>
-#include <vector>
 
 #include "server/archive/archive_options.h"
 #include "server/move/move_mutants.h"
@@ -32,24 +34,21 @@ struct Mutants {
   server::PeerMutants peer;
   server::ArchiveMutants archive;
   server::MoveMutants move;
-  bool undo_is_done_early = false;  // a running job is reported as done
+  bool undo_is_done_early = false;   // a running job is reported as done
+  bool excuses_every_round = false;  // a bug of the checks: any fault may lose writes
 };
 
-// The mutants for a single node, and those that need a cluster.
-std::vector<std::string_view> MutantNames();
-std::vector<std::string_view> ClusterMutantNames();
-std::vector<std::string_view> DisasterMutantNames();    // disaster_run.h
-std::vector<std::string_view> RepairMutantNames();      // repair_run.h
-std::vector<std::string_view> UntidyMutantNames();      // untidy_run.h
-std::vector<std::string_view> SpareMutantNames();       // spare_run.h
-std::vector<std::string_view> ForwardingMutantNames();  // forwarding_run.h
-std::vector<std::string_view> HalfBrokenMutantNames();  // half_broken_run.h
-std::vector<std::string_view> SiteMutantNames();        // site_run.h
-std::vector<std::string_view> PairMutantNames();        // pair_run.h
-std::vector<std::string_view> PairSiteMutantNames();    // site_run.h, with a witness
-std::vector<std::string_view> ArchiveMutantNames();     // archive_run.h
-std::vector<std::string_view> MoveMutantNames();        // move_run.h
-std::vector<std::string_view> KineMutantNames();        // move_run.h, with kine
+// A mutant, and how a mode of the simulation finds it (canaries.h). canary_table.cc lists them.
+struct Canary {
+  const char* name;
+  void (*plant)(Mutants& mutants);
+  uint64_t seed;      // that found it last
+  const char* check;  // a part of the message of the check that is meant to find it; * stands for any text
+  std::array<std::string_view, 2>
+      faults{};  // the kinds without which it has no effect. A search skips seeds without them
+};
+
+std::span<const Canary> CanariesOf(std::string_view mode);
 // False: no mutant has this name.
 bool Plant(std::string_view name, Mutants* mutants);
 

@@ -40,6 +40,8 @@ class PairDays {
       LOG(INFO) << "== " << fault_;
       ++counters_.faults[kind];
       (this->*kTable[kind].strike)();
+      ++counters_.rounds;
+      counters_.excused_rounds += is_over_ ? 1 : 0;
       if (!is_over_) Mend();
     }
     counters_.writes = site_.clients().counters().writes;

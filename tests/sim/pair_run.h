@@ -15,6 +15,7 @@ struct PairCounters {
   static const char* NameOf(size_t kind);
   std::array<uint64_t, kKinds> faults{};
   uint64_t writes = 0, requests = 0;
+  uint64_t rounds = 0, excused_rounds = 0;  // the latter end the run without a check of its history
 };
 
 struct PairResult {

@@ -45,6 +45,7 @@ class Repairs {
     }
     if (!broken()) TryClone();
     if (!broken()) OneIn(2) ? LoseWrites() : MakeTie();
+    counters_.rounds = kFaultsOfRun + 1;
     const SiteClientCounters clients = cluster_.clients().counters();
     counters_.writes = clients.writes;
     counters_.permitted = clients.permitted;

@@ -19,7 +19,7 @@ struct RepairCounters {
   uint64_t damaged_stores = 0, copies = 0, damaged_logs = 0, lost_disks = 0, new_ids = 0, rollbacks = 0, losses = 0,
            differences = 0;
   uint64_t ties = 0, full_disks = 0, alarms = 0, network_faults = 0, namesakes = 0, clones_refused = 0, writes = 0;
-  uint64_t permitted = 0, denied = 0;
+  uint64_t permitted = 0, denied = 0, rounds = 0;
 };
 
 struct RepairResult {

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "storage/disk/formats.h"
 #include "tests/sim/found_faults.h"
 
 namespace regent::sim {
@@ -41,6 +42,7 @@ class RepeatedTerm : public FoundFaults {
   void ReturnAndExpectLosses(size_t count) {
     present_->SwitchOn();
     EXPECT_EQ(FindLastingFlaw(), "");
+    EXPECT_FALSE(site_.has_lookalike_histories());
     site_.CheckCopies();
     EXPECT_EQ(site_.verdict().what(), "");
     const server::ClusterStatus status = site_.StatusOf(site_.leader()).value_or(server::ClusterStatus());
@@ -49,7 +51,6 @@ class RepeatedTerm : public FoundFaults {
       EXPECT_EQ(incident.kind, api::IncidentRequest::Kind::kLoss);
   }
 
- private:
   Images images_;
   Installation* present_ = nullptr;
 };
@@ -99,6 +100,76 @@ TEST_F(RepeatedTerm, NothingIsLostIfTheImagesHaveWrittenNothing) {
   ReturnAndExpectLosses(0);
   site_.clients().SetPaused(false);
   EXPECT_EQ(site_.FindContradiction(), "");
+}
+
+// The limit in docs/limits.md: before all members are upgraded, the two logs look alike.
+class RepeatedTermBeforeUpgrade : public RepeatedTerm {
+ protected:
+  void SetUp() override {
+    site_.prepare = [](Installation& machine) {
+      machine.traits().command_format = storage::kFingerprintsFormat - 1;
+      machine.traits().adjust = [](server::NodeOptions& options) { options.comparison.healing_interval = seconds(30); };
+    };
+  }
+  // Returns a write that only the first history has.
+  uint64_t RunBothHistories(Duration second) {
+    RunFirstHistory(seconds(20));
+    EXPECT_FALSE(site_.has_lookalike_histories());
+    const uint64_t write = *std::next(site_.clients().ledger().kept().rbegin(), 10);
+    RunSecondHistory(second);
+    EXPECT_TRUE(site_.has_lookalike_histories());
+    return write;
+  }
+  static bool Serves(Installation& member, uint64_t write) {
+    return member.node() != nullptr && member.node()->ready() &&
+           Ledger::MissingIn(*member.process()->storage()->state_machine->view(), {write}).empty();
+  }
+  static bool HasOnDisk(Installation& machine, uint64_t write) {
+    Ledger::Numbers found;
+    Ledger::FindWrites(machine.disks(), found);
+    return found.contains(write);
+  }
+  server::ClusterStatus status() { return site_.StatusOf(*images_[0].first).value_or(server::ClusterStatus()); }
+};
+
+TEST_F(RepeatedTermBeforeUpgrade, AMemberServesOtherDataUntilAComparisonReplacesIt) {
+  const uint64_t write = RunBothHistories(seconds(40));
+  present_->SwitchOn();
+  site_.RunFor(seconds(5));
+  EXPECT_TRUE(Serves(*present_, write));
+  EXPECT_FALSE(Serves(*images_[0].first, write));
+  site_.RunFor(seconds(30));
+  EXPECT_EQ(FindLastingFlaw(), "");
+  EXPECT_FALSE(Serves(*present_, write));
+  EXPECT_TRUE(HasOnDisk(*present_, write));
+  EXPECT_EQ(status().incidents.size(), 1U);
+}
+
+TEST_F(RepeatedTermBeforeUpgrade, DifferentDataWithoutAMajorityRaisesTheAlarmCorrupt) {
+  RunBothHistories(seconds(40));
+  present_->SwitchOn();
+  site_.RunFor(seconds(5));
+  images_[1].first->SwitchOff();
+  site_.RunFor(seconds(70));
+  EXPECT_THAT(status().alarms,
+              ::testing::Contains(::testing::Field(&api::AlarmMember::alarm, api::AlarmType::kCorrupt)));
+}
+
+TEST_F(RepeatedTermBeforeUpgrade, ASnapshotReplacesTheOtherHistoryWithoutAWarning) {
+  const uint64_t write = RunBothHistories(seconds(120));
+  EXPECT_TRUE(HasOnDisk(*present_, write));
+  present_->SwitchOn();
+  site_.RunFor(seconds(60));
+  EXPECT_EQ(FindLastingFlaw(), "");
+  EXPECT_FALSE(HasOnDisk(*present_, write));
+  EXPECT_THAT(status().incidents, ::testing::IsEmpty());
+}
+
+TEST_F(RepeatedTermBeforeUpgrade, NoLimitAppliesIfTheFirstHistoryIsGone) {
+  RunFirstHistory(seconds(20));
+  site_.Destroy(*present_, [this] { present_->Erase(Disks::Which::kData); });
+  RunSecondHistory(seconds(15));
+  EXPECT_FALSE(site_.has_lookalike_histories());
 }
 
 }  // namespace

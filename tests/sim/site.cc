@@ -7,6 +7,7 @@
 #include "api/contract/hexadecimal.h"
 #include "glog/logging.h"
 #include "server/control/describe.h"
+#include "storage/disk/formats.h"
 
 namespace regent::sim {
 namespace {
@@ -42,8 +43,14 @@ void Site::RunFor(Duration duration) {
 void Site::NoteLeaders() {
   for (Installation* machine : all_) {
     if (machine->node() == nullptr || machine->node()->led_term() == 0) continue;
-    const std::pair term(machine->process()->storage()->facts.origin, machine->node()->led_term());
-    had_two_leaders_ |= leaders_.try_emplace(term, starts_[machine]).first->second != starts_[machine];
+    const server::NodeStorage& stored = *machine->process()->storage();
+    std::map<uint64_t, bool>& leaders = leaders_[{stored.facts.origin, machine->node()->led_term()}];
+    const bool has_fingerprint = stored.state_machine->command_format().number >= storage::kFingerprintsFormat;
+    const bool is_new = leaders.insert_or_assign(starts_[machine], has_fingerprint).second;
+    if (!is_new || leaders.size() == 1) continue;
+    had_two_leaders_ = true;
+    if (std::ranges::all_of(leaders, [](const auto& leader) { return leader.second; })) continue;
+    has_lookalike_histories_ |= !Ledger::MissingIn(*stored.state_machine->view(), FindWrites()).empty();
   }
 }
 
@@ -280,8 +287,10 @@ void Site::AwaitWhole(const std::string& fault, Duration patience) {
 
 std::string Site::FindContradiction() {
   const Ledger& ledger = clients_.ledger();
-  if (!ledger.contradiction().empty()) return ledger.contradiction();
-  if (has_one_history_ && entries_.broken()) return entries_.what();
+  // Either check can fail as a consequence of what the other has found, so neither hides the other.
+  const std::string of_writes = ledger.contradiction(), of_entries = has_one_history_ ? entries_.what() : "";
+  if (!of_writes.empty() || !of_entries.empty())
+    return absl::StrCat(of_writes, of_writes.empty() || of_entries.empty() ? "" : "; ", of_entries);
   const Ledger::Numbers expected = ledger.kept();
   const uint64_t acknowledged = ledger.acknowledged();
   RunFor(seconds(2));
@@ -307,6 +316,7 @@ Ledger::Numbers Site::FindWrites() {
 }
 
 void Site::CheckCopies() {
+  if (has_lookalike_histories_) return;
   if (const uint64_t lost = clients_.ledger().FindUncopied(FindWrites()); lost != 0)
     verdict_.Broken(absl::StrCat("a node has deleted the last copy of the acknowledged write ", lost));
 }

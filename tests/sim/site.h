@@ -71,9 +71,12 @@ class Site {
   void ExpectHistories() { has_one_history_ = false; }
   // Whether two processes were seen to lead the same term, as disks that forget their votes allow.
   bool had_two_leaders() const { return had_two_leaders_; }
+  // Whether that happened in a command format without fingerprints of terms, while a disk had writes that the later leader
+  // lacks. Members cannot tell such histories apart, so they may lose writes or keep different data (docs/limits.md).
+  bool has_lookalike_histories() const { return has_lookalike_histories_; }
   // Whether each member with a sound store is so far behind that it needs a snapshot of a rotten one.
   bool LacksSoundCopy();
-  // Checks that each acknowledged write is on some disk.
+  // Checks that each acknowledged write is on some disk, unless there are lookalike histories.
   void CheckCopies();
   // Runs a fault that destroys data of this machine.
   void Destroy(Installation& machine, const std::function<void()>& fault);
@@ -116,9 +119,10 @@ class Site {
   Verdict entries_;  // that the members apply. It can follow only one history
   bool has_one_history_ = true;
   uint64_t last_start_ = 0;
-  std::map<const Installation*, uint64_t> starts_;             // of the machine's last process
-  std::map<std::pair<uint64_t, uint64_t>, uint64_t> leaders_;  // their starts, by origin and term
-  bool had_two_leaders_ = false;
+  std::map<const Installation*, uint64_t> starts_;  // of the machine's last process
+  // By origin and term, and then by their starts: whether the term had a fingerprint when they last led it.
+  std::map<std::pair<uint64_t, uint64_t>, std::map<uint64_t, bool>> leaders_;
+  bool had_two_leaders_ = false, has_lookalike_histories_ = false;
   Truth truth_{entries_};
   LifeChecker lives_{verdict_};
   Machines all_, followers_, standbys_, spares_;

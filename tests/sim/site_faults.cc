@@ -86,6 +86,7 @@ void SiteFaults::Begin() {
   for (Installation* machine : site_.all()) {
     if (machine->HasRottenStore()) harm_.without_store.insert(machine);  // no scrub has found it yet
   }
+  if (site_.world().mutants.excuses_every_round) harm_.old_images = 1;
   if (images_.empty()) TakeImages();
 }
 

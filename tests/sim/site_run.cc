@@ -31,12 +31,12 @@ class BadDays {
   BadDays(SiteShape shape, uint64_t seed, const Mutants& mutants)
       : is_pair_(shape == SiteShape::kPair), seed_(seed), site_(seed, mutants) {}
 
-  bool Draws(std::string_view kind) const { return kind.empty() || faults_.MayInject(kind); }
+  bool Draws(std::string_view kind) const { return faults_.MayInject(kind); }
 
   SiteResult Run() {
     const MonotonicTime begun = site_.now();
     Build();
-    for (uint64_t round = 1; round <= kRounds && !broken(); ++round) {
+    for (uint64_t round = 1; round <= kRounds && !broken() && !is_stuck_at_limit_; ++round) {
       site_.BeginStep(10 * round);
       if (round == 1 || site_.OneIn(2)) person_.BackUp();
       faults_.Begin();
@@ -138,9 +138,15 @@ class BadDays {
       flaw = AwaitWhole(seconds(50));
     }
     if (!flaw.empty() && harm.disturbed_join && !broken()) flaw = AwaitWhole(kUnfinishedJoin);
-    if (!flaw.empty()) return Broken("although the operator follows the manual, " + flaw);
     has_orders = person_.TakeOrders() || has_orders;
-    CheckHistory(has_orders, has_orders || harm.MayLoseWrites());
+    const bool may_differ = site_.has_lookalike_histories();
+    const bool may_lose_writes = has_orders || harm.MayLoseWrites() || may_differ;
+    ++counters_.rounds;
+    counters_.excused_rounds += may_lose_writes ? 1 : 0;
+    is_stuck_at_limit_ = !flaw.empty() && may_differ;
+    if (is_stuck_at_limit_) return;
+    if (!flaw.empty()) return Broken("although the operator follows the manual, " + flaw);
+    CheckHistory(has_orders || may_differ, may_lose_writes);
     CheckArchive(has_orders);
   }
 
@@ -151,8 +157,8 @@ class BadDays {
     ++counters_.archives;
   }
 
-  void CheckHistory(bool has_orders, bool may_lose_writes) {
-    if (const std::string step = site_.clients().TakeStepBack(); !step.empty() && !has_orders) Broken(step);
+  void CheckHistory(bool may_step_back, bool may_lose_writes) {
+    if (const std::string step = site_.clients().TakeStepBack(); !step.empty() && !may_step_back) Broken(step);
     if (const std::string contradiction = site_.FindContradiction(); !contradiction.empty()) {
       if (!may_lose_writes) return Broken(contradiction);
       ++counters_.losses;
@@ -179,7 +185,7 @@ class BadDays {
   }
 
   // The cases of "What heals by itself" in docs/self-healing.md that the faults alone do not tell.
-  bool CanHeal() { return !HasStrandedNode() && !site_.LacksSoundCopy(); }
+  bool CanHeal() { return !HasStrandedNode() && !site_.LacksSoundCopy() && !site_.has_lookalike_histories(); }
 
   // The running machines that have the address of a node in this one's member file.
   Site::Machines KnownTo(Installation& machine, bool with_spares) {
@@ -279,6 +285,7 @@ class BadDays {
   const uint64_t seed_;
   SiteCounters counters_;
   bool is_built_ = false;
+  bool is_stuck_at_limit_ = false;  // the operator does not replace members with different data, so the run ends
   Site site_;
   std::unique_ptr<SiteArchive> archive_;
   std::unique_ptr<SiteWitness> witness_;
@@ -286,36 +293,11 @@ class BadDays {
   SiteFaults faults_{site_, person_};
 };
 
-struct Canary {
-  bool server::NodeMutants::*mutant;
-  uint64_t seed;
-  std::string_view kind, second_kind;
-};
-
-constexpr Canary kCanaries[] = {
-    {&server::NodeMutants::restart_repeats_orders, 487, "forced-clusters", "rotten-stores"},
-    {&server::NodeMutants::ignore_told_recovery, 79, "recoveries", "deaths"},
-    {&server::NodeMutants::ignore_later_history, 182, "deaths", "rollbacks"},
-    {&server::NodeMutants::spare_follows_any_history, 9},
-    {&server::NodeMutants::hide_other_restore, 122, "restores"},
-    {&server::NodeMutants::serve_before_admission, 61},
-    {&server::NodeMutants::report_only_to_known, 1076, "absences", "deaths"},
-    {&server::NodeMutants::new_token_outdates_member_file, 187, "renewed-tokens"},
-    {&server::NodeMutants::wait_for_unreachable, 807, "firewalls", "deaths"},
-    {&server::NodeMutants::role_needs_both_member_files, 1177, "full-system-disks", "deaths"},
-    {&server::NodeMutants::repair_without_healing, 237, "healing-switches", "rotten-stores"}};
-
 }  // namespace
 
-std::string RunSiteCanary(uint64_t number, const Mutants& mutants) {
-  const Canary& canary = *std::ranges::find_if(kCanaries, [&](const Canary& one) { return mutants.node.*one.mutant; });
-  for (uint64_t seed = canary.seed;; ++seed) {
-    BadDays days(SiteShape::kLarge, seed, mutants);
-    const bool may_find = seed == canary.seed || (days.Draws(canary.kind) && days.Draws(canary.second_kind));
-    if (!may_find || --number > 0) continue;
-    const std::string broken = days.Run().broken;
-    return broken.empty() ? "" : absl::StrCat(broken, " (--site --seed ", seed, ")");
-  }
+bool SiteDraws(uint64_t seed, std::string_view fault) {
+  const Mutants none{};
+  return BadDays(SiteShape::kLarge, seed, none).Draws(fault);
 }
 
 SiteResult RunSite(SiteShape shape, uint64_t seed, const Mutants& mutants) {

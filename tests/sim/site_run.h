@@ -3,12 +3,14 @@
 // It checks at all times that
 //   * the acknowledged writes form one history, but for the exceptions in docs/recovery.md, and that the status reports two
 //     histories as soon as their sides can meet;
+//   * members never have different data, but for the limit of Site::has_lookalike_histories;
 //   * no node deletes the last copy of an acknowledged write;
 //   * what site_clients.h and life_checker.h check holds, and site_archive.h in the runs that have an archive.
 #pragma once
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "tests/sim/mutants.h"
 #include "tests/sim/site_faults.h"
@@ -19,6 +21,7 @@ struct SiteCounters {
   SiteFaults::Counts faults{};
   SiteClientCounters clients;
   uint64_t healed = 0, mended = 0, losses = 0, splits = 0, handicaps = 0, archives = 0, virtual_seconds = 0;
+  uint64_t rounds = 0, excused_rounds = 0;  // in the latter, the manual permits a loss of writes
 };
 
 struct SiteResult {
@@ -32,8 +35,7 @@ enum class SiteShape : uint8_t { kLarge, kPair };
 
 SiteResult RunSite(SiteShape shape, uint64_t seed, const Mutants& mutants);
 
-// Searches the ordinary seeds for one that finds a mutant of SiteMutantNames, and returns what it has broken. Number 1 is the seed
-// that found it last. The later numbers are the next seeds that draw the kinds of faults without which the mutant has no effect.
-std::string RunSiteCanary(uint64_t number, const Mutants& mutants);
+// Whether this seed can inject a kind of site_faults.h.
+bool SiteDraws(uint64_t seed, std::string_view fault);
 
 }  // namespace regent::sim

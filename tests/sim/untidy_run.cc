@@ -27,6 +27,7 @@ class Untidy {
     site_.AwaitWhole("the first start");
     for (uint64_t step = 0; step < 4 && !site_.verdict().broken(); ++step) {
       site_.BeginStep(step);
+      ++counters_.rounds;
       if (step == 3) {
         StrandCluster();
       } else {
@@ -128,6 +129,7 @@ class Untidy {
       const std::shared_ptr<const storage::View> store = site_.leader().process()->storage()->state_machine->view();
       if (!Ledger::MissingIn(*store, promised_).empty()) site_.verdict().Broken("writes of the chosen store are lost");
       if (store->revision().value < former_revision + 1'000'000) site_.verdict().Broken("revisions are used again");
+      ++counters_.excused_rounds;
       site_.AcceptHistory();
     }
     if (const std::string flaw = site_.FindContradiction(); !flaw.empty())

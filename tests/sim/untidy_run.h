@@ -16,6 +16,7 @@ namespace regent::sim {
 struct UntidyCounters {
   uint64_t late_mounts = 0, hidden_repairs = 0, cleaned_running = 0, cleaned_stopped = 0;
   uint64_t recoveries = 0, recoveries_without_log = 0, interrupted_recoveries = 0, writes = 0;
+  uint64_t rounds = 0, excused_rounds = 0;
 };
 
 struct UntidyResult {
