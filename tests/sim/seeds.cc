@@ -159,7 +159,7 @@ int RunSeeds(const Mode& mode, const SeedPlan& plan) {
   const bool is_judged = plan.needs_coverage && seeds >= kJudgedSeedsMin;
   while (is_judged && all.HasGap() && all.failed == 0 && seeds < kCoverageSeedsMax) run(plan.jobs);
 
-  all.failed += JudgeCoverage(all, is_judged);
+  all.failed += JudgeCoverage(all, is_judged && all.failed == 0);  // a failure has ended the search for rare events
   for (const ExcuseLimit& limit : mode.excuses) all.failed += JudgeExcuse(all, limit, seeds) ? 0 : 1;
   std::printf("seeds %" PRIu64 " to %" PRIu64 " in %.1f CPU-seconds: %.2f seeds for each CPU-second\n", plan.first.seed,
               plan.first.seed + seeds - 1, all.cpu_seconds, static_cast<double>(seeds) / all.cpu_seconds);
