@@ -20,6 +20,7 @@ constexpr int kHandOverAgain = 5;  // E
 constexpr Duration kReportedByAll = std::chrono::milliseconds(1500);
 constexpr Duration kBrokenLately = std::chrono::minutes(10);
 constexpr Duration kBetweenOffers = std::chrono::minutes(1);
+constexpr Duration kTriangleBackOffMin = std::chrono::seconds(10);
 constexpr Duration kDisconnectedLately = std::chrono::seconds(3);  // in addition to 3 E
 
 }  // namespace
@@ -131,20 +132,24 @@ void OwnProgress::HandOver(MonotonicTime now, bool is_healing) {
   std::vector<raft::NodeId> fit = replica_.driver.configuration().voters;
   std::erase_if(fit, [this](raft::NodeId id) { return replica_.FitnessOf(id) != Fitness::kFit; });
   const raft::NodeId self{options.member_id};
-  const auto is_in_triangle = [this, hearings = reports_.Hearings()](raft::NodeId id) {
-    return IsInTriangle(links_.now, hearings, replica_.driver.configuration(), id);
-  };
-  const bool needs_triangle =
-      replica_.driver.configuration().voters.size() == 3 && !PLANTED(options.mutants.leads_without_triangle);
-  if (needs_triangle && is_in_triangle(self)) std::erase_if(fit, std::not_fn(is_in_triangle));
+  const auto has_triangle = std::bind_front(&OwnProgress::HasTriangle, this);
+  if (has_triangle(self)) std::erase_if(fit, std::not_fn(has_triangle));
   raft::NodeId successor = FindBetterConnected(links_, self, fit);
-  const auto better = std::ranges::find_if(fit, is_in_triangle);
-  if (successor == raft::kNobody && needs_triangle && !is_in_triangle(self) && better != fit.end() &&
-      now >= triangles_count_at_) {
+  const auto better = std::ranges::find_if(fit, has_triangle);
+  if (successor == raft::kNobody && !has_triangle(self) && better != fit.end() && now >= triangles_count_at_) {
     successor = *better;
-    triangles_count_at_ = now + kBrokenLately;
+    if (now - triangles_count_at_ >= kBrokenLately) triangle_back_off_ = {};
+    triangle_back_off_ = std::clamp(2 * triangle_back_off_, kTriangleBackOffMin, kBrokenLately);
+    triangles_count_at_ = now + triangle_back_off_;
   }
   if (successor != raft::kNobody) HandOverForLink(successor);
+}
+
+// False of all members unless there are three voters, so that it then prefers none.
+bool OwnProgress::HasTriangle(raft::NodeId leader) const {
+  const raft::Configuration& configuration = replica_.driver.configuration();
+  return configuration.voters.size() == 3 && !PLANTED(replica_.options.mutants.leads_without_triangle) &&
+         IsInTriangle(links_.now, reports_.Hearings(), configuration, leader);
 }
 
 void OwnProgress::HandOverForLink(raft::NodeId successor) {
@@ -181,6 +186,7 @@ void OwnProgress::OnOffer(raft::NodeId from) {
   if (replica_.FitnessOf(from) != Fitness::kFit ||
       std::ranges::none_of(replica_.driver.configuration().voters, is_disconnected))
     return;
+  if (HasTriangle({options.member_id}) && !HasTriangle(from)) return;
   offers_count_at_ = now + kBetweenOffers;
   HandOverForLink(from);
 }

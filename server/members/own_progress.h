@@ -3,6 +3,8 @@
 //   * A leader that is slow or stalled hands over. With healing on, so does one with a link that has been broken for 3 E.
 //   * The clients of a follower that has lost the leader cannot wait that long. So a voter that hears both offers to lead, and the
 //     leader accepts if it has just lost its connection to a voter. A thin link keeps its connection, and moves nothing.
+//   * With three voters, a leader that is in no triangle (IsInTriangle) hands over to a voter that is in one. No hand-over for a link
+//     goes the other way. Other causes can bring the leadership back, so the leader tries again, with an exponential back-off.
 //   * The calls of a slow or stalled member should go to others, until it has been neither for 30 seconds and is able
 //     (member_reports.h).
 //
@@ -48,6 +50,7 @@ class OwnProgress {
   void Announce() const;
   void HandOver(MonotonicTime now, bool is_healing);
   void HandOverForLink(raft::NodeId successor);
+  bool HasTriangle(raft::NodeId leader) const;
   void Offer(MonotonicTime now);
 
   Replica& replica_;
@@ -63,6 +66,7 @@ class OwnProgress {
   MonotonicTime hand_over_at_;            // not earlier
   // These hand-overs rest on less evidence, so the leadership could circle without a pause:
   MonotonicTime offers_count_at_, triangles_count_at_;
+  Duration triangle_back_off_{0};
 };
 
 }  // namespace regent::server

@@ -3,9 +3,11 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "server/control/describe.h"
@@ -369,6 +371,62 @@ TEST_F(FoundFaults, AMemberThatCannotReturnKeepsItsKey) {
   left_behind.SwitchOn();
   site_.RunFor(seconds(30));
   EXPECT_EQ(left_behind.process()->storage()->host->key().Read(), key);
+}
+
+// The leader is the only voter that reaches both others, but it reaches no standby. So the votes must move under another leader.
+class LeaderWithoutTriangle : public FoundFaults {
+ protected:
+  void SetUp() override {
+    Build(2);
+    ASSERT_TRUE(site_.Command(site_.leader(), "/set?standbys=2").has_value());
+    site_.RunFor(seconds(60));
+    ASSERT_EQ(FindLastingFlaw(), "");
+    ASSERT_EQ(site_.standbys().size(), 2U);
+    first_ = &site_.leader();
+    const auto [one, other] = std::ranges::minmax(site_.followers(), {}, &Installation::name);
+    site_.wires().Cut(one->plug(), other->plug());
+    for (Installation* standby : site_.standbys()) site_.wires().Cut(first_->plug(), standby->plug());
+    ASSERT_EQ(AwaitSuccessor(), one);
+  }
+
+  Installation* FindLeader() {
+    for (Installation* machine : site_.InOrder()) {
+      if (site_.StatusOf(*machine).value().leader == machine->id()) return machine;
+    }
+    return nullptr;
+  }
+  Installation* AwaitSuccessor() {
+    for (const MonotonicTime end = site_.now() + seconds(30); site_.now() < end; site_.RunFor(kTurn)) {
+      if (Installation* const leader = FindLeader(); leader != nullptr && leader != first_) return leader;
+    }
+    return nullptr;
+  }
+  void ExpectHighAvailability() {
+    Installation* const leader = FindLeader();
+    ASSERT_NE(leader, nullptr);
+    EXPECT_EQ(site_.StatusOf(*leader).value().failure_tolerance, 1);
+  }
+
+  static constexpr std::chrono::milliseconds kTurn{250};
+  Installation* first_ = nullptr;
+};
+
+TEST_F(LeaderWithoutTriangle, DoesNotGetTheLeadershipBackByAnOffer) {
+  for (const MonotonicTime end = site_.now() + seconds(90); site_.now() < end; site_.RunFor(kTurn))
+    ASSERT_NE(FindLeader(), first_);
+  ExpectHighAvailability();
+}
+
+TEST_F(LeaderWithoutTriangle, HandsOverAgainIfTheLeadershipReturns) {
+  for (int returns = 0; returns < 2; ++returns) {
+    site_.RunFor(seconds(1));
+    FindLeader()->node()->MoveLeader(first_->id(), [](const absl::StatusOr<std::monostate>&) {});
+    site_.RunFor(seconds(1));
+    ASSERT_EQ(FindLeader(), first_);
+    ASSERT_NE(AwaitSuccessor(), nullptr);
+  }
+  site_.RunFor(seconds(100));
+  ExpectHighAvailability();
 }
 
 }  // namespace
