@@ -128,9 +128,11 @@ raft::NodeId FindBetterConnected(const BrokenLinks& links, raft::NodeId leader, 
 bool IsInTriangle(const std::set<MemberLink>& broken, const std::map<raft::NodeId, Hearing>& hearings,
                   const raft::Configuration& configuration, raft::NodeId member) {
   const auto reaches = [&](raft::NodeId one, raft::NodeId other) {
-    const auto hearing = hearings.find(one);
+    const auto sender = hearings.find(one), receiver = hearings.find(other);
+    // Silence counts here: a sender that cannot connect to this member cannot report that to it, either.
     return one != other && !broken.contains(std::minmax(one, other)) &&
-           (hearing == hearings.end() || std::ranges::count(hearing->second.unreached, other) == 0);
+           (sender == hearings.end() || std::ranges::count(sender->second.unreached, other) == 0) &&
+           (receiver == hearings.end() || std::ranges::count(receiver->second.silent, one) == 0);
   };
   std::vector<raft::NodeId> reached = configuration.voters;
   reached.insert(reached.end(), configuration.learners.begin(), configuration.learners.end());

@@ -59,6 +59,16 @@ TEST(ProgressRules, OneBrokenLinkMovesTheLeadershipAndTheSecondBlamesAMember) {
   EXPECT_EQ(FindBetterConnected(facts.links, {3}, {{1}, {2}}), raft::kNobody);
 }
 
+// Member 4 cannot connect to member 1, which therefore has no report of it.
+TEST(ProgressRules, ASilentMemberCompletesNoTriangle) {
+  const raft::Configuration configuration{.voters = {{1}, {2}, {3}}, .outgoing_voters = {}, .learners = {{4}}};
+  const std::set<MemberLink> broken{MemberLink({2}, {3})};
+  std::map<raft::NodeId, Hearing> hearings{{{1}, {}}, {{2}, {}}, {{3}, {}}};
+  EXPECT_TRUE(IsInTriangle(broken, hearings, configuration, {1}));
+  hearings[{1}].silent = {{4}};
+  EXPECT_FALSE(IsInTriangle(broken, hearings, configuration, {1}));
+}
+
 // Otherwise the first of several equally slow members to continue its series would seem to be the only slow one.
 TEST(SlowWaitsTest, ASeriesIsReportedAsLongAsItCanGoOn) {
   SlowWaits waits(std::chrono::milliseconds(100));
