@@ -91,7 +91,10 @@ Ending Decide(const LifeFacts&, const RecoveryRequested& request) {
   return {Ending::Kind::kRestart, "regent recover continues the cluster with this member", request, kRecoveryDelay};
 }
 
-Ending Decide(const LifeFacts& facts, const Forgot&) { return {Ending::Kind::kFail, ForgotText(facts.node_id)}; }
+Ending Decide(const LifeFacts& facts, const Forgot&) {
+  return {Ending::Kind::kFail,
+          ForgotText(facts.node_id) + ". If its data is still there, run regent recover for advice"};
+}
 
 Ending Decide(const LifeFacts&, const Failed& failed) { return {Ending::Kind::kFail, failed.why}; }
 

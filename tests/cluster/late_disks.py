@@ -148,6 +148,7 @@ def overwritten_identity(options):
             Path(node.data, f"../system{number}/membership-2").unlink()
         first.start()
         until(lambda: not first.running(), "the exit")
+        require("regent recover" in first.logged().partition("has already been bootstrapped")[2], "the log does not point to regent recover")
         code, said = first.run("recover", "--yes")
         require(code == 1 and "give that copy to regent restore" in said, f"regent recover exits with {code}: {said}")
         for node in nodes:
