@@ -1,12 +1,15 @@
 #include "server/cli/recover.h"
 
+#include <poll.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <chrono>
+#include <functional>
 #include <iostream>
 #include <optional>
+#include <utility>
 
 #include "absl/strings/str_split.h"
 #include "server/cli/control.h"
@@ -25,9 +28,11 @@ namespace {
 
 constexpr std::chrono::seconds kServingPatience{60};
 
-absl::StatusOr<ControlResponse> GetAfterStart(const std::string& socket, const std::string& target) {
+absl::StatusOr<ControlResponse> GetAfterStart(const std::string& socket, const std::string& target,
+                                              std::function<bool()> pause = nullptr) {
   const ControlRequest request{.method = "GET", .target = target, .timeout = kServingPatience};
-  return PollControlSocket(socket, request, [](const ControlResponse&) { return true; }, {kServingPatience});
+  return PollControlSocket(socket, request, [](const ControlResponse&) { return true; },
+                           {kServingPatience, std::move(pause)});
 }
 
 bool HasStarted(const absl::StatusOr<ControlResponse>& response) {
@@ -41,9 +46,23 @@ int AwaitServing(const std::string& socket) {
   return kExitNot;
 }
 
-// For a request that was left in the data directory.
-int AwaitRecovery(const std::string& socket, int64_t requested_at) {
-  const absl::StatusOr<ControlResponse> response = GetAfterStart(socket, DeclinedRecoveryPath(requested_at));
+// For a request that was left in the data directory. The server opens its socket before it removes the request. With etcd's flags,
+// it exits after declining.
+int AwaitRecovery(const std::string& socket, const std::string& member_folder, int64_t requested_at) {
+  const std::string target = DeclinedRecoveryPath(requested_at);
+  bool has_exited = false;
+  const absl::StatusOr<ControlResponse> response = GetAfterStart(socket, target, [&] {
+    constexpr int kPauseMilliseconds = 100;
+    poll(nullptr, 0, kPauseMilliseconds);
+    has_exited = !storage::ReadOnlyPosixFiles().Exists(layout::In(member_folder, layout::kRecovery)).value_or(true) &&
+                 absl::IsUnavailable(SendToControlSocket(socket, {.method = "GET", .target = target}).status());
+    return !has_exited;
+  });
+  if (!HasStarted(response) && has_exited) {
+    std::cerr << "regent recover: the server has read the request and has exited, so it has probably declined. "
+                 "Its log says why: journalctl --unit=regent\n";
+    return kExitNot;
+  }
   if (!HasStarted(response)) {
     std::cerr << "regent recover: the server has not started yet. If it is stopped, start it: systemctl start regent\n";
     return kExitNot;
@@ -77,10 +96,11 @@ int RunRecover(const std::string& socket, const storage::DataFolderOptions& dire
     const int exit_code = SendAndPrint("recover", socket, request);
     return exit_code == kExitDone ? AwaitServing(socket) : exit_code;
   }
-  if (stranded->is_requested) GiveRequestToOwner(layout::MemberFolder(directory.data_dir));
+  const std::string member_folder = layout::MemberFolder(directory.data_dir);
+  if (stranded->is_requested) GiveRequestToOwner(member_folder);
   for (const absl::string_view line : absl::StrSplit(stranded->text, '\n'))
     std::cout << Printable(std::string(line)) << std::endl;
-  return stranded->is_requested ? AwaitRecovery(socket, now) : kExitNot;
+  return stranded->is_requested ? AwaitRecovery(socket, member_folder, now) : kExitNot;
 }
 
 }  // namespace regent::server

@@ -125,6 +125,23 @@ def second_recovery(options):
         code, said = request_recovery(nodes[0], is_suspended=True)
         require(code == 1 and "was not carried out" in said, f"after a repair, the declined recovery exits with {code}: {said}")
         await_whole(nodes)
+    with Cluster(options.binary, fresh_folder(options, "second_recovery_with_flags"), size=2) as cluster:  # here, a server that declines exits
+        member = cluster.members[0]
+        data = member.folder + "/data"
+        write_keys(member)
+        member.end("SIGTERM")
+        lose_segments(data, empty)
+        with subprocess.Popen([options.binary, "recover", "--yes", f"--data-dir={data}"], stdout=subprocess.DEVNULL, stderr=subprocess.PIPE,
+                              text=True) as recover:
+            until(Path(data, "member/recover").exists, "the request")
+            recover.send_signal(signal.SIGSTOP)  # or it might get the reason just before the exit
+            try:
+                member.start()
+                require(member.process.wait(60) == 1 and "is not carried out" in member.logged(), "the server does not decline")
+            finally:
+                recover.send_signal(signal.SIGCONT)
+            said = recover.communicate(timeout=120)[1]
+        require(recover.returncode == 1 and "declined" in said and "log" in said, f"after the exit, the command exits with {recover.returncode}: {said}")
     return "there is one cluster"
 
 
