@@ -43,9 +43,10 @@ Verdict JudgeTestimony(const Testimony& own, const Testimony& other, const Testi
   if (facts.was_left_behind) return other.has_leader ? Verdict::kOlder : Verdict::kNothing;
   if (other.has_stopped && other.mark.entry < own.mark.entry) return Verdict::kOlder;
   if (facts.has_known_key && other.continued_without.has_value()) return Verdict::kLeftBehind;
+  const bool do_both_serve = own.has_leader && other.has_leader && facts.is_ready;
   // A recovery on the small side of a partition must not stop the majority (left_behind.h), so both sides only report it.
   if (other.mark.left_behind != own.mark.left_behind) {
-    if (!own.has_leader || !other.has_leader || !facts.is_ready) return Verdict::kNothing;
+    if (!do_both_serve) return Verdict::kNothing;
     // One of two members may be about to apply the recovery. Or the recovered node has an old disk, and is still listed.
     if (other.mark.recovered_in < own.mark.recovered_in) {
       if (!facts.is_member) return Verdict::kOlder;
@@ -54,12 +55,12 @@ Verdict JudgeTestimony(const Testimony& own, const Testimony& other, const Testi
     }
     return facts.is_member ? Verdict::kLagsOrOtherRecovery : Verdict::kOtherRecovery;
   }
-  if (!facts.has_known_key) return Verdict::kNothing;
+  if (!facts.has_known_key)
+    return do_both_serve && IsBehind(own.mark, other.mark) ? Verdict::kLagsOrLaterOfStranger : Verdict::kNothing;
   // A member that returns alone is no second cluster. Its reports show what it has applied.
   if (facts.is_member && !other.has_leader) return Verdict::kNothing;
   // It does not believe this member if all nodes of this side have joined since its data was written.
-  if (own.has_leader && other.has_leader && facts.is_ready && IsBehind(other.mark, own.mark))
-    return Verdict::kLagsOrOlder;
+  if (do_both_serve && IsBehind(other.mark, own.mark)) return Verdict::kLagsOrOlder;
   // After a power failure, the store can be empty until the log is replayed.
   const bool is_empty = own.mark.entry == raft::LogEnd{} && other.mark.entry != raft::LogEnd{};
   if (!is_empty && !IsBehind(own.mark, other.mark)) return Verdict::kNothing;

@@ -49,6 +49,7 @@ enum class Verdict : uint8_t {
   kLaterWithOwnLog,  // it has all of this member's entries, and knows its key. This member does not know the other as a member
   kOlder,
   kLagsOrOlder,
+  kLagsOrLaterOfStranger,  // a key that this member does not know proves nothing, so it only reports the node
   kOtherRecovery,
   kLagsOrOtherRecovery
 };

@@ -60,6 +60,9 @@ bool OtherHistories::Hear(const Testimony& own, const Testimony& other, uint64_t
     case Verdict::kLagsOrOlder:
       NoteIfLasting(other.name, OtherHistory::Kind::kOlder);
       return false;
+    case Verdict::kLagsOrLaterOfStranger:
+      NoteIfLasting(other.name, OtherHistory::Kind::kLater);
+      return false;
     case Verdict::kLagsOrOtherRecovery:
       NoteIfLasting(other.name, OtherHistory::Kind::kRecovered);
       return false;
@@ -117,6 +120,7 @@ void OtherHistories::NoteIfLasting(const std::string& name, OtherHistory::Kind k
   const Duration lasting = kLaterShownAfter * parts_.replica.options.election_timeout;
   std::erase_if(lags_, [now](const auto& lag) { return lag.second.until <= now; });
   Sighting& lag = lags_.try_emplace(name, Sighting{.since = now}).first->second;
+  lag.kind = kind;
   lag.until = now + lasting;
   if (now - lag.since >= lasting) Note(name, kind);
 }
@@ -149,7 +153,9 @@ std::vector<OtherHistory> OtherHistories::Seen() const {
   std::vector<OtherHistory> seen;
   for (const auto& [name, sighting] : sightings_) {
     const bool is_lasting = now - sighting.since >= kLaterShownAfter * parts_.replica.options.election_timeout;
-    const bool counts = sighting.kind == OtherHistory::Kind::kLater
+    const auto lag = lags_.find(name);
+    const bool is_of_stranger = lag != lags_.end() && lag->second.kind == OtherHistory::Kind::kLater;
+    const bool counts = sighting.kind == OtherHistory::Kind::kLater && !is_of_stranger
                             ? parts_.guard.is_overtaken() || (parts_.guard.is_held_back() && is_lasting)
                             : !TakesPart(name);
     if (now < sighting.until && counts) seen.push_back({sighting.kind, name});

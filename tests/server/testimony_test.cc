@@ -106,6 +106,16 @@ TEST(JudgeTestimony, LeavesAMemberWithoutALeaderToItsReports) {
   EXPECT_EQ(JudgeTestimony(At(kOld), member, facts), Verdict::kLater);
 }
 
+TEST(JudgeTestimony, SuspectsAStrangerWithLaterVotersIfBothSidesServe) {
+  Testimony later = At(kNew), earlier = At(kOld);
+  later.has_leader = true;
+  EXPECT_EQ(JudgeTestimony(earlier, later, {.is_ready = true}), Verdict::kNothing);
+  earlier.has_leader = true;
+  EXPECT_EQ(JudgeTestimony(earlier, later, {.is_ready = true}), Verdict::kLagsOrLaterOfStranger);
+  EXPECT_EQ(JudgeTestimony(earlier, later, {}), Verdict::kNothing);
+  EXPECT_EQ(JudgeTestimony(later, earlier, {.is_ready = true}), Verdict::kNothing);
+}
+
 TEST(JudgeTestimony, SuspectsALeaderWithEarlierVoters) {
   Testimony later = At(kNew), earlier = At(kOld);
   const TestimonyFacts facts{.has_known_key = true, .is_member = true, .is_ready = true};

@@ -212,6 +212,8 @@ TEST_F(FoundFaults, OldImagesThatKnowNoPresentNodeAreReported) {
   site_.RunFor(seconds(40));
   EXPECT_THAT(site_.StatusOf(present).value().other_histories,
               ::testing::Contains(::testing::Field(&server::OtherHistory::kind, server::OtherHistory::Kind::kOlder)));
+  EXPECT_THAT(site_.StatusOf(*images[0].first).value().other_histories,
+              ::testing::Contains(::testing::Field(&server::OtherHistory::kind, server::OtherHistory::Kind::kLater)));
 }
 
 TEST_F(FoundFaults, ReplacedVotersReturnFromOldImages) {
