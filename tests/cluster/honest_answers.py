@@ -11,7 +11,7 @@ from pathlib import Path
 
 from absence import install
 from copies import LARGE
-from damage import BLOBS, LOG, damage, flip, zero
+from damage import BLOBS, LOG, damage, flip
 from machines import SocketClient
 from members import Cluster
 from membership import Refused, etcdctl, expect_error, member_list
@@ -198,7 +198,7 @@ def damage_without_healing(options):
         def none_restarted():
             return [count_starts(machine) for machine in site.members] == starts
         damage(second, BLOBS, flip)
-        damage(third, LOG, zero)
+        damage(third, LOG, flip)  # not in the header, or the node would replace the segment before the scrub reads it
         site.wait(lambda: not none_restarted() or sum(bool(one["problem"]) for one in status_of(first)["members"]) == 2, "the findings")
         site.hold(4, none_restarted, "a node has restarted although healing is off")
         for machine in second, third:
