@@ -161,7 +161,7 @@ std::string ManualSection(const SubCommand& command) {
 }
 
 // Escapes text for a zsh argument specification within single quotes.
-std::string Quoted(std::string_view text) {
+std::string QuotedForZsh(std::string_view text) {
   std::string quoted;
   for (const char c : text) {
     if (c == '\'') quoted += "'\\'";
@@ -271,7 +271,8 @@ _regent() {
   _arguments '1:command:()sh" +
                        CommandNames(commands) + ")' \\\n";
   for (const Option& option : Options()) {
-    script += "  '--" + std::string(option.name) + (IsSwitch(option) ? "[" : "=[") + Quoted(Brief(option.help)) + "]";
+    script +=
+        "  '--" + std::string(option.name) + (IsSwitch(option) ? "[" : "=[") + QuotedForZsh(Brief(option.help)) + "]";
     if (!IsSwitch(option)) {
       const bool is_path = option.name.ends_with("-file") || option.name.ends_with("-dir") ||
                            option.name.ends_with("-socket") || option.name == "log-outputs";

@@ -14,12 +14,12 @@ MoveLead::MoveLead(uint64_t led_term, const storage::MoveRecord& record)
 }
 
 bool MoveLead::Note(MoveDuty duty, const absl::Status& status) {
-  constexpr size_t kProblemBytesMax = 1000;
+  constexpr size_t kMoveProblemBytesMax = 1000;
   const bool has_failed = !status.ok() && !absl::IsAborted(status) && !is_ended.load();
   const MutexLock lock(mutex_);
   std::string& problem = notes_.problems[static_cast<size_t>(duty)];
   LOG_IF(WARNING, has_failed && problem.empty()) << "the move waits: " << status.message();
-  problem = has_failed ? std::string(status.message().substr(0, kProblemBytesMax)) : "";
+  problem = has_failed ? std::string(status.message().substr(0, kMoveProblemBytesMax)) : "";
   return has_failed;
 }
 

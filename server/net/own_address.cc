@@ -111,7 +111,7 @@ std::vector<CardAddress> CardAddresses() {
   const std::set<std::string> temporary = TemporaryAddresses();
   std::erase_if(
       all, [&](const CardAddress& one) { return !CanBePublished(one.address) || temporary.contains(one.address); });
-  std::ranges::stable_partition(all, IsIpv4, &CardAddress::address);
+  std::stable_partition(all.begin(), all.end(), [](const CardAddress& one) { return IsIpv4(one.address); });
   return all;
 }
 

@@ -218,18 +218,18 @@ std::string CompareAs(std::string_view bytes, std::string_view bytes_of_library,
   return Quote(bytes) + ":\n  we:          " + OurText(ours, theirs) + "\n  the library: " + Text(theirs);
 }
 
-struct Kind {
+struct RequestKind {
   std::string (*compare)(std::string_view, std::string_view, bool*);
   std::unique_ptr<google::protobuf::Message> (*make)();
 };
 
 template <typename Ours, typename Theirs>
-constexpr Kind KindOf() {
+constexpr RequestKind KindOf() {
   return {&CompareAs<Ours, Theirs>,
           []() -> std::unique_ptr<google::protobuf::Message> { return std::make_unique<Theirs>(); }};
 }
 
-constexpr Kind kKinds[kRequestKinds] = {
+constexpr RequestKind kKinds[kRequestKinds] = {
     KindOf<RangeRequest, pb::RangeRequest>(),
     KindOf<PutRequest, pb::PutRequest>(),
     KindOf<DeleteRangeRequest, pb::DeleteRangeRequest>(),

@@ -222,7 +222,8 @@ bool LogMatrix(const MatrixOptions& options) {
   const bool enough = bytes >= 256 << 10 && log.paths().size() == 3 && marked.places() >= bytes &&
                       marked.CountOf(kStops) > bytes && marked.CountOf(kRepaired) > 0 && unmarked.CountOf(kTorn) > 0;
   if (!enough || !log.unchanged()) std::printf("FAILED: the matrix is not what it claims to be\n");
-  const bool right = marked.Close(options.page, options.page_use) & unmarked.Close(options.page, options.page_use);
+  bool right = marked.Close(options.page, options.page_use);
+  right &= unmarked.Close(options.page, options.page_use);
   return FindsPlantedBugs() && enough && right && log.unchanged();
 }
 

@@ -336,10 +336,8 @@ bool StoreMatrix(const MatrixOptions& options) {
   bool right = true;
   {
     StoreDamage store(options.folder, storage::RocksMutant::kNone);
-    uint64_t bytes = 0;
     for (const auto& [name, content] : store.files()) {
       std::printf("%s: %zu bytes\n", name.c_str(), content.size());
-      bytes += content.size();
       ChangeBytes(store, name, options, table);
       DamageRest(store, name, table);
     }

@@ -12,7 +12,7 @@
 namespace regent::server {
 namespace {
 
-constexpr size_t kReadBytes = 16 * 1024;
+constexpr size_t kHttpReadBytes = 16 * 1024;
 constexpr size_t kDrainBytesMax = 1024 * 1024;  // a refused client that sends more is disconnected
 constexpr size_t kBacklogBytesMax = 32 * 1024;  // of unread input, or of unsent pongs; further input waits
 constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
@@ -51,8 +51,8 @@ HttpConnection::Phase HttpConnection::Advance() {
 bool HttpConnection::Receive() {
   if (ParseReceived()) return true;  // it arrived together with the previous request
   if (!claim_.may_receive()) return false;
-  if (claim_.is_admitted()) receiver_.Reserve(kReadBytes);
-  std::array<char, kReadBytes> buffer;
+  if (claim_.is_admitted()) receiver_.Reserve(kHttpReadBytes);
+  std::array<char, kHttpReadBytes> buffer;
   const ByteStream::Moved got = stream_.Read(buffer);
   if (got.progress == Progress::kWait) return false;
   if (got.progress != Progress::kDone) {
@@ -134,7 +134,7 @@ void HttpConnection::ReceiveInput() {
   if (!claim_.OnComplete(unread_bytes))
     return RefuseInput(ClientRefusal::kTooMuchMemory, kRequestMemoryUsedUp, api::ErrTooManyRequests());
   if (unread_bytes >= kBacklogBytesMax || UnsentFrameBytes() >= kBacklogBytesMax) return;
-  std::array<char, kReadBytes> buffer;
+  std::array<char, kHttpReadBytes> buffer;
   const ByteStream::Moved got = stream_.Read(buffer);
   if (got.progress == Progress::kWait) return;
   if (got.progress != Progress::kDone) {
@@ -278,7 +278,7 @@ bool HttpConnection::SendSome() {
 }
 
 bool HttpConnection::Drain() {
-  std::array<char, kReadBytes> buffer;
+  std::array<char, kHttpReadBytes> buffer;
   const ByteStream::Moved got = stream_.Read(buffer);
   drained_bytes_ += got.bytes;
   if (got.progress == Progress::kWait) return false;
