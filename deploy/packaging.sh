@@ -10,7 +10,7 @@ umask 022
 die() { echo "$0: $*" >&2; exit 1; }
 
 own=$(dpkg --print-architecture)
-native=build/release/server/regent
+native=build/package/server/regent
 
 require_architectures() { # name...
   local name
@@ -21,10 +21,10 @@ require_architectures() { # name...
 
 # Sets `version`, the paths of the `dynamic` and the `static` program, and `strip`.
 build_programs() { # architecture
-  local preset=release
+  local preset=package
   require_architectures "$1"
   strip="strip"
-  deploy/build release regent regent_static || die "the build failed"
+  deploy/build package regent regent_static || die "the build failed"
   if [[ $1 != "$own" ]]; then
     preset=$1 strip=aarch64-linux-gnu-strip
     deploy/cross/sysroot "$1"

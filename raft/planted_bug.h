@@ -3,12 +3,14 @@
 //
 //   if (PLANTED(node.mutants.vote_twice)) ...
 //
-// The program `regent` is compiled with REGENT_SHIPPED, where the condition is never evaluated and the compiler removes the bug.
-// Everywhere else the binary contains the text of each condition after "planted bug: ", so that a test can tell the two
-// apart.
+// No flag, variable or request of the program `regent` switches a planted bug on. Packages and images are compiled
+// without the option REGENT_PLANTED_BUGS, so the condition is never evaluated and the compiler removes the bug. With the
+// option, the binary contains the text of each condition after "planted bug: ", so that a test can tell the two apart.
 #pragma once
 
-#ifdef REGENT_SHIPPED
+#include "raft/planted_bug_option.h"
+
+#ifndef REGENT_PLANTED_BUGS
 #define PLANTED(condition) (false && (condition))
 #else
 #define PLANTED(condition)                                                                           \

@@ -1,4 +1,4 @@
-# regent_log has the log and the small files beside it; sanitizer builds and the fuzzer use it without RocksDB.
+# regent_log has the log and the small files beside it.
 # regent_storage is the store. Only engine/rocks_*.cc may include rocksdb/ headers.
 
 regent_library(regent_log FOLDERS disk log DEPS regent_contract regent_raft absl::status absl::statusor glog::glog)
@@ -14,6 +14,4 @@ regent_library(regent_memory_engine DEPS regent_storage SOURCES engine/memory_en
 add_subdirectory(etcd_file)
 add_subdirectory(archive)
 add_subdirectory(follow)
-if(REGENT_ROCKSDB)
-  regent_library(regent_rocks_engine DEPS regent_storage regent_external_rocksdb SOURCES ${rocks_sources})
-endif()
+regent_library(regent_rocks_engine DEPS regent_storage regent_external_rocksdb SOURCES ${rocks_sources})

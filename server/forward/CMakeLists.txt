@@ -1,5 +1,3 @@
 # Only the files grpc_* include grpcpp/.
 regent_library(regent_forward EXCLUDE entrance.cc grpc_calls.cc grpc_client.cc DEPS regent_http regent_peer regent_replica regent_proto regent_service)
-if(REGENT_RPC)
-  regent_library(regent_grpc_forward SOURCES entrance.cc grpc_calls.cc grpc_client.cc DEPS regent_forward PkgConfig::GRPCPP)
-endif()
+regent_library(regent_grpc_forward SOURCES entrance.cc grpc_calls.cc grpc_client.cc DEPS regent_forward regent_external_grpc)

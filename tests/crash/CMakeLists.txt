@@ -1,8 +1,6 @@
 # Tools of the crash suite: a client with many writers, and a file system that can lose unsynced data.
-if(REGENT_RPC)
-  add_executable(crash_client crash_client.cc crash_verify.cc crash_write.cc rpc_client.cc)
-  target_link_libraries(crash_client PRIVATE regent_flags regent_contract PkgConfig::GRPCPP)
-endif()
+add_executable(crash_client crash_client.cc crash_verify.cc crash_write.cc rpc_client.cc)
+target_link_libraries(crash_client PRIVATE regent_flags regent_contract regent_external_grpc)
 
 if(TARGET PkgConfig::FUSE3)
   add_executable(dropfs dropfs.cc dropfs_journal.cc)

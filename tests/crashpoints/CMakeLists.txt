@@ -1,12 +1,7 @@
 # Enumerates the crashes of a node whose log and store are on one disk in memory; see enumeration.h.
-if(REGENT_ROCKSDB)
-  add_executable(crash_points main.cc enumeration.cc checks.cc workload.cc life.cc history.cc mutants.cc)
-  target_link_libraries(crash_points PRIVATE regent_flags regent_rocks_disk regent_memory_engine regent_scheduler
-                                             regent_node regent_start)
-  regent_test(snapshot_install_tests
-    SOURCES snapshot_install_test.cc recovery_request_test.cc new_member_test.cc start_plan_test.cc survey_test.cc
-    DEPS regent_rocks_disk regent_memory_engine regent_node regent_start)
-  add_test(NAME crash_points COMMAND crash_points --distinct 20000)
-  add_test(NAME crash_points_canaries COMMAND crash_points --canaries)
-  set_tests_properties(crash_points crash_points_canaries PROPERTIES TIMEOUT 900)
-endif()
+add_executable(crash_points main.cc enumeration.cc checks.cc workload.cc life.cc history.cc mutants.cc)
+target_link_libraries(crash_points PRIVATE regent_flags regent_rocks_disk regent_memory_engine regent_scheduler
+                                           regent_node regent_start)
+regent_test(snapshot_install_tests
+  SOURCES snapshot_install_test.cc recovery_request_test.cc new_member_test.cc start_plan_test.cc survey_test.cc
+  DEPS regent_rocks_disk regent_memory_engine regent_node regent_start)

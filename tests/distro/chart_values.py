@@ -11,7 +11,7 @@ from release_upgrade import LAST_RELEASE
 
 CHART = ROOT / "deploy/helm/regent"
 FOLDER = WORK / "chart_values"
-PROGRAM = ROOT / "build/release/server/regent"
+PROGRAM = ROOT / "build/package/server/regent"
 REFUSED = {
     "replicaCount=5": ("replicaCount", "'replicas'"),
     "persistence.size=50Gi": ("persistence", "'storage'"),

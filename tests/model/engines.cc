@@ -8,9 +8,7 @@
 
 #include "storage/engine/keys.h"
 #include "storage/engine/memory_engine.h"
-#ifdef REGENT_MODEL_ROCKSDB
 #include "storage/engine/rocks_engine.h"
-#endif
 
 namespace regent::model {
 namespace {
@@ -31,7 +29,6 @@ class MemoryDisk final : public Disk {
   std::shared_ptr<storage::MemoryEngine> engine_;
 };
 
-#ifdef REGENT_MODEL_ROCKSDB
 class FlushingEngine final : public storage::Engine {
  public:
   FlushingEngine(std::shared_ptr<storage::Engine> engine, uint64_t seed) : engine_(std::move(engine)), random_(seed) {}
@@ -80,18 +77,11 @@ class RocksDisk final : public Disk {
   std::filesystem::path folder_;
   Random random_;
 };
-#endif
 
 }  // namespace
 
 std::unique_ptr<Disk> MakeMemoryDisk() { return std::make_unique<MemoryDisk>(); }
 
-std::unique_ptr<Disk> MakeRocksDisk([[maybe_unused]] uint64_t seed) {
-#ifdef REGENT_MODEL_ROCKSDB
-  return std::make_unique<RocksDisk>(seed);
-#else
-  return nullptr;
-#endif
-}
+std::unique_ptr<Disk> MakeRocksDisk(uint64_t seed) { return std::make_unique<RocksDisk>(seed); }
 
 }  // namespace regent::model

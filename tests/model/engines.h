@@ -21,7 +21,7 @@ class Disk {
 };
 
 std::unique_ptr<Disk> MakeMemoryDisk();
-// Uses a new temporary directory, which is deleted with the disk. Null if this build has no RocksDB. RocksDB cannot be
+// Uses a new temporary directory, which is deleted with the disk. RocksDB cannot be
 // stopped in the middle of its work, so the engine flushes after random batches instead, even inside large entries.
 std::unique_ptr<Disk> MakeRocksDisk(uint64_t seed);
 

@@ -137,10 +137,6 @@ int Main(int argc, char** argv) {
         argv[0]);
     return 2;
   }
-  if (arguments.engine == EngineKind::kRocks && MakeRocksDisk(0) == nullptr) {
-    std::printf("model: 0 passed, 0 failed, 1 skipped (this build has no RocksDB)\n");
-    return 1;
-  }
   int passed = 0;
   int failed = 0;
   const auto record = [&](bool good) { ++(good ? passed : failed); };

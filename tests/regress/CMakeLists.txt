@@ -7,7 +7,5 @@ regent_test(regression_tests
 # For clock_jumps: a wall clock that jumps, and a client with leases.
 add_library(shifted_clock SHARED shifted_clock.cc)
 target_link_libraries(shifted_clock PRIVATE regent_flags ${CMAKE_DL_LIBS})
-if(REGENT_RPC)
-  add_executable(clock_leases clock_leases.cc ${CMAKE_SOURCE_DIR}/tests/crash/rpc_client.cc)
-  target_link_libraries(clock_leases PRIVATE regent_flags regent_contract PkgConfig::GRPCPP)
-endif()
+add_executable(clock_leases clock_leases.cc ${CMAKE_SOURCE_DIR}/tests/crash/rpc_client.cc)
+target_link_libraries(clock_leases PRIVATE regent_flags regent_contract regent_external_grpc)

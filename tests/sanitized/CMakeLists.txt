@@ -1,5 +1,5 @@
 # The whole program with sanitizers, for tests/sanitized/run.
-if(REGENT_SANITIZE AND TARGET regent_tested)
+if(REGENT_SANITIZE)
   # The reports go to files: a cluster survives the crash of a node, so a test may pass despite a report. The options are compiled in,
   # because tests start the program with environments of their own.
   file(CONFIGURE OUTPUT report_files.cc @ONLY CONTENT [[
@@ -10,7 +10,5 @@ extern "C" const char* __tsan_default_options() {
 }
 ]])
   add_library(regent_report_files OBJECT ${CMAKE_CURRENT_BINARY_DIR}/report_files.cc)
-  target_link_libraries(regent_tested PUBLIC regent_report_files)
-  # As a shared library, UndefinedBehaviorSanitizer ignores log_path beside AddressSanitizer.
-  target_link_options(regent_tested PRIVATE -static-libasan -static-libubsan -static-libtsan)
+  target_link_libraries(regent PUBLIC regent_report_files)
 endif()

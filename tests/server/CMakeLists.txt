@@ -1,4 +1,3 @@
-# One line per suite. Everything that links gRPC depends on REGENT_RPC.
 regent_test(metrics_tests SOURCES metrics_test.cc DEPS regent_runtime)
 regent_test(runtime_tests SOURCES request_memory_test.cc runtime_loop_test.cc DEPS regent_runtime)
 regent_test(watch_tests SOURCES watch_hub_test.cc watch_matcher_test.cc watch_model_test.cc DEPS regent_node regent_scheduler)
@@ -13,8 +12,6 @@ regent_test(h2_tests OPTIMIZED SOURCES byte_queue_test.cc rpc_h2_headers_test.cc
 regent_test(json_gateway_tests SOURCES json_gateway_test.cc DEPS regent_json_gateway regent_proto)
 regent_test(front_tests SOURCES front_test.cc DEPS regent_front)
 regent_test(auth_tests SOURCES tokens_test.cc DEPS regent_auth)
-if(REGENT_RPC)
-  regent_test(rpc_tests SOURCES rpc_engine_test.cc DEPS regent_grpc_engine)
-  add_executable(rpc_echo_server rpc_echo_server.cc)
-  target_link_libraries(rpc_echo_server PRIVATE regent_grpc_engine)
-endif()
+regent_test(rpc_tests SOURCES rpc_engine_test.cc DEPS regent_grpc_engine)
+add_executable(rpc_echo_server rpc_echo_server.cc)
+target_link_libraries(rpc_echo_server PRIVATE regent_grpc_engine)

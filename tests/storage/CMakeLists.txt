@@ -2,7 +2,7 @@ regent_test(log_tests OPTIMIZED
   SOURCES log_benchmark_test.cc log_check_test.cc log_crash_test.cc log_damage_test.cc log_error_test.cc log_format_test.cc
           log_inspection_test.cc log_lost_segments_test.cc log_model_test.cc log_posix_test.cc log_regressions_test.cc log_rules_test.cc
           log_workload.cc damaged_log.cc
-  DEPS regent_log regent_test_support TIMEOUT 900)
+  DEPS regent_log regent_test_support)
 regent_test(data_folder_tests SOURCES data_folder_test.cc etcd_guard_test.cc DEPS regent_log regent_test_support)
 regent_test(store_tests
   SOURCES store_cluster_test.cc store_compaction_test.cc store_counts_test.cc store_crash_test.cc store_engine_test.cc store_fixture.cc store_format_test.cc store_hash_test.cc store_members_test.cc
@@ -12,7 +12,7 @@ regent_test(store_tests
 regent_test(etcd_file_tests SOURCES etcd_file_test.cc store_fixture.cc
   DEPS regent_etcd_file regent_storage regent_memory_engine regent_test_support)
 regent_test(backup_tests SOURCES backup_test.cc store_fixture.cc DEPS regent_storage regent_memory_engine regent_test_support)
-if(TARGET regent_rocks_engine)
+if(NOT REGENT_SANITIZE STREQUAL thread)  # that sanitizer cannot see the locks of Debian's RocksDB
   foreach(name store_tests backup_tests)
     target_link_libraries(${name} PRIVATE regent_rocks_engine)
     target_compile_definitions(${name} PRIVATE REGENT_STORE_ROCKSDB)

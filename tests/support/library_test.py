@@ -70,15 +70,6 @@ class RunnerTest(unittest.TestCase):
         self.expect("--only meet --jobs 2", 0, "2 passed, 0 failed")
 
 
-class CommandTest(unittest.TestCase):
-    def test_options_that_a_suite_would_ignore_are_refused(self):
-        for arguments, reason in {"tidy --only x": "runs only as a whole", "sim --only x": "--only clusters", "unit move --only x": "needs one suite",
-                                  "move --tier quick": "tier quick is only for", "unit --seed": "needs a value", "--slot 5": "has no slot"}.items():
-            done = subprocess.run([HERE.parent / "run", *arguments.split()], capture_output=True, text=True, check=False, timeout=60)
-            self.assertEqual((done.returncode, done.stdout), (1, ""), arguments)
-            self.assertIn(reason, done.stderr)
-
-
 class ServerTest(unittest.TestCase):
     def test_two_processes_never_get_the_same_port(self):
         """The other process asks for ports from the same block only."""

@@ -109,12 +109,11 @@ BANNED = {
 ARCHITECTURE = "docs/architecture.md"
 PUT_FILES_MAX = 15  # that a reader has to open to follow a put
 
-SLOTS = 5
-LANE_MINUTES_MAX = 45
+SLOT_MINUTES_MAX = 45
 NUMBERS_CHECKED_FROM = 16  # of .ci/slot
-# Every `tests/run` has the first four. kubernetes is a part of conformance, and a
-# benchmark needs an idle machine.
-SUITES_WITHOUT_SLOT = ("tidy", "unit", "config", "formats", "kubernetes", "bench")
+# Every `tests/run` has tidy. static and spare together run all of conformance, and a benchmark needs an idle machine.
+SUITES_WITHOUT_SLOT = ("tidy", "conformance", "kubernetes", "bench")
+CATALOG = "tests/schedule/catalog.py"
 
 CODE = (".h", ".cc")
 GROUPS = ("raft", "api", "storage", "server", "tests")
@@ -385,22 +384,26 @@ def check_folder_table(tree):
 
 
 def check_slots(tree):
-    """CI runs every suite at its tier ci, once in SLOTS runs, and no lane is too long."""
-    if "tests/run" not in tree.files:
+    """Every suite has its turn, and no run of CI is too long."""
+    if CATALOG not in tree.files:
         return
-    suites = set(re.findall(r"^suite_(\w+)\(\)", tree.read("tests/run"), re.M)) - set(SUITES_WITHOUT_SLOT)
+    suites = set(re.findall(r'^    "(\w+)": Suite\(', tree.read(CATALOG), re.M)) - set(SUITES_WITHOUT_SLOT)
     minutes = collections.Counter()
     for number, line in enumerate(tree.read("tests/slots").splitlines(), 1):
         if line.startswith("#"):
             continue
-        row = re.fullmatch(r"(\d) +(waits|computes) +(\w+) +~?(\d+)", line)
-        if not row or int(row[1]) >= SLOTS or row[3] not in suites:
-            yield "tests/slots", number, "slots", f"expected a slot below {SLOTS}, a lane, a suite without another row, and minutes"
+        row = re.fullmatch(r"(\d|every|release) +(\w+) +~?(\d+)", line)
+        if not row or row[2] not in suites:
+            yield "tests/slots", number, "slots", "expected a slot, a suite without another row, and minutes"
             continue
-        suites.remove(row[3])
-        minutes[row[1], row[2]] += int(row[4])
-        if minutes[row[1], row[2]] > LANE_MINUTES_MAX:
-            yield "tests/slots", number, "slots", f"the lane takes more than {LANE_MINUTES_MAX} minutes"
+        suites.remove(row[2])
+        minutes[row[1]] += int(row[3])
+    slots = sorted(filter(str.isdigit, minutes))
+    for number, slot in enumerate(slots):
+        if int(slot) != number:
+            yield "tests/slots", 1, "slots", f"the slots must count up from 0, but {slot} is in the place of {number}"
+        if minutes[slot] + minutes["every"] > SLOT_MINUTES_MAX:
+            yield "tests/slots", 1, "slots", f"slot {slot} takes more than {SLOT_MINUTES_MAX} minutes"
     for suite in sorted(suites):
         yield "tests/slots", 1, "slots", f"the suite {suite} is in no slot"
 
@@ -465,8 +468,8 @@ RULES = {
     check_links: ("docs/planted.md", "[x](architecture.md#no-such-heading)\n"),
     check_way_of_a_put: (ARCHITECTURE, "\n## How a put is processed\n" + "| [x](x) | y |\n" * (PUT_FILES_MAX + 1)),
     check_folder_table: (ARCHITECTURE, "\n## Folders\n" + "".join(f"| `{f}` | x | `raft` |\n" for f in ARROWS)),
-    check_slots: [("tests/run", "suite_cluster() {\n", "tests/slots", rows)
-                  for rows in ("", f"0 waits cluster {LANE_MINUTES_MAX + 1}\n", f"{SLOTS} waits cluster 1\n0 waits cluster 1\n")],
+    check_slots: [(CATALOG, '    "cluster": Suite(cluster),\n', "tests/slots", rows)
+                  for rows in ("", f"0 cluster {SLOT_MINUTES_MAX + 1}\n", "1 cluster 1\n", "0 cluster 1\n1 cluster 1\n")],
     check_slot_number: (".ci/slot", "999999\n"),
     check_format: ("raft/planted.cc", "int  x ;\n"),
 }

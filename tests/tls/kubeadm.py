@@ -204,7 +204,7 @@ def main():
     cases = [Case("requests", lambda: play(server, "kubeadm")),
              Case("own_code", lambda: play(server, "kubeadm-own-code", NodeOfKubeadm, join=join, leave=leave),
                   excluded="" if options.own_code else "it needs --own-code")]
-    return runner.run(cases, options, prepare=lambda _: network.require_entered())
+    return runner.run(cases, options, enter=network.require_entered)
 
 
 if __name__ == "__main__":

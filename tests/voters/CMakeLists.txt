@@ -4,5 +4,3 @@ regent_test(voters_tests SOURCES choose_test.cc availability_test.cc placement_t
 add_executable(voters_model main.cc check.cc model.cc random_view.cc views.cc)
 target_link_libraries(voters_model PRIVATE regent_flags regent_voters)
 regent_always_optimize(voters_model)
-add_test(NAME voters_model COMMAND voters_model --views 10000 --large-views 100)
-add_test(NAME voters_canaries COMMAND voters_model --canaries)

@@ -6,12 +6,12 @@ from regent_test import ROOT
 
 
 def link_with_source(build, source, folder, flags=()):
-    """Links tests/regent of the build directory again, with the definitions in the text `source` instead of its own. Returns the path
+    """Links the program of the build directory again, with the definitions in the text `source` instead of its own. Returns the path
     of the new program, which is in `folder`."""
     folder.mkdir(parents=True, exist_ok=True)
     (folder / "planted.cc").write_text(source)
-    subprocess.run(["c++", "-std=c++20", f"-I{ROOT}", f"-I{build}", *flags, "-c", "planted.cc"], cwd=folder, check=True)
-    link = subprocess.check_output(["ninja", "-t", "commands", "-s", "tests/regent"], cwd=build, text=True)
+    subprocess.run(["clang++", "-std=c++20", f"-I{ROOT}", f"-I{build}", *flags, "-c", "planted.cc"], cwd=folder, check=True)
+    link = subprocess.check_output(["ninja", "-t", "commands", "-s", "server/regent"], cwd=build, text=True)
     words = [word for word in shlex.split(link) if word not in (":", "&&") and "--dependency-file" not in word]
     output = words.index("-o")
     words[output + 1] = str(folder / "regent")

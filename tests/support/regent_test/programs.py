@@ -5,11 +5,11 @@ from pathlib import Path
 from regent_test import ROOT
 
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "regent")  # outlives the clone
-SHIPPED, STATIC = "build/release/server/regent", "build/release/server/regent-static"
+SHIPPED, STATIC = "build/package/server/regent", "build/package/server/regent-static"
 SANITIZER_VARIABLES = ("ASAN_OPTIONS", "UBSAN_OPTIONS", "LSAN_OPTIONS")
 
 
-def under_test(default="build/release/tests/regent"):
+def under_test(default="build/release/server/regent"):
     """Returns the absolute path of Regent. The variable SERVER overrides the default."""
     return os.path.abspath(os.environ.get("SERVER") or ROOT / default)
 

@@ -72,6 +72,9 @@ def parser(suite, description, *, jobs=1, has_quick_tier=False):
     flags.add_argument("--tier", choices=TIERS if has_quick_tier else TIERS[1:], default="ci", help="default: ci")
     flags.add_argument("--seed", metavar="N", type=int, default=1, help="default: 1")
     flags.add_argument("--jobs", metavar="N", type=positive, default=jobs, help=f"cases at a time, of those that allow it (default: {jobs})")
+    flags.add_argument("--list", action="store_true", help="print the selected cases, and which of them may run side by side")
+    flags.add_argument("--prepare-only", action="store_true", help="install and build what the cases need, and run none")
+    flags.add_argument("--prepared", action="store_true", help="skip that preparation")
     return flags
 
 
@@ -88,13 +91,22 @@ def _parse_part(text):
     return slice(int(found[1]) - 1, None, int(found[2]))
 
 
-def run(cases, options, *, prepare=lambda names: None, apart=None):
-    """Returns the exit code. `prepare` gets the names of the selected cases, and may restart the program in namespaces. Cases run side
-    by side in threads; if `apart` is an environment, each runs in a new process of this program with it."""
+def run(cases, options, *, prepare=lambda names: None, enter=lambda: None, apart=None):
+    """Returns the exit code. `prepare` gets the names of the selected cases, and installs what they share. `enter` may then restart the
+    program in namespaces. Cases run side by side in threads; if `apart` is an environment, each runs in a new process of this program
+    with it."""
     try:
         selected, skipped = _select(list(cases), options)
-        if selected:
+        if selected and options.list:
+            print(*(case.name + " side by side" * case.side_by_side for case in selected), sep="\n")
+            return 0
+        if selected and not options.prepared:
             prepare([case.name for case in selected])
+            sys.argv.insert(1, "--prepared")  # for the restart
+        if selected and options.prepare_only:
+            return 0
+        if selected:
+            enter()
     except Exception as failure:
         print(f"FAILED to prepare the cases: {_explain(failure)}")
         return _close(options, [False])
@@ -139,7 +151,7 @@ def _attempt(case):
 
 def _attempt_apart(case, options, environment):
     begun = time.monotonic()
-    done = subprocess.run([sys.executable, sys.argv[0], *_arguments_for(case)], env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+    done = subprocess.run([sys.executable, sys.argv[0], "--prepared", *_arguments_for(case)], env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                           text=True, errors="replace", check=False)
     said, closed = re.subn(rf"(?m)^{options.suite}: \d+ passed, .*\n", "", done.stdout)
     print(said, end="", flush=True)
@@ -164,6 +176,7 @@ def _arguments_for(case):
     selection = argparse.ArgumentParser(add_help=False, allow_abbrev=False)
     for flag in "--only", "--part", "--jobs":
         selection.add_argument(flag)
+    selection.add_argument("--prepared", action="store_true")
     return ["--only", case.name, *selection.parse_known_args()[1]]
 
 
