@@ -11,7 +11,6 @@
 #include "api/contract/limits.h"
 #include "api/contract/status_macros.h"
 #include "server/bucket/place_bytes.h"
-#include "server/control/archive_endpoints.h"
 #include "server/control/control_endpoints.h"
 #include "server/control/status_metrics.h"
 #include "server/control/witness_endpoints.h"
@@ -23,7 +22,6 @@
 #include "server/life/member_life.h"
 #include "server/life/member_options.h"
 #include "server/life/spare_life.h"
-#include "server/move/mover.h"
 #include "server/net/socket.h"
 #include "server/node/directory_backups.h"
 #include "server/part_options.h"
@@ -35,9 +33,6 @@
 #include "server/runtime/pool.h"
 #include "server/runtime/thread_loop.h"
 #include "server/spare_server.h"
-#include "server/undo/undo_endpoint.h"
-#include "server/usage/usage_endpoint.h"
-#include "server/usage/usage_monitor.h"
 
 namespace regent::server {
 namespace {
@@ -52,7 +47,7 @@ constexpr int kArchiveNiceness = 10;
 constexpr int kUsageNiceness = 10;
 constexpr int kUndoNiceness = 5;
 constexpr uint64_t kLinksOfBackups = UINT64_MAX;    // a number that no snapshot gets
-constexpr std::chrono::seconds kBackupPatience{5};  // for the disk call that a backup has begun
+constexpr std::chrono::seconds kBackupPatience{5};  // for the disk call that a backup or a command has begun
 
 MoveOptions MakeMoveOptions(GrpcClient& client, Upstream& upstream) {
   const auto open = [&client](const std::string& text, const storage::MoveSource& source) {
@@ -64,6 +59,17 @@ MoveOptions MakeMoveOptions(GrpcClient& client, Upstream& upstream) {
   return {.open_channel = open,
           .new_worker = [](const std::string& name) { return NewThreadWorker(name); },
           .upstream = &upstream};
+}
+
+FeatureOptions MakeFeatureOptions(GrpcClient& client, Upstream& upstream, Loop& usage_loop) {
+  const auto new_archive_loop = [](const std::string& name) {
+    return std::make_unique<Pool>(name, 1, kArchiveNiceness);
+  };
+  return {.archive = {.open_bucket = OpenBucket, .new_loop = new_archive_loop, .retry_pause = std::chrono::seconds(1)},
+          .undo = {.open_bucket = [](const BucketOptions& bucket) { return OpenBucketForReading(bucket); },
+                   .new_worker = [] { return NewThreadWorker("undo", kUndoNiceness); }},
+          .move = MakeMoveOptions(client, upstream),
+          .usage_loop = &usage_loop};
 }
 
 class MemberServer final : public NodeServer {
@@ -87,7 +93,7 @@ class MemberServer final : public NodeServer {
   void StopNode();
   bool StopThreads();
   Node& node() { return life_->node(); }
-  int64_t QuotaBytes() { return node().directory().quota_bytes(); }
+  FeatureList& features() { return life_->features().all(); }
   bool WasSpare() const { return MemberCalls::ForwardsAtFirst(storage_); }
 
   const Parts parts_;
@@ -111,14 +117,8 @@ class MemberServer final : public NodeServer {
   std::unique_ptr<Logins> logins_;
   std::unique_ptr<DirectoryBackups> backups_;  // null: without --backup-dir
   std::unique_ptr<CertificateWatch> certificates_;
-  UsageScanner scanner_{*storage_.state_machine, usage_loop_};
-  UsageEndpoint usage_endpoint_{scanner_, usage_loop_, [this] { return QuotaBytes(); }};
-  UsageMonitor usage_monitor_{
-      {*storage_.state_machine, scanner_, usage_loop_, metrics_, [this] { return QuotaBytes(); }}};
   std::unique_ptr<ControlEndpoints> control_;
-  std::unique_ptr<ArchiveEndpoints> archive_endpoints_;
   std::unique_ptr<WitnessEndpoints> witness_endpoints_;
-  std::unique_ptr<UndoEndpoint> undo_;
   std::unique_ptr<StatusMetrics> status_metrics_;
   Routes routes_;
   std::unique_ptr<MemberCalls> served_;
@@ -162,10 +162,7 @@ absl::Status MemberServer::OpenLife(int64_t quota_bytes, std::vector<PeerUrl> pe
   options.witness.new_loop = [](const std::string& name) { return std::make_unique<Pool>(name, 1); };
   const MemberLife::Loops loops{raft_loop_, log_loop_, apply_loop_, watch_loop_, background_, &calls_, &disk_reads_};
   MemberLife::Parts parts{settings_, storage_, parts_.lifetime, loops, metrics_, parts_.seed};
-  parts.move = MakeMoveOptions(grpc_, upstream_);
-  parts.archive.open_bucket = OpenBucket;
-  parts.archive.retry_pause = std::chrono::seconds(1);
-  parts.archive.new_loop = [](const std::string& name) { return std::make_unique<Pool>(name, 1, kArchiveNiceness); };
+  parts.features = MakeFeatureOptions(grpc_, upstream_, usage_loop_);
   REGENT_ASSIGN_OR_RETURN(life_, MemberLife::Open(parts, std::move(options), std::move(peer_addresses)));
   return absl::OkStatus();
 }
@@ -192,7 +189,6 @@ void MemberServer::BeginServing() {
   served_->OnReady();
   if (!std::exchange(serves_clients_, true)) front_->ServeClients();
   if (backups_ != nullptr) backups_->Start();
-  usage_monitor_.Start();
   LOG(INFO) << "ready to serve client requests" << Field("member-id", Hexadecimal(storage_.facts.identity.node_id))
             << Field("cluster-id", Hexadecimal(storage_.facts.identity.cluster_id));
   parts_.events.on_serving(LocalClientUrls(front_->client_addresses()));
@@ -200,28 +196,23 @@ void MemberServer::BeginServing() {
 
 void MemberServer::AddRoutes() {
   control_->AddTo(routes_);
-  archive_endpoints_->AddTo(routes_);
   witness_endpoints_->AddTo(routes_);
-  life_->mover().AddTo(routes_);
+  features().AddRoutes(routes_);
   const auto metrics = [this](const HttpRequest&, HttpDone done) {
     RefreshMetrics(
         [this, done = std::move(done)]() mutable { done(HttpResponse::Text(200, metrics_.registry.Text())); });
   };
   routes_.Add({"GET, HEAD, POST", "/metrics", metrics});
-  const auto usage = [this](const HttpRequest& request, HttpDone done) {
-    done(node().ShowsState()
-             ? usage_endpoint_.Handle(request)
-             : HttpResponse::Text(503, "this member has not caught up yet: try again, or ask another node"));
-  };
-  routes_.Add({"GET", kUsagePath, usage, &usage_loop_});
-  for (const char* path : {kUndoPath, kFormerUndoPath})
-    routes_.Add(
-        {"GET, POST", path, [this](const HttpRequest& request, HttpDone done) { done(undo_->Handle(request)); }});
 }
 
 // Writing the page takes milliseconds, which the raft loop must not wait for.
 void MemberServer::RefreshMetrics(absl::AnyInvocable<void()> done) {
-  status_metrics_->Refresh([this, done = std::move(done)]() mutable { calls_.Post(std::move(done)); });
+  status_metrics_->Refresh([this, done = std::move(done)]() mutable {
+    calls_.Post([this, done = std::move(done)]() mutable {
+      features().RefreshGauges();
+      done();
+    });
+  });
 }
 
 // The files are read now, because the disk may hang when they are needed.
@@ -272,15 +263,9 @@ absl::Status MemberServer::OpenFront(BoundAddresses addresses) {
       std::make_unique<CertificateWatch>(settings_, AnyClientTls(settings_), background_, UnixSeconds, metrics_);
   control_ = std::make_unique<ControlEndpoints>(
       node().control(), calls_, UnixSeconds, [this](auto done) { life_->Recover(std::move(done)); }, backups_.get(),
-      certificates_.get(), &life_->archive(), std::bind_front(&UsageMonitor::Read, &usage_monitor_));
-  archive_endpoints_ = std::make_unique<ArchiveEndpoints>(node().control(), life_->archive(), calls_, OpenBucket);
-  witness_endpoints_ = std::make_unique<WitnessEndpoints>(node().control(), node().witness(), life_->archive(), calls_);
-  undo_ = std::make_unique<UndoEndpoint>(
-      UndoParts{node(),
-                life_->archive(),
-                {*storage_.files, storage_.folder->snap_path() + "/undo"},
-                [](const BucketOptions& bucket) { return OpenBucketForReading(bucket); }},
-      NewThreadWorker("undo", kUndoNiceness));
+      certificates_.get(), &features(), life_->features().archive_incident());
+  witness_endpoints_ = std::make_unique<WitnessEndpoints>(
+      node().control(), node().witness(), [this] { return life_->features().archive_place(); }, calls_);
   AddRoutes();
   status_metrics_ = std::make_unique<StatusMetrics>(node().control(), metrics_);
   metrics_.registry.BeforeScrape([this] { node().RefreshMetrics(); });
@@ -319,14 +304,13 @@ bool MemberServer::Stop() {
   }
   front_->StopAccepting();
   if (parts_.control_socket != nullptr) parts_.control_socket->Stop();
-  const bool have_tests_ended = archive_endpoints_->Stop(kBackupPatience);
-  const bool has_undo_ended = undo_->Stop(kBackupPatience);
+  const bool have_commands_ended = features().StopCommands(kBackupPatience);
   StopNode();
   life_->StopNetwork();
   front_->Shutdown();
   const bool have_threads_ended = StopThreads();
   life_->FinishLog();
-  return have_threads_ended && have_tests_ended && has_undo_ended;
+  return have_threads_ended && have_commands_ended;
 }
 
 void MemberServer::StopNode() {
@@ -339,14 +323,14 @@ void MemberServer::StopNode() {
   std::promise<void> stopped;
   node().Stop([&stopped] { stopped.set_value(); });
   stopped.get_future().wait();
-  life_->mover().Stop();
+  features().OnNodeStopped();
   grpc_.Stop();
 }
 
 bool MemberServer::StopThreads() {
   for (ThreadLoop* loop : {&raft_loop_, &log_loop_, &apply_loop_, &watch_loop_, &forwarding_}) loop->Stop();
   grpc_.Stop();
-  life_->StopBuckets();
+  life_->OnLoopsStopped();
   const bool is_complete = backups_ == nullptr || backups_->Stop(kBackupPatience);
   LOG_IF(WARNING, !is_complete) << "the disk of --backup-dir does not respond: stopping without waiting for it";
   for (Pool* pool : {&usage_loop_, &passwords_, &disk_reads_, &calls_, &background_}) pool->Stop();

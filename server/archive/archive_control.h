@@ -8,8 +8,8 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
+#include "server/archive/archive_status.h"
 #include "server/bucket/open_bucket.h"
-#include "server/members/archive_status.h"
 
 namespace regent::server {
 

@@ -49,8 +49,9 @@ class Archiver final : public ArchiveControl {
 
   // From any thread, once the node runs.
   void Start();
-  // On the apply loop: the node is ready, and NodeOptions::on_history.
+  // On the apply loop, when the node is ready.
   void OnReady();
+  // On the apply loop, as KeptHistory::OnApplied.
   void OnHistory(bool is_replaced);
   void OnOffer(uint64_t member);
   // Before an orderly stop, which may be the last one of the cluster. `done` runs when the archive has the present changes or cannot

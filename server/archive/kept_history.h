@@ -23,7 +23,8 @@ class KeptHistory {
   KeptHistory(const storage::StateMachine& store, const Loop& clock, Duration kept_for)
       : store_(store), clock_(clock), kept_for_(kept_for) {}
 
-  // As NodeOptions::on_history, on the apply loop.
+  // On the apply loop, before the purge goes on: the archive's rows or the compacted revision have changed, or a snapshot has
+  // replaced the store.
   void OnApplied(bool is_replaced);
   // The history up to this mark of `timeline` is not needed any more. Also releases what is too old.
   void Release(uint64_t timeline, const storage::Mark& through);

@@ -11,11 +11,11 @@
 #include <utility>
 
 #include "api/contract/status_macros.h"
+#include "server/archive/archive_endpoints.h"
 #include "server/bucket/place.h"
 #include "server/bucket/site_files.h"
 #include "server/cli/control.h"
 #include "server/cli/control_client.h"
-#include "server/control/archive_endpoints.h"
 #include "server/runtime/clock.h"
 #include "server/runtime/printable.h"
 #include "server/runtime/terminal_line.h"

@@ -1,4 +1,4 @@
-// `regent archive start` and `stop`, which are clients of server/control/archive_endpoints.h, and `regent archive prepare`.
+// `regent archive start` and `stop`, which are clients of server/archive/archive_endpoints.h, and `regent archive prepare`.
 //
 // A start has the server test the bucket, then writes the site file, and only then lets the cluster use its key. So no object is
 // ever sealed with a key that only the cluster has.

@@ -14,6 +14,7 @@
 #include "server/control/operator_commands.h"
 #include "server/restore/archive_target.h"
 #include "server/runtime/clock.h"
+#include "server/runtime/printable.h"
 #include "server/runtime/terminal_line.h"
 #include "server/undo/undo_messages.h"
 

@@ -10,6 +10,7 @@
 #include "server/cli/control_client.h"
 #include "server/control/operator_commands.h"
 #include "server/runtime/clock.h"
+#include "server/runtime/printable.h"
 #include "server/runtime/terminal_line.h"
 #include "server/undo/undo_messages.h"
 #include "server/usage/usage_query.h"

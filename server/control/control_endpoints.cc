@@ -125,7 +125,7 @@ void ControlEndpoints::AddTo(Routes& routes) {
 void ControlEndpoints::Status(const HttpRequest& request, HttpDone done) {
   if (request.HasQuery("wait")) return done(Refuse("only the control socket supports wait"));
   control_.ReadStatus([this, request, done = std::move(done)](const ClusterStatus& status) mutable {
-    loop_.Post([this, request, status, done = std::move(done)]() mutable { done(Render(request, status)); });
+    RenderLater(request, status, std::move(done));
   });
 }
 
@@ -135,8 +135,12 @@ void ControlEndpoints::StatusAfterStart(const HttpRequest& request, HttpDone don
       control_, loop_, begun_ + kListenAfterStart - loop_.Now(),
       [](const ClusterStatus& status) { return status.quorum; },
       [this, request, done = std::move(done)](const ClusterStatus& status, bool) mutable {
-        done(Render(request, status));
+        RenderLater(request, status, std::move(done));
       });
+}
+
+void ControlEndpoints::RenderLater(const HttpRequest& request, const ClusterStatus& status, HttpDone done) {
+  loop_.Post([this, request, status, done = std::move(done)]() mutable { done(Render(request, status)); });
 }
 
 HttpResponse ControlEndpoints::Render(const HttpRequest& request, ClusterStatus status) const {
@@ -146,12 +150,12 @@ HttpResponse ControlEndpoints::Render(const HttpRequest& request, ClusterStatus 
     status.backup.reset();
     status.certificates.clear();
   }
-  if (read_usage_ != nullptr) {
-    const UsageReader reader = request.path == "/" ? UsageReader::kPage : UsageReader::kStatus;
-    status.usage = std::make_shared<const UsageStatus>(read_usage_(reader));
-  }
+  const auto sections = [&](StatusForm form) {
+    return features_ == nullptr ? std::vector<StatusSection>() : features_->Describe(status, form);
+  };
   const int exit_code = ExitCodeOf(status);
-  if (request.path == "/") return WithExit(exit_code, "text/html; charset=utf-8", StatusPage(status));
+  if (request.path == "/")
+    return WithExit(exit_code, "text/html; charset=utf-8", StatusPage(status, sections(StatusForm::kPage)));
   const bool json = request.Query("format") == "json";
   if (!json && !request.Query("format").empty() && request.Query("format") != "text") {
     return Refuse("the format must be text or json");
@@ -159,7 +163,9 @@ HttpResponse ControlEndpoints::Render(const HttpRequest& request, ClusterStatus 
   const std::string type = json ? "application/json" : "text/plain; charset=utf-8";
   if (request.Query("node").empty()) {
     const auto now = static_cast<int64_t>(unix_seconds_());
-    return WithExit(exit_code, type, json ? StatusJson(status) : StatusText(status, now));
+    return WithExit(
+        exit_code, type,
+        json ? StatusJson(status, sections(StatusForm::kJson)) : StatusText(status, now, sections(StatusForm::kText)));
   }
   const absl::StatusOr<const MemberStatus*> member = MemberOf(request, status);
   if (!member.ok()) return Refuse(std::string(member.status().message()));
@@ -191,15 +197,17 @@ void ControlEndpoints::Await(const HttpRequest& request, HttpDone done) {
       control_, loop_, *timeout, is_over,
       [this, request, states, waited, reached, done = std::move(done)](const ClusterStatus& status, bool) mutable {
         const bool holds = reached(status);
-        HttpResponse response = Render(request, status);
         const absl::StatusOr<const MemberStatus*> member = MemberOf(request, status);
         if (!member.ok()) return done(Refuse(std::string(member.status().message())));
         const int exit_code = holds ? kExitDone : status.quorum ? kExitNot : kExitNoQuorum;
-        response.headers.back().second = std::to_string(exit_code);
-        if (!holds && request.Query("format") != "json") {
-          response.body += "The wait has timed out: " + *Missing(states, status, **member, waited()) + "\n";
-        }
-        done(std::move(response));
+        std::string last_line;
+        if (!holds && request.Query("format") != "json")
+          last_line = "The wait has timed out: " + *Missing(states, status, **member, waited()) + "\n";
+        RenderLater(request, status, [exit_code, last_line, done = std::move(done)](HttpResponse response) mutable {
+          response.headers.back().second = std::to_string(exit_code);
+          response.body += last_line;
+          done(std::move(response));
+        });
       });
 }
 
@@ -237,7 +245,7 @@ void ControlEndpoints::BeginRecovery(OperatorCommands::Confirmed confirmed, Oper
   AwaitStatus(
       control_, loop_, kListenBeforeRecovery, [](const ClusterStatus& status) { return status.quorum; },
       [this, confirmed, done = std::move(done)](const ClusterStatus& status, bool) mutable {
-        RecoveryPlan plan = PlanRecovery(status, confirmed);
+        RecoveryPlan plan = PlanRecovery(status, confirmed, features_ == nullptr ? "" : features_->RecoveryWarnings());
         if (!plan.may_begin) return done(std::move(plan.answer));
         recover_([answer = std::move(plan.answer), done = std::move(done)](const absl::Status& begun) mutable {
           if (begun.ok()) return done(std::move(answer));

@@ -16,10 +16,9 @@
 //   POST /confirm    removes the records of all incidents
 //   POST /set        ?voters=5, ?healing=on, or ?node=NAME&zone=b
 //   GET  /metrics    those of the node that is asked, also on a spare
-//   GET  /usage      see server/usage/usage_endpoint.h
-//   /archive/...     see archive_endpoints.h
 //   /witness/...     see witness_endpoints.h
-//   /move/...        see server/move/move_endpoints.h
+//
+// The features add further paths (feature.h).
 //
 // NAME is a member's name or its ID in hexadecimal. Without it, the node that is asked is meant: a spare passes requests on
 // to a member, and names itself in the header kAskedNode. Only the control socket
@@ -29,9 +28,9 @@
 #include <functional>
 
 #include "server/control/certificate_watch.h"
+#include "server/control/feature.h"
 #include "server/control/operator_commands.h"
 #include "server/control/routes.h"
-#include "server/control/usage_status.h"
 #include "server/members/backup_control.h"
 #include "server/members/cluster_status.h"
 #include "server/rpc/http/http_message.h"
@@ -51,19 +50,19 @@ class ControlEndpoints {
   // happens.
   using Recover = std::function<void(absl::AnyInvocable<void(absl::Status)> done)>;
 
-  // `control`, `loop`, `backups`, `certificates` and `archive` must outlive the endpoints, and the endpoints all pending responses. `unix_seconds` is
+  // `control`, `loop`, `backups`, `certificates` and `features` must outlive the endpoints, and the endpoints all pending responses. `unix_seconds` is
   // the wall clock. `backups` is null if this member makes none.
   ControlEndpoints(ClusterControl& control, Loop& loop, std::function<double()> unix_seconds, Recover recover,
                    BackupControl* backups, const CertificateWatch* certificates = nullptr,
-                   ArchiveControl* archive = nullptr, ReadUsage read_usage = nullptr)
+                   const FeatureList* features = nullptr, ArchiveIncident archive_incident = {})
       : control_(control),
         loop_(loop),
         unix_seconds_(std::move(unix_seconds)),
         recover_(std::move(recover)),
         backups_(backups),
         certificates_(certificates),
-        read_usage_(std::move(read_usage)),
-        commands_(control, loop, archive),
+        features_(features),
+        commands_(control, loop, std::move(archive_incident)),
         begun_(loop.Now()) {}
 
   void AddTo(Routes& routes);
@@ -77,6 +76,8 @@ class ControlEndpoints {
   void Token(const HttpRequest& request, OperatorCommands::Done done);
   void Backup(const HttpRequest& request, HttpDone done);
   void BeginRecovery(OperatorCommands::Confirmed confirmed, OperatorCommands::Done done);
+  // Formatting takes too long for the raft loop, so `done` gets the response on `loop_`.
+  void RenderLater(const HttpRequest& request, const ClusterStatus& status, HttpDone done);
   HttpResponse Render(const HttpRequest& request, ClusterStatus status) const;
 
   ClusterControl& control_;
@@ -85,7 +86,7 @@ class ControlEndpoints {
   const Recover recover_;
   BackupControl* const backups_;
   const CertificateWatch* const certificates_;
-  const ReadUsage read_usage_;
+  const FeatureList* const features_;
   OperatorCommands commands_;
   const MonotonicTime begun_;
 };

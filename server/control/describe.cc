@@ -6,8 +6,6 @@
 #include "absl/strings/str_join.h"
 #include "api/contract/hexadecimal.h"
 #include "api/contract/request_text.h"
-#include "server/control/describe_archive.h"
-#include "server/control/describe_move.h"
 #include "server/control/describe_witness.h"
 #include "server/runtime/printable.h"
 #include "server/runtime/time_text.h"
@@ -116,65 +114,75 @@ std::string TroubleText(const ClusterStatus& status, const MemberStatus& member)
   return "";
 }
 
-constexpr std::string_view kWait = "wait a moment";
+struct Advice {
+  enum class Kind : uint8_t {
+    kAct,          // an operator must act, or the wait may be long
+    kWaitBriefly,  // the cluster becomes highly available by itself within moments
+  };
+  std::string text;
+  Kind kind = Kind::kAct;
+};
+
+Advice WaitBriefly(const std::string& why) {
+  return {"wait a moment" + (why.empty() ? "" : ": " + why), Advice::Kind::kWaitBriefly};
+}
 
 // For a voter that has failed, and that a standby will replace. Empty for other members.
-std::string ReplacementAdvice(const ClusterStatus& status, const MemberStatus& member) {
+Advice ReplacementAdvice(const ClusterStatus& status, const MemberStatus& member) {
   const bool has_failed = member.state == MemberState::kStopping || member.state == MemberState::kUnreachable;
-  if (!status.healing || !has_failed || member.role != MemberRole::kVoter || Voters(status).size() < 3) return "";
+  if (!status.healing || !has_failed || member.role != MemberRole::kVoter || Voters(status).size() < 3) return {};
   const std::string name = NameOf(status, member.id);
   std::string advice;
   for (const MemberStatus& other : status.members) {
     if (other.role != MemberRole::kStandby || other.drained) continue;
     if (other.state == MemberState::kReady && !member.lost)
-      return std::string(kWait) + ": a standby replaces " + name + " if it does not return";
+      return WaitBriefly("a standby replaces " + name + " if it does not return");
     if (!WaitsForRepair(member) && (other.state == MemberState::kSettling || other.copy.has_value()))
       advice = "start " + name + " again, or wait until " + NameOf(status, other.id) + " is ready to replace it";
   }
-  return advice;
+  return {advice};
 }
 
-std::string AvailabilityAdvice(const ClusterStatus& status) {
+Advice AvailabilityAdvice(const ClusterStatus& status) {
   constexpr size_t kVotersMin = 3;
   if (const MemberStatus* const full = FindStoppingDisk(status))
-    return FullDiskText(status, *full) + ": " + SpaceAdvice(status, *full);
+    return {FullDiskText(status, *full) + ": " + SpaceAdvice(status, *full)};
   if (!status.alarms.empty())
-    return "the alarm " + std::string(api::AlarmName(status.alarms.front().alarm)) + " stops writes";
+    return {"the alarm " + std::string(api::AlarmName(status.alarms.front().alarm)) + " stops writes"};
   if (!status.missing_link.empty()) {
-    return "repair the network between " + NameOf(status, status.missing_link[0]) + " and " +
-           NameOf(status, status.missing_link[1]);
+    return {"repair the network between " + NameOf(status, status.missing_link[0]) + " and " +
+            NameOf(status, status.missing_link[1])};
   }
   for (const auto& [one, other] : status.broken_links) {
     const MemberStatus* const hidden = FindId(status, one == status.member_id ? other : one);
     if (status.leader == status.member_id || (one != status.member_id && other != status.member_id)) continue;
     if (hidden == nullptr || hidden->role != MemberRole::kVoter || hidden->id == status.leader) continue;
-    return "this node does not reach " + NameOf(status, hidden->id) + ": repair that link, and see the status on " +
-           NameOf(status, status.leader);
+    return {"this node does not reach " + NameOf(status, hidden->id) + ": repair that link, and see the status on " +
+            NameOf(status, status.leader)};
   }
   if (!status.next_voters.empty() && status.next_blocked_by.empty()) {
-    return std::string(kWait) + ": " + status.next_why;
+    return WaitBriefly(status.next_why);
   }
-  if (!status.next_copy_why.empty() && status.next_copy_blocked_by.empty())
-    return std::string(kWait) + ": " + status.next_copy_why;
+  if (!status.next_copy_why.empty() && status.next_copy_blocked_by.empty()) return WaitBriefly(status.next_copy_why);
   const bool has_witness = status.witness.has_value();
   if (const auto small = std::ranges::find(status.spares, false, &MemberStatus::has_room);
       small != status.spares.end() && status.members.size() + (has_witness ? 1 : 0) < kVotersMin) {
-    return "give " + NameOf(status, small->id) + " " + BytesText(status.disk_bytes_needed) +
-           " of free disk space, or add another machine";
+    return {"give " + NameOf(status, small->id) + " " + BytesText(status.disk_bytes_needed) +
+            " of free disk space, or add another machine"};
   }
-  if (status.members.size() == 1) return has_witness ? "add a second machine" : "add two more machines";
-  if (status.members.size() == 2 && !has_witness) return "add a third machine, or a witness: regent witness start";
-  if (status.voters_max < kVotersMin) return "allow more voters: regent set voters=3";
+  if (status.members.size() == 1) return {has_witness ? "add a second machine" : "add two more machines"};
+  if (status.members.size() == 2 && !has_witness) return {"add a third machine, or a witness: regent witness start"};
+  if (status.voters_max < kVotersMin) return {"allow more voters: regent set voters=3"};
   if ((!status.next_voters.empty() || has_witness) && !status.healing)
-    return "let the cluster choose its voters: regent set healing=on";
+    return {"let the cluster choose its voters: regent set healing=on"};
   for (const MemberStatus* member : ByImportance(status)) {
-    if (std::string advice = ReplacementAdvice(status, *member); !advice.empty()) return advice;
-    if (const std::string trouble = TroubleText(status, *member); !trouble.empty()) return trouble;
+    if (Advice advice = ReplacementAdvice(status, *member); !advice.text.empty()) return advice;
+    if (const std::string trouble = TroubleText(status, *member); !trouble.empty()) return {trouble};
   }
   if (std::string advice = has_witness && Voters(status).size() < kVotersMin ? WitnessAdvice(status) : "";
       !advice.empty())
-    return advice;
-  return status.next_blocked_by.empty() ? std::string(kWait) : "wait: " + status.next_blocked_by;
+    return {advice};
+  return status.next_blocked_by.empty() ? WaitBriefly("") : Advice{"wait: " + status.next_blocked_by};
 }
 
 std::string Lower(std::string_view text) {
@@ -324,7 +332,7 @@ std::string ToleranceText(const ClusterStatus& status) {
 }
 
 bool WillBecomeAvailable(const ClusterStatus& status) {
-  return status.quorum && !IsHighlyAvailable(status) && AvailabilityAdvice(status).starts_with(kWait);
+  return status.quorum && !IsHighlyAvailable(status) && AvailabilityAdvice(status).kind == Advice::Kind::kWaitBriefly;
 }
 
 std::string AdviceText(const ClusterStatus& status) {
@@ -335,7 +343,7 @@ std::string AdviceText(const ClusterStatus& status) {
            QuorumAdvice(status);
   }
   if (!status.quorum) return QuorumAdvice(status);
-  return IsHighlyAvailable(status) ? "" : Printable(AvailabilityAdvice(status));
+  return IsHighlyAvailable(status) ? "" : Printable(AvailabilityAdvice(status).text);
 }
 
 std::vector<std::string> CertificateWarnings(const std::vector<CertificateStatus>& certificates) {
@@ -411,14 +419,8 @@ std::vector<std::string> WarningTexts(const ClusterStatus& status) {
                     "). Run regent usage to see what fills it, then stop the writer, delete data or raise "
                     "--quota-backend-bytes. To accept events anyway, run regent set event-guard=off");
   }
-  if (status.move != nullptr) {
-    for (std::string& text : MoveWarnings(*status.move, KeyNames::kHidden)) texts.push_back(std::move(text));
-  }
   if (status.witness.has_value()) {
     for (std::string& text : WitnessWarnings(status)) texts.push_back(std::move(text));
-  }
-  if (status.archive != nullptr) {
-    for (std::string& text : ArchiveWarnings(status)) texts.push_back(std::move(text));
   }
   std::vector<std::string> names;
   for (const uint64_t id : status.format_held_by) names.push_back(NameOf(status, id));
@@ -426,6 +428,14 @@ std::vector<std::string> WarningTexts(const ClusterStatus& status) {
     texts.push_back("Some repairs need all nodes to run this version: upgrade, start or remove " +
                     ListText(names, "and"));
   return texts;
+}
+
+std::vector<StatusWarning> AllWarnings(const ClusterStatus& status, std::span<const StatusSection> sections) {
+  std::vector<StatusWarning> warnings;
+  for (std::string& text : WarningTexts(status)) warnings.push_back({std::move(text)});
+  for (const StatusSection& section : sections)
+    warnings.insert(warnings.end(), section.warnings.begin(), section.warnings.end());
+  return warnings;
 }
 
 std::vector<std::string> RepairNotes(const MemberStatus& member) {

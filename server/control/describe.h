@@ -2,11 +2,13 @@
 #pragma once
 
 #include <chrono>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "server/control/status_section.h"
 #include "server/members/cluster_status.h"
 
 namespace regent::server {
@@ -66,8 +68,10 @@ std::string WhyBackupsEnded(const ClusterStatus& status);
 bool HasDamage(const MemberStatus& member);
 
 // What an operator should know, although writes may work: incidents, failing disks, damage that is not repaired, backups that
-// have ended, refused events, trouble with the archive, members that hold back an upgrade.
+// have ended, refused events, members that hold back an upgrade.
 std::vector<std::string> WarningTexts(const ClusterStatus& status);
+// The same, followed by the warnings of the features.
+std::vector<StatusWarning> AllWarnings(const ClusterStatus& status, std::span<const StatusSection> sections);
 // The part of them about certificates that expire within 30 days.
 std::vector<std::string> CertificateWarnings(const std::vector<CertificateStatus>& certificates);
 

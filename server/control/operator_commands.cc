@@ -7,7 +7,6 @@
 
 #include "api/contract/errors.h"
 #include "api/contract/hexadecimal.h"
-#include "server/archive/archive_control.h"
 #include "server/control/await_status.h"
 #include "server/control/describe.h"
 #include "server/control/removal.h"
@@ -240,11 +239,11 @@ void OperatorCommands::Confirm(Done done) {
     std::vector<std::string> names;
     for (const api::IncidentRequest& incident : status.incidents)
       names.push_back(storage::MemberSetting(storage::kIncidentRecords, incident.member_id));
-    const bool is_of_archive = status.archive != nullptr && !status.archive->incident.empty();
+    const bool is_of_archive = archive_incident_.exists();
     std::string text = is_of_archive ? "The incident of the archive is confirmed." : "There is no incident to confirm.";
     if (!names.empty()) text = "All incidents are confirmed. The data that was kept aside stays until you delete it.";
     if (!is_of_archive) return RemoveRecords(std::move(names), std::move(text), std::move(answer));
-    archive_->Confirm([this, names, text, answer = std::move(answer)](const absl::Status& confirmed) mutable {
+    archive_incident_.confirm([this, names, text, answer = std::move(answer)](const absl::Status& confirmed) mutable {
       if (confirmed.ok()) return RemoveRecords(std::move(names), std::move(text), std::move(answer));
       answer(Failed("cannot confirm the incident of the archive: " + std::string(confirmed.message())));
     });

@@ -4,15 +4,15 @@
 // loops of `control` and on `loop`; they block no thread. All functions may be called from any thread.
 #pragma once
 
+#include <functional>
 #include <string>
+#include <utility>
 
 #include "absl/functional/any_invocable.h"
 #include "server/members/cluster_status.h"
 #include "server/runtime/loop.h"
 
 namespace regent::server {
-
-class ArchiveControl;
 
 // The exit codes of the commands. docs/scripts.md explains them.
 enum ExitCode : int {
@@ -32,13 +32,19 @@ struct CommandAnswer {
   std::string text;  // one or more lines, without the last line break
 };
 
+// `regent confirm` also ends the incident of the archive, which the archive keeps in its own state. From any thread.
+struct ArchiveIncident {
+  std::function<bool()> exists = [] { return false; };
+  std::function<void(absl::AnyInvocable<void(absl::Status)> done)> confirm;
+};
+
 class OperatorCommands {
  public:
   using Done = absl::AnyInvocable<void(CommandAnswer)>;
 
-  // `control`, `loop` and `archive` must outlive all commands. `archive` may be null if the status never shows one.
-  OperatorCommands(ClusterControl& control, Loop& loop, ArchiveControl* archive = nullptr)
-      : control_(control), loop_(loop), archive_(archive) {}
+  // `control` and `loop` must outlive all commands.
+  OperatorCommands(ClusterControl& control, Loop& loop, ArchiveIncident archive_incident = {})
+      : control_(control), loop_(loop), archive_incident_(std::move(archive_incident)) {}
 
   // `node` is a name or an ID in hexadecimal; empty means the member that runs the command.
 
@@ -79,7 +85,7 @@ class OperatorCommands {
 
   ClusterControl& control_;
   Loop& loop_;
-  ArchiveControl* const archive_;
+  const ArchiveIncident archive_incident_;
 };
 
 // Nothing can be changed without a quorum, and a write would only time out. Calls `then` when the cluster has one, which

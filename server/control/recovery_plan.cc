@@ -8,7 +8,6 @@
 
 #include "server/control/describe.h"
 #include "server/control/describe_witness.h"
-#include "server/members/archive_status.h"
 #include "server/runtime/printable.h"
 
 namespace regent::server {
@@ -70,13 +69,6 @@ std::string WarnOfWitness(const ClusterStatus& status) {
   return why.empty() ? "" : why + " If it still runs, a recovery makes two clusters: switch it off first.\n";
 }
 
-std::string WarnOfArchive(const ClusterStatus& status) {
-  if (status.archive == nullptr) return "";
-  return "The archive may be newer than this node, which knows it up to revision " +
-         std::to_string(status.archive->newest.revision) +
-         ". If regent archive list shows a later one, a restore may lose less.\n";
-}
-
 }  // namespace
 
 bool MajorityResponds(const ClusterStatus& status) {
@@ -86,7 +78,8 @@ bool MajorityResponds(const ClusterStatus& status) {
   return responding > voters.size() / 2;
 }
 
-RecoveryPlan PlanRecovery(const ClusterStatus& status, OperatorCommands::Confirmed confirmed) {
+RecoveryPlan PlanRecovery(const ClusterStatus& status, OperatorCommands::Confirmed confirmed,
+                          const std::string& feature_warnings) {
   if (status.quorum) return {.answer = {kExitNot, "The cluster has its quorum: there is nothing to recover."}};
   if (MajorityResponds(status) && !WaitsForBetterLog(status) && !status.is_told_by_spare) {
     return {.answer = {kExitNot, "Most voters respond, so no recovery is needed: " + AdviceText(status) + "."}};
@@ -106,7 +99,7 @@ RecoveryPlan PlanRecovery(const ClusterStatus& status, OperatorCommands::Confirm
   const std::string gone = missing.empty() ? "none" : ListText(missing, "and");
   const std::string list = "The quorum is lost. " + ListMembers(status, *best) + "No response: " + gone + ".\n" +
                            WarnOfStores(waiting) + WarnOfLaterHistory(status) + WarnOfWitness(status) +
-                           WarnOfArchive(status);
+                           feature_warnings;
   if (best->id != status.member_id) {
     return {.answer = {kExitNot, list + "Recover the cluster on " + best_name +
                                      ", which has the most up-to-date log: regent recover --yes"}};

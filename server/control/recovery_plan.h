@@ -5,6 +5,8 @@
 // writes. That may be a standby.
 #pragma once
 
+#include <string>
+
 #include "server/control/operator_commands.h"
 #include "server/members/cluster_status.h"
 
@@ -15,8 +17,9 @@ struct RecoveryPlan {
   CommandAnswer answer;
 };
 
-// `status` must be complete: the member has listened to the others for a few seconds.
-RecoveryPlan PlanRecovery(const ClusterStatus& status, OperatorCommands::Confirmed confirmed);
+// `status` must be complete: the member has listened to the others for a few seconds. `feature_warnings` are whole lines.
+RecoveryPlan PlanRecovery(const ClusterStatus& status, OperatorCommands::Confirmed confirmed,
+                          const std::string& feature_warnings = "");
 
 // A majority of the voters responds, so that the quorum returns without a recovery.
 bool MajorityResponds(const ClusterStatus& status);

@@ -5,9 +5,6 @@
 #include "api/contract/hexadecimal.h"
 #include "api/contract/request_text.h"
 #include "server/control/describe.h"
-#include "server/control/describe_archive.h"
-#include "server/control/describe_move.h"
-#include "server/control/describe_usage.h"
 #include "server/control/describe_witness.h"
 #include "server/runtime/json_log.h"
 #include "server/runtime/json_object.h"
@@ -182,7 +179,7 @@ std::string MemberJson(const MemberStatus& member) {
       .Take();
 }
 
-std::string StatusJson(const ClusterStatus& status) {
+std::string StatusJson(const ClusterStatus& status, std::span<const StatusSection> sections) {
   const std::string next = JsonObject()
                                .Texts("voters", Ids(status.next_voters))
                                .Text("why", status.next_why)
@@ -207,11 +204,11 @@ std::string StatusJson(const ClusterStatus& status) {
       .Json("spares", Array(status.spares, MemberJson))
       .Json("next_copy",
             JsonObject().Text("why", status.next_copy_why).Text("blocked_by", status.next_copy_blocked_by).Take());
-  object.Json("move", status.move == nullptr ? "null" : MoveJson(*status.move, KeyNames::kHidden));
-  object.Json("archive", status.archive == nullptr ? "null" : ArchiveJson(*status.archive));
+  for (const StatusSection& section : sections) {
+    if (!section.json_name.empty()) object.Json(section.json_name, section.json);
+  }
   object.Json("event_guard", EventGuardJson(status.event_guard));
   if (status.witness.has_value()) object.Json("witness", WitnessJson(status));
-  if (status.usage != nullptr) object.Json("usage", UsageStatusJson(*status.usage));
   if (status.standbys_max.has_value()) object.Number("standbys", *status.standbys_max);
   if (!status.other_histories.empty()) object.Json("other_histories", Array(status.other_histories, OtherHistoryJson));
   if (!status.certificates.empty()) object.Json("certificates", Array(status.certificates, CertificateJson));

@@ -1,13 +1,15 @@
 // The status as a JSON object. Its fields are stable: programs use them. docs/scripts.md lists them.
 #pragma once
 
+#include <span>
 #include <string>
 
+#include "server/control/status_section.h"
 #include "server/members/cluster_status.h"
 
 namespace regent::server {
 
-std::string StatusJson(const ClusterStatus& status);
+std::string StatusJson(const ClusterStatus& status, std::span<const StatusSection> sections = {});
 
 // One member, as in the list `members` of the status.
 std::string MemberJson(const MemberStatus& member);

@@ -8,36 +8,9 @@
 #include <vector>
 
 #include "server/control/describe.h"
-#include "server/control/describe_archive.h"
-#include "server/control/describe_move.h"
 #include "server/control/status_json.h"
 
 namespace regent::server {
-namespace {
-
-void SetMoveGauges(const storage::MoveRecord& move, Metrics& metrics) {
-  metrics.regent_move_following.Set(move.state.TakesWrites() || move.state.phase == storage::MovePhase::kLeaving ? 0
-                                                                                                                 : 1);
-  metrics.regent_move_lag_seconds.Set(move.state.TakesCopies() ? static_cast<double>(move.evidence.lag_ms) / 1000 : 0);
-  metrics.regent_move_differs.Set(MoveDiffers(move) ? 1 : 0);
-  metrics.regent_move_warnings.Set(static_cast<double>(MoveWarnings(move, KeyNames::kHidden).size()));
-}
-
-void SetArchiveGauges(const ArchiveStatus& archive, Metrics& metrics) {
-  const bool is_enabled = archive.timeline != 0;
-  metrics.regent_archive_enabled.Set(is_enabled ? 1 : 0);
-  metrics.regent_archive_restorable.Set(IsRestorable(archive) ? 1 : 0);
-  metrics.regent_archive_age_seconds.Set(static_cast<double>(archive.age_seconds));
-  metrics.regent_archive_interval_seconds.Set(is_enabled ? static_cast<double>(archive.settings.interval_seconds) : 0);
-  metrics.regent_archive_revision.Set(static_cast<double>(archive.progress.restorable.revision));
-  metrics.regent_archive_holes.Set(static_cast<double>(archive.progress.holes.size()));
-  metrics.regent_archive_failing.Set(ArchiveError(archive).empty() ? 0 : 1);
-  metrics.regent_archive_incident.Set(archive.incident.empty() ? 0 : 1);
-  metrics.regent_archive_verified_timestamp_seconds.Set(static_cast<double>(archive.progress.verified_at));
-  metrics.regent_archive_spool_bytes.Set(static_cast<double>(archive.spool_bytes));
-}
-
-}  // namespace
 
 void StatusMetrics::Refresh(absl::AnyInvocable<void()> done) {
   control_.ReadStatus([this, done = std::move(done)](const ClusterStatus& status) mutable {
@@ -77,8 +50,6 @@ void StatusMetrics::Update(const ClusterStatus& status) {
   metrics_.regent_member_step_seconds.SetAll(steps);
   metrics_.regent_member_repairs.SetAll(repairs);
   metrics_.regent_incidents.SetAll(incidents);
-  SetMoveGauges(status.move != nullptr ? *status.move : storage::MoveRecord(), metrics_);
-  SetArchiveGauges(status.archive != nullptr ? *status.archive : ArchiveStatus(), metrics_);
   CountChanges(status.changes);
 }
 

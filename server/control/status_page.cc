@@ -5,72 +5,20 @@
 
 #include "api/contract/hexadecimal.h"
 #include "server/control/describe.h"
-#include "server/control/describe_archive.h"
-#include "server/control/describe_move.h"
-#include "server/control/describe_usage.h"
 #include "server/control/describe_witness.h"
-#include "server/control/status_page_charts.h"
+#include "server/control/status_html.h"
 #include "server/runtime/json_log.h"
-#include "server/runtime/printable.h"
 #include "server/runtime/time_text.h"
 
 namespace regent::server {
 namespace {
 
+using html::Capitalized;
+using html::Escape;
+using html::Level;
+using html::Mark;
+
 constexpr size_t kChangesShown = 10;
-
-// How serious something is. It selects a colour and a symbol, which always stand beside a text.
-enum class Level { kGood, kWarning, kBad, kNeutral };
-
-std::string_view ClassOf(Level level) {
-  switch (level) {
-    case Level::kGood:
-      return "good";
-    case Level::kWarning:
-      return "warning";
-    case Level::kBad:
-      return "bad";
-    case Level::kNeutral:
-      return "neutral";
-  }
-  return "";
-}
-
-std::string Escape(std::string_view text) {
-  std::string escaped;
-  for (const char c : Printable(text)) {
-    switch (c) {
-      case '&':
-        escaped += "&amp;";
-        break;
-      case '<':
-        escaped += "&lt;";
-        break;
-      case '>':
-        escaped += "&gt;";
-        break;
-      case '"':
-        escaped += "&quot;";
-        break;
-      case '\'':
-        escaped += "&#39;";
-        break;
-      default:
-        escaped += c;
-    }
-  }
-  return escaped;
-}
-
-std::string Capitalized(std::string text) {
-  if (!text.empty() && text[0] >= 'a' && text[0] <= 'z') text[0] = static_cast<char>(text[0] - 'a' + 'A');
-  return text;
-}
-
-// A text with a coloured symbol before it.
-std::string Mark(Level level, std::string_view text) {
-  return "<span class=\"mark " + std::string(ClassOf(level)) + "\">" + Escape(text) + "</span>";
-}
 
 Level LevelOf(const MemberStatus& member) {
   switch (member.state) {
@@ -104,17 +52,13 @@ std::string Banner(const ClusterStatus& status) {
          Escape(AdviceText(status)) + ".</p></header>";
 }
 
-std::string Alarms(const ClusterStatus& status) {
+std::string Alarms(const ClusterStatus& status, std::span<const StatusSection> sections) {
   std::string html;
   for (const std::string& alarm : AlarmTexts(status)) {
     html += "<header class=bad><h1>Alarm</h1><p>" + Escape(alarm) + ".</p></header>";
   }
-  if (status.usage != nullptr && status.usage->is_nearly_full) {
-    html += "<header class=warning><h1>Nearly full</h1><p>" + Escape(Capitalized(NearlyFullWarning(status))) +
-            ".</p></header>";
-  }
-  for (const std::string& warning : WarningTexts(status)) {
-    html += "<header class=warning><h1>Warning</h1><p>" + Escape(warning) + ".</p></header>";
+  for (const StatusWarning& warning : AllWarnings(status, sections)) {
+    html += "<header class=warning><h1>" + Escape(warning.title) + "</h1><p>" + Escape(warning.text) + ".</p></header>";
   }
   return html;
 }
@@ -236,70 +180,12 @@ std::string Backup(const ClusterStatus& status) {
          (failure.empty() ? "" : "<li>" + Escape("The last attempt failed: " + failure) + "</li>") + "</ul></section>";
 }
 
-// `title` and the labels of `facts` are not escaped.
-std::string SectionOfFacts(const std::string& title, Level level, const std::string& state,
-                           const std::vector<std::pair<std::string, std::string>>& facts) {
-  std::string html = "<section><h2>" + title + "</h2><ul><li>" + Mark(level, Capitalized(state)) + "</li></ul><dl>";
-  for (const auto& [label, value] : facts) html += "<dt>" + label + "</dt><dd>" + Escape(value) + "</dd>";
-  return html + "</dl></section>";
-}
-
-std::string MoveSection(const ClusterStatus& status) {
-  if (status.move == nullptr) return "";
-  Level level = MoveWarnings(*status.move, KeyNames::kHidden).empty() ? Level::kGood : Level::kWarning;
-  if (MoveDiffers(*status.move)) level = Level::kBad;
-  return SectionOfFacts(AboutSource(*status.move, "Move from etcd"), level, MovePhaseText(*status.move),
-                        MoveFactTexts(*status.move, KeyNames::kHidden));
-}
-
-std::string ArchiveSection(const ClusterStatus& status) {
-  if (status.archive == nullptr) return "";
-  const ArchiveStatus& archive = *status.archive;
-  const std::string member = NameOf(status, status.member_id);
-  Level level = IsRestorable(archive) && ArchiveWarnings(status).empty() ? Level::kGood : Level::kWarning;
-  if (!ArchiveError(archive).empty()) level = Level::kBad;
-  return SectionOfFacts("Archive", level, RestorableText(archive, status.quorum), ArchiveFacts(archive, member));
-}
-
 std::string WitnessSection(const ClusterStatus& status) {
   if (!status.witness.has_value()) return "";
   Level level = Voters(status).size() > 2 ? Level::kNeutral : Level::kWarning;
   if (IsWitnessInUse(status)) level = Level::kGood;
   if (!status.witness->problems.empty()) level = Level::kBad;
-  return SectionOfFacts("Witness", level, WitnessStateText(status), {{"Place", status.witness->to}});
-}
-
-// A full bar stands for `scale_bytes`.
-std::string UsageBar(const std::string& label, const UsageAmounts& amounts, uint64_t scale_bytes) {
-  const auto part = [scale_bytes](const std::string& kind, uint64_t bytes) {
-    return "<i class=" + kind + " title=\"" + kind + ": " + BytesText(bytes) +
-           "\" style=\"width:" + std::to_string(100 * bytes / scale_bytes) + "%\"></i>";
-  };
-  const auto counted = [](uint64_t count, const std::string& noun) {
-    return CountText(count) + noun + (count == 1 ? "" : "s");
-  };
-  return "<li><span>" + Escape(label) + "</span><b>" + BytesText(amounts.bytes()) + "</b><div class=bar>" +
-         part("live", amounts.live_bytes) + part("history", amounts.history_bytes) + "</div><small>" +
-         counted(amounts.keys, " key") + ", " + counted(amounts.writes, " write") + "</small></li>";
-}
-
-std::string UsageSection(const ClusterStatus& status) {
-  if (status.usage == nullptr) return "";
-  const UsageStatus& usage = *status.usage;
-  std::string html = "<section id=usage><h2>Usage</h2><p>" + FillText(usage.used_bytes, status.quota_bytes) + "</p>";
-  if (usage.has_failed) return html + "<p class=none>The store cannot be read. The log says why.</p></section>";
-  if (usage.resources == nullptr) return html + "<p class=none>The keys are being counted.</p></section>";
-  const StoreUsage& resources = *usage.resources;
-  const std::string age = usage.age.count() == 0 ? "" : " Counted " + DurationText(usage.age) + " ago.";
-  if (resources.groups.empty()) return html + "<p class=none>No keys." + age + "</p></section>";
-  const uint64_t scale = std::max(resources.groups[0].amounts.bytes(), resources.rest.bytes());
-  html += "<ul>";
-  for (const NamedUsage& group : resources.groups) html += UsageBar(ResourceLabel(group), group.amounts, scale);
-  if (resources.rest != UsageAmounts()) html += UsageBar("(the rest)", resources.rest, scale);
-  return html +
-         "</ul><small class=legend><i class=live></i>live <i class=history></i>history</small>"
-         "<small>History and writes are those since the last compaction." +
-         age + "</small></section>";
+  return html::SectionOfFacts("Witness", level, WitnessStateText(status), {{"Place", status.witness->to}});
 }
 
 std::string_view TitleOf(const ClusterStatus& status) {
@@ -309,19 +195,23 @@ std::string_view TitleOf(const ClusterStatus& status) {
 
 }  // namespace
 
-std::string StatusPage(const ClusterStatus& status) {
+std::string StatusPage(const ClusterStatus& status, std::span<const StatusSection> sections) {
+  std::string wide, narrow;
+  for (const StatusSection& section : sections) {
+    wide += section.wide_html;
+    narrow += section.html;
+  }
   return "<!doctype html>\n<html lang=en><head><meta charset=utf-8><title>" + std::string(TitleOf(status)) +
          " – Regent</title><meta name=viewport content=\"width=device-width,initial-scale=1\">"
          "<meta name=color-scheme content=\"light dark\"><link rel=icon href=\"data:,\">"
          "<noscript><meta http-equiv=refresh content=5></noscript><style>" +
          std::string(StatusPageStyle()) + "</style></head><body><p id=silent role=status hidden></p><main>" +
-         Banner(status) + Alarms(status) + "<div class=columns><div>" +
+         Banner(status) + Alarms(status, sections) + "<div class=columns><div>" +
          Members(status, MemberRole::kVoter, "Voters", "A majority of them must confirm each write.") +
          Members(status, MemberRole::kStandby, "Standbys", "They hold all data and can replace a lost voter.") +
-         Spares(status) + (status.usage == nullptr ? "" : ActivitySection(status.usage->activity)) + "</div><div>" +
-         Failures(status) + WitnessSection(status) + UsageSection(status) + MoveSection(status) +
-         ArchiveSection(status) + Changes(status) + Backup(status) + "</div></div><footer>Cluster " +
-         Hexadecimal(status.cluster_id) + ", as seen by " + Escape(NameOf(status, status.member_id)) +
+         Spares(status) + wide + "</div><div>" + Failures(status) + WitnessSection(status) + narrow + Changes(status) +
+         Backup(status) + "</div></div><footer>Cluster " + Hexadecimal(status.cluster_id) + ", as seen by " +
+         Escape(NameOf(status, status.member_id)) +
          ". <a href=\"/status?format=json\">JSON</a> <a href=\"/metrics\">Metrics</a></footer></main><script>" +
          std::string(StatusPageScript()) + "</script></body></html>\n";
 }

@@ -2,14 +2,16 @@
 // date without reloading: it fetches itself every few seconds and shows the new contents.
 #pragma once
 
+#include <span>
 #include <string>
 #include <string_view>
 
+#include "server/control/status_section.h"
 #include "server/members/cluster_status.h"
 
 namespace regent::server {
 
-std::string StatusPage(const ClusterStatus& status);
+std::string StatusPage(const ClusterStatus& status, std::span<const StatusSection> sections = {});
 
 // The page's style sheet and script (status_page_assets.cc).
 std::string_view StatusPageStyle();

@@ -9,9 +9,6 @@
 
 #include "api/contract/hexadecimal.h"
 #include "server/control/describe.h"
-#include "server/control/describe_archive.h"
-#include "server/control/describe_move.h"
-#include "server/control/describe_usage.h"
 #include "server/control/describe_witness.h"
 #include "server/runtime/json_log.h"
 #include "server/runtime/printable.h"
@@ -105,19 +102,11 @@ std::string LastBackup(const BackupStatus& backup, int64_t now) {
   return backup.failure.empty() ? text : text + ". The last attempt failed: " + backup.failure;
 }
 
-std::string ArchiveLines(const ClusterStatus& status) {
-  if (status.archive == nullptr) return "";
-  std::string text = "Archive: " + RestorableText(*status.archive, status.quorum) + "\n";
-  for (const auto& [label, value] : ArchiveFacts(*status.archive, NameOf(status, status.member_id)))
-    text += "  " + label + ": " + value + "\n";
-  return text;
-}
-
 std::string YesOrNo(bool value) { return value ? "yes" : "no"; }
 
 }  // namespace
 
-std::string StatusText(const ClusterStatus& status, int64_t now) {
+std::string StatusText(const ClusterStatus& status, int64_t now, std::span<const StatusSection> sections) {
   std::vector<Cells> rows;
   std::vector<const MemberStatus*> shown = ByImportance(status);
   size_t hidden = 0;  // spares that need attention
@@ -144,15 +133,13 @@ std::string StatusText(const ClusterStatus& status, int64_t now) {
   for (const FormerMember& member : status.retired)
     retired.push_back(Printable(member.name) + " (" + Hexadecimal(member.id) + ")");
   if (!retired.empty()) text += "Retired, and may return: " + ListText(retired, "") + "\n";
-  if (status.usage != nullptr && status.usage->is_nearly_full) text += "Warning: " + NearlyFullWarning(status) + "\n";
-  for (const std::string& warning : WarningTexts(status)) text += "Warning: " + warning + "\n";
+  for (const StatusWarning& warning : AllWarnings(status, sections)) text += "Warning: " + warning.text + "\n";
   if (!status.healing && !status.lacks_data)
     text += "Healing: off (regent set healing=on lets the cluster replace lost voters)\n";
   text += "Next change: " + NextChangeText(status) + "\n";
   if (status.witness.has_value())
     text += "Witness: " + Printable(status.witness->to) + ", " + WitnessStateText(status) + "\n";
-  text += ArchiveLines(status);
-  if (status.move != nullptr) text += MoveLines(*status.move, KeyNames::kHidden);
+  for (const StatusSection& section : sections) text += section.text;
   return status.backup.has_value() ? text + "Last backup: " + Printable(LastBackup(*status.backup, now)) + "\n" : text;
 }
 

@@ -12,14 +12,16 @@
 // The last line is about the member that answers. It is absent if that member makes no backups.
 #pragma once
 
+#include <span>
 #include <string>
 
+#include "server/control/status_section.h"
 #include "server/members/cluster_status.h"
 
 namespace regent::server {
 
 // `now` in Unix seconds. Changes of the last day are shown beside the members.
-std::string StatusText(const ClusterStatus& status, int64_t now);
+std::string StatusText(const ClusterStatus& status, int64_t now, std::span<const StatusSection> sections = {});
 
 // More about one member, including why it does not vote.
 std::string MemberText(const ClusterStatus& status, const MemberStatus& member);

@@ -74,7 +74,7 @@ absl::StatusOr<storage::WitnessRecord> WitnessEndpoints::MakeRecord(const std::s
   const BucketPlace present = DecodePlace(running.access).value_or(BucketPlace());
   BucketPlace place = *given;
   if (place.to.empty()) {
-    const BucketPlace archived = archive_.access().value_or(ArchiveControl::Access()).bucket.place;
+    const BucketPlace archived = archive_place_();
     place = running.id == 0 || IsSamePlace(archived, present) ? archived : present;
     if (place.to.empty())
       return absl::InvalidArgumentError(

@@ -12,9 +12,11 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <string>
+#include <utility>
 
-#include "server/archive/archive_control.h"
+#include "server/bucket/place.h"
 #include "server/control/operator_commands.h"
 #include "server/control/routes.h"
 #include "server/witness/witness_control.h"
@@ -25,9 +27,12 @@ inline constexpr std::chrono::seconds kWitnessTimeout{60};
 
 class WitnessEndpoints {
  public:
-  // The arguments must outlive the endpoints, and the endpoints all pending responses.
-  WitnessEndpoints(ClusterControl& control, WitnessControl& witness, const ArchiveControl& archive, Loop& loop)
-      : control_(control), witness_(witness), archive_(archive), loop_(loop) {}
+  using ReadPlace = std::function<BucketPlace()>;
+
+  // The references must outlive the endpoints, and the endpoints all pending responses. `archive_place` returns the bucket of the
+  // archive, or an empty place if the cluster has no archive.
+  WitnessEndpoints(ClusterControl& control, WitnessControl& witness, ReadPlace archive_place, Loop& loop)
+      : control_(control), witness_(witness), archive_place_(std::move(archive_place)), loop_(loop) {}
 
   void AddTo(Routes& routes);
 
@@ -42,7 +47,7 @@ class WitnessEndpoints {
 
   ClusterControl& control_;
   WitnessControl& witness_;
-  const ArchiveControl& archive_;
+  const ReadPlace archive_place_;
   Loop& loop_;
 };
 

@@ -4,11 +4,9 @@
 #include <utility>
 
 #include "api/contract/status_macros.h"
-#include "server/archive/archiver.h"
 #include "server/control/describe.h"
 #include "server/life/log_keeper.h"
 #include "server/members/find_member.h"
-#include "server/move/mover.h"
 #include "server/peer/peer_urls.h"
 #include "server/runtime/random.h"
 
@@ -41,10 +39,8 @@ absl::StatusOr<std::unique_ptr<MemberLife>> MemberLife::Open(const Parts& parts,
   options.can_be_repaired = [&life] { return life.parts_.lifetime.self_help() == SelfHelp::kRepairs; };
   options.on_event = std::bind_front(&MemberLife::OnNodeEvent, &life);
   options.on_fatal = [&life](const std::string& why) { life.parts_.lifetime.Report(Failed{why}); };
-  options.on_history = [&life](bool is_replaced) { life.archiver_->OnHistory(is_replaced); };
-  options.on_move = [&life](std::vector<std::string> reports) { life.mover_->OnApplied(std::move(reports)); };
-  options.on_offer_to_lead = [&life](uint64_t member) { life.archiver_->OnOffer(member); };
-  options.archive_status = [&life] { return life.archiver_->status(); };
+  options.on_applied = [&life](const AppliedChange& change) { life.features_->all().OnApplied(change); };
+  options.on_offer_to_lead = [&life](uint64_t member) { life.features_->OnOfferToLead(member); };
   const NodeSeams seams{.raft_loop = loops.raft,
                         .log_loop = loops.log,
                         .apply_loop = loops.apply,
@@ -65,69 +61,22 @@ absl::StatusOr<std::unique_ptr<MemberLife>> MemberLife::Open(const Parts& parts,
   const Duration request_timeout = options.request_timeout();
   const bool compacts = !options.compaction.off();
   REGENT_ASSIGN_OR_RETURN(life.node_, Node::Open(seams, std::move(options), storage.recovered));
-  life.CreateArchiver(random.Next());
-  life.CreateMover(random.Next(), request_timeout, compacts);
+  life.features_ = std::make_unique<Features>(
+      Features::Parts{parts.features, parts.settings, storage, *life.node_, seams, request_timeout, compacts}, random);
   return opened;
 }
 
 MemberLife::~MemberLife() = default;
 
-void MemberLife::CreateArchiver(uint64_t seed) {
-  archiver_ = std::make_unique<Archiver>(
-      Archiver::Parts{.options = parts_.archive,
-                      .raft_loop = parts_.loops.raft,
-                      .store = *parts_.storage.state_machine,
-                      .files = *parts_.storage.files,
-                      .data_dir = parts_.settings.data_dir,
-                      .metrics = parts_.metrics,
-                      .seed = seed,
-                      .unix_seconds = [this] { return host_.UnixSeconds(); },
-                      .settings = [this] { return node_->directory().view()->settings.archive; },
-                      .led_term = [this] { return node_->led_term(); },
-                      .expects_leader = [this] { return node_->ExpectsLeader(); },
-                      .may_offer = [this] { return node_->lead_offers().MayOffer(); },
-                      .offer = [this] { node_->lead_offers().Offer(); },
-                      .hand_over = [this](uint64_t member) { node_->lead_offers().Accept({member}); },
-                      .propose = std::bind_front(&Node::ProposeOwn, node_.get()),
-                      .defragment = [this] { node_->Defragment([](const absl::StatusOr<std::monostate>&) {}); }});
-}
-
-void MemberLife::CreateMover(uint64_t seed, Duration request_timeout, bool compacts) {
-  const auto rank = [this] {
-    const std::shared_ptr<const ClusterView> cluster = node_->directory().view();
-    return std::ranges::count_if(cluster->members, [this](const api::Member& member) {
-      return member.id < parts_.storage.facts.identity.node_id;
-    });
-  };
-  mover_ = std::make_unique<Mover>(MoveParts{.options = parts_.move,
-                                             .node = *node_,
-                                             .control = node_->control(),
-                                             .store = *parts_.storage.state_machine,
-                                             .raft_loop = parts_.loops.raft,
-                                             .loop = parts_.loops.watch,
-                                             .background = parts_.loops.background,
-                                             .files = *parts_.storage.files,
-                                             .folder = parts_.storage.folder->snap_path(),
-                                             .request_timeout = request_timeout,
-                                             .compacts = compacts,
-                                             .seed = seed,
-                                             .rank = rank,
-                                             .unix_seconds = [this] { return host_.UnixSeconds(); },
-                                             .command_format = [this] { return node_->command_format(); },
-                                             .led_term = [this] { return node_->led_term(); },
-                                             .propose = std::bind_front(&Node::ProposeOwn, node_.get())});
-}
-
-ArchiveControl& MemberLife::archive() { return *archiver_; }
-
 void MemberLife::PrepareStop(Loop::Task may_stop) {
-  archiver_->Flush([this, may_stop = std::move(may_stop)]() mutable { node_->AwaitPermission(std::move(may_stop)); });
+  features_->all().PrepareStop(
+      [this, may_stop = std::move(may_stop)]() mutable { node_->AwaitPermission(std::move(may_stop)); });
 }
 
 void MemberLife::FinishLog() { log_keeper_->Finish(); }
 
-void MemberLife::StopBuckets() {
-  archiver_->Stop();
+void MemberLife::OnLoopsStopped() {
+  features_->all().OnLoopsStopped();
   node_->witness().Stop();
 }
 
@@ -145,12 +94,11 @@ void MemberLife::Start(Events events) {
       if (const MutexLock lock(mutex_); std::exchange(may_start_network_, false)) StartNetwork();
       UpdateMemberFile();
     });
-    archiver_->OnReady();
+    features_->all().OnReady();
     events_.on_ready();
   });
-  archiver_->Start();
+  features_->all().Start();
   log_keeper_->Start();
-  mover_->OnApplied({});
   if (const MutexLock lock(mutex_); starts_alone || !std::exchange(may_start_network_, false)) return;
   StartNetwork();  // without the lock, because it may run the task above. StopNetwork follows on this thread
 }

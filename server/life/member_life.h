@@ -1,5 +1,5 @@
 // A member from the end of its start to the end of its process, without its clients: the node, its network, its member file,
-// its archiver, its mover, and the events that end it. The server and the simulation both run it.
+// its features, and the events that end it. The server and the simulation both run it.
 //
 // Threads: any. Stop the loops, and drain the host's questions, before it is destroyed.
 #pragma once
@@ -9,10 +9,8 @@
 #include <optional>
 #include <vector>
 
-#include "server/archive/archive_control.h"
-#include "server/archive/archive_options.h"
+#include "server/life/features.h"
 #include "server/life/peer_network.h"
-#include "server/move/move_options.h"
 #include "server/node/node.h"
 #include "server/start/applicant.h"
 #include "server/start/ending.h"
@@ -20,9 +18,7 @@
 
 namespace regent::server {
 
-class Archiver;
 class LogKeeper;
-class Mover;
 
 class MemberLife {
  public:
@@ -40,8 +36,7 @@ class MemberLife {
     Metrics& metrics;
     uint64_t seed = 0;  // must be random
     PeerMutants mutants = {};
-    ArchiveOptions archive = {};
-    MoveOptions move = {};
+    FeatureOptions features = {};
   };
   struct Events {
     std::function<void()> on_ready;                                    // on the apply loop
@@ -54,25 +49,22 @@ class MemberLife {
   ~MemberLife();
 
   Node& node() { return *node_; }
-  ArchiveControl& archive();
-  Mover& mover() { return *mover_; }  // clients use its backend
+  Features& features() { return *features_; }
   void Start(Events events);
   // For ControlEndpoints::Recover: the next process carries out the request.
   void Recover(absl::AnyInvocable<void(absl::Status)> done);
-  // Before Node::Stop: archives the last changes, and then waits as Node::AwaitPermission.
+  // Before Node::Stop: lets the features finish their work, and then waits as Node::AwaitPermission.
   void PrepareStop(Loop::Task may_stop);
   // Call it after Node::Stop, or instead of Start.
   void StopNetwork();
   // Call it after an orderly stop, when all loops have ended.
   void FinishLog();
   // Call it after the raft loop has ended.
-  void StopBuckets();  // of the archive and the witness
+  void OnLoopsStopped();
 
  private:
   explicit MemberLife(const Parts& parts);
 
-  void CreateArchiver(uint64_t seed);
-  void CreateMover(uint64_t seed, Duration request_timeout, bool compacts);
   void StartNetwork();
   void OnNodeEvent(NodeEvent event);
   void OnRefused(Refused refused);
@@ -87,8 +79,7 @@ class MemberLife {
   Events events_;
   std::unique_ptr<PeerNetwork> network_;
   std::unique_ptr<Node> node_;
-  std::unique_ptr<Archiver> archiver_;
-  std::unique_ptr<Mover> mover_;
+  std::unique_ptr<Features> features_;
   std::unique_ptr<LogKeeper> log_keeper_;
   std::optional<MemberFileKeeper> member_file_;  // only for a node that repairs itself
   Applicant applicant_{{parts_.settings, *parts_.storage.files, host_, parts_.loops.background}};

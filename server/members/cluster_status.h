@@ -6,7 +6,6 @@
 #include <chrono>
 #include <cstdint>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -22,14 +21,7 @@
 #include "server/voters/ailment.h"
 #include "server/voters/capacity.h"
 
-namespace regent::storage {
-struct MoveRecord;  // storage/cluster/move_rows.h
-}  // namespace regent::storage
-
 namespace regent::server {
-
-struct ArchiveStatus;  // archive_status.h
-struct UsageStatus;    // server/control/usage_status.h
 
 enum class MemberRole : uint8_t { kVoter, kStandby, kSpare };
 
@@ -156,9 +148,6 @@ struct ClusterStatus {
   bool is_held_back = false;      // by a later history
   bool is_told_by_spare = false;  // `continued_by` is a spare, so the recovered cluster may be lost
   bool expects_backups = false;   // a member has had --backup-dir, and no operator has waived the backups since
-  std::shared_ptr<const ArchiveStatus> archive;     // null: the cluster has no archive
-  std::shared_ptr<const storage::MoveRecord> move;  // without credentials; null: there is no live move
-  std::shared_ptr<const UsageStatus> usage;         // server/control adds it; null: not known
   EventGuardStatus event_guard;
   std::vector<std::array<uint64_t, 2>> broken_links;  // between members that run (progress_rules.h)
   std::optional<WitnessStatus> witness;

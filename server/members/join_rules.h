@@ -31,7 +31,6 @@
 #include "absl/status/status.h"
 #include "api/contract/requests.h"
 #include "server/replica/mutants.h"
-#include "server/voters/placement.h"
 #include "storage/cluster/healing_records.h"
 
 namespace regent::server {

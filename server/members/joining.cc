@@ -8,6 +8,7 @@
 #include "server/members/find_member.h"
 #include "server/members/join_rules.h"
 #include "server/members/join_secret.h"
+#include "server/replica/join_limits.h"
 #include "server/runtime/json_log.h"
 #include "storage/cluster/admissions.h"
 #include "storage/cluster/cluster_settings.h"

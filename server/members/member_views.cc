@@ -7,6 +7,7 @@
 
 #include "raft/planted_bug.h"
 #include "server/members/find_member.h"
+#include "server/replica/join_limits.h"
 #include "server/voters/availability.h"
 #include "server/voters/pair.h"
 #include "storage/disk/formats.h"

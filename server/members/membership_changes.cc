@@ -11,6 +11,7 @@
 #include "raft/planted_bug.h"
 #include "server/members/find_member.h"
 #include "server/members/join_rules.h"
+#include "server/replica/join_limits.h"
 #include "server/runtime/json_log.h"
 #include "storage/state/command.h"
 

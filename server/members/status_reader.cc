@@ -141,13 +141,8 @@ ClusterStatus StatusReader::Read() const {
   }
   status.has_pact = view.pact != Pact::kNone;
   status.event_guard = ReadEventGuard(parts_.replica, cluster->settings, status.quota_bytes);
-  if (parts_.replica.options.archive_status) status.archive = parts_.replica.options.archive_status();
-  if (const auto record = parts_.replica.seams.state_machine.move_record()) {
+  if (const auto record = parts_.replica.seams.state_machine.move_record())
     status.event_guard.refuses &= record->state.TakesWrites();  // forwarded events pass
-    storage::MoveRecord shown = *record;
-    shown.source.key = shown.source.password = "";
-    status.move = std::make_shared<const storage::MoveRecord>(std::move(shown));
-  }
   return status;
 }
 

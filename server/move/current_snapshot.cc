@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "server/control/describe_move.h"
+#include "server/move/describe_move.h"
 #include "server/move/kine_keys.h"
 
 namespace regent::server {

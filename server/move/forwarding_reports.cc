@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "server/control/describe_move.h"
+#include "server/move/describe_move.h"
 #include "server/move/direct_writers.h"
 #include "server/move/kine_keys.h"
 #include "storage/disk/crc32c.h"

@@ -34,6 +34,7 @@ struct MoveParts {
   std::function<uint64_t()> rank;  // of this member in the list of all
   std::function<double()> unix_seconds;
   std::function<uint8_t()> command_format;  // of the cluster
+  std::function<bool()> has_archive;
   // On the raft loop, as in Node:
   std::function<uint64_t()> led_term;
   std::function<void(api::WriteRequest, uint64_t term, api::StatusDone)> propose;

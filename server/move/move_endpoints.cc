@@ -8,8 +8,7 @@
 #include "api/contract/status_macros.h"
 #include "server/control/control_endpoints.h"
 #include "server/control/describe.h"
-#include "server/control/describe_move.h"
-#include "server/members/archive_status.h"
+#include "server/move/describe_move.h"
 #include "server/move/source_checks.h"
 #include "server/move/step_texts.h"
 #include "server/runtime/printable.h"
@@ -312,9 +311,8 @@ MoveEndpoints::Result MoveEndpoints::Finish() {
 
 absl::Status MoveEndpoints::CheckWayBack() {
   if (record_->state.phase != MovePhase::kLeaving) {
-    REGENT_ASSIGN_OR_RETURN(const ClusterStatus cluster, CheckCluster(MovePhase::kServing));
-    REGENT_RETURN_IF_ERROR(
-        storage::CheckWayBack(record_->source, cluster.archive != nullptr && cluster.archive->timeline != 0));
+    REGENT_RETURN_IF_ERROR(CheckCluster(MovePhase::kServing).status());
+    REGENT_RETURN_IF_ERROR(storage::CheckWayBack(record_->source, context_.has_archive()));
     AwaitJudgement(MoveJob::kPatience);
     for (const storage::SourceFinding& finding : FindingsOf(*record_)) {
       if (finding.name == kExpiredCertificate) return absl::FailedPreconditionError(finding.text);

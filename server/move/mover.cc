@@ -2,13 +2,13 @@
 
 #include "glog/logging.h"
 #include "server/control/control_endpoints.h"
-#include "server/control/describe_move.h"
+#include "server/move/describe_move.h"
 #include "server/move/move_endpoints.h"
 #include "server/move/move_lead.h"
 
 namespace regent::server {
 
-Mover::Mover(MoveParts parts) : context_(std::move(parts)) {}
+Mover::Mover(MoveParts parts, Metrics& metrics) : metrics_(metrics), context_(std::move(parts)) {}
 
 Mover::~Mover() { Stop(); }
 
@@ -17,8 +17,18 @@ std::shared_ptr<MoveLead> Mover::lead() {
   return lead_;
 }
 
+StatusSection Mover::Describe(const ClusterStatus& /*status*/, StatusForm form) {
+  return DescribeMove(context_.store.move_record().get(), form);
+}
+
+void Mover::RefreshGauges() { SetMoveGauges(*context_.record(), metrics_); }
+
+void Mover::OnApplied(const AppliedChange& change) {
+  if (change.is_store_replaced || change.move_changed) OnRowsChanged(change.move_reports);
+}
+
 // A snapshot can skip a whole move, but then no call has been routed by it.
-void Mover::OnApplied(std::vector<std::string> reports) {
+void Mover::OnRowsChanged(std::vector<std::string> reports) {
   if (context_.store.move_record() != nullptr) has_moved_ = true;
   if (!has_moved_) return;
   context_.reports += reports.size();
@@ -111,7 +121,7 @@ void Mover::WakeWorkers() {
   }
 }
 
-void Mover::AddTo(Routes& routes) { routes.Add({"GET, POST", "/move/", std::bind_front(&Mover::Handle, this)}); }
+void Mover::AddRoutes(Routes& routes) { routes.Add({"GET, POST", "/move/", std::bind_front(&Mover::Handle, this)}); }
 
 void Mover::Handle(const HttpRequest& request, HttpDone done) {
   const MutexLock lock(mutex_);

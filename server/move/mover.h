@@ -8,8 +8,9 @@
 #include <memory>
 #include <vector>
 
-#include "server/control/routes.h"
+#include "server/control/feature.h"
 #include "server/move/moving_backend.h"
+#include "server/runtime/metrics.h"
 
 namespace regent::server {
 
@@ -17,20 +18,24 @@ class MoveEndpoints;
 class MoveLead;
 class Worker;
 
-class Mover {
+class Mover final : public Feature {
  public:
-  explicit Mover(MoveParts parts);
-  ~Mover();  // REQUIRES: the loops have ended
+  Mover(MoveParts parts, Metrics& metrics);
+  ~Mover() override;  // REQUIRES: the loops have ended
 
   api::Backend& backend() { return backend_; }
-  // Call it at the start, and as NodeOptions::on_move.
-  void OnApplied(std::vector<std::string> reports);
-  // For the paths of move_endpoints.h.
-  void AddTo(Routes& routes);
-  // Ends the watches and the workers. Calls on the source are ended by the owner of the channels.
-  void Stop();
+
+  void AddRoutes(Routes& routes) override;  // the paths of move_endpoints.h
+  void Start() override { OnRowsChanged({}); }
+  void OnApplied(const AppliedChange& change) override;
+  StatusSection Describe(const ClusterStatus& status, StatusForm form) override;
+  void RefreshGauges() override;
+  void OnNodeStopped() override { Stop(); }
 
  private:
+  void OnRowsChanged(std::vector<std::string> reports);
+  // Ends the watches and the workers. Calls on the source are ended by the owner of the channels.
+  void Stop();
   void Handle(const HttpRequest& request, HttpDone done);
   static constexpr size_t kDuties = 3;
 
@@ -42,6 +47,7 @@ class Mover {
   void WakeWorkers();
   std::shared_ptr<MoveLead> lead();
 
+  Metrics& metrics_;
   MoveContext context_;
   ForwardingReports reports_{context_};
   MovingBackend backend_{context_, reports_};

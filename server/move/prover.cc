@@ -4,7 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "api/contract/status_macros.h"
 #include "raft/planted_bug.h"
-#include "server/control/describe_move.h"
+#include "server/move/describe_move.h"
 #include "server/move/kine_lists.h"
 #include "server/move/move_lead.h"
 #include "server/move/source_checks.h"

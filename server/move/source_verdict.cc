@@ -9,7 +9,7 @@
 #include "api/contract/hexadecimal.h"
 #include "raft/planted_bug.h"
 #include "server/control/describe.h"
-#include "server/control/describe_move.h"
+#include "server/move/describe_move.h"
 #include "server/move/source_version.h"
 #include "server/runtime/time_text.h"
 

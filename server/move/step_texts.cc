@@ -3,7 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "server/control/describe.h"
-#include "server/control/describe_move.h"
+#include "server/move/describe_move.h"
 #include "server/move/source_verdict.h"
 #include "server/move/source_version.h"
 #include "server/runtime/printable.h"

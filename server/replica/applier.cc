@@ -124,8 +124,12 @@ void Applier::ApplyTurn(std::span<const raft::Entry> turn) {
   // Publish members before the applied index, so that no reader sees the index without them.
   if (outcome.members_changed) events_.on_members();
   if (!outcome.logins.empty() && options_.on_logins) options_.on_logins(outcome.logins);
-  if ((outcome.archive_changed || !outcome.compactions.empty()) && options_.on_history) options_.on_history(false);
-  if (outcome.move_changed && options_.on_move) options_.on_move(std::move(outcome.move_reports));
+  if ((outcome.archive_changed || outcome.move_changed || !outcome.compactions.empty()) && options_.on_applied) {
+    options_.on_applied({.is_compacted = !outcome.compactions.empty(),
+                         .archive_changed = outcome.archive_changed,
+                         .move_changed = outcome.move_changed,
+                         .move_reports = std::move(outcome.move_reports)});
+  }
   applied_.store(state_machine_.applied().value);
   logical_bytes_.store(state_machine_.view()->logical_size(), std::memory_order_relaxed);
   if (applied_wanted_.load()) raft_loop_.Post([this] { events_.on_applied(); });
@@ -142,8 +146,7 @@ void Applier::Replace(std::shared_ptr<storage::Engine> engine) {
   hub_.Jump(state_machine_.view());
   command_format_.store(state_machine_.command_format().number);
   events_.on_members();
-  if (options_.on_history) options_.on_history(true);
-  if (options_.on_move) options_.on_move({});
+  if (options_.on_applied) options_.on_applied({.is_store_replaced = true});
   applied_.store(state_machine_.applied().value);
   logical_bytes_.store(state_machine_.view()->logical_size(), std::memory_order_relaxed);
   metrics_.server_proposals_applied_total.Set(static_cast<double>(state_machine_.applied().value));

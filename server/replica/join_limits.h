@@ -1,4 +1,4 @@
-// Limits on what a node that joins says about itself. The member that it contacts checks them, and so does the leader.
+// Limits on the size of a cluster, and on what a node that joins says about itself. The member that it contacts checks them, and so does the leader.
 #pragma once
 
 #include <cstddef>
@@ -9,6 +9,8 @@
 
 namespace regent::server {
 
+inline constexpr size_t kMembersMax = 15;  // with healing on; otherwise, NodeOptions::learners_max limits the learners
+inline constexpr size_t kNodesMax = 300;   // members and spares of one cluster
 inline constexpr size_t kJoinNameBytesMax = 255;  // of the name, and of the zone
 inline constexpr size_t kJoinUrlsMax = 8;
 

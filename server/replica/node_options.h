@@ -10,6 +10,7 @@
 
 #include "api/contract/limits.h"
 #include "raft/options.h"
+#include "server/replica/applied_change.h"
 #include "server/replica/compaction_planner.h"
 #include "server/replica/flusher.h"
 #include "server/replica/log_driver.h"
@@ -31,8 +32,6 @@
 #include "storage/state/state_machine.h"
 
 namespace regent::server {
-
-struct ArchiveStatus;
 
 // When the members compare their data (server/node/data_comparison.h).
 struct ComparisonOptions {
@@ -124,15 +123,10 @@ struct NodeOptions {
   std::function<void(const std::vector<api::Member>&)> on_members;
   // On the apply loop, before the applied index covers the logins. May be null.
   std::function<void(const std::vector<api::Login>&)> on_logins;
-  // On the apply loop, before callers are answered and before the purge goes on: the archive's rows or the compacted revision
-  // have changed, or a snapshot has replaced the store. May be null.
-  std::function<void(bool is_replaced)> on_history;
-  // On the apply loop: the rows of a live move may have changed. Gets ApplyOutcome::move_reports. May be null.
-  std::function<void(std::vector<std::string>)> on_move;
+  // On the apply loop, before callers are answered and before the purge goes on. May be null.
+  std::function<void(const AppliedChange&)> on_applied;
   // On the raft loop: this member has sent an OfferToLead. May be null.
   std::function<void(uint64_t member)> on_offer_to_lead;
-  // On the raft loop: for ClusterStatus::archive. May be null.
-  std::function<std::shared_ptr<const ArchiveStatus>()> archive_status;
   // On the raft loop: the memory and the load of this machine. The node knows its disk space itself. May be null.
   std::function<Capacity()> capacity;
   // On the raft loop: a number of its own for each read of the store that waits for the disk. May be null.

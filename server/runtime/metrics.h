@@ -142,7 +142,7 @@ struct Metrics {
   Single<Gauge> regent_witness_failing{registry, "regent_witness_failing",
                                        "1 if this member cannot use the witness's bucket."};
 
-  // ---- the archive (server/members/archive_status.h) -------------------------------------------------------------------
+  // ---- the archive (server/archive/archive_status.h) -------------------------------------------------------------------
   Single<Gauge> regent_archive_enabled{registry, "regent_archive_enabled", "1 if the cluster has an archive."};
   Single<Gauge> regent_archive_restorable{registry, "regent_archive_restorable",
                                           "1 if the archive has a complete base."};

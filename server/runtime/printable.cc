@@ -56,4 +56,9 @@ std::string QuoteForShell(std::string_view bytes) {
   return "$'" + absl::CHexEscape(text) + "'";
 }
 
+std::string QuoteKey(std::string_view key) {
+  constexpr size_t kShownKeyBytesMax = 512;
+  return QuoteForShell(key.substr(0, kShownKeyBytesMax)) + (key.size() > kShownKeyBytesMax ? " (shortened)" : "");
+}
+
 }  // namespace regent::server

@@ -16,6 +16,8 @@ bool IsControlCharacter(uint32_t code);
 std::string Printable(std::string_view text);
 // Any bytes as one printable word for bash: a, 'a b' or $'a\x1b'.
 std::string QuoteForShell(std::string_view bytes);
+// As QuoteForShell, but a long key is shortened.
+std::string QuoteKey(std::string_view key);
 
 // While it exists, the stream writes only printable text, newlines and tabs. It does not buffer, so each insertion must
 // consist of whole characters. A name within a line still needs Printable, because it may contain a newline.

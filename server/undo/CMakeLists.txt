@@ -1,1 +1,1 @@
-regent_library(regent_undo DEPS regent_bucket regent_archive_objects regent_http regent_runtime regent_contract regent_external_jwt)
+regent_library(regent_undo DEPS regent_bucket regent_archive_objects regent_control regent_runtime regent_contract regent_external_jwt)

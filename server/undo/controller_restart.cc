@@ -1,6 +1,7 @@
 #include "server/undo/controller_restart.h"
 
 #include "api/contract/status_macros.h"
+#include "server/runtime/printable.h"
 #include "server/undo/kubernetes_object.h"
 
 namespace regent::server {

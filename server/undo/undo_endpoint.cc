@@ -4,6 +4,11 @@
 
 namespace regent::server {
 
+void UndoEndpoint::AddRoutes(Routes& routes) {
+  for (const char* path : {kUndoPath, kFormerUndoPath})
+    routes.Add({"GET, POST", path, [this](const HttpRequest& request, HttpDone done) { done(Handle(request)); }});
+}
+
 HttpResponse UndoEndpoint::Handle(const HttpRequest& request) {
   if (request.Query("job").empty()) return HttpResponse::Text(400, "expected ?job=ID; use regent archive undo");
   const MutexLock lock(mutex_);
@@ -17,14 +22,14 @@ UndoReport UndoEndpoint::Report(const HttpRequest& request) {
   const bool is_post = request.method == "POST";
   if (request.Query("job") != id_) {
     if (!is_post || request.HasQuery("cancel")) return {.state = UndoReport::State::kUnknown};
-    const absl::Status started = Start(request);
+    const absl::Status started = StartJob(request);
     if (!started.ok()) return {.state = UndoReport::State::kFailed, .note = std::string(started.message())};
   }
   if (is_post && request.HasQuery("cancel")) progress_->Cancel();
   return progress_->Poll();
 }
 
-absl::Status UndoEndpoint::Start(const HttpRequest& request) {
+absl::Status UndoEndpoint::StartJob(const HttpRequest& request) {
   REGENT_ASSIGN_OR_RETURN(const UndoOrder order, ParseUndoOrder(request.query));
   if (progress_ != nullptr && progress_->is_running()) {
     return absl::UnavailableError(
@@ -37,13 +42,13 @@ absl::Status UndoEndpoint::Start(const HttpRequest& request) {
   return absl::OkStatus();
 }
 
-bool UndoEndpoint::Stop(std::chrono::nanoseconds patience) {
+bool UndoEndpoint::StopCommands(Duration timeout) {
   {
     const MutexLock lock(mutex_);
     stopped_ = true;
     if (progress_ != nullptr) progress_->Cancel();
   }
-  return worker_->Stop(patience);
+  return worker_->Stop(timeout);
 }
 
 }  // namespace regent::server

@@ -17,25 +17,26 @@
 #include <string>
 #include <utility>
 
+#include "server/control/feature.h"
 #include "server/rpc/http/http_message.h"
 #include "server/runtime/mutex.h"
 #include "server/undo/undo_job.h"
 
 namespace regent::server {
 
-class UndoEndpoint {
+class UndoEndpoint final : public Feature {
  public:
   UndoEndpoint(UndoParts parts, std::shared_ptr<Worker> worker)
       : parts_(std::move(parts)), worker_(std::move(worker)) {}
 
   HttpResponse Handle(const HttpRequest& request);  // does not block
 
-  // Cancels the job, and refuses further ones. Otherwise as Worker::Stop.
-  bool Stop(std::chrono::nanoseconds patience);
+  void AddRoutes(Routes& routes) override;
+  bool StopCommands(Duration timeout) override;  // cancels the job, and refuses further ones
 
  private:
   UndoReport Report(const HttpRequest& request) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  absl::Status Start(const HttpRequest& request) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  absl::Status StartJob(const HttpRequest& request) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const UndoParts parts_;
   const std::shared_ptr<Worker> worker_;

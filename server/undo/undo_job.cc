@@ -6,6 +6,7 @@
 #include "api/contract/status_macros.h"
 #include "glog/logging.h"
 #include "server/runtime/json_log.h"
+#include "server/runtime/printable.h"
 #include "server/undo/controller_restart.h"
 #include "server/undo/deletion_rules.h"
 #include "server/undo/deletion_search.h"

@@ -14,7 +14,6 @@ namespace regent::server {
 namespace {
 
 constexpr std::array<std::string_view, 4> kStateNames = {"running", "done", "failed", "unknown"};
-constexpr size_t kShownKeyBytesMax = 512;
 
 absl::Status CheckScope(const UndoScope& scope) {
   if (scope.is_namespace && !IsNamespaceName(scope.name)) {
@@ -120,10 +119,6 @@ std::optional<UndoReport> DecodeUndoReport(std::string_view text) {
     return std::nullopt;
   return UndoReport{static_cast<UndoReport::State>(state - kStateNames.begin()), revision, Printable(lines[2]),
                     std::string(text), *span};
-}
-
-std::string QuoteKey(std::string_view key) {
-  return QuoteForShell(key.substr(0, kShownKeyBytesMax)) + (key.size() > kShownKeyBytesMax ? " (shortened)" : "");
 }
 
 }  // namespace regent::server

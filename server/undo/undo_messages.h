@@ -72,7 +72,4 @@ struct UndoReport {
 std::string EncodeUndoReport(const UndoReport& report);
 std::optional<UndoReport> DecodeUndoReport(std::string_view text);
 
-// As QuoteForShell, but a long key is shortened.
-std::string QuoteKey(std::string_view key);
-
 }  // namespace regent::server

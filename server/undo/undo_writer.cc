@@ -8,6 +8,7 @@
 #include "api/contract/status_macros.h"
 #include "glog/logging.h"
 #include "server/runtime/json_log.h"
+#include "server/runtime/printable.h"
 
 namespace regent::server {
 namespace {

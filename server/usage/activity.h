@@ -3,8 +3,8 @@
 
 #include <cstdint>
 
-#include "server/control/usage_status.h"
 #include "server/runtime/loop.h"
+#include "server/usage/usage_status.h"
 
 namespace regent::server {
 

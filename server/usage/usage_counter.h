@@ -14,8 +14,8 @@
 #include <utility>
 #include <vector>
 
-#include "server/control/usage_status.h"
 #include "server/usage/usage_query.h"
+#include "server/usage/usage_status.h"
 #include "storage/mvcc/counters.h"
 
 namespace regent::server {

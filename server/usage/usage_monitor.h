@@ -43,7 +43,7 @@ class UsageMonitor {
   // Begins to take samples. Call it once, when the log is replayed, because replayed writes count in the metrics.
   void Start();
 
-  UsageStatus Read(UsageReader reader);
+  UsageStatus Read(UsageReader reader);  // does not block
 
  private:
   void SampleAfter(const ActivityTotals& before);

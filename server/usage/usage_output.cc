@@ -6,9 +6,8 @@
 
 #include "absl/strings/ascii.h"
 #include "server/control/describe.h"
-#include "server/control/describe_usage.h"
 #include "server/runtime/printable.h"
-#include "server/undo/undo_messages.h"
+#include "server/usage/describe_usage.h"
 #include "server/usage/usage_counter.h"
 
 namespace regent::server {

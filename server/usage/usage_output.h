@@ -4,8 +4,8 @@
 
 #include <string>
 
-#include "server/control/usage_status.h"
 #include "server/usage/usage_query.h"
+#include "server/usage/usage_status.h"
 
 namespace regent::server {
 

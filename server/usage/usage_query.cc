@@ -7,8 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "api/contract/status_macros.h"
 #include "server/members/kubernetes_prefix.h"
+#include "server/runtime/printable.h"
 #include "server/undo/kubernetes_keys.h"
-#include "server/undo/undo_messages.h"
 
 namespace regent::server {
 namespace {

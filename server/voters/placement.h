@@ -26,13 +26,11 @@
 #include <string_view>
 #include <vector>
 
+#include "server/replica/join_limits.h"
 #include "server/voters/mutants.h"
 #include "server/voters/view.h"
 
 namespace regent::server {
-
-inline constexpr size_t kMembersMax = 15;  // with healing on; otherwise, NodeOptions::learners_max limits the learners
-inline constexpr size_t kNodesMax = 300;   // members and spares
 
 struct PlacementView {
   VotersView voters;

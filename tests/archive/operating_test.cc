@@ -6,14 +6,14 @@
 #include <fstream>
 #include <future>
 
+#include "server/archive/archive_feature.h"
+#include "server/archive/describe_archive.h"
 #include "server/bucket/site_files.h"
 #include "server/cli/commands.h"
-#include "server/control/archive_endpoints.h"
 #include "server/control/control_endpoints.h"
 #include "server/control/control_socket.h"
 #include "server/control/recovery_plan.h"
 #include "server/control/status_json.h"
-#include "server/control/status_metrics.h"
 #include "server/control/status_page.h"
 #include "server/control/status_text.h"
 #include "server/forward/spare_wire.h"
@@ -32,25 +32,21 @@ namespace fs = std::filesystem;
 
 class FakeArchive final : public ArchiveControl {
  public:
-  explicit FakeArchive(ClusterStatus& cluster) : cluster_(cluster) {}
-
   std::shared_ptr<ArchiveStatus> state = std::make_shared<ArchiveStatus>();
   std::optional<Access> running;
   std::function<absl::Status(const SiteFile&)> on_begin = [](const SiteFile&) { return absl::OkStatus(); };
 
-  std::shared_ptr<const ArchiveStatus> status() const override { return cluster_.archive; }
+  std::shared_ptr<const ArchiveStatus> status() const override { return running.has_value() ? state : nullptr; }
   std::optional<Access> access() const override { return running; }
   void Begin(const SiteFile& site, Done done) override {
     if (const absl::Status outcome = on_begin(site); !outcome.ok()) return done(outcome);
     running = {.bucket = {site.place}, .key = site.key};
     state->to = site.place.to;
     state->timeline = site.key.NewTimeline(1);
-    cluster_.archive = state;
     MarkNow([&done](const auto&) { done(absl::OkStatus()); });
   }
   void End(Done done) override {
     running.reset();
-    cluster_.archive.reset();
     done(absl::OkStatus());
   }
   void Confirm(Done done) override {
@@ -62,9 +58,6 @@ class FakeArchive final : public ArchiveControl {
     if (state->progress.error.empty()) state->progress.restorable = state->newest;
     done(state->newest.number);
   }
-
- private:
-  ClusterStatus& cluster_;
 };
 
 class ArchiveCommandsTest : public ::testing::Test {
@@ -105,12 +98,13 @@ class ArchiveCommandsTest : public ::testing::Test {
   const std::string bucket_ = folder_ + "/bucket";
   Metrics metrics_;
   FakeControl control_{HundredNodes()};
-  FakeArchive archive_{control_.status};
+  FakeArchive archive_;
   Pool loop_{"calls", 1};
   // Every place leads to the directory, so nothing is sent anywhere.
   ArchiveEndpoints endpoints_{control_, archive_, loop_,
                               [this](const BucketOptions&) { return OpenBucket({.place = {.to = bucket_}}); }};
-  ControlEndpoints others_{control_, loop_, [] { return 0.0; }, nullptr, nullptr, nullptr, &archive_};
+  ControlEndpoints others_{control_, loop_,   [] { return 0.0; },  nullptr, nullptr,
+                           nullptr,  nullptr, IncidentOf(archive_)};
   Routes routes_;
   std::unique_ptr<ControlSocket> socket_;
 };
@@ -286,69 +280,67 @@ ArchiveStatus TroubledArchive() {
   return archive;
 }
 
-ClusterStatus With(const ArchiveStatus& archive) {
-  ClusterStatus status = ThreeNodes();
-  status.archive = std::make_shared<ArchiveStatus>(archive);
-  return status;
+std::string Shown(const ArchiveStatus& archive, StatusForm form, const ClusterStatus& status = ThreeNodes()) {
+  const std::vector<StatusSection> sections = {DescribeArchive(&archive, status, form)};
+  if (form == StatusForm::kText) return StatusText(status, kNow, sections);
+  return form == StatusForm::kJson ? StatusJson(status, sections) : StatusPage(status, sections);
 }
 
 TEST(ArchiveStatusTest, ASoundArchiveAddsFourLines) {
-  EXPECT_EQ(StatusText(With(SoundArchive()), kNow), StatusText(ThreeNodes(), kNow) +
-                                                        "Archive: restorable up to 12s ago (revision 70)\n"
-                                                        "  Place: s3://backups/a, timeline 00000000000000ab\n"
-                                                        "  Oldest: 2026-01-01T11:04:54Z\n"
-                                                        "  Verified: 2026-01-01T12:04:54Z\n");
+  EXPECT_EQ(Shown(SoundArchive(), StatusForm::kText), StatusText(ThreeNodes(), kNow) +
+                                                          "Archive: restorable up to 12s ago (revision 70)\n"
+                                                          "  Place: s3://backups/a, timeline 00000000000000ab\n"
+                                                          "  Oldest: 2026-01-01T11:04:54Z\n"
+                                                          "  Verified: 2026-01-01T12:04:54Z\n");
 }
 
 TEST(ArchiveStatusTest, TextAndPageShowEachTrouble) {
-  const ClusterStatus status = With(TroubledArchive());
-  for (const std::string& shown : {StatusText(status, kNow), StatusPage(status)}) {
+  const std::string page = Shown(TroubledArchive(), StatusForm::kPage);
+  for (const std::string& shown : {Shown(TroubledArchive(), StatusForm::kText), page}) {
     for (const char* part :
          {"up to 12s ago", "Uploads to the archive fail on the leader n", "n1 cannot use", "needs attention",
           "regent confirm", "n1 is 2h behind", "2.0 KiB on n1", "from revision 5 to 2026", "and 2 before"})
       EXPECT_THAT(shown, HasSubstr(part));
     EXPECT_THAT(shown, Not(HasSubstr("\x1b")));
   }
-  EXPECT_THAT(StatusPage(status), AllOf(HasSubstr("&lt;img&gt;"), Not(HasSubstr("<img>"))));
-  EXPECT_THAT(StatusJson(status),
+  EXPECT_THAT(page, AllOf(HasSubstr("&lt;img&gt;"), Not(HasSubstr("<img>"))));
+  EXPECT_THAT(Shown(TroubledArchive(), StatusForm::kJson),
               AllOf(HasSubstr(R"("highly_available":true)"), HasSubstr(R"("age_seconds":12,)"),
                     HasSubstr(R"("clock_error_seconds":-7200,)"), HasSubstr(R"("holes":[{"from_revision":1,)")));
 }
 
 TEST(ArchiveStatusTest, WithoutAQuorumTheArchiveMayBeNewer) {
-  ClusterStatus status = With(SoundArchive());
+  const ArchiveStatus archive = SoundArchive();
+  ClusterStatus status = ThreeNodes();
   status.quorum = false;
   status.leader = 0;
   for (MemberStatus& member : status.members) {
     member.log = {{1}, {1}};
     if (member.id != status.member_id) member.state = MemberState::kUnreachable;
   }
-  EXPECT_THAT(StatusText(status, kNow), HasSubstr("Archive: restorable at least up to revision 70"));
-  EXPECT_THAT(PlanRecovery(status, OperatorCommands::Confirmed::kNo).answer.text,
+  EXPECT_THAT(Shown(archive, StatusForm::kText, status), HasSubstr("Archive: restorable at least up to revision 70"));
+  EXPECT_THAT(PlanRecovery(status, OperatorCommands::Confirmed::kNo, ArchiveRecoveryWarning(&archive)).answer.text,
               HasSubstr("The archive may be newer"));
 }
 
 TEST(ArchiveStatusTest, ADelayIsMeasuredFromTheInterval) {
   ArchiveStatus archive = SoundArchive();
   archive.age_seconds = 1800;
-  EXPECT_THAT(StatusText(With(archive), kNow), HasSubstr("Warning: The archive lacks the changes of the last 30m"));
+  EXPECT_THAT(Shown(archive, StatusForm::kText), HasSubstr("Warning: The archive lacks the changes of the last 30m"));
   archive.settings.interval_seconds = 3600;
-  EXPECT_THAT(StatusText(With(archive), kNow), Not(HasSubstr("Warning")));
+  EXPECT_THAT(Shown(archive, StatusForm::kText), Not(HasSubstr("Warning")));
 }
 
 TEST(ArchiveStatusTest, TheGaugesFollowTheArchiveUntilItStops) {
-  FakeControl control(With(TroubledArchive()));
   Metrics metrics;
-  StatusMetrics gauges(control, metrics);
   for (const int factor : {1, 0}) {
-    gauges.Refresh([] {});
+    SetArchiveGauges(factor == 1 ? TroubledArchive() : ArchiveStatus(), metrics);
     const std::map<std::string, int> wanted = {{"enabled", 1},           {"restorable", 1}, {"age_seconds", 12},
                                                {"interval_seconds", 60}, {"revision", 70},  {"holes", 5},
                                                {"failing", 1},           {"incident", 1},   {"spool_bytes", 2048}};
     for (const auto& [name, value] : wanted)
       EXPECT_THAT(metrics.registry.Text(),
                   HasSubstr("\nregent_archive_" + name + " " + std::to_string(factor * value) + "\n"));
-    control.status.archive.reset();
   }
 }
 

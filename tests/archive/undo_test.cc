@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "api/contract/wire.h"
+#include "server/runtime/printable.h"
 #include "server/undo/controller_restart.h"
 #include "server/undo/deletion_search.h"
 #include "server/undo/kubernetes_keys.h"

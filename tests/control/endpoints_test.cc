@@ -38,6 +38,7 @@ TEST_F(ControlEndpointsTest, ANodeThatHasJustStartedListensBeforeItReportsALostQ
   scheduler_.RunFor(5s);
   control_.status = NoQuorum();
   Ask(Request("GET", "/status"));
+  scheduler_.RunFor(1ms);
   ASSERT_TRUE(response_.has_value()) << "later, it answers at once";
   EXPECT_THAT(Shown(*response_), StartsWith("2 "));
 }
@@ -67,6 +68,8 @@ TEST_F(ControlEndpointsTest, ShowsOneMember) {
 
 TEST_F(ControlEndpointsTest, OnlyBrowsersGetThePage) {
   Ask(Request("GET", "/", "Accept: text/html,application/xhtml+xml\r\n"));
+  scheduler_.RunFor(1ms);
+  ASSERT_TRUE(response_.has_value());
   EXPECT_THAT(response_->body, StartsWith("<!doctype html>"));
   EXPECT_THAT(Get("/"), StartsWith("404 there is no /;"));
 }
@@ -363,6 +366,8 @@ TEST_F(ControlEndpointsTest, AFailedBackupSaysWhy) {
   EXPECT_EQ(Post("/backup"), "1 the backup failed: the disk is <full>\n");
   EXPECT_THAT(Get("/status"), HasSubstr("\nLast backup: none. The last attempt failed: the disk is <full>\n"));
   Ask(Request("GET", "/", "Accept: text/html\r\n"));
+  scheduler_.RunFor(1ms);
+  ASSERT_TRUE(response_.has_value());
   EXPECT_THAT(response_->body, HasSubstr("The last attempt failed: the disk is &lt;full&gt;"));
   ControlEndpoints without{control_, *loop_, [] { return static_cast<double>(kNow); }, nullptr, nullptr};
   Routes routes;

@@ -2,13 +2,11 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <regex>
-
 #include "server/control/status_json.h"
 #include "server/control/status_metrics.h"
 #include "server/control/status_page.h"
 #include "server/control/status_text.h"
-#include "server/control/usage_status.h"
+#include "tests/control/check_nesting.h"
 #include "tests/control/clusters.h"
 #include "tests/control/fake_control.h"
 
@@ -109,13 +107,15 @@ TEST(StatusTextTest, ExplainsWhyAMemberDoesNotVote) {
 }
 
 TEST(StatusJsonTest, HasTheStableFields) {
+  const std::vector<StatusSection> sections = {
+      {.json_name = "move", .json = "null"}, {}, {.json_name = "archive", .json = "null"}};
   ClusterStatus status = HealingOff();
   status.zones = {{"a", true}, {"b", false}};
   status.members = {status.members[1]};
   status.members[0].zone = "a";
   status.changes = {{.ids = {0x1001}, .why = "it \"grows\"", .unix_seconds = kNow}};
   EXPECT_EQ(
-      StatusJson(status),
+      StatusJson(status, sections),
       R"({"cluster_id":"c1c1","highly_available":false,"quorum":true,"failure_tolerance":0,)"
       R"("zones":{"a":true,"b":false},"healing":false,"leader":"1001","members":[{"id":"1002","name":"n2",)"
       R"("zone":"a","role":"voter","state":"unreachable","lost":true,"slow":false,"ailment":"","drained":false,)"
@@ -128,24 +128,6 @@ TEST(StatusJsonTest, HasTheStableFields) {
       R"("spares":[],"next_copy":{"why":"","blocked_by":""},"move":null,"archive":null,)"
       R"("event_guard":{"on":false,"refusing":false,"refused":0}})"
       "\n");
-}
-
-// Every start tag has its end tag, in order.
-std::string CheckNesting(const std::string& page) {
-  static const std::regex kTag("<(/?)([a-z][a-z0-9]*)[^>]*>");
-  std::vector<std::string> open;
-  for (std::sregex_iterator tag(page.begin(), page.end(), kTag), end; tag != end; ++tag) {
-    const std::string name = (*tag)[2];
-    if (name == "meta" || name == "link") continue;
-    if ((*tag)[1].length() == 0) {
-      open.push_back(name);
-    } else if (open.empty() || open.back() != name) {
-      return "unexpected " + tag->str() + " at " + std::to_string(tag->position());
-    } else {
-      open.pop_back();
-    }
-  }
-  return open.empty() ? "" : "not closed: " + open.back();
 }
 
 TEST(StatusPageTest, IsOneCompleteDocumentInEveryState) {
@@ -173,44 +155,6 @@ TEST(StatusPageTest, SaysWhatFailsAndWhatToDo) {
   EXPECT_THAT(StatusPage(TwoNodes()), HasSubstr("add a third machine"));
   EXPECT_THAT(StatusPage(NoQuorum()), HasSubstr("Start n2 or n3 again"));
   EXPECT_THAT(StatusPage(Replaced()), HasSubstr("n4 replaces n2 (lost)"));
-}
-
-ClusterStatus WithUsage(UsageStatus usage) {
-  usage.used_bytes = 850 << 10;
-  usage.resources = std::make_shared<StoreUsage>(StoreUsage{.groups = {{"events", {9, 400 << 10, 100 << 10, 12}},
-                                                                       {"", {1, 200 << 10, 0, 1}},
-                                                                       {"<u>", {2, 100 << 10, 0, 0}},
-                                                                       {"pods", {3, 10 << 10, 0, 0}}}});
-  ClusterStatus status = ThreeNodes();
-  status.quota_bytes = 1000 << 10;
-  status.usage = std::make_shared<UsageStatus>(std::move(usage));
-  return status;
-}
-
-TEST(StatusUsageTest, NamesTheThreeLargestGroupsOfANearlyFullStore) {
-  ClusterStatus status = WithUsage({.is_nearly_full = true, .age = std::chrono::minutes(3)});
-  EXPECT_THAT(StatusText(status, kNow), HasSubstr("run regent set event-guard=on"));
-  status.event_guard.on = true;
-  EXPECT_THAT(
-      StatusText(status, kNow),
-      HasSubstr("Warning: the store uses 850.0 KiB of 1000.0 KiB (85% of the quota). Largest 3m ago: events 500.0 KiB, "
-                "(other keys) 200.0 KiB, <u> 100.0 KiB. For details, run regent usage\n"));
-  EXPECT_THAT(StatusJson(status),
-              HasSubstr(R"("usage":{"used_bytes":870400,"nearly_full":true,"largest":[{"name":"events",)"
-                        R"("keys":9,"live_bytes":409600,"history_bytes":102400,"writes":12},)"));
-  EXPECT_THAT(StatusJson(status), Not(HasSubstr("pods")));
-  EXPECT_THAT(StatusPage(status), HasSubstr("(other keys) 200.0 KiB, &lt;u&gt; 100.0 KiB."));
-  EXPECT_THAT(StatusText(WithUsage({}), kNow) + StatusJson(WithUsage({})), Not(HasSubstr("events")));
-}
-
-TEST(StatusUsageTest, ThePageDrawsBarsAndCharts) {
-  const std::string page = StatusPage(WithUsage({.activity = {{40, 0.002, 0, 1}, {0, 0, 0, 1}, {10, 0.001, 0, 1}}}));
-  EXPECT_EQ(CheckNesting(page), "");
-  EXPECT_THAT(page, HasSubstr("<span>&lt;u&gt;</span>"));
-  EXPECT_THAT(page, HasSubstr(R"("live: 400.0 KiB" style="width:80%")"));
-  EXPECT_THAT(page, HasSubstr("Writes <b>10/s</b><small>peak 40/s"));
-  EXPECT_THAT(page, HasSubstr(R"(line d="M3 0h1V100h1V75h1")"));
-  EXPECT_THAT(page, HasSubstr(R"(line d="M3 0h1M5 50h1")")) << "an interval without writes has no latency";
 }
 
 TEST(StatusMetricsTest, FollowTheStatus) {

@@ -3,7 +3,7 @@
 
 #include "api/contract/wire.h"
 #include "gmock/gmock.h"
-#include "server/control/describe_move.h"
+#include "server/move/describe_move.h"
 #include "server/move/direct_writers.h"
 #include "server/move/source_version.h"
 #include "server/move/watched_revisions.h"

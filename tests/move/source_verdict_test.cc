@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "gmock/gmock.h"
-#include "server/control/describe_move.h"
+#include "server/move/describe_move.h"
 #include "server/move/direct_renewals.h"
 #include "server/move/step_texts.h"
 #include "storage/disk/formats.h"

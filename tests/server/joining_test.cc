@@ -8,6 +8,7 @@
 #include <set>
 
 #include "server/members/join_secret.h"
+#include "server/replica/join_limits.h"
 #include "server/voters/placement.h"
 #include "storage/cluster/cluster_settings.h"
 #include "tests/server/virtual_cluster.h"

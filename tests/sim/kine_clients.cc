@@ -1,7 +1,7 @@
 #include "tests/sim/kine_clients.h"
 
 #include "absl/strings/str_cat.h"
-#include "server/move/mover.h"
+#include "server/move/source_wire.h"
 
 namespace regent::sim {
 
@@ -55,7 +55,7 @@ void KineClients::Act() {
   Process* process = site_.all()[random_() % site_.all().size()]->process();
   if (process != nullptr) process = process->Server();
   if (process == nullptr || process->node() == nullptr) return;
-  api::Backend& side = process->mover().backend();
+  api::Backend& side = process->backend();
   if (choice == 0) Compact(side, 15);
   if (choice < 3) {
     Propose(

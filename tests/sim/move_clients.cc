@@ -2,7 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "api/contract/wire.h"
-#include "server/move/mover.h"
+#include "server/move/source_wire.h"
 
 namespace regent::sim {
 
@@ -72,7 +72,7 @@ void MoveClients::Act() {
   if (!is_direct) {
     process = site_.all()[random_() % site_.all().size()]->process();
     if (process != nullptr) process = process->Server();
-    side = process == nullptr || process->node() == nullptr ? nullptr : &process->mover().backend();
+    side = process == nullptr || process->node() == nullptr ? nullptr : &process->backend();
   }
   if (side == nullptr) return;
   const uint64_t choice = random_() % 40;

@@ -6,7 +6,6 @@
 #include "api/contract/status_macros.h"
 #include "glog/logging.h"
 #include "server/life/member_options.h"
-#include "server/move/mover.h"
 #include "server/start/joining_node.h"
 #include "tests/sim/file_engine.h"
 #include "tests/sim/machine.h"
@@ -46,7 +45,9 @@ Process::Process(Parts parts, server::Settings settings)
 Process::~Process() {
   for (const std::function<void()>& close : before_end_) close();
   host_->KillLoops();
-  if (member_ != nullptr) member_->StopBuckets();
+  if (member_ == nullptr) return;
+  member_->OnLoopsStopped();
+  member_->features().all().StopCommands(Duration::max());
 }
 
 server::StorageParts Process::MakeStorageParts() {
@@ -103,21 +104,15 @@ absl::Status Process::RunMember() {
   options.on_slow_disk = [this](bool is_slow) { member_calls_->OnSlowDisk(is_slow); };
   options.witness = parts_.traits.witness(*host_);
   parts_.traits.adjust(options);
-  server::MoveOptions move = parts_.traits.move(*host_);
-  move.upstream = &upstream_;
-  server::ArchiveOptions archive = parts_.traits.archive(*host_);
-  archive.mutants = world_.mutants.archive;
+  server::FeatureOptions features{parts_.traits.archive(*host_), parts_.traits.undo(*host_),
+                                  parts_.traits.move(*host_)};
+  features.move.upstream = &upstream_;
+  features.archive.mutants = world_.mutants.archive;
   const server::MemberLife::Loops loops{*loops_[0], *loops_[1], *loops_[2], *loops_[3], *loops_[4]};
-  REGENT_ASSIGN_OR_RETURN(member_,
-                          server::MemberLife::Open({settings_, *storage_, lifetime_, loops, metrics_, world_.random(),
-                                                    world_.mutants.peer, std::move(archive), std::move(move)},
-                                                   std::move(options), {}));
-  control_ = std::make_unique<server::ControlEndpoints>(
-      node()->control(), *main_, [this] { return host_->UnixSeconds(); },
-      [this](auto done) { member_->Recover(std::move(done)); }, nullptr, nullptr, &member_->archive());
-  control_->AddTo(routes_);
-  member_->mover().AddTo(routes_);
-  if (parts_.traits.add_routes != nullptr) added_routes_ = parts_.traits.add_routes(*this, *host_, routes_);
+  REGENT_ASSIGN_OR_RETURN(member_, server::MemberLife::Open({settings_, *storage_, lifetime_, loops, metrics_,
+                                                             world_.random(), world_.mutants.peer, std::move(features)},
+                                                            std::move(options), {}));
+  AddRoutes();
   member_calls_ = std::make_unique<server::MemberCalls>(
       server::MemberCalls::Parts{settings_, *storage_, *member_, credentials_, metrics_, MakeForwarderParts(),
                                  [this] { return MakeLinkOptions(); }, routes_});
@@ -126,6 +121,20 @@ absl::Status Process::RunMember() {
   member_->Start(
       {.on_ready = [this] { member_calls_->OnReady(); }, .on_http2 = [](server::ByteStream, const std::string&) {}});
   return absl::OkStatus();
+}
+
+void Process::AddRoutes() {
+  server::Features& features = member_->features();
+  parts_.traits.add_features(features.all());
+  control_ = std::make_unique<server::ControlEndpoints>(
+      node()->control(), *main_, [this] { return host_->UnixSeconds(); },
+      [this](auto done) { member_->Recover(std::move(done)); }, nullptr, nullptr, &features.all(),
+      features.archive_incident());
+  witness_endpoints_ = std::make_unique<server::WitnessEndpoints>(
+      node()->control(), node()->witness(), [&features] { return features.archive_place(); }, loop(MemberLoop::kWatch));
+  control_->AddTo(routes_);
+  witness_endpoints_->AddTo(routes_);
+  features.all().AddRoutes(routes_);
 }
 
 // ---- as a spare ----------------------------------------------------------------------------------------------------

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "server/control/control_endpoints.h"
+#include "server/control/witness_endpoints.h"
 #include "server/life/member_calls.h"
 #include "server/life/spare_calls.h"
 #include "server/life/spare_life.h"
@@ -51,8 +52,10 @@ struct Traits {
   std::function<server::WitnessOptions(SimulatedHost&)> witness = [](SimulatedHost&) {
     return server::WitnessOptions();
   };
-  // For a member. The result lives until the process ends.
-  std::function<std::shared_ptr<void>(Process&, SimulatedHost&, server::Routes&)> add_routes = nullptr;
+  std::function<server::FeatureOptions::Undo(SimulatedHost&)> undo = [](SimulatedHost&) {
+    return server::FeatureOptions::Undo();
+  };
+  std::function<void(server::FeatureList&)> add_features = [](server::FeatureList&) {};
   // Called when the start has ended. May wrap the state machine.
   std::function<void(server::NodeStorage&)> on_started = [](server::NodeStorage&) {};
 };
@@ -86,8 +89,8 @@ class Process final : public CalledMember {
   const server::Settings& settings() const { return settings_; }
   const server::NodeStorage* storage() const { return storage_.get(); }  // null: it is still starting
   server::Node* node() const { return member_ == nullptr ? nullptr : &member_->node(); }
-  server::ArchiveControl& archive() const { return member_->archive(); }  // REQUIRES: node()
-  server::Mover& mover() const { return member_->mover(); }               // likewise
+  server::ArchiveControl& archive() const { return member_->features().archive(); }  // REQUIRES: node()
+  api::Backend& backend() const { return member_->features().backend(); }  // likewise; it includes a live move
   bool is_spare() const { return spare_ != nullptr; }
   // Why the start waits; empty: it does not.
   std::string obstacle() const { return storage_ == nullptr ? starter_->obstacle() : ""; }
@@ -115,6 +118,7 @@ class Process final : public CalledMember {
   server::StorageParts MakeStorageParts();
   void OnStarted(absl::StatusOr<std::unique_ptr<server::NodeStorage>> storage);
   absl::Status RunMember();
+  void AddRoutes();
   void RunSpare();
   server::MemberLinks::Options MakeLinkOptions();
   server::Forwarder::Parts MakeForwarderParts();
@@ -139,11 +143,11 @@ class Process final : public CalledMember {
   std::unique_ptr<server::SpareLife> spare_;
   std::unique_ptr<server::MemberLife> member_;
   std::unique_ptr<server::ControlEndpoints> control_;
+  std::unique_ptr<server::WitnessEndpoints> witness_endpoints_;
   server::Routes routes_;
   std::unique_ptr<server::MemberCalls> member_calls_;
   std::vector<api::Method> for_clients_, for_nodes_;
   std::vector<std::function<void()>> before_end_;
-  std::shared_ptr<void> added_routes_;
   bool is_stopping_ = false, has_served_ = false, has_relayed_ = false;
 };
 

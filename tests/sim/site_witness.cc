@@ -2,7 +2,6 @@
 
 #include "glog/logging.h"
 #include "server/bucket/place_bytes.h"
-#include "server/control/witness_endpoints.h"
 
 namespace regent::sim {
 
@@ -17,13 +16,6 @@ SiteWitness::SiteWitness(Site& site, uint64_t seed) : site_(site), bucket_(site.
                 return bucket_.Connect(machine.name(), host.running(), std::chrono::seconds(2));
               },
           .new_loop = [this, &host](const std::string& name) { return bucket_.MakeBlocking(host.NewLoop(name)); }};
-    };
-    machine.traits().add_routes = [](Process& process, SimulatedHost&, server::Routes& routes) {
-      auto endpoints =
-          std::make_shared<server::WitnessEndpoints>(process.node()->control(), process.node()->witness(),
-                                                     process.archive(), process.loop(Process::MemberLoop::kWatch));
-      endpoints->AddTo(routes);
-      return endpoints;
     };
   };
 }

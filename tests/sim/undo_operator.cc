@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "api/contract/key_range.h"
 #include "glog/logging.h"
-#include "server/undo/undo_endpoint.h"
+#include "server/undo/undo_messages.h"
 #include "tests/sim/user_client.h"
 
 namespace regent::sim {
@@ -140,17 +140,10 @@ class UndoOperator {
 void OfferUndo(Site& site, SiteArchive& archive) {
   site.prepare = [&bucket = archive.bucket(), before = site.prepare](Installation& machine) {
     before(machine);
-    machine.traits().add_routes = [&bucket, &machine](Process& process, SimulatedHost& host, server::Routes& routes) {
-      const server::NodeStorage& storage = *process.storage();
-      const server::UndoParts parts{
-          *process.node(),
-          process.archive(),
-          {*storage.files, storage.folder->snap_path() + "/undo"},
-          [&](const server::BucketOptions&) { return bucket.Connect(machine.name(), host.running()); }};
-      const auto undo = std::make_shared<server::UndoEndpoint>(parts, bucket.MakeWorker(host.NewLoop("undo")));
-      routes.Add({"GET, POST", server::kUndoPath,
-                  [&endpoint = *undo](const auto& request, server::HttpDone done) { done(endpoint.Handle(request)); }});
-      return std::shared_ptr<void>(undo.get(), [undo](void*) { undo->Stop(Duration::max()); });
+    machine.traits().undo = [&bucket, &machine](SimulatedHost& host) {
+      return server::FeatureOptions::Undo{
+          .open_bucket = [&](const server::BucketOptions&) { return bucket.Connect(machine.name(), host.running()); },
+          .new_worker = [&] { return bucket.MakeWorker(host.NewLoop("undo")); }};
     };
   };
 }

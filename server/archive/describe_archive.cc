@@ -1,10 +1,14 @@
-#include "server/control/describe_archive.h"
+#include "server/archive/describe_archive.h"
 
 #include <algorithm>
 #include <chrono>
 #include <cstdlib>
+#include <utility>
+#include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "server/control/describe.h"
+#include "server/control/status_html.h"
 #include "server/runtime/json_object.h"
 #include "server/runtime/printable.h"
 #include "server/runtime/time_text.h"
@@ -18,7 +22,7 @@ constexpr int64_t kArchiveLateSeconds = 600;  // beyond the interval, as in depl
 
 std::string SecondsText(int64_t seconds) { return DurationText(std::chrono::seconds(std::max<int64_t>(seconds, 0))); }
 
-std::string MarkText(const storage::Mark& mark) {
+std::string HoleEdgeText(const storage::Mark& mark) {
   return mark.time == 0 ? "revision " + std::to_string(mark.revision) : TimeText(mark.time);
 }
 
@@ -31,26 +35,7 @@ std::string HoleJson(const storage::ArchiveHole& hole) {
       .Take();
 }
 
-}  // namespace
-
-bool IsRestorable(const ArchiveStatus& archive) { return archive.progress.restorable.number != 0; }
-
-const std::string& ArchiveError(const ArchiveStatus& archive) {
-  return archive.progress.error.empty() ? archive.error : archive.progress.error;
-}
-
-std::string RestorableText(const ArchiveStatus& archive, bool has_quorum) {
-  if (!IsRestorable(archive)) {
-    return (archive.progress.base.number == 0 ? "the first base is not complete yet"
-                                              : "not restorable until a new base is complete") +
-           (archive.base_sent_bytes == 0 ? "" : " (" + BytesText(archive.base_sent_bytes) + " sent)");
-  }
-  if (!has_quorum) return "restorable at least up to revision " + std::to_string(archive.progress.restorable.revision);
-  return "restorable up to " + (archive.age_seconds == 0 ? "now" : SecondsText(archive.age_seconds) + " ago") +
-         " (revision " + std::to_string(archive.progress.restorable.revision) + ")" +
-         (archive.progress.error.empty() ? "" : ", as far as the bucket could be checked");
-}
-
+// Printable labels and values. `member` is the name of the member whose status it is.
 std::vector<std::pair<std::string, std::string>> ArchiveFacts(const ArchiveStatus& archive, const std::string& member) {
   const storage::ArchiveProgress& progress = archive.progress;
   std::vector<std::pair<std::string, std::string>> facts = {
@@ -59,7 +44,7 @@ std::vector<std::pair<std::string, std::string>> ArchiveFacts(const ArchiveStatu
   const size_t hidden = progress.holes.size() - std::min(progress.holes.size(), kHolesShown);
   for (size_t i = progress.holes.size(); i > hidden; --i) {
     const storage::ArchiveHole& hole = progress.holes[i - 1];
-    facts.emplace_back("Hole", "from " + MarkText(hole.from) + " to " + MarkText(hole.to));
+    facts.emplace_back("Hole", "from " + HoleEdgeText(hole.from) + " to " + HoleEdgeText(hole.to));
   }
   if (hidden > 0) facts.back().second += ", and " + std::to_string(hidden) + " before";
   std::string verified = progress.verified_at == 0 ? "not yet" : TimeText(progress.verified_at);
@@ -71,8 +56,7 @@ std::vector<std::pair<std::string, std::string>> ArchiveFacts(const ArchiveStatu
   return facts;
 }
 
-std::vector<std::string> ArchiveWarnings(const ClusterStatus& status) {
-  const ArchiveStatus& archive = *status.archive;
+std::vector<std::string> ArchiveWarnings(const ArchiveStatus& archive, const ClusterStatus& status) {
   const std::string member = NameOf(status, status.member_id);
   const storage::ArchiveProgress& progress = archive.progress;
   std::vector<std::string> texts;
@@ -132,6 +116,66 @@ std::string ArchiveJson(const ArchiveStatus& archive) {
       .Number("bytes_per_second", archive.settings.bytes_per_second)
       .Flag("metered", archive.settings.metered)
       .Take();
+}
+
+}  // namespace
+
+bool IsRestorable(const ArchiveStatus& archive) { return archive.progress.restorable.number != 0; }
+
+const std::string& ArchiveError(const ArchiveStatus& archive) {
+  return archive.progress.error.empty() ? archive.error : archive.progress.error;
+}
+
+std::string RestorableText(const ArchiveStatus& archive, bool has_quorum) {
+  if (!IsRestorable(archive)) {
+    return (archive.progress.base.number == 0 ? "the first base is not complete yet"
+                                              : "not restorable until a new base is complete") +
+           (archive.base_sent_bytes == 0 ? "" : " (" + BytesText(archive.base_sent_bytes) + " sent)");
+  }
+  if (!has_quorum) return "restorable at least up to revision " + std::to_string(archive.progress.restorable.revision);
+  return "restorable up to " + (archive.age_seconds == 0 ? "now" : SecondsText(archive.age_seconds) + " ago") +
+         " (revision " + std::to_string(archive.progress.restorable.revision) + ")" +
+         (archive.progress.error.empty() ? "" : ", as far as the bucket could be checked");
+}
+
+StatusSection DescribeArchive(const ArchiveStatus* archive, const ClusterStatus& status, StatusForm form) {
+  if (form == StatusForm::kJson)
+    return {.json_name = "archive", .json = archive == nullptr ? "null" : ArchiveJson(*archive)};
+  if (archive == nullptr) return {};
+  StatusSection section;
+  for (std::string& text : ArchiveWarnings(*archive, status)) section.warnings.push_back({std::move(text)});
+  const std::string state = RestorableText(*archive, status.quorum);
+  const auto facts = ArchiveFacts(*archive, NameOf(status, status.member_id));
+  if (form == StatusForm::kText) {
+    section.text = "Archive: " + state + "\n";
+    for (const auto& [label, value] : facts) absl::StrAppend(&section.text, "  ", label, ": ", value, "\n");
+    return section;
+  }
+  html::Level level = IsRestorable(*archive) && section.warnings.empty() ? html::Level::kGood : html::Level::kWarning;
+  if (!ArchiveError(*archive).empty()) level = html::Level::kBad;
+  section.html = html::SectionOfFacts("Archive", level, state, facts);
+  return section;
+}
+
+std::string ArchiveRecoveryWarning(const ArchiveStatus* archive) {
+  if (archive == nullptr) return "";
+  return "The archive may be newer than this node, which knows it up to revision " +
+         std::to_string(archive->newest.revision) +
+         ". If regent archive list shows a later one, a restore may lose less.\n";
+}
+
+void SetArchiveGauges(const ArchiveStatus& archive, Metrics& metrics) {
+  const bool is_enabled = archive.timeline != 0;
+  metrics.regent_archive_enabled.Set(is_enabled ? 1 : 0);
+  metrics.regent_archive_restorable.Set(IsRestorable(archive) ? 1 : 0);
+  metrics.regent_archive_age_seconds.Set(static_cast<double>(archive.age_seconds));
+  metrics.regent_archive_interval_seconds.Set(is_enabled ? static_cast<double>(archive.settings.interval_seconds) : 0);
+  metrics.regent_archive_revision.Set(static_cast<double>(archive.progress.restorable.revision));
+  metrics.regent_archive_holes.Set(static_cast<double>(archive.progress.holes.size()));
+  metrics.regent_archive_failing.Set(ArchiveError(archive).empty() ? 0 : 1);
+  metrics.regent_archive_incident.Set(archive.incident.empty() ? 0 : 1);
+  metrics.regent_archive_verified_timestamp_seconds.Set(static_cast<double>(archive.progress.verified_at));
+  metrics.regent_archive_spool_bytes.Set(static_cast<double>(archive.spool_bytes));
 }
 
 }  // namespace regent::server

@@ -4,7 +4,7 @@
 #include <span>
 #include <string>
 
-#include "server/control/usage_status.h"
+#include "server/usage/usage_status.h"
 
 namespace regent::server {
 

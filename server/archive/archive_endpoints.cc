@@ -1,15 +1,15 @@
-#include "server/control/archive_endpoints.h"
+#include "server/archive/archive_endpoints.h"
 
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "server/archive/describe_archive.h"
 #include "server/bucket/retrying_bucket.h"
 #include "server/config/duration.h"
 #include "server/control/await_status.h"
 #include "server/control/control_endpoints.h"
 #include "server/control/describe.h"
-#include "server/control/describe_archive.h"
 #include "server/runtime/printable.h"
 
 namespace regent::server {
@@ -28,12 +28,12 @@ HttpResponse RefuseStart(const absl::Status& why) {
   return response;
 }
 
-absl::Status CheckClusterForArchive(const ClusterStatus& status) {
+absl::Status CheckClusterForArchive(const ClusterStatus& status, const ArchiveControl& archive) {
   if (!status.quorum) return absl::UnavailableError("the cluster has no quorum: " + AdviceText(status));
   const MemberStatus* const own = FindId(status, status.member_id);
   if (own != nullptr && own->state == MemberState::kCatchingUp)  // it may not know of a running archive
     return absl::UnavailableError(NameOf(status, own->id) + " is catching up: wait, or use another node");
-  if (status.archive != nullptr || status.format_held_by.empty()) return absl::OkStatus();
+  if (archive.status() != nullptr || status.format_held_by.empty()) return absl::OkStatus();
   std::vector<std::string> names;
   names.reserve(status.format_held_by.size());
   for (const uint64_t id : status.format_held_by) names.push_back(NameOf(status, id));
@@ -93,9 +93,9 @@ void ArchiveEndpoints::Start(const HttpRequest& request, HttpDone done) {
 }
 
 void ArchiveEndpoints::Check(const SiteFile& site, BucketTester::Done done) {
-  const auto is_ready = [](const ClusterStatus& status) { return CheckClusterForArchive(status).ok(); };
+  const auto is_ready = [this](const ClusterStatus& status) { return CheckClusterForArchive(status, archive_).ok(); };
   auto test = [this, site, done = std::move(done)](const ClusterStatus& status, bool) mutable {
-    absl::Status checked = CheckClusterForArchive(status);
+    absl::Status checked = CheckClusterForArchive(status, archive_);
     checked.Update(CheckSameArchive(site));
     if (!checked.ok()) return done(checked);
     const std::optional<ArchiveControl::Access> running = archive_.access();
@@ -103,8 +103,8 @@ void ArchiveEndpoints::Check(const SiteFile& site, BucketTester::Done done) {
                                 running.has_value() &&
                                 running->bucket.place.secret_access_key != site.place.secret_access_key;
     BucketOptions options{.place = site.place};
-    if (status.archive != nullptr && !status.archive->settings.proxy.empty())
-      options.place.proxy = status.archive->settings.proxy;
+    if (const auto archive = archive_.status(); archive != nullptr && !archive->settings.proxy.empty())
+      options.place.proxy = archive->settings.proxy;
     const std::string failure = NameOf(status, status.member_id) + " cannot use " + site.place.to + ": ";
     tester_.Test(WithRetries(open_(options)), [failure, leaves_witness,
                                                done = std::move(done)](BucketTester::Result tested) mutable {
@@ -147,14 +147,15 @@ void ArchiveEndpoints::Flush(StopTerms terms, OperatorCommands::Done done) {
   if (before == nullptr) return done({kExitDone, kNoArchive});
   archive_.MarkNow([this, terms, before, done = std::move(done)](const absl::StatusOr<uint64_t>& mark) mutable {
     if (!mark.ok()) return End(terms, CauseOf(mark.status()), std::move(done));
-    const auto is_over = [before, number = *mark](const ClusterStatus& status) {
-      const ArchiveStatus* const now = status.archive.get();
+    const auto is_over = [this, before, number = *mark](const ClusterStatus&) {
+      const std::shared_ptr<const ArchiveStatus> now = archive_.status();
       return now == nullptr || (now->timeline == before->timeline && now->progress.restorable.number >= number);
     };
     AwaitStatus(control_, loop_, terms.timeout, is_over,
-                [this, terms, done = std::move(done)](const ClusterStatus& status, bool holds) mutable {
-                  if (holds) return End(terms, "", std::move(done));
-                  const std::string& error = ArchiveError(*status.archive);
+                [this, terms, done = std::move(done)](const ClusterStatus&, bool holds) mutable {
+                  const std::shared_ptr<const ArchiveStatus> now = archive_.status();
+                  if (holds || now == nullptr) return End(terms, "", std::move(done));
+                  const std::string& error = ArchiveError(*now);
                   End(terms, error.empty() ? "the upload takes longer than --timeout" : Printable(error),
                       std::move(done));
                 });

@@ -1,4 +1,4 @@
-#include "server/control/status_page_charts.h"
+#include "server/usage/status_page_charts.h"
 
 #include <algorithm>
 #include <array>

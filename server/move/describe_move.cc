@@ -1,12 +1,14 @@
-#include "server/control/describe_move.h"
+#include "server/move/describe_move.h"
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "server/control/describe.h"
+#include "server/control/status_html.h"
 #include "server/runtime/json_object.h"
 #include "server/runtime/printable.h"
 #include "server/runtime/time_text.h"
@@ -78,7 +80,56 @@ std::string ProblemOf(const storage::MoveRecord& move) {
   return move.evidence.problem.empty() && found != findings.end() ? found->text : move.evidence.problem;
 }
 
+std::vector<std::pair<std::string, std::string>> MoveFactTexts(const storage::MoveRecord& move, KeyNames names) {
+  if (move.state.phase == storage::MovePhase::kNone) return {};
+  const storage::MoveEvidence& evidence = move.evidence;
+  const auto count = [](int64_t number) { return CountText(static_cast<uint64_t>(number)); };
+  std::vector<std::pair<std::string, std::string>> facts{
+      {"Source", Printable(absl::StrCat(SourceText(move.source), " at ", absl::StrJoin(move.source.urls, ", ")))}};
+  if (move.state.phase == storage::MovePhase::kFirstCopy) return facts;
+  if (move.state.TakesCopies() && evidence.at != 0) {
+    facts.emplace_back("Lag", absl::StrCat(count(evidence.lag_ms), " ms for revision ", evidence.source_revision,
+                                           ", at ", TimeText(evidence.at)));
+  }
+  if (!move.state.IsIncomplete() && !evidence.copy.empty()) facts.emplace_back("New copy", Printable(evidence.copy));
+  facts.emplace_back("Equal hashes",
+                     evidence.equal_hashes == 0
+                         ? "none compared yet"
+                         : absl::StrCat(count(evidence.equal_hashes), ", the last for revision ",
+                                        evidence.hashed_revision, ", at ", TimeText(evidence.hashed_at)));
+  facts.emplace_back("Compared reads", absl::StrCat(count(move.compared - move.different), " equal, ",
+                                                    count(move.different), " different"));
+  if (move.state.TakesCopies() || move.source.is_kine)
+    facts.emplace_back(AboutSource(move, "Direct writes to etcd"), DirectWritesText(move, names));
+  return facts;
+}
+
 }  // namespace
+
+StatusSection DescribeMove(const storage::MoveRecord* move, StatusForm form) {
+  if (form == StatusForm::kJson)
+    return {.json_name = "move", .json = move == nullptr ? "null" : MoveJson(*move, KeyNames::kHidden)};
+  if (move == nullptr) return {};
+  StatusSection section;
+  for (std::string& text : MoveWarnings(*move, KeyNames::kHidden)) section.warnings.push_back({std::move(text)});
+  if (form == StatusForm::kText) {
+    section.text = MoveLines(*move, KeyNames::kHidden);
+    return section;
+  }
+  html::Level level = section.warnings.empty() ? html::Level::kGood : html::Level::kWarning;
+  if (MoveDiffers(*move)) level = html::Level::kBad;
+  section.html = html::SectionOfFacts(AboutSource(*move, "Move from etcd"), level, MovePhaseText(*move),
+                                      MoveFactTexts(*move, KeyNames::kHidden));
+  return section;
+}
+
+void SetMoveGauges(const storage::MoveRecord& move, Metrics& metrics) {
+  const bool is_following = !move.state.TakesWrites() && move.state.phase != storage::MovePhase::kLeaving;
+  metrics.regent_move_following.Set(is_following ? 1 : 0);
+  metrics.regent_move_lag_seconds.Set(move.state.TakesCopies() ? static_cast<double>(move.evidence.lag_ms) / 1000 : 0);
+  metrics.regent_move_differs.Set(MoveDiffers(move) ? 1 : 0);
+  metrics.regent_move_warnings.Set(static_cast<double>(MoveWarnings(move, KeyNames::kHidden).size()));
+}
 
 std::span<const storage::SourceFinding> FindingsOf(const storage::MoveRecord& move) {
   return FindingsIn(move.evidence, move.state);
@@ -134,30 +185,6 @@ std::string MoveAdvice(const storage::MoveRecord& move) {
 
 bool MoveDiffers(const storage::MoveRecord& move) {
   return move.state.phase == storage::MovePhase::kDiffers || !move.evidence.difference.empty() || move.different > 0;
-}
-
-std::vector<std::pair<std::string, std::string>> MoveFactTexts(const storage::MoveRecord& move, KeyNames names) {
-  if (move.state.phase == storage::MovePhase::kNone) return {};
-  const storage::MoveEvidence& evidence = move.evidence;
-  const auto count = [](int64_t number) { return CountText(static_cast<uint64_t>(number)); };
-  std::vector<std::pair<std::string, std::string>> facts{
-      {"Source", Printable(absl::StrCat(SourceText(move.source), " at ", absl::StrJoin(move.source.urls, ", ")))}};
-  if (move.state.phase == storage::MovePhase::kFirstCopy) return facts;
-  if (move.state.TakesCopies() && evidence.at != 0) {
-    facts.emplace_back("Lag", absl::StrCat(count(evidence.lag_ms), " ms for revision ", evidence.source_revision,
-                                           ", at ", TimeText(evidence.at)));
-  }
-  if (!move.state.IsIncomplete() && !evidence.copy.empty()) facts.emplace_back("New copy", Printable(evidence.copy));
-  facts.emplace_back("Equal hashes",
-                     evidence.equal_hashes == 0
-                         ? "none compared yet"
-                         : absl::StrCat(count(evidence.equal_hashes), ", the last for revision ",
-                                        evidence.hashed_revision, ", at ", TimeText(evidence.hashed_at)));
-  facts.emplace_back("Compared reads", absl::StrCat(count(move.compared - move.different), " equal, ",
-                                                    count(move.different), " different"));
-  if (move.state.TakesCopies() || move.source.is_kine)
-    facts.emplace_back(AboutSource(move, "Direct writes to etcd"), DirectWritesText(move, names));
-  return facts;
 }
 
 std::vector<std::string> MoveWarnings(const storage::MoveRecord& move, KeyNames names) {

@@ -1,12 +1,13 @@
-// The facts and sentences about a live move that the status, its page and `regent move` share. All functions are pure.
+// How a live move appears in the status, in the metrics and in the output of `regent move`.
 #pragma once
 
 #include <span>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
+#include "server/control/status_section.h"
+#include "server/runtime/metrics.h"
 #include "storage/cluster/move_rows.h"
 
 namespace regent::server {
@@ -17,12 +18,15 @@ inline constexpr char kRemainingFence[] = "fence";
 // The cluster's status needs no login, so it names no keys.
 enum class KeyNames : uint8_t { kHidden, kShown };
 
+// `move` is null if there is no move.
+StatusSection DescribeMove(const storage::MoveRecord* move, StatusForm form);
+void SetMoveGauges(const storage::MoveRecord& move, Metrics& metrics);
+
 // A fixed sentence about etcd, with the name of this move's source in its place.
 std::string AboutSource(const storage::MoveRecord& move, const std::string& sentence);
 std::string SourceText(const storage::MoveSource& source);   // "etcd 3.5.21"
 std::string MovePhaseText(const storage::MoveRecord& move);  // "the cluster follows etcd, which answers all calls"
 std::string MoveAdvice(const storage::MoveRecord& move);     // the operator's next step, in sentences
-std::vector<std::pair<std::string, std::string>> MoveFactTexts(const storage::MoveRecord& move, KeyNames names);
 std::vector<std::string> MoveWarnings(const storage::MoveRecord& move, KeyNames names);
 std::string MoveLines(const storage::MoveRecord& move, KeyNames names);  // the phase and the facts
 std::string MoveJson(const storage::MoveRecord& move, KeyNames names);

@@ -1,11 +1,12 @@
-// The sentences and the JSON about usage that the status and `regent usage` share.
+// How the usage of the store appears in the status, and the texts that `regent usage` shares with the status.
 #pragma once
 
 #include <string>
 
-#include "server/control/usage_status.h"
+#include "server/control/status_section.h"
 #include "server/members/cluster_status.h"
 #include "server/runtime/json_object.h"
+#include "server/usage/usage_status.h"
 
 namespace regent::server {
 
@@ -16,12 +17,9 @@ std::string ResourceLabel(const NamedUsage& resource);
 // "1.7 GiB of 2.0 GiB (85% of the quota)". Without a quota (0 or less), only the size.
 std::string FillText(uint64_t used_bytes, int64_t quota_bytes);
 
-// Names the three largest groups. REQUIRES: `status.usage` is nearly full.
-std::string NearlyFullWarning(const ClusterStatus& status);
-
 // The fields of `object`, and then the amounts.
 std::string AmountsJson(const UsageAmounts& amounts, JsonObject object = {});
-// The field `usage` of the status.
-std::string UsageStatusJson(const UsageStatus& usage);
+
+StatusSection DescribeUsage(const UsageStatus& usage, const ClusterStatus& status, StatusForm form);
 
 }  // namespace regent::server

@@ -1,11 +1,10 @@
-// What fills the store, and how it was used in the last hour. server/usage measures both.
+// What fills the store, and how it was used in the last hour.
 //
 // Sizes are logical bytes, as the quota counts them (storage/state/quota.h).
 #pragma once
 
 #include <chrono>
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -73,7 +72,5 @@ struct UsageStatus {
 };
 
 enum class UsageReader : uint8_t { kStatus, kPage };
-// Does not block.
-using ReadUsage = std::function<UsageStatus(UsageReader reader)>;
 
 }  // namespace regent::server

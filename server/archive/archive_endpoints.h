@@ -16,7 +16,7 @@
 #include <utility>
 
 #include "server/archive/archive_control.h"
-#include "server/control/bucket_tester.h"
+#include "server/archive/bucket_tester.h"
 #include "server/control/operator_commands.h"
 #include "server/control/routes.h"
 

@@ -1,4 +1,4 @@
-#include "server/control/bucket_tester.h"
+#include "server/archive/bucket_tester.h"
 
 #include <utility>
 

@@ -1,0 +1,28 @@
+// What a feature (feature.h) contributes to the status. The text, the JSON and the page each add the sections of all features to
+// what they say about the cluster itself.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace regent::server {
+
+enum class StatusForm : uint8_t { kText, kJson, kPage };
+
+struct StatusWarning {
+  std::string text;               // one printable line, without a full stop
+  std::string title = "Warning";  // the heading on the status page
+};
+
+// One feature's part of the status. A feature needs to fill only the fields of the requested form. The status needs no login, so
+// a section must not contain keys or secrets.
+struct StatusSection {
+  std::vector<StatusWarning> warnings;  // for the text and the page
+  std::string text;                     // whole printable lines, which follow the table of members
+  std::string json_name, json;  // one field of the status and its encoded value; without a name, there is no field
+  std::string html;             // a <section> in the page's narrow column (status_html.h)
+  std::string wide_html;        // a <section> below the tables of members
+};
+
+}  // namespace regent::server
