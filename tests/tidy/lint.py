@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the linters on the files that were added after the release c97e74c. A moved file is not new.
+"""Runs the linters on all files except the older ones that lint_exempt.txt lists.
 
     tests/tidy/lint.py [NAME] [--since COMMIT]      only the linter with this name; only files that changed after the commit
 
@@ -17,7 +17,7 @@ import tempfile
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-EXEMPT_RELEASE = "c97e74c"
+EXEMPT = ROOT / "tests/tidy/lint_exempt.txt"
 CACHE = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "regent/lint"
 COMPILER_FLAGS = ["-xc++", "-std=c++20", "-I.", "-Ibuild/release", "-Wno-pragma-once-outside-header"]
 
@@ -33,13 +33,14 @@ def findings(*command, folder=ROOT):
 
 
 def new_files(since):
-    if findings("git", "cat-file", "-e", EXEMPT_RELEASE):
-        sys.exit(f"this clone lacks the commit {EXEMPT_RELEASE}: run git fetch --unshallow")
-    added = output("git", "diff", "--name-only", "--find-renames", "-l0", "--diff-filter=A", EXEMPT_RELEASE)
+    exempt = set(EXEMPT.read_text().splitlines())
     untracked = output("git", "ls-files", "--others", "--exclude-standard")
+    names = [name for name in (output("git", "ls-files") + untracked).splitlines() if name not in exempt and Path(name).is_file()]
+    if not since:
+        return list(map(Path, names))
     # A header is checked with its source file, so the two count as one.
     changed = {Path(name).with_suffix("") for name in (output("git", "diff", "--name-only", since) + untracked).splitlines()}
-    return [path for path in map(Path, (added + untracked).splitlines()) if path.is_file() and path.with_suffix("") in changed]
+    return [path for path in map(Path, names) if path.with_suffix("") in changed]
 
 
 def language(path):
@@ -129,7 +130,7 @@ LINTERS = {
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("name", nargs="?", choices=[linter.__name__ for linter in LINTERS])
-    parser.add_argument("--since", default=EXEMPT_RELEASE)
+    parser.add_argument("--since")
     options = parser.parse_args()
     os.chdir(ROOT)
     CACHE.mkdir(parents=True, exist_ok=True)

@@ -113,6 +113,7 @@ SLOT_MINUTES_MAX = 45
 NUMBERS_CHECKED_FROM = 16  # of .ci/slot
 # Every `tests/run` has tidy. static and spare together run all of conformance, and a benchmark needs an idle machine.
 SUITES_WITHOUT_SLOT = ("tidy", "conformance", "kubernetes", "bench")
+LINT_EXEMPT = "tests/tidy/lint_exempt.txt"
 CATALOG = "tests/schedule/catalog.py"
 
 CODE = (".h", ".cc")
@@ -383,6 +384,13 @@ def check_folder_table(tree):
             yield ARCHITECTURE, line, "folders", f"the row of {folder} should allow {', '.join(targets) or 'nothing'}, as ARROWS does"
 
 
+def check_lint_exemptions(tree):
+    """A moved file would otherwise lose its exemption, and a new file could inherit the exemption of a deleted one."""
+    for number, path in enumerate(tree.read(LINT_EXEMPT).splitlines(), 1):
+        if not path.startswith("#") and path not in tree.files:
+            yield LINT_EXEMPT, number, "exempt", f"{path} does not exist: correct or remove the line"
+
+
 def check_slots(tree):
     """Every suite has its turn, and no run of CI is too long."""
     if CATALOG not in tree.files:
@@ -470,6 +478,7 @@ RULES = {
     check_folder_table: (ARCHITECTURE, "\n## Folders\n" + "".join(f"| `{f}` | x | `raft` |\n" for f in ARROWS)),
     check_slots: [(CATALOG, '    "cluster": Suite(cluster),\n', "tests/slots", rows)
                   for rows in ("", f"0 cluster {SLOT_MINUTES_MAX + 1}\n", "1 cluster 1\n", "0 cluster 1\n1 cluster 1\n")],
+    check_lint_exemptions: (LINT_EXEMPT, "raft/planted.cc\n"),
     check_slot_number: (".ci/slot", "999999\n"),
     check_format: ("raft/planted.cc", "int  x ;\n"),
 }
