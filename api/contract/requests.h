@@ -94,7 +94,7 @@ struct LeaseExpiryRequest {
   bool operator==(const LeaseExpiryRequest&) const = default;
 };
 
-// The leader's note that these leases have so much time left, until a later note removes it (server/node/lease_keeper.h). Clients
+// The leader's note that these leases have so much time left, until a later note removes it (server/core/kv/lease_keeper.h). Clients
 // never send it. Leases that no longer exist are skipped.
 struct LeaseCheckpointRequest {
   struct Lease {
@@ -191,7 +191,7 @@ struct TokensRevokeRequest {
   bool operator==(const TokensRevokeRequest&) const = default;
 };
 
-// Registers a node that joins, as a learner or as a spare. Clients never send it. server/members/join_rules.h has the rules.
+// Registers a node that joins, as a learner or as a spare. Clients never send it. server/core/membership/join_rules.h has the rules.
 struct MemberJoinRequest {
   uint64_t id = 0;  // chosen by the proposer
   std::string name;
@@ -229,7 +229,7 @@ struct FormatRaiseRequest {
 };
 
 // Makes the listed members the voters of the cluster, and all others learners. The leader proposes it to heal the cluster
-// (server/members/controller.h). The store keeps the last of these changes for operators.
+// (server/healing/controller/controller.h). The store keeps the last of these changes for operators.
 struct VotersRequest {
   std::vector<uint64_t> ids;  // ascending, at least one
   std::string why;            // for operators
@@ -244,7 +244,7 @@ struct SettingRequest {
   bool operator==(const SettingRequest&) const = default;
 };
 
-// One member continues the cluster after the quorum was lost for good (server/start/forced_cluster.h). It removes the
+// One member continues the cluster after the quorum was lost for good (server/startup/start/forced_cluster.h). It removes the
 // others, which may join again with their keys, and skips revisions, because the lost members may have used them.
 struct RecoveryRequest {
   std::vector<uint64_t> lost;  // all other members, ascending

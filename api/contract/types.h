@@ -19,7 +19,7 @@ using LeaseId = Number<struct LeaseIdTag>;    // 0: no lease
 // Time that never goes backwards. The server makes no decision by the wall clock.
 using MonotonicTime = std::chrono::steady_clock::time_point;
 
-// Lets a forwarded write take effect exactly once (server/replica/named_writes.h).
+// Lets a forwarded write take effect exactly once (server/core/replica/named_writes.h).
 struct WriteName {
   uint64_t id = 0;    // random; 0: the write has no name
   uint64_t born = 0;  // a log index that was applied before the write was sent

@@ -1,4 +1,4 @@
-// The interface that the services need from a node. server/node implements it; the tests of the services use a small
+// The interface that the services need from a node. server/app/node.h implements it; the tests of the services use a small
 // fake.
 //
 // Threads: every function may be called from any thread and returns immediately. It calls its `Done` exactly once,

@@ -1,4 +1,4 @@
-// What the services need for passwords and tokens. server/auth implements it.
+// What the services need for passwords and tokens. server/transport/auth implements it.
 //
 // Threads: any. The functions with a `Done` call it as those of Backend do, and never block the calling thread.
 #pragma once

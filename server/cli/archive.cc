@@ -2,10 +2,10 @@
 
 #include <iostream>
 
+#include "server/admin/operator_commands.h"
 #include "server/cli/archive_reading.h"
 #include "server/cli/archive_start.h"
 #include "server/cli/archive_undo.h"
-#include "server/control/operator_commands.h"
 
 namespace regent::server {
 namespace {

@@ -11,14 +11,14 @@
 #include <utility>
 
 #include "api/contract/status_macros.h"
-#include "server/archive/archive_endpoints.h"
-#include "server/bucket/place.h"
-#include "server/bucket/site_files.h"
+#include "server/base/bucket/place.h"
+#include "server/base/bucket/site_files.h"
+#include "server/base/runtime/clock.h"
+#include "server/base/runtime/printable.h"
+#include "server/base/runtime/terminal_line.h"
 #include "server/cli/control.h"
 #include "server/cli/control_client.h"
-#include "server/runtime/clock.h"
-#include "server/runtime/printable.h"
-#include "server/runtime/terminal_line.h"
+#include "server/features/archive/archive_endpoints.h"
 
 namespace regent::server {
 namespace {

@@ -1,4 +1,4 @@
-// `regent archive start` and `stop`, which are clients of server/archive/archive_endpoints.h, and `regent archive prepare`.
+// `regent archive start` and `stop`, which are clients of server/features/archive/archive_endpoints.h, and `regent archive prepare`.
 //
 // A start has the server test the bucket, then writes the site file, and only then lets the cluster use its key. So no object is
 // ever sealed with a key that only the cluster has.
@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "server/bucket/site_file.h"
+#include "server/base/bucket/site_file.h"
 #include "server/cli/command_line.h"
 
 namespace regent::server {

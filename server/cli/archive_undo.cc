@@ -8,15 +8,15 @@
 #include <utility>
 
 #include "api/contract/status_macros.h"
+#include "server/admin/operator_commands.h"
+#include "server/base/runtime/clock.h"
+#include "server/base/runtime/printable.h"
+#include "server/base/runtime/terminal_line.h"
 #include "server/cli/command_line.h"
 #include "server/cli/control.h"
 #include "server/cli/control_client.h"
-#include "server/control/operator_commands.h"
-#include "server/restore/archive_target.h"
-#include "server/runtime/clock.h"
-#include "server/runtime/printable.h"
-#include "server/runtime/terminal_line.h"
-#include "server/undo/undo_messages.h"
+#include "server/features/undo/undo_messages.h"
+#include "server/startup/restore/archive_target.h"
 
 namespace regent::server {
 namespace {

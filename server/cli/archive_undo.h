@@ -1,10 +1,10 @@
-// The command `regent archive undo`. It starts a job in the server (server/undo/undo_endpoint.h), and prints its reports.
+// The command `regent archive undo`. It starts a job in the server (server/features/undo/undo_endpoint.h), and prints its reports.
 #pragma once
 
 #include <map>
 #include <string>
 #include <vector>
-#include "server/config/help.h"
+#include "server/base/config/help.h"
 
 namespace regent::server {
 

@@ -5,8 +5,8 @@
 #include <unistd.h>
 #include <cerrno>
 #include <csignal>
-#include "server/net/uninterrupted.h"
-#include "server/runtime/system_error.h"
+#include "server/base/net/uninterrupted.h"
+#include "server/base/runtime/system_error.h"
 
 namespace regent::server {
 namespace {

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "server/config/help.h"
+#include "server/base/config/help.h"
 
 namespace regent::server {
 

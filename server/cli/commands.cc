@@ -5,6 +5,11 @@
 #include <functional>
 #include <iostream>
 
+#include "server/admin/describe.h"
+#include "server/base/config/flags.h"
+#include "server/base/config/version.h"
+#include "server/base/runtime/printable.h"
+#include "server/base/runtime/server_log.h"
 #include "server/cli/archive.h"
 #include "server/cli/control.h"
 #include "server/cli/control_arguments.h"
@@ -17,13 +22,8 @@
 #include "server/cli/setup.h"
 #include "server/cli/usage.h"
 #include "server/cli/witness.h"
-#include "server/config/flags.h"
-#include "server/config/version.h"
-#include "server/control/describe.h"
-#include "server/restore/restore.h"
-#include "server/restore/restore_arguments.h"
-#include "server/runtime/printable.h"
-#include "server/runtime/server_log.h"
+#include "server/startup/restore/restore.h"
+#include "server/startup/restore/restore_arguments.h"
 
 namespace regent::server {
 namespace {

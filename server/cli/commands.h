@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "server/config/help.h"
+#include "server/base/config/help.h"
 
 namespace regent::server {
 

@@ -7,14 +7,14 @@
 #include <system_error>
 #include <utility>
 
+#include "server/admin/control_socket.h"
+#include "server/admin/operator_commands.h"
+#include "server/base/config/help.h"
 #include "server/cli/control_arguments.h"
 #include "server/cli/control_client.h"
 #include "server/cli/recover.h"
 #include "server/cli/service.h"
 #include "server/cli/service_settings.h"
-#include "server/config/help.h"
-#include "server/control/control_socket.h"
-#include "server/control/operator_commands.h"
 
 namespace regent::server {
 namespace {

@@ -4,8 +4,8 @@
 #include <array>
 #include <utility>
 
+#include "server/base/config/duration.h"
 #include "server/cli/command_line.h"
-#include "server/config/duration.h"
 
 namespace regent::server {
 namespace {

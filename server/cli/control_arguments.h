@@ -1,5 +1,5 @@
 // Parses the arguments of the commands for a running cluster into a request to the control socket
-// (server/control/control_endpoints.h).
+// (server/admin/control_endpoints.h).
 #pragma once
 
 #include <chrono>
@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
+#include "server/base/config/help.h"
 #include "server/cli/command_line.h"
-#include "server/config/help.h"
 
 namespace regent::server {
 

@@ -14,11 +14,11 @@
 #include <utility>
 
 #include "api/contract/status_macros.h"
-#include "server/control/operator_commands.h"
-#include "server/net/socket.h"
-#include "server/runtime/clock.h"
-#include "server/runtime/printable.h"
-#include "server/runtime/system_error.h"
+#include "server/admin/operator_commands.h"
+#include "server/base/net/socket.h"
+#include "server/base/runtime/clock.h"
+#include "server/base/runtime/printable.h"
+#include "server/base/runtime/system_error.h"
 
 namespace regent::server {
 namespace {

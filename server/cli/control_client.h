@@ -7,8 +7,8 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
+#include "server/base/net/socket.h"
 #include "server/cli/control_arguments.h"
-#include "server/net/socket.h"
 
 namespace regent::server {
 

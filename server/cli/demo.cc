@@ -12,13 +12,13 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
 #include "api/contract/status_macros.h"
+#include "server/admin/describe.h"
+#include "server/admin/operator_commands.h"
+#include "server/base/runtime/printable.h"
+#include "server/base/runtime/system_error.h"
 #include "server/cli/command_line.h"
 #include "server/cli/demo_cluster.h"
-#include "server/control/describe.h"
-#include "server/control/operator_commands.h"
-#include "server/restore/deferred_signals.h"
-#include "server/runtime/printable.h"
-#include "server/runtime/system_error.h"
+#include "server/startup/restore/deferred_signals.h"
 
 namespace regent::server {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <string>
 #include <vector>
-#include "server/config/help.h"
+#include "server/base/config/help.h"
 
 namespace regent::server {
 

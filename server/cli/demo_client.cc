@@ -4,10 +4,10 @@
 #include <nlohmann/json.hpp>
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "server/admin/control_socket.h"
+#include "server/base/runtime/json_object.h"
+#include "server/base/runtime/secrets.h"
 #include "server/cli/control_client.h"
-#include "server/control/control_socket.h"
-#include "server/runtime/json_object.h"
-#include "server/runtime/secrets.h"
 
 namespace regent::server {
 namespace {

@@ -6,9 +6,9 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "api/contract/status_macros.h"
+#include "server/admin/describe.h"
+#include "server/base/runtime/printable.h"
 #include "server/cli/demo_client.h"
-#include "server/control/describe.h"
-#include "server/runtime/printable.h"
 
 namespace regent::server {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 #include <utility>
-#include "server/control/describe.h"
+#include "server/admin/describe.h"
 
 namespace regent::server {
 namespace {

@@ -10,9 +10,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "api/contract/status_macros.h"
-#include "server/bucket/descriptor_io.h"
+#include "server/base/bucket/descriptor_io.h"
+#include "server/base/runtime/system_error.h"
 #include "server/cli/demo_news.h"
-#include "server/runtime/system_error.h"
 #include "storage/disk/layout.h"
 
 namespace regent::server {

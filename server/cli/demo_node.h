@@ -10,9 +10,9 @@
 #include <utility>
 #include <vector>
 #include "absl/status/statusor.h"
+#include "server/base/net/socket.h"
+#include "server/base/runtime/clock.h"
 #include "server/cli/child_process.h"
-#include "server/net/socket.h"
-#include "server/runtime/clock.h"
 
 namespace regent::server {
 

@@ -10,9 +10,9 @@
 #include <optional>
 #include <string>
 #include "absl/status/status.h"
-#include "server/front/listener.h"
-#include "server/runtime/metrics.h"
-#include "server/runtime/pool.h"
+#include "server/base/runtime/metrics.h"
+#include "server/base/runtime/pool.h"
+#include "server/transport/front/listener.h"
 
 namespace regent::server {
 

@@ -2,7 +2,7 @@
 
 #include <iostream>
 
-#include "server/runtime/printable.h"
+#include "server/base/runtime/printable.h"
 
 namespace regent::server {
 

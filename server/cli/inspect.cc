@@ -6,14 +6,14 @@
 #include <iostream>
 
 #include "api/contract/status_macros.h"
+#include "server/base/config/help.h"
+#include "server/base/runtime/printable.h"
 #include "server/cli/findings.h"
 #include "server/cli/inspect_arguments.h"
 #include "server/cli/inspect_log.h"
 #include "server/cli/inspect_store.h"
 #include "server/cli/output.h"
-#include "server/config/help.h"
-#include "server/runtime/printable.h"
-#include "server/start/member_file.h"
+#include "server/startup/start/member_file.h"
 #include "storage/disk/posix_files.h"
 
 namespace regent::server {

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "server/config/help.h"
-#include "server/usage/usage_query.h"
+#include "server/base/config/help.h"
+#include "server/features/usage/usage_query.h"
 
 namespace regent::server {
 

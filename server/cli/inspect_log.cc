@@ -3,10 +3,10 @@
 #include <string>
 
 #include "api/contract/status_macros.h"
+#include "server/base/runtime/json_object.h"
 #include "server/cli/request_json.h"
 #include "server/cli/row_json.h"
 #include "server/cli/summary.h"
-#include "server/runtime/json_object.h"
 #include "storage/disk/hex.h"
 #include "storage/log/log_inspection.h"
 

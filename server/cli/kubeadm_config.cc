@@ -9,12 +9,12 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/substitute.h"
+#include "server/admin/operator_commands.h"
+#include "server/base/config/url.h"
+#include "server/base/runtime/json_log.h"
 #include "server/cli/command_line.h"
 #include "server/cli/service.h"
 #include "server/cli/service_settings.h"
-#include "server/config/url.h"
-#include "server/control/operator_commands.h"
-#include "server/runtime/json_log.h"
 
 namespace regent::server {
 namespace {

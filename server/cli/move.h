@@ -1,11 +1,11 @@
-// `regent move`: the commands of a live move from etcd (server/move/move_endpoints.h).
+// `regent move`: the commands of a live move from etcd (server/features/move/move_endpoints.h).
 #pragma once
 
 #include <map>
 #include <string>
 #include <vector>
 
-#include "server/config/help.h"
+#include "server/base/config/help.h"
 
 namespace regent::server {
 

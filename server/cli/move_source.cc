@@ -9,11 +9,11 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "api/contract/status_macros.h"
-#include "server/bucket/ca_certificates.h"
-#include "server/bucket/site_files.h"
-#include "server/config/saved_text.h"
-#include "server/config/url.h"
-#include "server/runtime/printable.h"
+#include "server/base/bucket/ca_certificates.h"
+#include "server/base/bucket/site_files.h"
+#include "server/base/config/saved_text.h"
+#include "server/base/config/url.h"
+#include "server/base/runtime/printable.h"
 
 namespace regent::server {
 namespace {

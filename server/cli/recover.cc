@@ -12,15 +12,15 @@
 #include <utility>
 
 #include "absl/strings/str_split.h"
+#include "server/admin/control_socket.h"
+#include "server/admin/operator_commands.h"
+#include "server/base/runtime/clock.h"
+#include "server/base/runtime/printable.h"
+#include "server/base/runtime/system_error.h"
 #include "server/cli/control.h"
 #include "server/cli/control_client.h"
-#include "server/control/control_socket.h"
-#include "server/control/operator_commands.h"
-#include "server/restore/source_import.h"
-#include "server/runtime/clock.h"
-#include "server/runtime/printable.h"
-#include "server/runtime/system_error.h"
-#include "server/start/stranded_recovery.h"
+#include "server/startup/restore/source_import.h"
+#include "server/startup/start/stranded_recovery.h"
 #include "storage/disk/posix_files.h"
 
 namespace regent::server {

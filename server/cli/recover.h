@@ -1,4 +1,4 @@
-// `regent recover`, which goes to the server or, if that cannot start, to its data directory (server/start/stranded_recovery.h).
+// `regent recover`, which goes to the server or, if that cannot start, to its data directory (server/startup/start/stranded_recovery.h).
 #pragma once
 
 #include <string>

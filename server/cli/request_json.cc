@@ -8,8 +8,8 @@
 #include "api/contract/request_messages.h"
 #include "api/contract/status_macros.h"
 #include "raft/configuration.h"
+#include "server/base/runtime/json_object.h"
 #include "server/cli/row_json.h"
-#include "server/runtime/json_object.h"
 #include "storage/disk/hex.h"
 
 namespace regent::server {

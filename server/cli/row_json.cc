@@ -4,7 +4,7 @@
 #include "api/contract/request_text.h"
 #include "api/contract/status_macros.h"
 #include "api/contract/wire.h"
-#include "server/runtime/json_object.h"
+#include "server/base/runtime/json_object.h"
 #include "storage/disk/hex.h"
 
 namespace regent::server {

@@ -18,10 +18,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "api/contract/status_macros.h"
+#include "server/base/net/socket.h"
+#include "server/base/runtime/system_error.h"
 #include "server/cli/service_settings.h"
 #include "server/cli/unit_text.h"
-#include "server/net/socket.h"
-#include "server/runtime/system_error.h"
 #include "storage/disk/posix_files.h"
 #include "storage/disk/sync_ancestors.h"
 

@@ -8,9 +8,9 @@
 #include <cerrno>
 #include <cstdio>
 
-#include "server/config/healing_defaults.h"
-#include "server/net/socket.h"
-#include "server/runtime/system_error.h"
+#include "server/base/config/healing_defaults.h"
+#include "server/base/net/socket.h"
+#include "server/base/runtime/system_error.h"
 #include "storage/disk/posix_files.h"
 #include "storage/disk/sync_ancestors.h"
 

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "absl/status/status.h"
-#include "server/config/environment_file.h"
+#include "server/base/config/environment_file.h"
 
 namespace regent::server {
 

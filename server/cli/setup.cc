@@ -16,6 +16,16 @@
 
 #include "api/contract/hexadecimal.h"
 #include "api/contract/status_macros.h"
+#include "server/admin/control_socket.h"
+#include "server/admin/operator_commands.h"
+#include "server/base/config/healing_defaults.h"
+#include "server/base/config/help.h"
+#include "server/base/config/join_address.h"
+#include "server/base/net/own_address.h"
+#include "server/base/net/self_certificate.h"
+#include "server/base/runtime/clock.h"
+#include "server/base/runtime/printable.h"
+#include "server/base/runtime/terminal_line.h"
 #include "server/cli/control_client.h"
 #include "server/cli/missing_mount.h"
 #include "server/cli/service.h"
@@ -23,19 +33,9 @@
 #include "server/cli/setup_address.h"
 #include "server/cli/setup_restore.h"
 #include "server/cli/start_deadline.h"
-#include "server/config/healing_defaults.h"
-#include "server/config/help.h"
-#include "server/config/join_address.h"
-#include "server/control/control_socket.h"
-#include "server/control/operator_commands.h"
-#include "server/net/own_address.h"
-#include "server/net/self_certificate.h"
-#include "server/peer/join_token.h"
-#include "server/restore/archive_target.h"
-#include "server/runtime/clock.h"
-#include "server/runtime/printable.h"
-#include "server/runtime/terminal_line.h"
-#include "server/start/survey.h"
+#include "server/startup/restore/archive_target.h"
+#include "server/startup/start/survey.h"
+#include "server/transport/peer/join_token.h"
 #include "storage/disk/data_folder.h"
 #include "storage/disk/posix_files.h"
 
@@ -230,7 +230,7 @@ Surveyed Setup::Look() const {
   return Survey(files, Directories());
 }
 
-// The next server must join through the token: not through the member that a return uses (server/start/returning.h).
+// The next server must join through the token: not through the member that a return uses (server/startup/start/returning.h).
 void Setup::ForgetReturn() const {
   std::error_code ignored;
   std::filesystem::remove(layout::In(data_dir(), layout::kReturn), ignored);
@@ -332,7 +332,7 @@ absl::Status Setup::CheckData() {
 }
 
 // A new cluster gets a new key. Otherwise, the nodes of a former cluster of this machine would take its tokens for their own.
-// A node that has data, or is about to join its cluster again (server/start/returning.h), needs the key that it has.
+// A node that has data, or is about to join its cluster again (server/startup/start/returning.h), needs the key that it has.
 absl::Status Setup::ForgetKey(const Surveyed& found) const {
   const std::string folder = layout::PeerCertificateFolder(data_dir());
   std::error_code ignored;

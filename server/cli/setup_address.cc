@@ -4,11 +4,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "server/base/config/healing_defaults.h"
+#include "server/base/net/ip_address.h"
+#include "server/base/runtime/printable.h"
 #include "server/cli/service.h"
 #include "server/cli/service_settings.h"
-#include "server/config/healing_defaults.h"
-#include "server/net/ip_address.h"
-#include "server/runtime/printable.h"
 
 namespace regent::server {
 namespace {

@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "server/config/environment_file.h"
-#include "server/net/own_address.h"
-#include "server/peer/join_token.h"
+#include "server/base/config/environment_file.h"
+#include "server/base/net/own_address.h"
+#include "server/transport/peer/join_token.h"
 
 namespace regent::server {
 

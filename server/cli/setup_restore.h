@@ -6,9 +6,9 @@
 #include <map>
 #include <string>
 
-#include "server/bucket/site_files.h"
+#include "server/base/bucket/site_files.h"
 #include "server/cli/service_settings.h"
-#include "server/start/survey.h"
+#include "server/startup/start/survey.h"
 #include "storage/archive/restore_plan.h"
 
 namespace regent::server {

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <chrono>
 
-#include "server/runtime/clock.h"
+#include "server/base/runtime/clock.h"
 
 namespace regent::server {
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "server/runtime/json_object.h"
-#include "server/runtime/printable.h"
+#include "server/base/runtime/json_object.h"
+#include "server/base/runtime/printable.h"
 
 namespace regent::server {
 namespace {

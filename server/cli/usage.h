@@ -1,4 +1,4 @@
-// `regent usage`: shows what fills the store. It polls a scan of this machine's server (server/usage/usage_endpoint.h).
+// `regent usage`: shows what fills the store. It polls a scan of this machine's server (server/features/usage/usage_endpoint.h).
 #pragma once
 
 #include <chrono>

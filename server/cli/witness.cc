@@ -3,13 +3,13 @@
 #include <iostream>
 
 #include "api/contract/status_macros.h"
-#include "server/bucket/place.h"
-#include "server/bucket/place_bytes.h"
-#include "server/bucket/site_files.h"
+#include "server/admin/witness_endpoints.h"
+#include "server/base/bucket/place.h"
+#include "server/base/bucket/place_bytes.h"
+#include "server/base/bucket/site_files.h"
+#include "server/base/runtime/printable.h"
 #include "server/cli/archive_start.h"
 #include "server/cli/control.h"
-#include "server/control/witness_endpoints.h"
-#include "server/runtime/printable.h"
 
 namespace regent::server {
 namespace {

@@ -1,11 +1,11 @@
-// `regent witness start` and `stop`, which are clients of server/control/witness_endpoints.h.
+// `regent witness start` and `stop`, which are clients of server/admin/witness_endpoints.h.
 #pragma once
 
 #include <map>
 #include <string>
 #include <vector>
 
-#include "server/config/help.h"
+#include "server/base/config/help.h"
 
 namespace regent::server {
 

@@ -1,4 +1,4 @@
-// The seam for the place that holds an archive: S3, a directory (both in server/bucket), or the memory of a test.
+// The seam for the place that holds an archive: S3, a directory (both in server/base/bucket), or the memory of a test.
 //
 // Names are relative to the archive's prefix. They consist of letters, digits, '-' and '/', and no name is a folder of another.
 // All calls block, and fail when they make no progress for a while. A call that has failed may still take effect, also later.

@@ -5,12 +5,12 @@
 //   voters          1, 3, 5 or 7              3        the number of voters, if there are enough members
 //   standbys        0 to 12                   not set  the number of further copies; not set: as many as the limit of members allows
 //   healing         on, off                   off      whether the controller may change the voters
-//   event-guard     on, off                   off      with healing on: see server/members/event_guard.h
+//   event-guard     on, off                   off      with healing on: see server/base/kubernetes/event_guard.h
 //   drained/ID      on                        not set  the member should not vote, because of maintenance
 //   zone/ID         a Kubernetes label value  not set  the failure domain of the member, as an operator has set it
 //   own-zone/ID     the same                  not set  the same, as the member itself was told (--zone)
 //   node-zone/ID    the same                  not set  the same, as the label of its Kubernetes node says
-//   strained/ID     on, relieved              not set  see server/members/node_loads.h. Apply writes "relieved"
+//   strained/ID     on, relieved              not set  see server/healing/health/node_loads.h. Apply writes "relieved"
 //   backup-dir/ID   on                        not set  the node has --backup-dir
 //   expect-backups  on, off                   off      the status warns if no member makes backups. --backup-dir sets it
 //   downgrade       3.6.0                     not set  see api::kDowngradeVersion

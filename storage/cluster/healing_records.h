@@ -34,7 +34,7 @@ inline constexpr char kAutomaticAlarmRecord[] = "automatic-alarm";
 inline constexpr char kTermsRecord[] = "terms";
 inline constexpr char kFingerprintsRecord[] = "fingerprints";
 inline constexpr char kRaisedRecord[] = "revisions-raised";
-// A named write that was born before this log index has no effect (server/replica/named_writes.h). It only rises.
+// A named write that was born before this log index has no effect (server/core/replica/named_writes.h). It only rises.
 inline constexpr char kWriteFenceRecord[] = "write-fence";
 inline constexpr std::string_view kIncidentRecords = "incident/";
 inline constexpr std::string_view kRetiredRecords = "retired/";

@@ -43,7 +43,7 @@ struct DirectWrite {
   bool operator==(const DirectWrite&) const = default;
 };
 
-// One result of server/move/source_verdict.h. With neither flag, it is a note.
+// One result of server/features/move/source_verdict.h. With neither flag, it is a note.
 struct SourceFinding {
   std::string name;  // for programs
   bool warns = false;

@@ -16,7 +16,7 @@ namespace regent::storage {
 struct WitnessRecord {
   uint32_t id = 0;     // random, and new for each place
   std::string to;      // s3://BUCKET/PREFIX, for operators
-  std::string access;  // a secret: server/bucket/place_bytes.h
+  std::string access;  // a secret: server/base/bucket/place_bytes.h
   bool operator==(const WitnessRecord&) const = default;
 
   // A pact names its witness, so both members race in the same place, whichever settings they have applied.

@@ -1,4 +1,4 @@
-// The newest entry that each member is known to have applied (server/members/history_guard.h). The values are lower bounds,
+// The newest entry that each member is known to have applied (server/healing/history/history_guard.h). The values are lower bounds,
 // so a file that is missing or damaged counts as empty. It is overwritten in place: with 20 members or fewer, that is one
 // sector and one sync.
 //

@@ -102,7 +102,7 @@ class DataFolder {
   // Gives the directory the newest format, which earlier versions refuse. REQUIRES: Claim.
   [[nodiscard]] absl::Status RaiseFormat();
 
-  // The request to continue the cluster alone (server/start/forced_cluster.h). It is durable on return. Remove it when
+  // The request to continue the cluster alone (server/startup/start/forced_cluster.h). It is durable on return. Remove it when
   // everything that it asks for is durable. `voters`: how many of them respond.
   [[nodiscard]] absl::Status RequestRecovery(int64_t unix_seconds, size_t voters = 0);
   size_t VotersAtRecoveryRequest();  // 0: unknown

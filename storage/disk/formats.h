@@ -15,7 +15,7 @@ inline constexpr std::string_view kFolderFormat = "1";
 inline constexpr std::string_view kFolderFormatWithOrigin = "2";
 inline constexpr std::string_view kFolderFormatNewest = "3";
 
-inline constexpr char kMemberFileFormat[] = "regent member 1";  // server/start/member_file.h
+inline constexpr char kMemberFileFormat[] = "regent member 1";  // server/startup/start/member_file.h
 inline constexpr char kSpareFileFormat[] = "regent member 2";   // the same, of a node without data
 inline constexpr std::string_view kAppliedMagic = "Apl1";       // applied_file.h
 
@@ -62,13 +62,13 @@ inline constexpr uint8_t kCommandFormatNewest = 16;
 inline constexpr std::string_view kBackupFormat = "format 1\n";  // storage/backup/backup_folder.h
 
 inline constexpr std::string_view kArchiveMagic = "RGA1";  // storage/archive/seal.h, with names.h and records.h
-inline constexpr std::string_view kSiteFileFormat = "regent archive 1";  // server/bucket/site_file.h
+inline constexpr std::string_view kSiteFileFormat = "regent archive 1";  // server/base/bucket/site_file.h
 
 inline constexpr uint8_t kWitnessRecordFormat = 1;                         // storage/cluster/witness_record.h
-inline constexpr std::string_view kCheckInFormat = "regent check-in 1\n";  // server/witness/objects.h
+inline constexpr std::string_view kCheckInFormat = "regent check-in 1\n";  // server/healing/witness/objects.h
 inline constexpr std::string_view kBidFormat = "regent bid 1\n";           // likewise
 
-// server/peer/hello.h. 2: hellos and member lists have an origin. Only programs that read kSparesFormat meet spares.
+// server/transport/peer/hello.h. 2: hellos and member lists have an origin. Only programs that read kSparesFormat meet spares.
 inline constexpr uint16_t kPeerVersionMin = 1;
 inline constexpr uint16_t kPeerVersionWithOrigin = 2;
 inline constexpr uint16_t kPeerVersionMax = 2;

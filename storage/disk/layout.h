@@ -10,16 +10,16 @@
 //   <data-dir>/member/recover            `regent recover` was run: the next start carries it out and removes the file
 //   <data-dir>/member/removed            the last process ended because the cluster has removed the member
 //   <data-dir>/member/applied            what each member is known to have applied (applied_file.h)
-//   <data-dir>/member/damage             what an earlier process found wrong with this data (server/start/repair.h)
-//   <data-dir>/member/archive/           objects that wait for the bucket (server/archive/spool.h)
+//   <data-dir>/member/damage             what an earlier process found wrong with this data (server/startup/start/repair.h)
+//   <data-dir>/member/archive/           objects that wait for the bucket (server/features/archive/spool.h)
 //   <data-dir>/member-<id>/              data of a member that will never run again; <wal-dir> has such a directory, too
 //   <data-dir>/mode                      whether the node runs with --self-healing (stored_mode.h)
-//   <data-dir>/membership-1, -2          two copies of the member file (server/start/member_file.h)
-//   <data-dir>/return                    the node joins its cluster again (server/start/returning.h)
-//   <data-dir>/fixtures/                 generated keys, in folders of server/net/self_certificate.h
+//   <data-dir>/membership-1, -2          two copies of the member file (server/startup/start/member_file.h)
+//   <data-dir>/return                    the node joins its cluster again (server/startup/start/returning.h)
+//   <data-dir>/fixtures/                 generated keys, in folders of server/base/net/self_certificate.h
 //   <data-dir>/client/client.sock        for clients on this machine
 //   <data-dir>/control.sock              for operators' commands
-//   <data-dir>/restoring/, taking-over/  a data directory that is being built (server/restore/new_node.h)
+//   <data-dir>/restoring/, taking-over/  a data directory that is being built (server/startup/restore/new_node.h)
 //   <data-dir>/etcd-before-regent/       etcd's files after a take-over
 //
 // etcd_guard.h explains the names that make etcd refuse the directory.

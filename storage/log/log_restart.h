@@ -1,5 +1,5 @@
 // Replaces a log that no longer opens by an empty one that continues behind a store. The member thereby forgets entries that
-// it has acknowledged, so this is only for a member that continues its cluster alone (server/start/recovery_steps.h).
+// it has acknowledged, so this is only for a member that continues its cluster alone (server/startup/start/recovery_steps.h).
 #pragma once
 
 #include <string>

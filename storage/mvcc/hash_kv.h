@@ -17,7 +17,7 @@
 // CRC, length} of the earliest versions that fit into the given memory, sorts these and appends them to the hash. The
 // next pass takes the versions after them.
 //
-// server/replica/hash_jobs.h remembers hashes from before a compaction.
+// server/core/replica/hash_jobs.h remembers hashes from before a compaction.
 #pragma once
 
 #include <atomic>

@@ -1,4 +1,4 @@
-// The replicated state of leases: their ttl and the attached keys. The expiry is decided elsewhere (server/node) and
+// The replicated state of leases: their ttl and the attached keys. The expiry is decided elsewhere (server/core/kv) and
 // arrives as a command.
 //
 //   row 'm' 'l' id:8        -> ttl:v [remaining:v era:v]   the ttl is also held in memory; the checkpoint needs command format 13

@@ -2,7 +2,7 @@
 // or time-dependent into the command, so that every member computes the same result.
 //
 // Each command has the lowest format that contains its kind and fields. The log contains only commands that every member
-// can read: server/replica/command_format.h says how a cluster moves to a newer format.
+// can read: server/core/replica/command_format.h says how a cluster moves to a newer format.
 //
 // The encoding is documented at the top of command.cc. Decoding allocates at most a small multiple of the input's size;
 // a fuzzer tests it with arbitrary bytes.

@@ -25,7 +25,7 @@ def fill(stage, node, store):
 
 def check_contract(store):
     variables = {"REGENT_TEST_" + name[2:].upper(): value for name, value in (flag.split("=", 1) for flag in store.flags("contract"))}
-    said = succeeded(execute(f"{ROOT}/build/release/tests/archive/bucket_contract_tests", "--gtest_filter=Given*", env=os.environ | variables))
+    said = succeeded(execute(f"{ROOT}/build/release/tests/server/base/bucket_contract_tests", "--gtest_filter=Given*", env=os.environ | variables))
     require("OK ]" in said and "SKIPPED" not in said, f"the contract was not tested: {said}")
 
 

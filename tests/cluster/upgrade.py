@@ -1,6 +1,6 @@
 """Upgrades a cluster of three under load, member by member, from an older program to this one, and back.
 
-The older program announces no command format (server/replica/command_format.h) and is built from its commit once. The
+The older program announces no command format (server/core/replica/command_format.h) and is built from its commit once. The
 way back ends when the cluster's format is raised: when all members can read a newer one.
 """
 import json

@@ -2,9 +2,9 @@
 // JSON: {"settings": {FLAG: VALUE}, "warnings": […]} or {"error": TEXT}.
 #include <iostream>
 
-#include "server/config/config_file.h"
-#include "server/config/option_value.h"
-#include "server/runtime/json_object.h"
+#include "server/base/config/config_file.h"
+#include "server/base/config/option_value.h"
+#include "server/base/runtime/json_object.h"
 
 namespace regent::server {
 namespace {

@@ -2,6 +2,3 @@
 add_executable(crash_points main.cc enumeration.cc checks.cc workload.cc life.cc history.cc mutants.cc)
 target_link_libraries(crash_points PRIVATE regent_flags regent_rocks_disk regent_memory_engine regent_scheduler
                                            regent_node regent_start)
-regent_test(snapshot_install_tests
-  SOURCES snapshot_install_test.cc recovery_request_test.cc new_member_test.cc start_plan_test.cc survey_test.cc
-  DEPS regent_rocks_disk regent_memory_engine regent_node regent_start)

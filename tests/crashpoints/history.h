@@ -13,8 +13,8 @@
 #include <utility>
 #include <vector>
 
-#include "storage/engine/memory_engine.h"
 #include "storage/state/state_machine.h"
+#include "tests/support/memory_engine.h"
 
 namespace regent::crashpoints {
 

@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "glog/logging.h"
-#include "server/start/open_node_storage.h"
+#include "server/startup/start/open_node_storage.h"
 #include "storage/engine/keys.h"
 #include "storage/engine/rocks_engine.h"
 #include "storage/mvcc/event_row.h"

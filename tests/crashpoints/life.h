@@ -13,8 +13,8 @@
 #include <thread>
 #include <vector>
 
-#include "server/node/node.h"
-#include "server/start/node_storage.h"
+#include "server/app/node.h"
+#include "server/startup/start/node_storage.h"
 #include "tests/crashpoints/history.h"
 #include "tests/crashpoints/mutants.h"
 #include "tests/sim/scheduler.h"

@@ -14,15 +14,15 @@
 
 #include "api/contract/auth_wire.h"
 #include "glog/logging.h"
-#include "server/restore/archive_target.h"
+#include "server/startup/restore/archive_target.h"
 #include "storage/archive/archive_import.h"
 #include "storage/archive/verify.h"
 #include "storage/disk/formats.h"
-#include "storage/engine/memory_engine.h"
 #include "storage/state/command.h"
 #include "storage/state/state_machine.h"
-#include "tests/archive/map_bucket.h"
+#include "tests/server/features/archive/map_bucket.h"
 #include "tests/support/memory_disk.h"
+#include "tests/support/memory_engine.h"
 
 namespace regent::storage {
 namespace {

@@ -3,11 +3,11 @@
 #include <cstdint>
 
 #include "glog/logging.h"
-#include "server/bucket/credentials.h"
-#include "server/bucket/place.h"
-#include "server/bucket/s3_refusal.h"
-#include "server/bucket/s3_xml.h"
-#include "server/runtime/printable.h"
+#include "server/base/bucket/credentials.h"
+#include "server/base/bucket/place.h"
+#include "server/base/bucket/s3_refusal.h"
+#include "server/base/bucket/s3_xml.h"
+#include "server/base/runtime/printable.h"
 
 namespace regent::server {
 namespace {

@@ -7,9 +7,9 @@
 #include <string_view>
 #include <variant>
 
-#include "server/config/config_file.h"
-#include "server/config/option_value.h"
-#include "server/config/validate.h"
+#include "server/base/config/config_file.h"
+#include "server/base/config/option_value.h"
+#include "server/base/config/validate.h"
 
 namespace regent::server {
 namespace {

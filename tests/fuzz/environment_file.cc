@@ -1,5 +1,5 @@
 // Parses an environment file. Checks that an error names a line, and that a change affects only its own variables.
-#include "server/config/environment_file.h"
+#include "server/base/config/environment_file.h"
 
 #include <glog/logging.h>
 

@@ -13,7 +13,6 @@
 
 #include "api/contract/wire.h"
 #include "storage/disk/log_bytes.h"
-#include "storage/engine/memory_engine.h"
 #include "storage/etcd_file/bolt_format.h"
 #include "storage/etcd_file/bolt_reader.h"
 #include "storage/etcd_file/bolt_writer.h"
@@ -23,6 +22,7 @@
 #include "storage/etcd_file/etcd_rows.h"
 #include "storage/state/state_machine.h"
 #include "tests/support/memory_disk.h"
+#include "tests/support/memory_engine.h"
 
 namespace regent::storage {
 namespace {

@@ -10,9 +10,9 @@
 #include <variant>
 #include <vector>
 
-#include "server/config/log_rotation.h"
-#include "server/config/option_value.h"
-#include "server/config/validate.h"
+#include "server/base/config/log_rotation.h"
+#include "server/base/config/option_value.h"
+#include "server/base/config/validate.h"
 
 namespace regent::server {
 namespace {

@@ -14,9 +14,9 @@
 #include <vector>
 
 #include "glog/logging.h"
-#include "server/rpc/grpc/h2_connection.h"
-#include "server/runtime/clock.h"
-#include "tests/server/rpc_h2_client.h"
+#include "server/base/runtime/clock.h"
+#include "server/transport/grpc/h2_connection.h"
+#include "tests/server/transport/grpc/rpc_h2_client.h"
 
 namespace regent::server {
 namespace {

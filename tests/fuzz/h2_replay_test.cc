@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "server/runtime/gzip.h"
-#include "tests/server/rpc_h2_client.h"
+#include "server/base/runtime/gzip.h"
+#include "tests/server/transport/grpc/rpc_h2_client.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
 

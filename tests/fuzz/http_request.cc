@@ -8,12 +8,12 @@
 #include <string_view>
 #include <vector>
 
-#include "server/front/http_endpoints.h"
-#include "server/rpc/http/http_receiver.h"
-#include "server/rpc/http/web_socket.h"
-#include "server/rpc/json/json_routes.h"
-#include "server/rpc/json/json_upgrade.h"
-#include "tests/server/rpc_fake_backend.h"
+#include "server/transport/front/http_endpoints.h"
+#include "server/transport/http/http_receiver.h"
+#include "server/transport/http/web_socket.h"
+#include "server/transport/json/json_routes.h"
+#include "server/transport/json/json_upgrade.h"
+#include "tests/server/transport/grpc/rpc_fake_backend.h"
 
 namespace regent::server {
 namespace {

@@ -5,7 +5,7 @@
 #include <cstdlib>
 #include <string>
 
-#include "server/peer/join_token.h"
+#include "server/transport/peer/join_token.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace regent;  // NOLINT: the whole file is about it

@@ -15,9 +15,9 @@
 #include <vector>
 
 #include "api/service/decode.h"
-#include "server/rpc/json/json_gateway.h"
-#include "server/rpc/json/json_scan.h"
-#include "server/rpc/json/json_splitter.h"
+#include "server/transport/json/json_gateway.h"
+#include "server/transport/json/json_scan.h"
+#include "server/transport/json/json_splitter.h"
 
 namespace regent::server {
 namespace {

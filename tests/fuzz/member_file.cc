@@ -1,5 +1,5 @@
 // Parses arbitrary lines as a member file of each format. What is accepted must be written and read again without a change.
-#include "server/start/member_file.h"
+#include "server/startup/start/member_file.h"
 
 #include <cstddef>
 #include <cstdint>

@@ -5,8 +5,8 @@
 #include <string>
 #include <string_view>
 
-#include "server/move/source_version.h"
-#include "server/move/watched_revisions.h"
+#include "server/features/move/source_version.h"
+#include "server/features/move/watched_revisions.h"
 #include "storage/state/move_commands.h"
 
 namespace regent {

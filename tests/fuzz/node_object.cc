@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
-#include "server/node/kubernetes_zone.h"
-#include "server/runtime/compressed_object.h"
+#include "server/base/kubernetes/compressed_object.h"
+#include "server/healing/controller/kubernetes_zone.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string_view object(reinterpret_cast<const char*>(data), size);

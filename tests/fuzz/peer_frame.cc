@@ -8,12 +8,12 @@
 #include <string>
 #include <string_view>
 
-#include "server/peer/frame.h"
-#include "server/peer/hello.h"
-#include "server/peer/join_requests.h"
-#include "server/peer/message_codec.h"
-#include "server/peer/note_codec.h"
-#include "server/peer/testimony.h"
+#include "server/transport/peer/frame.h"
+#include "server/transport/peer/hello.h"
+#include "server/transport/peer/join_requests.h"
+#include "server/transport/peer/message_codec.h"
+#include "server/transport/peer/note_codec.h"
+#include "server/transport/peer/testimony.h"
 
 namespace {
 

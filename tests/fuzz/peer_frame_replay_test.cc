@@ -6,10 +6,10 @@
 #include <random>
 #include <string>
 
-#include "server/peer/frame.h"
-#include "server/peer/join_requests.h"
-#include "server/peer/message_codec.h"
-#include "tests/peer/random_message.h"
+#include "server/transport/peer/frame.h"
+#include "server/transport/peer/join_requests.h"
+#include "server/transport/peer/message_codec.h"
+#include "tests/server/transport/peer/random_message.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);
 

@@ -1,5 +1,5 @@
 // Filters arbitrary text as a log. The result must be JSON lines, and must not show a secret that follows the text.
-#include "server/control/report_filter.h"
+#include "server/admin/report_filter.h"
 
 #include <cstddef>
 #include <cstdint>
@@ -8,7 +8,7 @@
 #include <sstream>
 #include <string>
 
-#include "server/runtime/json_object.h"
+#include "server/base/runtime/json_object.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using regent::server::FilterLog;

@@ -7,7 +7,7 @@
 #include <random>
 #include <string>
 
-#include "server/control/report_filter.h"
+#include "server/admin/report_filter.h"
 #include "tests/fuzz/mutate_text.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);

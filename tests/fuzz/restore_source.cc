@@ -21,16 +21,16 @@
 
 #include "absl/strings/str_split.h"
 #include "glog/logging.h"
-#include "server/restore/kine_file.h"
-#include "server/restore/microk8s_archive.h"
-#include "server/restore/restore_arguments.h"
-#include "server/restore/source_file.h"
-#include "server/runtime/gzip.h"
+#include "server/base/runtime/gzip.h"
+#include "server/startup/restore/kine_file.h"
+#include "server/startup/restore/microk8s_archive.h"
+#include "server/startup/restore/restore_arguments.h"
+#include "server/startup/restore/source_file.h"
 #include "storage/backup/backup_folder.h"
 #include "storage/disk/checked_file.h"
-#include "storage/engine/memory_engine.h"
 #include "storage/state/state_machine.h"
 #include "tests/support/memory_disk.h"
+#include "tests/support/memory_engine.h"
 
 namespace regent::server {
 namespace {

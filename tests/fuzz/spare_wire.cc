@@ -1,5 +1,5 @@
 // Takes arbitrary bytes as each message between a spare and a member, and as the history inside one.
-#include "server/forward/spare_wire.h"
+#include "server/transport/forward/spare_wire.h"
 
 #include <cstddef>
 #include <cstdint>

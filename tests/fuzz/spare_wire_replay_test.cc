@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "server/forward/spare_wire.h"
+#include "server/transport/forward/spare_wire.h"
 #include "tests/fuzz/mutate_text.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size);

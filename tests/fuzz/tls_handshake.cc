@@ -18,9 +18,9 @@
 #include <string_view>
 #include <utility>
 
-#include "server/net/self_certificate.h"
-#include "server/net/server_tls.h"
-#include "server/net/socket.h"
+#include "server/base/net/self_certificate.h"
+#include "server/base/net/server_tls.h"
+#include "server/base/net/socket.h"
 
 namespace regent::server {
 namespace {

@@ -7,10 +7,10 @@
 #include <string_view>
 
 #include "absl/strings/str_split.h"
-#include "server/runtime/printable.h"
-#include "server/undo/kubernetes_keys.h"
-#include "server/undo/undo_messages.h"
-#include "server/undo/undo_plan.h"
+#include "server/base/kubernetes/kubernetes_keys.h"
+#include "server/base/runtime/printable.h"
+#include "server/features/undo/undo_messages.h"
+#include "server/features/undo/undo_plan.h"
 
 namespace regent::server {
 namespace {

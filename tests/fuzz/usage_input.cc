@@ -7,10 +7,10 @@
 #include <sstream>
 #include <string>
 
-#include "server/rpc/http/http_message.h"
-#include "server/runtime/printable.h"
-#include "server/usage/usage_counter.h"
-#include "server/usage/usage_output.h"
+#include "server/base/runtime/printable.h"
+#include "server/features/usage/usage_counter.h"
+#include "server/features/usage/usage_output.h"
+#include "server/transport/http/http_message.h"
 #include "storage/engine/keys.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {

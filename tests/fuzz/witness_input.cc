@@ -4,8 +4,8 @@
 #include <cstdlib>
 #include <string_view>
 
-#include "server/bucket/place_bytes.h"
-#include "server/witness/objects.h"
+#include "server/base/bucket/place_bytes.h"
+#include "server/healing/witness/objects.h"
 #include "storage/cluster/witness_record.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {

@@ -75,7 +75,7 @@ class Decisions(unittest.TestCase):
 
     def test_the_add_on_has_the_version_of_the_program(self):
         version = re.search(r'version: "(.*)"', (ROOT / "deploy/microk8s/addons.yaml").read_text())[1]
-        self.assertIn(f'"{version}"', (ROOT / "server/config/version.h").read_text())
+        self.assertIn(f'"{version}"', (ROOT / "server/base/config/version.h").read_text())
 
     def test_the_checker_of_the_scenarios_finds_planted_faults(self):
         self.assertEqual(clients.violations({"a": 5, "b": 5, "c": 5}, {"a": 5, "b": 4}), ["the resourceVersion of b has decreased", "c is lost"])

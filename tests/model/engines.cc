@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "storage/engine/keys.h"
-#include "storage/engine/memory_engine.h"
 #include "storage/engine/rocks_engine.h"
+#include "tests/support/memory_engine.h"
 
 namespace regent::model {
 namespace {

@@ -10,11 +10,11 @@
 #include "api/contract/status_macros.h"
 #include "glog/logging.h"
 #include "storage/disk/posix_files.h"
-#include "storage/engine/memory_engine.h"
 #include "storage/follow/snapshot_copy.h"
 #include "storage/mvcc/compaction.h"
 #include "storage/mvcc/hash_kv.h"
 #include "storage/state/import_writer.h"
+#include "tests/support/memory_engine.h"
 
 namespace regent::storage {
 namespace {

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <set>
 
-#include "server/move/move_steps.h"
+#include "server/features/move/move_steps.h"
 
 namespace regent::server {
 

@@ -4,7 +4,7 @@
 
 #include "raft/check.h"
 #include "raft/configuration.h"
-#include "raft/describe.h"
+#include "tests/support/describe.h"
 
 namespace regent::raft {
 

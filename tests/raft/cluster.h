@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "raft/core.h"
-#include "raft/invariants.h"
+#include "tests/support/invariants.h"
 
 namespace regent::raft {
 

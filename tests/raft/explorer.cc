@@ -6,10 +6,10 @@
 #include <utility>
 
 #include "raft/configuration.h"
-#include "raft/describe.h"
 #include "raft/quorum.h"
 #include "raft/random.h"
 #include "tests/raft/cluster.h"
+#include "tests/support/describe.h"
 
 namespace regent::raft {
 namespace {

@@ -1,5 +1,5 @@
 // Searches all short schedules of three cores in which one disk goes back to an image, for second histories. A step is an election, a
-// write, or only an exchange of reports, within any group of nodes. The cores get their floors as in server/members/history_guard.h.
+// write, or only an exchange of reports, within any group of nodes. The cores get their floors as in server/healing/history/history_guard.h.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -9,7 +9,7 @@
 #include <set>
 #include <string>
 
-#include "server/members/history_rules.h"
+#include "server/healing/history/history_rules.h"
 #include "tests/raft/cluster.h"
 
 namespace regent::raft {

@@ -2,7 +2,7 @@
 
 #include <sstream>
 
-#include "raft/describe.h"
+#include "tests/support/describe.h"
 
 namespace regent::raft {
 namespace {

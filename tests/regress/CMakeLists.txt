@@ -2,7 +2,7 @@
 regent_test(regression_tests
   SOURCES raft_regressions_test.cc cluster_regressions_test.cc membership_regressions_test.cc peer_regressions_test.cc store_regressions_test.cc sim_regressions_test.cc watch_regressions_test.cc
           ${CMAKE_SOURCE_DIR}/tests/raft/cluster.cc
-  DEPS regent_raft regent_model regent_sim regent_peer)
+  DEPS regent_raft_checks regent_model regent_sim regent_peer)
 
 # For clock_jumps: a wall clock that jumps, and a client with leases.
 add_library(shifted_clock SHARED shifted_clock.cc)

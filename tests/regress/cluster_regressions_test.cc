@@ -11,10 +11,10 @@
 
 #include "api/contract/errors.h"
 #include "raft/configuration.h"
-#include "server/replica/snapshot_receiver.h"
+#include "server/core/replica/snapshot_receiver.h"
 #include "storage/state/command.h"
 #include "tests/regress/planted_bug.h"
-#include "tests/server/snapshot_offers.h"
+#include "tests/server/core/replica/snapshot_offers.h"
 #include "tests/server/virtual_cluster.h"
 
 namespace regent::server {

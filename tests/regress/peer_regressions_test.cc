@@ -5,7 +5,7 @@
 #include <cstring>
 #include <string>
 
-#include "server/peer/frame.h"
+#include "server/transport/peer/frame.h"
 #include "tests/regress/planted_bug.h"
 
 namespace regent::server {

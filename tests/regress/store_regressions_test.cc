@@ -8,11 +8,11 @@
 #include <string>
 #include <vector>
 
-#include "storage/engine/memory_engine.h"
 #include "tests/model/compare.h"
 #include "tests/model/generator.h"
 #include "tests/model/subject.h"
 #include "tests/regress/planted_bug.h"
+#include "tests/support/memory_engine.h"
 
 namespace regent::model {
 namespace {

@@ -14,7 +14,7 @@
 
 #include "gmock/gmock.h"
 #include "tests/regress/planted_bug.h"
-#include "tests/server/watch_hub_fixture.h"
+#include "tests/server/core/watch/watch_hub_fixture.h"
 
 namespace {
 

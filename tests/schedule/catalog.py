@@ -85,7 +85,7 @@ def unit(selection):
 
 def model(selection):
     operations, views = selection.by_tier((200_000, 10_000), (1_000_000, 50_000), (10_000_000, 1_000_000))
-    store, voters, seed = "tests/model/model_test", "tests/voters/voters_model", selection.flag("seed")
+    store, voters, seed = "tests/model/model_test", "tests/server/healing/voters_model", selection.flag("seed")
     yield run_program("memory", store, "--operations", operations, *seed, folders="mvcc state")
     yield run_program("rocksdb", store, "--operations", operations // 5, "--engine", "rocksdb", *seed, folders="mvcc state engine")
     yield run_program("canaries", store, "--canary", "all", "--operations", 60_000, *seed, folders="mvcc state")
@@ -180,7 +180,7 @@ def cluster(selection):
 
 
 def archive(selection):
-    programs = (PROGRAM, "tests/archive/bucket_contract_tests", "tests/regress/libshifted_clock.so")
+    programs = (PROGRAM, "tests/server/base/bucket_contract_tests", "tests/regress/libshifted_clock.so")
     yield from scenarios("tests/archive/run", selection, programs=programs, **with_kubernetes(selection, groups=("kubernetes", "controllers")))
 
 

@@ -10,11 +10,11 @@
 
 #include "api/contract/errors.h"
 #include "gtest/gtest.h"
-#include "server/node/node.h"
-#include "server/runtime/pool.h"
-#include "server/runtime/thread_loop.h"
-#include "storage/engine/memory_engine.h"
+#include "server/app/node.h"
+#include "server/base/runtime/pool.h"
+#include "server/base/runtime/thread_loop.h"
 #include "tests/support/memory_disk.h"
+#include "tests/support/memory_engine.h"
 
 namespace regent::server {
 

@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include "server/runtime/loop.h"
+#include "server/base/runtime/loop.h"
 
 namespace regent::server {
 

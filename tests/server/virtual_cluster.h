@@ -14,15 +14,15 @@
 #include <utility>
 #include <vector>
 
-#include "server/members/bootstrap.h"
-#include "server/node/node.h"
-#include "server/start/forced_cluster.h"
+#include "server/app/node.h"
+#include "server/core/membership/bootstrap.h"
+#include "server/startup/start/forced_cluster.h"
 #include "storage/disk/reserve_file.h"
-#include "storage/engine/memory_engine.h"
 #include "storage/log/log_store.h"
 #include "tests/sim/network.h"
 #include "tests/sim/scheduler.h"
 #include "tests/support/memory_disk.h"
+#include "tests/support/memory_engine.h"
 #include "tests/support/memory_snapshots.h"
 
 namespace regent::server {

@@ -8,11 +8,11 @@
 #include <string>
 #include <utility>
 
-#include "server/node/node.h"
-#include "storage/engine/memory_engine.h"
+#include "server/app/node.h"
 #include "storage/log/log_store.h"
 #include "tests/sim/scheduler.h"
 #include "tests/support/memory_disk.h"
+#include "tests/support/memory_engine.h"
 
 namespace regent::server {
 

@@ -7,13 +7,13 @@ target_link_libraries(regent_network PUBLIC regent_flags regent_scheduler regent
 
 add_library(regent_sim STATIC run.cc canaries.cc canary_table.cc child.cc program.cc seeds.cc cluster_run.cc counters.cc healing_checker.cc join_client.cc machine.cc membership_client.cc message_text.cc mutants.cc
                               raft_invariants.cc recoveries.cc settled.cc slow_applies.cc workload.cc watch_client.cc truth.cc user_client.cc)
-target_link_libraries(regent_sim PUBLIC regent_flags regent_network regent_node regent_memory_engine
+target_link_libraries(regent_sim PUBLIC regent_flags regent_network regent_node regent_raft_checks regent_memory_engine
                                         regent_test_support glog::glog)
 # Machines that run a node's whole life.
 add_library(regent_site STATIC disks.cc file_engine.cc narrator.cc wires.cc peer_port.cc simulated_channel.cc simulated_host.cc process.cc installation.cc ledger.cc site_clients.cc life_checker.cc site.cc
                                site_operator.cc site_faults.cc disaster_run.cc repair_run.cc spare_run.cc client_call.cc node_client.cc forwarding_run.cc half_broken_run.cc
                                histories.cc untidy_run.cc)
-target_link_libraries(regent_site PUBLIC regent_flags regent_sim regent_life)
+target_link_libraries(regent_site PUBLIC regent_flags regent_sim regent_app)
 regent_test(life_tests SOURCES program_test.cc endings_test.cc feature_test.cc found_faults_test.cc lost_writes_test.cc repeated_term_test.cc site_checks_test.cc DEPS regent_site)
 # Sites with an archive or a witness.
 add_library(regent_archived_site STATIC blocking_loop.cc simulated_bucket.cc archive_load.cc archive_checker.cc site_archive.cc

@@ -15,8 +15,8 @@
 #include <string>
 #include <utility>
 
-#include "server/archive/archive_status.h"
-#include "server/bucket/site_file.h"
+#include "server/base/bucket/site_file.h"
+#include "server/features/archive/archive_status.h"
 #include "storage/archive/restore_plan.h"
 #include "storage/cluster/cluster_settings.h"
 #include "tests/sim/histories.h"

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "server/peer/host.h"
+#include "server/transport/peer/host.h"
 #include "tests/sim/scheduler.h"
 
 namespace regent::sim {

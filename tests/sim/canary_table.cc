@@ -256,7 +256,7 @@ constexpr Canary kOfArchives[] = {
      1, "the bucket is called on a loop that must not block"},
 };
 
-// tests/move/move_steps_test.cc finds the others, which need rarer orders of events.
+// tests/server/features/move/move_steps_test.cc finds the others, which need rarer orders of events.
 constexpr Canary kOfMoves[] = {
     {"fences_with_nospace", [](Mutants& m) { m.move.fences_with_nospace = true; },
      1, "the acknowledged delete of * is lost"},

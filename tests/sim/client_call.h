@@ -1,4 +1,4 @@
-// A simulated client's call or stream on its own machine. It takes the way of server/life/member_calls.h or spare_calls.h.
+// A simulated client's call or stream on its own machine. It takes the way of server/app/member_calls.h or spare_calls.h.
 #pragma once
 
 #include <deque>

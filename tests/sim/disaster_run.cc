@@ -7,7 +7,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "server/peer/gatekeeper.h"
+#include "server/transport/peer/gatekeeper.h"
 #include "tests/sim/installation.h"
 #include "tests/sim/narrator.h"
 #include "tests/sim/truth.h"

@@ -1,5 +1,5 @@
 // A feature that exists only in this test plugs into complete members, without a change to any file of the product.
-#include "server/control/feature.h"
+#include "server/admin/feature.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "server/control/control_endpoints.h"
-#include "server/control/status_html.h"
+#include "server/admin/control_endpoints.h"
+#include "server/admin/status_html.h"
 #include "tests/sim/site.h"
 
 namespace regent::sim {

@@ -11,7 +11,7 @@
 #include <string>
 
 #include "storage/disk/file_check.h"
-#include "storage/engine/memory_engine.h"
+#include "tests/support/memory_engine.h"
 
 namespace regent::sim {
 

@@ -1,5 +1,5 @@
 #include "tests/sim/forwarding_run.h"
-#include "server/peer/copies.h"
+#include "server/transport/peer/copies.h"
 
 #include <algorithm>
 #include <map>

@@ -10,8 +10,8 @@
 #include <variant>
 #include <vector>
 
-#include "server/control/describe.h"
-#include "server/move/source_wire.h"
+#include "server/admin/describe.h"
+#include "server/features/move/source_wire.h"
 #include "tests/sim/client_call.h"
 #include "tests/sim/found_faults.h"
 

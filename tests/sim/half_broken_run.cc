@@ -8,7 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "glog/logging.h"
-#include "server/move/source_wire.h"
+#include "server/features/move/source_wire.h"
 #include "tests/sim/client_call.h"
 #include "tests/sim/site.h"
 

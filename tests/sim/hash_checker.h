@@ -1,5 +1,5 @@
 // Asks members for the hash of their data at a revision, and compares it with the hash from a replay of the log, which
-// never purges. The members also compare their data themselves (server/node/data_comparison.h). All have the same, so an
+// never purges. The members also compare their data themselves (server/healing/repair/data_comparison.h). All have the same, so an
 // alarm CORRUPT is false.
 #pragma once
 
@@ -8,7 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "server/node/node.h"
+#include "server/app/node.h"
 #include "tests/sim/truth.h"
 
 namespace regent::sim {

@@ -21,7 +21,7 @@
 #include <vector>
 
 #include "raft/message.h"
-#include "server/members/cluster_status.h"
+#include "server/healing/health/cluster_status.h"
 #include "tests/sim/machine.h"
 #include "tests/sim/scheduler.h"
 #include "tests/sim/truth.h"

@@ -5,8 +5,8 @@
 #include "absl/strings/str_cat.h"
 #include "api/contract/status_macros.h"
 #include "glog/logging.h"
-#include "server/restore/new_node.h"
-#include "server/start/named_cluster.h"
+#include "server/startup/restore/new_node.h"
+#include "server/startup/start/named_cluster.h"
 #include "storage/state/detached_store.h"
 
 namespace regent::sim {

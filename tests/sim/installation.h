@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "server/start/survey.h"
+#include "server/startup/start/survey.h"
 #include "tests/sim/file_engine.h"
 #include "tests/sim/process.h"
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "server/members/find_member.h"
+#include "server/core/membership/find_member.h"
 
 namespace regent::sim {
 namespace {

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "server/node/node.h"
+#include "server/app/node.h"
 #include "tests/sim/scheduler.h"
 
 namespace regent::sim {

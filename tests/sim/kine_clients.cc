@@ -1,7 +1,7 @@
 #include "tests/sim/kine_clients.h"
 
 #include "absl/strings/str_cat.h"
-#include "server/move/source_wire.h"
+#include "server/features/move/source_wire.h"
 
 namespace regent::sim {
 

@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "glog/logging.h"
-#include "server/members/bootstrap.h"
+#include "server/core/membership/bootstrap.h"
 
 namespace regent::sim {
 namespace {

@@ -9,8 +9,8 @@
 #include <random>
 #include <vector>
 
-#include "server/node/node.h"
-#include "server/start/forced_cluster.h"
+#include "server/app/node.h"
+#include "server/startup/start/forced_cluster.h"
 #include "tests/sim/mutants.h"
 #include "tests/sim/scheduler.h"
 #include "tests/sim/truth.h"

@@ -13,7 +13,7 @@
 #include <set>
 #include <vector>
 
-#include "server/node/node.h"
+#include "server/app/node.h"
 #include "tests/sim/join_client.h"
 #include "tests/sim/scheduler.h"
 

@@ -2,7 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "api/contract/wire.h"
-#include "server/move/source_wire.h"
+#include "server/features/move/source_wire.h"
 
 namespace regent::sim {
 

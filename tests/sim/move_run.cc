@@ -4,8 +4,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "server/move/describe_move.h"
-#include "server/move/direct_renewals.h"
+#include "server/features/move/describe_move.h"
+#include "server/features/move/direct_renewals.h"
 #include "tests/sim/forgotten_users.h"
 #include "tests/sim/kine_clients.h"
 #include "tests/sim/site_faults.h"

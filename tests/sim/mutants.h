@@ -8,10 +8,10 @@
 #include <span>
 #include <string_view>
 
-#include "server/archive/archive_options.h"
-#include "server/move/move_mutants.h"
-#include "server/peer/mutants.h"
-#include "server/replica/mutants.h"
+#include "server/base/planted/mutants.h"
+#include "server/features/archive/archive_options.h"
+#include "server/features/move/move_mutants.h"
+#include "server/transport/peer/mutants.h"
 #include "storage/state/state_machine.h"
 
 namespace regent::sim {

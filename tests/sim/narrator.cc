@@ -4,7 +4,7 @@
 #include <cstdio>
 #include <string>
 
-#include "server/runtime/json_log.h"
+#include "server/base/runtime/json_log.h"
 
 namespace regent::sim {
 

@@ -13,8 +13,8 @@
 #include <utility>
 #include <vector>
 
-#include "server/node/node.h"
-#include "server/peer/gatekeeper.h"
+#include "server/app/node.h"
+#include "server/transport/peer/gatekeeper.h"
 #include "storage/disk/newest_format.h"
 #include "tests/sim/scheduler.h"
 

@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "api/contract/errors.h"
 #include "api/contract/wire.h"
-#include "server/move/source_wire.h"
+#include "server/features/move/source_wire.h"
 #include "tests/sim/user_client.h"
 
 namespace regent::sim {

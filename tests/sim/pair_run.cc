@@ -6,8 +6,8 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "glog/logging.h"
-#include "server/control/describe.h"
-#include "server/move/source_wire.h"
+#include "server/admin/describe.h"
+#include "server/features/move/source_wire.h"
 #include "tests/sim/client_call.h"
 #include "tests/sim/site_witness.h"
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/peer/message_codec.h"
-#include "server/peer/note_codec.h"
+#include "server/transport/peer/message_codec.h"
+#include "server/transport/peer/note_codec.h"
 
 namespace regent::sim {
 namespace {

@@ -1,4 +1,4 @@
-// The transport of a simulated process, in place of the sockets, TLS and framing of server/peer/tcp_transport.h. As there, each
+// The transport of a simulated process, in place of the sockets, TLS and framing of server/transport/peer/tcp_transport.h. As there, each
 // member dials the others, compares their keys, and sends a hello that production code judges.
 //
 // Everything runs on the loop of the wires. A connection delivers in order until it breaks, and nothing afterwards.
@@ -12,8 +12,8 @@
 #include <string>
 #include <vector>
 
-#include "server/peer/callers.h"
-#include "server/peer/tcp_transport.h"
+#include "server/transport/peer/callers.h"
+#include "server/transport/peer/tcp_transport.h"
 #include "tests/sim/wires.h"
 
 namespace regent::sim {

@@ -5,8 +5,8 @@
 #include "api/contract/limits.h"
 #include "api/contract/status_macros.h"
 #include "glog/logging.h"
-#include "server/life/member_options.h"
-#include "server/start/joining_node.h"
+#include "server/app/member_options.h"
+#include "server/startup/start/joining_node.h"
 #include "tests/sim/file_engine.h"
 #include "tests/sim/machine.h"
 

@@ -1,5 +1,5 @@
 // One process of the server on a simulated machine, from its command line to its end. It runs the production start
-// (server/start), and then a member or a spare (server/life). It stands in for main.cc and server.cc, without clients' sockets.
+// (server/startup/start), and then a member or a spare (server/app). It stands in for main.cc and server.cc, without clients' sockets.
 #pragma once
 
 #include <functional>
@@ -10,14 +10,14 @@
 #include <string>
 #include <vector>
 
-#include "server/control/control_endpoints.h"
-#include "server/control/witness_endpoints.h"
-#include "server/life/member_calls.h"
-#include "server/life/spare_calls.h"
-#include "server/life/spare_life.h"
-#include "server/start/start_settings.h"
-#include "server/start/starter.h"
-#include "server/start/watched_files.h"
+#include "server/admin/control_endpoints.h"
+#include "server/admin/witness_endpoints.h"
+#include "server/app/member_calls.h"
+#include "server/app/spare_calls.h"
+#include "server/app/spare_life.h"
+#include "server/startup/start/start_settings.h"
+#include "server/startup/start/starter.h"
+#include "server/startup/start/watched_files.h"
 #include "tests/sim/disks.h"
 #include "tests/sim/mutants.h"
 #include "tests/sim/only_certificates.h"

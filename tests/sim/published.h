@@ -1,4 +1,4 @@
-// The incarnations that members have published (server/peer/incarnations.h).
+// The incarnations that members have published (server/transport/peer/incarnations.h).
 #pragma once
 
 #include <algorithm>

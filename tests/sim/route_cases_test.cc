@@ -11,7 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "api/contract/errors.h"
 #include "glog/logging.h"
-#include "server/move/source_wire.h"
+#include "server/features/move/source_wire.h"
 #include "tests/sim/node_client.h"
 #include "tests/sim/simulated_etcd.h"
 

@@ -16,8 +16,8 @@
 #include <utility>
 #include <vector>
 
-#include "server/runtime/loop.h"
-#include "server/runtime/timers.h"
+#include "server/base/runtime/loop.h"
+#include "server/base/runtime/timers.h"
 
 namespace regent::sim {
 

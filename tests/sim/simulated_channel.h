@@ -1,4 +1,4 @@
-// A forwarding node's connection to a member, over the wires, in place of server/forward/grpc_client.h. As with TCP, what a cut link
+// A forwarding node's connection to a member, over the wires, in place of server/transport/forward/grpc_client.h. As with TCP, what a cut link
 // holds back arrives when it heals, so a write may come long after its sender has given up.
 #pragma once
 
@@ -6,7 +6,7 @@
 #include <memory>
 #include <string>
 
-#include "server/forward/channel.h"
+#include "server/transport/forward/channel.h"
 #include "tests/sim/wires.h"
 
 namespace regent::sim {

@@ -3,11 +3,11 @@
 #include <utility>
 
 #include "api/contract/status_macros.h"
-#include "server/peer/frame.h"
-#include "server/peer/join_cluster.h"
-#include "server/peer/join_requests.h"
-#include "server/peer/peer_urls.h"
-#include "server/restore/new_node.h"
+#include "server/startup/restore/new_node.h"
+#include "server/transport/peer/frame.h"
+#include "server/transport/peer/join_cluster.h"
+#include "server/transport/peer/join_requests.h"
+#include "server/transport/peer/peer_urls.h"
 #include "storage/disk/checked_file.h"
 #include "storage/disk/log_bytes.h"
 

@@ -1,4 +1,4 @@
-// What a simulated process gets from its machine (server/peer/host.h). A key is 32 random letters in a file, and stands for its
+// What a simulated process gets from its machine (server/transport/peer/host.h). A key is 32 random letters in a file, and stands for its
 // own digest.
 #pragma once
 
@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "server/config/settings.h"
-#include "server/peer/host.h"
+#include "server/base/config/settings.h"
+#include "server/transport/peer/host.h"
 #include "storage/disk/files.h"
 #include "tests/sim/peer_port.h"
 

@@ -4,7 +4,7 @@
 #include <memory>
 #include <utility>
 
-#include "server/runtime/worker.h"
+#include "server/base/runtime/worker.h"
 #include "tests/sim/blocking_loop.h"
 
 namespace regent::sim {

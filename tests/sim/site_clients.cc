@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "server/move/source_wire.h"
+#include "server/features/move/source_wire.h"
 #include "tests/sim/client_call.h"
 
 namespace regent::sim {

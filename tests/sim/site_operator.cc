@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "api/contract/hexadecimal.h"
 #include "glog/logging.h"
-#include "server/control/describe.h"
+#include "server/admin/describe.h"
 
 namespace regent::sim {
 namespace {

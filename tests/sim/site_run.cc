@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "glog/logging.h"
-#include "server/peer/peer_urls.h"
+#include "server/transport/peer/peer_urls.h"
 #include "storage/disk/formats.h"
 #include "tests/sim/site_archive.h"
 #include "tests/sim/site_witness.h"

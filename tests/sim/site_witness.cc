@@ -1,7 +1,7 @@
 #include "tests/sim/site_witness.h"
 
 #include "glog/logging.h"
-#include "server/bucket/place_bytes.h"
+#include "server/base/bucket/place_bytes.h"
 
 namespace regent::sim {
 

@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
-#include "storage/engine/memory_engine.h"
 #include "storage/state/state_machine.h"
 #include "tests/sim/scheduler.h"
+#include "tests/support/memory_engine.h"
 
 namespace regent::sim {
 

@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "api/contract/key_range.h"
 #include "glog/logging.h"
-#include "server/undo/undo_messages.h"
+#include "server/features/undo/undo_messages.h"
 #include "tests/sim/user_client.h"
 
 namespace regent::sim {

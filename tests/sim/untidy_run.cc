@@ -9,8 +9,8 @@
 
 #include "api/contract/status_macros.h"
 #include "glog/logging.h"
-#include "server/control/describe.h"
-#include "server/start/stranded_recovery.h"
+#include "server/admin/describe.h"
+#include "server/startup/start/stranded_recovery.h"
 #include "tests/sim/site.h"
 #include "tests/sim/site_operator.h"
 

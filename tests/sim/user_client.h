@@ -6,7 +6,7 @@
 #include <random>
 #include <string>
 
-#include "server/node/node.h"
+#include "server/app/node.h"
 
 namespace regent::sim {
 

@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "api/contract/errors.h"
 #include "api/contract/wire.h"
-#include "server/watch/watch_events.h"
+#include "server/core/watch/watch_events.h"
 
 namespace regent::sim {
 

@@ -17,7 +17,7 @@
 #include <random>
 #include <string>
 
-#include "server/node/node.h"
+#include "server/app/node.h"
 #include "tests/sim/scheduler.h"
 #include "tests/sim/truth.h"
 

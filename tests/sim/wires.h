@@ -11,7 +11,7 @@
 #include <string>
 #include <utility>
 
-#include "server/net/broadcast.h"
+#include "server/base/net/broadcast.h"
 #include "tests/sim/scheduler.h"
 
 namespace regent::sim {

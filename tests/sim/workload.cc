@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "api/contract/errors.h"
-#include "server/start/forced_cluster.h"
+#include "server/startup/start/forced_cluster.h"
 
 namespace regent::sim {
 

@@ -21,7 +21,7 @@
 #include <string>
 #include <vector>
 
-#include "server/node/node.h"
+#include "server/app/node.h"
 #include "tests/sim/scheduler.h"
 #include "tests/sim/truth.h"
 

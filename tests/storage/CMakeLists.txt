@@ -12,6 +12,7 @@ regent_test(store_tests
 regent_test(etcd_file_tests SOURCES etcd_file_test.cc store_fixture.cc
   DEPS regent_etcd_file regent_storage regent_memory_engine regent_test_support)
 regent_test(backup_tests SOURCES backup_test.cc store_fixture.cc DEPS regent_storage regent_memory_engine regent_test_support)
+regent_test(follow_tests SOURCES source_revisions_test.cc DEPS regent_follow regent_memory_engine)
 if(NOT REGENT_SANITIZE STREQUAL thread)  # that sanitizer cannot see the locks of Debian's RocksDB
   foreach(name store_tests backup_tests)
     target_link_libraries(${name} PRIVATE regent_rocks_engine)

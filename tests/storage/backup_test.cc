@@ -17,11 +17,11 @@
 #include "storage/backup/backup_reader.h"
 #include "storage/backup/backup_writer.h"
 #include "storage/disk/posix_files.h"
-#include "storage/engine/memory_engine.h"
 #include "storage/state/detached_store.h"
 #include "storage/state/state_machine.h"
 #include "tests/storage/store_fixture.h"
 #include "tests/support/memory_disk.h"
+#include "tests/support/memory_engine.h"
 #ifdef REGENT_STORE_ROCKSDB
 #include "storage/engine/rocks_engine.h"
 #endif

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <utility>
 
-#include "storage/engine/memory_engine.h"
+#include "tests/support/memory_engine.h"
 
 namespace regent::storage {
 

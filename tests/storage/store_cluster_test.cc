@@ -13,9 +13,9 @@
 #include "raft/configuration.h"
 #include "storage/cluster/cluster_rows.h"
 #include "storage/engine/keys.h"
-#include "storage/engine/memory_engine.h"
 #include "storage/state/command.h"
 #include "storage/state/state_machine.h"
+#include "tests/support/memory_engine.h"
 #ifdef REGENT_STORE_ROCKSDB
 #include "storage/engine/rocks_engine.h"
 #endif

@@ -15,7 +15,7 @@
 
 #include "gtest/gtest.h"
 #include "storage/engine/keys.h"
-#include "storage/engine/memory_engine.h"
+#include "tests/support/memory_engine.h"
 #ifdef REGENT_STORE_ROCKSDB
 #include "storage/engine/rocks_engine.h"
 #include "tests/support/time_limits.h"

@@ -11,10 +11,10 @@
 
 #include "api/contract/requests.h"
 #include "api/contract/results.h"
-#include "storage/engine/memory_engine.h"
 #include "storage/state/command.h"
 #include "storage/state/quota.h"
 #include "storage/state/state_machine.h"
+#include "tests/support/memory_engine.h"
 
 namespace regent::storage {
 

@@ -1,11 +1,11 @@
-// Writes the format of server/runtime/compressed_object.h, with a checksum of zero.
+// Writes the format of server/base/kubernetes/compressed_object.h, with a checksum of zero.
 #pragma once
 
 #include <string>
 #include <string_view>
 
 #include "api/contract/wire.h"
-#include "server/runtime/gzip.h"
+#include "server/base/runtime/gzip.h"
 
 namespace regent::server {
 

@@ -8,9 +8,9 @@
 
 #include "absl/status/statusor.h"
 #include "api/contract/status_macros.h"
-#include "server/replica/snapshot_storage.h"
-#include "storage/engine/memory_engine.h"
+#include "server/core/replica/snapshot_storage.h"
 #include "storage/state/snapshot.h"
+#include "tests/support/memory_engine.h"
 
 namespace regent::testing {
 

@@ -89,18 +89,18 @@ BANNED = {
     r"system_clock": ["server/runtime/", "tests/"],
     r"steady_clock::now": ["server/runtime/", "tests/"],
     r"\bsleep_for\b|\bsleep_until\b|\busleep\b|\bnanosleep\b": ["tests/"],
-    r"random_device": ["server/server.cc", "tests/"],
+    r"random_device": ["server/app/process/server.cc", "tests/"],
     r"\bstd::atomic_(load|store|exchange)\b": [],  # of a shared_ptr it is deprecated: storage/mvcc/published.h
     r"\brocksdb/": ["storage/engine/rocks_", "tests/support/rocks_disk.cc"],
-    r"<boost/": ["server/rpc/http/web_socket.cc", "server/bucket/response_parser.cc"],
+    r"<boost/": ["server/transport/http/web_socket.cc", "server/base/bucket/response_parser.cc"],
     r"\bgrpcpp/": ["server/rpc/grpc/grpc_", "server/forward/grpc_", "tests/"],
     # A process ends in main.cc, or on the fatal path. A running node leaves messages for the next one only through ending.cc.
-    r"\b(_?exit|_Exit|quick_exit|execv\w*|raise)\(": ["server/main.cc", "server/fatal.cc", "storage/engine/rocks_engine.cc",
+    r"\b(_?exit|_Exit|quick_exit|execv\w*|raise)\(": ["server/main.cc", "server/app/process/fatal.cc", "storage/engine/rocks_engine.cc",
                                                      "server/cli/child_process.cc", "tests/"],
-    r"\bEndProcess\(": ["server/fatal.", "server/server.cc"],
+    r"\bEndProcess\(": ["server/fatal.", "server/app/process/server.cc"],
     r"\b(WriteDamageRecord|WriteReturnRequest|RequestRecovery|RecordRemoval)\(": [
-        "server/start/ending.cc", "server/start/join_steps.cc", "server/start/repair", "server/start/returning.",
-        "server/start/recovery_steps.cc", "server/start/stranded_recovery.cc", "storage/disk/data_folder.", "tests/"],
+        "server/startup/start/ending.cc", "server/startup/start/join_steps.cc", "server/start/repair", "server/start/returning.",
+        "server/startup/start/recovery_steps.cc", "server/startup/start/stranded_recovery.cc", "storage/disk/data_folder.", "tests/"],
     r"\bthrow\b": ["tests/"],
     r"^ *[\w.>-]+ = std::string\(\);": ["tests/"],  # keeps the memory: api/contract/free_memory.h
     r"\bTODO\b|\bFIXME\b|\bXXX\b": [],

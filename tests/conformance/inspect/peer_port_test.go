@@ -13,7 +13,7 @@ import (
 	"regent/tests/conformance/server"
 )
 
-// frame returns a frame of the protocol between members, see server/peer/frame.h.
+// frame returns a frame of the protocol between members, see server/transport/peer/frame.h.
 func frame(kind byte, payload []byte) []byte {
 	size := binary.LittleEndian.AppendUint32(nil, uint32(1+len(payload)))
 	body := append([]byte{kind}, payload...)
@@ -22,7 +22,7 @@ func frame(kind byte, payload []byte) []byte {
 	return append(binary.LittleEndian.AppendUint32(size, checksum), body...)
 }
 
-// hello returns the hello of an unknown member, see server/peer/hello.h.
+// hello returns the hello of an unknown member, see server/transport/peer/hello.h.
 func hello(cluster, to uint64) []byte {
 	text := append([]byte("REGENT PEER\n"), 1, 0, 1, 0, 1)
 	for _, number := range []uint64{cluster, 77, to} {

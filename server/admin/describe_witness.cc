@@ -1,0 +1,83 @@
+#include "server/admin/describe_witness.h"
+
+#include <algorithm>
+
+#include "api/contract/hexadecimal.h"
+#include "server/admin/describe.h"
+#include "server/base/runtime/json_object.h"
+#include "server/base/runtime/printable.h"
+
+namespace regent::server {
+
+bool IsWitnessInUse(const ClusterStatus& status) { return Voters(status).size() == 2 && IsHighlyAvailable(status); }
+
+std::string WitnessStateText(const ClusterStatus& status) {
+  if (IsWitnessInUse(status)) return "in use: either machine may fail";
+  return Voters(status).size() > 2 ? "not used with more than two voters"
+                                   : "cannot help now: the failure of a voter stops writes";
+}
+
+std::vector<std::string> WitnessWarnings(const ClusterStatus& status) {
+  std::vector<std::string> texts;
+  for (const auto& [id, problem] : status.witness->problems)
+    texts.push_back(NameOf(status, id) + " has trouble with the witness: " + Printable(problem));
+  return texts;
+}
+
+std::string WitnessAdvice(const ClusterStatus& status) {
+  std::vector<std::string> troubled;
+  for (const auto& [id, problem] : status.witness->problems) troubled.push_back(NameOf(status, id));
+  if (!troubled.empty()) return "repair the access of " + ListText(troubled, "and") + " to the witness's bucket";
+  for (const MemberStatus& member : status.members) {
+    const std::string name = NameOf(status, member.id);
+    if (member.role == MemberRole::kVoter) continue;
+    if (member.drained) return "end the drain: regent undrain " + ArgumentFor(status, member.id);
+    if (HasDamage(member)) return "wait for the repair of " + name;
+    if (member.slow || status.witness->held_up_by == member.id) return "check the disk of " + name;
+    if (member.state == MemberState::kSettling)
+      return "wait a moment: " + name + " must stay in sync for up to 30 seconds. If it does not, check the link";
+  }
+  return "";
+}
+
+bool CouldContinueWithBucket(const ClusterStatus& status) {
+  return !status.quorum && Voters(status).size() == 2 && !status.witness->is_passed_over &&
+         status.witness->problems.contains(status.member_id);
+}
+
+std::string ReturnAdvice(const ClusterStatus& status, const std::string& name) {
+  return "start " + name + " again, or repair the link to it" +
+         (CouldContinueWithBucket(status) ? " or to the witness's bucket" : "");
+}
+
+std::string WhyNotAlone(const ClusterStatus& status) {
+  const std::vector<const MemberStatus*> voters = Voters(status);
+  const auto other =
+      std::ranges::find_if(voters, [&status](const MemberStatus* voter) { return voter->id != status.member_id; });
+  if (voters.size() > 2) return "";
+  if (other == voters.end() || Responds(**other))
+    return status.witness->knows_more
+               ? "The witness knows newer data: another machine may have continued, perhaps after regent recover."
+               : "";
+  const std::string name = NameOf(status, (*other)->id);
+  if (status.witness->is_passed_over || voters.size() == 1)
+    return name + " may have continued alone, and have newer writes.";
+  const auto problem = status.witness->problems.find(status.member_id);
+  return problem == status.witness->problems.end()
+             ? ""
+             : "Only the witness can tell whether " + name + " has continued alone, and this node cannot use it.";
+}
+
+std::string WitnessJson(const ClusterStatus& status) {
+  std::string problems;
+  for (const auto& [id, problem] : status.witness->problems)
+    problems +=
+        (problems.empty() ? "" : ",") + JsonObject().Text("member", Hexadecimal(id)).Text("problem", problem).Take();
+  return JsonObject()
+      .Text("to", status.witness->to)
+      .Flag("in_use", IsWitnessInUse(status))
+      .Json("problems", "[" + problems + "]")
+      .Take();
+}
+
+}  // namespace regent::server

@@ -1,0 +1,21 @@
+// The status as a JSON object. Its fields are stable: programs use them. docs/scripts.md lists them.
+#pragma once
+
+#include <span>
+#include <string>
+
+#include "server/admin/status_section.h"
+#include "server/healing/health/cluster_status.h"
+
+namespace regent::server {
+
+std::string StatusJson(const ClusterStatus& status, std::span<const StatusSection> sections = {});
+
+// One member, as in the list `members` of the status.
+std::string MemberJson(const MemberStatus& member);
+
+// The name of a state in the JSON and in metrics: "catching_up".
+std::string_view StateName(MemberState state);
+std::string_view RoleName(MemberRole role);
+
+}  // namespace regent::server

@@ -1,0 +1,29 @@
+// The status as text for a terminal:
+//
+//   Highly available: yes (can lose any 1 of 3 voters, or zone a, b or c)
+//     n1  10.0.0.1  zone a  leader
+//     n3  10.0.0.3  zone b  voter
+//     n4  10.0.0.4  zone c  voter     replaced n2 at 12:01:54 UTC
+//     n5  10.0.0.5  zone a  standby   ready
+//     n2  10.0.0.2  zone c  standby   unreachable for 3m
+//   Next change: none
+//   Last backup: 25m ago
+//
+// The last line is about the member that answers. It is absent if that member makes no backups.
+#pragma once
+
+#include <span>
+#include <string>
+
+#include "server/admin/status_section.h"
+#include "server/healing/health/cluster_status.h"
+
+namespace regent::server {
+
+// `now` in Unix seconds. Changes of the last day are shown beside the members.
+std::string StatusText(const ClusterStatus& status, int64_t now, std::span<const StatusSection> sections = {});
+
+// More about one member, including why it does not vote.
+std::string MemberText(const ClusterStatus& status, const MemberStatus& member);
+
+}  // namespace regent::server

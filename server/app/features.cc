@@ -1,0 +1,97 @@
+#include "server/app/features.h"
+
+#include <algorithm>
+
+#include "server/features/archive/archive_feature.h"
+#include "server/features/move/mover.h"
+#include "server/features/undo/undo_endpoint.h"
+#include "server/features/usage/usage_feature.h"
+
+namespace regent::server {
+
+Features::Features(const Parts& parts, Random& random) {
+  AddArchive(parts, random.Next());
+  if (parts.options.undo.new_worker != nullptr) AddUndo(parts);
+  AddMove(parts, random.Next());
+  if (parts.options.usage_loop != nullptr) AddUsage(parts);
+}
+
+void Features::AddArchive(const Parts& parts, uint64_t seed) {
+  Node& node = parts.node;
+  const Archiver::Parts archiver{
+      .options = parts.options.archive,
+      .raft_loop = parts.seams.raft_loop,
+      .store = *parts.storage.state_machine,
+      .files = *parts.storage.files,
+      .data_dir = parts.settings.data_dir,
+      .metrics = parts.seams.metrics,
+      .seed = seed,
+      .unix_seconds = [&host = *parts.storage.host] { return host.UnixSeconds(); },
+      .settings = [&node] { return node.directory().view()->settings.archive; },
+      .led_term = [&node] { return node.led_term(); },
+      .expects_leader = [&node] { return node.ExpectsLeader(); },
+      .may_offer = [&node] { return node.lead_offers().MayOffer(); },
+      .offer = [&node] { node.lead_offers().Offer(); },
+      .hand_over = [&node](uint64_t member) { node.lead_offers().Accept({member}); },
+      .propose = std::bind_front(&Node::ProposeOwn, &node),
+      .defragment = [&node] { node.Defragment([](const absl::StatusOr<std::monostate>&) {}); }};
+  Loop& commands = parts.seams.calls != nullptr ? *parts.seams.calls : parts.seams.background;
+  archiver_ = &all_.Add(std::make_unique<ArchiveFeature>(archiver, node.control(), commands)).archiver();
+}
+
+void Features::AddUndo(const Parts& parts) {
+  UndoParts undo{.backend = parts.node,
+                 .archive = *archiver_,
+                 .scratch = {*parts.storage.files, parts.storage.folder->snap_path() + "/undo"},
+                 .open_bucket = parts.options.undo.open_bucket};
+  all_.Add(std::make_unique<UndoEndpoint>(std::move(undo), parts.options.undo.new_worker()));
+}
+
+void Features::AddMove(const Parts& parts, uint64_t seed) {
+  Node& node = parts.node;
+  const auto rank = [&node, own_id = parts.storage.facts.identity.node_id] {
+    const std::shared_ptr<const ClusterView> cluster = node.directory().view();
+    return std::ranges::count_if(cluster->members, [own_id](const api::Member& member) { return member.id < own_id; });
+  };
+  MoveParts move{.options = parts.options.move,
+                 .node = node,
+                 .control = node.control(),
+                 .store = *parts.storage.state_machine,
+                 .raft_loop = parts.seams.raft_loop,
+                 .loop = parts.seams.watch_loop,
+                 .background = parts.seams.background,
+                 .files = *parts.storage.files,
+                 .folder = parts.storage.folder->snap_path(),
+                 .request_timeout = parts.request_timeout,
+                 .compacts = parts.compacts,
+                 .seed = seed,
+                 .rank = rank,
+                 .unix_seconds = [&host = *parts.storage.host] { return host.UnixSeconds(); },
+                 .command_format = [&node] { return node.command_format(); },
+                 .has_archive = [this] { return archiver_->status() != nullptr; },
+                 .led_term = [&node] { return node.led_term(); },
+                 .propose = std::bind_front(&Node::ProposeOwn, &node)};
+  backend_ = &all_.Add(std::make_unique<Mover>(std::move(move), parts.seams.metrics)).backend();
+}
+
+void Features::AddUsage(const Parts& parts) {
+  Node& node = parts.node;
+  all_.Add(std::make_unique<UsageFeature>(
+      UsageFeature::Parts{.store = *parts.storage.state_machine,
+                          .loop = *parts.options.usage_loop,
+                          .metrics = parts.seams.metrics,
+                          .quota_bytes = [&node] { return node.directory().quota_bytes(); },
+                          .has_caught_up = [&node] { return node.ShowsState(); }}));
+}
+
+ArchiveControl& Features::archive() { return *archiver_; }
+
+ArchiveIncident Features::archive_incident() { return IncidentOf(*archiver_); }
+
+BucketPlace Features::archive_place() const {
+  return archiver_->access().value_or(ArchiveControl::Access()).bucket.place;
+}
+
+void Features::OnOfferToLead(uint64_t member) { archiver_->OnOffer(member); }
+
+}  // namespace regent::server

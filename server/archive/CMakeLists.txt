@@ -1,1 +1,0 @@
-regent_library(regent_archive DEPS regent_archive_objects regent_bucket regent_control regent_runtime)

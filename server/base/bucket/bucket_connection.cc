@@ -1,0 +1,147 @@
+#include "server/base/bucket/bucket_connection.h"
+
+#include <fcntl.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <vector>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "api/contract/status_macros.h"
+#include "server/base/bucket/http_exchange.h"
+#include "server/base/net/look_up.h"
+#include "server/base/runtime/system_error.h"
+
+namespace regent::server {
+namespace {
+
+// Routers forget idle connections without telling either side.
+constexpr Duration kIdleConnectionMax = std::chrono::seconds(100);
+
+// Alternates between IPv6 and IPv4, so that a broken family costs one attempt (RFC 8305, section 4).
+void InterleaveFamilies(std::vector<std::string>& addresses) {
+  for (auto next = addresses.begin() + 1; next != addresses.end(); ++next) {
+    const bool was_ipv6 = absl::StrContains(*(next - 1), ':');
+    const auto other = std::find_if(next, addresses.end(),
+                                    [&](const std::string& one) { return absl::StrContains(one, ':') != was_ipv6; });
+    if (other != addresses.end()) std::rotate(next, other, other + 1);
+  }
+}
+
+// Names no IP address, because those of a provider change with each lookup.
+absl::Status DialFailure(const std::string& cause) {
+  return absl::UnavailableError(cause + ": check the host, the port and the network");
+}
+
+}  // namespace
+
+absl::StatusOr<BucketResponse> BucketConnection::Send(std::string_view head, std::string_view body,
+                                                      size_t response_bytes_max) {
+  REGENT_RETURN_IF_ERROR(waiter_.Advance(0));
+  ResponseParser parser(response_bytes_max);
+  absl::Status sent;
+  if (IsReusable()) sent = ExchangeHttp(*stream_, head, body, parser, waiter_);
+  if (!parser.has_begun()) {
+    stream_.reset();
+    REGENT_ASSIGN_OR_RETURN(stream_, Open());
+    sent = ExchangeHttp(*stream_, head, body, parser, waiter_);
+  }
+  if (sent.ok() && origin_.has_tls) tls_.KeepSession(stream_->ssl());
+  if (!sent.ok() || !parser.response().keeps_alive) stream_.reset();
+  used_at_ = SteadyNow();
+  if (absl::IsUnavailable(sent) && !parser.has_begun() && !origin_.has_tls) {
+    return absl::UnavailableError(
+        absl::StrCat(sent.message(), "; if the server uses TLS, begin the endpoint with https://"));
+  }
+  REGENT_RETURN_IF_ERROR(sent);
+  return std::move(parser.response());
+}
+
+bool BucketConnection::IsReusable() {
+  char byte = 0;
+  return stream_ != nullptr && SteadyNow() - used_at_ < kIdleConnectionMax &&
+         stream_->Read({&byte, 1}).progress == ByteStream::Progress::kWait;
+}
+
+absl::StatusOr<std::unique_ptr<ByteStream>> BucketConnection::Open() {
+  absl::StatusOr<OwnedFd> socket = proxy_ ? OpenTunnel(*proxy_) : Dial(origin_);
+  if (!socket.ok()) {
+    if (!proxy_) return socket.status();
+    return absl::Status(socket.status().code(),
+                        absl::StrCat("proxy ", proxy_->HostAndPort(), ": ", socket.status().message()));
+  }
+  if (!origin_.has_tls) return std::make_unique<ByteStream>(*std::move(socket));
+  REGENT_ASSIGN_OR_RETURN(SslHandle ssl, tls_.NewConnection());
+  auto stream = std::make_unique<ByteStream>(*std::move(socket), std::move(ssl));
+  REGENT_RETURN_IF_ERROR(Handshake(*stream));
+  return stream;
+}
+
+absl::StatusOr<OwnedFd> BucketConnection::OpenTunnel(const HttpOrigin& proxy) {
+  REGENT_ASSIGN_OR_RETURN(OwnedFd socket, Dial(proxy));
+  std::string head = "CONNECT " + origin_.HostAndPort() + " HTTP/1.1\r\nHost: " + origin_.HostAndPort() + "\r\n";
+  if (!proxy.user_and_password.empty())
+    head += "Proxy-Authorization: Basic " + absl::Base64Escape(proxy.user_and_password) + "\r\n";
+  ByteStream plain(OwnedFd(fcntl(socket.get(), F_DUPFD_CLOEXEC, 0)));
+  ResponseParser parser(std::nullopt);
+  REGENT_RETURN_IF_ERROR(ExchangeHttp(plain, head + "\r\n", "", parser, waiter_));
+  if (parser.response().is_success()) return socket;
+  const unsigned status = parser.response().status;
+  if (status == 407)
+    return absl::PermissionDeniedError(
+        "the user or password is missing or wrong: give the proxy as http://USER:PASSWORD@HOST:PORT");
+  if (status >= 500) return absl::UnavailableError(absl::StrCat("it cannot reach the endpoint (HTTP ", status, ")"));
+  return absl::PermissionDeniedError(
+      absl::StrCat("it refuses the tunnel (HTTP ", status, "): allow CONNECT to ", origin_.HostAndPort()));
+}
+
+absl::StatusOr<OwnedFd> BucketConnection::Dial(const HttpOrigin& target) {
+  auto addresses = waiter_.RunDetached<std::vector<std::string>>(
+      [host = target.host] { return LookUp(host); },
+      absl::UnavailableError("lookup " + target.host + ": no name server answers"));
+  if (absl::IsUnavailable(addresses.status())) return DialFailure(std::string(addresses.status().message()));
+  REGENT_RETURN_IF_ERROR(addresses.status());
+  InterleaveFamilies(*addresses);
+  absl::StatusOr<OwnedFd> socket;
+  // An even number, so that the reported failure always comes from the same family.
+  constexpr size_t kAttemptsMax = 4;
+  for (size_t attempts = std::min(addresses->size(), kAttemptsMax); attempts > 0; --attempts, ++failed_dials_) {
+    socket = DialAddress({.host = (*addresses)[failed_dials_ % addresses->size()], .port = target.port},
+                         waiter_.stall_max() / 3);
+    if (!absl::IsUnavailable(socket.status())) break;
+  }
+  return socket;
+}
+
+absl::StatusOr<OwnedFd> BucketConnection::DialAddress(const SocketAddress& address, Duration timeout) {
+  absl::StatusOr<OwnedFd> socket = BeginConnect(address);
+  if (!socket.ok()) {
+    const std::string message(socket.status().message());
+    return DialFailure(message.substr(message.rfind(": ") + 2));
+  }
+  REGENT_ASSIGN_OR_RETURN(const bool has_ended, waiter_.Await({.fd = socket->get(), .events = POLLOUT}, timeout));
+  if (!has_ended) return ConnectionStalled();
+  if (const int error = ConnectError(socket->get()); error != 0) return DialFailure(SystemError(error));
+  const int on = 1;
+  setsockopt(socket->get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+  return socket;
+}
+
+absl::Status BucketConnection::Handshake(ByteStream& stream) {
+  const MonotonicTime deadline = SteadyNow() + waiter_.stall_max();
+  while (true) {
+    const ByteStream::Progress progress = stream.Handshake();
+    if (progress == ByteStream::Progress::kDone) return absl::OkStatus();
+    if (progress != ByteStream::Progress::kWait) return tls_.HandshakeFailure(stream);
+    pollfd wanted{.fd = stream.fd(), .events = POLLIN};
+    if (SSL_want_write(stream.ssl())) wanted.events = POLLOUT;
+    REGENT_ASSIGN_OR_RETURN(const bool is_ready, waiter_.Await(wanted, deadline - SteadyNow()));
+    if (!is_ready) return ConnectionStalled();
+  }
+}
+
+}  // namespace regent::server

@@ -1,1 +1,0 @@
-regent_library(regent_control DEPS regent_bucket regent_peer regent_http regent_config regent_runtime regent_storage regent_contract)

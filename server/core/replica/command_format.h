@@ -1,0 +1,76 @@
+// Lets a cluster use new commands after its members were upgraded one by one.
+//
+// Apply cannot skip an entry, so a member that meets a command which it cannot read has to stop. The rules here keep
+// such commands out of the log until all members can read them:
+//  1. Every command has a format (storage/state/command.h). The cluster has one, too: a row of the store, which snapshots
+//     carry. Without the row it is 1.
+//  2. The driver refuses requests that need a newer format than the cluster has. Their clients get an error. The member
+//     that the client has called decides: if it has applied the raise, that is committed, even if the leader's store lags.
+//  3. When members connect, each one announces the newest format that it can read (server/transport/peer/hello.h). A member that
+//     announces none reads format 1.
+//  4. The leader raises the cluster's format when all members of the configuration have announced the new one on a
+//     connection that is open now: voters, learners, and members that are being added. A member that is not connected
+//     holds the format back. So does a spare with an older program, unless it is lost: it could not replace a member
+//     any more. The raise is itself a command of the new format.
+//  5. From then on, a member refuses connections with peers that cannot read the format, in both directions. Both sides
+//     log the reason.
+//  6. The format never falls. An older program that finds a newer format in its data directory does not start.
+//
+// One case remains: a leader that has not applied the raise yet, for example right after its restart, still accepts an
+// older program and may send it the raise. That program stops with an error that names the format. Nothing is lost: the
+// member continues when it is upgraded again.
+//
+// Owner: the raft loop.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "server/base/planted/mutants.h"
+#include "server/core/replica/applier.h"
+#include "server/core/replica/raft_driver.h"
+#include "server/transport/messages/transport.h"
+
+namespace regent::server {
+
+// FailedPrecondition, with a text for the client, if the encoded command is newer than the cluster's format.
+absl::Status CheckCommandFormat(std::string_view command, uint8_t cluster_format);
+
+class CommandFormat {
+ public:
+  // Proposes the command, and calls `done` on this loop.
+  using Propose = std::function<void(api::FormatRaiseRequest, absl::AnyInvocable<void(absl::Status)> done)>;
+
+  struct Self {
+    raft::NodeId id;
+    uint8_t readable = 0;  // the newest format that this member can read
+    std::string version;   // of this program, for texts that tell others to upgrade
+  };
+
+  CommandFormat(Self self, Transport& transport, const RaftDriver& driver, const Applier& applier,
+                const NodeMutants& mutants, Propose propose);
+
+  // Raises the cluster's format if this member leads and all members are ready.
+  void Tick(absl::FunctionRef<uint8_t()> readable_by_spares);
+
+  // Whether a peer that reads formats up to `readable` may connect. FailedPrecondition, with a text for the operator.
+  // From any thread.
+  absl::Status CheckPeer(raft::NodeId peer, uint8_t readable) const;
+
+ private:
+  uint8_t ReadableByAll() const;  // 0: a member is not connected
+
+  const Self self_;
+  Transport& transport_;
+  const RaftDriver& driver_;
+  const Applier& applier_;
+  const NodeMutants mutants_;
+  const Propose propose_;
+  bool raising_ = false;
+};
+
+}  // namespace regent::server

@@ -1,0 +1,5 @@
+regent_library(regent_archive FOLDERS archive DEPS regent_admin)
+regent_library(regent_undo FOLDERS undo DEPS regent_admin regent_kubernetes)
+regent_library(regent_move FOLDERS move DEPS regent_admin regent_follow regent_forward regent_request_messages)
+regent_library(regent_usage FOLDERS usage DEPS regent_admin regent_kubernetes)
+regent_library(regent_backup FOLDERS backup DEPS regent_runtime regent_storage)

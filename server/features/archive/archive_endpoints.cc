@@ -1,0 +1,181 @@
+#include "server/features/archive/archive_endpoints.h"
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "server/admin/await_status.h"
+#include "server/admin/control_endpoints.h"
+#include "server/admin/describe.h"
+#include "server/base/bucket/retrying_bucket.h"
+#include "server/base/config/duration.h"
+#include "server/base/runtime/printable.h"
+#include "server/features/archive/describe_archive.h"
+
+namespace regent::server {
+namespace {
+
+// A new cluster needs a moment to find its quorum and to raise its command format.
+constexpr std::chrono::seconds kNewClusterPatience{5};
+constexpr std::chrono::milliseconds kBeginRetry{200};
+constexpr char kNoArchive[] = "The cluster has no archive.";
+
+std::string CauseOf(const absl::Status& status) { return Printable(std::string(status.message())); }
+
+HttpResponse RefuseStart(const absl::Status& why) {
+  HttpResponse response = Answer({kExitNot, CauseOf(why)});
+  response.status = kArchiveRefused;
+  return response;
+}
+
+absl::Status CheckClusterForArchive(const ClusterStatus& status, const ArchiveControl& archive) {
+  if (!status.quorum) return absl::UnavailableError("the cluster has no quorum: " + AdviceText(status));
+  const MemberStatus* const own = FindId(status, status.member_id);
+  if (own != nullptr && own->state == MemberState::kCatchingUp)  // it may not know of a running archive
+    return absl::UnavailableError(NameOf(status, own->id) + " is catching up: wait, or use another node");
+  if (archive.status() != nullptr || status.format_held_by.empty()) return absl::OkStatus();
+  std::vector<std::string> names;
+  names.reserve(status.format_held_by.size());
+  for (const uint64_t id : status.format_held_by) names.push_back(NameOf(status, id));
+  return absl::FailedPreconditionError("no node may run an older version: upgrade, start or remove " +
+                                       ListText(names, "and"));
+}
+
+CommandAnswer DescribeFirstBase(const ArchiveStatus* archive, std::string_view fingerprint) {
+  if (archive == nullptr || std::to_string(archive->timeline >> 32) != fingerprint)
+    return {kExitNot, "the cluster has no archive with this key"};
+  if (IsRestorable(*archive)) return {kExitDone, "The archive is " + RestorableText(*archive) + "."};
+  const std::string& error = ArchiveError(*archive);
+  return {kExitNot, RestorableText(*archive) + (error.empty() ? "" : ": " + Printable(error))};
+}
+
+std::string UnarchivedText(const ArchiveStatus& archive) {
+  if (!IsRestorable(archive)) return "It has no complete base, so nothing can be restored from this timeline.";
+  return "It lacks all changes after revision " + std::to_string(archive.progress.restorable.revision) +
+         ", which are those of the last " + DurationText(std::chrono::seconds(archive.age_seconds)) + ".";
+}
+
+}  // namespace
+
+void ArchiveEndpoints::AddTo(Routes& routes) {
+  for (const char* path : {"/archive/test", "/archive/start"})
+    routes.Add({"POST", path, std::bind_front(&ArchiveEndpoints::Start, this)});
+  routes.Add({"GET", "/archive/base", [this](const HttpRequest& request, HttpDone done) {
+                done(Answer(DescribeFirstBase(archive_.status().get(), request.Query("key"))));
+              }});
+  routes.Add({"POST", "/archive/stop", std::bind_front(&ArchiveEndpoints::StopArchive, this)});
+}
+
+void ArchiveEndpoints::StopArchive(const HttpRequest& request, HttpDone done) {
+  absl::StatusOr<std::chrono::nanoseconds> timeout = kArchiveStopTimeout;
+  if (request.HasQuery("timeout")) timeout = ParseDuration(request.Query("timeout"));
+  if (!timeout.ok()) return done(Answer({kExitNoAnswer, CauseOf(timeout.status())}));
+  const StopTerms terms{.timeout = *timeout, .may_lose = request.HasQuery("yes")};
+  AwaitQuorum(
+      control_, loop_, [done = std::move(done)](const CommandAnswer& answer) mutable { done(Answer(answer)); },
+      [this, terms](const ClusterStatus&, OperatorCommands::Done answer) { Flush(terms, std::move(answer)); });
+}
+
+void ArchiveEndpoints::Start(const HttpRequest& request, HttpDone done) {
+  if (request.body.empty() && request.Header(kAskedNode).has_value())  // an older spare drops the body
+    return done(RefuseStart(absl::FailedPreconditionError("this spare runs an older version: upgrade it")));
+  const absl::StatusOr<SiteFile> site = ParseSiteFile(request.body);
+  if (!site.ok()) return done(RefuseStart(site.status()));
+  const bool only_tests = request.path == "/archive/test";
+  Check(*site, [this, only_tests, site = *site, done = std::move(done)](const BucketTester::Result& checked) mutable {
+    if (!checked.ok()) return done(RefuseStart(checked.status()));
+    std::string text =
+        (only_tests ? "The server can use " : "The cluster archives to ") + Printable(site.place.to) + ".";
+    for (const std::string& warning : *checked) text += "\nWarning: " + Printable(warning);
+    if (only_tests) return done(Answer({kExitDone, text}));
+    Begin(site, text, loop_.Now() + kNewClusterPatience, std::move(done));
+  });
+}
+
+void ArchiveEndpoints::Check(const SiteFile& site, BucketTester::Done done) {
+  const auto is_ready = [this](const ClusterStatus& status) { return CheckClusterForArchive(status, archive_).ok(); };
+  auto test = [this, site, done = std::move(done)](const ClusterStatus& status, bool) mutable {
+    absl::Status checked = CheckClusterForArchive(status, archive_);
+    checked.Update(CheckSameArchive(site));
+    if (!checked.ok()) return done(checked);
+    const std::optional<ArchiveControl::Access> running = archive_.access();
+    const bool leaves_witness = status.witness.has_value() && status.witness->to == site.place.to &&
+                                running.has_value() &&
+                                running->bucket.place.secret_access_key != site.place.secret_access_key;
+    BucketOptions options{.place = site.place};
+    if (const auto archive = archive_.status(); archive != nullptr && !archive->settings.proxy.empty())
+      options.place.proxy = archive->settings.proxy;
+    const std::string failure = NameOf(status, status.member_id) + " cannot use " + site.place.to + ": ";
+    tester_.Test(WithRetries(open_(options)), [failure, leaves_witness,
+                                               done = std::move(done)](BucketTester::Result tested) mutable {
+      if (tested.ok() && leaves_witness)
+        tested->emplace_back("the witness keeps its own credentials: to give it these, run regent witness start");
+      if (tested.ok()) return done(tested);
+      done(absl::Status(tested.status().code(), failure + CauseOf(tested.status())));
+    });
+  };
+  AwaitStatus(control_, loop_, kNewClusterPatience, is_ready, std::move(test));
+}
+
+absl::Status ArchiveEndpoints::CheckSameArchive(const SiteFile& site) const {
+  const std::optional<ArchiveControl::Access> running = archive_.access();
+  if (!running.has_value()) return absl::OkStatus();
+  const bool has_key = running->key == site.key;
+  if (has_key && running->bucket.place.to == site.place.to) return absl::OkStatus();
+  return absl::AlreadyExistsError(
+      "the cluster archives to " + running->bucket.place.to + " already" + (has_key ? "" : ", with another key") +
+      ". Use the site file of that archive, or run regent archive stop first, which makes the cluster forget its key");
+}
+
+void ArchiveEndpoints::Begin(const SiteFile& site, const std::string& text, MonotonicTime deadline, HttpDone done) {
+  // Another start may have succeeded while the bucket was tested.
+  if (const absl::Status same = CheckSameArchive(site); !same.ok()) return done(RefuseStart(same));
+  archive_.Begin(site, [this, site, text, deadline, done = std::move(done)](const absl::Status& begun) mutable {
+    if (begun.ok()) return done(Answer({kExitDone, text}));
+    if (absl::IsAlreadyExists(begun)) return done(RefuseStart(begun));
+    if (!absl::IsFailedPrecondition(begun))
+      return done(Answer({kExitNot, "the archive may not have started: " + CauseOf(begun)}));
+    if (loop_.Now() >= deadline) return done(RefuseStart(begun));
+    loop_.PostAfter(kBeginRetry, [this, site, text, deadline, done = std::move(done)]() mutable {
+      Begin(site, text, deadline, std::move(done));
+    });
+  });
+}
+
+void ArchiveEndpoints::Flush(StopTerms terms, OperatorCommands::Done done) {
+  const std::shared_ptr<const ArchiveStatus> before = archive_.status();
+  if (before == nullptr) return done({kExitDone, kNoArchive});
+  archive_.MarkNow([this, terms, before, done = std::move(done)](const absl::StatusOr<uint64_t>& mark) mutable {
+    if (!mark.ok()) return End(terms, CauseOf(mark.status()), std::move(done));
+    const auto is_over = [this, before, number = *mark](const ClusterStatus&) {
+      const std::shared_ptr<const ArchiveStatus> now = archive_.status();
+      return now == nullptr || (now->timeline == before->timeline && now->progress.restorable.number >= number);
+    };
+    AwaitStatus(control_, loop_, terms.timeout, is_over,
+                [this, terms, done = std::move(done)](const ClusterStatus&, bool holds) mutable {
+                  const std::shared_ptr<const ArchiveStatus> now = archive_.status();
+                  if (holds || now == nullptr) return End(terms, "", std::move(done));
+                  const std::string& error = ArchiveError(*now);
+                  End(terms, error.empty() ? "the upload takes longer than --timeout" : Printable(error),
+                      std::move(done));
+                });
+  });
+}
+
+void ArchiveEndpoints::End(StopTerms terms, const std::string& obstacle, OperatorCommands::Done done) {
+  const std::shared_ptr<const ArchiveStatus> last = archive_.status();
+  if (last == nullptr) return done({kExitDone, kNoArchive});
+  if (!obstacle.empty() && !terms.may_lose) {
+    return done({kExitNot, "cannot archive the last changes: " + obstacle + "\nThe archive keeps running. " +
+                               UnarchivedText(*last) + "\nTo stop it anyway: regent archive stop --yes"});
+  }
+  const std::string complete = "It ends at revision " + std::to_string(last->progress.restorable.revision) + ".";
+  std::string text = "The archive is stopped. " + (obstacle.empty() ? complete : UnarchivedText(*last)) +
+                     "\nIts objects stay in " + Printable(last->to) + ". Keep the site file to restore them.";
+  archive_.End([text = std::move(text), done = std::move(done)](const absl::Status& ended) mutable {
+    if (!ended.ok()) return done({kExitNot, "the archive may not have stopped: " + CauseOf(ended)});
+    done({kExitDone, std::move(text)});
+  });
+}
+
+}  // namespace regent::server

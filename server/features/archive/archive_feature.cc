@@ -1,0 +1,31 @@
+#include "server/features/archive/archive_feature.h"
+
+#include "server/features/archive/describe_archive.h"
+
+namespace regent::server {
+
+void ArchiveFeature::OnApplied(const AppliedChange& change) {
+  if (change.is_store_replaced || change.is_compacted || change.archive_changed)
+    archiver_.OnHistory(change.is_store_replaced);
+}
+
+StatusSection ArchiveFeature::Describe(const ClusterStatus& status, StatusForm form) {
+  return DescribeArchive(archiver_.status().get(), status, form);
+}
+
+void ArchiveFeature::RefreshGauges() {
+  const std::shared_ptr<const ArchiveStatus> archive = archiver_.status();
+  SetArchiveGauges(archive != nullptr ? *archive : ArchiveStatus(), metrics_);
+}
+
+std::string ArchiveFeature::RecoveryWarning() const { return ArchiveRecoveryWarning(archiver_.status().get()); }
+
+ArchiveIncident IncidentOf(ArchiveControl& archive) {
+  const auto exists = [&archive] {
+    const std::shared_ptr<const ArchiveStatus> status = archive.status();
+    return status != nullptr && !status->incident.empty();
+  };
+  return {.exists = exists, .confirm = std::bind_front(&ArchiveControl::Confirm, &archive)};
+}
+
+}  // namespace regent::server

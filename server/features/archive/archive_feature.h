@@ -1,0 +1,44 @@
+// Plugs the archive into a member: the archiver, the operators' commands, and the archive's part of the status.
+//
+// Threads: as in Feature.
+#pragma once
+
+#include <string>
+
+#include "server/admin/feature.h"
+#include "server/features/archive/archive_endpoints.h"
+#include "server/features/archive/archiver.h"
+
+namespace regent::server {
+
+class ArchiveFeature final : public Feature {
+ public:
+  // The operators' commands wait on `commands_loop`. Both references must outlive the feature.
+  ArchiveFeature(const Archiver::Parts& parts, ClusterControl& control, Loop& commands_loop)
+      : metrics_(parts.metrics),
+        archiver_(parts),
+        endpoints_(control, archiver_, commands_loop, parts.options.open_bucket) {}
+
+  Archiver& archiver() { return archiver_; }
+
+  void AddRoutes(Routes& routes) override { endpoints_.AddTo(routes); }
+  void Start() override { archiver_.Start(); }
+  void OnReady() override { archiver_.OnReady(); }
+  void OnApplied(const AppliedChange& change) override;
+  StatusSection Describe(const ClusterStatus& status, StatusForm form) override;
+  void RefreshGauges() override;
+  std::string RecoveryWarning() const override;
+  void PrepareStop(Loop::Task may_stop) override { archiver_.Flush(std::move(may_stop)); }
+  bool StopCommands(Duration timeout) override { return endpoints_.Stop(timeout); }
+  void OnLoopsStopped() override { archiver_.Stop(); }
+
+ private:
+  Metrics& metrics_;
+  Archiver archiver_;
+  ArchiveEndpoints endpoints_;
+};
+
+// For `regent confirm`. The result refers to `archive`.
+ArchiveIncident IncidentOf(ArchiveControl& archive);
+
+}  // namespace regent::server

@@ -1,0 +1,68 @@
+// One member's part in a live move from etcd (docs/live-move.md). It keeps the link to the source, routes the clients' calls, and
+// runs the leader's duties while this member leads. Without a move, it has no thread and no timer.
+//
+// Threads: any. Its own work runs on MoveParts::loop.
+#pragma once
+
+#include <array>
+#include <memory>
+#include <vector>
+
+#include "server/admin/feature.h"
+#include "server/base/runtime/metrics.h"
+#include "server/features/move/moving_backend.h"
+
+namespace regent::server {
+
+class MoveEndpoints;
+class MoveLead;
+class Worker;
+
+class Mover final : public Feature {
+ public:
+  Mover(MoveParts parts, Metrics& metrics);
+  ~Mover() override;  // REQUIRES: the loops have ended
+
+  api::Backend& backend() { return backend_; }
+
+  void AddRoutes(Routes& routes) override;  // the paths of move_endpoints.h
+  void Start() override { OnRowsChanged({}); }
+  void OnApplied(const AppliedChange& change) override;
+  StatusSection Describe(const ClusterStatus& status, StatusForm form) override;
+  void RefreshGauges() override;
+  void OnNodeStopped() override { Stop(); }
+
+ private:
+  void OnRowsChanged(std::vector<std::string> reports);
+  // Ends the watches and the workers. Calls on the source are ended by the owner of the channels.
+  void Stop();
+  void Handle(const HttpRequest& request, HttpDone done);
+  static constexpr size_t kDuties = 3;
+
+  void Tick();
+  void Review();
+  void ReviewLink(const storage::MoveRecord& record);
+  void ReviewLead(uint64_t term);
+  void PublishEvidence(MoveLead& lead);
+  void WakeWorkers();
+  std::shared_ptr<MoveLead> lead();
+
+  Metrics& metrics_;
+  MoveContext context_;
+  ForwardingReports reports_{context_};
+  MovingBackend backend_{context_, reports_};
+  std::atomic<bool> has_moved_{false}, is_publishing_{false};
+
+  Mutex mutex_;
+  std::array<std::shared_ptr<Worker>, kDuties + 1> workers_ ABSL_GUARDED_BY(mutex_);  // the last one for commands
+  std::shared_ptr<MoveLead> lead_ ABSL_GUARDED_BY(mutex_);
+  std::unique_ptr<MoveEndpoints> endpoints_ ABSL_GUARDED_BY(mutex_);
+
+  // Owned by the loop:
+  storage::MoveState state_;
+  std::string difference_;
+  bool is_ticking_ = false;
+  uint64_t ticks_ = 0;
+};
+
+}  // namespace regent::server

@@ -1,0 +1,110 @@
+// The backend that clients use. While the cluster follows a source, that answers all calls for keys, leases and watches. The rest
+// concerns this cluster, and stays here.
+//
+// The source sees root's credentials. The services above check reads, watches and renewals as always, and this class checks the
+// writes in place of the state machine. So tokens and the IDs in headers are this cluster's, before and after the switch.
+//
+// Only an empty store can start a move. One that has keys and no move passes all calls on directly, for good.
+//
+// Threads: any.
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "server/features/move/forwarding_reports.h"
+
+namespace regent::server {
+
+class RoutedWatch;
+
+class MovingBackend final : public api::Backend {
+ public:
+  using Slices = std::unique_ptr<api::SlicedRange>;
+
+  MovingBackend(MoveContext& context, ForwardingReports& reports) : context_(context), reports_(reports) {}
+
+  void ReviewWatches();  // as RoutedWatch::Review
+
+  void ProposeAs(api::Identity caller, api::WriteRequest request, MonotonicTime deadline,
+                 api::Done<api::WriteResult> done) override;
+  void Range(api::RangeRequest request, MonotonicTime deadline, api::Done<api::RangeResult> done) override {
+    RouteRange(nullptr, std::move(request), deadline, std::move(done));
+  }
+  void RangeFor(const api::Call& client, api::RangeRequest&& request, MonotonicTime deadline,
+                api::Done<api::RangeResult>&& done) override {
+    RouteRange(&client, std::move(request), deadline, std::move(done));
+  }
+  void OpenRange(api::RangeRequest request, MonotonicTime deadline, api::Done<Slices> done) override {
+    RouteSlices(nullptr, std::move(request), deadline, std::move(done));
+  }
+  void OpenRangeFor(const api::Call& client, api::RangeRequest&& request, MonotonicTime deadline,
+                    api::Done<Slices>&& done) override {
+    RouteSlices(&client, std::move(request), deadline, std::move(done));
+  }
+  void ReadTxn(api::TxnRequest request, MonotonicTime deadline, api::Done<api::TxnResult> done) override {
+    RouteTxn(nullptr, std::move(request), deadline, std::move(done));
+  }
+  void ReadTxnFor(const api::Call& client, api::TxnRequest&& request, MonotonicTime deadline,
+                  api::Done<api::TxnResult>&& done) override {
+    RouteTxn(&client, std::move(request), deadline, std::move(done));
+  }
+  void LeaseKeepAlive(api::LeaseId id, api::Done<api::LeaseKeepAliveResult> done) override;
+  void LeaseTimeToLive(api::LeaseId id, bool keys, api::Done<api::LeaseTimeToLiveResult> done) override;
+  void LeaseLeases(api::Done<api::LeaseLeasesResult> done) override;
+  std::unique_ptr<api::WatchStream> OpenWatch(std::shared_ptr<api::WatchSink> sink) override;
+  // With the source's version until the move is finished. kube-apiserver chooses its features by it.
+  void Status(api::Done<api::StatusResult> done) override;
+  std::unique_ptr<api::SnapshotStream> OpenSnapshot() override;  // as in current_snapshot.h
+
+  bool HasLeader() const override { return node_.HasLeader(); }
+  bool ExpectsLeader() const override { return node_.ExpectsLeader(); }
+  bool ShowsState() const override { return node_.ShowsState(); }
+  bool KeepsStandbys() const override { return node_.KeepsStandbys(); }
+  bool IsDowngraded() const override { return node_.IsDowngraded(); }
+  std::shared_ptr<const api::AuthState> auth() const override { return node_.auth(); }
+  api::Header CurrentHeader() const override { return node_.CurrentHeader(); }
+  uint64_t applied_index() const override { return node_.applied_index(); }
+  void AwaitState(api::Freshness freshness, MonotonicTime deadline, api::StatusDone done) override {
+    node_.AwaitState(freshness, deadline, std::move(done));
+  }
+  void Reject(api::WriteRequest request, absl::Status why, api::StatusDone done) override {
+    node_.Reject(std::move(request), std::move(why), std::move(done));
+  }
+  void CheckLeases(api::LeasesCheck check, api::StatusDone done) override {
+    node_.CheckLeases(std::move(check), std::move(done));
+  }
+  void MemberList(bool linearizable, MonotonicTime deadline, api::Done<std::vector<api::Member>> done) override {
+    node_.MemberList(linearizable, deadline, std::move(done));
+  }
+  void Alarms(api::AlarmRequest get, api::Done<api::AlarmResult> done) override { node_.Alarms(get, std::move(done)); }
+  void Hash(api::Done<api::HashResult> done) override { node_.Hash(std::move(done)); }
+  void HashKv(int64_t revision, api::Done<api::HashKvResult> done) override { node_.HashKv(revision, std::move(done)); }
+  void Defragment(api::Done<std::monostate> done) override { node_.Defragment(std::move(done)); }
+  void MoveLeader(uint64_t target, api::Done<std::monostate> done) override {
+    node_.MoveLeader(target, std::move(done));
+  }
+
+ private:
+  bool IsSettled();
+  void RouteRange(const api::Call* client, api::RangeRequest&& request, MonotonicTime deadline,
+                  api::Done<api::RangeResult>&& done);
+  void RouteSlices(const api::Call* client, api::RangeRequest&& request, MonotonicTime deadline,
+                   api::Done<Slices>&& done);
+  void RouteTxn(const api::Call* client, api::TxnRequest&& request, MonotonicTime deadline,
+                api::Done<api::TxnResult>&& done);
+  void PrepareForKine(const api::WriteRequest& write, api::StatusDone done);
+  void Authorize(const SourceMember& member, const api::Identity& caller,
+                 std::shared_ptr<const api::WriteRequest> write, api::StatusDone done);
+
+  MoveContext& context_;
+  ForwardingReports& reports_;
+  api::Backend& node_ = context_.node;
+  std::atomic<bool> is_settled_{false};
+  Mutex mutex_;
+  std::vector<std::weak_ptr<RoutedWatch>> watches_ ABSL_GUARDED_BY(mutex_);  // some have ended
+};
+
+}  // namespace regent::server

@@ -1,0 +1,119 @@
+#include "server/features/undo/deletion_search.h"
+
+#include <algorithm>
+#include <optional>
+#include <vector>
+
+#include "api/contract/status_macros.h"
+#include "server/base/kubernetes/kubernetes_keys.h"
+#include "server/features/undo/deletion_rules.h"
+#include "server/features/undo/undo_rules.h"
+
+namespace regent::server {
+namespace {
+
+class DeletionSearch {
+ public:
+  DeletionSearch(const storage::ArchiveSource& source, const storage::ArchiveHistory& history, const UndoScope& scope)
+      : source_(source), marks_(history.marks), scope_(scope) {}
+
+  const DeletionRules& rules() const { return rules_; }
+
+  // Goes back from the mark `index` to the one before. REQUIRES: the mark is continued.
+  absl::Status StepBack(size_t index) {
+    std::vector<DeletionClue> clues;
+    const auto collect = [&](const storage::ArchivedChange& change) {
+      if (const std::optional<DeletionClue> clue = ClueOf(scope_, change)) {
+        if (!scope_.is_namespace) clues.clear();  // only the last one of perhaps millions counts
+        clues.push_back(*clue);
+      }
+      return absl::OkStatus();
+    };
+    REGENT_RETURN_IF_ERROR(ReadLog(source_, marks_[index].log, marks_[index - 1].mark().revision, collect).status());
+    for (; !clues.empty(); clues.pop_back()) rules_.AddOlder(clues.back());
+    return rules_.state() == DeletionRules::State::kSeeksBeginning ? ConsultBase(index - 1) : absl::OkStatus();
+  }
+
+ private:
+  // The namespace's last active version is usually much older than its deletion, so a base has it.
+  absl::Status ConsultBase(size_t reached) {
+    if (base_index_ > reached) {
+      base_index_ = reached;
+      while (!marks_[base_index_].base.is_complete) --base_index_;  // a restorable mark has one at or before it
+      in_base_.reset();
+      const auto keep = [this](const storage::ArchivedChange& change) {
+        in_base_ = ClueOf(scope_, change);
+        return absl::OkStatus();
+      };
+      const storage::ArchiveRange key{.key = NamespaceKey(scope_.name), .range_end = ""};
+      REGENT_RETURN_IF_ERROR(ReadBase(source_, marks_[base_index_].base, key, keep).status());
+    }
+    if (in_base_.has_value() && (base_index_ == reached || rules_.CanSkipTo(*in_base_))) rules_.AddOlder(*in_base_);
+    return absl::OkStatus();
+  }
+
+  const storage::ArchiveSource& source_;
+  const std::vector<storage::ArchivedMark>& marks_;
+  const UndoScope& scope_;
+  DeletionRules rules_;
+  size_t base_index_ = SIZE_MAX;
+  std::optional<DeletionClue> in_base_;
+};
+
+std::string WhyNoDeletion(DeletionRules::State state, const UndoScope& scope, const storage::Mark& reached) {
+  if (state == DeletionRules::State::kUndecidable) {
+    return "cannot tell when " + scope.Text() + " began to terminate, because its value is encrypted or unreadable";
+  }
+  const std::string since = " after " + storage::MarkText(reached) + ", where the search ends";
+  if (state == DeletionRules::State::kSeeksBeginning) return scope.Text() + " did not begin to terminate" + since;
+  return (scope.is_namespace ? scope.Text() + " was not deleted" : "no key with " + scope.Text() + " was deleted") +
+         since;
+}
+
+}  // namespace
+
+absl::StatusOr<int64_t> FindDeletion(const storage::ArchiveSource& source, const storage::ArchiveHistory& history,
+                                     const UndoScope& scope, const DeletionSearchLimits& limits,
+                                     absl::FunctionRef<void(const storage::Mark&)> on_reached) {
+  DeletionSearch search(source, history, scope);
+  size_t index = history.marks.size() - 1;
+  for (uint64_t logs = 0, bytes = 0; logs < limits.logs_max && bytes < limits.bytes_max; ++logs, --index) {
+    const storage::ArchivedMark& mark = history.marks[index];
+    if (search.rules().has_ended() || !mark.is_continued) break;
+    on_reached(mark.mark());
+    REGENT_RETURN_IF_ERROR(search.StepBack(index));
+    bytes += mark.log.bytes;
+  }
+  if (search.rules().state() == DeletionRules::State::kFound) return search.rules().revision();
+  return absl::NotFoundError(WhyNoDeletion(search.rules().state(), scope, history.marks[index].mark()) +
+                             ". Name a moment at which the keys existed, with --time or --revision");
+}
+
+absl::StatusOr<EarlierRemovals> FindEarlierRemovals(const storage::ArchiveSource& source,
+                                                    const storage::RestorePlan& target, const UndoScope& scope) {
+  constexpr int64_t kWindowSeconds = 900;
+  const std::vector<storage::ArchivedMark>& marks = target.marks;
+  EarlierRemovals removed;
+  const auto note = [&](const storage::ArchivedChange& change) {
+    if (change.position.revision > target.revision || !scope.Contains(change.key)) return absl::OkStatus();
+    if (!IsRemoval(change.key, change.rest.empty() ? std::nullopt : std::optional(change.kv.value))) {
+      removed.revisions.erase(std::string(change.key));
+      if (!change.rest.empty() && change.kv.version == 1 && IsRemoval(change.key, std::nullopt)) removed.begun = 0;
+    } else if (removed.revisions.size() < kEarlierRemovalsMax) {
+      const bool is_new = removed.revisions.emplace(change.key, change.position.revision).second;
+      if (is_new && removed.begun == 0) removed.begun = change.position.revision;
+    }
+    return absl::OkStatus();
+  };
+  size_t first = marks.size() - 1;  // a mark has at least a second
+  while (first > 1 && marks.size() - first < kWindowSeconds &&
+         marks[first - 1].mark().time >= marks.back().mark().time - kWindowSeconds)
+    --first;
+  for (size_t index = std::max<size_t>(first, 1); index < marks.size(); ++index) {
+    const absl::Status read = ReadLog(source, marks[index].log, marks[index - 1].mark().revision, note).status();
+    if (!absl::IsDataLoss(read)) REGENT_RETURN_IF_ERROR(read);
+  }
+  return removed;
+}
+
+}  // namespace regent::server

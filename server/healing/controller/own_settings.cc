@@ -1,0 +1,87 @@
+#include "server/healing/controller/own_settings.h"
+
+#include <string>
+#include <utility>
+
+#include "api/contract/errors.h"
+#include "glog/logging.h"
+#include "server/core/membership/find_member.h"
+#include "storage/cluster/cluster_settings.h"
+#include "storage/disk/formats.h"
+
+namespace regent::server {
+namespace {
+
+constexpr Duration kSettingRetry = std::chrono::seconds(1);
+constexpr uint8_t kSettingsFormat = 2;  // the command format of settings
+
+}  // namespace
+
+std::optional<api::SettingRequest> FindBackupSetting(const storage::ClusterSettings& settings, BackupFlag flag) {
+  if (settings.Of(flag.node).has_backup_dir != flag.is_given) {
+    return api::SettingRequest{.name = storage::MemberSetting(storage::kBackupDirSettings, flag.node),
+                               .value = flag.is_given ? "on" : ""};
+  }
+  const std::optional<bool> expects = settings.expects_backups;
+  if (!flag.is_given || (expects.has_value() && (*expects || flag.is_of_spare))) return std::nullopt;
+  return api::SettingRequest{.name = std::string(storage::kExpectBackupsSetting), .value = "on"};
+}
+
+void OwnSettings::Tick() {
+  const MonotonicTime now = replica_.seams.raft_loop.Now();
+  if (proposals_ > 0 || now < next_ || replica_.stopping.load() || !replica_.ready.load()) return;
+  if (replica_.applier.command_format() < kSettingsFormat) return;
+  std::optional<api::SettingRequest> missing = FindMissing();
+  if (!missing.has_value()) return;
+  next_ = now + kSettingRetry;
+  const std::string name = missing->name;
+  Propose(*std::move(missing), [this, name](const absl::Status& status) {
+    LOG_IF(WARNING, !status.ok()) << "failed to change the setting " << name << ", retrying: " << status;
+    if (!status.ok() || (name != storage::kStandbysSetting && name != storage::kEventGuardSetting)) return;
+    next_ = {};  // healing follows at once, so that a new cluster does not report it as off
+    Tick();
+  });
+}
+
+void OwnSettings::Change(api::SettingRequest setting, absl::AnyInvocable<void(absl::Status)> done) {
+  if (const absl::Status valid = storage::CheckSetting(setting); !valid.ok()) return done(valid);
+  replica_.seams.raft_loop.Post([this, setting = std::move(setting), done = std::move(done)]() mutable {
+    if (replica_.stopping.load()) return done(api::ErrStopped());
+    Propose(std::move(setting), std::move(done));
+  });
+}
+
+void OwnSettings::Propose(api::SettingRequest setting, absl::AnyInvocable<void(absl::Status)> done) {
+  ++proposals_;
+  proposer_.ProposeOwn(std::move(setting), 0, [this, done = std::move(done)](absl::Status status) mutable {
+    --proposals_;
+    done(std::move(status));
+  });
+}
+
+std::optional<api::SettingRequest> OwnSettings::FindMissing() const {
+  const NodeOptions& options = replica_.options;
+  const std::shared_ptr<const ClusterView> cluster = directory_.view();
+  const storage::ClusterSettings& settings = cluster->settings;
+  if (options.self_healing && leadership_.leads() && !settings.healing.has_value()) {
+    const bool is_new = replica_.driver.configuration().learners.empty() && !settings.standbys.has_value();
+    if (is_new && !options.standbys_at_start.empty() && replica_.applier.command_format() >= storage::kSparesFormat) {
+      return api::SettingRequest{.name = std::string(storage::kStandbysSetting), .value = options.standbys_at_start};
+    }
+    if (options.event_guard_at_start && !settings.event_guard.has_value() &&
+        replica_.applier.command_format() >= storage::kEventGuardFormat) {
+      return api::SettingRequest{.name = std::string(storage::kEventGuardSetting), .value = "on"};
+    }
+    return api::SettingRequest{.name = std::string(storage::kHealingSetting), .value = "on"};
+  }
+  if (FindMember(cluster->members, options.member_id) == nullptr) return std::nullopt;
+  if (replica_.applier.command_format() >= storage::kBackupsFormat) {
+    const BackupFlag flag{.node = options.member_id, .is_given = options.makes_backups};
+    if (std::optional<api::SettingRequest> missing = FindBackupSetting(settings, flag)) return missing;
+  }
+  if (options.zone.empty() || settings.Of(options.member_id).own_zone == options.zone) return std::nullopt;
+  return api::SettingRequest{.name = storage::MemberSetting(storage::kOwnZoneSettings, options.member_id),
+                             .value = options.zone};
+}
+
+}  // namespace regent::server

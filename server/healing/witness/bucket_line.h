@@ -1,0 +1,45 @@
+// A thread and a connection for calls to the witness's bucket, so that the raft loop never waits for one. Both begin with the first job.
+//
+// Owner: the raft loop, except for Stop.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "server/core/replica/node_options.h"
+#include "storage/archive/bucket.h"
+
+namespace regent::server {
+
+class BucketLine {
+ public:
+  // `home` is the raft loop. It and `options` must outlive the line.
+  BucketLine(const WitnessOptions& options, Loop& home, std::string name)
+      : options_(options), home_(home), name_(std::move(name)) {}
+
+  // Runs `job(bucket)` after the earlier jobs, and then `done(result)` on the raft loop. `access`: as in storage::WitnessRecord.
+  template <typename Job, typename Done>
+  void Run(const std::string& access, Job job, Done done) {
+    std::shared_ptr<storage::Bucket> bucket = Open(access);
+    loop_->Post([&home = home_, bucket = std::move(bucket), job = std::move(job), done = std::move(done)]() mutable {
+      home.Post([result = job(*bucket), done = std::move(done)]() mutable { done(std::move(result)); });
+    });
+  }
+
+  // Ends all jobs. Call it after the raft loop has ended.
+  void Stop();
+
+ private:
+  std::shared_ptr<storage::Bucket> Open(const std::string& access);
+
+  const WitnessOptions& options_;
+  Loop& home_;
+  const std::string name_;
+  std::string access_;
+  std::vector<std::shared_ptr<storage::Bucket>> buckets_;  // the last one belongs to access_; jobs still use the others
+  std::unique_ptr<StoppableLoop> loop_;
+};
+
+}  // namespace regent::server

@@ -1,0 +1,349 @@
+#include "server/healing/witness/witness.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "glog/logging.h"
+#include "raft/planted_bug.h"
+#include "raft/quorum.h"
+#include "server/base/runtime/json_log.h"
+#include "server/core/membership/find_member.h"
+#include "server/healing/witness/objects.h"
+#include "storage/disk/formats.h"
+
+namespace regent::server {
+namespace {
+
+constexpr Duration kCheckInInterval = std::chrono::minutes(1);
+constexpr Duration kFirstWitnessRetry = std::chrono::milliseconds(500);
+constexpr Duration kRaceRetryMax = std::chrono::seconds(4);
+constexpr Duration kCheckInRetryMax = std::chrono::seconds(15);
+
+absl::Status SendRaceRequest(storage::Bucket& bucket, const std::string& name, bool puts) {
+  return puts ? bucket.Put(name, storage::kBidFormat) : bucket.Get(name, kWitnessObjectBytesMax).status();
+}
+
+}  // namespace
+
+void Witness::Retries::OnFailure(MonotonicTime now, Duration pause_max) {
+  pause = std::clamp(2 * pause, kFirstWitnessRetry, pause_max);
+  at = now + pause;
+}
+
+Witness::Witness(Replica& replica, Membership& membership, uint64_t seed)
+    : replica_(replica),
+      membership_(membership),
+      self_{replica.options.member_id},
+      random_(seed),
+      clock_(replica.options.heartbeat_interval, Duration(replica.options.election_timeout) / 2),
+      watch_(replica.options.heartbeat_interval, replica.options.election_timeout, replica.seams.raft_loop.Now()),
+      line_(replica.options.witness, replica.seams.raft_loop, "witness"),
+      trial_(replica, membership.directory, random_.Next()),
+      flushed_(storage::WitnessIn(replica.seams.state_machine.Settings())) {
+  if (flushed_.has_value()) membership_.history.AwaitCheckIns();
+}
+
+void Witness::Tick() {
+  const MonotonicTime now = Now();
+  Adopt(membership_.directory.view()->witness);
+  WatchPartner(now);
+  if (flushed_.has_value() && !replica_.stopping.load()) {
+    ConsiderRace(now);
+    if (!is_busy_ && IsCheckInDue(now)) BeginCheckIn();
+    TryPartner(now);
+  }
+  if (const std::optional<ReportWitness> report = Describe(); std::exchange(reported_, report) != report)
+    membership_.reports.Send();
+}
+
+void Witness::Stop() {
+  line_.Stop();
+  trial_.Stop();
+}
+
+std::optional<ReportWitness> Witness::Describe() const {
+  if (!flushed_.has_value()) return std::nullopt;
+  ReportWitness report{.id = flushed_->id,
+                       .has_checked_in = known_.has_checked_in,
+                       .spent_pact = known_.spent_pact,
+                       .has_lost = IsInForce(known_.lost_pact),
+                       .is_leaving = membership_.stop_permission.has_asked(),
+                       .holds_up_clients = membership_.progress.holds_up_clients()};
+  for (const std::string* problem : {&known_.trial_problem, &known_.race_problem, &known_.problem}) {
+    if (!problem->empty()) report.problem = problem->substr(0, kProblemBytesMax);
+  }
+  const bool is_sole = raft::IsSoleVoter(replica_.driver.configuration(), self_);
+  for (const raft::NodeId member : known_.seen) {
+    if (known_.has_checked_in && (!is_sole || known_.tried.contains(member))) report.partners.push_back(member);
+  }
+  return report;
+}
+
+// ---- the setting ---------------------------------------------------------------------------------------------------
+
+// Former credentials stay in use until the new ones are flushed.
+void Witness::Adopt(const std::optional<storage::WitnessRecord>& applied) {
+  if (applied == flushed_) return;
+  if (flushed_.has_value() && (!applied.has_value() || applied->id != flushed_->id)) {
+    flushed_.reset();
+    known_ = {};
+    membership_.history.OnCheckIns({});
+  }
+  if (!applied.has_value() || Now() < flushes_.at || replica_.stopping.load() || std::exchange(is_flushing_, true))
+    return;
+  replica_.seams.background.Post([this, applied] {
+    replica_.seams.raft_loop.Post([this, applied, is_flushed = replica_.seams.state_machine.Flush().ok()] {
+      is_flushing_ = false;
+      if (!is_flushed) return flushes_.OnFailure(Now(), kCheckInRetryMax);
+      if (record() != applied) return;
+      flushed_ = applied;
+      known_.check_in_at = {};
+      known_.check_ins = known_.trials = {};
+    });
+  });
+}
+
+void Witness::Prepare(storage::WitnessRecord record, std::vector<uint64_t> others,
+                      absl::AnyInvocable<void(absl::StatusOr<storage::WitnessRecord>)> done) {
+  replica_.seams.raft_loop.Post([this, record = std::move(record), others = std::move(others),
+                                 done = std::move(done)]() mutable {
+    while (record.id == 0) record.id = static_cast<uint32_t>(random_.Next());
+    std::vector<raft::NodeId> members(others.size());
+    std::ranges::transform(others, members.begin(), [](uint64_t id) { return raft::NodeId{id}; });
+    trial_.Run(record.access, std::move(members), [record, done = std::move(done)](const absl::Status& tried) mutable {
+      tried.ok() ? done(std::move(record)) : done(tried);
+    });
+  });
+}
+
+// A machine may have joined after `regent witness start`.
+void Witness::TryPartner(MonotonicTime now) {
+  if (!raft::IsSoleVoter(replica_.driver.configuration(), self_)) return known_.trial_problem.clear();
+  if (is_trying_ || now < known_.trials.at || !known_.has_checked_in) return;
+  const std::vector<raft::NodeId> others = Others(/*only_checked_in=*/true);
+  const auto untried = std::ranges::find_if(others, [this](raft::NodeId id) { return !known_.tried.contains(id); });
+  if (untried == others.end()) return known_.trial_problem.clear();
+  is_trying_ = true;
+  trial_.Run(flushed_->access, {*untried}, [this, partner = *untried, record = flushed_](const absl::Status& tried) {
+    is_trying_ = false;
+    if (record != flushed_) return;
+    LOG_IF(WARNING, !tried.ok() && known_.trial_problem.empty())
+        << "the witness has failed its test: " << tried.message();
+    known_.trial_problem = std::string(tried.message());
+    if (!tried.ok()) return known_.trials.OnFailure(Now(), kCheckInInterval);
+    known_.tried.insert(partner);
+    known_.trials = {};
+  });
+}
+
+// ---- check-ins -----------------------------------------------------------------------------------------------------
+
+// The members whose check-ins matter. With three voters, these are none: the check-ins only hold back older images.
+std::vector<raft::NodeId> Witness::Others(bool only_checked_in) const {
+  const raft::Configuration& all = replica_.driver.configuration();
+  if (all.voters.size() > 2) return {};
+  std::set<raft::NodeId> others;
+  for (const auto* part : {&all.voters, &all.outgoing_voters, &all.learners}) others.insert(part->begin(), part->end());
+  std::erase_if(others, [&](raft::NodeId id) {
+    if (id == self_ || !only_checked_in) return id == self_;
+    const MemberReports::Judgement member = membership_.reports.Judge(id);
+    const std::optional<ReportWitness> report = member.witness();
+    return member.state == MemberState::kUnreachable || !report.has_value() || report->id != flushed_->id ||
+           !report->has_checked_in;
+  });
+  return {others.begin(), others.end()};
+}
+
+bool Witness::IsCheckInDue(MonotonicTime now) const {
+  if (membership_.directory.view()->history.mark.entry != known_.members_entry) return true;
+  if (now < known_.check_ins.at) return false;
+  const auto is_seen = [this](raft::NodeId id) { return known_.seen.contains(id); };
+  return now >= known_.check_in_at || !known_.has_checked_in ||
+         !std::ranges::all_of(Others(/*only_checked_in=*/true), is_seen);
+}
+
+void Witness::BeginCheckIn() {
+  const raft::Configuration& configuration = replica_.driver.configuration();
+  known_.members_entry = membership_.directory.view()->history.mark.entry;
+  known_.check_in_at = Now() + kCheckInInterval;
+  CheckInPlan plan{
+      .witness = flushed_->id,
+      .self = self_,
+      .read = Others(/*only_checked_in=*/false),
+      .pact = IsInForce(configuration.pact) ? configuration.pact : 0,
+      .applied = std::max({membership_.history.newest_applied(), known_.members_entry, known_.applied[self_]}),
+      .may_search = !known_.has_read_own && configuration.voters.size() < 3};
+  if (!known_.has_read_own) plan.read.push_back(self_);
+  is_busy_ = true;
+  line_.Run(
+      flushed_->access, [plan](storage::Bucket& bucket) { return CheckIn(bucket, plan); },
+      [this, plan, expected = Others(/*only_checked_in=*/true)](const CheckInResult& result) {
+        is_busy_ = false;
+        if (flushed_.has_value() && flushed_->id == plan.witness) OnCheckedIn(plan, expected, result);
+      });
+}
+
+// `expected`: they had checked in before this member began to.
+void Witness::OnCheckedIn(const CheckInPlan& plan, const std::vector<raft::NodeId>& expected,
+                          const CheckInResult& result) {
+  Learn(result);
+  if (result.has_bid) known_.spent_pact = plan.pact;
+  known_.has_checked_in = result.status.ok();
+  known_.has_read_own |= result.status.ok();
+  known_.seen.clear();
+  for (const auto& [member, applied] : result.found) known_.seen.insert(member);
+  known_.seen.erase(self_);
+  std::string problem(result.status.message());
+  for (const raft::NodeId member : expected) {
+    if (!problem.empty() || known_.seen.contains(member)) continue;
+    problem = "it does not find the check-in of " + NameOf(membership_.directory.view()->members, member.value) +
+              ": check that the endpoint leads both to the same storage, and that nothing deletes objects there";
+  }
+  if (problem.empty()) known_.check_ins = {};
+  if (!problem.empty()) known_.check_ins.OnFailure(Now(), kCheckInRetryMax);
+  LOG_IF(WARNING, !problem.empty() && known_.problem.empty()) << "this member cannot use the witness: " << problem;
+  LOG_IF(INFO, problem.empty() && !known_.problem.empty()) << "this member can use the witness again";
+  known_.problem = std::move(problem);
+}
+
+void Witness::CheckOut(storage::WitnessRecord former, absl::AnyInvocable<void(absl::Status)> done) {
+  replica_.seams.raft_loop.Post([this, former = std::move(former), done = std::move(done)]() mutable {
+    const RaftDriver::Position applied = replica_.driver.applied();
+    const CheckInPlan plan{.witness = former.id,
+                           .self = self_,
+                           .read = {self_},
+                           .applied = std::max(membership_.history.newest_applied(), {applied.term, applied.index})};
+    line_.Run(
+        former.access, [plan](storage::Bucket& bucket) { return CheckIn(bucket, plan).status; }, std::move(done));
+  });
+}
+
+void Witness::Learn(const CheckInResult& result) {
+  for (const auto& [member, applied] : result.found) known_.applied[member] = std::max(known_.applied[member], applied);
+  const std::vector<raft::NodeId> others = Others(/*only_checked_in=*/false);
+  std::erase_if(known_.applied,
+                [&](const auto& one) { return one.first != self_ && std::ranges::count(others, one.first) == 0; });
+  raft::LogEnd newest;
+  for (const auto& [member, applied] : known_.applied) newest = std::max(newest, applied);
+  membership_.history.OnCheckIns(PLANTED(replica_.options.mutants.ignores_check_ins) ? raft::LogEnd() : newest);
+}
+
+// ---- the race ------------------------------------------------------------------------------------------------------
+
+void Witness::OnMessage(const raft::Message& message) {
+  if (raft::PartnerOf(replica_.driver.configuration(), self_) != message.from ||
+      message.term.value != replica_.driver.term())
+    return;
+  const raft::MessageBody& body = message.body;
+  const bool is_of_leader =
+      std::holds_alternative<raft::Heartbeat>(body) || std::holds_alternative<raft::AppendRequest>(body);
+  const bool is_answer =
+      std::holds_alternative<raft::HeartbeatReply>(body) || std::holds_alternative<raft::AppendAccepted>(body);
+  if (is_of_leader || (is_answer && replica_.driver.role() == raft::Role::kLeader))
+    watch_.OnContact(/*leads=*/is_answer, Now());
+}
+
+void Witness::WatchPartner(MonotonicTime now) {
+  const RaftDriver& driver = replica_.driver;
+  const raft::NodeId partner = raft::PartnerOf(driver.configuration(), self_);
+  if (partner == raft::kNobody) return watch_.Tick(/*has_partner=*/false, std::nullopt, now);
+  std::optional<raft::Index> awaited;
+  for (const raft::PeerStatus& peer : driver.peers()) {
+    if (peer.id == partner && peer.match < driver.persisted().index) awaited = peer.match;
+  }
+  watch_.Tick(/*has_partner=*/true, awaited, now);
+  if (IsInForce(driver.configuration().pact)) known_.tried.insert(partner);
+}
+
+bool Witness::IsInForce(uint64_t pact) const {
+  return flushed_.has_value() && flushed_->Decides(pact) && replica_.driver.configuration().pact == pact;
+}
+
+// Without healing, the history guard would not hold an old image back.
+bool Witness::WantsRace(MonotonicTime now) const {
+  const RaftDriver& driver = replica_.driver;
+  const uint64_t pact = driver.configuration().pact;
+  if (!IsInForce(pact) || pact == known_.lost_pact || driver.has_won() || !driver.WouldLeadByWin()) return false;
+  if (!membership_.history.active() || membership_.stop_permission.has_asked() || replica_.stopping.load())
+    return false;
+  if (driver.StepAge() >= replica_.options.election_timeout || replica_.log.waits_for_space()) return false;
+  const raft::NodeId partner = raft::PartnerOf(driver.configuration(), self_);
+  return watch_.IsLost(replica_.seams.transport.ConnectedSince(partner).has_value(), now);
+}
+
+void Witness::ConsiderRace(MonotonicTime now) {
+  if (is_busy_) return;
+  if (!WantsRace(now)) {
+    known_.races = {};
+    known_.race_problem.clear();
+  } else if (now >= known_.races.at) {
+    PrepareRace();
+  }
+}
+
+void Witness::PrepareRace() {
+  const raft::Configuration& configuration = replica_.driver.configuration();
+  const CheckInPlan plan{
+      .witness = flushed_->id, .self = self_, .read = {raft::PartnerOf(configuration, self_), self_}};
+  is_busy_ = true;
+  line_.Run(
+      flushed_->access, [plan](storage::Bucket& bucket) { return CheckIn(bucket, plan); },
+      [this, pact = configuration.pact](CheckInResult result) {
+        is_busy_ = false;
+        if (!IsInForce(pact)) return;
+        Learn(result);
+        if (result.found.size() < 2 && !PLANTED(replica_.options.mutants.ignores_check_ins))
+          result.status.Update(
+              absl::FailedPreconditionError("a check-in is missing, so the bucket may have lost objects"));
+        if (!result.status.ok()) return EndRace(pact, Race::Outcome::kFailed, result.status);
+        if (!WantsRace(Now())) return;
+        LOG(WARNING) << "this member has lost its partner, and asks the witness";
+        is_busy_ = true;
+        known_.spent_pact = pact;
+        ContinueRace(pact, Race(replica_.options.mutants.race));
+      });
+}
+
+void Witness::ContinueRace(uint64_t pact, Race race) {
+  is_busy_ = IsInForce(pact);
+  if (!is_busy_) return;
+  const Race::Request request = race.next();
+  const raft::NodeId owner =
+      request.kind == Race::Request::Kind::kGetOthers ? raft::PartnerOf(replica_.driver.configuration(), self_) : self_;
+  const auto send = [name = BidName(flushed_->id, pact, owner, request.bid),
+                     puts = request.kind == Race::Request::Kind::kPutOwn](storage::Bucket& bucket) {
+    return SendRaceRequest(bucket, name, puts);
+  };
+  line_.Run(flushed_->access, send, [this, pact, race](const absl::Status& status) mutable {
+    const Race::Outcome outcome = race.On(status.ok()                ? Race::Answer::kDone
+                                          : absl::IsNotFound(status) ? Race::Answer::kAbsent
+                                                                     : Race::Answer::kFailed);
+    if (outcome != Race::Outcome::kOpen) return EndRace(pact, outcome, status);
+    if (!race.next().pauses) return ContinueRace(pact, race);
+    // The pauses grow, because they must exceed the time of some requests.
+    const Duration longest =
+        static_cast<int64_t>(race.next().bid - 1) * Duration(replica_.options.election_timeout) / 4;
+    const Duration pause(static_cast<int64_t>(random_.Next() % static_cast<uint64_t>(longest.count())));
+    replica_.seams.raft_loop.PostAfter(pause, [this, pact, race] { ContinueRace(pact, race); });
+  });
+}
+
+void Witness::EndRace(uint64_t pact, Race::Outcome outcome, const absl::Status& status) {
+  is_busy_ = false;
+  if (!IsInForce(pact)) return;
+  if (outcome == Race::Outcome::kFailed) {
+    LOG_IF(WARNING, known_.race_problem.empty()) << "the witness does not decide: " << status.message();
+    known_.race_problem = std::string(status.message());
+    known_.check_in_at = {};
+    return known_.races.OnFailure(Now(), kRaceRetryMax);
+  }
+  if (outcome == Race::Outcome::kLost) {
+    LOG(WARNING) << "the witness has chosen the other member: this one waits for it";
+    known_.lost_pact = pact;
+    return;
+  }
+  LOG(WARNING) << "the witness has chosen this member: it continues alone";
+  replica_.driver.Win(pact);
+}
+
+}  // namespace regent::server

@@ -1,1 +1,0 @@
-regent_library(regent_life DEPS regent_archive regent_undo regent_move regent_usage regent_start regent_node regent_forward regent_service regent_control)

@@ -1,1 +1,0 @@
-regent_library(regent_members DEPS regent_voters regent_replica regent_runtime regent_raft regent_storage OpenSSL::Crypto)

@@ -1,1 +1,0 @@
-regent_library(regent_move DEPS regent_follow regent_forward regent_control regent_request_messages)

@@ -1,1 +1,0 @@
-regent_library(regent_node DEPS regent_witness regent_members regent_replica regent_watch regent_runtime regent_raft regent_storage regent_etcd_file regent_service)

@@ -1,1 +1,0 @@
-regent_library(regent_peer DEPS regent_replica regent_config regent_net regent_runtime regent_raft regent_storage absl::strings)

@@ -1,1 +1,0 @@
-regent_library(regent_replica DEPS regent_watch regent_voters regent_runtime regent_raft regent_storage regent_service absl::function_ref)

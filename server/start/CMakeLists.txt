@@ -1,1 +1,0 @@
-regent_library(regent_start DEPS regent_new_node regent_members regent_peer regent_config)

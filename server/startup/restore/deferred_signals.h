@@ -1,0 +1,30 @@
+// Lets a command clean up before SIGINT, SIGTERM or SIGHUP ends it. Such a signal stays pending while this object exists, and
+// takes its usual effect in the destructor.
+//
+// Owner: the main thread. REQUIRES: the process has no other thread yet.
+#pragma once
+
+#include <csignal>
+#include <functional>
+#include <thread>
+
+#include "server/base/net/socket.h"
+
+namespace regent::server {
+
+class DeferredSignals {
+ public:
+  // `on_arrival` runs at most once, on another thread.
+  explicit DeferredSignals(std::function<void()> on_arrival);
+  ~DeferredSignals();
+
+  bool has_arrived() const;
+
+ private:
+  sigset_t deferred_{};
+  sigset_t former_mask_{};
+  const OwnedFd stop_;
+  std::thread waiter_;
+};
+
+}  // namespace regent::server

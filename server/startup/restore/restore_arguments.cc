@@ -1,0 +1,184 @@
+#include "server/startup/restore/restore_arguments.h"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <ctime>
+#include <string_view>
+#include <utility>
+#include <variant>
+
+#include "server/base/config/flags.h"
+#include "server/base/config/healing_defaults.h"
+#include "server/startup/restore/archive_target.h"
+
+namespace regent::server {
+namespace {
+
+// Flags that the server has as well. They have the same syntax and defaults there.
+constexpr std::array<std::string_view, 6> kServerFlags = {
+    "data-dir", "wal-dir", "name", "initial-cluster", "initial-cluster-token", "initial-advertise-peer-urls"};
+constexpr std::array<std::string_view, 4> kSwitches = {"skip-hash-check", "mark-compacted", "list", "if-exists"};
+constexpr std::array<std::string_view, 2> kNumbers = {"bump-revision", "initial-memory-map-size"};
+
+template <size_t size>
+bool IsIn(const std::array<std::string_view, size>& names, std::string_view name) {
+  return std::find(names.begin(), names.end(), name) != names.end();
+}
+
+ParsedRestore RefuseRestore(std::string error) { return {.error = std::move(error)}; }
+
+std::optional<int64_t> ParseCount(std::string_view text) {
+  int64_t number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  if (error != std::errc() || end != text.data() + text.size() || number < 0) return std::nullopt;
+  return number;
+}
+
+absl::Status SetOwnOption(std::string_view name, const std::string& value, RestoreArguments& arguments) {
+  if (IsTargetOption(name)) return SetTargetOption(name, value, std::time(nullptr), arguments.target);
+  if (IsPlaceFlag(name)) {
+    arguments.place[std::string(name)] = value;
+    return absl::OkStatus();
+  }
+  const std::optional<int64_t> number = ParseCount(value);
+  if (!number.has_value())
+    return absl::InvalidArgumentError("--" + std::string(name) + ": \"" + value + "\" is not a valid number");
+  if (name == "bump-revision") arguments.bump_revision = *number;
+  return absl::OkStatus();
+}
+
+absl::Status SetRestoreDefaults(ParsedFlags& flags) {
+  return flags.settings.self_healing ? SetHealingDefaults(ThisMachine(), flags) : absl::OkStatus();
+}
+
+}  // namespace
+
+ParsedRestore ParseRestore(const std::vector<std::string>& words) {
+  RestoreArguments arguments;
+  std::vector<std::string> of_server, files;
+  bool mark_compacted = false;
+  for (size_t i = 0; i < words.size(); ++i) {
+    const std::string_view word = words[i];
+    if (word.size() < 2 || word[0] != '-') {
+      files.push_back(words[i]);
+      continue;
+    }
+    const std::string_view flag = word.substr(word[1] == '-' ? 2 : 1);
+    const std::string_view name = flag.substr(0, flag.find('='));
+    std::string value(flag.substr(std::min(name.size() + 1, flag.size())));
+    const bool joined = name.size() < flag.size();
+    if (name == "help" || name == "h") return {.help = true};
+    if (name == "self-healing") {
+      of_server.push_back(words[i]);
+      continue;
+    }
+    if (IsIn(kSwitches, name)) {
+      if (joined && value != "true" && value != "false")
+        return RefuseRestore("--" + std::string(name) + " is true or false");
+      bool& is_on = name == "mark-compacted" ? mark_compacted
+                    : name == "list"         ? arguments.list
+                    : name == "if-exists"    ? arguments.if_exists
+                                             : arguments.skip_hash_check;
+      is_on = value != "false";
+      continue;
+    }
+    if (!IsIn(kServerFlags, name) && !IsIn(kNumbers, name) && !IsTargetOption(name) && !IsPlaceFlag(name))
+      return RefuseRestore("unknown flag " + words[i]);
+    if (!joined && i + 1 == words.size()) return RefuseRestore("--" + std::string(name) + " needs a value");
+    if (!joined) value = words[++i];
+    if (IsIn(kServerFlags, name)) {
+      of_server.push_back("--" + std::string(name) + "=" + value);
+      continue;
+    }
+    if (const absl::Status set = SetOwnOption(name, value, arguments); !set.ok())
+      return RefuseRestore(std::string(set.message()));
+  }
+  if (files.empty()) return RefuseRestore("name the snapshot file, or the directory of the backups");
+  if (files.size() > 1) return RefuseRestore("unexpected argument \"" + files[1] + "\"");
+  if ((arguments.bump_revision > 0) != mark_compacted) {
+    return RefuseRestore("--mark-compacted required if --bump-revision > 0, and only then");
+  }
+  FlagsOrError parsed = ParseFlags(of_server, {});
+  if (const auto* error = std::get_if<UsageError>(&parsed)) return RefuseRestore(error->message);
+  if (const absl::Status set = SetRestoreDefaults(std::get<ParsedFlags>(parsed)); !set.ok())
+    return RefuseRestore(std::string(set.message()));
+  arguments.source = files[0];
+  arguments.settings = std::move(std::get<ParsedFlags>(parsed).settings);
+  return {.arguments = std::move(arguments)};
+}
+
+std::string RestoreHelp() {
+  return "Usage: regent restore FILE|BACKUPS --data-dir DIR [flags]\n"
+         "\n"
+         "Create the data directory of a member from FILE, a snapshot file of Regent or etcd, or from the newest "
+         "backup\n"
+         "in BACKUPS, the directory of --backup-dir. For an older backup, name its file. For a cluster with several\n"
+         "members, run the command for each of them, with the same file or backup and the same --initial-cluster.\n"
+         "\n"
+         "FILE may also be the SQLite database of kine or k8s-dqlite (keep its -wal file beside it), the data\n"
+         "directory of a stopped etcd, or a backup of MicroK8s. Each may be in a directory, or in a zip, tar or\n"
+         "gzip file, such as the directory server/db of k3s, a snapshot of RKE, or the archive of k0s backup.\n"
+         "FILE may be a data directory of Regent that has lost its log or its identity, too.\n"
+         "The source is never changed. Read the warnings: they say if data may be missing.\n"
+         "\n"
+         "If FILE is the site file of an archive, the newest state is restored, or the one that these flags choose.\n"
+         "The revision is then always increased by at least a billion. A site file may come from a pipe, or as -.\n"
+         "\n"
+         "  --time TIME          a second, such as 2026-01-02T03:04:05Z or \"10m ago\"\n"
+         "  --revision N         a revision\n"
+         "  --timeline ID        one of several timelines; regent archive list FILE shows them\n"
+         "  --credentials FILE, --endpoint URL, --region NAME, --cacert FILE, --proxy URL\n"
+         "                       replace the values of the site file, as in regent archive start\n"
+         "\n"
+         "  --list               only list the backups in BACKUPS\n"
+         "  --if-exists          succeed without a restore if FILE does not exist, as in an init container\n"
+         "  --data-dir DIR       the new data directory, which must be empty or missing. Default: NAME.etcd\n"
+         "  --wal-dir DIR        a separate directory for the log, which must not exist\n"
+         "  --self-healing       for regent init on this machine: its host name and its address are the defaults\n"
+         "  --name NAME          the name of this member. Default: default\n"
+         "  --initial-cluster NAME=URL,...\n"
+         "                       all members of the new cluster. Default: default=http://localhost:2380\n"
+         "  --initial-cluster-token TOKEN\n"
+         "                       a name for the cluster, so that its members differ from those of others.\n"
+         "                       Default: etcd-cluster\n"
+         "  --initial-advertise-peer-urls URL,...\n"
+         "                       the peer URLs of this member. Default: http://localhost:2380\n"
+         "  --bump-revision N    increase the revision by N, so that it exceeds all revisions that clients have seen.\n"
+         "                       Kubernetes needs this. A billion is enough. For a backup from before an earlier\n"
+         "                       restore, add the revision at which that one began\n"
+         "  --mark-compacted     required with --bump-revision: reads and watches at older revisions fail\n"
+         "  --skip-hash-check    accept a file without a hash, such as a copy of member/snap/db\n"
+         "\n"
+         "Exit code: 0 success, 1 failure, 2 wrong usage.\n";
+}
+
+SubCommand RestoreCommand() {
+  return {.name = "restore",
+          .help = "Create a data directory from a snapshot, backup or archive.",
+          .words = {},
+          .flags = {"--data-dir",
+                    "--wal-dir",
+                    "--name",
+                    "--initial-cluster",
+                    "--initial-cluster-token",
+                    "--initial-advertise-peer-urls",
+                    "--bump-revision",
+                    "--mark-compacted",
+                    "--skip-hash-check",
+                    "--self-healing",
+                    "--list",
+                    "--if-exists",
+                    "--time",
+                    "--revision",
+                    "--timeline",
+                    "--credentials",
+                    "--endpoint",
+                    "--region",
+                    "--cacert",
+                    "--proxy",
+                    "--help"},
+          .text = RestoreHelp()};
+}
+
+}  // namespace regent::server

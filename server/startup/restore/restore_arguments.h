@@ -1,0 +1,39 @@
+// Parses the arguments of `regent restore`, which has the flags of `etcdutl snapshot restore`.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "server/base/bucket/site_files.h"
+#include "server/base/config/help.h"
+#include "server/base/config/settings.h"
+#include "storage/archive/restore_plan.h"
+
+namespace regent::server {
+
+struct RestoreArguments {
+  std::string source;  // a snapshot file, a backup, a directory with backups, or a site file
+  Settings settings;   // name, directories, and the members of the new cluster
+  bool skip_hash_check = false;
+  int64_t bump_revision = 0;
+  bool list = false;              // only list the backups in `source`
+  bool if_exists = false;         // a missing `source` is no error
+  storage::RestoreTarget target;  // in an archive
+  PlaceFlags place;               // of an archive
+  std::string note;               // lines for the file kRestoreNote (restore.h); empty: none
+};
+
+struct ParsedRestore {
+  std::optional<RestoreArguments> arguments;
+  bool help = false;
+  std::string error;  // set if neither of the others is
+};
+
+// `words` are the arguments after "restore".
+ParsedRestore ParseRestore(const std::vector<std::string>& words);
+std::string RestoreHelp();
+SubCommand RestoreCommand();
+
+}  // namespace regent::server

@@ -1,0 +1,200 @@
+#include "server/startup/start/join_steps.h"
+
+#include <utility>
+#include <vector>
+
+#include "api/contract/hexadecimal.h"
+#include "api/contract/status_macros.h"
+#include "server/base/runtime/json_log.h"
+#include "server/core/membership/find_member.h"
+#include "server/transport/peer/peer_urls.h"
+
+namespace regent::server {
+
+// ---- the cluster of --initial-cluster ------------------------------------------------------------------------------
+
+// Asks all members, because one of them may not know yet what the others know.
+void JoinSteps::AskPeers(StepDone done) {
+  absl::StatusOr<Enrolment> own = NewCluster(settings_, state_.incarnation());
+  if (!own.ok()) return done(own.status());
+  std::erase_if(own->members, [this](const api::Member& member) { return member.name == settings_.name; });
+  AskAllForMembers(state_.host.questions(), own->members, PatienceForMemberList(settings_), state_.loop,
+                   [this, own = own->facts, done = std::move(done)](const MemberLists& lists) mutable {
+                     const absl::StatusOr<NamedPeers> peers = JudgeNamedPeers(own, lists);
+                     facts_.peers = peers.value_or(NamedPeers::kNotAsked);
+                     done(peers.status());
+                   });
+}
+
+absl::Status JoinSteps::Create() {
+  REGENT_ASSIGN_OR_RETURN(const Enrolment created, NewCluster(settings_, state_.incarnation()));
+  facts_.has_enrolled = true;
+  return state_.OpenData(created.facts, created.members);
+}
+
+void JoinSteps::JoinNamed(StepDone done) {
+  const absl::StatusOr<NamedCluster> named = FindNamedCluster(settings_);
+  if (!named.ok()) return done(named.status());
+  state_.host.questions().AskForMembers(
+      {.peer_urls = named->other_peer_urls}, PatienceForMemberList(settings_), state_.loop,
+      [this, named = *named, done = std::move(done)](const absl::StatusOr<ClusterMembers>& existing) mutable {
+        done(Join(JoinNamedCluster(settings_, state_.incarnation(), named, existing)));
+      });
+}
+
+// ---- with a token or a key -----------------------------------------------------------------------------------------
+
+void JoinSteps::JoinWithToken(StepDone done) {
+  state_.applicant.AskWithToken(
+      Applicant::Patience::kFull,
+      [this, done = std::move(done)](absl::StatusOr<JoinAnswer> answer) mutable { done(JoinAnew(std::move(answer))); });
+}
+
+// If neither cluster answers, the next step is the same.
+void JoinSteps::JoinEither(StepDone done) {
+  if (was_answered_) return JoinAsSuccessor(std::move(done));
+  state_.applicant.AskWithToken(
+      Applicant::Patience::kBrief, [this, done = std::move(done)](absl::StatusOr<JoinAnswer> answer) mutable {
+        if (answer.ok()) return done(JoinAnew(std::move(answer)));
+        LOG(WARNING) << "the new token of --join is not accepted, so this node asks the members in its member file"
+                     << Field("error", std::string(answer.status().message()));
+        JoinAsSuccessor(std::move(done));
+      });
+}
+
+// The cluster lets a former member return once. If that was interrupted for too long, or the member that it asks is lost,
+// the node needs a token.
+void JoinSteps::Return(StepDone done) {
+  state_.applicant.AskMember(found_.returning->target, Applicant::Patience::kFull,
+                             [this, done = std::move(done)](absl::StatusOr<JoinAnswer> answer) mutable {
+                               if (answer.ok() || !facts_.has_token) return done(Join(std::move(answer)));
+                               state_.applicant.AskWithToken(
+                                   Applicant::Patience::kFull,
+                                   [this, done = std::move(done)](absl::StatusOr<JoinAnswer> second) mutable {
+                                     done(Join(std::move(second)));
+                                   });
+                             });
+}
+
+void JoinSteps::JoinAsSuccessor(StepDone done) {
+  AskCluster(
+      found_.is_spare ? "this node has no data" : "this node has no data. If its disk is not mounted yet, mount it",
+      [this, done = std::move(done)](absl::StatusOr<std::optional<JoinAnswer>> answer) mutable {
+        done(answer.ok() && answer->has_value() ? Succeed(**std::move(answer)) : answer.status());
+      });
+}
+
+void JoinSteps::AskCluster(const std::string& why, Agreed done) {
+  if (const absl::Status restored = state_.RestoreKey(); !restored.ok()) return done(restored);
+  state_.applicant.AskUntilAgreed(**found_.member_file, why,
+                                  [this, done = std::move(done)](absl::StatusOr<JoinAnswer> answer) mutable {
+                                    was_answered_ = answer.ok();
+                                    if (absl::IsAborted(answer.status())) return done(StayOutAsClone());
+                                    done(answer.ok() ? std::optional(*std::move(answer)) : std::nullopt);
+                                  });
+}
+
+// Otherwise, a clone would take the place of the original at its next reboot.
+absl::Status JoinSteps::StayOutAsClone() {
+  const DamageRecord clone{DamageRecord::Kind::kUseless,
+                           "this machine is a copy of a running member, and stays out of the cluster. To add it, use "
+                           "regent join --move-data-aside"};
+  REGENT_RETURN_IF_ERROR(WriteDamageRecord(files_, layout::MemberFolder(state_.data_dir), clone));
+  REGENT_RETURN_IF_ERROR(RemoveMemberFile(files_, settings_));
+  return absl::FailedPreconditionError(clone.what);
+}
+
+// ---- what follows from an answer -----------------------------------------------------------------------------------
+
+// A member file is outdated only now that a cluster has accepted the token.
+absl::Status JoinSteps::JoinAnew(absl::StatusOr<JoinAnswer> answer) {
+  REGENT_RETURN_IF_ERROR(answer.status());
+  if (const std::optional<MemberFile> former = found_.member_file.value_or(std::nullopt)) {
+    opened_.was_spare = found_.is_spare && former->cluster_id == answer->cluster_id && former->origin == answer->origin;
+    REGENT_RETURN_IF_ERROR(RemoveMemberFile(files_, settings_));
+    found_.member_file = std::optional<MemberFile>();
+    facts_.remembered = Remembered::kNothing;
+  }
+  return Join(std::move(answer));
+}
+
+// The member file changes before the identity, which would otherwise outdate it.
+absl::Status JoinSteps::Succeed(JoinAnswer answer) {
+  if (answer.is_spare) return RememberSpare(answer);
+  opened_.was_spare =
+      found_.is_spare || (found_.owner.has_value() && found_.owner->identity.node_id == answer.member_id);
+  if (found_.owner.has_value() && found_.owner->identity.node_id != answer.member_id) {
+    facts_.repair = Repair::kAgreed;  // an earlier attempt took too long, and received nothing
+    return absl::OkStatus();
+  }
+  REGENT_RETURN_IF_ERROR(DeleteReplacedData(files_, settings_, DeleteWhen::kSpaceIsShort));
+  MemberFile file = **found_.member_file;
+  // An answer has no Member::replaces, but it lists a predecessor until its successor runs.
+  const bool was_retired = FindMember(answer.members, file.node_id) == nullptr;
+  if (file.node_id != answer.member_id && !was_retired && !found_.is_spare) CountRepair(state_.unix_seconds(), file);
+  REGENT_RETURN_IF_ERROR(Remember(std::move(file), answer));
+  return Join(std::move(answer));
+}
+
+absl::Status JoinSteps::Join(absl::StatusOr<JoinAnswer> answer) {
+  REGENT_RETURN_IF_ERROR(answer.status());
+  if (answer->is_spare) return RememberSpare(*answer);
+  // From now on, any member can answer this node, not only the one that has issued its token.
+  const bool is_new = facts_.remembered == Remembered::kNothing && !found_.returning.has_value();
+  if (is_new && RepairsItself(settings_) &&
+      (!found_.owner.has_value() || found_.owner->identity.node_id == answer->member_id)) {
+    const absl::Status written = Remember({.separate_log = settings_.wal_dir.empty() ? 0u : 1u,
+                                           .private_key = state_.host.key().Read(),
+                                           .token = TokenDigest(settings_)},
+                                          *answer);
+    LOG_IF(WARNING, !written.ok()) << "cannot write the member file: " << written;
+  }
+  const storage::LogIdentity identity{.cluster_id = answer->cluster_id, .node_id = answer->member_id};
+  return Join(Enrolment{.facts = {.identity = identity, .name = settings_.name, .origin = answer->origin},
+                        .members = std::move(answer->members)});
+}
+
+absl::Status JoinSteps::Join(absl::StatusOr<Enrolment> joined) {
+  REGENT_RETURN_IF_ERROR(joined.status());
+  REGENT_RETURN_IF_ERROR(facts_.contents == Contents::kMember ? RefuseAnotherId(*joined)
+                                                              : state_.OpenData(joined->facts));
+  opened_.joining = std::move(joined->members);
+  facts_.has_enrolled = true;
+  return absl::OkStatus();
+}
+
+absl::Status JoinSteps::RefuseAnotherId(const Enrolment& joined) {
+  const storage::NodeFacts& facts = opened_.facts;
+  if (joined.facts.identity == facts.identity) return absl::OkStatus();
+  if (!facts_.has_token) {
+    return absl::FailedPreconditionError("the data directory belongs to member " + Hexadecimal(facts.identity.node_id) +
+                                         ", but --initial-cluster names another one");
+  }
+  // The cluster has removed the member, for example because it did not run for ten minutes. `regent join` moves the
+  // directory aside if it finds the record.
+  REGENT_RETURN_IF_ERROR(opened_.folder->RecordRemoval(KeysOf(joined.members)));
+  return absl::FailedPreconditionError(
+      "the cluster has removed this node before it received any data: run regent join again, or start with an empty "
+      "data directory");
+}
+
+absl::Status JoinSteps::RememberSpare(const JoinAnswer& answer) {
+  MemberFile file = found_.member_file.value_or(std::nullopt).value_or(MemberFile());
+  file.private_key = state_.host.key().Read();
+  // A new token may lead to a new cluster with the same ID.
+  if (std::exchange(file.token, TokenDigest(settings_)) != TokenDigest(settings_)) file.history = {};
+  return Remember(std::move(file), answer);
+}
+
+absl::Status JoinSteps::Remember(MemberFile file, const JoinAnswer& answer) {
+  if (file.cluster_id != answer.cluster_id || file.origin != answer.origin) file.history = {};
+  file.cluster_id = answer.cluster_id;
+  file.origin = answer.origin;
+  file.node_id = answer.member_id;
+  file.role = answer.is_spare ? MemberFile::Role::kSpare : MemberFile::Role::kMember;
+  file.incarnation = answer.is_spare && found_.owner.has_value() ? found_.owner->incarnation : state_.incarnation();
+  SetPeers(answer.members, file);
+  return CommitMemberFile(files_, settings_, file);
+}
+
+}  // namespace regent::server

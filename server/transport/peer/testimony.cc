@@ -1,0 +1,87 @@
+#include "server/transport/peer/testimony.h"
+
+#include <utility>
+
+#include "server/base/runtime/clock.h"
+#include "server/transport/messages/join_limits.h"
+#include "server/transport/peer/blocking_connection.h"
+#include "server/transport/peer/frame.h"
+#include "server/transport/peer/peer_urls.h"
+#include "storage/disk/row_writer.h"
+
+namespace regent::server {
+namespace {
+
+constexpr uint64_t kSpeakerIsSpare = 1, kSpeakerHasLeader = 2, kSpeakerHasStopped = 4, kContinuedWithoutAsker = 8,
+                   kHasLogEnd = 16;
+constexpr uint64_t kTestimonyMembersMax = 100;  // far more than a cluster has
+
+}  // namespace
+
+std::string EncodeTestimony(const Testimony& testimony) {
+  std::string frame = BeginFrame(FrameKind::kTestimony);
+  for (const uint64_t number : {testimony.cluster_id, testimony.origin, testimony.node_id})
+    api::AppendVarint(frame, number);
+  storage::AppendText(frame, std::string_view(testimony.name).substr(0, kJoinNameBytesMax));
+  api::AppendVarint(frame, (testimony.is_spare ? kSpeakerIsSpare : 0) | (testimony.has_leader ? kSpeakerHasLeader : 0) |
+                               (testimony.has_stopped ? kSpeakerHasStopped : 0) |
+                               (testimony.continued_without.has_value() ? kContinuedWithoutAsker : 0) |
+                               (testimony.log_end.has_value() ? kHasLogEnd : 0));
+  AppendMark(frame, testimony.mark);
+  if (testimony.continued_without.has_value()) AppendLogEnd(frame, *testimony.continued_without);
+  api::AppendVarint(frame, testimony.members.size());
+  for (const api::Member& member : testimony.members) {
+    api::AppendVarint(frame, member.id);
+    storage::AppendText(frame, member.key);
+    api::AppendVarint(frame, member.peer_urls.size());
+    for (const std::string& url : member.peer_urls) storage::AppendText(frame, url);
+  }
+  if (const std::optional<TermSpan>& end = testimony.log_end) {
+    for (const uint64_t number : {end->term.value, end->first.value, end->last.value}) api::AppendVarint(frame, number);
+  }
+  EndFrame(frame);
+  return frame;
+}
+
+std::optional<Testimony> DecodeTestimony(std::string_view payload) {
+  storage::RowReader reader(payload);
+  Testimony testimony{.cluster_id = reader.Varint(),
+                      .origin = reader.Varint(),
+                      .node_id = reader.Varint(),
+                      .name = std::string(reader.Text().substr(0, kJoinNameBytesMax))};
+  const uint64_t flags = reader.Varint();
+  testimony.is_spare = (flags & kSpeakerIsSpare) != 0;
+  testimony.has_leader = (flags & kSpeakerHasLeader) != 0;
+  testimony.has_stopped = (flags & kSpeakerHasStopped) != 0;
+  testimony.mark = ReadMark(reader);
+  if ((flags & kContinuedWithoutAsker) != 0) testimony.continued_without = ReadLogEnd(reader);
+  const uint64_t count = reader.Varint();
+  if (count > kTestimonyMembersMax) return std::nullopt;
+  while (testimony.members.size() < count && !reader.malformed()) {
+    api::Member& member = testimony.members.emplace_back();
+    member.id = reader.Varint();
+    member.key = reader.Text();
+    for (uint64_t left = reader.Varint(); left > 0 && !reader.malformed(); --left)
+      member.peer_urls.emplace_back(reader.Text());
+  }
+  if ((flags & kHasLogEnd) != 0) testimony.log_end = TermSpan{{reader.Varint()}, {reader.Varint()}, {reader.Varint()}};
+  if (reader.malformed()) return std::nullopt;
+  return testimony;
+}
+
+std::optional<HeardTestimony> AskForTestimony(const api::Member& node, const Testimony& question, const TlsOptions& tls,
+                                              std::chrono::milliseconds patience_each) {
+  for (const PeerUrl& url : ParsePeerUrls(node.peer_urls)) {
+    if (!url.secure) continue;
+    const MonotonicTime deadline = SteadyNow() + patience_each;
+    absl::StatusOr<BlockingConnection> connection = BlockingConnection::Open(url, tls, deadline);
+    if (!connection.ok() || !connection->Send(EncodeTestimony(question)).ok()) continue;
+    const absl::StatusOr<Frame> frame = connection->Receive(deadline);
+    if (!frame.ok() || frame->kind != FrameKind::kTestimony) continue;
+    if (std::optional<Testimony> answer = DecodeTestimony(frame->payload))
+      return HeardTestimony{*std::move(answer), !node.key.empty() && connection->key() == node.key};
+  }
+  return std::nullopt;
+}
+
+}  // namespace regent::server

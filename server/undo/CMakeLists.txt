@@ -1,1 +1,0 @@
-regent_library(regent_undo DEPS regent_bucket regent_archive_objects regent_control regent_runtime regent_contract regent_external_jwt)

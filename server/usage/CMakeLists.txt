@@ -1,1 +1,0 @@
-regent_library(regent_usage DEPS regent_control regent_members regent_undo regent_storage regent_http regent_runtime regent_contract)

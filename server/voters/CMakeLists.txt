@@ -1,1 +1,0 @@
-regent_library(regent_voters)

@@ -1,1 +1,0 @@
-regent_library(regent_witness DEPS regent_members regent_replica regent_runtime regent_raft regent_storage)

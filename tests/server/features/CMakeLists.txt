@@ -1,0 +1,13 @@
+regent_test(directory_backups_tests
+  SOURCES backup/directory_backups_test.cc
+  DEPS regent_backup regent_node regent_memory_engine regent_test_support regent_scheduler)
+regent_test(archive_undo_tests SOURCES undo/undo_rules_test.cc undo/undo_test.cc DEPS regent_undo)
+regent_test(archive_operating_tests SOURCES archive/operating_test.cc DEPS regent_cli regent_archive regent_forward)
+regent_test(archiver_tests SOURCES archive/archive_rules_test.cc archive/spool_test.cc DEPS regent_archive regent_test_support)
+regent_test(move_tests OPTIMIZED
+  SOURCES move/following_test.cc move/kine_test.cc move/move_steps_test.cc move/move_walk.cc move/source_verdict_test.cc
+  DEPS regent_move)
+regent_test(usage_tests
+  SOURCES usage/describe_usage_test.cc usage/usage_scan_test.cc usage/usage_serving_test.cc ../../storage/store_fixture.cc
+  DEPS regent_usage regent_memory_engine regent_scheduler)
+regent_always_optimize(move_tests)

@@ -1,0 +1,181 @@
+// Which state a restore chooses, and when it refuses.
+#include "server/startup/restore/archive_target.h"
+#include "storage/disk/hex.h"
+#include "tests/server/features/archive/archived_store.h"
+
+namespace regent::storage {
+namespace {
+
+using ::testing::AllOf;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+
+// Mark n has revision n + 1.
+void MarkAtTimes(ArchivedStore& store, const std::vector<int64_t>& times) {
+  for (const int64_t time : times) store.PutAndMark("key", time);
+}
+
+TEST_F(ArchiveReading, TargetsOutsideTheSpansGetTheNearestStates) {
+  ArchivedStore store(bucket);
+  MarkAtTimes(store, {10, 20, 30, 40, 50});
+  store.Upload(SeriesKind::kBase);
+  const std::string lost = store.Lose(SeriesKind::kLog, 3);
+  for (const RestoreTarget& target :
+       {RestoreTarget{.revision = 4}, {.revision = 5}, {.time = 21}, {.time = 40}, {.time = 49}}) {
+    EXPECT_THAT(Refusal(target), AllOf(HasSubstr(lost), HasSubstr("are revision 3 ("), HasSubstr("and revision 6 (")));
+  }
+  EXPECT_THAT(Refusal({.revision = 1}), HasSubstr("oldest restorable state, which is revision 2 "));
+  EXPECT_THAT(Refusal({.time = 9}), HasSubstr("1970-01-01T00:00:10Z"));
+  EXPECT_THAT(Refusal({.revision = 7}), HasSubstr("newest restorable state, which is revision 6 "));
+  EXPECT_THAT(Refusal({.time = 51}), HasSubstr("omit --time"));
+  EXPECT_EQ(Plan({.time = 20}).value().revision, 3);
+  EXPECT_EQ(Plan({}).value().revision, 6);
+}
+
+TEST_F(ArchiveReading, LogsBehindAMissingOneAreNotDroppedSilently) {
+  ArchivedStore store(bucket);
+  MarkAtTimes(store, {10, 20, 30, 40});
+  const std::string lost = store.Lose(SeriesKind::kLog, 3);
+  EXPECT_THAT(Refusal({}), AllOf(HasSubstr(lost), HasSubstr("--revision 3 ")));
+  Store restored;
+  ASSERT_TRUE(Restore({.revision = 3}, restored).ok());
+  EXPECT_EQ(restored.view()->revision().value, 1'000'000'005);
+}
+
+TEST_F(ArchiveReading, AnUnfinishedLastLogIsAWarning) {
+  ArchivedStore store(bucket, 1, 1);
+  MarkAtTimes(store, {10, 20, 30});
+  const std::string lost = store.Lose(SeriesKind::kLog, 3, "-end");
+  EXPECT_EQ(Plan({}).value().revision, 3);
+  EXPECT_THAT(Plan({}).value().warnings, ElementsAre(HasSubstr(lost)));
+  EXPECT_THAT(Verify().problems, ElementsAre());
+  EXPECT_THAT(Verify().warnings, ElementsAre(HasSubstr(lost)));
+}
+
+TEST_F(ArchiveReading, AWrongClockBringsInNoLaterWrite) {
+  for (const int64_t wrong : {0, 5, 9000}) {
+    bucket.objects.clear();
+    ArchivedStore store(bucket);
+    MarkAtTimes(store, {100, 200, wrong});
+    store.Put("noted", "");
+    store.Note(390);
+    MarkAtTimes(store, {400, 500});
+    EXPECT_EQ(Plan({.time = 150}).value().revision, 2) << wrong;
+    EXPECT_EQ(Plan({.time = 250}).value().revision, 3) << wrong;
+    EXPECT_EQ(Plan({.time = 395}).value().revision, 5) << wrong;
+    EXPECT_EQ(Plan({.time = 450}).value().revision, 6) << wrong;
+    EXPECT_THAT(Plan({.time = wrong > 500 ? 450 : 250}).value().warnings, ElementsAre(HasSubstr("clock")));
+  }
+}
+
+TEST_F(ArchiveReading, BranchesNeverMix) {
+  ArchivedStore one(bucket), clone(bucket);
+  MarkAtTimes(one, {10, 20});
+  MarkAtTimes(clone, {10, 20});
+  const Mark of_one = one.PutAndMark("one", 30), of_clone = clone.PutAndMark("clone", 30);
+  clone.PutAndMark("more", 40);
+  for (const RestoreTarget& target : {RestoreTarget{}, {.revision = 4}, {.time = 40}, {.timeline = one.timeline}}) {
+    EXPECT_THAT(Refusal(target), AllOf(HasSubstr(ToHex(of_one.id)), HasSubstr(ToHex(of_clone.id))));
+  }
+  EXPECT_EQ(Plan({.time = 20}).value().revision, 3);
+  for (const auto& [mark, store] : {std::pair(of_one, &one), {of_clone, &clone}}) {
+    Store restored;
+    ASSERT_TRUE(Restore({.timeline = mark.id}, restored).ok());
+    EXPECT_EQ(AllKeys(restored), AllKeys(*store));
+  }
+  clone.Lose(SeriesKind::kLog, 3, ToHex(of_clone.id) + "-00000000-end");
+  EXPECT_FALSE(Plan({.revision = 5}).ok());
+}
+
+TEST_F(ArchiveReading, ATimelineReplacesOnlyOneThatHadEnded) {
+  ArchivedStore former(bucket, 2), later(bucket, 1);
+  MarkAtTimes(former, {10, 20});
+  for (int count = 0; count < 10; ++count) later.Put("key", "");
+  MarkAtTimes(later, {30, 40});
+  EXPECT_EQ(Plan({}).value().history, later.timeline);
+  EXPECT_THAT(Plan({}).value().warnings, ElementsAre(HasSubstr("--timeline " + ToHex(former.timeline))));
+  EXPECT_EQ(Plan({.time = 15}).value().history, former.timeline);
+  EXPECT_EQ(Plan({.revision = 3}).value().highest_revision, 13);
+  EXPECT_THAT(Refusal({.time = 25}), AllOf(HasSubstr("revision 3 "), HasSubstr("revision 12 ")));
+  MarkAtTimes(former, {35});
+  EXPECT_THAT(Refusal({}), AllOf(HasSubstr(ToHex(former.timeline)), HasSubstr(ToHex(later.timeline))));
+  EXPECT_EQ(Plan({.timeline = former.timeline}).value().revision, 4);
+  EXPECT_THAT(Refusal({.timeline = 7}), HasSubstr("no timeline"));
+  const std::string lost = later.Lose(SeriesKind::kBase, 1, "-end");
+  EXPECT_EQ(Plan({}).value().history, former.timeline);
+  EXPECT_THAT(Plan({}).value().warnings, ElementsAre(HasSubstr(lost)));
+}
+
+TEST_F(ArchiveReading, TimelinesOfOtherKeysAreIgnored) {
+  EXPECT_THAT(Refusal({}), HasSubstr("empty"));
+  bucket.objects[ObjectName{{ArchiveKey().NewTimeline(1), SeriesKind::kBase, {1, 99, 99}}, 0, true}.Text()] = "x";
+  EXPECT_THAT(Refusal({}), HasSubstr("wrong key"));
+  ArchivedStore(bucket).PutAndMark("key", 10);
+  EXPECT_EQ(Plan({}).value().highest_revision, 2);
+}
+
+TEST(BumpByTime, ALaterRestoreBeginsAboveAnEarlierOne) {
+  constexpr int64_t kNow = 1'800'000'000, kFastWrites = 500'000;
+  const auto restored = [](int64_t revision, int64_t time, int64_t now) {
+    return revision + BumpByTime({.revision = revision, .time = time}, static_cast<double>(now));
+  };
+  const int64_t first = restored(7, kNow, kNow + 60);
+  EXPECT_GT(restored(7, kNow, kNow + 61), first + kFastWrites);
+  EXPECT_GT(restored(9, kNow + 61, kNow + 61), first + kFastWrites) << "the former cluster still archives";
+  EXPECT_GT(restored(first, kNow + 60, kNow + 71), restored(first, kNow + 60, kNow + 70) + kFastWrites);
+  EXPECT_EQ(restored(7, kNow, 0), 7 + kArchiveRevisionBump);
+}
+
+TEST_F(ArchiveReading, MembersAgreeAlthoughTheArchiveGrows) {
+  ArchivedStore store(bucket);
+  MarkAtTimes(store, {10, 20});
+  Store first, second, other;
+  ASSERT_TRUE(Restore({.revision = 3}, first, {.rounds_revision = true}).ok());
+  store.Upload(SeriesKind::kBase);
+  MarkAtTimes(store, {30});
+  ASSERT_TRUE(Restore({.revision = 3}, second, {.rounds_revision = true}).ok());
+  ASSERT_TRUE(Restore({.revision = 4}, other, {.rounds_revision = true}).ok());
+  EXPECT_EQ(first.Rows(), second.Rows());
+  EXPECT_NE(first.machine().digest(), other.machine().digest());
+}
+
+TEST_F(ArchiveReading, ALeaseThatEndedBeforeItsMarkGetsAMinute) {
+  ArchivedStore store(bucket);
+  store.MarkAt(10);
+  ASSERT_TRUE(store.Grant(7, 500).ok());
+  const int64_t revision = store.Put("key", "", 7);
+  ASSERT_TRUE(store.Apply(api::LeaseRevokeRequest{.id = {7}}).ok());
+  store.MarkAt(20);
+  Store restored;
+  ASSERT_TRUE(Restore({.revision = revision}, restored).ok());
+  EXPECT_EQ(restored.machine().Leases().at(0).ttl, 60);
+}
+
+TEST_F(ArchiveReading, BranchesAndRevisionsHaveLimits) {
+  ArchivedStore store(bucket);
+  store.MarkAt(10);
+  Store restored;
+  EXPECT_TRUE(absl::IsInvalidArgument(Restore({}, restored, {.bump_revision = INT64_MAX}).status()));
+  for (uint64_t id = 1; id <= kBranchesMax; ++id) {
+    EXPECT_TRUE(ReadCatalog(bucket, kTestKey).ok());
+    bucket.objects[ObjectName{{store.timeline, SeriesKind::kBase, {.number = 1, .id = id}}}.Text()] = "x";
+  }
+  EXPECT_THAT(Refusal({}), HasSubstr("more than 100 branches"));
+}
+
+TEST(PointInTime, IsReadAsPeopleWriteIt) {
+  constexpr int64_t kSecond = 1767323040, kNow = kSecond + 5400;
+  for (const char* text :
+       {"2026-01-02T03:04:00Z", "2026-01-02t03:04:00.999z", " 2026-01-02 04:04 +01:00\n", "2026-01-01T22:04:00-0500",
+        "2026-01-02 03:04:00 UTC", "@1767323040", "90m ago", "1h30m", "-5400s", "1 hour 30 Minutes ago"}) {
+    EXPECT_EQ(server::ParsePointInTime(text, kNow).value_or(0), kSecond) << text;
+  }
+  for (const char* text : {"", "10", "ago", "1.5h", "10ms", "1 month ago", "2026-01-02", "2026-02-30T00:00:00Z",
+                           "2026-01-02 03:04 CET", "infinite-future", "9223372036854775807w", "9999w", "@-1"}) {
+    EXPECT_FALSE(server::ParsePointInTime(text, kNow).ok()) << text;
+  }
+  EXPECT_THAT(server::ParsePointInTime("2026-01-02 03:04", kNow).status().ToString(), HasSubstr("no time zone"));
+}
+
+}  // namespace
+}  // namespace regent::storage
