@@ -73,8 +73,7 @@ if(REGENT_SANITIZE)
   endif()
 endif()
 
-# Each folder is a target. Its DEPS are the dependencies listed in docs/architecture.md; tests/tidy checks the includes
-# against them.
+# A library consists of one or more folders of a layer. tests/tidy checks the includes against the layers of docs/architecture.md.
 #
 #   regent_library(name [DEPS target...] [SOURCES file... | FOLDERS folder... EXCLUDE file...])
 #                                    builds a static library, from all .cc files of FOLDERS (default: this one) or SOURCES

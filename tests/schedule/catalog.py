@@ -89,8 +89,8 @@ def model(selection):
     yield run_program("memory", store, "--operations", operations, *seed, folders="mvcc state")
     yield run_program("rocksdb", store, "--operations", operations // 5, "--engine", "rocksdb", *seed, folders="mvcc state engine")
     yield run_program("canaries", store, "--canary", "all", "--operations", 60_000, *seed, folders="mvcc state")
-    yield run_program("voters", voters, "--views", views, "--large-views", views // 100, *seed, folders="voters")
-    yield run_program("voters-canaries", voters, "--canaries", folders="voters")
+    yield run_program("voters", voters, "--views", views, "--large-views", views // 100, *seed, folders="healing placement")
+    yield run_program("voters-canaries", voters, "--canaries", folders="healing placement")
     if selection.tier != "quick":
         yield Test("source", ("tests/move/assumptions", *seed), LOADS, ("tests/move/source_model", "tests/move/copy_snapshots"), ETCD,
                    folders=("move", "follow"))
@@ -275,14 +275,14 @@ class Suite(NamedTuple):
 
 
 SUITES = {
-    "tidy": Suite(tidy, "", 34, 34, has_only=False),
+    "tidy": Suite(tidy, "", 36, 36, has_only=False),
     "unit": Suite(unit, "", 2000, 2000),
     "model": Suite(model, "", 6, 5, has_only=False),
-    "sim": Suite(sim, "raft replica members voters node witness start life forward archive move", 30, 14),
-    "cluster": Suite(cluster, "raft replica members voters node peer forward start life control cli", 200, 15),
+    "sim": Suite(sim, "raft core replica membership kv healing placement health history repair controller witness start app forward archive move", 30, 14),
+    "cluster": Suite(cluster, "raft core replica membership kv healing placement health history repair controller peer forward start app admin cli", 200, 15),
     "config": Suite(config, "config", 3000, 3000, has_only=False),
     "formats": Suite(formats, "disk log state backup etcd_file archive restore", 40, 40),
-    "conformance": Suite(conformance, "contract service mvcc watch auth rpc front node", 1000, 250),
+    "conformance": Suite(conformance, "contract service mvcc core watch kv transport auth http grpc json front", 1000, 250),
     "clients": Suite(lambda selection: conformance(selection._replace(tier="quick")), "", 250, 250, has_only=False),
     "spare": Suite(through_spare, "", 400, has_only=False),
     "kubernetes": Suite(kubernetes),
@@ -293,10 +293,10 @@ SUITES = {
     "ioerr": Suite(functools.partial(on_disks, "tests/ioerr/run", ("tests/ioerr/libfailcall.so",)), "disk log engine start", 5),
     "regress": Suite(regress, "raft log mvcc watch", 70),
     "tls": Suite(tls, "net front", 25),
-    "archive": Suite(archive, "archive bucket undo witness restore", 50),
-    "move": Suite(move, "move follow", 70),
+    "archive": Suite(archive, "features archive bucket undo witness restore", 50),
+    "move": Suite(move, "features move follow", 70),
     "upgrade": Suite(upgrade, "disk state peer", 15),
-    "usage": Suite(usage, "usage"),
+    "usage": Suite(usage, "features usage"),
     "demo": Suite(demo, "cli"),
     "patroni": Suite(patroni, "json", has_only=False),
     "deploy": Suite(deploy, "deploy linking", 35, has_only=False),

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The rules of this code base that a machine can check: arrows, lengths, banned words, registered tests, format.
+"""The rules of this code base that a machine can check: layers, lengths, banned words, registered tests, format.
 
     tests/tidy/tidy.py [ROOT]      prints each violation as path:line: rule: what; the last line counts
 
@@ -29,77 +29,50 @@ CLASS_CEILINGS = {"regent::server::H2Connection": 699, "regent::server::WatchHub
 FORMATTER = 14
 OTHER_FORMATTER_SHARE = 0.2
 
-# Folder → folders that its files may include, besides itself. The arrows point up this list. "storage" and "server/rpc" stand for all
-# their folders.
-ARROWS = {
+# The layers from the bottom up, each with its folders. A file may include only its own folder and the folders before it.
+LAYERS = {
+    "raft": "",
+    "api/contract": "",
+    "storage": "disk log engine mvcc cluster state backup etcd_file archive follow",
+    "api/service": "",
+    "server/base": "planted runtime net config bucket kubernetes linking",
+    "server/transport": "messages peer http grpc json front auth forward",
+    "server/core": "watch replica membership kv",
+    "server/healing": "placement health history repair controller witness",
+    "server/admin": "",
+    "server/startup": "restore start",
+    "server/features": "archive undo move usage backup",
+    "server/cli": "",
+    "server/app": "",
+}
+FOLDERS = [f"{layer}/{name}".rstrip("/") for layer, names in LAYERS.items() for name in names.split(" ")]
+# These folders are stricter: besides themselves, they may include only what is listed.
+ONLY = {
     "api/contract": [],
     "api/service": ["api/contract"],
-    "raft": [],
-    "storage/disk": ["api/contract"],
-    "storage/log": ["storage/disk", "api/contract", "raft"],
-    "storage/engine": ["storage/disk", "api/contract", "raft"],
-    "storage/mvcc": ["storage/engine", "storage/disk", "api/contract", "raft"],
-    "storage/cluster": ["storage/mvcc", "storage/engine", "storage/disk", "api/contract", "raft"],
-    "storage/state": ["storage/cluster", "storage/mvcc", "storage/engine", "storage/disk", "api/contract", "raft"],
-    "storage/backup": ["storage/state", "storage/disk", "api/contract", "raft"],
-    "storage/etcd_file": ["storage/state", "storage/cluster", "storage/mvcc", "storage/engine", "storage/disk", "api/contract", "raft"],
-    "storage/archive": ["storage/etcd_file", "storage/state", "storage/cluster", "storage/mvcc", "storage/engine", "storage/disk",
-                        "api/contract"],
-    "storage/follow": ["storage/etcd_file", "storage/mvcc", "storage/engine", "storage/disk", "api/contract"],
-    "server/runtime": [],
-    "server/net": ["server/runtime", "api/contract"],
-    "server/config": ["server/net", "server/runtime", "storage/disk", "api/contract"],
-    "server/bucket": ["server/config", "server/net", "server/runtime", "storage/archive", "storage/disk", "api/contract"],
-    "server/auth": ["server/config", "server/net", "server/runtime", "api/contract", "api/service"],
-    "server/voters": ["raft"],
-    "server/watch": ["server/runtime", "storage", "api/contract", "api/service", "raft"],
-    "server/replica": ["server/watch", "server/voters", "server/runtime", "raft", "storage", "api/contract", "api/service"],
-    "server/members": ["server/voters", "server/replica", "server/runtime", "raft", "storage", "api/contract"],
-    "server/witness": ["server/members", "server/replica", "server/runtime", "raft", "storage", "api/contract"],
-    "server/node": ["server/witness", "server/members", "server/replica", "server/watch", "server/runtime", "raft", "storage", "api/contract",
-                    "api/service", "server/voters"],
-    "server/archive": ["server/bucket", "server/members", "server/runtime", "raft", "storage", "api/contract"],
-    "server/rpc/http": ["server/net", "server/runtime", "api/contract"],
-    "server/rpc/grpc": ["server/rpc/http", "server/net", "server/runtime", "api/contract", "api/service"],
-    "server/rpc/json": ["server/rpc/grpc", "server/rpc/http", "server/runtime", "api/contract", "api/service"],
-    "server/front": ["server/rpc", "server/config", "server/net", "server/runtime", "storage/disk", "api/contract", "api/service"],
-    "server/peer": ["server/replica", "server/config", "server/net", "server/runtime", "raft", "storage", "api/contract"],
-    "server/forward": ["server/peer", "server/rpc", "server/replica", "server/net", "server/runtime", "raft", "api/contract", "api/service"],
-    "server/control": ["server/witness", "server/archive", "server/bucket", "storage/archive",
-                       "server/members", "server/peer", "server/front", "server/rpc/http", "server/config", "server/net", "server/runtime",
-                       "storage/cluster", "storage/disk", "api/contract"],
-    "server/move": ["server/control", "server/forward", "server/members", "server/rpc/http", "server/config", "server/net", "server/runtime", "raft",
-                    "storage", "api/contract", "api/service"],
-    "server/restore": ["server/bucket", "server/net", "server/members", "server/config", "server/runtime", "raft", "storage", "api/contract"],
-    "server/start": ["server/restore", "server/peer", "server/members", "server/replica", "server/config", "server/net", "server/runtime", "raft",
-                     "storage", "api/contract"],
-    "server/life": ["server/archive", "server/move", "server/start", "server/control", "server/forward", "server/peer", "server/node", "server/members", "server/replica",
-                    "server/config", "server/net", "server/runtime", "raft", "storage/disk", "api/contract", "api/service"],
-    "server/linking": ["storage/disk"],
-    "server/undo": ["server/archive", "server/bucket", "server/rpc/http", "server/runtime", "storage", "api/contract", "api/service"],
-    "server/usage": ["server/undo", "server/control", "server/members", "server/rpc/http", "server/runtime", "storage", "api/contract"],
-    "server/cli": ["server/bucket", "server/undo", "server/start", "server/restore", "server/control", "server/peer", "server/net", "server/runtime", "server/config", "raft",
-                   "server/usage", "server/front", "server/rpc/http", "storage", "api/contract"],
+    "server/base/runtime": [],
+    "server/healing/placement": ["raft", "server/base/planted", "server/transport/messages"],  # pure functions
 }
-ARROWS["server"] = list(ARROWS)
+# No feature includes another one, except as listed here.
+FEATURE_USES = {"server/features/undo": ["server/features/archive"]}
 
 # Word → where it may stand. Time, scheduling and chance enter at their seams alone.
-SIMULATED, REAL_TIME = r"server/(forward|move|undo|life|witness)/(?!grpc_)", r"\b(SteadyNow|ThreadLoop|std::j?thread)\b"
+SIMULATED, REAL_TIME = r"server/(transport/forward|features/move|features/undo|healing/witness|app)/(?!grpc_|process/)", r"\b(SteadyNow|ThreadLoop|std::j?thread)\b"
 BANNED = {
-    r"system_clock": ["server/runtime/", "tests/"],
-    r"steady_clock::now": ["server/runtime/", "tests/"],
+    r"system_clock": ["server/base/runtime/", "tests/"],
+    r"steady_clock::now": ["server/base/runtime/", "tests/"],
     r"\bsleep_for\b|\bsleep_until\b|\busleep\b|\bnanosleep\b": ["tests/"],
     r"random_device": ["server/app/process/server.cc", "tests/"],
     r"\bstd::atomic_(load|store|exchange)\b": [],  # of a shared_ptr it is deprecated: storage/mvcc/published.h
     r"\brocksdb/": ["storage/engine/rocks_", "tests/support/rocks_disk.cc"],
     r"<boost/": ["server/transport/http/web_socket.cc", "server/base/bucket/response_parser.cc"],
-    r"\bgrpcpp/": ["server/rpc/grpc/grpc_", "server/forward/grpc_", "tests/"],
+    r"\bgrpcpp/": ["server/transport/forward/grpc_", "tests/"],
     # A process ends in main.cc, or on the fatal path. A running node leaves messages for the next one only through ending.cc.
     r"\b(_?exit|_Exit|quick_exit|execv\w*|raise)\(": ["server/main.cc", "server/app/process/fatal.cc", "storage/engine/rocks_engine.cc",
                                                      "server/cli/child_process.cc", "tests/"],
-    r"\bEndProcess\(": ["server/fatal.", "server/app/process/server.cc"],
+    r"\bEndProcess\(": ["server/app/process/fatal.", "server/app/process/server.cc"],
     r"\b(WriteDamageRecord|WriteReturnRequest|RequestRecovery|RecordRemoval)\(": [
-        "server/startup/start/ending.cc", "server/startup/start/join_steps.cc", "server/start/repair", "server/start/returning.",
+        "server/startup/start/ending.cc", "server/startup/start/join_steps.cc", "server/startup/start/repair", "server/startup/start/returning.",
         "server/startup/start/recovery_steps.cc", "server/startup/start/stranded_recovery.cc", "storage/disk/data_folder.", "tests/"],
     r"\bthrow\b": ["tests/"],
     r"^ *[\w.>-]+ = std::string\(\);": ["tests/"],  # keeps the memory: api/contract/free_memory.h
@@ -147,22 +120,22 @@ class Tree:
 
 
 def folder_of(path):
-    folder = os.path.dirname(path)
-    while folder and folder not in ARROWS:
-        folder = os.path.dirname(folder)
-    return folder
+    """The entry of FOLDERS that contains the path, or ""."""
+    path = "server/app/main.cc" if path == "server/main.cc" else path
+    return next((folder for folder in FOLDERS if path.startswith(folder + "/")), "")
 
 
 def may_include(own, target):
-    order = list(ARROWS)
-    return order.index(target) < order.index(own) and (target in ARROWS[own] or os.path.dirname(target) in ARROWS[own])
+    if own.startswith("server/features/") and target.startswith("server/features/"):
+        return target in FEATURE_USES.get(own, [])
+    return target in ONLY.get(own, FOLDERS[:FOLDERS.index(own)])
 
 
 def check_cycles(tree):
     """Between the files that assemble the server. A header and its source file count as one."""
     uses = {}
     for path in tree.code():
-        if os.path.dirname(path) in ("server", "server/start"):
+        if os.path.dirname(path) in ("server", "server/app/process", "server/startup/start"):
             own = os.path.splitext(path)[0]
             uses.setdefault(own, set()).update(set(re.findall(r'^#include "([^"]+)\.h"', tree.read(path), re.M)) - {own})
     try:
@@ -171,19 +144,21 @@ def check_cycles(tree):
         yield cycle.args[1][0], 1, "cycle", " includes ".join(reversed(cycle.args[1]))
 
 
-def check_arrows(tree):
+def check_layers(tree):
     for path in tree.code():
         own = folder_of(path)
         if path.startswith("tests/"):
             continue
-        if own != os.path.dirname(path):
-            yield path, 1, "arrows", "ARROWS has no such folder"
+        if not own:
+            yield path, 1, "layers", "the file is in no folder of LAYERS"
             continue
         for number, line in enumerate(tree.read(path).split("\n"), 1):
-            match = re.match(r'#include "([^"]+)"', line)
-            target = folder_of(match.group(1)) if match else ""
-            if target and target != own and not may_include(own, target):
-                yield path, number, "arrows", f"{own} must not include {target}"
+            match = re.match(r'#include "((?:%s)/[^"]+)"' % "|".join(GROUPS), line)
+            if not match or match[1].endswith(".pb.h"):
+                continue
+            target = folder_of(match[1])
+            if target != own and not (target and may_include(own, target)):
+                yield path, number, "layers", f"{own} must not include {target or match[1]}"
 
 
 NOT_CODE = re.compile(r"""//[^\n]*|/\*.*?\*/|^\#(?:\\\n|[^\n])*|R"(\w*)\(.*?\)\1"|"(?:\\.|[^"\\])*"|(?<!\w)'(?:\\.|[^'\\])*'""", re.S | re.M)
@@ -373,15 +348,12 @@ def check_way_of_a_put(tree):
 
 
 def check_folder_table(tree):
-    """The table of folders says what ARROWS says."""
+    """The table of folders has the order of LAYERS."""
     if ARCHITECTURE not in tree.files:
         return
     text, line = section(tree.read(ARCHITECTURE), "Folders")
-    rows = {row[0]: row[1] for row in re.findall(r"^\| `([^`]+)` \|.*\| ([^|]*) \|$", text, re.M)}
-    for folder, targets in ARROWS.items():
-        may = set(ARROWS) - {folder} if rows.get(folder) == "all of the above" else set(re.findall("`([^`]+)`", rows.get(folder, "")))
-        if folder not in rows or may != set(targets):
-            yield ARCHITECTURE, line, "folders", f"the row of {folder} should allow {', '.join(targets) or 'nothing'}, as ARROWS does"
+    if re.findall(r"^\| `([^`]+)` \|", text, re.M) != FOLDERS:
+        yield ARCHITECTURE, line, "folders", f"the table should have the rows {', '.join(FOLDERS)}"
 
 
 def check_lint_exemptions(tree):
@@ -460,7 +432,12 @@ def check_format(tree):
 
 # Each rule must object to its planted files, or to each set of them in a list.
 RULES = {
-    check_arrows: ("raft/planted.h", '// x\n#pragma once\n#include "storage/engine/keys.h"\n'),
+    check_layers: [(path, f'#include "{included}"\n') for path, included in (
+        ("raft/planted.h", "storage/engine/keys.h"), ("server/core/kv/planted.h", "server/healing/health/member_health.h"),
+        ("server/transport/peer/planted.h", "server/core/replica/replica.h"), ("server/base/net/planted.h", "server/base/config/url.h"),
+        ("server/admin/planted.h", "server/features/archive/archiver.h"), ("server/features/move/planted.h", "server/features/archive/archiver.h"),
+        ("server/healing/placement/planted.h", "server/core/replica/replica.h"), ("server/app/planted.h", "tests/support/memory_engine.h"),
+        ("server/planted.cc", "raft/types.h"))],
     check_cycles: ("server/a.cc", '#include "server/b.h"\n', "server/b.h", '#include "server/a.h"\n'),
     # Only the two halves together are too long. One is defined in the class, the other outside.
     check_class_length: ("raft/planted.h", "namespace a {\nclass B {\n" + "  int F() { return 1; }\n" * (CLASS_LINES_MAX // 2) + "};\n}\n",
@@ -468,14 +445,14 @@ RULES = {
     check_class_ceilings: ("raft/planted.cc", "".join(f"void {name}::F() {{}}\n" * (size + 1) for name, size in CLASS_CEILINGS.items())),
     check_file_length: ("raft/planted.cc", "void F() {}\n" * (FILE_LINES_MAX + 1)),
     check_function_length: ("raft/planted.cc", "void F() {\n" + "  ++x;\n" * (FUNCTION_LINES_MAX + 1) + "}\n"),
-    check_banned_words: [("storage/planted.cc", "auto now = std::chrono::system_clock::now();\n"), ("server/undo/planted.cc", "std::thread job;\n")],
+    check_banned_words: [("storage/planted.cc", "auto now = std::chrono::system_clock::now();\n"), ("server/features/undo/planted.cc", "std::thread job;\n")],
     check_pure_raft: ("raft/planted.cc", "#include <mutex>\n"),
     check_tests_registered: ("tests/raft/planted_test.cc", "\n"),
     check_headers: ("raft/planted.h", "#pragma once\n"),
     check_standing_alone: ("docs/planted.md", "see ../shared/x\n"),
     check_links: ("docs/planted.md", "[x](architecture.md#no-such-heading)\n"),
     check_way_of_a_put: (ARCHITECTURE, "\n## How a put is processed\n" + "| [x](x) | y |\n" * (PUT_FILES_MAX + 1)),
-    check_folder_table: (ARCHITECTURE, "\n## Folders\n" + "".join(f"| `{f}` | x | `raft` |\n" for f in ARROWS)),
+    check_folder_table: (ARCHITECTURE, "\n## Folders\n" + "".join(f"| `{folder}` | x |\n" for folder in reversed(FOLDERS))),
     check_slots: [(CATALOG, '    "cluster": Suite(cluster),\n', "tests/slots", rows)
                   for rows in ("", f"0 cluster {SLOT_MINUTES_MAX + 1}\n", "1 cluster 1\n", "0 cluster 1\n1 cluster 1\n")],
     check_lint_exemptions: (LINT_EXEMPT, "raft/planted.cc\n"),

@@ -2,7 +2,7 @@
 // access that state only by posting tasks.
 //
 // This interface is the seam for time and scheduling. In production, each loop is a ThreadLoop with its own thread. The
-// simulator runs all loops of all nodes on one thread, with virtual time. Code outside server/runtime reads no clock
+// simulator runs all loops of all nodes on one thread, with virtual time. Code outside server/base/runtime reads no clock
 // and starts no timer itself.
 #pragma once
 

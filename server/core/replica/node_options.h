@@ -41,7 +41,7 @@ struct ComparisonOptions {
   Duration healing_interval{0};     // instead of an `interval` of 0, while healing is on
 };
 
-// The seams of server/witness. They are called only once the cluster has a witness, or tests one.
+// The seams of server/healing/witness. They are called only once the cluster has a witness, or tests one.
 struct WitnessOptions {
   std::function<std::unique_ptr<storage::Bucket>(const std::string& access)> open_bucket;  // see storage::WitnessRecord
   std::function<std::unique_ptr<StoppableLoop>(const std::string& name)> new_loop;         // for tasks that block

@@ -1,4 +1,4 @@
-// What this member knows about the nodes, as input for the pure functions of server/voters. Combines the applied state
+// What this member knows about the nodes, as input for the pure functions of server/healing/placement. Combines the applied state
 // (`cluster`) with Raft's newest configuration, the reports of members and spares, and their loads. It changes nothing.
 //
 // Owner: the raft loop.

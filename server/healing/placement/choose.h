@@ -18,7 +18,7 @@
 // may allow no sound set at once, so a fragile set is the better, the fewer of its members must be replaced to get a sound one.
 //
 // Choose returns the set that is smallest in the order of the enum Row. For an unchanged view, at most three changes
-// lead to a stable set, or four in clusters of more than 7 members (tests/voters). Broken links may add two.
+// lead to a stable set, or four in clusters of more than 7 members (tests/server/healing/placement). Broken links may add two.
 #pragma once
 
 #include <cstdint>

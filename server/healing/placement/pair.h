@@ -1,4 +1,4 @@
-// Chooses the voters of a cluster that has a witness (server/witness) and too few members for three voters. All functions are pure.
+// Chooses the voters of a cluster that has a witness (server/healing/witness) and too few members for three voters. All functions are pure.
 //
 // Two members vote, with a pact, while they are equally fit and both can use the witness. Otherwise the fitter one votes alone, or
 // the leader. A pact ends when the leader has won it, when it is spent, and when one voter is less fit than the other. It outlasts

@@ -1,5 +1,5 @@
 // What one member knows about all members at one moment. It is the input of the functions that decide who should vote
-// (choose.h) and what the cluster can survive (availability.h). Plain data; MemberReports (server/members) fills it.
+// (choose.h) and what the cluster can survive (availability.h). Plain data; MemberReports (server/healing/health) fills it.
 //
 // Times are in multiples of E, the election timeout.
 #pragma once

@@ -1,5 +1,5 @@
 // What a newcomer sends to a member in order to join its cluster, and the answer. The network between members
-// (server/peer) carries both; server/healing/controller/joining.h decides.
+// (server/transport/peer) carries both; server/healing/controller/joining.h decides.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// What a spare tells every member once per election timeout, and the answer. server/forward carries both.
+// What a spare tells every member once per election timeout, and the answer. server/transport/forward carries both.
 #pragma once
 
 #include <cstdint>
