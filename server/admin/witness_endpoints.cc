@@ -20,7 +20,7 @@ namespace regent::server {
 namespace {
 
 // A new cluster needs a moment to raise its command format and to turn healing on, and a new member to start.
-constexpr std::chrono::seconds kWitnessStartPatience{10};
+constexpr std::chrono::seconds kWitnessStartTimeout{10};
 
 CommandAnswer NotStarted(const std::string& why) { return {kExitNot, Printable(why) + "\nNothing was changed."}; }
 
@@ -117,7 +117,7 @@ WitnessEndpoints::Done WitnessEndpoints::CheckOutBefore(Done done, uint32_t next
 void WitnessEndpoints::Start(const std::string& body, Duration timeout, Done done) {
   const auto is_ready = [](const ClusterStatus& status) { return FindWitnessObstacle(status).empty(); };
   AwaitStatus(
-      control_, loop_, kWitnessStartPatience, is_ready,
+      control_, loop_, kWitnessStartTimeout, is_ready,
       [this, body, timeout, done = std::move(done)](const ClusterStatus& status, bool) mutable {
         absl::StatusOr<storage::WitnessRecord> record = MakeRecord(body);
         if (!record.ok()) return done({kExitNoAnswer, Printable(std::string(record.status().message()))});

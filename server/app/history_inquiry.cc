@@ -28,7 +28,7 @@ HistoryInquiry::HistoryInquiry(const Settings& settings, const NodeStorage& stor
 
 KnownHistory HistoryInquiry::history() const {
   KnownHistory own = node_.directory().view()->history;
-  return !node_.ready() && own.mark.entry < remembered_.history.mark.entry ? remembered_.history : own;
+  return !node_.ready() && own.epoch.entry < remembered_.history.epoch.entry ? remembered_.history : own;
 }
 
 // The mark is that of the store: the question is whether this member's data is behind. A member that hangs still remembers
@@ -40,7 +40,7 @@ Testimony HistoryInquiry::DescribeSelf() const {
           .name = settings_.name,
           .has_leader = node_.HasLeader() && node_.CheckProgress().ok(),
           .has_stopped = node_.other_histories().has_stopped(),
-          .mark = node_.directory().view()->history.mark};
+          .epoch = node_.directory().view()->history.epoch};
 }
 
 Testimony HistoryInquiry::DescribeWithLog() const {
@@ -58,7 +58,7 @@ std::string HistoryInquiry::Answer(std::string_view payload, const std::string& 
   const bool is_known = id != 0 || std::ranges::count(cluster->retired, key, &storage::NodeRecord::key) > 0;
   Testimony answer =
       AnswerQuestion(DescribeSelf(), history(), node_.directory().ForJoiners(), *question, key, is_known);
-  if (question->log_end.has_value() && Contains(cluster->terms, cluster->history.mark.entry.index, *question->log_end))
+  if (question->log_end.has_value() && Contains(cluster->terms, cluster->history.epoch.entry.index, *question->log_end))
     answer.log_end = question->log_end;
   return EncodeTestimony(answer);
 }

@@ -1,5 +1,5 @@
 // Exchanges testimonies (server/transport/peer/testimony.h) for a member of a self-healing cluster, which
-// server/healing/history/other_histories.h then judges. E is the election timeout.
+// server/healing/history/other_histories.h then evaluates. E is the election timeout.
 //
 // It asks the nodes that this member knows and that do not work with it: at the start, before this member votes; then every
 // 2 E without a leader, and every 5 E with one. A round asks at most 16 nodes at once, and the next round continues with the

@@ -29,7 +29,7 @@ bool MemberCalls::ForwardsAtFirst(const NodeStorage& storage) {
 
 MemberCalls::MemberCalls(Parts parts)
     : parts_(std::move(parts)),
-      services_(parts_.life.features().backend(), MakeServiceOptions(parts_)),
+      services_(parts_.runtime.features().backend(), MakeServiceOptions(parts_)),
       relay_({.health = node_,
               .admits = [this](std::string_view key) { return node_.directory().view()->OwnerOf(key) != 0; },
               .on_report = std::bind_front(&Node::OnSpareReport, &node_),

@@ -12,7 +12,7 @@
 
 #include "api/service/services.h"
 #include "server/admin/routes.h"
-#include "server/app/member_life.h"
+#include "server/app/member_runtime.h"
 #include "server/transport/forward/detour.h"
 #include "server/transport/forward/relay.h"
 
@@ -24,7 +24,7 @@ class MemberCalls {
   struct Parts {
     const Settings& settings;
     const NodeStorage& storage;
-    MemberLife& life;
+    MemberRuntime& runtime;
     api::Credentials& credentials;
     Metrics& metrics;
     Forwarder::Parts forwarder;                     // without `open`, the member never forwards
@@ -53,7 +53,7 @@ class MemberCalls {
   void OnQuestion(const std::shared_ptr<api::Call>& call);
 
   const Parts parts_;
-  Node& node_ = parts_.life.node();
+  Node& node_ = parts_.runtime.node();
   api::Services services_;
   const Relay relay_;
   std::unique_ptr<Detour> detour_;  // may be null

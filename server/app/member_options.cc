@@ -6,8 +6,8 @@
 #include "glog/logging.h"
 #include "server/base/config/auto_compaction.h"
 #include "server/base/config/version.h"
-#include "server/startup/start/mend_files.h"
 #include "server/startup/start/repair.h"
+#include "server/startup/start/repair_files.h"
 #include "server/transport/peer/peer_urls.h"
 #include "storage/disk/applied_file.h"
 
@@ -19,7 +19,7 @@ void AddRepairs(const Settings& settings, const NodeStorage& storage, NodeOption
   options.quota_is_default = settings.quota_backend_bytes == 0;
   options.comparison.healing_interval = std::chrono::hours(24);
   if (settings.self_healing) options.scrub_interval = settings.scrub_interval;
-  options.mend_files = [&storage] { return MendFiles(storage); };
+  options.mend_files = [&storage] { return RepairFiles(storage); };
   options.applied = storage::ReadAppliedFile(*storage.files, storage.folder->applied_path());
   options.save_applied = [&storage](const std::vector<storage::AppliedEntry>& entries) {
     const absl::Status written = storage::WriteAppliedFile(*storage.files, storage.folder->applied_path(), entries);

@@ -21,28 +21,28 @@ namespace {
 
 enum class ReportForm : uint8_t { kText, kJson };
 
-// The states between the two marks cannot be restored.
+// The states between the two restore points cannot be restored.
 struct ListedHole {
-  storage::Mark from;
-  storage::Mark to;
+  storage::RestorePoint from;
+  storage::RestorePoint to;
   std::string cause;
 };
 
 std::vector<ListedHole> HolesIn(const storage::ArchiveHistory& history) {
   std::vector<ListedHole> holes;
-  for (size_t index = 1; index < history.marks.size(); ++index) {
-    const storage::ArchivedMark& before = history.marks[index - 1];
-    if (history.marks[index].is_continued) continue;
+  for (size_t index = 1; index < history.restore_points.size(); ++index) {
+    const storage::ArchivedRestorePoint& before = history.restore_points[index - 1];
+    if (history.restore_points[index].is_continued) continue;
     if (before.is_restorable())
-      holes.push_back({before.mark(), {}, storage::MissingLogText(history, index).value_or("")});
-    if (!holes.empty()) holes.back().to = history.marks[index].mark();
+      holes.push_back({before.restore_point(), {}, storage::MissingLogText(history, index).value_or("")});
+    if (!holes.empty()) holes.back().to = history.restore_points[index].restore_point();
   }
   return holes;
 }
 
 std::string ArrayOfJson(const std::vector<std::string>& elements) { return "[" + absl::StrJoin(elements, ",") + "]"; }
 
-JsonObject BetweenMarksJson(const storage::Mark& from, const storage::Mark& to) {
+JsonObject BetweenRestorePointsJson(const storage::RestorePoint& from, const storage::RestorePoint& to) {
   return JsonObject()
       .Number("from_revision", from.revision)
       .Number("from_time", from.time)
@@ -53,14 +53,14 @@ JsonObject BetweenMarksJson(const storage::Mark& from, const storage::Mark& to) 
 std::string ArchivedHistoryJson(const storage::ArchiveHistory& history) {
   std::vector<std::string> spans, holes, bases;
   spans.reserve(history.spans.size());
-  for (const auto& [from, to] : history.spans) spans.push_back(BetweenMarksJson(from, to).Take());
+  for (const auto& [from, to] : history.spans) spans.push_back(BetweenRestorePointsJson(from, to).Take());
   for (const auto& [from, to, cause] : HolesIn(history))
-    holes.push_back(BetweenMarksJson(from, to).Text("cause", cause).Take());
-  for (const storage::ArchivedMark& one : history.marks) {
+    holes.push_back(BetweenRestorePointsJson(from, to).Text("cause", cause).Take());
+  for (const storage::ArchivedRestorePoint& one : history.restore_points) {
     if (!one.base.is_complete) continue;
     bases.push_back(JsonObject()
-                        .Number("revision", one.mark().revision)
-                        .Number("time", one.mark().time)
+                        .Number("revision", one.restore_point().revision)
+                        .Number("time", one.restore_point().time)
                         .Number("bytes", one.base.bytes)
                         .Take());
   }
@@ -80,13 +80,15 @@ void PrintArchivedHistory(const storage::ArchiveHistory& history) {
   const std::vector<ListedHole> holes = HolesIn(history);  // one after each span, except perhaps the last
   for (size_t index = 0; index < history.spans.size(); ++index) {
     const auto& [from, to] = history.spans[index];
-    std::cout << "  restorable  " << storage::MarkText(from) << " to " << storage::MarkText(to) << "\n";
+    std::cout << "  restorable  " << storage::RestorePointText(from) << " to " << storage::RestorePointText(to) << "\n";
     if (index >= holes.size()) continue;
-    std::cout << "  hole        up to " << storage::MarkText(holes[index].to) << ": " << holes[index].cause << "\n";
+    std::cout << "  hole        up to " << storage::RestorePointText(holes[index].to) << ": " << holes[index].cause
+              << "\n";
   }
-  for (const storage::ArchivedMark& one : history.marks) {
+  for (const storage::ArchivedRestorePoint& one : history.restore_points) {
     if (one.base.is_complete)
-      std::cout << "  base        " << storage::MarkText(one.mark()) << ", " << BytesText(one.base.bytes) << "\n";
+      std::cout << "  base        " << storage::RestorePointText(one.restore_point()) << ", "
+                << BytesText(one.base.bytes) << "\n";
   }
 }
 

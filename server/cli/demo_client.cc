@@ -12,11 +12,11 @@
 namespace regent::server {
 namespace {
 
-constexpr std::chrono::seconds kDemoPatience{3};
+constexpr std::chrono::seconds kDemoTimeout{3};
 constexpr uint64_t kDemoWorkers = 10;
 
 std::optional<std::string> AskDemoNode(const SocketAddress& address, const ControlRequest& request) {
-  absl::StatusOr<ControlResponse> response = SendToServer(address, request, kDemoPatience);
+  absl::StatusOr<ControlResponse> response = SendToServer(address, request, kDemoTimeout);
   if (!response.ok() || response->status != 200) return std::nullopt;
   return std::move(response->body);
 }

@@ -26,13 +26,13 @@
 namespace regent::server {
 namespace {
 
-constexpr std::chrono::seconds kServingPatience{60};
+constexpr std::chrono::seconds kServingTimeout{60};
 
 absl::StatusOr<ControlResponse> GetAfterStart(const std::string& socket, const std::string& target,
                                               std::function<bool()> pause = nullptr) {
-  const ControlRequest request{.method = "GET", .target = target, .timeout = kServingPatience};
+  const ControlRequest request{.method = "GET", .target = target, .timeout = kServingTimeout};
   return PollControlSocket(socket, request, [](const ControlResponse&) { return true; },
-                           {kServingPatience, std::move(pause)});
+                           {kServingTimeout, std::move(pause)});
 }
 
 bool HasStarted(const absl::StatusOr<ControlResponse>& response) {

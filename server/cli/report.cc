@@ -159,7 +159,7 @@ int RunReport(const std::vector<std::string>& words, const std::map<std::string,
   sources.socket = FindControlSocket(request, environment);
   sources.data_dir = request.data_dir;
   if (sources.data_dir.empty() && request.socket.empty()) sources.data_dir = FindDataDirectory(environment);
-  sources.patience = std::chrono::ceil<std::chrono::seconds>(2 * request.timeout);  // the report's deadline comes first
+  sources.timeout = std::chrono::ceil<std::chrono::seconds>(2 * request.timeout);  // the report's deadline comes first
   const absl::Status written = WriteReport(path, sources, request.timeout);
   if (!written.ok()) std::cerr << "regent report: " << Printable(std::string(written.message())) << "\n";
   return written.ok() ? kExitDone : kExitNot;

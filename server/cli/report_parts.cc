@@ -35,9 +35,8 @@ constexpr size_t kLogTailBytes = 4 << 20;
 constexpr size_t kListedFilesMax = 10'000;
 
 ReportText ServerPart(const ReportSources& sources, const std::string& target) {
-  REGENT_ASSIGN_OR_RETURN(
-      ControlResponse response,
-      SendToServer({.is_unix = true, .host = sources.socket}, {.method = "GET", .target = target}, sources.patience));
+  REGENT_ASSIGN_OR_RETURN(ControlResponse response, SendToServer({.is_unix = true, .host = sources.socket},
+                                                                 {.method = "GET", .target = target}, sources.timeout));
   if (response.status == 404) return absl::UnimplementedError("the running server is older than this command");
   if (response.status != 200) return absl::UnavailableError(response.body);
   return HideCredentials(std::move(response.body));
@@ -158,7 +157,7 @@ std::vector<ReportPart> ReportParts(const ReportSources& sources) {
       {"settings.txt", "its options that differ from the defaults", ask("/settings")},
       {"log.jsonl", "the recent log of its process", ask("/log")},
       {"usage.json", "keys, bytes and writes by resource",
-       std::bind_front(FetchAnonymousUsage, sources.socket, sources.patience)},
+       std::bind_front(FetchAnonymousUsage, sources.socket, sources.timeout)},
       {"process.txt", "the memory, limits and threads of the process", std::bind_front(ProcessPart, sources.socket)},
       {"files.txt", "names and sizes in the data directory", std::bind_front(FilesPart, sources.data_dir)},
       {"machine.txt", "versions, memory and load", MachinePart}};

@@ -14,7 +14,7 @@ struct ReportSources {
   std::string socket;
   std::string data_dir;  // empty: unknown
   std::vector<std::string> log_files;
-  std::chrono::seconds patience;  // for the server
+  std::chrono::seconds timeout;  // for the server
 };
 
 struct ReportPart {

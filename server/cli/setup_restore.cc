@@ -26,7 +26,7 @@
 namespace regent::server {
 namespace {
 
-constexpr std::chrono::minutes kRestoredBasePatience{10};
+constexpr std::chrono::minutes kRestoredBaseTimeout{10};
 
 // The settings with which the service will start.
 absl::StatusOr<Settings> SettingsAfterInit(const EnvironmentFile& file, const std::string& name) {
@@ -120,7 +120,7 @@ absl::Status ArchiveRestoredService(const RestoreFlags& flags, const SiteFile& s
     std::cout << "This is a rehearsal: the archive is unchanged, and this cluster has none.\n";
   } else {
     const absl::Status started = StartArchive(ControlSocketPath(data_dir, DirectoryIn(settings, "ETCD_CONTROL_SOCKET")),
-                                              site, kRestoredBasePatience);
+                                              site, kRestoredBaseTimeout);
     if (!started.ok()) {
       return {started.code(), "the data is restored and Regent is running, but new changes are not archived yet: " +
                                   std::string(started.message()) + "\nThe same command continues from here."};

@@ -112,9 +112,9 @@ int RunUsage(const std::vector<std::string>& words, const std::map<std::string, 
   return kExitDone;
 }
 
-absl::StatusOr<std::string> FetchAnonymousUsage(const std::string& socket, std::chrono::seconds patience) {
+absl::StatusOr<std::string> FetchAnonymousUsage(const std::string& socket, std::chrono::seconds timeout) {
   return PollUsage(socket, "&format=json&keys=0&groups=" + std::to_string(UsageQuery::kGroupsMax),
-                   SteadyNow() + patience);
+                   SteadyNow() + timeout);
 }
 
 }  // namespace regent::server

@@ -16,8 +16,8 @@ SubCommand UsageCommand();
 // Returns the exit code: 0, or 3 if there is no answer or the arguments are wrong.
 int RunUsage(const std::vector<std::string>& words, const std::map<std::string, std::string>& environment);
 
-// Usage by resource as JSON, without names of keys or namespaces. Blocks until the scan ends, or `patience` is over.
-absl::StatusOr<std::string> FetchAnonymousUsage(const std::string& socket, std::chrono::seconds patience);
+// Usage by resource as JSON, without names of keys or namespaces. Blocks until the scan ends, or `timeout` is over.
+absl::StatusOr<std::string> FetchAnonymousUsage(const std::string& socket, std::chrono::seconds timeout);
 
 // The flags that make a UsageQuery, which `regent inspect usage` has, too.
 std::vector<FlagText> UsageQueryFlags();

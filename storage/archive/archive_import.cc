@@ -81,7 +81,7 @@ absl::Status CheckDistinctPositions(SortedRows& positions, const SeriesId& base)
     REGENT_ASSIGN_OR_RETURN(const bool more, cursor->Next());
     if (!more) return absl::OkStatus();
     if (cursor->key() != last) continue;
-    return absl::DataLossError("the object " + NumberPrefix(base.timeline, base.kind, base.mark.number) +
+    return absl::DataLossError("the object " + NumberPrefix(base.timeline, base.kind, base.restore_point.number) +
                                "* is damaged: two keys have the same position");
   }
 }
@@ -98,7 +98,7 @@ absl::StatusOr<int64_t> RevisionAbove(int64_t highest, const ArchiveImportOption
 }  // namespace
 
 // The first term also grows while the former cluster still archives. The second one grows if the archive's revisions are ahead of it.
-int64_t BumpByTime(const Mark& highest, double now) {
+int64_t BumpByTime(const RestorePoint& highest, double now) {
   static constexpr double kRevisionsPerSecond = 1e6, kFirstSecond = 1'767'225'600, kSecondsMax = 1e11;
   const auto since = [now](double then) {
     return static_cast<int64_t>(kRevisionsPerSecond * std::clamp(now - then, 0.0, kSecondsMax));
@@ -120,7 +120,7 @@ absl::StatusOr<ImportedArchive> ImportArchive(const ArchiveSource& source, const
   };
   const ReplayOptions replay{.sort = {.free_bytes_min = kFreeAfterImport}};
   REGENT_ASSIGN_OR_RETURN(ReplayedState state, ReplayArchive(source, plan, scratch, replay, add));
-  REGENT_RETURN_IF_ERROR(CheckDistinctPositions(positions, plan.marks[plan.Bases().front()].base.id));
+  REGENT_RETURN_IF_ERROR(CheckDistinctPositions(positions, plan.restore_points[plan.Bases().front()].base.id));
   REGENT_RETURN_IF_ERROR(store.Finish(state.users, options.version));
   return ImportedArchive{.revision = revision, .keys = state.totals.keys, .warnings = std::move(state.warnings)};
 }

@@ -32,7 +32,7 @@ struct ArchiveImportOptions {
 
 // A restored cluster may serve without archiving, so the archive does not know all revisions that clients have seen. This bump
 // grows faster with the time `now` than any cluster's revision, so a later restore begins above an earlier one.
-int64_t BumpByTime(const Mark& highest, double now);
+int64_t BumpByTime(const RestorePoint& highest, double now);
 
 struct ImportedArchive {
   int64_t revision = 0;  // of the new store

@@ -24,7 +24,9 @@ class PartRules {
   using Broken = std::string_view;
 
   explicit PartRules(const ObjectName& name)
-      : revision_(name.series.mark.revision), is_base_(name.series.kind == SeriesKind::kBase), is_end_(name.is_end) {}
+      : revision_(name.series.restore_point.revision),
+        is_base_(name.series.kind == SeriesKind::kBase),
+        is_end_(name.is_end) {}
 
   Broken operator()(const ChangeRecord& change) {
     if (is_index()) return "the index has a key";

@@ -59,7 +59,7 @@ absl::StatusOr<SeriesEnd> ReadSeriesEnd(const ArchiveSource& source, const Serie
 // compares them with the totals at the end.
 absl::StatusOr<SeriesEnd> ReadBase(const ArchiveSource& source, const Series& base, const ArchiveRange& range,
                                    VisitChange visit);
-// Visits all changes in the order of their positions. `from`: the revision of the mark before, or 0 if it is unknown.
+// Visits all changes in the order of their positions. `from`: the revision of the restore point before, or 0 if it is unknown.
 absl::StatusOr<SeriesEnd> ReadLog(const ArchiveSource& source, const Series& log, int64_t from, VisitChange visit);
 
 }  // namespace regent::storage

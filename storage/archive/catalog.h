@@ -1,8 +1,8 @@
 // What the names in an archive say about the states that can be restored. All functions but ReadCatalog are pure.
 //
-// A timeline usually has one history. Clones, disks that went back in time and `regent recover` leave several marks with one
-// number. Each branch is then a history of its own, which includes the marks before the fork. A history may have gaps, but a
-// restore only combines marks that follow each other.
+// A timeline usually has one history. Clones, disks that went back in time and `regent recover` leave several restore points with one
+// number. Each branch is then a history of its own, which includes the restore points before the fork. A history may have gaps, but a
+// restore only combines restore points that follow each other.
 #pragma once
 
 #include <cstdint>
@@ -17,34 +17,34 @@ namespace regent::storage {
 
 inline constexpr size_t kBranchesMax = 100;  // of one timeline
 
-struct ArchivedMark {
+struct ArchivedRestorePoint {
   Series base;  // without parts if none is listed
   Series log;
-  bool is_continued = false;  // the mark before is restorable, and the log leads from there to here
+  bool is_continued = false;  // the restore point before is restorable, and the log leads from there to here
 
-  const Mark& mark() const { return log.id.mark; }
+  const RestorePoint& restore_point() const { return log.id.restore_point; }
   bool is_restorable() const { return base.is_complete || is_continued; }
 };
 
-// Each revision from one mark to the other can be restored.
+// Each revision from one restore point to the other can be restored.
 struct RestorableSpan {
-  Mark from;
-  Mark to;
+  RestorePoint from;
+  RestorePoint to;
 };
 
 struct ArchiveHistory {
   uint64_t timeline = 0;
-  uint64_t id = 0;                    // for --timeline: the timeline, or the first mark that only this branch has
-  std::vector<ArchivedMark> marks;    // ascending; at least one
-  std::vector<RestorableSpan> spans;  // ascending, with holes between them
+  uint64_t id = 0;  // for --timeline: the timeline, or the first restore point that only this branch has
+  std::vector<ArchivedRestorePoint> restore_points;  // ascending; at least one
+  std::vector<RestorableSpan> spans;                 // ascending, with holes between them
 };
 
 struct Catalog {
-  std::vector<ArchiveHistory> histories;  // of this key, by the time of their last marks
-  Mark highest;                           // the last one with the highest revision
+  std::vector<ArchiveHistory> histories;  // of this key, by the time of their last restore points
+  RestorePoint highest;                   // the last one with the highest revision
   uint64_t bytes = 0;
   size_t foreign_timelines = 0;  // of other keys
-  // If names with one mark ID differ in other fields, some were renamed. The histories have one spelling, and these the rest.
+  // If names with one restore point ID differ in other fields, some were renamed. The histories have one spelling, and these the rest.
   std::vector<Series> misnamed;
 };
 
@@ -53,16 +53,16 @@ struct Catalog {
 absl::StatusOr<Catalog> MakeCatalog(const std::vector<Series>& listed, uint32_t fingerprint);
 absl::StatusOr<Catalog> ReadCatalog(Bucket& bucket, const ArchiveKey& key);
 
-// Whether a timeline that begins with one mark replaces another timeline that ends with the other: by both time and revision.
-bool Replaces(const Mark& begin, const Mark& end);
+// Whether a timeline that begins with one restore point replaces another timeline that ends with the other: by both time and revision.
+bool Replaces(const RestorePoint& begin, const RestorePoint& end);
 
 // Texts for operators.
-std::string SecondText(int64_t second);             // "2026-01-02T03:04:05Z", or "unknown time" for 0
-std::string MarkText(const Mark& mark);             // "revision 7 (2026-01-02T03:04:05Z)"
+std::string SecondText(int64_t second);                           // "2026-01-02T03:04:05Z", or "unknown time" for 0
+std::string RestorePointText(const RestorePoint& restore_point);  // "revision 7 (2026-01-02T03:04:05Z)"
 std::string MissingPartText(const Series& series);  // "the object NAME* is missing". REQUIRES: it is incomplete
 std::string MissingBaseText(const ArchiveHistory& history);  // REQUIRES: it has no span
 std::string MisnamedText(const Series& series);
-// The first object that the log lacks between marks[index - 1] and marks[index]; nullopt: none.
+// The first object that the log lacks between restore points[index - 1] and restore points[index]; nullopt: none.
 std::optional<std::string> MissingLogText(const ArchiveHistory& history, size_t index);
 
 }  // namespace regent::storage

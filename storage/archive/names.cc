@@ -34,7 +34,7 @@ absl::StatusOr<std::vector<Series>> ListAfter(Bucket& bucket, const std::string&
     for (const ListedObject& object : page.objects) {
       const std::optional<ObjectName> name = ParseObjectName(object.name);
       if (!name.has_value()) continue;
-      if (name->series.mark.number > last) return all;
+      if (name->series.restore_point.number > last) return all;
       AddListed(*name, object.bytes, all);
     }
     if (!page.has_more) return all;
@@ -56,10 +56,10 @@ std::string NumberPrefix(uint64_t timeline, SeriesKind kind, uint64_t number) {
 }
 
 std::string ObjectName::Text() const {
-  const Mark& mark = series.mark;
-  std::string text = NumberPrefix(series.timeline, series.kind, mark.number);
-  for (const uint64_t field :
-       {static_cast<uint64_t>(mark.revision), static_cast<uint64_t>(mark.time), mark.previous, mark.id}) {
+  const RestorePoint& restore_point = series.restore_point;
+  std::string text = NumberPrefix(series.timeline, series.kind, restore_point.number);
+  for (const uint64_t field : {static_cast<uint64_t>(restore_point.revision), static_cast<uint64_t>(restore_point.time),
+                               restore_point.previous, restore_point.id}) {
     text.append("-").append(ToHex(field));
   }
   return text + "-" + ToHex(part, kPartDigits) + (is_end ? "-end" : "");
@@ -78,10 +78,10 @@ std::optional<ObjectName> ParseObjectName(std::string_view text) {
   ObjectName name;
   name.series.timeline = number();
   name.series.kind = field() == "base" ? SeriesKind::kBase : SeriesKind::kLog;
-  name.series.mark = {static_cast<uint64_t>(bounded()), bounded(), bounded(), number(), number()};
+  name.series.restore_point = {static_cast<uint64_t>(bounded()), bounded(), bounded(), number(), number()};
   name.part = static_cast<uint32_t>(FromHex(field(), kPartDigits).value_or(0));
   name.is_end = !rest.empty();
-  if (name.series.mark.number == 0 || name.Text() != text) return std::nullopt;
+  if (name.series.restore_point.number == 0 || name.Text() != text) return std::nullopt;
   return name;
 }
 

@@ -2,14 +2,14 @@
 //
 //   name = TIMELINE "/" ("base" | "log") "/" NUMBER "-" REVISION "-" TIME "-" PREVIOUS "-" ID "-" PART ["-end"]
 //
-// NUMBER to ID are the fields of a mark. PART counts from 0 and has 8 hexadecimal digits, all other numbers have 16. The parts
-// of one mark and kind form a series, whose last part has "-end":
-//   * a base has the keys that are live at the mark;
-//   * a log has all changes after the previous mark, up to this one. The first mark of a timeline has no log.
+// NUMBER to ID are the fields of a restore point. PART counts from 0 and has 8 hexadecimal digits, all other numbers have 16. The parts
+// of one restore point and kind form a series, whose last part has "-end":
+//   * a base has the keys that are live at the restore point;
+//   * a log has all changes after the previous restore point, up to this one. The first restore point of a timeline has no log.
 //
 // Readers skip all other names, such as those of probes.
 //
-// Equal names mean equal changes, so two members may write the same object, and need no lock. Two marks with the same number
+// Equal names mean equal changes, so two members may write the same object, and need no lock. Two restore points with the same number
 // in one timeline belong to different histories.
 #pragma once
 
@@ -29,7 +29,7 @@ enum class SeriesKind : uint8_t { kBase, kLog };
 struct SeriesId {
   uint64_t timeline = 0;
   SeriesKind kind = SeriesKind::kBase;
-  Mark mark;
+  RestorePoint restore_point;
   auto operator<=>(const SeriesId&) const = default;
 };
 

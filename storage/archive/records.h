@@ -4,7 +4,7 @@
 //   record  = 1 revision:v sub:v key rest    a change. rest: fields 2 to 6 of the mvccpb.KeyValue; empty: a delete
 //           | 2 id:s ttl:s                   a lease that a change of this object names; missing if it had ended
 //           | 3 second:v revision:v          a TimeNote
-//           | 4 enabled:1 revision:v         all users and roles at the mark follow, and replace the earlier ones
+//           | 4 enabled:1 revision:v         all users and roles at the restore point follow, and replace the earlier ones
 //           | 5 name user                    an authpb.User
 //           | 6 name role                    an authpb.Role
 //           | 7 key                          the first kFirstKeyBytes of the first key of the next part, from part 0 on

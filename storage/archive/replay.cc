@@ -93,13 +93,13 @@ class BaseReplay {
           change.position.revision <= plan_.revision && api::RangeContains(range_.key, range_.range_end, change.key);
       return counts ? log_.Add(change) : absl::OkStatus();
     };
-    for (size_t index = base_ + 1, expected = index; index < plan_.marks.size(); ++index) {
-      for (; expected < std::min(index + kExpectedLogs, plan_.marks.size()); ++expected) {
-        const Series& log = plan_.marks[expected].log;
+    for (size_t index = base_ + 1, expected = index; index < plan_.restore_points.size(); ++index) {
+      for (; expected < std::min(index + kExpectedLogs, plan_.restore_points.size()); ++expected) {
+        const Series& log = plan_.restore_points[expected].log;
         if (log.parts == 1) source_.bucket.Expect({log.Part(0).Text(), log.bytes});
       }
-      const Mark& before = plan_.marks[index - 1].mark();
-      absl::StatusOr<SeriesEnd> end = ReadLog(source_, plan_.marks[index].log, before.revision, add);
+      const RestorePoint& before = plan_.restore_points[index - 1].restore_point();
+      absl::StatusOr<SeriesEnd> end = ReadLog(source_, plan_.restore_points[index].log, before.revision, add);
       if (absl::IsDataLoss(end.status())) {
         const std::string damage(end.status().message());
         if (!plan_.is_by_revision || before.revision < plan_.revision) return DamageAfter(before, damage);
@@ -107,7 +107,7 @@ class BaseReplay {
         break;
       }
       REGENT_RETURN_IF_ERROR(end.status());
-      const bool is_reached = plan_.reaches_last_mark || index + 1 < plan_.marks.size();
+      const bool is_reached = plan_.reaches_last_restore_point || index + 1 < plan_.restore_points.size();
       if (is_reached && end->users.has_value()) users_ = std::move(end->users);
     }
     return log_.Finish();
@@ -119,13 +119,13 @@ class BaseReplay {
       while (!log_.is_at_end() && log_.current().key < in_base.key) REGENT_RETURN_IF_ERROR(ReplayKey({}, visit));
       return !log_.is_at_end() && log_.current().key == in_base.key ? ReplayKey(in_base, visit) : visit(in_base);
     };
-    REGENT_ASSIGN_OR_RETURN(const SeriesEnd index, ReadBase(source_, plan_.marks[base_].base, range_, merge));
+    REGENT_ASSIGN_OR_RETURN(const SeriesEnd index, ReadBase(source_, plan_.restore_points[base_].base, range_, merge));
     while (!log_.is_at_end()) REGENT_RETURN_IF_ERROR(ReplayKey({}, visit));
     return (users_.has_value() ? users_ : index.users).value_or(api::AuthState());
   }
 
  private:
-  static absl::Status DamageAfter(const Mark& good, const std::string& damage) {
+  static absl::Status DamageAfter(const RestorePoint& good, const std::string& damage) {
     return absl::DataLossError(damage + ". The option --revision " + std::to_string(good.revision) +
                                " restores the last state before that, of " + SecondText(good.time));
   }
@@ -146,10 +146,13 @@ class BaseReplay {
   }
 
   absl::Status Contradiction(int64_t revision) const {
-    const auto name = [](const SeriesId& id) { return NumberPrefix(id.timeline, id.kind, id.mark.number) + "*"; };
-    const auto in = std::ranges::find_if(plan_.marks, [&](const auto& one) { return one.mark().revision >= revision; });
+    const auto name = [](const SeriesId& id) {
+      return NumberPrefix(id.timeline, id.kind, id.restore_point.number) + "*";
+    };
+    const auto in = std::ranges::find_if(plan_.restore_points,
+                                         [&](const auto& one) { return one.restore_point().revision >= revision; });
     return absl::DataLossError("revision " + std::to_string(revision) + " in the object " + name(in->log.id) +
-                               " contradicts the base " + name(plan_.marks[base_].base.id) +
+                               " contradicts the base " + name(plan_.restore_points[base_].base.id) +
                                " or the log between them");
   }
 

@@ -1,9 +1,9 @@
 // Chooses the state that a restore yields, and the series that lead to it.
 //
 //   target      state
-//   none        the newest mark. It is refused if a finished series lies behind a missing object
-//   a revision  that revision, with the users of the last mark that does not exceed it
-//   a time      the note or mark with the latest time up to that second; of several, the last one
+//   none        the newest restore point. It is refused if a finished series lies behind a missing object
+//   a revision  that revision, with the users of the last restore point that does not exceed it
+//   a time      the note or restore point with the latest time up to that second; of several, the last one
 //
 // A timeline that is replaced (catalog.h) is passed over, with a warning. If several histories remain and differ at the target, the
 // operator must choose.
@@ -22,7 +22,7 @@ namespace regent::storage {
 struct RestoreTarget {
   std::optional<int64_t> revision;
   std::optional<int64_t> time;  // Unix seconds; not together with `revision`
-  uint64_t timeline = 0;        // or the ID of any mark of a branch; 0: any
+  uint64_t timeline = 0;        // or the ID of any restore point of a branch; 0: any
   bool operator==(const RestoreTarget&) const = default;
 };
 
@@ -32,13 +32,13 @@ struct RestorePlan {
   int64_t time = 0;          // at which the store had this revision; 0: unknown
   int64_t revision_max = 0;  // that the store may have had at the target's time; 0: the notes are exact
   // They follow each other. The first has a complete base, and the others have complete logs.
-  std::vector<ArchivedMark> marks;
-  bool reaches_last_mark = true;  // otherwise the state lies within the last log
-  bool is_by_revision = false;    // then a damaged log without revisions at the end is only a warning
-  int64_t highest_revision = 0;   // of the whole archive
+  std::vector<ArchivedRestorePoint> restore_points;
+  bool reaches_last_restore_point = true;  // otherwise the state lies within the last log
+  bool is_by_revision = false;             // then a damaged log without revisions at the end is only a warning
+  int64_t highest_revision = 0;            // of the whole archive
   std::vector<std::string> warnings;
 
-  // The indexes of the marks whose bases lead to the state, newest first.
+  // The indexes of the restore points whose bases lead to the state, newest first.
   std::vector<size_t> Bases() const;
   uint64_t DownloadBytes() const;  // if the newest base is intact
 };

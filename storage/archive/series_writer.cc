@@ -46,26 +46,27 @@ std::optional<SeriesWriter> SeriesWriter::Open(const std::vector<FrozenStore>& s
                                                SeriesKind kind, uint64_t number, size_t part_bytes) {
   SeriesWriter writer;
   for (const FrozenStore& store : stores) {
-    std::optional<MarkRow> mark = LoadMark(*store.rows, number);
-    if (!mark.has_value()) continue;
-    writer.mark_ = *std::move(mark);
-    writer.at_mark_ = store.rows;
+    std::optional<RestorePointRow> restore_point = LoadRestorePoint(*store.rows, number);
+    if (!restore_point.has_value()) continue;
+    writer.restore_point_ = *std::move(restore_point);
+    writer.at_restore_point_ = store.rows;
     break;
   }
-  if (writer.at_mark_ == nullptr) return std::nullopt;
+  if (writer.at_restore_point_ == nullptr) return std::nullopt;
   if (kind == SeriesKind::kBase) {
-    const StoredAuth auth = ReadAuthRow(*writer.at_mark_);
-    if (UsersVersion({.enabled = auth.enabled, .revision = auth.revision}) != writer.mark_.users) return std::nullopt;
+    const StoredAuth auth = ReadAuthRow(*writer.at_restore_point_);
+    if (UsersVersion({.enabled = auth.enabled, .revision = auth.revision}) != writer.restore_point_.users)
+      return std::nullopt;
   }
-  writer.id_ = {timeline, kind, writer.mark_.mark};
+  writer.id_ = {timeline, kind, writer.restore_point_.restore_point};
   writer.part_bytes_ = part_bytes;
-  int64_t reached = kind == SeriesKind::kBase ? writer.id_.mark.revision : writer.mark_.from;
+  int64_t reached = kind == SeriesKind::kBase ? writer.id_.restore_point.revision : writer.restore_point_.from;
   writer.next_row_ = kind == SeriesKind::kBase ? std::string(1, kVersionRows) : EventRow({reached + 1, 0});
   for (const FrozenStore& store : stores) {
     if (!store.Has(reached)) continue;
     writer.stores_.push_back(store);
     reached = store.last;
-    if (reached >= writer.id_.mark.revision) return writer;
+    if (reached >= writer.id_.restore_point.revision) return writer;
   }
   return std::nullopt;
 }
@@ -78,8 +79,8 @@ SeriesWriter::Part SeriesWriter::Next() {
   if (id_.kind == SeriesKind::kLog) {
     is_end = std::ranges::none_of(stores_, [this](const FrozenStore& store) { return AddEvents(store); });
     if (is_end) {
-      for (const TimeNote& note : mark_.notes) AppendRecord(records_, note);
-      if (mark_.users_changed) AddUsers();
+      for (const TimeNote& note : restore_point_.notes) AppendRecord(records_, note);
+      if (restore_point_.users_changed) AddUsers();
     }
   } else {
     AddKeys();
@@ -93,7 +94,7 @@ SeriesWriter::Part SeriesWriter::Next() {
 }
 
 bool SeriesWriter::AddEvents(const FrozenStore& store) {
-  const std::string end = EventRow({std::min(store.last, id_.mark.revision) + 1, 0});
+  const std::string end = EventRow({std::min(store.last, id_.restore_point.revision) + 1, 0});
   if (next_row_ >= end) return false;
   const std::unique_ptr<RowIterator> row = store.rows->Iterate(end, Scope::kAll);
   std::string rest;
@@ -116,7 +117,7 @@ void SeriesWriter::AddKeys() {
   const std::string end(1, kVersionRows + 1);
   if (next_row_ == end) return;
   const Rows& rows = *stores_.front().rows;
-  VersionCursor cursor(rows.Iterate(end, Scope::kAll), next_row_, Through(id_.mark.revision));
+  VersionCursor cursor(rows.Iterate(end, Scope::kAll), next_row_, Through(id_.restore_point.revision));
   while (cursor.Next()) {
     if (!cursor.live()) continue;
     if (records_.empty()) AppendRecord(first_keys_, FirstKeyRecord{cursor.key().substr(0, kFirstKeyBytes)});
@@ -144,10 +145,10 @@ bool SeriesWriter::AddChange(const ChangeRecord& change, const Rows& rows) {
 }
 
 void SeriesWriter::AddUsers() {
-  const StoredAuth auth = ReadAuthRow(*at_mark_);
+  const StoredAuth auth = ReadAuthRow(*at_restore_point_);
   AppendRecord(records_, AuthRecord{auth.enabled, auth.revision});
-  AppendNamedRows<RoleRecord>(*at_mark_, kRoleRows, records_);
-  AppendNamedRows<UserRecord>(*at_mark_, kUserRows, records_);
+  AppendNamedRows<RoleRecord>(*at_restore_point_, kRoleRows, records_);
+  AppendNamedRows<UserRecord>(*at_restore_point_, kUserRows, records_);
 }
 
 }  // namespace regent::storage

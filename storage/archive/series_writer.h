@@ -34,8 +34,8 @@ class SeriesWriter {
     std::string records;
   };
 
-  // `stores`: oldest first. nullopt: they do not have all revisions of the series, or its mark, or for a base the users
-  // of that mark. A log then gets later users. Only tests choose `part_bytes`.
+  // `stores`: oldest first. nullopt: they do not have all revisions of the series, or its restore point, or for a base the users
+  // of that restore point. A log then gets later users. Only tests choose `part_bytes`.
   static std::optional<SeriesWriter> Open(const std::vector<FrozenStore>& stores, uint64_t timeline, SeriesKind kind,
                                           uint64_t number, size_t part_bytes = kPartBytes);
 
@@ -53,10 +53,10 @@ class SeriesWriter {
   void AddUsers();
 
   SeriesId id_;
-  MarkRow mark_;
+  RestorePointRow restore_point_;
   size_t part_bytes_ = 0;
-  std::vector<FrozenStore> stores_;      // that are needed, oldest first
-  std::shared_ptr<const Rows> at_mark_;  // the first rows that have the mark, for the users
+  std::vector<FrozenStore> stores_;               // that are needed, oldest first
+  std::shared_ptr<const Rows> at_restore_point_;  // the first rows that have the restore point, for the users
   uint32_t next_part_ = 0;
   std::string next_row_;
   std::string first_keys_;  // as records

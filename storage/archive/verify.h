@@ -12,13 +12,13 @@
 
 namespace regent::storage {
 
-// Finds the base `newer` as a restore would, reads it back, and compares it with its totals. If `older` is a mark, it also replays
+// Finds the base `newer` as a restore would, reads it back, and compares it with its totals. If `older` is a restore point, it also replays
 // that base and the log between the two, which must lead to the same totals. It takes about 10 MiB of memory.
 //
 // DataLoss: an object is damaged or missing, or the totals differ; the message names the object. Other errors say nothing
 // about the archive.
-absl::Status VerifyBase(Bucket& bucket, const ArchiveKey& key, uint64_t timeline, const Mark& older, const Mark& newer,
-                        const ScratchFile& scratch);
+absl::Status VerifyBase(Bucket& bucket, const ArchiveKey& key, uint64_t timeline, const RestorePoint& older,
+                        const RestorePoint& newer, const ScratchFile& scratch);
 
 struct ArchiveFindings {
   std::vector<std::string> problems;  // each names an object that is damaged or missing

@@ -13,13 +13,13 @@ namespace regent::storage {
 namespace {
 
 constexpr std::string_view kSiteRow = "mzs";
-constexpr std::string_view kNewestMarkRow = "mzn";
-constexpr std::string_view kMarkRows = "mzm";
+constexpr std::string_view kNewestRestorePointRow = "mzn";
+constexpr std::string_view kRestorePointRows = "mzm";
 constexpr std::string_view kProgressRow = "mzp";
 constexpr std::string_view kIncidentRow = "mzi";
 
-std::string RowOfMark(uint64_t number) {
-  std::string row(kMarkRows);
+std::string RowOfRestorePoint(uint64_t number) {
+  std::string row(kRestorePointRows);
   AppendBigEndian64(row, number);
   return row;
 }
@@ -29,11 +29,12 @@ void AppendNumbers(std::string& out, Numbers... numbers) {
   (api::AppendVarint(out, static_cast<uint64_t>(numbers)), ...);
 }
 
-void AppendMark(std::string& out, const Mark& mark) {
-  AppendNumbers(out, mark.number, mark.revision, mark.time, mark.previous, mark.id);
+void AppendRestorePoint(std::string& out, const RestorePoint& restore_point) {
+  AppendNumbers(out, restore_point.number, restore_point.revision, restore_point.time, restore_point.previous,
+                restore_point.id);
 }
 
-Mark TakeMark(RowReader& reader) {
+RestorePoint TakeRestorePoint(RowReader& reader) {
   return {reader.Varint(), reader.Int64(), reader.Int64(), reader.Varint(), reader.Varint()};
 }
 
@@ -42,14 +43,14 @@ std::optional<Value> IfWhole(const RowReader& reader, Value value) {
   return reader.malformed() || !reader.rest().empty() ? std::nullopt : std::optional(std::move(value));
 }
 
-std::optional<Mark> ParseMark(std::string_view value) {
+std::optional<RestorePoint> ParseRestorePoint(std::string_view value) {
   RowReader reader(value);
-  return IfWhole(reader, TakeMark(reader));
+  return IfWhole(reader, TakeRestorePoint(reader));
 }
 
-std::optional<MarkRow> ParseMarkRow(std::string_view value) {
+std::optional<RestorePointRow> ParseRestorePointRow(std::string_view value) {
   RowReader reader(value);
-  MarkRow row{TakeMark(reader), reader.Int64(), reader.Varint(), reader.Byte() != 0, {}};
+  RestorePointRow row{TakeRestorePoint(reader), reader.Int64(), reader.Varint(), reader.Byte() != 0, {}};
   TimeNote note;
   for (uint64_t count = reader.Varint(); count > 0 && !reader.malformed(); --count) {
     if (__builtin_add_overflow(note.second, reader.Signed(), &note.second) || note.second < 0) return std::nullopt;
@@ -63,11 +64,12 @@ std::optional<MarkRow> ParseMarkRow(std::string_view value) {
 std::optional<ArchiveProgress> ParseArchiveProgress(std::string_view value) {
   RowReader reader(value);
   ArchiveProgress progress;
-  for (Mark* mark : {&progress.restorable, &progress.checked, &progress.base}) *mark = TakeMark(reader);
+  for (RestorePoint* restore_point : {&progress.restorable, &progress.checked, &progress.base})
+    *restore_point = TakeRestorePoint(reader);
   progress.base_bytes = reader.Varint();
   progress.log_bytes = reader.Varint();
   for (uint64_t count = reader.Varint(); count > 0 && !reader.malformed(); --count) {
-    progress.holes.push_back({TakeMark(reader), TakeMark(reader)});
+    progress.holes.push_back({TakeRestorePoint(reader), TakeRestorePoint(reader)});
   }
   progress.error = reader.Text();
   progress.oldest = reader.Int64();
@@ -96,10 +98,11 @@ void SetIncident(const std::string& text, ArchiveState& state, Mvcc& mvcc) {
 
 void SetTimeline(uint64_t timeline, std::string site, ArchiveState& state, Mvcc& mvcc) {
   if (timeline != state.timeline) {
-    const uint64_t newest = state.newest.mark.number;
-    for (uint64_t back = 0; back < std::min(newest, kMarksKept); ++back)
-      SetArchiveRow(RowOfMark(newest - back), "", mvcc);
-    for (const std::string_view row : {kNewestMarkRow, kProgressRow, kIncidentRow}) SetArchiveRow(row, "", mvcc);
+    const uint64_t newest = state.newest.restore_point.number;
+    for (uint64_t back = 0; back < std::min(newest, kRestorePointsKept); ++back)
+      SetArchiveRow(RowOfRestorePoint(newest - back), "", mvcc);
+    for (const std::string_view row : {kNewestRestorePointRow, kProgressRow, kIncidentRow})
+      SetArchiveRow(row, "", mvcc);
     state = ArchiveState();
   }
   std::string value;
@@ -109,32 +112,34 @@ void SetTimeline(uint64_t timeline, std::string site, ArchiveState& state, Mvcc&
   state.site = std::move(site);
 }
 
-absl::Status AddMark(const api::ArchiveRequest& request, uint64_t users, ArchiveState& state, Mvcc& mvcc) {
-  const Mark before = state.newest.mark;
-  MarkRow row = ParseMarkRow(request.data).value_or(MarkRow());
-  Mark& mark = row.mark;
-  if (mark.number != before.number + 1 || mark.revision < before.revision || mark.revision > mvcc.revision()) {
+absl::Status AddRestorePoint(const api::ArchiveRequest& request, uint64_t users, ArchiveState& state, Mvcc& mvcc) {
+  const RestorePoint before = state.newest.restore_point;
+  RestorePointRow row = ParseRestorePointRow(request.data).value_or(RestorePointRow());
+  RestorePoint& restore_point = row.restore_point;
+  if (restore_point.number != before.number + 1 || restore_point.revision < before.revision ||
+      restore_point.revision > mvcc.revision()) {
     return absl::AbortedError("the mark does not follow the newest one");
   }
-  mark.previous = before.id;
-  mark.id = ChainDigest(ChainDigest(before.id, request.number), request.data);
+  restore_point.previous = before.id;
+  restore_point.id = ChainDigest(ChainDigest(before.id, request.number), request.data);
   row.from = before.revision;
   row.users = users;
   row.users_changed = users != state.newest.users;
   std::string newest;
-  AppendMark(newest, mark);
-  SetArchiveRow(kNewestMarkRow, newest, mvcc);
-  SetArchiveRow(RowOfMark(mark.number), EncodeMarkRow(row), mvcc);
-  if (mark.number > kMarksKept) SetArchiveRow(RowOfMark(mark.number - kMarksKept), "", mvcc);
+  AppendRestorePoint(newest, restore_point);
+  SetArchiveRow(kNewestRestorePointRow, newest, mvcc);
+  SetArchiveRow(RowOfRestorePoint(restore_point.number), EncodeRestorePointRow(row), mvcc);
+  if (restore_point.number > kRestorePointsKept)
+    SetArchiveRow(RowOfRestorePoint(restore_point.number - kRestorePointsKept), "", mvcc);
   state.newest = std::move(row);
   return absl::OkStatus();
 }
 
 }  // namespace
 
-std::string EncodeMarkRow(const MarkRow& row) {
+std::string EncodeRestorePointRow(const RestorePointRow& row) {
   std::string value;
-  AppendMark(value, row.mark);
+  AppendRestorePoint(value, row.restore_point);
   AppendNumbers(value, row.from, row.users, row.users_changed, row.notes.size());
   TimeNote before;
   for (const TimeNote& note : row.notes) {
@@ -147,11 +152,12 @@ std::string EncodeMarkRow(const MarkRow& row) {
 
 std::string EncodeArchiveProgress(const ArchiveProgress& progress) {
   std::string value;
-  for (const Mark& mark : {progress.restorable, progress.checked, progress.base}) AppendMark(value, mark);
+  for (const RestorePoint& restore_point : {progress.restorable, progress.checked, progress.base})
+    AppendRestorePoint(value, restore_point);
   AppendNumbers(value, progress.base_bytes, progress.log_bytes, progress.holes.size());
   for (const ArchiveHole& hole : progress.holes) {
-    AppendMark(value, hole.from);
-    AppendMark(value, hole.to);
+    AppendRestorePoint(value, hole.from);
+    AppendRestorePoint(value, hole.to);
   }
   AppendText(value, progress.error);
   AppendNumbers(value, progress.oldest, progress.verified_number, progress.verified_at);
@@ -166,25 +172,26 @@ ArchiveState LoadArchive(const Rows& rows) {
   CHECK(!ArchiveRowName(kSiteRow, value).empty()) << "a row of the archive is malformed";
   state.timeline = ReadBigEndian64(value);
   state.site = value.substr(8);
-  if (rows.Get(kNewestMarkRow, &value)) state.newest = Stored(LoadMark(rows, Stored(ParseMark(value)).number));
+  if (rows.Get(kNewestRestorePointRow, &value))
+    state.newest = Stored(LoadRestorePoint(rows, Stored(ParseRestorePoint(value)).number));
   if (rows.Get(kProgressRow, &value)) state.progress = Stored(ParseArchiveProgress(value));
   if (rows.Get(kIncidentRow, &value)) state.incident = value;
   return state;
 }
 
-std::optional<MarkRow> LoadMark(const Rows& rows, uint64_t number) {
+std::optional<RestorePointRow> LoadRestorePoint(const Rows& rows, uint64_t number) {
   std::string value;
-  if (!rows.Get(RowOfMark(number), &value)) return std::nullopt;
-  return Stored(ParseMarkRow(value));
+  if (!rows.Get(RowOfRestorePoint(number), &value)) return std::nullopt;
+  return Stored(ParseRestorePointRow(value));
 }
 
 std::string_view ArchiveRowName(std::string_view row, std::string_view value) {
   if (row == kSiteRow && value.size() > 8) return "site";
-  if (row == kNewestMarkRow && ParseMark(value).has_value()) return "newest";
+  if (row == kNewestRestorePointRow && ParseRestorePoint(value).has_value()) return "newest";
   if (row == kProgressRow && ParseArchiveProgress(value).has_value()) return "progress";
   if (row == kIncidentRow && !value.empty()) return "incident";
-  const std::optional<MarkRow> mark = ParseMarkRow(value);
-  return mark.has_value() && row == RowOfMark(mark->mark.number) ? "mark" : "";
+  const std::optional<RestorePointRow> restore_point = ParseRestorePointRow(value);
+  return restore_point.has_value() && row == RowOfRestorePoint(restore_point->restore_point.number) ? "mark" : "";
 }
 
 absl::Status ApplyArchiveRequest(const api::ArchiveRequest& request, uint64_t users, ArchiveState& state, Mvcc& mvcc) {
@@ -205,7 +212,7 @@ absl::Status ApplyArchiveRequest(const api::ArchiveRequest& request, uint64_t us
       SetTimeline(0, "", state, mvcc);
       return absl::OkStatus();
     case Kind::kMark:
-      return AddMark(request, users, state, mvcc);
+      return AddRestorePoint(request, users, state, mvcc);
     case Kind::kProgress: {
       std::optional<ArchiveProgress> progress = ParseArchiveProgress(request.data);
       if (!progress.has_value()) break;

@@ -4,21 +4,21 @@
 //   kStart     `data` is the site file. `timeline` begins if there is none. Otherwise `number` must name the present
 //              one, unless the file is the same
 //   kStop      removes all rows
-//   kMark      `data` is a mark with its number, revision, time and notes; apply adds the rest. `number` is random
+//   kMark      `data` is a restore point with its number, revision, time and notes; apply adds the rest. `number` is random
 //   kProgress  `data` is the progress
 //   kIncident  `data` is a text for operators; an empty one ends the incident
 //   kFork      the timeline `number` begins, with the incident `data`
 //
-// All but kStart are refused unless `timeline` is the present one, and a mark unless it has the next number.
+// All but kStart are refused unless `timeline` is the present one, and a restore point unless it has the next number.
 //
 //   row 'm' 'z' 's'           -> timeline:8 site file
-//   row 'm' 'z' 'n'           -> mark                  the newest one
-//   row 'm' 'z' 'm' number:8  -> mark from:v users:v users_changed:1 count:v (second:s revision:s)*
+//   row 'm' 'z' 'n'           -> restore point                  the newest one
+//   row 'm' 'z' 'm' number:8  -> restore point from:v users:v users_changed:1 count:v (second:s revision:s)*
 //                                                      notes are differences to the note before
-//   row 'm' 'z' 'p'           -> restorable checked base base_bytes:v log_bytes:v count:v (mark mark)* error
+//   row 'm' 'z' 'p'           -> restorable checked base base_bytes:v log_bytes:v count:v (restore point restore point)* error
 //                                oldest:v verified_number:v verified_at:v warning
 //   row 'm' 'z' 'i'           -> the incident
-//   mark = number:v revision:v time:v previous:v id:v
+//   restore point = number:v revision:v time:v previous:v id:v
 //
 // v, s and texts are encoded as in storage/state/command.cc. All times are Unix seconds by the bucket's clock; 0: unknown.
 #pragma once
@@ -39,51 +39,51 @@ namespace regent::storage {
 
 class Mvcc;
 
-inline constexpr uint64_t kMarksKept = 1000;
+inline constexpr uint64_t kRestorePointsKept = 1000;
 
 // A point in the history that the cluster has agreed on. Its ID is a hash of the previous ID and a
-// random number. So two histories have no mark in common after they part, even if they make the same changes.
-struct Mark {
-  uint64_t number = 0;  // counts from 1 in each timeline; 0: no mark
+// random number. So two histories have no restore point in common after they part, even if they make the same changes.
+struct RestorePoint {
+  uint64_t number = 0;  // counts from 1 in each timeline; 0: no restore point
   int64_t revision = 0;
   int64_t time = 0;       // at which the store had reached `revision`
-  uint64_t previous = 0;  // the ID of the mark before; 0 for the first
+  uint64_t previous = 0;  // the ID of the restore point before; 0 for the first
   uint64_t id = 0;
 
-  bool Follows(const Mark& other) const { return number == other.number + 1 && previous == other.id; }
-  auto operator<=>(const Mark&) const = default;
+  bool Follows(const RestorePoint& other) const { return number == other.number + 1 && previous == other.id; }
+  auto operator<=>(const RestorePoint&) const = default;
 };
 
 // The store had reached `revision` when this second began. The second 0 says that the revisions up to this one may be older than
-// the other notes of the mark tell.
+// the other notes of the restore point tell.
 struct TimeNote {
   int64_t second = 0;
   int64_t revision = 0;
   bool operator==(const TimeNote&) const = default;
 };
 
-struct MarkRow {
-  Mark mark;
-  int64_t from = 0;    // the revision of the mark before
+struct RestorePointRow {
+  RestorePoint restore_point;
+  int64_t from = 0;    // the revision of the restore point before
   uint64_t users = 0;  // UsersVersion
   bool users_changed = false;
-  std::vector<TimeNote> notes;  // with ascending revisions above `from`, up to that of the mark
-  bool operator==(const MarkRow&) const = default;
+  std::vector<TimeNote> notes;  // with ascending revisions above `from`, up to that of the restore point
+  bool operator==(const RestorePointRow&) const = default;
 };
 
-// Nothing between the two marks can be restored.
+// Nothing between the two restore points can be restored.
 struct ArchiveHole {
-  Mark from;
-  Mark to;
+  RestorePoint from;
+  RestorePoint to;
   bool operator==(const ArchiveHole&) const = default;
 };
 
 // What the leader knows about the present timeline in the bucket. It serves the status and the next leader; a restore relies
 // on the bucket alone.
 struct ArchiveProgress {
-  Mark restorable;  // the log reaches from `base` to here
-  Mark checked;     // a list of the bucket has shown that up to here
-  Mark base;        // the newest one
+  RestorePoint restorable;  // the log reaches from `base` to here
+  RestorePoint checked;     // a list of the bucket has shown that up to here
+  RestorePoint base;        // the newest one
   uint64_t base_bytes = 0;
   uint64_t log_bytes = 0;          // since the base
   std::vector<ArchiveHole> holes;  // oldest first
@@ -99,7 +99,7 @@ struct ArchiveProgress {
 struct ArchiveState {
   uint64_t timeline = 0;  // 0: there is no archive
   std::string site;       // a secret
-  MarkRow newest;
+  RestorePointRow newest;
   ArchiveProgress progress;
   std::string incident;
 };
@@ -107,14 +107,14 @@ struct ArchiveState {
 // Changes with each change of the users, the roles or the switch for authentication.
 inline uint64_t UsersVersion(const api::AuthState& auth) { return 2 * auth.revision + (auth.enabled ? 1 : 0); }
 
-std::string EncodeMarkRow(const MarkRow& row);
+std::string EncodeRestorePointRow(const RestorePointRow& row);
 std::string EncodeArchiveProgress(const ArchiveProgress& progress);
 
 // A malformed row ends the process.
 ArchiveState LoadArchive(const Rows& rows);
-std::optional<MarkRow> LoadMark(const Rows& rows, uint64_t number);  // nullopt: it is not kept
+std::optional<RestorePointRow> LoadRestorePoint(const Rows& rows, uint64_t number);  // nullopt: it is not kept
 
-// "site", "newest", "mark", "progress" or "incident"; empty if the row is malformed.
+// "site", "newest", "restore point", "progress" or "incident"; empty if the row is malformed.
 std::string_view ArchiveRowName(std::string_view row, std::string_view value);
 
 // Changes `state`, and adds the rows to the current entry of `mvcc`. After an error, nothing has changed.

@@ -24,8 +24,8 @@ void VisitMoveFields(Struct& of, Visit visit, [[maybe_unused]] HasMore has_more)
   } else if constexpr (std::is_same_v<Plain, MoveEvidence>) {
     visit(of.at, of.source_revision, of.lag_ms, of.equal_hashes, of.hashed_revision, of.hashed_at, of.watched_since,
           of.direct_writes, of.copy, of.problem, of.difference, of.hashed_fence, of.checked, of.refusal, of.abandoned);
-    if (has_more(of.judged.phase))
-      visit(of.judged.phase, of.judged.fence, of.findings, of.voters, of.quota_bytes, of.judged_source);
+    if (has_more(of.evaluated.phase))
+      visit(of.evaluated.phase, of.evaluated.fence, of.findings, of.voters, of.quota_bytes, of.evaluated_source);
   } else if constexpr (std::is_same_v<Plain, SourceFinding>) {
     visit(of.name, of.warns, of.stops, of.text, of.keys);
   } else if constexpr (std::is_same_v<Plain, EtcdMember>) {

@@ -43,7 +43,7 @@ struct DirectWrite {
   bool operator==(const DirectWrite&) const = default;
 };
 
-// One result of server/features/move/source_verdict.h. With neither flag, it is a note.
+// One result of server/features/move/source_evaluation.h. With neither flag, it is a note.
 struct SourceFinding {
   std::string name;  // for programs
   bool warns = false;
@@ -76,11 +76,11 @@ struct MoveEvidence {
   std::string refusal;                     // that verdict; empty: the cluster may switch
   std::string abandoned;                   // why the last switch was given up
   // Format 10:
-  MoveState judged;  // the findings hold only in this state
+  MoveState evaluated;  // the findings hold only in this state
   std::vector<SourceFinding> findings;
   std::vector<EtcdMember> voters;  // as etcd has last shown them: on the way back, it may be stopped
   int64_t quota_bytes = 0;         // the smallest of theirs; 0: unknown
-  int64_t judged_source = 0;       // DigestOfSource; 0: it changed during the survey
+  int64_t evaluated_source = 0;    // DigestOfSource; 0: it changed during the survey
   bool operator==(const MoveEvidence&) const = default;
 };
 

@@ -27,8 +27,8 @@ class StoreCheck final : public FileCheck {
 
   absl::StatusOr<bool> Step() override {
     if (sums_.has_value()) {
-      const FileSums::Verdict verdict = sums_->Step(kCheckStepBytes);
-      if (verdict != FileSums::Verdict::kUnproven) return verdict == FileSums::Verdict::kOpen;
+      const FileSums::Result result = sums_->Step(kCheckStepBytes);
+      if (result != FileSums::Result::kUnproven) return result == FileSums::Result::kOpen;
       sums_.reset();
     }
     const rocksdb::Status status = db_ == nullptr ? Open() : ReadRows();

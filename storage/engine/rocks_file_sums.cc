@@ -47,17 +47,17 @@ FileSums::FileSums(rocksdb::DB& db, const FileCrcs& written) : directory_(db.Get
   }
 }
 
-FileSums::Verdict FileSums::Step(size_t bytes_max) {
-  const Verdict verdict = Read(bytes_max);
-  if (verdict == Verdict::kUnproven) EvictRest();
-  return verdict;
+FileSums::Result FileSums::Step(size_t bytes_max) {
+  const Result result = Read(bytes_max);
+  if (result == Result::kUnproven) EvictRest();
+  return result;
 }
 
-FileSums::Verdict FileSums::Read(size_t bytes_max) {
+FileSums::Result FileSums::Read(size_t bytes_max) {
   constexpr size_t kAlignment = 64 << 10;
-  if (!is_listed_) return Verdict::kUnproven;
-  if (numbers_.empty()) return Verdict::kIntact;
-  if (file_ < 0 && !OpenLast()) return Verdict::kUnproven;
+  if (!is_listed_) return Result::kUnproven;
+  if (numbers_.empty()) return Result::kIntact;
+  if (file_ < 0 && !OpenLast()) return Result::kUnproven;
   buffer_.resize(bytes_max + kAlignment);
   void* aligned = buffer_.data();
   size_t room = buffer_.size();
@@ -65,19 +65,19 @@ FileSums::Verdict FileSums::Read(size_t bytes_max) {
   const auto read = [&] { return TEMP_FAILURE_RETRY(::pread(file_, aligned, bytes_max, static_cast<off_t>(offset_))); };
   ssize_t count = read();
   if (count < 0 && errno == EINVAL && ::fcntl(file_, F_SETFL, 0) == 0) count = read();  // another alignment
-  if (count < 0) return Verdict::kUnproven;
+  if (count < 0) return Result::kUnproven;
   sum_->Update(static_cast<const char*>(aligned), static_cast<size_t>(count));
   offset_ += static_cast<uint64_t>(count);
-  if (static_cast<size_t>(count) == bytes_max) return Verdict::kOpen;
+  if (static_cast<size_t>(count) == bytes_max) return Result::kOpen;
   sum_->Finalize();
   if (sum_->GetChecksum() != checksums_.back()) {
     LOG(WARNING) << path_ << " has changed since it was written; every row is now read to see if data is damaged";
-    return Verdict::kUnproven;
+    return Result::kUnproven;
   }
   Close();
   numbers_.pop_back();
   checksums_.pop_back();
-  return Verdict::kOpen;
+  return Result::kOpen;
 }
 
 bool FileSums::OpenLast() {

@@ -16,7 +16,7 @@ namespace regent::storage {
 
 class FileSums {
  public:
-  enum class Verdict : uint8_t {
+  enum class Result : uint8_t {
     kOpen,
     kIntact,
     kUnproven,  // a file differs, cannot be read, or has no checksum, like those that release c97e74c wrote
@@ -29,10 +29,10 @@ class FileSums {
   FileSums& operator=(const FileSums&) = delete;
 
   // Reads at most `bytes_max` bytes. With kUnproven, the unproven files have left the page cache.
-  Verdict Step(size_t bytes_max);
+  Result Step(size_t bytes_max);
 
  private:
-  Verdict Read(size_t bytes_max);
+  Result Read(size_t bytes_max);
   bool OpenLast();
   void Close();
   void EvictRest();

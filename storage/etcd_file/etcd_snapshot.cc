@@ -154,7 +154,7 @@ absl::Status EtcdSnapshot::CollectAlarmsAndVersion() {
     const api::AlarmMember fence{move.FenceId(move.state.fence), api::AlarmType::kCorrupt};
     REGENT_RETURN_IF_ERROR(Add(EtcdBucket::kAlarm, EncodeEtcdAlarm(fence), ""));
     // In these versions, the first alarm NOSPACE that is raised would replace the fence. Programs that judge the source lift both.
-    if (version < "3.6" && move.evidence.judged.phase != MovePhase::kNone)
+    if (version < "3.6" && move.evidence.evaluated.phase != MovePhase::kNone)
       REGENT_RETURN_IF_ERROR(Add(EtcdBucket::kAlarm, EncodeEtcdAlarm({fence.member_id, api::AlarmType::kNoSpace}), ""));
   }
   if (version >= "3.6") REGENT_RETURN_IF_ERROR(Add(EtcdBucket::kMeta, "storageVersion", version));

@@ -34,7 +34,7 @@ uint8_t FormatOfMove(const api::MoveRequest& command) {
   if (command.kind == MoveKind::kEvidence) ParseMoveRow(kMoveEvidenceRow, command.data, record);
   const bool has_leases =
       command.kind == MoveKind::kReport && !ParseMoveReport(command.data).value_or(MoveReport()).leases.empty();
-  if (has_leases || record.evidence.judged.phase != MovePhase::kNone) return kFindingsFormat;
+  if (has_leases || record.evidence.evaluated.phase != MovePhase::kNone) return kFindingsFormat;
   return record.source.is_kine ? kKineFormat : kMoveFormat;
 }
 

@@ -19,7 +19,7 @@ constexpr double kPodsPerSecond = 1000;
 constexpr uint64_t kWritesOfPod = 6;
 constexpr size_t kResources = 200;
 constexpr size_t kPutsPerTxn = 64;
-constexpr nanoseconds kPatience = std::chrono::seconds(60);
+constexpr nanoseconds kTimeout = std::chrono::seconds(60);
 constexpr nanoseconds kBehindMax = std::chrono::seconds(1);
 
 size_t ShareOf(double count, double share) { return std::max<size_t>(1, static_cast<size_t>(count * share)); }
@@ -189,7 +189,7 @@ void NodesLoad::OnEvent(size_t api_server, Resource& resource, std::string_view 
 }
 
 void NodesLoad::AwaitAll() {
-  const Clock::time_point give_up = Clock::now() + kPatience;
+  const Clock::time_point give_up = Clock::now() + kTimeout;
   while ((awaited_ > 0 || compaction_.running()) && error_.empty()) {
     if (connections_.now() > give_up) return Fail(std::to_string(awaited_) + " responses and events are missing");
     connections_.Flush();

@@ -77,8 +77,10 @@ class ChangedArchive {
   }
 
   // Returns the changed records.
-  std::string Add(SeriesKind kind, const Mark& mark, uint32_t part, bool is_end, const std::string& valid) {
-    const std::string name = Changed(kName, ObjectName{{kFuzzKey.NewTimeline(0), kind, mark}, part, is_end}.Text());
+  std::string Add(SeriesKind kind, const RestorePoint& restore_point, uint32_t part, bool is_end,
+                  const std::string& valid) {
+    const std::string name =
+        Changed(kName, ObjectName{{kFuzzKey.NewTimeline(0), kind, restore_point}, part, is_end}.Text());
     std::string records = Changed(kRecords, valid);
     std::string frame(ZSTD_compressBound(records.size()), '\0');
     frame.resize(ZSTD_compress(frame.data(), frame.size(), records.data(), records.size(), 1));
@@ -88,14 +90,14 @@ class ChangedArchive {
   }
 
   // The totals fit the changed keys.
-  void AddBase(const Mark& mark, const std::string& keys, const std::string& users) {
+  void AddBase(const RestorePoint& restore_point, const std::string& keys, const std::string& users) {
     TotalsRecord totals;
     const auto count = [&](const ArchiveRecord& record, std::string_view bytes) {
       if (std::holds_alternative<ChangeRecord>(record)) totals = {totals.keys + 1, totals.sum + ShortHash(bytes)};
       return absl::OkStatus();
     };
-    VisitRecords("", Add(SeriesKind::kBase, mark, 0, false, keys), count).IgnoreError();
-    Add(SeriesKind::kBase, mark, 1, true, users + Encoded({FirstKeyRecord{"a"}, totals}));
+    VisitRecords("", Add(SeriesKind::kBase, restore_point, 0, false, keys), count).IgnoreError();
+    Add(SeriesKind::kBase, restore_point, 1, true, users + Encoded({FirstKeyRecord{"a"}, totals}));
   }
 
   const std::string_view changes_;

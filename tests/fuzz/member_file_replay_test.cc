@@ -24,7 +24,7 @@ TEST(FuzzMemberFile, ChangedFilesParseOrFail) {
                   {"eth 0"},
                   {{.id = 8, .peer_urls = {"a", "b"}, .key = "k"}}};
   file.spares = {{.id = 9, .peer_urls = {"c"}, .key = "s"}};
-  file.history = {.mark = {.voters = 3}, .left_behind = {{5, {}}}, .returning = {"r"}};
+  file.history = {.epoch = {.voters = 3}, .left_behind = {{5, {}}}, .returning = {"r"}};
   ASSERT_EQ(ParseMemberFile(EncodeMemberFile(file)), file);
   std::mt19937_64 random(1);
   int refused = 0;

@@ -35,7 +35,7 @@ void HandleRequestToJoin(std::string_view payload) {
 // Spares' messages and the member file carry a history in the same terms.
 void HandleTestimony(std::string_view payload) {
   const server::KnownHistory history = server::DecodeKnownHistory(payload);
-  if (history.mark.entry != raft::LogEnd{} &&
+  if (history.epoch.entry != raft::LogEnd{} &&
       server::DecodeKnownHistory(server::EncodeKnownHistory(history)) != history)
     std::abort();
   const auto testimony = server::DecodeTestimony(payload);

@@ -17,9 +17,9 @@ namespace {
 constexpr std::string_view kTokens[] = {"%", "?", "&", "\x08\x01", "\xff\xff\xff\xff\xff\xff\xff\xff\x7f"};
 
 std::vector<std::string> ValidMessages() {
-  const server::KnownHistory history{.mark = {.voters = 7}, .left_behind = {{3, {}}}, .returning = {"key"}};
+  const server::KnownHistory history{.epoch = {.voters = 7}, .left_behind = {{3, {}}}, .returning = {"key"}};
   return {server::EncodeCaller(nullptr, {7, 8}, 2),
-          server::EncodeSpareReport({.version = "1.0", .peer_urls = {"https://a:1"}, .history = history.mark}),
+          server::EncodeSpareReport({.version = "1.0", .peer_urls = {"https://a:1"}, .history = history.epoch}),
           server::EncodeSpareAnswer({.members = {{1, "n", "z", "key", {"u"}}},
                                      .terms = {{}},
                                      .alarms = {{1, api::AlarmType::kCorrupt}},

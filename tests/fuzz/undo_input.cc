@@ -30,7 +30,7 @@ void PlanAsEachKind(std::string_view value) {
        {"services/specs/a/b", "persistentvolumes/b", "persistentvolumeclaims/a/b", "configmaps/a/b", "jobs/a/b",
         "namespaces/a", "apiextensions.k8s.io/customresourcedefinitions/b.c.d", "c.d/b/a/b"}) {
     const UndoKey key{std::string(kRegistryPrefix) + path, std::string(value)};
-    if (rules.Judge(key).value().fate == UndoFate::kCreate) kept.push_back(key);
+    if (rules.Evaluate(key).value().fate == UndoFate::kCreate) kept.push_back(key);
   }
   rules.Finish();
   UndoPlan plan({.name = "/"});

@@ -107,21 +107,21 @@ TEST_F(ArchivedSite, ThreeDaysWithoutTheBucketDelayNoWriteAndLeaveAReportedHole)
   EXPECT_GT(archive_->spooled_max(), 10U);
   EXPECT_LE(archive_->spooled_max() * 4096, 2 * kSpoolBytes) << "the log frees a segment from time to time";
   EXPECT_EQ(archive_->load().unanswered(), unanswered);
-  EXPECT_GT(status().newest.number, storage::kMarksKept + 100);
+  EXPECT_GT(status().newest.number, storage::kRestorePointsKept + 100);
   EXPECT_LT(bucket().requests, 3U * 72 * 60);
   faults() = {};
   archive_->AwaitComplete(minutes(10));
   EXPECT_EQ(status().progress.holes.size(), 1U);
 }
 
-TEST_F(ArchivedSite, TheSpoolsOfTwoLeadersBridgeMoreMarksThanTheStoreKeeps) {
+TEST_F(ArchivedSite, TheSpoolsOfTwoLeadersBridgeMoreRestorePointsThanTheStoreKeeps) {
   Build({.settings = {.interval_seconds = 1}, .limits = {}});
   archive_->causes().dropped_history = true;
   faults().is_down = true;
   site_.RunFor(minutes(20));
   ChangeLeader(seconds(5));
   site_.RunFor(minutes(1));
-  ASSERT_GT(status().newest.number, storage::kMarksKept + 100);
+  ASSERT_GT(status().newest.number, storage::kRestorePointsKept + 100);
   faults() = {};
   archive_->AwaitComplete();
   site_.RunFor(minutes(3));
@@ -187,7 +187,7 @@ TEST_F(ArchivedSite, RetentionKeepsTheBasesThatTheNextLeaderStartsFrom) {
   Build({}, 1);
   Installation& machine = leader();
   archive_->causes().dropped_history = archive_->causes().disturbed = true;
-  // The disk fills up while a base is being verified, and when there is a later mark for one more base.
+  // The disk fills up while a base is being verified, and when there is a later restore point for one more base.
   faults().delay = milliseconds(100);
   const auto is_due = [](const server::ArchiveStatus& now) {
     return now.progress.verified_number < now.progress.base.number && now.newest.number > now.progress.base.number;
@@ -215,7 +215,7 @@ TEST_F(ArchivedSite, RetentionKeepsTheBasesThatTheNextLeaderStartsFrom) {
       << "retention goes on";
 }
 
-TEST_F(ArchivedSite, ADayOfAQuietClusterTakesOneRequestForEachMarkAndSixInEightIntervals) {
+TEST_F(ArchivedSite, ADayOfAQuietClusterTakesOneRequestForEachRestorePointAndSixInEightIntervals) {
   Build(WithDefaults(minutes(5)), 1);
   site_.RunFor(hours(25));
   EXPECT_GT(status().newest.number, 200U);
@@ -399,7 +399,7 @@ TEST_F(ArchiveChecks, FindCredentials) {
   expected_ = "has the credentials";
 }
 
-TEST_F(ArchiveChecks, FindAMarkThatWasNotCommitted) {
+TEST_F(ArchiveChecks, FindARestorePointThatWasNotCommitted) {
   Forge(storage::ObjectName{{status().timeline, SeriesKind::kLog, {.number = 99}}}.Text(), "");
   expected_ = "has no committed mark";
 }

@@ -21,10 +21,12 @@ using std::chrono::seconds;
 constexpr Duration kBucketClockError = seconds(3);
 constexpr Duration kNoteDelayMax = seconds(2);
 
-const storage::ArchiveHistory* FindRestorable(const storage::Catalog& catalog, const storage::Mark& mark) {
-  const auto found = std::ranges::find_if(catalog.histories, [&mark](const storage::ArchiveHistory& history) {
-    const auto archived = std::ranges::find(history.marks, mark, &storage::ArchivedMark::mark);
-    return archived != history.marks.end() && archived->is_restorable();
+const storage::ArchiveHistory* FindRestorable(const storage::Catalog& catalog,
+                                              const storage::RestorePoint& restore_point) {
+  const auto found = std::ranges::find_if(catalog.histories, [&restore_point](const storage::ArchiveHistory& history) {
+    const auto archived =
+        std::ranges::find(history.restore_points, restore_point, &storage::ArchivedRestorePoint::restore_point);
+    return archived != history.restore_points.end() && archived->is_restorable();
   });
   return found == catalog.histories.end() ? nullptr : &*found;
 }
@@ -59,7 +61,8 @@ void ArchiveChecker::OnPut(const std::string& text, const std::string& bytes) {
     return Broken(text + " is not sealed");
   if (absl::StrContains(*records, parts_.site.place.secret_access_key)) Broken(text + " has the credentials");
   const storage::SeriesId& series = name->series;
-  if (!parts_.histories.marks().contains({series.timeline, series.mark})) Broken(text + " has no committed mark");
+  if (!parts_.histories.restore_points().contains({series.timeline, series.restore_point}))
+    Broken(text + " has no committed mark");
   std::string changes;
   const absl::Status read =
       storage::VisitRecords(text, *records, [&](const storage::ArchiveRecord& record, std::string_view encoded) {
@@ -75,7 +78,7 @@ void ArchiveChecker::OnPut(const std::string& text, const std::string& bytes) {
   if (first->second != hash) Broken(text + " is written again with other changes");
   counters_.repeated_puts += is_new ? 0 : 1;
   if (!name->is_end) return;
-  if (series.kind == storage::SeriesKind::kBase) bases_[series.timeline].insert(series.mark);
+  if (series.kind == storage::SeriesKind::kBase) bases_[series.timeline].insert(series.restore_point);
   if (series.kind == storage::SeriesKind::kLog && name->part > 0) ++counters_.split_logs;
 }
 
@@ -83,14 +86,16 @@ void ArchiveChecker::OnDelete(const std::string& text) {
   if (IsProbe(text)) return;
   const storage::SeriesId series = storage::ParseObjectName(text).value_or(storage::ObjectName()).series;
   const bool is_base = series.kind == storage::SeriesKind::kBase;
-  std::set<storage::Mark>& bases = bases_[series.timeline];
-  if (is_base) bases.erase(series.mark);
-  const auto kept = bases.lower_bound({.number = series.mark.number + (is_base ? 1 : 0)});
+  std::set<storage::RestorePoint>& bases = bases_[series.timeline];
+  if (is_base) bases.erase(series.restore_point);
+  const auto kept = bases.lower_bound({.number = series.restore_point.number + (is_base ? 1 : 0)});
   // Without a base before it, the object cannot be restored anyway.
   if (kept != bases.end() && !HasWholeBaseBefore(*bucket_, series.timeline, kept->number)) return;
   if (std::distance(kept, bases.end()) < 2) return Broken(text + " is deleted, although no two bases follow it");
   const MonotonicTime oldest = parts_.clock.Now() - seconds(parts_.settings.keep_seconds) + kBucketClockError;
-  const auto is_old = [&](const storage::Mark& base) { return parts_.histories.ReachedAt(base.revision) <= oldest; };
+  const auto is_old = [&](const storage::RestorePoint& base) {
+    return parts_.histories.ReachedAt(base.revision) <= oldest;
+  };
   if (std::none_of(kept, bases.end(), is_old)) Broken(text + " is deleted within archive-keep");
 }
 
@@ -108,8 +113,8 @@ void ArchiveChecker::OnState(const storage::ArchiveState& state) {
   }
   counters_.holes = hole_ends_.size();
   if (std::tie(progress.base, progress.restorable) <= std::tie(before.base, before.restorable)) return;
-  LOG(INFO) << "== restorable: mark " << progress.restorable.number << " of " << state.newest.mark.number << ", base "
-            << progress.base.number << ", holes: " << progress.holes.size();
+  LOG(INFO) << "== restorable: mark " << progress.restorable.number << " of " << state.newest.restore_point.number
+            << ", base " << progress.base.number << ", holes: " << progress.holes.size();
   if (progress.base != before.base) OnNewBase(state, before);
   counters_.verifications += progress.verified_number > before.verified_number ? 1 : 0;
   // By the end of the run, retention may have deleted the objects that show it.
@@ -197,12 +202,13 @@ void ArchiveChecker::CheckRestores(int count) {
   for (; count > 0 && !catalog.histories.empty(); --count) {
     const storage::ArchiveHistory& history = catalog.histories[random_() % catalog.histories.size()];
     counters_.branches += history.id == history.timeline ? 0 : 1;
-    const storage::Mark& mark = history.marks[random_() % history.marks.size()].mark();
+    const storage::RestorePoint& restore_point =
+        history.restore_points[random_() % history.restore_points.size()].restore_point();
     storage::RestoreTarget target{.timeline = random_() % 4 == 0 ? 0 : history.id};
     if (random_() % 2 == 0) {
-      target.revision = std::max<int64_t>(mark.revision - static_cast<int64_t>(random_() % 8), 1);
+      target.revision = std::max<int64_t>(restore_point.revision - static_cast<int64_t>(random_() % 8), 1);
     } else {
-      const MonotonicTime applied = parts_.histories.marks().at({history.timeline, mark});
+      const MonotonicTime applied = parts_.histories.restore_points().at({history.timeline, restore_point});
       target.time = (applied.time_since_epoch() + SimulatedBucket::kEpoch) / seconds(1) -
                     static_cast<int64_t>(random_() % static_cast<uint64_t>(parts_.settings.interval_seconds + 1));
     }
@@ -278,7 +284,7 @@ void ArchiveChecker::CheckLeases(const Histories::Keys& keys, const storage::Sta
 std::string ArchiveChecker::FindFlaw(const storage::StateMachine& store) {
   const storage::ArchiveState state = storage::LoadArchive(*store.view()->Freeze());
   const storage::Catalog catalog = ReadCatalog();
-  const storage::ArchiveHistory* const history = FindRestorable(catalog, state.newest.mark);
+  const storage::ArchiveHistory* const history = FindRestorable(catalog, state.newest.restore_point);
   if (history == nullptr) return "the newest mark is not restorable";
   // An incident reports damage.
   if (const std::string hole = FindHiddenHole(*history, state.progress); !hole.empty() && !causes_.damage) Broken(hole);
@@ -298,12 +304,12 @@ std::string ArchiveChecker::FindFlaw(const storage::StateMachine& store) {
 std::string ArchiveChecker::FindHiddenHole(const storage::ArchiveHistory& history,
                                            const storage::ArchiveProgress& progress) const {
   for (size_t i = 1; i < history.spans.size(); ++i) {
-    const storage::Mark &from = history.spans[i - 1].to, &to = history.spans[i].from;
+    const storage::RestorePoint &from = history.spans[i - 1].to, &to = history.spans[i].from;
     const auto covers = [&](const storage::ArchiveHole& hole) { return hole.from <= from && to <= hole.to; };
-    const auto is_oldest = [&](const storage::ArchivedMark& one) {
-      return one.mark() >= to && one.base.is_complete && one.mark().time == progress.oldest;
+    const auto is_oldest = [&](const storage::ArchivedRestorePoint& one) {
+      return one.restore_point() >= to && one.base.is_complete && one.restore_point().time == progress.oldest;
     };
-    if (std::ranges::none_of(progress.holes, covers) && std::ranges::none_of(history.marks, is_oldest))
+    if (std::ranges::none_of(progress.holes, covers) && std::ranges::none_of(history.restore_points, is_oldest))
       return absl::StrCat("the status hides the hole between the marks ", from.number, " and ", to.number);
   }
   return "";
@@ -313,10 +319,11 @@ std::string ArchiveChecker::FindHiddenHole(const storage::ArchiveHistory& histor
 std::string ArchiveChecker::FindOldObject(const storage::ArchiveHistory& history) const {
   const MonotonicTime oldest = parts_.clock.Now() - seconds(parts_.settings.keep_seconds * 3 / 2);
   int bases = 0;
-  for (size_t i = history.marks.size() - 1; i > 0; --i) {
-    const storage::ArchivedMark& one = history.marks[i];
-    if (one.base.is_complete && ++bases >= 2 && parts_.histories.marks().at({history.timeline, one.mark()}) < oldest)
-      return absl::StrCat("the objects before mark ", one.mark().number, " are not deleted");
+  for (size_t i = history.restore_points.size() - 1; i > 0; --i) {
+    const storage::ArchivedRestorePoint& one = history.restore_points[i];
+    if (one.base.is_complete && ++bases >= 2 &&
+        parts_.histories.restore_points().at({history.timeline, one.restore_point()}) < oldest)
+      return absl::StrCat("the objects before mark ", one.restore_point().number, " are not deleted");
   }
   return "";
 }

@@ -84,7 +84,7 @@ class ArchiveChecker {
   // Events that need a cause.
   struct Effects {
     std::string unrestorable;
-    std::map<int64_t, uint64_t> early_bases;  // their marks, by the revision that was restorable before
+    std::map<int64_t, uint64_t> early_bases;  // their restore points, by the revision that was restorable before
     std::set<int64_t> holes;                  // the revisions at which they begin
   };
 
@@ -106,10 +106,10 @@ class ArchiveChecker {
   const Parts parts_;
   const std::unique_ptr<storage::Bucket> bucket_ = parts_.bucket.Inspect();
   std::mt19937_64 random_{parts_.seed};
-  std::map<std::string, size_t> changes_;                  // the hash of each name's changes and notes
-  std::map<uint64_t, std::set<storage::Mark>> bases_;      // finished and not deleted, by timeline
-  std::map<uint64_t, storage::ArchiveProgress> progress_;  // the furthest of each timeline
-  std::set<storage::Mark> hole_ends_;                      // a hole may shrink from its beginning
+  std::map<std::string, size_t> changes_;                      // the hash of each name's changes and notes
+  std::map<uint64_t, std::set<storage::RestorePoint>> bases_;  // finished and not deleted, by timeline
+  std::map<uint64_t, storage::ArchiveProgress> progress_;      // the furthest of each timeline
+  std::set<storage::RestorePoint> hole_ends_;                  // a hole may shrink from its beginning
   std::set<std::string> incidents_;
   MonotonicTime true_at_;  // the status was last true, or excused
   const MonotonicTime begun_ = parts_.clock.Now();

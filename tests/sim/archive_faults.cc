@@ -16,7 +16,7 @@ const std::array<ArchiveFaults::Kind, ArchiveFaults::kKinds> ArchiveFaults::kTab
     {"full-buckets", 1, &ArchiveFaults::RefusePuts},
     {"write-once-buckets", 1, &ArchiveFaults::RefuseDeletes},
     {"thin-links", 2, &ArchiveFaults::ThinLink},
-    {"mended-buckets", 2, &ArchiveFaults::MendBucket},
+    {"mended-buckets", 2, &ArchiveFaults::RepairBucket},
     {"damaged-objects", 2, &ArchiveFaults::DamageObject},
     {"lifecycle-rules", 3, &ArchiveFaults::ExpireOldObjects},
     {"wrong-clocks", 3, &ArchiveFaults::ShiftClocks},
@@ -45,7 +45,7 @@ bool ArchiveFaults::InjectOne() {
 }
 
 void ArchiveFaults::End() {
-  MendBucket();
+  RepairBucket();
   for (Installation* machine : site_.all()) SiteArchive::SetClockError(*machine, {});
 }
 
@@ -84,7 +84,7 @@ void ArchiveFaults::ThinLink() {
   archive_.bucket().faults().bytes_per_second = 200 + site_.Draw(2000);
 }
 
-void ArchiveFaults::MendBucket() { archive_.bucket().faults() = {}; }
+void ArchiveFaults::RepairBucket() { archive_.bucket().faults() = {}; }
 
 // Damage may last until the next base, and no run waits a week for that.
 void ArchiveFaults::DamageObject() {
@@ -102,14 +102,14 @@ void ArchiveFaults::DamageObject() {
   }
 }
 
-// All objects up to some mark, or only the large ones, which are those of the bases.
+// All objects up to some restore point, or only the large ones, which are those of the bases.
 void ArchiveFaults::ExpireOldObjects() {
   archive_.causes().damage = true;
   const uint64_t last = archive_.Status().progress.base.number + site_.Draw(4);
   const bool deletes = site_.OneIn(2), spares_logs = site_.OneIn(2);
   std::erase_if(archive_.bucket().objects(), [&](const auto& object) {
     const std::optional<storage::ObjectName> name = storage::ParseObjectName(object.first);
-    if (!name.has_value() || name->series.mark.number > last) return false;
+    if (!name.has_value() || name->series.restore_point.number > last) return false;
     if (spares_logs && name->series.kind == storage::SeriesKind::kLog) return false;
     if (!deletes) archive_.bucket().cold().insert(object.first);
     return deletes;

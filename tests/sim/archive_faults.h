@@ -41,7 +41,7 @@ class ArchiveFaults {
   void RefusePuts();
   void RefuseDeletes();
   void ThinLink();
-  void MendBucket();
+  void RepairBucket();
   void DamageObject();
   void ExpireOldObjects();
   void ShiftClocks();

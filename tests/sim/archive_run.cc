@@ -49,7 +49,7 @@ class ArchiveDays {
     counters_.checks = archive_.checker().counters();
     counters_.full_spools = archive_.spooled_max() == archive_.setup().limits.spool.objects_max ? 1 : 0;
     counters_.snapshots = archive_.histories().snapshots();
-    counters_.marks = archive_.histories().marks().size();
+    counters_.restore_points = archive_.histories().restore_points().size();
     counters_.compactions = archive_.load().compactions();
     counters_.virtual_seconds = static_cast<uint64_t>((site_.now() - begun) / seconds(1));
     return {site_.verdict().what(), site_.trace_hash() ^ counters_.bucket.requests, counters_};
@@ -57,7 +57,7 @@ class ArchiveDays {
 
  private:
   static constexpr uint64_t kRounds = 2;
-  static constexpr int kMendsMax = 6;
+  static constexpr int kRepairsMax = 6;
 
   void Build() {
     const bool has_old_member = site_.OneIn(8);
@@ -133,7 +133,7 @@ class ArchiveDays {
     for (int mends = 0; !broken(); ++mends) {
       const std::string flaw = site_.Await(find, seconds(50));
       if (flaw.empty()) return;
-      if (mends == kMendsMax || counters_.site_faults == 0) return Broken("the site does not become whole: " + flaw);
+      if (mends == kRepairsMax || counters_.site_faults == 0) return Broken("the site does not become whole: " + flaw);
       person_.Mend();
     }
   }

@@ -18,7 +18,7 @@ struct ArchiveCounters {
   ArchiveCheckCounters checks;
   UndoCounters undo;
   uint64_t site_faults = 0, orders = 0, refused_starts = 0, parted_clones = 0, full_spools = 0, snapshots = 0;
-  uint64_t marks = 0, compactions = 0, undisturbed_writes = 0, virtual_seconds = 0;
+  uint64_t restore_points = 0, compactions = 0, undisturbed_writes = 0, virtual_seconds = 0;
   uint64_t rounds = 0,
            excused_rounds = 0;  // after a second history, timelines, holes and incidents need no other cause
 };

@@ -237,7 +237,7 @@ Outcome ArchiveOutcome(const Trial& trial) {
                   {"parted-clones", c.parted_clones},
                   {"full-spools", c.full_spools},
                   {"snapshots", c.snapshots},
-                  {"marks", c.marks},
+                  {"marks", c.restore_points},
                   {"compactions", c.compactions},
                   {"undisturbed-writes", c.undisturbed_writes},
                   {"virtual-seconds", c.virtual_seconds}};

@@ -182,7 +182,7 @@ TEST_F(Endings, WithHealingOffNoneLeavesARecordOfDamage) {
 TEST_F(Endings, OnAFullDiskNoneRestartsWithoutItsRecord) {
   Installation& member = *site_.followers()[0];
   const server::LastKnowledge last{member.Look().member_file.value().value()};
-  const server::LifeFacts facts{.node_id = member.id(), .self_help = server::SelfHelp::kRepairs};
+  const server::ProcessFacts facts{.node_id = member.id(), .self_help = server::SelfHelp::kRepairs};
   int failures = 0;
   for (const Case& one : EventsOfMember(member.id())) {
     const Ending wanted = server::OnEvent(facts, one.event);

@@ -85,7 +85,7 @@ class HalfBrokenDays {
     has_one_broken_link_ = false;
     site_.wires().Heal();
     for (Installation* machine : site_.InOrder()) {
-      if (machine->node() != nullptr) machine->process()->MendLoops();
+      if (machine->node() != nullptr) machine->process()->RepairLoops();
       if (!machine->is_on()) machine->SwitchOn();
     }
     if (site_.verdict().broken()) return;
@@ -238,8 +238,8 @@ class HalfBrokenDays {
   }
 
   // Returns the leader once it has said "highly available" for 10 seconds, and rightly so. Null: that has not begun in time.
-  const Installation* AwaitSoundVoters(Duration patience) {
-    const MonotonicTime end = site_.now() + patience;
+  const Installation* AwaitSoundVoters(Duration timeout) {
+    const MonotonicTime end = site_.now() + timeout;
     for (MonotonicTime doubted = site_.now(); doubted < end && !site_.verdict().broken();) {
       Turn(MonotonicTime::max());
       const Installation* const leader = FindLeaderOfSoundVoters();
@@ -285,7 +285,7 @@ class HalfBrokenDays {
   }
 
   // Each node has one probe at a time.
-  void Turn(MonotonicTime judged_from) {
+  void Turn(MonotonicTime evaluated_from) {
     static const auto put = server::WriteOnSource(api::PutRequest{.key = "large", .value = std::string(5000, 'v')});
     static const auto read = server::RangeOnSource({.key = "health"});
     for (Installation* machine : site_.InOrder()) {
@@ -296,11 +296,11 @@ class HalfBrokenDays {
                          ClientCall::Start(machine->process(), {read.path, read.message})});
     }
     site_.RunFor(kTurn);
-    std::erase_if(probes_, [&](Probe& probe) { return Judge(probe, probe.begun >= judged_from); });
+    std::erase_if(probes_, [&](Probe& probe) { return Evaluate(probe, probe.begun >= evaluated_from); });
   }
 
   // Returns whether the probe has ended.
-  bool Judge(Probe& probe, bool counts) {
+  bool Evaluate(Probe& probe, bool counts) {
     const server::Node* const node = probe.machine->node();
     probe.is_ready &= node != nullptr ? node->CheckProgress().ok() : probe.machine->is_spare();
     const std::optional<absl::Status> put = probe.put->status();

@@ -19,7 +19,7 @@ namespace regent::sim {
 
 struct HalfBrokenCounters {
   uint64_t slow = 0, stutters = 0, hangs = 0, hung_reads = 0, small_links = 0, all_slow = 0;
-  uint64_t served = 0, not_ready = 0;  // the puts that were judged
+  uint64_t served = 0, not_ready = 0;  // the puts that were evaluated
   uint64_t power_losses = 0;           // beside a fault
 };
 

@@ -85,9 +85,11 @@ class Histories::Recorder final : public WrappedStateMachine {
   void NoteArchive() {
     const std::shared_ptr<const storage::Rows> rows = view()->Freeze();
     const storage::ArchiveState state = storage::LoadArchive(*rows);
-    for (uint64_t number = state.newest.mark.number;; --number) {
-      const std::optional<storage::MarkRow> row = storage::LoadMark(*rows, number);
-      if (!row.has_value() || !all_.marks_.try_emplace({state.timeline, row->mark}, all_.clock_.Now()).second) break;
+    for (uint64_t number = state.newest.restore_point.number;; --number) {
+      const std::optional<storage::RestorePointRow> row = storage::LoadRestorePoint(*rows, number);
+      if (!row.has_value() ||
+          !all_.restore_points_.try_emplace({state.timeline, row->restore_point}, all_.clock_.Now()).second)
+        break;
     }
     all_.on_archive(state);
   }

@@ -42,8 +42,10 @@ class Histories {
   bool HasUsers(const api::AuthState& auth) const { return users_.contains(UsersOf(auth)); }
   int64_t TtlOf(api::LeaseId lease) const { return ttls_.at(lease); }
   MonotonicTime ReachedAt(int64_t revision) const { return std::prev(reached_.upper_bound(revision))->second; }
-  // When the first member applied each mark, by timeline.
-  const std::map<std::pair<uint64_t, storage::Mark>, MonotonicTime>& marks() const { return marks_; }
+  // When the first member applied each restore point, by timeline.
+  const std::map<std::pair<uint64_t, storage::RestorePoint>, MonotonicTime>& restore_points() const {
+    return restore_points_;
+  }
   uint64_t snapshots() const { return snapshots_; }
 
  private:
@@ -55,7 +57,7 @@ class Histories {
   std::map<int64_t, MonotonicTime> reached_;
   std::map<api::LeaseId, int64_t> ttls_;
   std::set<std::string> users_;
-  std::map<std::pair<uint64_t, storage::Mark>, MonotonicTime> marks_;
+  std::map<std::pair<uint64_t, storage::RestorePoint>, MonotonicTime> restore_points_;
   uint64_t snapshots_ = 0;
 };
 

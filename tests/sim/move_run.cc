@@ -112,7 +112,7 @@ class MovingDays {
   // ---- the operator ----
 
   // Status 0: no answer in time.
-  server::HttpResponse Ask(const std::string& route, const std::string& body = "", Duration patience = seconds(10)) {
+  server::HttpResponse Ask(const std::string& route, const std::string& body = "", Duration timeout = seconds(10)) {
     const auto response = std::make_shared<server::HttpResponse>(server::HttpResponse::Text(0, ""));
     if (asked_ == nullptr || asked_->node() == nullptr) asked_ = person_.FindServing();
     if (asked_ == nullptr || asked_->node() == nullptr) return *response;
@@ -123,7 +123,7 @@ class MovingDays {
           << "== " << route << ": " << answer.body.substr(0, 150);
       *response = answer;
     });
-    for (const MonotonicTime until = site_.now() + patience; response->status == 0 && site_.now() < until && GoesOn();)
+    for (const MonotonicTime until = site_.now() + timeout; response->status == 0 && site_.now() < until && GoesOn();)
       site_.RunFor(milliseconds(5));
     return *response;
   }
@@ -262,12 +262,12 @@ class MovingDays {
 
   // ---- afterwards ----
 
-  std::string AwaitWhole(Duration patience) {
+  std::string AwaitWhole(Duration timeout) {
     const auto find = [this] {
       const std::string left = person_.EndMaintenance();
       return left.empty() ? site_.FindFlaw() : left;
     };
-    return site_.Await(find, patience);
+    return site_.Await(find, timeout);
   }
 
   void Settle() {

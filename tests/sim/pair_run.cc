@@ -77,7 +77,7 @@ class PairDays {
     witness_.Mend();
     for (Installation* machine : site_.all()) {
       machine->disks().Free(Disks::Which::kData);
-      if (machine->node() != nullptr) machine->process()->MendLoops();
+      if (machine->node() != nullptr) machine->process()->RepairLoops();
       machine->SwitchOn();
     }
     std::string flaw = site_.Await([this] { return site_.FindFlaw(); }, seconds(90));
@@ -91,10 +91,10 @@ class PairDays {
   }
 
   // nullopt: no answer.
-  std::optional<absl::Status> Put(Installation& machine, Duration patience) {
+  std::optional<absl::Status> Put(Installation& machine, Duration timeout) {
     const auto put = server::WriteOnSource(api::PutRequest{.key = "probe", .value = absl::StrCat("probe ", ++probes_)});
     const std::shared_ptr<ClientCall> call = ClientCall::Start(machine.process(), {put.path, put.message});
-    for (const MonotonicTime end = site_.now() + patience;
+    for (const MonotonicTime end = site_.now() + timeout;
          !call->status().has_value() && site_.now() < end && !site_.verdict().broken();)
       site_.RunFor(milliseconds(10));
     return call->status();

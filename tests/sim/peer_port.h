@@ -1,5 +1,5 @@
 // The transport of a simulated process, in place of the sockets, TLS and framing of server/transport/peer/tcp_transport.h. As there, each
-// member dials the others, compares their keys, and sends a hello that production code judges.
+// member dials the others, compares their keys, and sends a hello that production code evaluates.
 //
 // Everything runs on the loop of the wires. A connection delivers in order until it breaks, and nothing afterwards.
 #pragma once

@@ -108,10 +108,11 @@ absl::Status Process::RunMember() {
                                   parts_.traits.move(*host_)};
   features.move.upstream = &upstream_;
   features.archive.mutants = world_.mutants.archive;
-  const server::MemberLife::Loops loops{*loops_[0], *loops_[1], *loops_[2], *loops_[3], *loops_[4]};
-  REGENT_ASSIGN_OR_RETURN(member_, server::MemberLife::Open({settings_, *storage_, lifetime_, loops, metrics_,
-                                                             world_.random(), world_.mutants.peer, std::move(features)},
-                                                            std::move(options), {}));
+  const server::MemberRuntime::Loops loops{*loops_[0], *loops_[1], *loops_[2], *loops_[3], *loops_[4]};
+  REGENT_ASSIGN_OR_RETURN(
+      member_, server::MemberRuntime::Open({settings_, *storage_, lifetime_, loops, metrics_, world_.random(),
+                                            world_.mutants.peer, std::move(features)},
+                                           std::move(options), {}));
   AddRoutes();
   member_calls_ = std::make_unique<server::MemberCalls>(
       server::MemberCalls::Parts{settings_, *storage_, *member_, credentials_, metrics_, MakeForwarderParts(),
@@ -141,9 +142,9 @@ void Process::AddRoutes() {
 
 void Process::RunSpare() {
   loops_.push_back(host_->NewSimulatedLoop("keeper"));
-  spare_ = std::make_unique<server::SpareLife>(
-      server::SpareLife::Parts{settings_, *storage_, lifetime_, *loops_[0], metrics_, world_.mutants.node},
-      server::SpareLife::Events{.on_serving = [] {}, .on_waiting_for_quorum = [] {}});
+  spare_ = std::make_unique<server::SpareRuntime>(
+      server::SpareRuntime::Parts{settings_, *storage_, lifetime_, *loops_[0], metrics_, world_.mutants.node},
+      server::SpareRuntime::Events{.on_serving = [] {}, .on_waiting_for_quorum = [] {}});
   spare_calls_ = std::make_unique<server::SpareCalls>(MakeForwarderParts(), metrics_);
   for_clients_ = spare_calls_->forwarder().Methods();
   spare_->Start(spare_calls_->forwarder().links(), MakeLinkOptions(), {});
@@ -207,7 +208,7 @@ void Process::HangDisk(Duration time) {
   if (node() != nullptr) loop(MemberLoop::kLog).Stall(time);
 }
 
-void Process::MendLoops() {
+void Process::RepairLoops() {
   for (const std::shared_ptr<SimulatedLoop>& one : loops_) {
     one->SetPace(nullptr);
     one->EndStall();

@@ -14,7 +14,7 @@
 #include "server/admin/witness_endpoints.h"
 #include "server/app/member_calls.h"
 #include "server/app/spare_calls.h"
-#include "server/app/spare_life.h"
+#include "server/app/spare_runtime.h"
 #include "server/startup/start/start_settings.h"
 #include "server/startup/start/starter.h"
 #include "server/startup/start/watched_files.h"
@@ -96,8 +96,8 @@ class Process final : public CalledMember {
   std::string obstacle() const { return storage_ == nullptr ? starter_->obstacle() : ""; }
   // The process whose node answers the calls of this one's clients; null: none.
   Process* Server();
-  server::HistoryMark seen_history() const {
-    return spare_calls_->forwarder().links().history().mark;
+  server::ConfigurationEpoch seen_history() const {
+    return spare_calls_->forwarder().links().history().epoch;
   }  // REQUIRES: is_spare()
   std::weak_ptr<void> running() const { return host_->running(); }
   // An operator's request on the control socket. `done` runs only while the process does. REQUIRES: storage()
@@ -105,7 +105,7 @@ class Process final : public CalledMember {
   void HangDisk(Duration time);  // that of the log; nothing happens to a spare
   enum class MemberLoop : uint8_t { kRaft, kLog, kApply, kWatch };
   SimulatedLoop& loop(MemberLoop which) { return *loops_[static_cast<size_t>(which)]; }  // REQUIRES: node()
-  void MendLoops();  // none is slow or hangs any more
+  void RepairLoops();  // none is slow or hangs any more
 
   const api::Method* FindForClient(std::string_view path);                   // null: it takes no calls yet
   bool forwards() const { return metrics_.regent_forwarding.value() != 0; }  // as a member
@@ -140,8 +140,8 @@ class Process final : public CalledMember {
   server::Upstream upstream_{*forwarding_, parts_.traits.upstream};
   OnlyCertificates credentials_;
   std::unique_ptr<server::SpareCalls> spare_calls_;
-  std::unique_ptr<server::SpareLife> spare_;
-  std::unique_ptr<server::MemberLife> member_;
+  std::unique_ptr<server::SpareRuntime> spare_;
+  std::unique_ptr<server::MemberRuntime> member_;
   std::unique_ptr<server::ControlEndpoints> control_;
   std::unique_ptr<server::WitnessEndpoints> witness_endpoints_;
   server::Routes routes_;

@@ -115,21 +115,21 @@ Tally RunSeedRange(const Mode& mode, const SeedPlan& plan, uint64_t begin, uint6
 }
 
 // Returns the number of counters that fail the run.
-uint64_t JudgeCoverage(const Tally& all, bool is_judged) {
+uint64_t EvaluateCoverage(const Tally& all, bool is_evaluated) {
   uint64_t gaps = 0;
   std::printf("coverage:");
   for (const auto& [name, count] : all.counters) {
-    const bool fails = count == 0 && is_judged;
+    const bool fails = count == 0 && is_evaluated;
     std::printf(" %s=%" PRIu64 "%s", name.c_str(), count, fails ? "(!)" : "");
     gaps += fails ? 1 : 0;
   }
-  std::printf(is_judged ? "\n" : "\ncoverage is not judged in this run: counters may stay at zero\n");
+  std::printf(is_evaluated ? "\n" : "\ncoverage is not judged in this run: counters may stay at zero\n");
   return gaps;
 }
 
 // A short run can exceed the maximum by chance, so it gets a tolerance of three standard deviations. The rounds of one seed depend
 // on each other, so each seed counts as one sample.
-bool JudgeExcuse(const Tally& all, const ExcuseLimit& limit, uint64_t seeds) {
+bool EvaluateExcuse(const Tally& all, const ExcuseLimit& limit, uint64_t seeds) {
   const uint64_t rounds = all.CountOf("rounds");
   const double percent =
       100 * static_cast<double>(all.CountOf(limit.counter)) / static_cast<double>(std::max<uint64_t>(rounds, 1));
@@ -156,11 +156,12 @@ int RunSeeds(const Mode& mode, const SeedPlan& plan) {
   };
   run(!plan.seconds.has_value() ? plan.seeds : plan.needs_coverage ? kJudgedSeedsMin : 1);
   while (all.cpu_seconds < plan.seconds.value_or(0)) run(1);
-  const bool is_judged = plan.needs_coverage && seeds >= kJudgedSeedsMin;
-  while (is_judged && all.HasGap() && all.failed == 0 && seeds < kCoverageSeedsMax) run(plan.jobs);
+  const bool is_evaluated = plan.needs_coverage && seeds >= kJudgedSeedsMin;
+  while (is_evaluated && all.HasGap() && all.failed == 0 && seeds < kCoverageSeedsMax) run(plan.jobs);
 
-  all.failed += JudgeCoverage(all, is_judged && all.failed == 0);  // a failure has ended the search for rare events
-  for (const ExcuseLimit& limit : mode.excuses) all.failed += JudgeExcuse(all, limit, seeds) ? 0 : 1;
+  all.failed +=
+      EvaluateCoverage(all, is_evaluated && all.failed == 0);  // a failure has ended the search for rare events
+  for (const ExcuseLimit& limit : mode.excuses) all.failed += EvaluateExcuse(all, limit, seeds) ? 0 : 1;
   std::printf("seeds %" PRIu64 " to %" PRIu64 " in %.1f CPU-seconds: %.2f seeds for each CPU-second\n", plan.first.seed,
               plan.first.seed + seeds - 1, all.cpu_seconds, static_cast<double>(seeds) / all.cpu_seconds);
   if (all.failed == 0) {

@@ -142,17 +142,17 @@ std::function<void(Answer)> SimulatedHost::OnLoop(Loop& loop, absl::AnyInvocable
 }
 
 template <typename Answer>
-void SimulatedHost::AskInOrder(std::vector<std::string> urls, Duration patience_each,
+void SimulatedHost::AskInOrder(std::vector<std::string> urls, Duration timeout_each,
                                std::function<std::optional<Answer>(PeerPort&)> serve,
                                std::function<void(std::optional<Answer>)> done) {
   const std::vector<server::PeerUrl> parsed = server::ParsePeerUrls(urls);
   if (parsed.empty() || running_ == nullptr) return done(std::nullopt);
   urls.erase(urls.begin());
   const auto next = [=, this, running = running()] {
-    if (!running.expired()) AskInOrder(urls, patience_each, serve, done);
+    if (!running.expired()) AskInOrder(urls, timeout_each, serve, done);
   };
   parts_.wires.Ask(
-      parts_.plug, parsed.front().address.host, patience_each,
+      parts_.plug, parsed.front().address.host, timeout_each,
       [=](PeerPort& port, const Wires::Reply& reply) {
         const std::optional<Answer> answer = serve(port);
         answer.has_value() ? reply([=] { done(answer); }) : reply(next);
@@ -160,7 +160,7 @@ void SimulatedHost::AskInOrder(std::vector<std::string> urls, Duration patience_
       next);
 }
 
-void SimulatedHost::AskForMembers(api::Member node, std::chrono::milliseconds patience_each, Loop& loop,
+void SimulatedHost::AskForMembers(api::Member node, std::chrono::milliseconds timeout_each, Loop& loop,
                                   MembersDone done) {
   const auto serve = [expected = node.key, own = Read()](PeerPort& port) -> std::optional<server::ClusterMembers> {
     const server::TransportOptions& options = port.options();
@@ -169,13 +169,13 @@ void SimulatedHost::AskForMembers(api::Member node, std::chrono::milliseconds pa
     return server::ClusterMembers{options.cluster_id, port.events().members(), options.origin};
   };
   AskInOrder<server::ClusterMembers>(
-      std::move(node.peer_urls), patience_each, serve,
+      std::move(node.peer_urls), timeout_each, serve,
       [done = OnLoop(loop, std::move(done))](std::optional<server::ClusterMembers> members) {
         members.has_value() ? done(*std::move(members)) : done(absl::UnavailableError("no member answers"));
       });
 }
 
-void SimulatedHost::AskForHistory(api::Member node, server::Testimony question, std::chrono::milliseconds patience_each,
+void SimulatedHost::AskForHistory(api::Member node, server::Testimony question, std::chrono::milliseconds timeout_each,
                                   Loop& loop, TestimonyDone done) {
   const auto serve = [expected = node.key, own = Read(), asked = PayloadOf(server::EncodeTestimony(question))](
                          PeerPort& port) -> std::optional<server::HeardTestimony> {
@@ -184,11 +184,11 @@ void SimulatedHost::AskForHistory(api::Member node, server::Testimony question, 
     return server::HeardTestimony{server::DecodeTestimony(PayloadOf(frame)).value(),
                                   !expected.empty() && port.key() == expected};
   };
-  AskInOrder<server::HeardTestimony>(std::move(node.peer_urls), patience_each, serve, OnLoop(loop, std::move(done)));
+  AskInOrder<server::HeardTestimony>(std::move(node.peer_urls), timeout_each, serve, OnLoop(loop, std::move(done)));
 }
 
-void SimulatedHost::AskToJoin(server::JoinTarget target, server::JoinRequest request,
-                              std::chrono::milliseconds patience, Loop& loop, server::JoinDone done) {
+void SimulatedHost::AskToJoin(server::JoinTarget target, server::JoinRequest request, std::chrono::milliseconds timeout,
+                              Loop& loop, server::JoinDone done) {
   const auto answer = OnLoop(loop, std::move(done));
   request.secret = target.token.secret;
   const absl::StatusOr<std::string> frame = server::EncodeJoin(request);
@@ -206,7 +206,7 @@ void SimulatedHost::AskToJoin(server::JoinTarget target, server::JoinRequest req
       return send(server::EncodeRefusal({server::RefusalReason::kVersion, "upgrade this node"}));
     server::HandleJoin(PayloadOf(*frame), own, port.options(), port.events(), send);
   };
-  parts_.wires.Ask(parts_.plug, target.host, patience, serve,
+  parts_.wires.Ask(parts_.plug, target.host, timeout, serve,
                    [answer] { answer(absl::UnavailableError("cannot reach the cluster")); });
 }
 

@@ -57,10 +57,10 @@ class SimulatedHost final : public server::Host, private server::OwnKey, private
   absl::Status Remove() override;
   absl::StatusOr<std::string> Digest() override;
 
-  void AskForMembers(api::Member node, std::chrono::milliseconds patience_each, Loop& loop, MembersDone done) override;
-  void AskToJoin(server::JoinTarget target, server::JoinRequest request, std::chrono::milliseconds patience, Loop& loop,
+  void AskForMembers(api::Member node, std::chrono::milliseconds timeout_each, Loop& loop, MembersDone done) override;
+  void AskToJoin(server::JoinTarget target, server::JoinRequest request, std::chrono::milliseconds timeout, Loop& loop,
                  server::JoinDone done) override;
-  void AskForHistory(api::Member node, server::Testimony question, std::chrono::milliseconds patience_each, Loop& loop,
+  void AskForHistory(api::Member node, server::Testimony question, std::chrono::milliseconds timeout_each, Loop& loop,
                      TestimonyDone done) override;
   void Drain() override {}
 
@@ -69,7 +69,7 @@ class SimulatedHost final : public server::Host, private server::OwnKey, private
   std::function<void(Answer)> OnLoop(Loop& loop, absl::AnyInvocable<void(Answer)> done);
   // Tries the URLs in order, until `serve` returns an answer at one of them.
   template <typename Answer>
-  void AskInOrder(std::vector<std::string> urls, Duration patience_each,
+  void AskInOrder(std::vector<std::string> urls, Duration timeout_each,
                   std::function<std::optional<Answer>(PeerPort&)> serve,
                   std::function<void(std::optional<Answer>)> done);
 

@@ -129,7 +129,7 @@ std::optional<server::ClusterStatus> Site::StatusOf(Installation& machine) {
   return machine.node() == nullptr ? std::nullopt : *status;
 }
 
-std::optional<std::string> Site::Command(Installation& machine, const std::string& target, Duration patience,
+std::optional<std::string> Site::Command(Installation& machine, const std::string& target, Duration timeout,
                                          const std::string& body) {
   if (machine.node() == nullptr && !machine.is_spare()) return std::nullopt;
   const auto answer = std::make_shared<std::optional<std::pair<int, std::string>>>();
@@ -142,7 +142,7 @@ std::optional<std::string> Site::Command(Installation& machine, const std::strin
       if (name == "Regent-Exit") *answer = {std::stoi(value), response.body};
     }
   });
-  const MonotonicTime until = now() + patience;
+  const MonotonicTime until = now() + timeout;
   while (!answer->has_value() && !running.expired() && now() < until && !verdict_.broken()) RunFor(milliseconds(20));
   const auto [code, text] = answer->value_or(std::pair(-1, ""));
   LOG(INFO) << "== " << machine.name() << ": " << target << " ends with " << code << ": " << text;
@@ -262,11 +262,11 @@ void Site::LogState() {
 }
 
 // What the members know of each other is a few seconds old, so one good look proves little.
-std::string Site::Await(const std::function<std::string()>& find, Duration patience) {
-  MonotonicTime until = now() + patience;
+std::string Site::Await(const std::function<std::string()>& find, Duration timeout) {
+  MonotonicTime until = now() + timeout;
   std::string flaw;
   for (int good = 0; good < 4 && !verdict_.broken(); good = flaw.empty() ? good + 1 : 0) {
-    if (!flaw.empty() && IsRepairPaused()) until = now() + patience;
+    if (!flaw.empty() && IsRepairPaused()) until = now() + timeout;
     if (!flaw.empty() && now() > until) {
       LogState();
       return flaw;
@@ -277,10 +277,10 @@ std::string Site::Await(const std::function<std::string()>& find, Duration patie
   return verdict_.what();
 }
 
-void Site::AwaitWhole(const std::string& fault, Duration patience) {
+void Site::AwaitWhole(const std::string& fault, Duration timeout) {
   wires_.Heal();
   for (Installation* machine : all_) machine->SwitchOn();
-  std::string flaw = Await([this] { return FindLooseEnd(); }, patience);
+  std::string flaw = Await([this] { return FindLooseEnd(); }, timeout);
   if (flaw.empty()) flaw = FindContradiction();
   if (!flaw.empty()) verdict_.Broken(absl::StrCat("after ", fault, ", ", flaw));
 }

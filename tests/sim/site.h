@@ -48,9 +48,9 @@ class Site {
 
   // ---- what an operator can ask ----
   std::optional<server::ClusterStatus> StatusOf(Installation& machine);  // nullopt: no member runs there
-  // Returns the output if the exit code is 0. Gives up after `patience`.
+  // Returns the output if the exit code is 0. Gives up after `timeout`.
   std::optional<std::string> Command(Installation& machine, const std::string& target,
-                                     Duration patience = std::chrono::seconds(8), const std::string& body = "");
+                                     Duration timeout = std::chrono::seconds(8), const std::string& body = "");
   std::string IssueToken(Installation& machine, const std::string& query = "");  // empty: refused
 
   // ---- wholeness ----
@@ -58,11 +58,11 @@ class Site {
   std::string FindFlaw();
   // Also requires three voters, and that nothing is left to do for the cluster.
   std::string FindLooseEnd();
-  // Runs until `find` has found nothing for some seconds. Returns the last flaw if that takes longer than `patience`, not
+  // Runs until `find` has found nothing for some seconds. Returns the last flaw if that takes longer than `timeout`, not
   // counting the pauses of a node that was repaired often.
-  std::string Await(const std::function<std::string()>& find, Duration patience);
+  std::string Await(const std::function<std::string()>& find, Duration timeout);
   // Switches everything on and heals the network. Then the site must lose its loose ends, and have all acknowledged writes.
-  void AwaitWhole(const std::string& fault, Duration patience = std::chrono::seconds(60));
+  void AwaitWhole(const std::string& fault, Duration timeout = std::chrono::seconds(60));
   // What speaks for a second history or a lost write; empty: nothing. REQUIRES: the site is whole.
   std::string FindContradiction();
   // The leader's history is the only one from now on. REQUIRES: the site is whole.

@@ -159,10 +159,10 @@ void SiteArchive::EndClone() {
 
 // ---- completeness --------------------------------------------------------------------------------------------------
 
-void SiteArchive::AwaitComplete(Duration patience) {
+void SiteArchive::AwaitComplete(Duration timeout) {
   const bool were_paused = site_.clients().SetPaused(true);
   is_paused_ = true;
-  const MonotonicTime until = site_.now() + patience;
+  const MonotonicTime until = site_.now() + timeout;
   std::string flaw;
   do {
     site_.RunFor(std::chrono::seconds(setup_.settings.interval_seconds));

@@ -19,7 +19,7 @@ struct ArchiveSetup {
   uint64_t seed = 1;
   BucketClock clock = BucketClock::kAlways;
   storage::ArchiveSettings settings = {.interval_seconds = 1, .keep_seconds = 40};
-  server::ArchiveOptions limits = {.part_bytes = 2000, .mark_bytes = 4000, .log_bytes_min = 20'000};
+  server::ArchiveOptions limits = {.part_bytes = 2000, .restore_point_bytes = 4000, .log_bytes_min = 20'000};
   Duration pause = std::chrono::milliseconds(400);  // between the requests of ArchiveLoad
   uint64_t compacts_one_in = 10;
 
@@ -46,7 +46,7 @@ class SiteArchive {
 
   // Pauses all clients, until the archive has everything, is verified, and has no old objects and no spool.
   // REQUIRES: the site is whole, and the bucket has no faults.
-  void AwaitComplete(Duration patience = std::chrono::minutes(4));
+  void AwaitComplete(Duration timeout = std::chrono::minutes(4));
 
   static void SetClockError(Installation& machine, Duration error);
   static std::vector<std::string> SpoolOf(Installation& machine);  // the paths

@@ -85,7 +85,7 @@ std::string SiteClients::Write(Installation& machine) {
   const Ledger::Write write = ledger_.Begin();
   if (machine.process() == nullptr || machine.process()->storage() == nullptr) return Ledger::KeyOf(write.number);
   const bool is_forwarded = machine.is_spare();
-  const server::HistoryMark seen = is_forwarded ? memory_[&machine].seen_before : server::HistoryMark();
+  const server::ConfigurationEpoch seen = is_forwarded ? memory_[&machine].seen_before : server::ConfigurationEpoch();
   const auto request = server::WriteOnSource(Ledger::RequestOf(write));
   const auto done = [=, this, &machine](ClientCall& call) {
     if (!call.status()->ok()) return;
@@ -94,7 +94,7 @@ std::string SiteClients::Write(Installation& machine) {
     const Process* const server = machine.process()->Server();
     if (server == nullptr || server->node() == nullptr) return;
     memory_[*std::ranges::find(machines_, server, &Installation::process)].acknowledged_at = loop_->Now();
-    if (is_forwarded && step_back_.empty() && server::IsBehind(server->node()->directory().view()->history.mark, seen))
+    if (is_forwarded && step_back_.empty() && server::IsBehind(server->node()->directory().view()->history.epoch, seen))
       step_back_ = "the spare " + machine.name() + " goes back to an older history";
   };
   ClientCall::Start(

@@ -45,7 +45,7 @@ class SiteClients {
     std::weak_ptr<void> process;  // that the rest is about
     int64_t revision = 0;         // of the member, at the last look
     // The latest history that a spare had seen at the last two looks, which are some seconds apart.
-    server::HistoryMark seen, seen_before;
+    server::ConfigurationEpoch seen, seen_before;
     MonotonicTime look_at;
   };
 

@@ -62,8 +62,8 @@ class BadDays {
   static constexpr uint64_t kRounds = 3;
   static constexpr uint64_t kArchiveOneIn = 5;
   static constexpr uint64_t kHungDisksOneIn = 8;
-  static constexpr int kMendsMax = 4;
-  static constexpr Duration kPatience = minutes(3);
+  static constexpr int kRepairsMax = 4;
+  static constexpr Duration kTimeout = minutes(3);
   static constexpr Duration kUnfinishedJoin = minutes(10);  // until the cluster gives up waiting for it
 
   // The members that have acknowledged a write lately, by the origin of their data and their leader.
@@ -97,7 +97,7 @@ class BadDays {
       site_.RunFor(milliseconds(site_.Draw(1500)));
     }
     is_built_ = true;
-    if (const std::string flaw = AwaitWhole(kPatience); !flaw.empty()) Broken("after the first joins, " + flaw);
+    if (const std::string flaw = AwaitWhole(kTimeout); !flaw.empty()) Broken("after the first joins, " + flaw);
     CheckArchive(/*has_orders=*/false);
   }
 
@@ -109,14 +109,14 @@ class BadDays {
       person_.Command("/witness/start?timeout=5s", SiteWitness::Place(absl::StrCat("secret-", site_.Draw(3))));
   }
 
-  Duration Patience() const { return faults_.harm().disturbed_join ? kPatience + kUnfinishedJoin : kPatience; }
+  Duration Timeout() const { return faults_.harm().disturbed_join ? kTimeout + kUnfinishedJoin : kTimeout; }
 
-  std::string AwaitWhole(Duration patience) {
+  std::string AwaitWhole(Duration timeout) {
     const auto find = [this] {
       const std::string left = person_.EndMaintenance();
       return left.empty() ? site_.FindFlaw() : left;
     };
-    return site_.Await(find, patience);
+    return site_.Await(find, timeout);
   }
 
   void Settle() {
@@ -127,12 +127,12 @@ class BadDays {
     if (!may_need_person && harm.MustBearHandicap()) CheckHandicap();
     LOG(INFO) << "== the faults end";
     faults_.End(/*keep_handicap=*/false);
-    std::string flaw = AwaitWhole(may_need_person ? seconds(50) : Patience());
+    std::string flaw = AwaitWhole(may_need_person ? seconds(50) : Timeout());
     if (!flaw.empty() && !may_need_person && CanHeal()) return Broken("without a person, " + flaw);
     ++(flaw.empty() ? counters_.healed : counters_.mended);
     if (!flaw.empty() || has_orders || harm.MayLoseWrites()) faults_.NoteBreak();
     if (!flaw.empty()) CheckSides(has_orders);
-    for (int i = 0; i < kMendsMax && !flaw.empty() && !broken(); ++i) {
+    for (int i = 0; i < kRepairsMax && !flaw.empty() && !broken(); ++i) {
       LOG(INFO) << "== a person is needed: " << flaw;
       person_.Mend();
       flaw = AwaitWhole(seconds(50));
@@ -179,7 +179,7 @@ class BadDays {
       const std::optional<server::ClusterStatus> status = serving ? site_.StatusOf(*serving) : std::nullopt;
       return status.has_value() && status->failure_tolerance > 0 ? "" : "the cluster is not highly available";
     };
-    const std::string flaw = site_.Await(find, Patience());
+    const std::string flaw = site_.Await(find, Timeout());
     if (!flaw.empty() && CanHeal())
       Broken(absl::StrCat("while ", faults_.harm().handicapped->name(), " is handicapped, ", flaw));
   }

@@ -24,9 +24,9 @@ class LateAnswer {
   api::Done<Result> done() {
     return [result = result_](absl::StatusOr<Result> answer) { *result = std::move(answer); };
   }
-  // Null: there is no success within `patience`.
-  const Result* Await(Scheduler& scheduler, Duration patience) const {
-    const MonotonicTime until = scheduler.now() + patience;
+  // Null: there is no success within `timeout`.
+  const Result* Await(Scheduler& scheduler, Duration timeout) const {
+    const MonotonicTime until = scheduler.now() + timeout;
     while (!result_->has_value() && scheduler.now() < until) scheduler.Step(until);
     return result_->has_value() && (*result_)->ok() ? &***result_ : nullptr;
   }

@@ -35,10 +35,10 @@ Duration Wires::Delay() {
   return delay_.first + Duration(Draw(static_cast<uint64_t>((delay_.second - delay_.first).count()) + 1));
 }
 
-void Wires::Ask(Plug& from, const std::string& address, Duration patience, std::function<void(PeerPort&, Reply)> serve,
+void Wires::Ask(Plug& from, const std::string& address, Duration timeout, std::function<void(PeerPort&, Reply)> serve,
                 const std::function<void()>& failed) {
   const auto is_over = std::make_shared<bool>(false);
-  const Loop::TimerId timeout = loop_->PostAfter(patience, [is_over, failed] {
+  const Loop::TimerId timer = loop_->PostAfter(timeout, [is_over, failed] {
     *is_over = true;
     failed();
   });
@@ -49,7 +49,7 @@ void Wires::Ask(Plug& from, const std::string& address, Duration patience, std::
     const Reply reply = [=, this, &from](std::function<void()> on_answer) {
       loop_->PostAfter(Delay(), [=, this, &from, on_answer = std::move(on_answer)] {
         if (!Passes(from, *to) || std::exchange(*is_over, true)) return;
-        loop_->Cancel(timeout);
+        loop_->Cancel(timer);
         on_answer();
       });
     };

@@ -55,9 +55,9 @@ class Wires {
   uint64_t Draw(uint64_t choices) { return random_() % choices; }
 
   // One question on a new connection. `serve` runs at the port that has the address. The task that it passes to `reply` runs
-  // when the answer has travelled back. If that does not happen within `patience`, `failed` runs instead.
+  // when the answer has travelled back. If that does not happen within `timeout`, `failed` runs instead.
   using Reply = std::function<void(std::function<void()> on_answer)>;
-  void Ask(Plug& from, const std::string& address, Duration patience, std::function<void(PeerPort&, Reply)> serve,
+  void Ask(Plug& from, const std::string& address, Duration timeout, std::function<void(PeerPort&, Reply)> serve,
            const std::function<void()>& failed);
   void Broadcast(const Plug& from, const std::string& bytes);
 

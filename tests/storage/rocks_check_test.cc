@@ -129,13 +129,13 @@ TEST(RocksCheck, AReadNamesADamagedBlobFile) {
   std::filesystem::remove_all(folder);
 }
 
-FileSums::Verdict SumsOf(const std::string& checkpoint) {
+FileSums::Result SumsOf(const std::string& checkpoint) {
   std::unique_ptr<rocksdb::DB> db;
   EXPECT_TRUE(OpenRocks({}, checkpoint, RocksAccess::kReadOnly, &db).ok());
   FileSums sums(*db);
-  FileSums::Verdict verdict = FileSums::Verdict::kOpen;
-  while (verdict == FileSums::Verdict::kOpen) verdict = sums.Step(4096);
-  return verdict;
+  FileSums::Result result = FileSums::Result::kOpen;
+  while (result == FileSums::Result::kOpen) result = sums.Step(4096);
+  return result;
 }
 
 TEST(RocksCheck, TheChecksumsOfItsFilesProveACheckpointIntact) {
@@ -143,14 +143,14 @@ TEST(RocksCheck, TheChecksumsOfItsFilesProveACheckpointIntact) {
   std::filesystem::remove_all(folder);
   std::filesystem::create_directories(folder);
   MakeCheckpointWithBlobs(folder);
-  EXPECT_EQ(SumsOf(checkpoint), FileSums::Verdict::kIntact);
+  EXPECT_EQ(SumsOf(checkpoint), FileSums::Result::kIntact);
   std::filesystem::path blob, table;
   for (const auto& file : std::filesystem::directory_iterator(checkpoint)) {
     if (file.path().extension() == ".blob") blob = file.path();
     if (file.path().extension() == ".sst") table = file.path();
   }
   FlipBitOfFile(table, static_cast<std::streamoff>(std::filesystem::file_size(table)) - 14);  // its footer's padding
-  EXPECT_EQ(SumsOf(checkpoint), FileSums::Verdict::kUnproven);
+  EXPECT_EQ(SumsOf(checkpoint), FileSums::Result::kUnproven);
   EXPECT_EQ(Finish(*CheckRocksStore(checkpoint)), absl::OkStatus());
   std::filesystem::remove(blob);
   EXPECT_TRUE(absl::IsDataLoss(Finish(*CheckRocksStore(checkpoint))));
@@ -194,7 +194,7 @@ TEST(RocksCheck, AStoreWithoutChecksumsOfFilesIsCheckedRowByRow) {
   ASSERT_TRUE(OpenRocks(options, folder, RocksAccess::kReadWrite, &db).ok());
   ASSERT_TRUE(db->Put({}, "row", std::string(10'000, 'v')).ok() && db->Flush({}).ok());
   db = nullptr;
-  EXPECT_EQ(SumsOf(folder), FileSums::Verdict::kUnproven);
+  EXPECT_EQ(SumsOf(folder), FileSums::Result::kUnproven);
   EXPECT_EQ(Finish(*CheckRocksStore(folder)), absl::OkStatus());
   for (const auto& file : std::filesystem::directory_iterator(folder)) {
     if (file.path().extension() == ".blob") FlipBitOfFile(file.path(), 5'000);

@@ -16,9 +16,9 @@ struct ArchivingStore : Store {
   ArchivingStore() { EXPECT_TRUE(Takes({ArchiveKind::kStart, 7, 0, "secret"})); }
 
   bool Takes(const api::ArchiveRequest& request) { return Apply(request).ok(); }
-  bool TakesMark(uint64_t number, int64_t revision, uint64_t random = 0) {
-    return Takes(
-        {ArchiveKind::kMark, 7, random, EncodeMarkRow({.mark = {number, revision, 100}, .notes = {{99, revision}}})});
+  bool TakesRestorePoint(uint64_t number, int64_t revision, uint64_t random = 0) {
+    return Takes({ArchiveKind::kMark, 7, random,
+                  EncodeRestorePointRow({.restore_point = {number, revision, 100}, .notes = {{99, revision}}})});
   }
   ArchiveState State() { return LoadArchive(engine()); }
   size_t CountArchiveRows() const {
@@ -38,48 +38,48 @@ TEST(ArchiveRows, TheCommandHasItsFrozenBytes) {
   EXPECT_EQ(std::get<api::ArchiveRequest>(DecodeCommand(bytes).value().body), fork);
 }
 
-TEST(ArchiveRows, MarksFormAChainAcrossARestart) {
+TEST(ArchiveRows, RestorePointsFormAChainAcrossARestart) {
   ArchivingStore store;
-  ASSERT_TRUE(store.TakesMark(1, store.Put("a", "1")));
-  const Mark first = store.State().newest.mark;
+  ASSERT_TRUE(store.TakesRestorePoint(1, store.Put("a", "1")));
+  const RestorePoint first = store.State().newest.restore_point;
   ASSERT_TRUE(store.machine().Flush().ok());
   store.Crash();
   store.Put("a", "2");
-  EXPECT_FALSE(store.TakesMark(1, 3));
-  EXPECT_FALSE(store.TakesMark(3, 3));
-  EXPECT_FALSE(store.TakesMark(2, 1));
-  EXPECT_FALSE(store.TakesMark(2, 4));
-  ASSERT_TRUE(store.TakesMark(2, 3));
-  const MarkRow second = store.State().newest;
-  EXPECT_TRUE(second.mark.Follows(first));
+  EXPECT_FALSE(store.TakesRestorePoint(1, 3));
+  EXPECT_FALSE(store.TakesRestorePoint(3, 3));
+  EXPECT_FALSE(store.TakesRestorePoint(2, 1));
+  EXPECT_FALSE(store.TakesRestorePoint(2, 4));
+  ASSERT_TRUE(store.TakesRestorePoint(2, 3));
+  const RestorePointRow second = store.State().newest;
+  EXPECT_TRUE(second.restore_point.Follows(first));
   EXPECT_EQ(second.from, 2);
   EXPECT_EQ(second.notes, (std::vector<TimeNote>{{99, 3}}));
   EXPECT_FALSE(second.users_changed);
   ASSERT_TRUE(store.Apply(api::AuthRequest{.kind = api::AuthRequest::Kind::kRoleAdd, .role = "r"}).ok());
-  ASSERT_TRUE(store.TakesMark(3, 3));
+  ASSERT_TRUE(store.TakesRestorePoint(3, 3));
   EXPECT_TRUE(store.State().newest.users_changed);
 }
 
-TEST(ArchiveRows, HistoriesThatHavePartedNeverShareAMarkAgain) {
+TEST(ArchiveRows, HistoriesThatHavePartedNeverShareARestorePointAgain) {
   ArchivingStore one, other;
-  ASSERT_TRUE(one.TakesMark(1, 1, 5) && other.TakesMark(1, 1, 5));
+  ASSERT_TRUE(one.TakesRestorePoint(1, 1, 5) && other.TakesRestorePoint(1, 1, 5));
   EXPECT_EQ(one.State().newest, other.State().newest);
-  ASSERT_TRUE(one.TakesMark(2, 1, 5) && other.TakesMark(2, 1, 6));
-  ASSERT_TRUE(one.TakesMark(3, 1, 5) && other.TakesMark(3, 1, 5));
-  EXPECT_NE(one.State().newest.mark.id, other.State().newest.mark.id);
+  ASSERT_TRUE(one.TakesRestorePoint(2, 1, 5) && other.TakesRestorePoint(2, 1, 6));
+  ASSERT_TRUE(one.TakesRestorePoint(3, 1, 5) && other.TakesRestorePoint(3, 1, 5));
+  EXPECT_NE(one.State().newest.restore_point.id, other.State().newest.restore_point.id);
 }
 
 TEST(ArchiveRows, OnlyThePresentTimelineGoesOn) {
   ArchivingStore store;
-  ASSERT_TRUE(store.TakesMark(1, 1));
+  ASSERT_TRUE(store.TakesRestorePoint(1, 1));
   ASSERT_TRUE(store.Takes({ArchiveKind::kStart, 8, 7, "rotated"}));
   EXPECT_EQ(store.State().timeline, 7u);
-  EXPECT_EQ(store.State().newest.mark.number, 1u);
+  EXPECT_EQ(store.State().newest.restore_point.number, 1u);
   ASSERT_TRUE(store.Takes({ArchiveKind::kFork, 7, 9, "why"}));
   EXPECT_EQ(store.State().site, "rotated");
   EXPECT_EQ(store.State().incident, "why");
-  EXPECT_EQ(store.State().newest, MarkRow());
-  EXPECT_FALSE(store.TakesMark(1, 1));
+  EXPECT_EQ(store.State().newest, RestorePointRow());
+  EXPECT_FALSE(store.TakesRestorePoint(1, 1));
   EXPECT_FALSE(store.Takes({ArchiveKind::kStop, 7}));
   ASSERT_TRUE(store.Takes({ArchiveKind::kStop, 9}));
   ASSERT_TRUE(store.Takes({ArchiveKind::kStart, 10, 9, "late"}));
@@ -106,8 +106,9 @@ TEST(ArchiveRows, AProgressIsStoredWholeOrRefused) {
 
 TEST(ArchiveRows, TheRowsAreBoundedAndAStopOrARestoreRemovesThem) {
   ArchivingStore stopped, restored;
-  for (uint64_t number = 1; number < kMarksKept + 5; ++number) ASSERT_TRUE(stopped.TakesMark(number, 1));
-  EXPECT_EQ(stopped.CountArchiveRows(), kMarksKept + 2);
+  for (uint64_t number = 1; number < kRestorePointsKept + 5; ++number)
+    ASSERT_TRUE(stopped.TakesRestorePoint(number, 1));
+  EXPECT_EQ(stopped.CountArchiveRows(), kRestorePointsKept + 2);
   ASSERT_TRUE(stopped.Takes({ArchiveKind::kStop, 7}));
   EXPECT_EQ(stopped.CountArchiveRows(), 0u);
   ASSERT_TRUE(DetachStore(restored.engine(), 0).ok());

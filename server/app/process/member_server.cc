@@ -14,12 +14,12 @@
 #include "server/admin/status_metrics.h"
 #include "server/admin/witness_endpoints.h"
 #include "server/app/member_calls.h"
-#include "server/app/member_life.h"
 #include "server/app/member_options.h"
+#include "server/app/member_runtime.h"
 #include "server/app/process/fixed_metrics.h"
 #include "server/app/process/part_options.h"
 #include "server/app/process/spare_server.h"
-#include "server/app/spare_life.h"
+#include "server/app/spare_runtime.h"
 #include "server/base/bucket/place_bytes.h"
 #include "server/base/net/socket.h"
 #include "server/base/runtime/clock.h"
@@ -46,8 +46,8 @@ constexpr int kPasswordNiceness = 10;
 constexpr int kArchiveNiceness = 10;
 constexpr int kUsageNiceness = 10;
 constexpr int kUndoNiceness = 5;
-constexpr uint64_t kLinksOfBackups = UINT64_MAX;    // a number that no snapshot gets
-constexpr std::chrono::seconds kBackupPatience{5};  // for the disk call that a backup or a command has begun
+constexpr uint64_t kLinksOfBackups = UINT64_MAX;   // a number that no snapshot gets
+constexpr std::chrono::seconds kBackupTimeout{5};  // for the disk call that a backup or a command has begun
 
 MoveOptions MakeMoveOptions(GrpcClient& client, Upstream& upstream) {
   const auto open = [&client](const std::string& text, const storage::MoveSource& source) {
@@ -80,7 +80,7 @@ class MemberServer final : public NodeServer {
   bool Stop() override;
 
  private:
-  absl::Status OpenLife(int64_t quota_bytes, std::vector<PeerUrl> peer_addresses);
+  absl::Status OpenRuntime(int64_t quota_bytes, std::vector<PeerUrl> peer_addresses);
   absl::Status OpenFront(BoundAddresses addresses);
   absl::Status OpenCalls();
   void OpenBackups();
@@ -92,8 +92,8 @@ class MemberServer final : public NodeServer {
   void AwaitPermission();
   void StopNode();
   bool StopThreads();
-  Node& node() { return life_->node(); }
-  FeatureList& features() { return life_->features().all(); }
+  Node& node() { return runtime_->node(); }
+  FeatureList& features() { return runtime_->features().all(); }
   bool WasSpare() const { return MemberCalls::ForwardsAtFirst(storage_); }
 
   const Parts parts_;
@@ -113,7 +113,7 @@ class MemberServer final : public NodeServer {
   ThreadLoop forwarding_{{.name = "forwarding"}};  // the pools may wait for the disk
   Upstream upstream_{forwarding_, MakeUpstreamLimits(settings_, parts_.response_memory)};
   GrpcClient grpc_{parts_.response_memory};
-  std::unique_ptr<MemberLife> life_;
+  std::unique_ptr<MemberRuntime> runtime_;
   std::unique_ptr<Logins> logins_;
   std::unique_ptr<DirectoryBackups> backups_;  // null: without --backup-dir
   std::unique_ptr<CertificateWatch> certificates_;
@@ -130,22 +130,23 @@ class MemberServer final : public NodeServer {
 };
 
 absl::Status MemberServer::Open(BoundAddresses addresses, int64_t quota_bytes, LoginOptions logins) {
-  REGENT_RETURN_IF_ERROR(OpenLife(quota_bytes, std::move(addresses.peers)));
+  REGENT_RETURN_IF_ERROR(OpenRuntime(quota_bytes, std::move(addresses.peers)));
   logins_ = std::make_unique<Logins>(
       std::move(logins), Logins::Environment{.backend = node(), .hashing = passwords_, .unix_seconds = UnixSeconds});
   if (absl::Status opened = OpenFront(std::move(addresses)); !opened.ok()) {
-    life_->StopNetwork();
+    runtime_->StopNetwork();
     StopThreads();
     return opened;
   }
-  life_->Start({.on_ready = [this] { BeginServing(); }, .on_http2 = std::bind_front(&Entrance::Add, entrance_.get())});
+  runtime_->Start(
+      {.on_ready = [this] { BeginServing(); }, .on_http2 = std::bind_front(&Entrance::Add, entrance_.get())});
   if (parts_.control_socket != nullptr) parts_.control_socket->Serve(routes_.HandlerFor(Routes::Asker::kOperator));
   front_->ServeMetrics();
   if (WasSpare()) ServeClients();
   return absl::OkStatus();
 }
 
-absl::Status MemberServer::OpenLife(int64_t quota_bytes, std::vector<PeerUrl> peer_addresses) {
+absl::Status MemberServer::OpenRuntime(int64_t quota_bytes, std::vector<PeerUrl> peer_addresses) {
   NodeOptions options = MakeNodeOptions(settings_, quota_bytes, storage_);
   FitToMachine(settings_, options);
   options.response_memory = parts_.response_memory;
@@ -160,10 +161,10 @@ absl::Status MemberServer::OpenLife(int64_t quota_bytes, std::vector<PeerUrl> pe
     return OpenBucket({.place = DecodePlace(access).value_or(BucketPlace()), .stall_max = stall_max});
   };
   options.witness.new_loop = [](const std::string& name) { return std::make_unique<Pool>(name, 1); };
-  const MemberLife::Loops loops{raft_loop_, log_loop_, apply_loop_, watch_loop_, background_, &calls_, &disk_reads_};
-  MemberLife::Parts parts{settings_, storage_, parts_.lifetime, loops, metrics_, parts_.seed};
+  const MemberRuntime::Loops loops{raft_loop_, log_loop_, apply_loop_, watch_loop_, background_, &calls_, &disk_reads_};
+  MemberRuntime::Parts parts{settings_, storage_, parts_.lifetime, loops, metrics_, parts_.seed};
   parts.features = MakeFeatureOptions(grpc_, upstream_, usage_loop_);
-  REGENT_ASSIGN_OR_RETURN(life_, MemberLife::Open(parts, std::move(options), std::move(peer_addresses)));
+  REGENT_ASSIGN_OR_RETURN(runtime_, MemberRuntime::Open(parts, std::move(options), std::move(peer_addresses)));
   return absl::OkStatus();
 }
 
@@ -224,7 +225,7 @@ absl::Status MemberServer::OpenCalls() {
   served_ = std::make_unique<MemberCalls>(
       MemberCalls::Parts{settings_,
                          storage_,
-                         *life_,
+                         *runtime_,
                          *logins_,
                          metrics_,
                          {forwarding_, upstream_, std::move(open), settings_.election_timeout, parts_.seed},
@@ -262,10 +263,10 @@ absl::Status MemberServer::OpenFront(BoundAddresses addresses) {
   certificates_ =
       std::make_unique<CertificateWatch>(settings_, AnyClientTls(settings_), background_, UnixSeconds, metrics_);
   control_ = std::make_unique<ControlEndpoints>(
-      node().control(), calls_, UnixSeconds, [this](auto done) { life_->Recover(std::move(done)); }, backups_.get(),
-      certificates_.get(), &features(), life_->features().archive_incident());
+      node().control(), calls_, UnixSeconds, [this](auto done) { runtime_->Recover(std::move(done)); }, backups_.get(),
+      certificates_.get(), &features(), runtime_->features().archive_incident());
   witness_endpoints_ = std::make_unique<WitnessEndpoints>(
-      node().control(), node().witness(), [this] { return life_->features().archive_place(); }, calls_);
+      node().control(), node().witness(), [this] { return runtime_->features().archive_place(); }, calls_);
   AddRoutes();
   status_metrics_ = std::make_unique<StatusMetrics>(node().control(), metrics_);
   metrics_.registry.BeforeScrape([this] { node().RefreshMetrics(); });
@@ -290,7 +291,7 @@ absl::Status MemberServer::OpenFront(BoundAddresses addresses) {
 void MemberServer::AwaitPermission() {
   const auto permitted = std::make_shared<OwnedFd>(eventfd(0, EFD_CLOEXEC));
   if (permitted->get() < 0) return;  // too many descriptors: it stops without permission
-  life_->PrepareStop([permitted] { eventfd_write(permitted->get(), 1); });
+  runtime_->PrepareStop([permitted] { eventfd_write(permitted->get(), 1); });
   parts_.events.await(permitted->get());
 }
 
@@ -304,12 +305,12 @@ bool MemberServer::Stop() {
   }
   front_->StopAccepting();
   if (parts_.control_socket != nullptr) parts_.control_socket->Stop();
-  const bool have_commands_ended = features().StopCommands(kBackupPatience);
+  const bool have_commands_ended = features().StopCommands(kBackupTimeout);
   StopNode();
-  life_->StopNetwork();
+  runtime_->StopNetwork();
   front_->Shutdown();
   const bool have_threads_ended = StopThreads();
-  life_->FinishLog();
+  runtime_->FinishLog();
   return have_threads_ended && have_commands_ended;
 }
 
@@ -330,8 +331,8 @@ void MemberServer::StopNode() {
 bool MemberServer::StopThreads() {
   for (ThreadLoop* loop : {&raft_loop_, &log_loop_, &apply_loop_, &watch_loop_, &forwarding_}) loop->Stop();
   grpc_.Stop();
-  life_->OnLoopsStopped();
-  const bool is_complete = backups_ == nullptr || backups_->Stop(kBackupPatience);
+  runtime_->OnLoopsStopped();
+  const bool is_complete = backups_ == nullptr || backups_->Stop(kBackupTimeout);
   LOG_IF(WARNING, !is_complete) << "the disk of --backup-dir does not respond: stopping without waiting for it";
   for (Pool* pool : {&usage_loop_, &passwords_, &disk_reads_, &calls_, &background_}) pool->Stop();
   storage_.host->questions().Drain();

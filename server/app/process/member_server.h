@@ -1,4 +1,4 @@
-// The server of a node with data: the loops, the member (server/app/member_life.h), the services and the front.
+// The server of a node with data: the loops, the member (server/app/member_runtime.h), the services and the front.
 #pragma once
 
 #include <cstdint>

@@ -10,14 +10,14 @@
 namespace regent::server {
 namespace {
 
-constexpr std::chrono::seconds kMemberPatience{5};
+constexpr std::chrono::seconds kMemberTimeout{5};
 // Longer than `regent join` waits: it reports a refusal through the failure of the start.
-constexpr std::chrono::seconds kNewcomerPatience{35};
+constexpr std::chrono::seconds kNewcomerTimeout{35};
 
 }  // namespace
 
 ServiceNotices::ServiceNotices(const std::map<std::string, std::string>& environment, bool is_member)
-    : ready_at_(SteadyNow() + (is_member ? kMemberPatience : kNewcomerPatience)) {
+    : ready_at_(SteadyNow() + (is_member ? kMemberTimeout : kNewcomerTimeout)) {
   if (const auto socket = environment.find("NOTIFY_SOCKET"); socket != environment.end()) socket_ = socket->second;
 }
 

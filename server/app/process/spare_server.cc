@@ -8,7 +8,7 @@
 #include "server/admin/certificate_watch.h"
 #include "server/app/process/part_options.h"
 #include "server/app/spare_calls.h"
-#include "server/app/spare_life.h"
+#include "server/app/spare_runtime.h"
 #include "server/base/runtime/clock.h"
 #include "server/base/runtime/metrics_process.h"
 #include "server/base/runtime/pool.h"
@@ -37,7 +37,7 @@ class SpareServer final : public NodeServer {
   Pool keeper_{"keeper", 1};  // waits for the disk
   Pool calls_{"calls", 1};
   CertificateWatch certificates_{settings_, AnyClientTls(settings_), calls_, UnixSeconds, metrics_};
-  SpareLife life_;
+  SpareRuntime runtime_;
   ThreadLoop forwarding_{{.name = "forwarding"}};
   Upstream upstream_{forwarding_, MakeUpstreamLimits(settings_, parts_.response_memory)};
   GrpcClient grpc_{parts_.response_memory};
@@ -47,9 +47,9 @@ class SpareServer final : public NodeServer {
 
 SpareServer::SpareServer(const Parts& parts)
     : parts_(parts),
-      life_({settings_, parts.storage, parts.lifetime, keeper_, metrics_},
-            {.on_serving = [this] { parts_.events.on_serving(LocalClientUrls(front_->client_addresses())); },
-             .on_waiting_for_quorum = parts.events.on_waiting_for_quorum}) {}
+      runtime_({settings_, parts.storage, parts.lifetime, keeper_, metrics_},
+               {.on_serving = [this] { parts_.events.on_serving(LocalClientUrls(front_->client_addresses())); },
+                .on_waiting_for_quorum = parts.events.on_waiting_for_quorum}) {}
 
 absl::Status SpareServer::Open(BoundAddresses addresses) {
   absl::StatusOr<OpenMemberChannel> open = ChannelsToMembers(parts_, grpc_);
@@ -76,8 +76,9 @@ absl::Status SpareServer::Open(BoundAddresses addresses) {
   if (!front.ok()) StopThreads();
   REGENT_RETURN_IF_ERROR(front.status());
   front_ = *std::move(front);
-  life_.Start(served_->forwarder().links(),
-              MakeLinkOptions(settings_, parts_.storage, parts_.seed, MakeCapacityMeter()), std::move(addresses.peers));
+  runtime_.Start(served_->forwarder().links(),
+                 MakeLinkOptions(settings_, parts_.storage, parts_.seed, MakeCapacityMeter()),
+                 std::move(addresses.peers));
   front_->ServeMetrics();
   front_->ServeClients();
   if (parts_.control_socket == nullptr) return absl::OkStatus();
@@ -90,7 +91,7 @@ absl::Status SpareServer::Open(BoundAddresses addresses) {
 // Calls in progress get a moment to end, because the client cannot know the outcome of a write that is cut off.
 bool SpareServer::Stop() {
   if (parts_.control_socket != nullptr) parts_.control_socket->Stop();
-  life_.Stop();
+  runtime_.Stop();
   front_->StopAccepting();
   served_->forwarder().EndStreams();
   front_->Shutdown();

@@ -1,4 +1,4 @@
-// The server of a node without data (server/app/spare_life.h): a front whose methods forward all calls
+// The server of a node without data (server/app/spare_runtime.h): a front whose methods forward all calls
 // (server/transport/forward/forwarder.h). Operators' commands go to a member, too.
 #pragma once
 

@@ -12,7 +12,7 @@ namespace regent::server {
 namespace {
 
 constexpr size_t kReadBytesMax = 32 << 10;  // a restore has many connections
-constexpr Duration kPatiencePerByte = std::chrono::milliseconds(10);
+constexpr Duration kTimeoutPerByte = std::chrono::milliseconds(10);
 
 class HttpTransfer {
  public:
@@ -21,7 +21,7 @@ class HttpTransfer {
         parser_(parser),
         waiter_(waiter),
         buffer_(std::min(waiter.piece_bytes(), kReadBytesMax)),
-        patience_(waiter.stall_max()) {}
+        timeout_(waiter.stall_max()) {}
 
   absl::Status Run(std::string_view head, std::string_view body) {
     while (!parser_.is_done()) {
@@ -62,13 +62,13 @@ class HttpTransfer {
   }
 
   absl::Status Wait(std::string_view unsent) {
-    if (patience_ <= Duration::zero()) return ConnectionStalled();
+    if (timeout_ <= Duration::zero()) return ConnectionStalled();
     pollfd wanted{.fd = stream_.fd(), .events = POLLIN};
     if (!unsent.empty() && can_send_) wanted.events |= POLLOUT;
     const int queued = UnacknowledgedBytes();
     const MonotonicTime start = SteadyNow();
     REGENT_RETURN_IF_ERROR(waiter_.Await(wanted, waiter_.stall_max() / 30).status());
-    patience_ -= SteadyNow() - start;
+    timeout_ -= SteadyNow() - start;
     Credit(std::max(queued - UnacknowledgedBytes(), 0));
     return absl::OkStatus();
   }
@@ -78,15 +78,13 @@ class HttpTransfer {
     return ioctl(stream_.fd(), SIOCOUTQ, &bytes) == 0 ? bytes : 0;
   }
 
-  void Credit(int64_t bytes) {
-    patience_ = std::min<Duration>(patience_ + bytes * kPatiencePerByte, waiter_.stall_max());
-  }
+  void Credit(int64_t bytes) { timeout_ = std::min<Duration>(timeout_ + bytes * kTimeoutPerByte, waiter_.stall_max()); }
 
   ByteStream& stream_;
   ResponseParser& parser_;
   BucketWaiter& waiter_;
   std::vector<char> buffer_;
-  Duration patience_;
+  Duration timeout_;
   MonotonicTime header_at_;
   bool can_send_ = true;
 };

@@ -5,8 +5,8 @@
 
 namespace regent::server {
 
-void CallingLoop::RunOne(Duration patience) {
-  if (std::optional<Task> task = Take(Now() + patience)) (*task)();
+void CallingLoop::RunOne(Duration timeout) {
+  if (std::optional<Task> task = Take(Now() + timeout)) (*task)();
 }
 
 std::optional<Loop::Task> CallingLoop::Take(MonotonicTime until) {

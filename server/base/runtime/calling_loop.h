@@ -12,8 +12,8 @@ namespace regent::server {
 
 class CallingLoop final : public Loop {
  public:
-  // Runs the next task, if one is ready within `patience`.
-  void RunOne(Duration patience);
+  // Runs the next task, if one is ready within `timeout`.
+  void RunOne(Duration timeout);
 
   void Post(Task task) override { PostAfter(Duration::zero(), std::move(task)); }
   TimerId PostAfter(Duration delay, Task task) override;

@@ -77,11 +77,11 @@ void LogOutput::Queue::DropOldest(size_t bytes_kept) {
 
 // The second half of the time belongs to the last lines, which say why the process ends.
 bool LogOutput::Queue::AwaitWhileWorking(Goal goal) {
-  const MonotonicTime half = SteadyNow() + kWritePatience;
+  const MonotonicTime half = SteadyNow() + kWriteTimeout;
   while (goal == Goal::kEnded ? !has_ended : !IsWritten()) {
     const MonotonicTime now = SteadyNow();
     if (now >= half) DropOldest(kLastLinesBytes);
-    const MonotonicTime until = std::min(half + kWritePatience, busy_since.value_or(now) + kWritePatience);
+    const MonotonicTime until = std::min(half + kWriteTimeout, busy_since.value_or(now) + kWriteTimeout);
     if (now >= until) return false;
     written.WaitUntil(mutex, now < half ? std::min(half, until) : until);
   }

@@ -24,7 +24,7 @@ class LogOutput {
  public:
   static constexpr size_t kQueueBytesMax = 1 << 20;
   // An output has stopped working when it takes longer than this for one line.
-  static constexpr Duration kWritePatience = std::chrono::seconds(1);
+  static constexpr Duration kWriteTimeout = std::chrono::seconds(1);
 
   struct Target {                                           // used and destroyed on the output's thread
     absl::AnyInvocable<bool(std::string_view line)> write;  // may block; false: the line is lost
@@ -39,7 +39,7 @@ class LogOutput {
 
   // `line` ends with a newline. Never waits for the output.
   void Add(std::string line);
-  // Waits until the queue is written, but not for an output that has stopped working, and for at most twice kWritePatience.
+  // Waits until the queue is written, but not for an output that has stopped working, and for at most twice kWriteTimeout.
   // After the first half of that time, all but the newest lines are dropped.
   void Flush();
   // Waits until the queue is written, however long that takes.

@@ -31,13 +31,13 @@ class ThreadWorker final : public Worker {
     is_woken_ = true;
     woken_.NotifyOne();
   }
-  bool Stop(Duration patience) override {
+  bool Stop(Duration timeout) override {
     if (const MutexLock lock(mutex_); std::exchange(is_stopped_, true) || thread_ == nullptr) return true;
-    if (patience != Duration::max()) {
+    if (timeout != Duration::max()) {
       std::promise<void> idle;
       const std::future<void> is_idle = idle.get_future();
       thread_->Post([idle = std::move(idle)]() mutable { idle.set_value(); });
-      if (is_idle.wait_for(patience) != std::future_status::ready) return false;
+      if (is_idle.wait_for(timeout) != std::future_status::ready) return false;
     }
     thread_->Stop();
     return true;

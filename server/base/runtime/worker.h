@@ -18,7 +18,7 @@ class Worker {
   virtual void Wake() = 0;
   // Waits for the posted tasks, and drops later ones. False: one hangs, as on a dead network file system, so the process must end
   // without destroying the worker or what the task uses.
-  virtual bool Stop(Duration patience) = 0;
+  virtual bool Stop(Duration timeout) = 0;
 };
 
 // The thread begins with the first task. `niceness`: as for a Pool.

@@ -24,13 +24,14 @@ class ArchiveClock {
   double own() const { return own_(); }
 
   std::optional<double> Now(const storage::ArchiveState& state) const {
-    const int64_t last_mark = state.newest.mark.time != 0
-                                  ? state.newest.mark.time
-                                  : std::max(state.progress.restorable.time, state.progress.base.time);
+    const int64_t last_restore_point = state.newest.restore_point.time != 0
+                                           ? state.newest.restore_point.time
+                                           : std::max(state.progress.restorable.time, state.progress.base.time);
     const double own_now = own();
     const double uptime = Uptime();
     const MutexLock lock(mutex_);
-    return ChooseTime(own_now, offset_.has_value() ? std::optional(uptime + *offset_) : std::nullopt, last_mark);
+    return ChooseTime(own_now, offset_.has_value() ? std::optional(uptime + *offset_) : std::nullopt,
+                      last_restore_point);
   }
 
   // Whether the bucket has shown its time to this process.

@@ -37,9 +37,9 @@ class ArchiveControl {
   // The cluster forgets the site file, and all members drop their spools. The bucket keeps its objects.
   virtual void End(Done done) = 0;
   virtual void Confirm(Done done) = 0;  // ends the incident
-  // Archives what this member has applied, without waiting for the interval. The result is the number of a mark: the changes
+  // Archives what this member has applied, without waiting for the interval. The result is the number of a restore point: the changes
   // are in the bucket once ArchiveProgress::restorable has reached it.
-  virtual void MarkNow(absl::AnyInvocable<void(absl::StatusOr<uint64_t>)> done) = 0;
+  virtual void MakeRestorePoint(absl::AnyInvocable<void(absl::StatusOr<uint64_t>)> done) = 0;
 };
 
 }  // namespace regent::server

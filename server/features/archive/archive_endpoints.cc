@@ -16,7 +16,7 @@ namespace regent::server {
 namespace {
 
 // A new cluster needs a moment to find its quorum and to raise its command format.
-constexpr std::chrono::seconds kNewClusterPatience{5};
+constexpr std::chrono::seconds kNewClusterTimeout{5};
 constexpr std::chrono::milliseconds kBeginRetry{200};
 constexpr char kNoArchive[] = "The cluster has no archive.";
 
@@ -88,7 +88,7 @@ void ArchiveEndpoints::Start(const HttpRequest& request, HttpDone done) {
         (only_tests ? "The server can use " : "The cluster archives to ") + Printable(site.place.to) + ".";
     for (const std::string& warning : *checked) text += "\nWarning: " + Printable(warning);
     if (only_tests) return done(Answer({kExitDone, text}));
-    Begin(site, text, loop_.Now() + kNewClusterPatience, std::move(done));
+    Begin(site, text, loop_.Now() + kNewClusterTimeout, std::move(done));
   });
 }
 
@@ -114,7 +114,7 @@ void ArchiveEndpoints::Check(const SiteFile& site, BucketTester::Done done) {
       done(absl::Status(tested.status().code(), failure + CauseOf(tested.status())));
     });
   };
-  AwaitStatus(control_, loop_, kNewClusterPatience, is_ready, std::move(test));
+  AwaitStatus(control_, loop_, kNewClusterTimeout, is_ready, std::move(test));
 }
 
 absl::Status ArchiveEndpoints::CheckSameArchive(const SiteFile& site) const {
@@ -145,21 +145,22 @@ void ArchiveEndpoints::Begin(const SiteFile& site, const std::string& text, Mono
 void ArchiveEndpoints::Flush(StopTerms terms, OperatorCommands::Done done) {
   const std::shared_ptr<const ArchiveStatus> before = archive_.status();
   if (before == nullptr) return done({kExitDone, kNoArchive});
-  archive_.MarkNow([this, terms, before, done = std::move(done)](const absl::StatusOr<uint64_t>& mark) mutable {
-    if (!mark.ok()) return End(terms, CauseOf(mark.status()), std::move(done));
-    const auto is_over = [this, before, number = *mark](const ClusterStatus&) {
-      const std::shared_ptr<const ArchiveStatus> now = archive_.status();
-      return now == nullptr || (now->timeline == before->timeline && now->progress.restorable.number >= number);
-    };
-    AwaitStatus(control_, loop_, terms.timeout, is_over,
-                [this, terms, done = std::move(done)](const ClusterStatus&, bool holds) mutable {
-                  const std::shared_ptr<const ArchiveStatus> now = archive_.status();
-                  if (holds || now == nullptr) return End(terms, "", std::move(done));
-                  const std::string& error = ArchiveError(*now);
-                  End(terms, error.empty() ? "the upload takes longer than --timeout" : Printable(error),
-                      std::move(done));
-                });
-  });
+  archive_.MakeRestorePoint(
+      [this, terms, before, done = std::move(done)](const absl::StatusOr<uint64_t>& restore_point) mutable {
+        if (!restore_point.ok()) return End(terms, CauseOf(restore_point.status()), std::move(done));
+        const auto is_over = [this, before, number = *restore_point](const ClusterStatus&) {
+          const std::shared_ptr<const ArchiveStatus> now = archive_.status();
+          return now == nullptr || (now->timeline == before->timeline && now->progress.restorable.number >= number);
+        };
+        AwaitStatus(control_, loop_, terms.timeout, is_over,
+                    [this, terms, done = std::move(done)](const ClusterStatus&, bool holds) mutable {
+                      const std::shared_ptr<const ArchiveStatus> now = archive_.status();
+                      if (holds || now == nullptr) return End(terms, "", std::move(done));
+                      const std::string& error = ArchiveError(*now);
+                      End(terms, error.empty() ? "the upload takes longer than --timeout" : Printable(error),
+                          std::move(done));
+                    });
+      });
 }
 
 void ArchiveEndpoints::End(StopTerms terms, const std::string& obstacle, OperatorCommands::Done done) {

@@ -37,7 +37,7 @@ class ArchiveEndpoints {
   void AddTo(Routes& routes);
 
   // As BucketTester::Stop. Call it before the member stops.
-  bool Stop(Duration patience) { return tester_.Stop(patience); }
+  bool Stop(Duration timeout) { return tester_.Stop(timeout); }
 
  private:
   struct StopTerms {

@@ -38,7 +38,7 @@ std::optional<storage::SeriesWriter> ArchiveLead::NextLog(const Moment& moment, 
       !needs_base() && (done_through_ == 0 || (done_through_ > reached && !spool.HasEnd(timeline_, reached + 1)))) {
     done_through_ = reached;
   }
-  const uint64_t newest = moment.state.newest.mark.number;
+  const uint64_t newest = moment.state.newest.restore_point.number;
   if (is_foreign_ || done_through_ == 0 || done_through_ >= newest) return std::nullopt;
   const std::vector<storage::FrozenStore> stores = history_.Stores(timeline_);
   while (!stores.empty() && done_through_ < newest) {
@@ -55,9 +55,9 @@ std::optional<storage::SeriesWriter> ArchiveLead::NextLog(const Moment& moment, 
   return std::nullopt;
 }
 
-void ArchiveLead::OnSealed(const storage::Mark& mark) {
-  done_through_ = std::max(done_through_, mark.number);
-  sealed_mark_ = mark;
+void ArchiveLead::OnSealed(const storage::RestorePoint& restore_point) {
+  done_through_ = std::max(done_through_, restore_point.number);
+  sealed_restore_point_ = restore_point;
 }
 
 void ArchiveLead::OnLost(uint64_t number) {
@@ -67,7 +67,7 @@ void ArchiveLead::OnLost(uint64_t number) {
 }
 
 // An ordinary base begins where the log has arrived, so it never overtakes the log. Retention relies on the time of a base,
-// so its mark must be recent by the bucket's clock. Later checks begin at the base, so each base needs a check before it.
+// so its restore point must be recent by the bucket's clock. Later checks begin at the base, so each base needs a check before it.
 std::optional<storage::SeriesWriter> ArchiveLead::NextBase(const Moment& moment) {
   if (is_foreign_ || moment.now < next_base_) return std::nullopt;
   if (!needs_base() && (is_in_upkeep_ || moment.unix_seconds == 0 ||
@@ -77,36 +77,37 @@ std::optional<storage::SeriesWriter> ArchiveLead::NextBase(const Moment& moment)
     CheckSoon();
     return std::nullopt;
   }
-  const storage::Mark& newest = moment.state.newest.mark;
-  const storage::Mark& mark = needs_base() ? newest : progress_.restorable;
+  const storage::RestorePoint& newest = moment.state.newest.restore_point;
+  const storage::RestorePoint& restore_point = needs_base() ? newest : progress_.restorable;
   std::optional<storage::SeriesWriter> base;
-  if (mark.number > progress_.base.number && mark.time != 0 &&
-      std::abs(moment.unix_seconds - mark.time) <= kRecently.count()) {
-    base = storage::SeriesWriter::Open(history_.Stores(timeline_), timeline_, SeriesKind::kBase, mark.number,
+  if (restore_point.number > progress_.base.number && restore_point.time != 0 &&
+      std::abs(moment.unix_seconds - restore_point.time) <= kRecently.count()) {
+    base = storage::SeriesWriter::Open(history_.Stores(timeline_), timeline_, SeriesKind::kBase, restore_point.number,
                                        options_.part_bytes);
   }
-  if (!base.has_value() && mark == newest) wants_mark_after_ = newest.number;
-  if (base.has_value() && done_through_ == 0) done_through_ = mark.number;
+  if (!base.has_value() && restore_point == newest) wants_restore_point_after_ = newest.number;
+  if (base.has_value() && done_through_ == 0) done_through_ = restore_point.number;
   return base;
 }
 
 void ArchiveLead::OnStored(const Moment& moment, const storage::Series& series) {
-  const storage::Mark& mark = series.id.mark;
+  const storage::RestorePoint& restore_point = series.id.restore_point;
   if (series.id.timeline != timeline_) return;
   if (series.id.kind == SeriesKind::kLog) {
     if (PLANTED(options_.mutants.checks_always)) progress_.verified_number = 0;
-    stored_.insert_or_assign(mark.number, series);
+    stored_.insert_or_assign(restore_point.number, series);
     return AddLogs(stored_, progress_);
   }
-  if (mark.number <= progress_.base.number) return;  // a list has shown it
-  if (mark.number > progress_.restorable.number) {
+  if (restore_point.number <= progress_.base.number) return;  // a list has shown it
+  if (restore_point.number > progress_.restorable.number) {
     hole_checks_ = 0;
     CheckSoon();
   }
   AddBase(series, stored_, progress_);
   if (PLANTED(options_.mutants.hides_holes)) progress_.holes.clear();
   next_base_ = moment.now + moment.interval();
-  LOG(INFO) << "the archive has a new base of revision " << mark.revision << ", with " << series.bytes << " bytes";
+  LOG(INFO) << "the archive has a new base of revision " << restore_point.revision << ", with " << series.bytes
+            << " bytes";
 }
 
 // ---- checks --------------------------------------------------------------------------------------------------------
@@ -123,17 +124,17 @@ absl::Status ArchiveLead::Check(const Moment& moment, storage::Bucket& bucket) {
   const storage::Rows& rows = *stores.back().rows;
   const std::optional<storage::Series> foreign =
       FindForeign(listed, storage::LoadArchive(rows), [&rows](uint64_t number) {
-        const std::optional<storage::MarkRow> row = storage::LoadMark(rows, number);
-        return row.has_value() ? std::optional(row->mark) : std::nullopt;
+        const std::optional<storage::RestorePointRow> row = storage::LoadRestorePoint(rows, number);
+        return row.has_value() ? std::optional(row->restore_point) : std::nullopt;
       });
   if (foreign.has_value() && !PLANTED(options_.mutants.ignores_other_histories)) {
     is_foreign_ = true;
     incident_ = "the archive began a new timeline, because " +
-                storage::NumberPrefix(timeline_, foreign->id.kind, foreign->id.mark.number) +
+                storage::NumberPrefix(timeline_, foreign->id.kind, foreign->id.restore_point.number) +
                 " has changes that this cluster lacks: a copy of it has used the archive, or it went back in time";
     return absl::OkStatus();
   }
-  const storage::Mark before = progress_.restorable;
+  const storage::RestorePoint before = progress_.restorable;
   stored_ = std::move(logs);
   Reconcile(bases, stored_, progress_);
   if (before.number != 0 && progress_.restorable.number == 0) {
@@ -243,8 +244,8 @@ void ArchiveLead::OnUpkeep(const Moment& moment, const UpkeepJob& job, const Upk
   if (result.timelines.has_value()) {
     timelines_ = *result.timelines;
     // An idle cluster must show that it still runs.
-    if (IsReplaced(timelines_, timeline_, moment.state.newest.mark))
-      wants_mark_after_ = moment.state.newest.mark.number;
+    if (IsReplaced(timelines_, timeline_, moment.state.newest.restore_point))
+      wants_restore_point_after_ = moment.state.newest.restore_point.number;
   }
   if (job.timelines.has_value())
     next_survey_ =
@@ -279,7 +280,8 @@ std::vector<api::ArchiveRequest> ArchiveLead::Requests(const storage::ArchiveSta
   std::vector<api::ArchiveRequest> requests;
   if (incident_ == state.incident) incident_.clear();
   if (!incident_.empty()) requests.push_back({.kind = Kind::kIncident, .timeline = timeline_, .data = incident_});
-  if (wants_mark_after_ == state.newest.mark.number) requests.push_back({.kind = Kind::kMark, .timeline = timeline_});
+  if (wants_restore_point_after_ == state.newest.restore_point.number)
+    requests.push_back({.kind = Kind::kMark, .timeline = timeline_});
   progress_.error = error.empty() ? audit_refusal_ : error;
   progress_.warning = pruned_.ok() ? "" : "cannot delete old objects: " + std::string(pruned_.message());
   if (!verified_.ok()) progress_.warning = "cannot verify the archive: " + std::string(verified_.message());

@@ -38,16 +38,18 @@ class ArchiveLead {
 
   uint64_t timeline() const { return timeline_; }
   const storage::ArchiveProgress& progress() const { return progress_; }
-  const storage::Mark& sealed() const { return sealed_mark_; }  // the history up to it is not needed any more
+  const storage::RestorePoint& sealed() const {
+    return sealed_restore_point_;
+  }  // the history up to it is not needed any more
   // Without a new base, `restorable` would stay where it is.
   bool needs_base() const { return progress_.restorable.number == 0 || lost_through_ > progress_.restorable.number; }
 
   // The next log that neither the bucket nor the spool has. It is returned again until OnSealed.
   std::optional<storage::SeriesWriter> NextLog(const Moment& moment, const Spool& spool);
-  // A base that should begin now. It may first ask for a check or a mark.
+  // A base that should begin now. It may first ask for a check or a restore point.
   std::optional<storage::SeriesWriter> NextBase(const Moment& moment);
-  void OnSealed(const storage::Mark& mark);  // all parts of its log are in the bucket or in the spool
-  void OnLost(uint64_t number);              // its log cannot be made
+  void OnSealed(const storage::RestorePoint& restore_point);  // all parts of its log are in the bucket or in the spool
+  void OnLost(uint64_t number);                               // its log cannot be made
   void OnStored(const Moment& moment, const storage::Series& series);
 
   bool IsCheckDue(MonotonicTime now) const { return !is_foreign_ && now >= next_check_; }
@@ -77,9 +79,9 @@ class ArchiveLead {
   StoredLogs stored_;          // above `restorable`
   uint64_t done_through_ = 0;  // the logs up to this number are stored, spooled or lost
   uint64_t lost_through_ = 0;  // the last lost one
-  storage::Mark sealed_mark_;
+  storage::RestorePoint sealed_restore_point_;
 
-  std::optional<uint64_t> wants_mark_after_;
+  std::optional<uint64_t> wants_restore_point_after_;
   std::string incident_;     // that the cluster has not recorded yet
   bool is_foreign_ = false;  // another history writes this timeline
 

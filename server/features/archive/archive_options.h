@@ -44,7 +44,7 @@ struct ArchiveOptions {
   std::function<std::unique_ptr<StoppableLoop>(const std::string& name)> new_loop;
 
   size_t part_bytes = storage::kPartBytes;         // the same on all members
-  int64_t mark_bytes = 4 << 20;                    // so many new bytes do not wait for the interval
+  int64_t restore_point_bytes = 4 << 20;           // so many new bytes do not wait for the interval
   uint64_t log_bytes_min = 16 << 20;               // a shorter log is no reason for a base
   Duration frozen_for = std::chrono::minutes(10);  // see kept_history.h
   std::chrono::milliseconds retry_pause{0};        // of the upkeep; it is real time

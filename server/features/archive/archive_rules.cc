@@ -11,10 +11,10 @@ constexpr int64_t kIntervalsBetweenBases = 10;
 
 }  // namespace
 
-std::optional<double> ChooseTime(double own, std::optional<double> bucket, int64_t last_mark) {
+std::optional<double> ChooseTime(double own, std::optional<double> bucket, int64_t last_restore_point) {
   if (bucket.has_value()) return std::abs(own - *bucket) <= kAgreeingSeconds ? own : *bucket;
-  const double step = own - static_cast<double>(last_mark);
-  if (last_mark == 0 || (step >= -kAgreeingSeconds && step <= kTimeStepMax)) return own;
+  const double step = own - static_cast<double>(last_restore_point);
+  if (last_restore_point == 0 || (step >= -kAgreeingSeconds && step <= kTimeStepMax)) return own;
   return std::nullopt;
 }
 
@@ -27,14 +27,14 @@ double BucketTime(int64_t shown, double took, double assumed) {
 StoredLogs CompleteLogs(const std::vector<storage::Series>& listed) {
   StoredLogs logs;
   for (const storage::Series& log : listed) {
-    if (log.is_complete) logs.emplace(log.id.mark.number, log);
+    if (log.is_complete) logs.emplace(log.id.restore_point.number, log);
   }
   return logs;
 }
 
-storage::Mark Follow(storage::Mark from, const StoredLogs& logs) {
-  for (auto log = logs.upper_bound(from.number); log != logs.end() && log->second.id.mark.Follows(from); ++log)
-    from = log->second.id.mark;
+storage::RestorePoint Follow(storage::RestorePoint from, const StoredLogs& logs) {
+  for (auto log = logs.upper_bound(from.number); log != logs.end() && log->second.id.restore_point.Follows(from); ++log)
+    from = log->second.id.restore_point;
   return from;
 }
 
@@ -48,21 +48,21 @@ void AddLogs(StoredLogs& logs, storage::ArchiveProgress& progress) {
 }
 
 void AddBase(const storage::Series& base, StoredLogs& logs, storage::ArchiveProgress& progress) {
-  const storage::Mark& mark = base.id.mark;
+  const storage::RestorePoint& restore_point = base.id.restore_point;
   std::vector<storage::ArchiveHole>& holes = progress.holes;
-  if (progress.restorable.number < mark.number) {
-    if (progress.restorable.number != 0) holes.push_back({progress.restorable, mark});
-    progress.restorable = mark;
+  if (progress.restorable.number < restore_point.number) {
+    if (progress.restorable.number != 0) holes.push_back({progress.restorable, restore_point});
+    progress.restorable = restore_point;
   }
   if (holes.size() > kHolesMax) {
     holes[1].from = holes[0].from;
     holes.erase(holes.begin());
   }
-  progress.base = mark;
-  progress.checked = mark;
+  progress.base = restore_point;
+  progress.checked = restore_point;
   progress.base_bytes = base.bytes;
   progress.log_bytes = 0;
-  if (progress.oldest == 0) progress.oldest = mark.time;
+  if (progress.oldest == 0) progress.oldest = restore_point.time;
   AddLogs(logs, progress);
 }
 
@@ -73,23 +73,26 @@ void Reconcile(const std::vector<storage::Series>& bases, StoredLogs& logs, stor
   bool has_base = false;
   for (const storage::Series& base : bases) {
     if (!base.is_complete) continue;
-    if (base.id.mark.number > progress.base.number) AddBase(base, logs, progress);
-    has_base = has_base || base.id.mark == progress.base;
+    if (base.id.restore_point.number > progress.base.number) AddBase(base, logs, progress);
+    has_base = has_base || base.id.restore_point == progress.base;
   }
   if (!has_base) progress.restorable = {};
   progress.checked = std::max(progress.checked, progress.restorable);
 }
 
 std::optional<storage::Series> FindForeign(const std::vector<storage::Series>& listed,
-                                           const storage::ArchiveState& state, OwnMark own) {
-  std::map<uint64_t, storage::Mark> seen;
-  for (const storage::Mark& mark : {state.progress.base, state.progress.checked, state.progress.restorable})
-    seen.emplace(mark.number, mark);
+                                           const storage::ArchiveState& state, OwnRestorePoint own) {
+  std::map<uint64_t, storage::RestorePoint> seen;
+  for (const storage::RestorePoint& restore_point :
+       {state.progress.base, state.progress.checked, state.progress.restorable})
+    seen.emplace(restore_point.number, restore_point);
   for (const storage::Series& series : listed) {
-    const storage::Mark& mark = series.id.mark;
-    const storage::Mark& expected = seen.emplace(mark.number, own(mark.number).value_or(mark)).first->second;
-    if (mark.number > state.newest.mark.number || mark != expected) return series;
-    if (const auto before = seen.find(mark.number - 1); before != seen.end() && !mark.Follows(before->second))
+    const storage::RestorePoint& restore_point = series.id.restore_point;
+    const storage::RestorePoint& expected =
+        seen.emplace(restore_point.number, own(restore_point.number).value_or(restore_point)).first->second;
+    if (restore_point.number > state.newest.restore_point.number || restore_point != expected) return series;
+    if (const auto before = seen.find(restore_point.number - 1);
+        before != seen.end() && !restore_point.Follows(before->second))
       return series;
   }
   return std::nullopt;
@@ -103,7 +106,8 @@ bool IsBaseDue(const storage::ArchiveProgress& progress, const storage::ArchiveS
          progress.log_bytes > std::max(progress.base_bytes, log_bytes_min);
 }
 
-std::optional<storage::Mark> FirstKept(const std::vector<storage::Mark>& bases, int64_t keep_seconds, int64_t now) {
+std::optional<storage::RestorePoint> FirstKept(const std::vector<storage::RestorePoint>& bases, int64_t keep_seconds,
+                                               int64_t now) {
   int64_t age = 0;
   int64_t later = now;
   for (auto base = bases.rbegin(); base != bases.rend(); ++base) {

@@ -15,7 +15,7 @@ struct ArchiveStatus {
   uint64_t timeline = 0;
   storage::ArchiveSettings settings;
   storage::ArchiveProgress progress;  // without `restorable`, there is no complete base
-  storage::Mark newest;
+  storage::RestorePoint newest;
   std::string incident;  // waits for `regent confirm`; empty: none
 
   // Of this member:

@@ -62,23 +62,24 @@ void Archiver::OnOffer(uint64_t member) {
 }
 
 void Archiver::Flush(Loop::Task done) {
-  static constexpr Duration kFlushPatience = std::chrono::seconds(5);
+  static constexpr Duration kFlushTimeout = std::chrono::seconds(5);
   if (history_.state()->timeline == 0 || !is_ready_.load()) return done();
   parts_.raft_loop.Post([this, done = std::move(done)]() mutable {
-    const auto flushing =
-        std::make_shared<Flushing>(Flushing{parts_.raft_loop.Now() + kFlushPatience, std::move(done)});
+    const auto flushing = std::make_shared<Flushing>(Flushing{parts_.raft_loop.Now() + kFlushTimeout, std::move(done)});
     orders_.is_flushing = true;
     Review();
     if (parts_.expects_leader())
-      MarkNow([flushing](const absl::StatusOr<uint64_t>& mark) { flushing->mark = mark.value_or(0); });
+      MakeRestorePoint([flushing](const absl::StatusOr<uint64_t>& restore_point) {
+        flushing->restore_point = restore_point.value_or(0);
+      });
     AwaitFlush(flushing);
   });
 }
 
 void Archiver::AwaitFlush(const std::shared_ptr<Flushing>& flushing) {
   const std::shared_ptr<const storage::ArchiveState> state = history_.state();
-  const bool has_ended =
-      flushing->mark.has_value() && (state->progress.restorable.number >= *flushing->mark || state->timeline == 0);
+  const bool has_ended = flushing->restore_point.has_value() &&
+                         (state->progress.restorable.number >= *flushing->restore_point || state->timeline == 0);
   if (has_ended || !parts_.expects_leader() || parts_.raft_loop.Now() >= flushing->until) return flushing->done();
   parts_.raft_loop.PostAfter(std::chrono::milliseconds(20), [this, flushing] { AwaitFlush(flushing); });
 }
@@ -105,9 +106,9 @@ void Archiver::Tick() {
   const std::shared_ptr<const storage::ArchiveState> state = history_.state();
   is_ticking_ = state->timeline != 0;
   if (!is_ticking_) return;
-  parts_.raft_loop.PostAfter(marker_.Note(*state, parts_.led_term()), [this] { Tick(); });
+  parts_.raft_loop.PostAfter(restore_point_maker_.Note(*state, parts_.led_term()), [this] { Tick(); });
   Review();
-  if (marker_.IsDue(*state, orders_.settings.interval_seconds, parts_.options.mark_bytes)) {
+  if (restore_point_maker_.IsDue(*state, orders_.settings.interval_seconds, parts_.options.restore_point_bytes)) {
     ProposeAsLeader({.kind = RequestKind::kMark, .timeline = state->timeline}, orders_.term);
   }
 }
@@ -172,14 +173,14 @@ uint64_t Archiver::Draw() {
 void Archiver::Propose(api::ArchiveRequest request, uint64_t term, Done done) {
   if (request.kind == RequestKind::kMark) {
     request.number = Draw();
-    storage::MarkRow row = marker_.Next(*history_.state(), parts_.led_term());
+    storage::RestorePointRow row = restore_point_maker_.Next(*history_.state(), parts_.led_term());
     if (PLANTED(parts_.options.mutants.trusts_late_notes))
       std::erase_if(row.notes, [](const storage::TimeNote& note) { return note.second == 0; });
     if (PLANTED(parts_.options.mutants.rounds_time_down) && !row.notes.empty() && row.notes.front().second > 0)
       --row.notes.front().second;
     if (PLANTED(parts_.options.mutants.drops_notes)) row.notes.clear();
     if (PLANTED(parts_.options.mutants.asks_on_raft_loop)) orders_.bucket->List("", "", 1).IgnoreError();
-    request.data = storage::EncodeMarkRow(row);
+    request.data = storage::EncodeRestorePointRow(row);
   }
   if (request.kind == RequestKind::kFork) request.number = orders_.key.NewTimeline(Draw());
   parts_.propose(std::move(request), term, std::move(done));
@@ -209,19 +210,19 @@ void Archiver::Begin(const SiteFile& site, Done done) {
   });
 }
 
-void Archiver::MarkNow(absl::AnyInvocable<void(absl::StatusOr<uint64_t>)> done) {
+void Archiver::MakeRestorePoint(absl::AnyInvocable<void(absl::StatusOr<uint64_t>)> done) {
   const std::shared_ptr<const storage::ArchiveState> state = history_.state();
-  if (state->timeline != 0 && !marker_.HasChanges(*state)) return done(state->newest.mark.number);
+  if (state->timeline != 0 && !restore_point_maker_.HasChanges(*state)) return done(state->newest.restore_point.number);
   ProposeOnce(RequestKind::kMark, [this, done = std::move(done)](const absl::Status& status) mutable {
-    if (absl::IsAborted(status)) return MarkNow(std::move(done));  // another mark came first
-    status.ok() ? done(history_.state()->newest.mark.number) : done(status);
+    if (absl::IsAborted(status)) return MakeRestorePoint(std::move(done));  // another restore point came first
+    status.ok() ? done(history_.state()->newest.restore_point.number) : done(status);
   });
 }
 
 // ---- the status ----------------------------------------------------------------------------------------------------
 
 bool Archiver::HasEverything(const storage::ArchiveState& state) const {
-  return state.progress.restorable == state.newest.mark && !marker_.HasChanges(state);
+  return state.progress.restorable == state.newest.restore_point && !restore_point_maker_.HasChanges(state);
 }
 
 std::optional<ArchiveControl::Access> Archiver::access() const {
@@ -243,7 +244,7 @@ std::shared_ptr<const ArchiveStatus> Archiver::status() const {
                        .timeline = state->timeline,
                        .settings = parts_.settings(),
                        .progress = state->progress,
-                       .newest = state->newest.mark,
+                       .newest = state->newest.restore_point,
                        .incident = state->incident,
                        .now = static_cast<int64_t>(now),
                        .clock_error_seconds = static_cast<int64_t>(clock_.own() - now)};

@@ -2,7 +2,7 @@
 // archive, it has no thread and no timer.
 //
 //   apply loop     kept_history.h   publishes the archive's state, and freezes rows
-//   raft loop      marker.h         notes the seconds; the leader proposes marks
+//   raft loop      restore_point_maker.h         notes the seconds; the leader proposes restore points
 //   archive loop   uploader.h       seals, spools and sends; archive_lead.h decides what
 //   upkeep loop    upkeep.h         verifies, deletes, and looks for other timelines
 //
@@ -17,7 +17,7 @@
 
 #include "server/base/runtime/random.h"
 #include "server/features/archive/archive_control.h"
-#include "server/features/archive/marker.h"
+#include "server/features/archive/restore_point_maker.h"
 #include "server/features/archive/uploader.h"
 
 namespace regent::server {
@@ -65,13 +65,13 @@ class Archiver final : public ArchiveControl {
   void Begin(const SiteFile& site, Done done) override;
   void End(Done done) override { ProposeOnce(api::ArchiveRequest::Kind::kStop, std::move(done)); }
   void Confirm(Done done) override { ProposeOnce(api::ArchiveRequest::Kind::kIncident, std::move(done)); }
-  void MarkNow(absl::AnyInvocable<void(absl::StatusOr<uint64_t>)> done) override;
+  void MakeRestorePoint(absl::AnyInvocable<void(absl::StatusOr<uint64_t>)> done) override;
 
  private:
   struct Flushing {
     MonotonicTime until;
     Loop::Task done;
-    std::optional<uint64_t> mark = std::nullopt;  // 0: there will be none
+    std::optional<uint64_t> restore_point = std::nullopt;  // 0: there will be none
   };
 
   void AwaitFlush(const std::shared_ptr<Flushing>& flushing);
@@ -102,7 +102,7 @@ class Archiver final : public ArchiveControl {
   std::atomic<MonotonicTime> complete_at_{};  // the archive had all changes; zero: not in this process
   std::atomic<MonotonicTime> advanced_at_{};  // `restorable` changed
 
-  Marker marker_{parts_.store, parts_.raft_loop, clock_};
+  RestorePointMaker restore_point_maker_{parts_.store, parts_.raft_loop, clock_};
   Random random_{parts_.seed};
   bool is_ticking_ = false;
   int proposals_ = 0;  // of the leader, without an answer

@@ -52,18 +52,19 @@ absl::StatusOr<BaseAudit::Result> BaseAudit::LookAtLog(storage::Bucket& bucket) 
     first_log_.clear();
     return Result::kLacksLog;
   }
-  const uint64_t number = base_.id.mark.number + 1;
+  const uint64_t number = base_.id.restore_point.number + 1;
   REGENT_ASSIGN_OR_RETURN(const std::optional<storage::ObjectName> log,
                           storage::FirstName(bucket, base_.id.timeline, storage::SeriesKind::kLog, number));
-  if (!log.has_value() || log->series.mark.number != number || log->part != 0) return Result::kLacksLog;
+  if (!log.has_value() || log->series.restore_point.number != number || log->part != 0) return Result::kLacksLog;
   first_log_ = log->Text();
   return Result::kGoesOn;
 }
 
 absl::Status BaseAudit::List(storage::Bucket& bucket) {
   const storage::SeriesId id = base_.id;
-  REGENT_ASSIGN_OR_RETURN(const std::vector<storage::Series> listed,
-                          storage::ListSeries(bucket, storage::NumberPrefix(id.timeline, id.kind, id.mark.number)));
+  REGENT_ASSIGN_OR_RETURN(
+      const std::vector<storage::Series> listed,
+      storage::ListSeries(bucket, storage::NumberPrefix(id.timeline, id.kind, id.restore_point.number)));
   const auto found = std::ranges::find(listed, id, &storage::Series::id);
   base_ = found == listed.end() ? storage::Series{.id = id} : *found;
   return base_.is_complete ? absl::OkStatus() : absl::DataLossError(storage::MissingPartText(base_));

@@ -16,7 +16,7 @@ class BaseAudit {
   enum class Result : uint8_t { kGoesOn, kIntact, kLacksLog };
 
   // DataLoss: the base cannot be read; the message names the object. After other errors, the next call repeats the step.
-  // REQUIRES: the progress has a restorable mark.
+  // REQUIRES: the progress has a restorable restore point.
   absl::StatusOr<Result> Step(storage::Bucket& bucket, uint64_t timeline, const storage::ArchiveProgress& progress);
 
  private:

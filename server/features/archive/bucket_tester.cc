@@ -17,13 +17,13 @@ void BucketTester::Test(std::shared_ptr<storage::Bucket> bucket, Done done) {
   });
 }
 
-bool BucketTester::Stop(Duration patience) {
+bool BucketTester::Stop(Duration timeout) {
   {
     const MutexLock lock(mutex_);
     is_stopped_ = true;
     for (const std::shared_ptr<storage::Bucket>& bucket : pending_) bucket->Cancel();
   }
-  return worker_->Stop(patience);
+  return worker_->Stop(timeout);
 }
 
 absl::Status BucketTester::Admit(const std::shared_ptr<storage::Bucket>& bucket) {

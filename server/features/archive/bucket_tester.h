@@ -28,7 +28,7 @@ class BucketTester {
   void Test(std::shared_ptr<storage::Bucket> bucket, Done done);
 
   // Cancels all tests, which then do not call `done`. Otherwise as Worker::Stop.
-  bool Stop(Duration patience);
+  bool Stop(Duration timeout);
 
  private:
   absl::Status Admit(const std::shared_ptr<storage::Bucket>& bucket);

@@ -22,8 +22,8 @@ constexpr int64_t kArchiveLateSeconds = 600;  // beyond the interval, as in depl
 
 std::string SecondsText(int64_t seconds) { return DurationText(std::chrono::seconds(std::max<int64_t>(seconds, 0))); }
 
-std::string HoleEdgeText(const storage::Mark& mark) {
-  return mark.time == 0 ? "revision " + std::to_string(mark.revision) : TimeText(mark.time);
+std::string HoleEdgeText(const storage::RestorePoint& restore_point) {
+  return restore_point.time == 0 ? "revision " + std::to_string(restore_point.revision) : TimeText(restore_point.time);
 }
 
 std::string HoleJson(const storage::ArchiveHole& hole) {

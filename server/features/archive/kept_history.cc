@@ -14,22 +14,23 @@ void KeptHistory::OnApplied(bool is_replaced) {
   const std::shared_ptr<const storage::Rows> rows = view->Freeze();
   if (rows == nullptr) return;
   auto state = std::make_shared<const storage::ArchiveState>(storage::LoadArchive(*rows));
-  const Kept next{storage::FrozenStore::Of(rows), state->newest.mark.number, view->compacted().value, clock_.Now()};
+  const Kept next{storage::FrozenStore::Of(rows), state->newest.restore_point.number, view->compacted().value,
+                  clock_.Now()};
   const bool is_compacted = std::exchange(compacted_, next.compacted) != next.compacted;
   std::deque<Kept> released;  // outside the lock
   const MutexLock lock(mutex_);
   if (is_replaced || state->timeline != state_->timeline) released.swap(kept_);
-  const bool is_new = is_compacted || state->newest.mark != state_->newest.mark;
+  const bool is_new = is_compacted || state->newest.restore_point != state_->newest.restore_point;
   if (state->timeline != 0 && is_new && kept_.size() < kKeptMax) kept_.push_back(next);
   state_ = std::move(state);
 }
 
-void KeptHistory::Release(uint64_t timeline, const storage::Mark& through) {
+void KeptHistory::Release(uint64_t timeline, const storage::RestorePoint& through) {
   const MonotonicTime oldest = clock_.Now() - kept_for_;
   std::vector<Kept> released;  // outside the lock
   const MutexLock lock(mutex_);
   for (; timeline == state_->timeline && !kept_.empty(); kept_.pop_front()) {
-    const bool is_passed = kept_.front().mark <= through.number && kept_.front().compacted <= through.revision;
+    const bool is_passed = kept_.front().restore_point <= through.number && kept_.front().compacted <= through.revision;
     if (!is_passed && kept_.front().since > oldest) break;
     released.push_back(std::move(kept_.front()));
   }

@@ -1,6 +1,6 @@
 // The archive's state as applied on this member, and the history that is not archived yet.
 //
-// Compactions never wait for the archive. Instead, each member freezes its rows at each compaction and each mark, and releases
+// Compactions never wait for the archive. Instead, each member freezes its rows at each compaction and each restore point, and releases
 // them when the archive has passed them. So a new leader has the events, too. Frozen rows keep disk space, so they last at
 // most ten minutes, and survive neither a full disk nor a restart. Events that are gone by then become a hole.
 //
@@ -26,8 +26,8 @@ class KeptHistory {
   // On the apply loop, before the purge goes on: the archive's rows or the compacted revision have changed, or a snapshot has
   // replaced the store.
   void OnApplied(bool is_replaced);
-  // The history up to this mark of `timeline` is not needed any more. Also releases what is too old.
-  void Release(uint64_t timeline, const storage::Mark& through);
+  // The history up to this restore point of `timeline` is not needed any more. Also releases what is too old.
+  void Release(uint64_t timeline, const storage::RestorePoint& through);
 
   std::shared_ptr<const storage::ArchiveState> state() const;  // never null
   // Oldest first, and the present rows last. Empty if the timeline has ended. It may wait for the disk.
@@ -36,8 +36,8 @@ class KeptHistory {
  private:
   struct Kept {
     storage::FrozenStore store;
-    uint64_t mark = 0;      // the number of the newest one
-    int64_t compacted = 0;  // later rows lack nothing above it
+    uint64_t restore_point = 0;  // the number of the newest one
+    int64_t compacted = 0;       // later rows lack nothing above it
     MonotonicTime since;
   };
 

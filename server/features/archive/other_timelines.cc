@@ -9,13 +9,14 @@ namespace regent::server {
 namespace {
 
 // The steps double until one leads beyond the last log, and then halve.
-absl::StatusOr<storage::Mark> FindLastMark(storage::Bucket& bucket, uint64_t timeline, storage::Mark last) {
+absl::StatusOr<storage::RestorePoint> FindLastRestorePoint(storage::Bucket& bucket, uint64_t timeline,
+                                                           storage::RestorePoint last) {
   bool grows = true;
   for (uint64_t step = 1; step > 0; step = grows ? 2 * step : step / 2) {
     REGENT_ASSIGN_OR_RETURN(const std::optional<storage::ObjectName> later,
                             storage::FirstName(bucket, timeline, storage::SeriesKind::kLog, last.number + step));
     grows &= later.has_value();
-    if (later.has_value()) last = later->series.mark;
+    if (later.has_value()) last = later->series.restore_point;
   }
   return last;
 }
@@ -37,7 +38,7 @@ absl::StatusOr<TimelineEnds> SurveyTimelines(storage::Bucket& bucket, uint64_t o
     storage::RestorableSpan& ends = found[timeline] = {first, first};
     if (const auto before = known.find(timeline); before != known.end()) ends.to = std::max(first, before->second.to);
     if (timeline == own) continue;
-    REGENT_ASSIGN_OR_RETURN(ends.to, FindLastMark(bucket, timeline, ends.to));
+    REGENT_ASSIGN_OR_RETURN(ends.to, FindLastRestorePoint(bucket, timeline, ends.to));
   }
 }
 
@@ -54,7 +55,7 @@ std::string RivalText(const TimelineEnds& timelines, uint64_t own) {
   return "";
 }
 
-bool IsReplaced(const TimelineEnds& timelines, uint64_t own, const storage::Mark& last) {
+bool IsReplaced(const TimelineEnds& timelines, uint64_t own, const storage::RestorePoint& last) {
   return std::ranges::any_of(
       timelines, [&](const auto& one) { return one.first != own && storage::Replaces(one.second.from, last); });
 }

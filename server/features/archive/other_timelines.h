@@ -10,7 +10,8 @@
 
 namespace regent::server {
 
-using TimelineEnds = std::map<uint64_t, storage::RestorableSpan>;  // the oldest base and the last mark, by timeline
+using TimelineEnds =
+    std::map<uint64_t, storage::RestorableSpan>;  // the oldest base and the last restore point, by timeline
 
 // Finds all timelines with the key of `own`, without listing their logs: it takes two requests for each that has not grown since
 // `known`. For `own`, it finds only the oldest base. Blocks.
@@ -18,7 +19,7 @@ absl::StatusOr<TimelineEnds> SurveyTimelines(storage::Bucket& bucket, uint64_t o
 
 // A sentence about a timeline that `own` does not replace, or nothing. Pure.
 std::string RivalText(const TimelineEnds& timelines, uint64_t own);
-// Whether a restore would prefer another timeline to one that ends with this mark. Pure.
-bool IsReplaced(const TimelineEnds& timelines, uint64_t own, const storage::Mark& last);
+// Whether a restore would prefer another timeline to one that ends with this restore point. Pure.
+bool IsReplaced(const TimelineEnds& timelines, uint64_t own, const storage::RestorePoint& last);
 
 }  // namespace regent::server

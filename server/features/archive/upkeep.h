@@ -25,7 +25,7 @@ struct UpkeepJob {
 struct UpkeepResult {
   absl::Status verified;  // DataLoss: damage
   absl::Status pruned;
-  std::optional<storage::Mark> oldest;  // the first base that is kept
+  std::optional<storage::RestorePoint> oldest;  // the first base that is kept
   std::optional<TimelineEnds> timelines;
 };
 

@@ -23,7 +23,7 @@ constexpr Duration kOfferPauseOfFailed =
     std::chrono::hours(1);  // all members may fail on objects that are larger than a probe
 constexpr Duration kStalledMax = std::chrono::hours(1);
 constexpr Duration kMeasurementPause = std::chrono::milliseconds(500);
-constexpr Duration kFullDiskPatience =
+constexpr Duration kFullDiskTimeout =
     std::chrono::seconds(5);  // a working bucket gets the compacted changes in this time
 
 }  // namespace
@@ -115,8 +115,7 @@ void Uploader::GiveUpFrozenRows(MonotonicTime now) {
   const int64_t compacted = view->compacted().value;
   if (compacted <= freed_through_) return;
   if (!in_the_way_since_.has_value()) in_the_way_since_ = now;
-  if (now < *in_the_way_since_ + kFullDiskPatience || storage::FrozenStore::Of(view->Freeze()).first < compacted)
-    return;
+  if (now < *in_the_way_since_ + kFullDiskTimeout || storage::FrozenStore::Of(view->Freeze()).first < compacted) return;
   LOG(WARNING) << "the disk is nearly full: the archive keeps no compacted changes up to revision " << compacted;
   freed_through_ = compacted;
   in_the_way_since_.reset();
@@ -159,14 +158,14 @@ bool Uploader::SealLog(const Moment& moment) {
     if (!writer.has_value()) return false;
     log_ = std::make_unique<Transfer>(Transfer{*std::move(writer)});
   }
-  const storage::Mark mark = log_->writer.id().mark;
-  if (mark.number <= lead_->progress().restorable.number) {  // a base or another member was faster
+  const storage::RestorePoint restore_point = log_->writer.id().restore_point;
+  if (restore_point.number <= lead_->progress().restorable.number) {  // a base or another member was faster
     log_ = nullptr;
     return true;
   }
   if (log_->object.empty()) {
     if (SealPart(*log_)) return true;
-    lead_->OnLost(mark.number);
+    lead_->OnLost(restore_point.number);
     log_ = nullptr;
     return true;
   }
@@ -177,7 +176,7 @@ bool Uploader::SealLog(const Moment& moment) {
   if (!must_wait || !spool_.Add(log_->name, log_->object)) return false;
   FreeMemory(log_->object);
   if (log_->name.is_end) {
-    lead_->OnSealed(mark);
+    lead_->OnSealed(restore_point);
     if (PLANTED(parts_.options.mutants.counts_spooled_as_stored)) lead_->OnStored(moment, {.id = log_->name.series});
     log_ = nullptr;
   }
@@ -215,7 +214,7 @@ bool Uploader::Send(const Moment& moment) {
 bool Uploader::SendAsLeader(ArchiveLead& lead, const Moment& moment) {
   if (base_ == nullptr && error_.empty() && !lead.IsCheckDue(moment.now)) {
     if (auto writer = lead.NextBase(moment)) base_ = std::make_unique<Transfer>(Transfer{*std::move(writer)});
-    if (base_ != nullptr) turn_ends_ = {};  // the logs up to its mark are sealed before it ends
+    if (base_ != nullptr) turn_ends_ = {};  // the logs up to its restore point are sealed before it ends
   }
   const uint64_t reached = lead.progress().restorable.number;
   const std::optional<storage::ObjectName> spooled = spool_.FirstAfter(lead.timeline(), reached);
@@ -243,7 +242,7 @@ void Uploader::SendPart(ArchiveLead& lead, const Moment& moment, std::unique_ptr
   FreeMemory(transfer->object);
   if (!transfer->name.is_end) return;
   const storage::SeriesId& id = transfer->writer.id();
-  if (id.kind == storage::SeriesKind::kLog) lead.OnSealed(id.mark);
+  if (id.kind == storage::SeriesKind::kLog) lead.OnSealed(id.restore_point);
   lead.OnStored(moment, {.id = id, .bytes = transfer->bytes});
   transfer = nullptr;
 }
@@ -266,7 +265,7 @@ bool Uploader::SendSpooled(const Moment& moment, const storage::ObjectName& name
   if (!name.is_end) return true;
   const storage::Series series{.id = name.series, .bytes = std::exchange(spooled_series_bytes_, 0)};
   if (lead_ == nullptr) return true;
-  if (spool_.bytes() == 0 && name.series.mark <= lead_->progress().restorable)
+  if (spool_.bytes() == 0 && name.series.restore_point <= lead_->progress().restorable)
     lead_->CheckSoon();  // a hole may have closed
   lead_->OnStored(moment, series);
   return true;

@@ -23,14 +23,14 @@ absl::StatusOr<CatchUp> ChooseCatchUp(MoveJob& job, const SourceMember& member, 
   constexpr int64_t kRevisionsOfSmallBacklog = 4;
   constexpr int64_t kRevisionsOfResponse = 1000;
   constexpr int64_t kCountsMax = 8;
-  constexpr Duration kCountPatience = std::chrono::seconds(30);
+  constexpr Duration kCountTimeout = std::chrono::seconds(30);
   if (newest - from < kRevisionsOfSmallBacklog) return CatchUp::kWatch;
   const int64_t step = std::max(kRevisionsOfResponse, (newest - from) / kCountsMax + 1);
   const std::string all(1, '\0');
   std::optional<std::pair<int64_t, int64_t>> before;  // a revision, and its keys
   for (int64_t at = std::max<int64_t>(from - 1, 1);; at = std::min(at + step, newest)) {
     const absl::StatusOr<api::RangeResult> keys = job.Ask(
-        member, RangeOnSource({.key = all, .range_end = all, .revision = {at}, .count_only = true}), kCountPatience);
+        member, RangeOnSource({.key = all, .range_end = all, .revision = {at}, .count_only = true}), kCountTimeout);
     if (absl::IsOutOfRange(keys.status())) return CatchUp::kFragments;  // the watch will tell whether it is compacted
     if (!keys.ok()) return keys.status();
     const int64_t events = before.has_value() ? std::abs(keys->count - before->second) - (at - before->first) : 0;

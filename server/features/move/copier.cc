@@ -49,7 +49,7 @@ class Copier {
 
  private:
   static constexpr Duration kPause = std::chrono::milliseconds(200);
-  static constexpr Duration kStallPatience = std::chrono::seconds(5);
+  static constexpr Duration kStallTimeout = std::chrono::seconds(5);
   static constexpr Duration kMoment = std::chrono::milliseconds(500);
   static constexpr int64_t kLagMillisecondsOfBacklog = 2000;
 
@@ -63,7 +63,7 @@ class Copier {
     if (!state_.TakesCopies() && !LacksUsers()) {
       lead_.With([](MoveNotes& notes) { notes.writers.Pause(); });
       lead_.Note(MoveDuty::kCopier, absl::OkStatus());
-      job_.WaitUntil([this] { return context_.state() != state_ || LacksUsers(); }, MoveJob::kPatience).IgnoreError();
+      job_.WaitUntil([this] { return context_.state() != state_ || LacksUsers(); }, MoveJob::kTimeout).IgnoreError();
       return absl::OkStatus();
     }
     REGENT_ASSIGN_OR_RETURN(const SourceMember member, job_.ChooseMember());
@@ -135,9 +135,9 @@ class Copier {
       if (!is_stalled) sound_at = job_.Now();
       // k8s-dqlite drops a slow watcher, and leaves its stream open. But a backlog comes as one message, which may
       // take any time on a thin link.
-      if (context_.revision() > from) stall_patience_ = kStallPatience;
-      if (job_.Now() - sound_at > stall_patience_) {
-        stall_patience_ = std::min(4 * stall_patience_, MoveJob::kLongPatience);
+      if (context_.revision() > from) stall_timeout_ = kStallTimeout;
+      if (job_.Now() - sound_at > stall_timeout_) {
+        stall_timeout_ = std::min(4 * stall_timeout_, MoveJob::kLongTimeout);
         return absl::UnavailableError(member.url() + ": its watch has stalled");
       }
       lead_.Note(MoveDuty::kCopier, absl::OkStatus());
@@ -192,7 +192,7 @@ class Copier {
         return status;
       }
       lead_.Note(MoveDuty::kCopier, status);
-      job_.Sleep(MoveJob::kPatience);
+      job_.Sleep(MoveJob::kTimeout);
     }
   }
 
@@ -219,7 +219,7 @@ class Copier {
     const int64_t from = std::exchange(has_watched_after_switch_, true) ? newest : context_.record()->switched_revision;
     SourceResponses responses(job_, member, kSourceWatch, EncodeWatchRequest(WatchOfKine(from)));
     for (WatchedRevisions revisions(from, WatchedRevisions::Of::kKine);;) {
-      REGENT_RETURN_IF_ERROR(AddResponse(responses.Next(MoveJob::kLongPatience), revisions));
+      REGENT_RETURN_IF_ERROR(AddResponse(responses.Next(MoveJob::kLongTimeout), revisions));
       while (!revisions.empty()) NotePuts(revisions.Take());
     }
   }
@@ -229,7 +229,7 @@ class Copier {
   MoveContext& context_ = job_.context();
   storage::MoveState state_;  // when the step began
   Duration pause_ = kPause, copy_pause_ = kPause;
-  Duration stall_patience_ = kStallPatience;
+  Duration stall_timeout_ = kStallTimeout;
   bool lacks_keys_ = false;  // the next step makes a full copy
   bool has_just_copied_ = false;
   bool has_watched_after_switch_ = false;

@@ -69,7 +69,7 @@ std::string DirectWritesText(const storage::MoveRecord& move, KeyNames names) {
 
 std::span<const storage::SourceFinding> FindingsIn(const storage::MoveEvidence& evidence,
                                                    const storage::MoveState& state) {
-  return evidence.judged == state ? std::span(evidence.findings) : std::span<const storage::SourceFinding>();
+  return evidence.evaluated == state ? std::span(evidence.findings) : std::span<const storage::SourceFinding>();
 }
 
 // What keeps the leader from going on.
@@ -240,7 +240,7 @@ std::string MoveJson(const storage::MoveRecord& move, KeyNames names) {
   object.Number("equal_hashes", evidence.equal_hashes).Number("hashed_revision", evidence.hashed_revision);
   object.Number("compared_reads", move.compared).Number("different_reads", move.different);
   object.Json("direct_writes", "[" + absl::StrJoin(writes, ",") + "]");
-  object.Json("findings", evidence.judged == move.state ? "[" + absl::StrJoin(findings, ",") + "]" : "null");
+  object.Json("findings", evidence.evaluated == move.state ? "[" + absl::StrJoin(findings, ",") + "]" : "null");
   return object.Text("difference", Printable(evidence.difference)).Text("problem", Printable(ProblemOf(move))).Take();
 }
 

@@ -32,7 +32,7 @@ std::string MoveLines(const storage::MoveRecord& move, KeyNames names);  // the 
 std::string MoveJson(const storage::MoveRecord& move, KeyNames names);
 bool MoveDiffers(const storage::MoveRecord& move);
 
-// Of the leader's judgement of the source. There are none until it has judged the current state.
+// Of the leader's evaluation of the source. There are none until it has evaluated the current state.
 std::span<const storage::SourceFinding> FindingsOf(const storage::MoveRecord& move);
 bool HasFinding(const storage::MoveRecord& move, std::string_view name);
 std::string FindingText(const storage::SourceFinding& finding, KeyNames names);

@@ -37,7 +37,7 @@ void DirectWriters::OnForwarded(int64_t revision) {
   std::erase_if(direct_, [revision](const Put& put) { return put.revision == revision; });
 }
 
-const std::vector<DirectWriters::Put>& DirectWriters::Judge(MonotonicTime now) {
+const std::vector<DirectWriters::Put>& DirectWriters::Evaluate(MonotonicTime now) {
   for (; !unreported_.empty() && now - unreported_.begin()->second.at >= kGrace;
        unreported_.erase(unreported_.begin())) {
     Put& put = unreported_.begin()->second;

@@ -36,7 +36,7 @@ class DirectWriters {
   void OnPut(int64_t revision, std::string_view key, MonotonicTime now);  // revisions do not fall
   void OnForwarded(int64_t revision);
   // The last direct put of a few keys, newest first.
-  const std::vector<Put>& Judge(MonotonicTime now);
+  const std::vector<Put>& Evaluate(MonotonicTime now);
 
  private:
   std::optional<MonotonicTime> since_;

@@ -14,16 +14,16 @@ namespace regent::server {
 absl::Status ListKine(MoveJob& job, const SourceMember& member, int64_t revision,
                       absl::FunctionRef<absl::Status(const storage::SourceChange& key, int64_t count)> visit) {
   constexpr int64_t kFirstPageKeys = 8, kPageBytes = 4 << 20;
-  constexpr Duration kPagePatience = std::chrono::minutes(2);
+  constexpr Duration kPageTimeout = std::chrono::minutes(2);
   REGENT_ASSIGN_OR_RETURN(const SourceMember apart, job.ConnectApart(member));
   api::RangeRequest next{.key = kKineKeys, .range_end = kKineKeysEnd, .revision = {revision}, .count_only = true};
-  REGENT_ASSIGN_OR_RETURN(const api::RangeResult counted, job.Ask(apart, RangeOnSource(next), kPagePatience));
+  REGENT_ASSIGN_OR_RETURN(const api::RangeResult counted, job.Ask(apart, RangeOnSource(next), kPageTimeout));
   next.count_only = false;
   next.limit = kFirstPageKeys;
   int64_t listed = 0;
   // Returns whether there are more.
   const auto read_page = [&]() -> absl::StatusOr<bool> {
-    REGENT_ASSIGN_OR_RETURN(const api::RangeResult page, job.Ask(apart, RangeOnSource(next), kPagePatience));
+    REGENT_ASSIGN_OR_RETURN(const api::RangeResult page, job.Ask(apart, RangeOnSource(next), kPageTimeout));
     for (storage::SourceChange& key : KeysIn(page.kvs)) {
       if (key.key < next.key || key.position.revision > revision)
         return absl::DataLossError(member.url() +

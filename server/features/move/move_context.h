@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "api/service/backend.h"
+#include "server/features/move/source_evaluation.h"
 #include "server/features/move/source_link.h"
-#include "server/features/move/source_verdict.h"
 #include "server/healing/health/cluster_status.h"
 #include "storage/disk/files.h"
 #include "storage/disk/formats.h"

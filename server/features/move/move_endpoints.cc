@@ -62,8 +62,8 @@ HttpResponse MoveEndpoints::Handle(const HttpRequest& request) {
 MoveEndpoints::Result MoveEndpoints::Dispatch(const HttpRequest& request) {
   const std::string route = request.method + " " + request.path;
   const absl::Status read = job_.AwaitStatus([&](api::StatusDone done) {
-    const Duration patience = route == "GET /move/status" ? std::chrono::seconds(1) : MoveJob::kPatience;
-    context_.node.AwaitState(api::Freshness::kLinearizable, job_.Now() + patience, std::move(done));
+    const Duration timeout = route == "GET /move/status" ? std::chrono::seconds(1) : MoveJob::kTimeout;
+    context_.node.AwaitState(api::Freshness::kLinearizable, job_.Now() + timeout, std::move(done));
   });
   record_ = context_.record();
   if (route == "GET /move/status") return Status(request);
@@ -72,7 +72,7 @@ MoveEndpoints::Result MoveEndpoints::Dispatch(const HttpRequest& request) {
   if (route == "POST /move/start") return Start(request);
   if (route == "GET /move/following") return Following();
   if (route == "POST /move/check") return Check(request);
-  if (route == "GET /move/verdict") return Verdict(request);
+  if (route == "GET /move/verdict") return CheckResult(request);
   if (route == "POST /move/switch")
     return request.HasQuery("source-is-gone") ? SwitchWithoutSource(request) : Switch(request);
   if (route == "POST /move/way-back") return WayBack(request);
@@ -102,30 +102,30 @@ absl::Status MoveEndpoints::CheckConsent(const HttpRequest& request) const {
 
 std::string MoveEndpoints::Named(const std::string& text) const { return AboutSource(*record_, text); }
 
-// Findings hold for one state and one source, so a new one has none at first. False: the leader has not judged it in time.
-bool MoveEndpoints::AwaitJudgement(Duration patience) {
-  const auto is_judged = [this] {
+// Findings hold for one state and one source, so a new one has none at first. False: the leader has not evaluated it in time.
+bool MoveEndpoints::AwaitEvaluation(Duration timeout) {
+  const auto is_evaluated = [this] {
     record_ = context_.record();
     const storage::MoveEvidence& evidence = record_->evidence;
     return record_->state.phase == MovePhase::kNone || !context_.ReadsFindings() ||
-           (evidence.judged == record_->state && evidence.judged_source == DigestOfSource(record_->source));
+           (evidence.evaluated == record_->state && evidence.evaluated_source == DigestOfSource(record_->source));
   };
-  return job_.WaitUntil(is_judged, context_.node.HasLeader() ? patience : Duration::zero()).ok();
+  return job_.WaitUntil(is_evaluated, context_.node.HasLeader() ? timeout : Duration::zero()).ok();
 }
 
 absl::Status MoveEndpoints::CheckFindings() {
   const storage::MoveState state = record_->state;
-  const bool is_judged = AwaitJudgement(3 * MoveJob::kPatience);
+  const bool is_evaluated = AwaitEvaluation(3 * MoveJob::kTimeout);
   if (record_->state != state) return absl::AbortedError("the move has gone on: see regent move status");
-  if (!is_judged) return absl::UnavailableError(Named("the leader has not surveyed etcd yet: try again"));
+  if (!is_evaluated) return absl::UnavailableError(Named("the leader has not surveyed etcd yet: try again"));
   const std::string obstacle = FirstObstacle(record_->evidence, state, KeyNames::kShown);
   return obstacle.empty() ? absl::OkStatus() : absl::FailedPreconditionError(obstacle);
 }
 
 MoveEndpoints::Result MoveEndpoints::Status(const HttpRequest& request) {
-  const bool is_judged = AwaitJudgement(std::chrono::seconds(3));
+  const bool is_evaluated = AwaitEvaluation(std::chrono::seconds(3));
   std::vector<std::string> warnings = MoveWarnings(*record_, KeyNames::kShown);
-  if (!is_judged) warnings.push_back(Named("The leader has not surveyed etcd in this phase yet."));
+  if (!is_evaluated) warnings.push_back(Named("The leader has not surveyed etcd in this phase yet."));
   if (!context_.node.HasLeader()) warnings.emplace_back("This node has no leader, so all of this may be outdated.");
   if (const std::shared_ptr<SourceLink> link = context_.link.Load(); link != nullptr && record_->state.TakesCopies()) {
     for (const std::string& failure : link->Failures())
@@ -155,7 +155,7 @@ MoveEndpoints::Result MoveEndpoints::Start(const HttpRequest& request) {
   }
   REGENT_RETURN_IF_ERROR(status);
   if (record_->state.phase != MovePhase::kNone) {
-    const std::string warnings = AwaitJudgement(MoveJob::kPatience)
+    const std::string warnings = AwaitEvaluation(MoveJob::kTimeout)
                                      ? WarningLines(*record_)
                                      : "Warning: The leader has not tried them yet: see regent move status\n";
     return MoveDone(warnings + "The cluster uses these URLs and credentials from now on.");
@@ -178,7 +178,7 @@ MoveEndpoints::Result MoveEndpoints::Following() {
   if (!FencesIn(list->alarms, *record_).empty())
     return MoveInProgress(reason.empty() ? "lifting etcd's alarm" : reason);
   if (record_->returned_fence != 0 && !list->alarms.empty()) return MoveInProgress(kSourceHasAlarm);
-  if (!AwaitJudgement(MoveJob::kPatience) || record_->state.phase != MovePhase::kFollowing ||
+  if (!AwaitEvaluation(MoveJob::kTimeout) || record_->state.phase != MovePhase::kFollowing ||
       HasFinding(*record_, kRemainingFence))
     return MoveInProgress(Named("surveying etcd"));
   const std::string warnings = WarningLines(*record_);
@@ -218,7 +218,7 @@ MoveEndpoints::Result MoveEndpoints::Check(const HttpRequest& request) {
   return MoveDone(std::to_string(context_.record()->check));
 }
 
-MoveEndpoints::Result MoveEndpoints::Verdict(const HttpRequest& request) {
+MoveEndpoints::Result MoveEndpoints::CheckResult(const HttpRequest& request) {
   REGENT_ASSIGN_OR_RETURN(const ClusterStatus cluster, CheckCluster(MovePhase::kFollowing));
   if (NumberInQuery(request, "check") != record_->check)
     return absl::AbortedError("another switch was ordered: see regent move status");
@@ -235,13 +235,13 @@ MoveEndpoints::Result MoveEndpoints::Verdict(const HttpRequest& request) {
 }
 
 MoveEndpoints::Result MoveEndpoints::Switch(const HttpRequest& request) {
-  REGENT_ASSIGN_OR_RETURN(const HttpResponse verdict, Verdict(request));
-  if (verdict.status == kHttpInProgress) return absl::FailedPreconditionError("the check is not complete");
+  REGENT_ASSIGN_OR_RETURN(const HttpResponse evaluation, CheckResult(request));
+  if (evaluation.status == kHttpInProgress) return absl::FailedPreconditionError("the check is not complete");
   REGENT_RETURN_IF_ERROR(CheckConsent(request));
   const MonotonicTime begun = job_.Now();
   absl::Status status = job_.Propose(storage::TransitionCommand(record_->state, MovePhase::kHolding));
   status.Update(
-      job_.WaitUntil([this] { return context_.state().phase != MovePhase::kHolding; }, 3 * MoveJob::kPatience));
+      job_.WaitUntil([this] { return context_.state().phase != MovePhase::kHolding; }, 3 * MoveJob::kTimeout));
   if (!status.ok())
     return absl::UnknownError(absl::StrCat("the outcome is unknown (", status.message(), "): see regent move status"));
   if (context_.state().phase == MovePhase::kServing) {
@@ -284,7 +284,7 @@ MoveEndpoints::Result MoveEndpoints::SwitchWithoutSource(const HttpRequest& requ
   const auto signs_of_life = [this] { return std::pair(context_.record()->evidence.at, context_.reports.load()); };
   job_.Sleep(std::chrono::seconds(2));
   const auto before = signs_of_life();
-  job_.Sleep(MoveJob::kPatience);
+  job_.Sleep(MoveJob::kTimeout);
   if (signs_of_life() != before || HasFinding(*context_.record(), kRefusingSource))
     return absl::FailedPreconditionError(
         Named("etcd still answers another node: stop it for good, or switch without --source-is-gone"));
@@ -313,7 +313,7 @@ absl::Status MoveEndpoints::CheckWayBack() {
   if (record_->state.phase != MovePhase::kLeaving) {
     REGENT_RETURN_IF_ERROR(CheckCluster(MovePhase::kServing).status());
     REGENT_RETURN_IF_ERROR(storage::CheckWayBack(record_->source, context_.has_archive()));
-    AwaitJudgement(MoveJob::kPatience);
+    AwaitEvaluation(MoveJob::kTimeout);
     for (const storage::SourceFinding& finding : FindingsOf(*record_)) {
       if (finding.name == kExpiredCertificate) return absl::FailedPreconditionError(finding.text);
     }

@@ -43,7 +43,7 @@ class MoveEndpoints {
   Result Start(const HttpRequest& request);
   Result Following();
   Result Check(const HttpRequest& request);
-  Result Verdict(const HttpRequest& request);
+  Result CheckResult(const HttpRequest& request);
   Result Switch(const HttpRequest& request);
   Result SwitchWithoutSource(const HttpRequest& request);
   Result Finish();
@@ -56,7 +56,7 @@ class MoveEndpoints {
   std::string Named(const std::string& text) const;  // as AboutSource
   absl::StatusOr<ClusterStatus> CheckCluster(storage::MovePhase phase);
   absl::Status CheckWayBack();
-  bool AwaitJudgement(Duration patience);
+  bool AwaitEvaluation(Duration timeout);
   absl::Status CheckFindings();
 
   MoveContext& context_;

@@ -6,8 +6,8 @@
 
 namespace regent::server {
 
-absl::Status MoveJob::WaitUntil(absl::FunctionRef<bool()> holds, Duration patience) {
-  for (const MonotonicTime until = Now() + patience;; worker_->Block(until - Now())) {
+absl::Status MoveJob::WaitUntil(absl::FunctionRef<bool()> holds, Duration timeout) {
+  for (const MonotonicTime until = Now() + timeout;; worker_->Block(until - Now())) {
     if (is_ended()) return absl::CancelledError("the member stops");
     if (expected_.has_value() && context_.state() != *expected_) return absl::AbortedError("the move has gone on");
     if (holds()) return absl::OkStatus();
@@ -19,9 +19,9 @@ void MoveJob::Sleep(Duration duration) {
   WaitUntil([] { return false; }, duration).IgnoreError();
 }
 
-absl::Status MoveJob::AwaitRevision(int64_t revision, Duration patience) {
+absl::Status MoveJob::AwaitRevision(int64_t revision, Duration timeout) {
   constexpr Duration kLookEvery = std::chrono::milliseconds(5);
-  for (const MonotonicTime until = Now() + patience; Now() < until;) {
+  for (const MonotonicTime until = Now() + timeout; Now() < until;) {
     absl::Status waited = WaitUntil([&] { return context_.revision() >= revision; }, kLookEvery);
     if (!absl::IsDeadlineExceeded(waited)) return waited;
   }
@@ -69,10 +69,10 @@ absl::StatusOr<SourceMember> MoveJob::ConnectApart(const SourceMember& member) {
   return apart;
 }
 
-absl::StatusOr<int64_t> MoveJob::ReadRevision(const SourceMember& member, Duration patience) {
+absl::StatusOr<int64_t> MoveJob::ReadRevision(const SourceMember& member, Duration timeout) {
   // With a key that exists, kine cannot take the revision from a cache.
   const auto request = member.is_kine() ? RangeOnSource({.key = kKineHealthKey}) : NoKeyOnSource();
-  REGENT_ASSIGN_OR_RETURN(const api::RangeResult read, Ask(member, request, patience));
+  REGENT_ASSIGN_OR_RETURN(const api::RangeResult read, Ask(member, request, timeout));
   return read.revision.value;
 }
 
@@ -96,7 +96,7 @@ SourceResponses::SourceResponses(MoveJob& job, const SourceMember& member, const
   if (std::string_view(path) != kSourceWatch) stream_->OnHalfClose();
 }
 
-absl::StatusOr<std::optional<std::string>> SourceResponses::Next(Duration patience) {
+absl::StatusOr<std::optional<std::string>> SourceResponses::Next(Duration timeout) {
   std::optional<std::string> message;
   absl::Status end;
   const auto take = [&] {
@@ -110,7 +110,7 @@ absl::StatusOr<std::optional<std::string>> SourceResponses::Next(Duration patien
     inbox_->messages.pop_front();
     return true;
   };
-  REGENT_RETURN_IF_ERROR(job_.WaitUntil(take, patience));
+  REGENT_RETURN_IF_ERROR(job_.WaitUntil(take, timeout));
   if (!end.ok()) return absl::UnavailableError(absl::StrCat(url_, ": ", end.message()));
   stream_->OnSent();
   return message;

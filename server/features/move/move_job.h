@@ -17,11 +17,11 @@ namespace regent::server {
 
 class MoveJob {
  public:
-  static constexpr Duration kPatience = std::chrono::seconds(5);
-  static constexpr Duration kLongPatience = std::chrono::hours(1);  // for what reads a whole store
+  static constexpr Duration kTimeout = std::chrono::seconds(5);
+  static constexpr Duration kLongTimeout = std::chrono::hours(1);  // for what reads a whole store
   // While calls are held, clients wait for each answer.
-  static Duration PatienceIn(storage::MovePhase phase) {
-    return phase == storage::MovePhase::kHolding ? Duration(std::chrono::seconds(1)) : kPatience;
+  static Duration TimeoutIn(storage::MovePhase phase) {
+    return phase == storage::MovePhase::kHolding ? Duration(std::chrono::seconds(1)) : kTimeout;
   }
 
   // `term`: as for MoveContext::Propose. The worker must be woken after each change of the move's rows and of `is_ended`.
@@ -37,9 +37,9 @@ class MoveJob {
   void Expect(std::optional<storage::MoveState> state) { expected_ = state; }
 
   // DeadlineExceeded if it does not hold in time.
-  absl::Status WaitUntil(absl::FunctionRef<bool()> holds, Duration patience);
+  absl::Status WaitUntil(absl::FunctionRef<bool()> holds, Duration timeout);
   void Sleep(Duration duration);
-  absl::Status AwaitRevision(int64_t revision, Duration patience);  // of the store
+  absl::Status AwaitRevision(int64_t revision, Duration timeout);  // of the store
   absl::Status Propose(api::MoveRequest command);
 
   // Calls `start(i, done)` for each i below `count`, and waits for all results.
@@ -58,7 +58,7 @@ class MoveJob {
               if (++results->arrived == count) worker->Wake();
             }));
     }
-    const absl::Status waited = WaitUntil([&] { return results->arrived == count; }, kLongPatience);
+    const absl::Status waited = WaitUntil([&] { return results->arrived == count; }, kLongTimeout);
     if (!waited.ok()) return waited;
     return std::move(results->all);
   }
@@ -78,14 +78,14 @@ class MoveJob {
   absl::StatusOr<SourceMember> ConnectApart(const SourceMember& member);
   // An error of the source names the member.
   template <typename Result>
-  absl::StatusOr<Result> Ask(const SourceMember& member, SourceRequest<Result> request, Duration patience = kPatience) {
+  absl::StatusOr<Result> Ask(const SourceMember& member, SourceRequest<Result> request, Duration timeout = kTimeout) {
     absl::StatusOr<Result> result = Await<Result>([&](api::Done<Result> done) {
-      member.link->Ask(member.index, std::move(request), Now() + patience, std::move(done));
+      member.link->Ask(member.index, std::move(request), Now() + timeout, std::move(done));
     });
     if (result.ok()) return result;
     return absl::Status(result.status().code(), member.url() + ": " + std::string(result.status().message()));
   }
-  absl::StatusOr<int64_t> ReadRevision(const SourceMember& member, Duration patience = kPatience);  // linearizably
+  absl::StatusOr<int64_t> ReadRevision(const SourceMember& member, Duration timeout = kTimeout);  // linearizably
 
  private:
   MoveContext& context_;
@@ -103,7 +103,7 @@ class SourceResponses {
   SourceResponses(const SourceResponses&) = delete;
 
   // nullopt: the stream has ended with success. DeadlineExceeded: nothing has arrived in time.
-  absl::StatusOr<std::optional<std::string>> Next(Duration patience);
+  absl::StatusOr<std::optional<std::string>> Next(Duration timeout);
   bool was_full() const { return inbox_->was_full.load(); }  // so the source may have a backlog
 
  private:

@@ -49,16 +49,16 @@ storage::MoveEvidence MoveLead::Evidence(const MoveContext& context) {
   if (!context.ReadsFindings()) {
     const auto warning = std::ranges::find_if(evidence.findings, &storage::SourceFinding::warns);
     if (evidence.problem.empty() && warning != evidence.findings.end()) evidence.problem = warning->text;
-    evidence.judged = {};
+    evidence.evaluated = {};
     evidence.findings.clear();
     evidence.voters.clear();
-    evidence.quota_bytes = evidence.judged_source = 0;
+    evidence.quota_bytes = evidence.evaluated_source = 0;
   }
   const std::optional<MonotonicTime> since = notes_.writers.watched_since();
   evidence.watched_since = since.has_value() ? seconds_of(*since) : 0;
   evidence.direct_writes.clear();
   const int64_t switched = context.record()->switched_revision;
-  for (const DirectWriters::Put& put : notes_.writers.Judge(now)) {
+  for (const DirectWriters::Put& put : notes_.writers.Evaluate(now)) {
     evidence.direct_writes.push_back({put.key, seconds_of(put.at)});
     if (switched != 0 && put.revision > switched && evidence.difference.empty())
       evidence.difference = "a client has written to kine after the switch, and this cluster lacks those writes";

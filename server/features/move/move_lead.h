@@ -1,7 +1,7 @@
 // The leader's duties in a live move, for one term. Each runs on a worker of its own until the lead is ended:
 //
 //   copier   brings the source's revisions and users into the store, by a watch or from a snapshot
-//   stepper  surveys and judges the source, copies its leases, and carries out move_steps.h. It gives up the leadership
+//   stepper  surveys and evaluates the source, copies its leases, and carries out move_steps.h. It gives up the leadership
 //            if only other members reach the source
 //   prover   copies compactions, compares hashes, and decides whether the cluster may switch
 //
@@ -19,7 +19,7 @@
 
 namespace regent::server {
 
-enum class MoveDuty : uint8_t { kCopier, kStepper, kProver };
+enum class MoveDuty : uint8_t { kCopier, kCutoverDriver, kVerifier };
 
 // What the duties tell each other and the operator.
 struct MoveNotes {
@@ -64,7 +64,7 @@ class MoveLead {
 };
 
 void RunCopier(MoveJob& job, MoveLead& lead);
-void RunStepper(MoveJob& job, MoveLead& lead);
-void RunProver(MoveJob& job, MoveLead& lead);
+void RunCutoverDriver(MoveJob& job, MoveLead& lead);
+void RunMoveVerifier(MoveJob& job, MoveLead& lead);
 
 }  // namespace regent::server

@@ -47,7 +47,7 @@ bool MayReadFromSource(const std::set<uint32_t>& fences, const MoveMutants& muta
   return fences.empty() || PLANTED(mutants.reads_past_fence);
 }
 
-KineAnswer JudgeKineAnswer(int64_t written, const storage::MoveRecord& confirmed, const MoveMutants& mutants) {
+KineAnswer EvaluateKineAnswer(int64_t written, const storage::MoveRecord& confirmed, const MoveMutants& mutants) {
   if (confirmed.state.phase == MovePhase::kHolding && !PLANTED(mutants.answers_while_holding))
     return KineAnswer::kUndecided;
   if (!confirmed.state.TakesWrites()) return KineAnswer::kValid;

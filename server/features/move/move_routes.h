@@ -38,6 +38,6 @@ bool MayReadFromSource(const std::set<uint32_t>& fences, const MoveMutants& muta
 enum class KineAnswer : uint8_t { kValid, kUndecided, kVoid, kUnknown };  // a void call is routed again
 
 // `written`: as RevisionOfKineWrite. `confirmed`: read linearizably, after kine has answered.
-KineAnswer JudgeKineAnswer(int64_t written, const storage::MoveRecord& confirmed, const MoveMutants& mutants = {});
+KineAnswer EvaluateKineAnswer(int64_t written, const storage::MoveRecord& confirmed, const MoveMutants& mutants = {});
 
 }  // namespace regent::server

@@ -40,7 +40,7 @@ struct StoreContents {
   bool operator==(const StoreContents&) const = default;
 };
 
-// As source_verdict.h judges a survey.
+// As source_evaluation.h evaluates a survey.
 struct SourceFacts {
   std::set<uint32_t> fences;
   // Read linearizably from the same member, and after the fences. So a fence in the survey has frozen these keys and leases.

@@ -88,7 +88,7 @@ void Mover::ReviewLead(uint64_t term) {
     void (*run)(MoveJob&, MoveLead&);
   };
   constexpr std::array<Duty, kDuties> kAll{
-      {{"move-copy", RunCopier}, {"move-steps", RunStepper}, {"move-proof", RunProver}}};
+      {{"move-copy", RunCopier}, {"move-steps", RunCutoverDriver}, {"move-proof", RunMoveVerifier}}};
   const std::shared_ptr<const storage::MoveRecord> record = context_.store.move_record();
   if (record == nullptr) term = 0;
   {

@@ -10,7 +10,7 @@
 namespace regent::server {
 namespace {
 
-constexpr Duration kArbiterPatience = std::chrono::milliseconds(250);  // then the source is the arbiter
+constexpr Duration kArbiterTimeout = std::chrono::milliseconds(250);  // then the source is the arbiter
 
 // gRPC's own errors would name the source's addresses, and etcd's clients do not know them.
 absl::Status ErrorForClient(const absl::Status& status) {
@@ -75,7 +75,7 @@ void RoutedCall::ReadWithCluster(const SourceMember& member, const storage::Move
     both->read = std::move(status);
     join();
   });
-  context_.node.AwaitState(api::Freshness::kLinearizable, context_.loop.Now() + kArbiterPatience,
+  context_.node.AwaitState(api::Freshness::kLinearizable, context_.loop.Now() + kArbiterTimeout,
                            [this, both, join, routed](const absl::Status& status) {
                              cluster_is_slow_ = !status.ok();
                              both->is_confirmed =
@@ -107,9 +107,9 @@ void RoutedCall::WriteToKine(const SourceMember& member, const storage::MoveStat
 // Among the errors, only those about revisions say something about the data.
 void RoutedCall::ConfirmKineAnswer(const absl::Status& answer) {
   if (!answer.ok() && !absl::IsOutOfRange(answer)) return OnSourceAnswer(answer);
-  auto judge = [self = shared_from_this(), answer](const absl::Status& read) {
+  auto evaluate = [self = shared_from_this(), answer](const absl::Status& read) {
     const MoveContext& context = self->context_;
-    switch (read.ok() ? JudgeKineAnswer(self->WrittenRevision(), *context.record(), context.options.mutants)
+    switch (read.ok() ? EvaluateKineAnswer(self->WrittenRevision(), *context.record(), context.options.mutants)
                       : KineAnswer::kUndecided) {
       case KineAnswer::kValid:
         return self->Finish(answer);
@@ -122,8 +122,8 @@ void RoutedCall::ConfirmKineAnswer(const absl::Status& answer) {
     }
   };
   // A large list may have taken longer than the deadline.
-  context_.node.AwaitState(api::Freshness::kLinearizable, std::max(deadline_, context_.loop.Now() + kArbiterPatience),
-                           std::move(judge));
+  context_.node.AwaitState(api::Freshness::kLinearizable, std::max(deadline_, context_.loop.Now() + kArbiterTimeout),
+                           std::move(evaluate));
 }
 
 void RoutedCall::OnSourceAnswer(const absl::Status& status) {

@@ -12,7 +12,7 @@ namespace {
 constexpr int64_t kNoWatchId = -1;
 constexpr size_t kWatchRequestsMax = 10'000;  // without a response
 constexpr size_t kUnsentEventBytesMax = 256 << 10;
-constexpr Duration kProgressPatience = std::chrono::milliseconds(400);  // a side with watchers that lag does not answer
+constexpr Duration kProgressTimeout = std::chrono::milliseconds(400);  // a side with watchers that lag does not answer
 
 // The client's permissions are checked here, so such a refusal is about this member's token.
 bool RefusesOurLogin(const api::WatchMessage& message) {
@@ -165,7 +165,7 @@ void RoutedWatch::Leave() {
   if (std::exchange(is_leaving_, true)) return;
   if (!has_ordered_progress_) return End(api::ErrMoving());
   Pass(api::WatchProgress());
-  context_.loop.PostAfter(kProgressPatience, [self = shared_from_this()] { self->Finish(api::ErrMoving()); });
+  context_.loop.PostAfter(kProgressTimeout, [self = shared_from_this()] { self->Finish(api::ErrMoving()); });
 }
 
 void RoutedWatch::Finish(absl::Status status) {

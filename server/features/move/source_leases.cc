@@ -14,7 +14,7 @@ namespace {
 using storage::LeaseTtls;
 using storage::MovePhase;
 
-constexpr Duration kLeasePatience = std::chrono::seconds(1);
+constexpr Duration kLeaseTimeout = std::chrono::seconds(1);
 constexpr Duration kLastSeconds = std::chrono::seconds(10);  // of a lease, in which each survey samples it
 constexpr size_t kLeaseCallsAtOnce = 64;
 constexpr size_t kLeasesPerCommand = 20'000;
@@ -72,7 +72,7 @@ absl::Status SourceLeases::AskEach(const SourceMember& member, std::span<const a
     if (asked > until_) return absl::DeadlineExceededError("etcd has too many new leases");
     count = std::min(kLeaseCallsAtOnce, leases.size());
     const auto results = job_.AwaitAll<Result>(count, [&](size_t i, api::Done<Result> done) {
-      member.link->Ask(member.index, make(leases[i]), asked + kLeasePatience, std::move(done));
+      member.link->Ask(member.index, make(leases[i]), asked + kLeaseTimeout, std::move(done));
     });
     REGENT_RETURN_IF_ERROR(results.status());
     for (size_t i = 0; i < count; ++i) REGENT_RETURN_IF_ERROR(take(leases[i], (*results)[i], asked));
@@ -83,8 +83,8 @@ absl::Status SourceLeases::AskEach(const SourceMember& member, std::span<const a
 // On the way back, the leases' time runs on the source before clients can renew them there.
 absl::StatusOr<uint64_t> SourceLeases::Read(const SourceMember& member) {
   const MonotonicTime begun = job_.Now();
-  const Duration patience = Is(MovePhase::kHolding) ? kLeasePatience : MoveJob::kPatience;
-  REGENT_ASSIGN_OR_RETURN(api::LeaseLeasesResult list, job_.Ask(member, LeasesOnSource(), patience));
+  const Duration timeout = Is(MovePhase::kHolding) ? kLeaseTimeout : MoveJob::kTimeout;
+  REGENT_ASSIGN_OR_RETURN(api::LeaseLeasesResult list, job_.Ask(member, LeasesOnSource(), timeout));
   std::vector<api::LeaseId>& all = list.leases;
   std::ranges::sort(all);
   if (Is(MovePhase::kLeaving)) REGENT_RETURN_IF_ERROR(Renew(member, all));

@@ -14,8 +14,8 @@ namespace regent::server {
 namespace {
 
 constexpr Duration kProbeEvery = std::chrono::seconds(1);
-constexpr Duration kProbePatience = std::chrono::seconds(2);
-constexpr Duration kLoginPatience = std::chrono::seconds(5);
+constexpr Duration kProbeTimeout = std::chrono::seconds(2);
+constexpr Duration kLoginTimeout = std::chrono::seconds(5);
 constexpr int kFailuresOfHang = 2;
 
 // Takes the messages of a stream.
@@ -77,7 +77,7 @@ void SourceLink::Probe() {
     {
       const MutexLock lock(mutex_);
       Health& health = health_[member];
-      is_silent = HasFailed({health.asked_at, channels_[member]->heard(), kProbePatience / 2}, now);
+      is_silent = HasFailed({health.asked_at, channels_[member]->heard(), kProbeTimeout / 2}, now);
       if (is_silent) health.asked_at.reset();
       is_due = now >= health.probe_at;
       if (is_due) health.probe_at = MonotonicTime::max();
@@ -85,7 +85,7 @@ void SourceLink::Probe() {
     }
     if (is_silent) TryNewChannel(member);
     if (!is_due) continue;
-    Ask(member, NoKeyOnSource(), now + kProbePatience,
+    Ask(member, NoKeyOnSource(), now + kProbeTimeout,
         [self = shared_from_this(), member, now](const auto& read) { self->OnProbed(member, now, read.status()); });
   }
 }
@@ -103,8 +103,7 @@ void SourceLink::TryNewChannel(size_t member) {
   };
   std::string token;
   if (const MutexLock lock(mutex_); tokens_[member].has_value()) token = *tokens_[member];
-  fresh->Unary(HeaderOnSource(options_, read.path, clock_.Now() + kProbePatience, token), read.message,
-               std::move(done));
+  fresh->Unary(HeaderOnSource(options_, read.path, clock_.Now() + kProbeTimeout, token), read.message, std::move(done));
 }
 
 void SourceLink::OnProbed(size_t member, MonotonicTime asked_at, const absl::Status& status) {
@@ -114,7 +113,7 @@ void SourceLink::OnProbed(size_t member, MonotonicTime asked_at, const absl::Sta
     Health& health = health_[member];
     // The answer may only have waited behind a large response.
     if (absl::IsDeadlineExceeded(status) && health.last.ok() &&
-        !HasFailed({asked_at, channels_[member]->heard(), kProbePatience / 2}, clock_.Now())) {
+        !HasFailed({asked_at, channels_[member]->heard(), kProbeTimeout / 2}, clock_.Now())) {
       health.probe_at = clock_.Now();
       return;
     }
@@ -215,7 +214,7 @@ void SourceLink::LogIn(size_t member) {
     }
     for (const auto& question : waiting) token.ok() ? self->SendAsUser(question) : question->done(token.status());
   };
-  Send({member, login.path, std::make_shared<const std::string>(login.message), clock_.Now() + kLoginPatience, nullptr},
+  Send({member, login.path, std::make_shared<const std::string>(login.message), clock_.Now() + kLoginTimeout, nullptr},
        "", std::move(done));
 }
 

@@ -16,7 +16,7 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 using storage::MovePhase;
 
-constexpr Duration kUrlPatience = seconds(2);
+constexpr Duration kUrlTimeout = seconds(2);
 constexpr Duration kUrlsEvery = milliseconds(1500);
 constexpr Duration kFullQuotaEvery = seconds(5);
 
@@ -91,7 +91,7 @@ template <typename Result, typename Keep>
 void SourceSurveyor::AskUrls(const SourceRequest<Result>& request, Keep keep) {
   std::vector<SurveyedUrl>& urls = survey_.urls;
   const auto results = job_.AwaitAll<Result>(urls.size(), [&](size_t i, api::Done<Result> done) {
-    Answers(urls[i]) ? link_->Ask(i, request, job_.Now() + kUrlPatience, std::move(done))
+    Answers(urls[i]) ? link_->Ask(i, request, job_.Now() + kUrlTimeout, std::move(done))
                      : done(absl::UnavailableError(urls[i].error));
   });
   for (size_t i = 0; i < urls.size(); ++i) {
@@ -142,7 +142,7 @@ void SourceSurveyor::TestQuotas() {
 
 absl::Status SourceSurveyor::SurveyFence(SurveyedMember& seen) {
   const auto list = [&]() -> absl::Status {
-    REGENT_ASSIGN_OR_RETURN(api::AlarmResult result, job_.Ask(member_, AlarmOnSource({}), Patience()));
+    REGENT_ASSIGN_OR_RETURN(api::AlarmResult result, job_.Ask(member_, AlarmOnSource({}), Timeout()));
     seen.alarms = std::move(result.alarms);
     return absl::OkStatus();
   };
@@ -170,7 +170,7 @@ absl::Status SourceSurveyor::SurveyFence(SurveyedMember& seen) {
     return absl::OkStatus();
   }
   REGENT_ASSIGN_OR_RETURN(const bool is_refused,
-                          IsRefusedByFence(job_.Ask(member_, TestOfFence(), Patience()).status()));
+                          IsRefusedByFence(job_.Ask(member_, TestOfFence(), Timeout()).status()));
   seen.takes_writes = !is_refused;
   survey_.was_unfenced |= seen.takes_writes;
   return absl::OkStatus();
@@ -179,7 +179,7 @@ absl::Status SourceSurveyor::SurveyFence(SurveyedMember& seen) {
 absl::StatusOr<SurveyedMember> SourceSurveyor::SurveyMember() {
   SurveyedMember seen{.url = member_.url(), .contents = {.users = storage::UsersVersion(*context_.store.auth())}};
   if (!member_.is_kine()) REGENT_RETURN_IF_ERROR(SurveyFence(seen));
-  REGENT_ASSIGN_OR_RETURN(seen.contents.revision, job_.ReadRevision(member_, Patience()));
+  REGENT_ASSIGN_OR_RETURN(seen.contents.revision, job_.ReadRevision(member_, Timeout()));
   const std::set<uint32_t> fences = FencesIn(seen.alarms, *record_);
   const bool must_lift =
       NextMoveStep({.state = record_->state, .survey = SourceFacts{.fences = fences}}).kind == MoveStep::Kind::kLift;
@@ -189,7 +189,7 @@ absl::StatusOr<SurveyedMember> SourceSurveyor::SurveyMember() {
   if (!member_.is_kine()) {
     REGENT_ASSIGN_OR_RETURN(seen.contents.leases, leases_.Read(member_));
     if (SourceVersion::Of(record_->source.version).HasAuthStatus()) {
-      REGENT_ASSIGN_OR_RETURN(seen.contents.users, job_.Ask(member_, UsersVersionOnSource(), Patience()));
+      REGENT_ASSIGN_OR_RETURN(seen.contents.users, job_.Ask(member_, UsersVersionOnSource(), Timeout()));
     }
   }
   is_complete_ = true;

@@ -1,4 +1,4 @@
-// Takes the surveys of source_verdict.h, for the stepper of move_lead.h. It changes no key, lease or fence. The functions block.
+// Takes the surveys of source_evaluation.h, for the stepper of move_lead.h. It changes no key, lease or fence. The functions block.
 #pragma once
 
 #include <map>
@@ -23,7 +23,7 @@ class SourceSurveyor {
   bool ShouldBeFenced() const {
     return !record_->source.is_kine && (Is(storage::MovePhase::kServing) || Is(storage::MovePhase::kLeaving));
   }
-  Duration Patience() const { return MoveJob::PatienceIn(record_->state.phase); }
+  Duration Timeout() const { return MoveJob::TimeoutIn(record_->state.phase); }
   template <typename Result, typename Keep>
   void AskUrls(const SourceRequest<Result>& request, Keep keep);
   void SurveyUrls();

@@ -5,7 +5,7 @@
 #include "server/admin/describe.h"
 #include "server/base/runtime/printable.h"
 #include "server/features/move/describe_move.h"
-#include "server/features/move/source_verdict.h"
+#include "server/features/move/source_evaluation.h"
 #include "server/features/move/source_version.h"
 
 namespace regent::server {
@@ -37,7 +37,7 @@ std::string SwitchText(const storage::MoveRecord& move, const ClusterStatus& clu
                    " seconds.\n", ChangesForClients(move, cluster, compacts), MoveNoteLines(move));
   for (const std::string& warning : MoveWarnings(move, KeyNames::kShown))
     absl::StrAppend(&text, "Warning: ", warning, "\n");
-  if (move.evidence.judged.phase == storage::MovePhase::kNone)
+  if (move.evidence.evaluated.phase == storage::MovePhase::kNone)
     text += "Warning: Not all nodes are upgraded, so some checks of the source may be missing.\n";
   if (move.source.is_kine) {
     return text +

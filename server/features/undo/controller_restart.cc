@@ -18,10 +18,10 @@ absl::StatusOr<ControllerRestart> FindControllerRestart(const storage::ArchiveSo
   // A write of another holder after the last deletion shows the restart. Otherwise, the last write before that deletion decides,
   // because the former holder may have died just before it.
   bool has_passed_deletion = false;
-  size_t index = history.marks.size() - 1;
+  size_t index = history.restore_points.size() - 1;
   for (uint64_t logs = 0, bytes = 0; logs < limits.logs_max && bytes < limits.bytes_max; ++logs, --index) {
-    const storage::ArchivedMark& mark = history.marks[index];
-    if (!mark.is_continued) break;
+    const storage::ArchivedRestorePoint& restore_point = history.restore_points[index];
+    if (!restore_point.is_continued) break;
     std::optional<bool> is_held;              // by `holder`, at this point of the log
     std::optional<bool> is_held_at_deletion;  // the last one of the log
     bool has_deletion = false;
@@ -37,12 +37,13 @@ absl::StatusOr<ControllerRestart> FindControllerRestart(const storage::ArchiveSo
       }
       return absl::OkStatus();
     };
-    REGENT_RETURN_IF_ERROR(ReadLog(source, mark.log, history.marks[index - 1].mark().revision, note).status());
+    REGENT_RETURN_IF_ERROR(
+        ReadLog(source, restore_point.log, history.restore_points[index - 1].restore_point().revision, note).status());
     const std::optional<bool> decisive = has_passed_deletion ? is_held : is_held_at_deletion;
     if ((has_other && !has_passed_deletion) || decisive == false) return ControllerRestart::kDone;
     if (decisive == true) return ControllerRestart::kNeeded;
     has_passed_deletion |= has_deletion;
-    bytes += mark.log.bytes;
+    bytes += restore_point.log.bytes;
   }
   return ControllerRestart::kUnknown;
 }

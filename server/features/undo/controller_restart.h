@@ -31,7 +31,7 @@ enum class ControllerRestart : uint8_t {
 // The holder in a value of kControllerLeaseKey; empty if it has released the Lease. nullopt: the value is encrypted or no Lease.
 std::optional<std::string> HolderOfLease(std::string_view value);
 
-// Whether `holder` has taken the Lease after the last deletion of a planned key. It reads backwards from the newest mark.
+// Whether `holder` has taken the Lease after the last deletion of a planned key. It reads backwards from the newest restore point.
 // REQUIRES: the history has the deletions of all planned keys. Errors: as in archive_reader.h.
 absl::StatusOr<ControllerRestart> FindControllerRestart(const storage::ArchiveSource& source,
                                                         const storage::ArchiveHistory& history, std::string_view holder,

@@ -15,11 +15,11 @@ namespace {
 class DeletionSearch {
  public:
   DeletionSearch(const storage::ArchiveSource& source, const storage::ArchiveHistory& history, const UndoScope& scope)
-      : source_(source), marks_(history.marks), scope_(scope) {}
+      : source_(source), restore_points_(history.restore_points), scope_(scope) {}
 
   const DeletionRules& rules() const { return rules_; }
 
-  // Goes back from the mark `index` to the one before. REQUIRES: the mark is continued.
+  // Goes back from the restore point `index` to the one before. REQUIRES: the restore point is continued.
   absl::Status StepBack(size_t index) {
     std::vector<DeletionClue> clues;
     const auto collect = [&](const storage::ArchivedChange& change) {
@@ -29,7 +29,9 @@ class DeletionSearch {
       }
       return absl::OkStatus();
     };
-    REGENT_RETURN_IF_ERROR(ReadLog(source_, marks_[index].log, marks_[index - 1].mark().revision, collect).status());
+    REGENT_RETURN_IF_ERROR(
+        ReadLog(source_, restore_points_[index].log, restore_points_[index - 1].restore_point().revision, collect)
+            .status());
     for (; !clues.empty(); clues.pop_back()) rules_.AddOlder(clues.back());
     return rules_.state() == DeletionRules::State::kSeeksBeginning ? ConsultBase(index - 1) : absl::OkStatus();
   }
@@ -39,32 +41,33 @@ class DeletionSearch {
   absl::Status ConsultBase(size_t reached) {
     if (base_index_ > reached) {
       base_index_ = reached;
-      while (!marks_[base_index_].base.is_complete) --base_index_;  // a restorable mark has one at or before it
+      while (!restore_points_[base_index_].base.is_complete)
+        --base_index_;  // a restorable restore point has one at or before it
       in_base_.reset();
       const auto keep = [this](const storage::ArchivedChange& change) {
         in_base_ = ClueOf(scope_, change);
         return absl::OkStatus();
       };
       const storage::ArchiveRange key{.key = NamespaceKey(scope_.name), .range_end = ""};
-      REGENT_RETURN_IF_ERROR(ReadBase(source_, marks_[base_index_].base, key, keep).status());
+      REGENT_RETURN_IF_ERROR(ReadBase(source_, restore_points_[base_index_].base, key, keep).status());
     }
     if (in_base_.has_value() && (base_index_ == reached || rules_.CanSkipTo(*in_base_))) rules_.AddOlder(*in_base_);
     return absl::OkStatus();
   }
 
   const storage::ArchiveSource& source_;
-  const std::vector<storage::ArchivedMark>& marks_;
+  const std::vector<storage::ArchivedRestorePoint>& restore_points_;
   const UndoScope& scope_;
   DeletionRules rules_;
   size_t base_index_ = SIZE_MAX;
   std::optional<DeletionClue> in_base_;
 };
 
-std::string WhyNoDeletion(DeletionRules::State state, const UndoScope& scope, const storage::Mark& reached) {
+std::string WhyNoDeletion(DeletionRules::State state, const UndoScope& scope, const storage::RestorePoint& reached) {
   if (state == DeletionRules::State::kUndecidable) {
     return "cannot tell when " + scope.Text() + " began to terminate, because its value is encrypted or unreadable";
   }
-  const std::string since = " after " + storage::MarkText(reached) + ", where the search ends";
+  const std::string since = " after " + storage::RestorePointText(reached) + ", where the search ends";
   if (state == DeletionRules::State::kSeeksBeginning) return scope.Text() + " did not begin to terminate" + since;
   return (scope.is_namespace ? scope.Text() + " was not deleted" : "no key with " + scope.Text() + " was deleted") +
          since;
@@ -74,25 +77,26 @@ std::string WhyNoDeletion(DeletionRules::State state, const UndoScope& scope, co
 
 absl::StatusOr<int64_t> FindDeletion(const storage::ArchiveSource& source, const storage::ArchiveHistory& history,
                                      const UndoScope& scope, const DeletionSearchLimits& limits,
-                                     absl::FunctionRef<void(const storage::Mark&)> on_reached) {
+                                     absl::FunctionRef<void(const storage::RestorePoint&)> on_reached) {
   DeletionSearch search(source, history, scope);
-  size_t index = history.marks.size() - 1;
+  size_t index = history.restore_points.size() - 1;
   for (uint64_t logs = 0, bytes = 0; logs < limits.logs_max && bytes < limits.bytes_max; ++logs, --index) {
-    const storage::ArchivedMark& mark = history.marks[index];
-    if (search.rules().has_ended() || !mark.is_continued) break;
-    on_reached(mark.mark());
+    const storage::ArchivedRestorePoint& restore_point = history.restore_points[index];
+    if (search.rules().has_ended() || !restore_point.is_continued) break;
+    on_reached(restore_point.restore_point());
     REGENT_RETURN_IF_ERROR(search.StepBack(index));
-    bytes += mark.log.bytes;
+    bytes += restore_point.log.bytes;
   }
   if (search.rules().state() == DeletionRules::State::kFound) return search.rules().revision();
-  return absl::NotFoundError(WhyNoDeletion(search.rules().state(), scope, history.marks[index].mark()) +
-                             ". Name a moment at which the keys existed, with --time or --revision");
+  return absl::NotFoundError(
+      WhyNoDeletion(search.rules().state(), scope, history.restore_points[index].restore_point()) +
+      ". Name a moment at which the keys existed, with --time or --revision");
 }
 
 absl::StatusOr<EarlierRemovals> FindEarlierRemovals(const storage::ArchiveSource& source,
                                                     const storage::RestorePlan& target, const UndoScope& scope) {
   constexpr int64_t kWindowSeconds = 900;
-  const std::vector<storage::ArchivedMark>& marks = target.marks;
+  const std::vector<storage::ArchivedRestorePoint>& restore_points = target.restore_points;
   EarlierRemovals removed;
   const auto note = [&](const storage::ArchivedChange& change) {
     if (change.position.revision > target.revision || !scope.Contains(change.key)) return absl::OkStatus();
@@ -105,12 +109,13 @@ absl::StatusOr<EarlierRemovals> FindEarlierRemovals(const storage::ArchiveSource
     }
     return absl::OkStatus();
   };
-  size_t first = marks.size() - 1;  // a mark has at least a second
-  while (first > 1 && marks.size() - first < kWindowSeconds &&
-         marks[first - 1].mark().time >= marks.back().mark().time - kWindowSeconds)
+  size_t first = restore_points.size() - 1;  // a restore point has at least a second
+  while (first > 1 && restore_points.size() - first < kWindowSeconds &&
+         restore_points[first - 1].restore_point().time >= restore_points.back().restore_point().time - kWindowSeconds)
     --first;
-  for (size_t index = std::max<size_t>(first, 1); index < marks.size(); ++index) {
-    const absl::Status read = ReadLog(source, marks[index].log, marks[index - 1].mark().revision, note).status();
+  for (size_t index = std::max<size_t>(first, 1); index < restore_points.size(); ++index) {
+    const absl::Status read =
+        ReadLog(source, restore_points[index].log, restore_points[index - 1].restore_point().revision, note).status();
     if (!absl::IsDataLoss(read)) REGENT_RETURN_IF_ERROR(read);
   }
   return removed;

@@ -22,7 +22,7 @@ struct DeletionSearchLimits {
 // deletion. NotFound: the message says how far it has searched. Other errors: as in archive_reader.h.
 absl::StatusOr<int64_t> FindDeletion(const storage::ArchiveSource& source, const storage::ArchiveHistory& history,
                                      const UndoScope& scope, const DeletionSearchLimits& limits,
-                                     absl::FunctionRef<void(const storage::Mark&)> on_reached);
+                                     absl::FunctionRef<void(const storage::RestorePoint&)> on_reached);
 
 // The keys that were removed in about the last quarter of an hour up to the target, as before `kubectl delete namespace`, with the
 // revisions at which that began. Only the first kEarlierRemovalsMax count. Damaged logs are left out.

@@ -20,23 +20,23 @@ namespace regent::server {
 namespace {
 
 constexpr std::chrono::milliseconds kUploadPollInterval{50};
-constexpr std::chrono::seconds kUploadErrorPatience{15};  // an error in the status may be outdated
+constexpr std::chrono::seconds kUploadErrorTimeout{15};  // an error in the status may be outdated
 
 // A new controller manager takes the Lease when that of its predecessor has expired, by default after 15 s.
 constexpr std::chrono::seconds kNewHolderTimeout{30};
 
-// Changes after the last mark cannot matter for an earlier target.
-bool IsTargetArchived(const UndoOrder& order, const storage::Mark& restorable) {
+// Changes after the last restore point cannot matter for an earlier target.
+bool IsTargetArchived(const UndoOrder& order, const storage::RestorePoint& restorable) {
   return order.revision.value_or(INT64_MAX) <= restorable.revision || order.time.value_or(INT64_MAX) < restorable.time;
 }
 
 // Within a log, this is the second in which the next change was made.
 absl::StatusOr<int64_t> TimeOfTarget(const storage::ArchiveSource& source, const storage::RestorePlan& target) {
-  if (target.time != 0 || target.reaches_last_mark) return target.time;
-  REGENT_ASSIGN_OR_RETURN(storage::SeriesEnd end, ReadSeriesEnd(source, target.marks.back().log));
+  if (target.time != 0 || target.reaches_last_restore_point) return target.time;
+  REGENT_ASSIGN_OR_RETURN(storage::SeriesEnd end, ReadSeriesEnd(source, target.restore_points.back().log));
   std::erase_if(end.notes, [](const storage::TimeNote& note) { return note.second == 0; });
   const auto later = std::ranges::upper_bound(end.notes, target.revision, {}, &storage::TimeNote::revision);
-  return later == end.notes.end() ? target.marks.back().mark().time : later->second - 1;
+  return later == end.notes.end() ? target.restore_points.back().restore_point().time : later->second - 1;
 }
 
 class UndoJob {
@@ -53,8 +53,8 @@ class UndoJob {
 
  private:
   absl::Status RefuseTerminating();
-  absl::StatusOr<storage::Mark> ArchiveLatestChanges(const UndoOrder& order);
-  absl::StatusOr<storage::Catalog> ListOwnHistory(const storage::Mark& newest);
+  absl::StatusOr<storage::RestorePoint> ArchiveLatestChanges(const UndoOrder& order);
+  absl::StatusOr<storage::Catalog> ListOwnHistory(const storage::RestorePoint& newest);
   absl::StatusOr<storage::RestorePlan> ChooseTarget();
   // Returns the target as a text.
   absl::StatusOr<std::string> ReadKeys(const storage::RestorePlan& target,
@@ -114,8 +114,8 @@ absl::Status UndoJob::RefuseTerminating() {
                                        scope_.name);
 }
 
-// Returns the newest restorable mark, once it has the target of `order`, or else the latest changes.
-absl::StatusOr<storage::Mark> UndoJob::ArchiveLatestChanges(const UndoOrder& order) {
+// Returns the newest restorable restore point, once it has the target of `order`, or else the latest changes.
+absl::StatusOr<storage::RestorePoint> UndoJob::ArchiveLatestChanges(const UndoOrder& order) {
   progress_.Show("Waiting for the latest changes to reach the archive");
   const api::MonotonicTime begun = progress_.Now();
   std::optional<uint64_t> awaited;
@@ -124,46 +124,47 @@ absl::StatusOr<storage::Mark> UndoJob::ArchiveLatestChanges(const UndoOrder& ord
     if (status == nullptr || status->timeline != timeline_) {
       return absl::AbortedError("the archive has stopped or has begun a new timeline. See regent status");
     }
-    const storage::Mark& restorable = status->progress.restorable;
+    const storage::RestorePoint& restorable = status->progress.restorable;
     if (IsTargetArchived(order, restorable) || restorable.number >= awaited.value_or(UINT64_MAX)) return restorable;
-    if (!status->progress.error.empty() && progress_.Now() - begun > kUploadErrorPatience) {
+    if (!status->progress.error.empty() && progress_.Now() - begun > kUploadErrorTimeout) {
       return absl::UnavailableError("the latest changes do not reach the archive: " + status->progress.error +
-                                    ". Repair that, or name a target up to " + storage::MarkText(restorable));
+                                    ". Repair that, or name a target up to " + storage::RestorePointText(restorable));
     }
     if (!awaited.has_value()) {
-      const auto mark = [this](auto done) { parts_.archive.MarkNow(std::move(done)); };
-      REGENT_ASSIGN_OR_RETURN(awaited, progress_.Await<absl::StatusOr<uint64_t>>(mark));
+      const auto restore_point = [this](auto done) { parts_.archive.MakeRestorePoint(std::move(done)); };
+      REGENT_ASSIGN_OR_RETURN(awaited, progress_.Await<absl::StatusOr<uint64_t>>(restore_point));
     }
     REGENT_RETURN_IF_ERROR(progress_.Pause(kUploadPollInterval));
   }
 }
 
-// Leaves out the marks of clones, and those that are still being uploaded.
-absl::StatusOr<storage::Catalog> UndoJob::ListOwnHistory(const storage::Mark& newest) {
+// Leaves out the restore points of clones, and those that are still being uploaded.
+absl::StatusOr<storage::Catalog> UndoJob::ListOwnHistory(const storage::RestorePoint& newest) {
   progress_.Show("Listing the archive");
   REGENT_ASSIGN_OR_RETURN(std::vector<storage::Series> listed,
                           storage::ListSeries(source_.bucket, storage::ToHex(timeline_) + "/"));
-  std::erase_if(listed, [&](const storage::Series& series) { return series.id.mark.number > newest.number; });
+  std::erase_if(listed, [&](const storage::Series& series) { return series.id.restore_point.number > newest.number; });
   REGENT_ASSIGN_OR_RETURN(storage::Catalog catalog, storage::MakeCatalog(listed, source_.key.Fingerprint()));
-  std::erase_if(catalog.histories,
-                [&](const storage::ArchiveHistory& history) { return history.marks.back().mark() != newest; });
+  std::erase_if(catalog.histories, [&](const storage::ArchiveHistory& history) {
+    return history.restore_points.back().restore_point() != newest;
+  });
   if (!catalog.histories.empty()) return catalog;
-  return absl::DataLossError("this member does not find " + storage::MarkText(newest) +
+  return absl::DataLossError("this member does not find " + storage::RestorePointText(newest) +
                              " in the archive. Run regent archive verify");
 }
 
 absl::StatusOr<storage::RestorePlan> UndoJob::ChooseTarget() {
-  REGENT_ASSIGN_OR_RETURN(const storage::Mark newest, ArchiveLatestChanges(order_));
+  REGENT_ASSIGN_OR_RETURN(const storage::RestorePoint newest, ArchiveLatestChanges(order_));
   if (order_.revision.value_or(0) > newest.revision || (newest.time != 0 && order_.time.value_or(0) > newest.time)) {
-    return absl::OutOfRangeError("the target is after the last change, which is " + storage::MarkText(newest) +
+    return absl::OutOfRangeError("the target is after the last change, which is " + storage::RestorePointText(newest) +
                                  ". Name a moment before the deletion");
   }
   REGENT_ASSIGN_OR_RETURN(const storage::Catalog catalog, ListOwnHistory(newest));
   storage::RestoreTarget target{.revision = order_.revision, .time = order_.time};
   if (!target.revision.has_value() && !target.time.has_value()) {
     REGENT_RETURN_IF_ERROR(PlanRestore(source_, catalog, {}).status());  // names a missing object
-    const auto show = [this](const storage::Mark& mark) {
-      progress_.Show("Searching for the deletion before " + storage::MarkText(mark));
+    const auto show = [this](const storage::RestorePoint& restore_point) {
+      progress_.Show("Searching for the deletion before " + storage::RestorePointText(restore_point));
     };
     REGENT_ASSIGN_OR_RETURN(const int64_t deletion, FindDeletion(source_, catalog.histories[0], scope_, {}, show));
     const std::string what = scope_.is_namespace ? "of the namespace began" : "under the prefix was";
@@ -180,7 +181,7 @@ absl::StatusOr<storage::RestorePlan> UndoJob::ChooseTarget() {
 absl::StatusOr<std::string> UndoJob::ReadKeys(const storage::RestorePlan& target,
                                               absl::FunctionRef<absl::Status(const UndoKey&)> visit) {
   REGENT_ASSIGN_OR_RETURN(const int64_t time, TimeOfTarget(source_, target));
-  std::string moment = storage::MarkText({.revision = target.revision, .time = time});
+  std::string moment = storage::RestorePointText({.revision = target.revision, .time = time});
   storage::ArchiveSource source = source_;
   source.progress = [this, total = target.DownloadBytes(), read = uint64_t{0}](uint64_t bytes) mutable {
     read += bytes;
@@ -208,19 +209,19 @@ absl::StatusOr<std::string> UndoJob::ReadKeys(const storage::RestorePlan& target
 absl::Status UndoJob::MakePlan(const storage::RestorePlan& target, UndoRules& rules, UndoWriter& writer) {
   UndoPlan plan(scope_);
   SortedKeys candidates(parts_.scratch);
-  const auto judge = [&](const UndoKey& key) -> absl::Status {
-    REGENT_ASSIGN_OR_RETURN(const UndoVerdict verdict, rules.Judge(key));
-    if (verdict.fate == UndoFate::kCreate) return candidates.Add("", key);
-    plan.Add(key.key, verdict);
+  const auto evaluate = [&](const UndoKey& key) -> absl::Status {
+    REGENT_ASSIGN_OR_RETURN(const UndoDecision decision, rules.Evaluate(key));
+    if (decision.fate == UndoFate::kCreate) return candidates.Add("", key);
+    plan.Add(key.key, decision);
     return absl::OkStatus();
   };
-  REGENT_ASSIGN_OR_RETURN(const std::string moment, ReadKeys(target, judge));
+  REGENT_ASSIGN_OR_RETURN(const std::string moment, ReadKeys(target, evaluate));
   rules.Finish();
   REGENT_RETURN_IF_ERROR(candidates.Finish());
   const auto conclude = [&](std::string_view, const UndoKey& key) -> absl::Status {
-    REGENT_ASSIGN_OR_RETURN(const UndoVerdict verdict, rules.Conclude(key));
-    plan.Add(key.key, verdict);
-    return verdict.fate == UndoFate::kCreate ? writer.Add(key, verdict) : absl::OkStatus();
+    REGENT_ASSIGN_OR_RETURN(const UndoDecision decision, rules.Conclude(key));
+    plan.Add(key.key, decision);
+    return decision.fate == UndoFate::kCreate ? writer.Add(key, decision) : absl::OkStatus();
   };
   REGENT_RETURN_IF_ERROR(candidates.Visit("Planning", progress_, conclude));
   if (plan.empty())
@@ -251,7 +252,7 @@ absl::StatusOr<std::optional<std::string>> UndoJob::ReadHolder() {
 }
 
 absl::StatusOr<ControllerRestart> UndoJob::FindRestart(const UndoRules& rules, const std::string& holder) {
-  REGENT_ASSIGN_OR_RETURN(const storage::Mark newest, ArchiveLatestChanges({}));
+  REGENT_ASSIGN_OR_RETURN(const storage::RestorePoint newest, ArchiveLatestChanges({}));
   REGENT_ASSIGN_OR_RETURN(const storage::Catalog catalog, ListOwnHistory(newest));
   progress_.Show("Searching for a restart of kube-controller-manager");
   return FindControllerRestart(source_, catalog.histories[0], holder,
@@ -294,7 +295,7 @@ absl::Status UndoJob::TakeBack(const storage::RestorePlan& target) {
   SortedKeys created(parts_.scratch);
   KeySample deleted, kept, frames;
   REGENT_ASSIGN_OR_RETURN(const EndangeredVolumes volumes, EndangeredVolumes::Find(live_));
-  const auto judge = [&](const UndoKey& key) -> absl::Status {
+  const auto evaluate = [&](const UndoKey& key) -> absl::Status {
     REGENT_ASSIGN_OR_RETURN(const std::optional<UndoKey> present, live_.Find(key.key));
     if (!present.has_value() || !order_.taken_back.Contains(present->create_revision)) return absl::OkStatus();
     if (!IsSameObject(key, *present) || (IsFrame(key.key) && !order_.is_forced)) {
@@ -311,7 +312,7 @@ absl::Status UndoJob::TakeBack(const storage::RestorePlan& target) {
     storage::AppendBigEndian64(order, ~static_cast<uint64_t>(present->create_revision));
     return created.Add(order, {.key = key.key, .create_revision = present->create_revision});
   };
-  REGENT_ASSIGN_OR_RETURN(const std::string moment, ReadKeys(target, judge));
+  REGENT_ASSIGN_OR_RETURN(const std::string moment, ReadKeys(target, evaluate));
   progress_.Print("Plan for taking back the undo of " + scope_.Text() + " as of " + moment + ":\n" +
                   deleted.Text("To delete") + kept.Text("Changed or made again by a client, and left as they are") +
                   frames.Text("Left, because other objects may need them. Delete them with kubectl, or add --force") +

@@ -50,15 +50,15 @@ std::string KeySample::Text(std::string_view heading) const {
   return "\n" + std::string(heading) + " (" + KeyCountText(count_) + "):\n" + lines_ + more;
 }
 
-void UndoPlan::Add(std::string_view key, const UndoVerdict& verdict) {
+void UndoPlan::Add(std::string_view key, const UndoDecision& decision) {
   std::string group = QuoteKey(GroupOfKey(key, scope_.Prefix()));
   if (groups_.size() >= kGroupsMax && !groups_.contains(group)) group = "(others)";
-  ++groups_[group][kFateTexts[static_cast<size_t>(verdict.fate)].column];
-  const bool is_created = verdict.fate == UndoFate::kCreate;
-  samples_[verdict.fate].Add(key, is_created ? "" : verdict.detail);
-  if (is_created && !verdict.detail.empty()) warned_.Add(key, verdict.detail);
-  replaceable_ += is_created && verdict.is_replaceable ? 1 : 0;
-  hidden_ += is_created && verdict.is_hidden ? 1 : 0;
+  ++groups_[group][kFateTexts[static_cast<size_t>(decision.fate)].column];
+  const bool is_created = decision.fate == UndoFate::kCreate;
+  samples_[decision.fate].Add(key, is_created ? "" : decision.detail);
+  if (is_created && !decision.detail.empty()) warned_.Add(key, decision.detail);
+  replaceable_ += is_created && decision.is_replaceable ? 1 : 0;
+  hidden_ += is_created && decision.is_hidden ? 1 : 0;
 }
 
 std::string UndoPlan::Text() const {

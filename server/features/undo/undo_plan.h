@@ -35,7 +35,7 @@ class UndoPlan {
   explicit UndoPlan(UndoScope scope) : scope_(std::move(scope)) {}
 
   // REQUIRES: the scope contains the key.
-  void Add(std::string_view key, const UndoVerdict& verdict);
+  void Add(std::string_view key, const UndoDecision& decision);
   bool empty() const { return groups_.empty(); }
   // A table by Kubernetes' resource, or else by the first folder after the prefix. Samples of the keys follow.
   std::string Text() const;

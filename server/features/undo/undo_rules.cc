@@ -103,7 +103,7 @@ bool HaveSameContent(const UndoKey& archived, const UndoKey& present) {
 }
 
 // Nobody should delete a namespace to get the former one.
-UndoVerdict JudgeDifferent(const UndoKey& archived, const KubernetesObject& object, const UndoKey& present) {
+UndoDecision EvaluateDifferent(const UndoKey& archived, const KubernetesObject& object, const UndoKey& present) {
   const KubernetesObject other = ReadKubernetesObject(present.key, present.value);
   if (object.form == Form::kHidden || other.form == Form::kHidden)
     return {UndoFate::kChanged, "encryption hides what differs, and whether it is the same object"};
@@ -116,40 +116,40 @@ UndoVerdict JudgeDifferent(const UndoKey& archived, const KubernetesObject& obje
 
 // ---- single keys ---------------------------------------------------------------------------------------------------
 
-absl::StatusOr<UndoVerdict> UndoRules::Judge(const UndoKey& archived) {
+absl::StatusOr<UndoDecision> UndoRules::Evaluate(const UndoKey& archived) {
   REGENT_ASSIGN_OR_RETURN(const std::optional<UndoKey> present, present_.Find(archived.key));
   const bool is_present = present.has_value() && !resumed_.Contains(present->create_revision);
-  if (is_present && HaveSameContent(archived, *present)) return UndoVerdict{UndoFate::kEqual};
+  if (is_present && HaveSameContent(archived, *present)) return UndoDecision{UndoFate::kEqual};
   const KubernetesObject object = ReadKubernetesObject(archived.key, archived.value);
-  if (is_present) return JudgeDifferent(archived, object, *present);
-  REGENT_ASSIGN_OR_RETURN(UndoVerdict verdict, FindObstacle(archived, object));
-  if (object.form == Form::kOther) return verdict;
+  if (is_present) return EvaluateDifferent(archived, object, *present);
+  REGENT_ASSIGN_OR_RETURN(UndoDecision decision, FindObstacle(archived, object));
+  if (object.form == Form::kOther) return decision;
   const auto index = static_cast<uint32_t>(absent_.size());
-  absent_.push_back({verdict.fate,
+  absent_.push_back({decision.fate,
                      object.form == Form::kHidden,
                      {StageOf(archived.key, object.form), archived.create_revision},
                      IdOf(NamespaceOfKey(archived.key)),
                      object.form == Form::kHidden || !object.uid.empty()});
-  if (verdict.fate == UndoFate::kUnreadable && ResourceOfKey(archived.key) == kClaimResource)
+  if (decision.fate == UndoFate::kUnreadable && ResourceOfKey(archived.key) == kClaimResource)
     lacking_claims_.insert(absent_.back().space);
   indexes_[IdOf(archived.key)] = index;
   if (!object.uid.empty()) indexes_[IdOf(object.uid)] = index;
-  if (verdict.fate == UndoFate::kCreate) REGENT_RETURN_IF_ERROR(AddLinks(archived, object, index));
-  return verdict;
+  if (decision.fate == UndoFate::kCreate) REGENT_RETURN_IF_ERROR(AddLinks(archived, object, index));
+  return decision;
 }
 
-absl::StatusOr<UndoVerdict> UndoRules::FindObstacle(const UndoKey& archived, const KubernetesObject& object) {
-  if (archived.has_lease) return UndoVerdict{UndoFate::kLeased};
-  if (object.is_ending) return UndoVerdict{UndoFate::kEnding};
+absl::StatusOr<UndoDecision> UndoRules::FindObstacle(const UndoKey& archived, const KubernetesObject& object) {
+  if (archived.has_lease) return UndoDecision{UndoFate::kLeased};
+  if (object.is_ending) return UndoDecision{UndoFate::kEnding};
   const std::string_view resource = ResourceOfKey(archived.key);
   if (object.form != Form::kOther && !is_forced_) {
     REGENT_ASSIGN_OR_RETURN(std::string why, WhyUnreadable(resource, object));
-    if (!why.empty()) return UndoVerdict{UndoFate::kUnreadable, std::move(why)};
+    if (!why.empty()) return UndoDecision{UndoFate::kUnreadable, std::move(why)};
     if (resource == kVolumeResource && object.form == Form::kHidden)
-      return UndoVerdict{UndoFate::kWithoutClaim, "encryption hides its claim: add --force once that is back"};
+      return UndoDecision{UndoFate::kWithoutClaim, "encryption hides its claim: add --force once that is back"};
   }
   REGENT_ASSIGN_OR_RETURN(std::string holder, FindHolder(archived.key, object));
-  return UndoVerdict{holder.empty() ? UndoFate::kCreate : UndoFate::kTaken, std::move(holder)};
+  return UndoDecision{holder.empty() ? UndoFate::kCreate : UndoFate::kTaken, std::move(holder)};
 }
 
 // The API server's configuration is not stored. But it can read what it has now, or it would not be ready.
@@ -367,33 +367,33 @@ void UndoRules::FollowOwners() {
   }
 }
 
-absl::StatusOr<UndoVerdict> UndoRules::Conclude(const UndoKey& archived) {
+absl::StatusOr<UndoDecision> UndoRules::Conclude(const UndoKey& archived) {
   const std::string_view resource = ResourceOfKey(archived.key);
   const KubernetesObject object = ReadKubernetesObject(archived.key, archived.value);
-  if (object.form == Form::kOther) return UndoVerdict{.place = {kOthers, archived.create_revision}};
+  if (object.form == Form::kOther) return UndoDecision{.place = {kOthers, archived.create_revision}};
   const Absent& absent = absent_[indexes_.at(IdOf(archived.key))];
-  UndoVerdict verdict{.fate = absent.fate, .place = absent.place, .is_hidden = absent.is_hidden};
-  if (absent.fate == UndoFate::kUnreadable) verdict.detail = "its CustomResourceDefinition is absent";
+  UndoDecision decision{.fate = absent.fate, .place = absent.place, .is_hidden = absent.is_hidden};
+  if (absent.fate == UndoFate::kUnreadable) decision.detail = "its CustomResourceDefinition is absent";
   if (absent.fate == UndoFate::kWithoutClaim && object.claim.has_value())
-    verdict.detail = "first bring back the claim " + object.claim->name + " in the namespace " + object.claim->space;
+    decision.detail = "first bring back the claim " + object.claim->name + " in the namespace " + object.claim->space;
   if (absent.fate == UndoFate::kWithoutOwner)
-    verdict.detail = "owned by " + object.owners[0].kind + " " + object.owners[0].name;
+    decision.detail = "owned by " + object.owners[0].kind + " " + object.owners[0].name;
   if (absent.fate == UndoFate::kWaiting) {
-    verdict.detail = lacking_claims_.contains(absent.space) ? "a claim in its namespace is skipped"
-                                                            : "its namespace is absent, skipped or terminating";
+    decision.detail = lacking_claims_.contains(absent.space) ? "a claim in its namespace is skipped"
+                                                             : "its namespace is absent, skipped or terminating";
   }
-  if (absent.fate != UndoFate::kCreate) return verdict;
+  if (absent.fate != UndoFate::kCreate) return decision;
   const bool has_controller = absent.is_hidden || (!object.owners.empty() && !absent.has_unknown_owner);
-  verdict.is_replaceable =
+  decision.is_replaceable =
       IsBookkeeping(resource) || object.expires || (has_controller && IsUsuallyGenerated(resource));
-  REGENT_ASSIGN_OR_RETURN(verdict.detail, WarnOfVolume(object));
+  REGENT_ASSIGN_OR_RETURN(decision.detail, WarnOfVolume(object));
   if (absent.has_unknown_owner && !object.owners.empty())
-    verdict.detail = "it stays only if its owner exists, which cannot be checked: " + object.owners[0].kind + " " +
-                     object.owners[0].name;
+    decision.detail = "it stays only if its owner exists, which cannot be checked: " + object.owners[0].kind + " " +
+                      object.owners[0].name;
   if (!object.holds.empty() && object.holds.back().starts_with("the node port"))
-    verdict.detail =
+    decision.detail =
         "for up to three minutes, the API server may give " + object.holds.back() + " to a new Service, too";
-  return verdict;
+  return decision;
 }
 
 bool UndoRules::ReturnsUids() const {

@@ -69,7 +69,7 @@ struct UndoPlace {
   uint8_t depth = 0;    // below its owners
 };
 
-struct UndoVerdict {
+struct UndoDecision {
   UndoFate fate = UndoFate::kCreate;
   std::string detail;  // not printable yet. With kCreate, it is a warning
   // Of Conclude:
@@ -84,9 +84,9 @@ class UndoRules {
   UndoRules(PresentKeys& present, bool is_forced, UndoSpan resumed = {})
       : present_(present), is_forced_(is_forced), resumed_(resumed) {}
 
-  absl::StatusOr<UndoVerdict> Judge(const UndoKey& archived);
+  absl::StatusOr<UndoDecision> Evaluate(const UndoKey& archived);
   void Finish();
-  absl::StatusOr<UndoVerdict> Conclude(const UndoKey& archived);
+  absl::StatusOr<UndoDecision> Conclude(const UndoKey& archived);
   // After Finish: whether any UID returns, and whether that of this key does. An encrypted object has one, too.
   bool ReturnsUids() const;
   bool ReturnsUid(std::string_view key) const;
@@ -111,7 +111,7 @@ class UndoRules {
     bool has_unknown_owner = false;
   };
 
-  absl::StatusOr<UndoVerdict> FindObstacle(const UndoKey& archived, const KubernetesObject& object);
+  absl::StatusOr<UndoDecision> FindObstacle(const UndoKey& archived, const KubernetesObject& object);
   absl::StatusOr<std::string> WhyUnreadable(std::string_view resource, const KubernetesObject& object);
   absl::StatusOr<std::string> FindHolder(std::string_view key, const KubernetesObject& object);
   absl::Status AddLinks(const UndoKey& archived, const KubernetesObject& object, uint32_t index);

@@ -49,11 +49,11 @@ absl::Status SortedKeys::Visit(const std::string& activity, UndoProgress& progre
   }
 }
 
-absl::Status UndoWriter::Add(const UndoKey& key, const UndoVerdict& verdict) {
-  std::string order(1, static_cast<char>(verdict.place.stage));
-  storage::AppendBigEndian64(order, static_cast<uint64_t>(verdict.place.revision));
-  storage::AppendBigEndian64(order, verdict.place.family);
-  order += {static_cast<char>(verdict.place.depth), static_cast<char>(verdict.is_replaceable)};
+absl::Status UndoWriter::Add(const UndoKey& key, const UndoDecision& decision) {
+  std::string order(1, static_cast<char>(decision.place.stage));
+  storage::AppendBigEndian64(order, static_cast<uint64_t>(decision.place.revision));
+  storage::AppendBigEndian64(order, decision.place.family);
+  order += {static_cast<char>(decision.place.depth), static_cast<char>(decision.is_replaceable)};
   return keys_.Add(order, key);
 }
 

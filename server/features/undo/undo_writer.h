@@ -37,7 +37,7 @@ class UndoWriter {
   UndoWriter(const storage::ScratchFile& scratch, LiveKeys& live, UndoProgress& progress)
       : keys_(scratch), live_(live), progress_(progress) {}
 
-  absl::Status Add(const UndoKey& key, const UndoVerdict& verdict);
+  absl::Status Add(const UndoKey& key, const UndoDecision& decision);
   uint64_t count() const { return keys_.count(); }
 
   // Both print what has happened. An error: the result is not what the plan has shown.

@@ -24,7 +24,7 @@ size_t CopiesWanted(const storage::ClusterSettings& settings) {
   return std::min(kMembersMax, settings.voters + settings.standbys.value_or(kMembersMax));
 }
 
-Pact JudgePact(const RaftDriver& driver, const ClusterView& cluster, const VotersView& view, bool has_bid) {
+Pact EvaluatePact(const RaftDriver& driver, const ClusterView& cluster, const VotersView& view, bool has_bid) {
   const raft::Configuration& configuration = driver.configuration();
   if (configuration.pact == 0) return Pact::kNone;
   if (configuration.joint() || driver.configuration_index() > driver.committed().index) return Pact::kChanging;
@@ -89,7 +89,7 @@ VotersView MemberViews::Voters(const ClusterView& cluster) const {
     parts_.loads.Describe(cluster.settings, view.members.back());
   }
   view.broken_links = parts_.progress.broken_links();
-  view.pact = JudgePact(driver, cluster, view, has_bid);
+  view.pact = EvaluatePact(driver, cluster, view, has_bid);
   return view;
 }
 

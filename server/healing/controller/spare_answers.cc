@@ -21,7 +21,7 @@ void SpareAnswers::OnReport(std::string key, SpareReport report, SpareDone done)
         SpareAnswer answer = Answer(*cluster, id, report);
         parts_.other_histories.OnSpareReport(id, report.history);
         // A spare with a later history counts as silent, so it gets no copy.
-        if (!answer.is_member && !IsBehind(answer.history.mark, report.history)) {
+        if (!answer.is_member && !IsBehind(answer.history.epoch, report.history)) {
           AdoptFlags(cluster->settings, id, report);
           parts_.spare_reports.OnReport(id, std::move(report));
         }

@@ -1,4 +1,4 @@
-// Gathers the facts for progress_rules.h, and acts on its judgement of this member. E is the election timeout.
+// Gathers the facts for progress_rules.h, and acts on its evaluation of this member. E is the election timeout.
 //
 //   * A leader that is slow or stalled hands over. With healing on, so does one with a link that has been broken for 3 E.
 //   * The clients of a follower that has lost the leader cannot wait that long. So a voter that hears both offers to lead, and the

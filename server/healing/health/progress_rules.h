@@ -1,5 +1,5 @@
-// Judges a member by its progress, not by its heartbeats. Forwarding, the hand-over, the choice of voters, /readyz and the status
-// all follow this judgement. All functions are pure. E is the election timeout.
+// Evaluates a member by its progress, not by its heartbeats. Forwarding, the hand-over, the choice of voters, /readyz and the status
+// all follow this evaluation. All functions are pure. E is the election timeout.
 //
 // A member has two kinds of work: writes of its *log*, and everything that its *store* does for clients. It is slow if
 //   * its oldest work of a kind has waited for a second, or

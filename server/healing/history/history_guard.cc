@@ -191,7 +191,7 @@ void HistoryGuard::CheckShown() {
   // Before the mark, which is published before the applied index.
   const bool has_passed =
       raft::LogEnd{applied.term, applied.index} >= shown_ && replica_.applier.applied() >= applied.index;
-  if (directory_.view()->history.mark.entry >= shown_) {
+  if (directory_.view()->history.epoch.entry >= shown_) {
     shown_ = {};
     return;
   }
@@ -200,7 +200,7 @@ void HistoryGuard::CheckShown() {
   replica_.gate.Wait(replica_.Bounded(MonotonicTime::max()), [this, entry = shown_](const absl::Status& read) {
     replica_.seams.raft_loop.Post([this, entry, is_current = read.ok()] {
       is_reading_ = false;
-      if (is_current && directory_.view()->history.mark.entry < entry) GiveWay();
+      if (is_current && directory_.view()->history.epoch.entry < entry) GiveWay();
     });
   });
 }
@@ -283,8 +283,8 @@ void HistoryGuard::UpdateFloor() {
     }
   }
   const Duration waited = replica_.seams.raft_loop.Now() - started_;
-  const int patience = awaits_check_ins ? kCheckInsAwaited : kReportsAwaited;
-  if (all_report || driver.leader() != 0 || waited >= patience * replica_.options.election_timeout)
+  const int timeout = awaits_check_ins ? kCheckInsAwaited : kReportsAwaited;
+  if (all_report || driver.leader() != 0 || waited >= timeout * replica_.options.election_timeout)
     awaits_reports_ = false;
   facts.awaits_reports = awaits_reports_ || is_overtaken();
   driver.SetFloor(active() ? ChooseFloor(facts, replica_.options.mutants) : raft::LogEnd());

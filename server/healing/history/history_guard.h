@@ -50,7 +50,7 @@ class HistoryGuard {
   // Fills the fields about entries, for a report to this member.
   void Describe(raft::NodeId to, ReportDetails& details) const;
 
-  // Rule 4. `entry`: of a HistoryMark that this member is behind.
+  // Rule 4. `entry`: of a ConfigurationEpoch that this member is behind.
   void OnShown(raft::LogEnd entry);
   // Whether the nodes that may show one are still being asked, after the start.
   void SetAwaitsTestimonies(bool awaits) { awaits_testimonies_ = awaits; }

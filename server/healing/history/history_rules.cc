@@ -36,38 +36,40 @@ raft::LogEnd ChooseFloor(const FloorFacts& facts, const NodeMutants& mutants) {
   return std::max(applied, facts.best_log.value_or(kNoLog));
 }
 
-Verdict JudgeTestimony(const Testimony& own, const Testimony& other, const TestimonyFacts& facts) {
+TestimonyResult EvaluateTestimony(const Testimony& own, const Testimony& other, const TestimonyFacts& facts) {
   // A restore changes the keys, and on another machine also the cluster ID.
-  if (other.origin != own.origin) return other.has_leader ? Verdict::kOtherRestore : Verdict::kNothing;
-  if (other.cluster_id != own.cluster_id) return Verdict::kNothing;
-  if (facts.was_left_behind) return other.has_leader ? Verdict::kOlder : Verdict::kNothing;
-  if (other.has_stopped && other.mark.entry < own.mark.entry) return Verdict::kOlder;
-  if (facts.has_known_key && other.continued_without.has_value()) return Verdict::kLeftBehind;
+  if (other.origin != own.origin) return other.has_leader ? TestimonyResult::kOtherRestore : TestimonyResult::kNothing;
+  if (other.cluster_id != own.cluster_id) return TestimonyResult::kNothing;
+  if (facts.was_left_behind) return other.has_leader ? TestimonyResult::kOlder : TestimonyResult::kNothing;
+  if (other.has_stopped && other.epoch.entry < own.epoch.entry) return TestimonyResult::kOlder;
+  if (facts.has_known_key && other.continued_without.has_value()) return TestimonyResult::kLeftBehind;
   const bool do_both_serve = own.has_leader && other.has_leader && facts.is_ready;
   // A recovery on the small side of a partition must not stop the majority (left_behind.h), so both sides only report it.
-  if (other.mark.left_behind != own.mark.left_behind) {
-    if (!do_both_serve) return Verdict::kNothing;
+  if (other.epoch.left_behind != own.epoch.left_behind) {
+    if (!do_both_serve) return TestimonyResult::kNothing;
     // One of two members may be about to apply the recovery. Or the recovered node has an old disk, and is still listed.
-    if (other.mark.recovered_in < own.mark.recovered_in) {
-      if (!facts.is_member) return Verdict::kOlder;
-      const bool awaits_data = other.mark.entry == raft::LogEnd{};
-      return awaits_data ? Verdict::kNothing : Verdict::kLagsOrOlder;
+    if (other.epoch.recovered_in < own.epoch.recovered_in) {
+      if (!facts.is_member) return TestimonyResult::kOlder;
+      const bool awaits_data = other.epoch.entry == raft::LogEnd{};
+      return awaits_data ? TestimonyResult::kNothing : TestimonyResult::kLagsOrOlder;
     }
-    return facts.is_member ? Verdict::kLagsOrOtherRecovery : Verdict::kOtherRecovery;
+    return facts.is_member ? TestimonyResult::kLagsOrOtherRecovery : TestimonyResult::kOtherRecovery;
   }
   if (!facts.has_known_key)
-    return do_both_serve && IsBehind(own.mark, other.mark) ? Verdict::kLagsOrLaterOfStranger : Verdict::kNothing;
+    return do_both_serve && IsBehind(own.epoch, other.epoch) ? TestimonyResult::kLagsOrLaterOfStranger
+                                                             : TestimonyResult::kNothing;
   // A member that returns alone is no second cluster. Its reports show what it has applied.
-  if (facts.is_member && !other.has_leader) return Verdict::kNothing;
+  if (facts.is_member && !other.has_leader) return TestimonyResult::kNothing;
   // It does not believe this member if all nodes of this side have joined since its data was written.
-  if (do_both_serve && IsBehind(other.mark, own.mark)) return Verdict::kLagsOrOlder;
+  if (do_both_serve && IsBehind(other.epoch, own.epoch)) return TestimonyResult::kLagsOrOlder;
   // After a power failure, the store can be empty until the log is replayed.
-  const bool is_empty = own.mark.entry == raft::LogEnd{} && other.mark.entry != raft::LogEnd{};
-  if (!is_empty && !IsBehind(own.mark, other.mark)) return Verdict::kNothing;
+  const bool is_empty = own.epoch.entry == raft::LogEnd{} && other.epoch.entry != raft::LogEnd{};
+  if (!is_empty && !IsBehind(own.epoch, other.epoch)) return TestimonyResult::kNothing;
   const bool has_own_log = own.log_end.has_value() && other.log_end == own.log_end;
   const bool is_welcome = other.has_leader && !other.members.empty();
   // An old image begins with a start. A member that has served since its start was only cut off, and a new copy would not help it.
-  return has_own_log && is_welcome && !facts.is_member && !facts.is_ready ? Verdict::kLaterWithOwnLog : Verdict::kLater;
+  return has_own_log && is_welcome && !facts.is_member && !facts.is_ready ? TestimonyResult::kLaterWithOwnLog
+                                                                          : TestimonyResult::kLater;
 }
 
 }  // namespace regent::server

@@ -41,7 +41,7 @@ struct TestimonyFacts {
   bool is_ready = false;         // this member: it does not replay the past
 };
 
-enum class Verdict : uint8_t {
+enum class TestimonyResult : uint8_t {
   kNothing,
   kOtherRestore,
   kLeftBehind,
@@ -54,6 +54,6 @@ enum class Verdict : uint8_t {
   kLagsOrOtherRecovery
 };
 
-Verdict JudgeTestimony(const Testimony& own, const Testimony& other, const TestimonyFacts& facts);
+TestimonyResult EvaluateTestimony(const Testimony& own, const Testimony& other, const TestimonyFacts& facts);
 
 }  // namespace regent::server

@@ -47,58 +47,58 @@ bool OtherHistories::Hear(const Testimony& own, const Testimony& other, uint64_t
   const NodeMutants& mutants = parts_.replica.options.mutants;
   // A link that loses large messages still carries testimonies, and explains why the member lags.
   if (parts_.reports.Judge({other.node_id}).keeps_breaking) lags_.erase(other.name);
-  switch (const Verdict verdict = JudgeTestimony(own, other, facts)) {
-    case Verdict::kNothing:
+  switch (const TestimonyResult result = EvaluateTestimony(own, other, facts)) {
+    case TestimonyResult::kNothing:
       return false;
-    case Verdict::kOtherRestore:
+    case TestimonyResult::kOtherRestore:
       if (PLANTED(mutants.hide_other_restore)) return false;
       Note(other.name, OtherHistory::Kind::kOtherRestore);
       return false;
-    case Verdict::kOlder:
+    case TestimonyResult::kOlder:
       Note(other.name, OtherHistory::Kind::kOlder);
       return false;
-    case Verdict::kLagsOrOlder:
+    case TestimonyResult::kLagsOrOlder:
       NoteIfLasting(other.name, OtherHistory::Kind::kOlder);
       return false;
-    case Verdict::kLagsOrLaterOfStranger:
+    case TestimonyResult::kLagsOrLaterOfStranger:
       NoteIfLasting(other.name, OtherHistory::Kind::kLater);
       return false;
-    case Verdict::kLagsOrOtherRecovery:
+    case TestimonyResult::kLagsOrOtherRecovery:
       NoteIfLasting(other.name, OtherHistory::Kind::kRecovered);
       return false;
-    case Verdict::kOtherRecovery:
+    case TestimonyResult::kOtherRecovery:
       Note(other.name, OtherHistory::Kind::kRecovered);
       return false;
-    case Verdict::kLeftBehind:
+    case TestimonyResult::kLeftBehind:
       if (PLANTED(mutants.ignore_told_recovery)) return false;
       Note(other.name, OtherHistory::Kind::kRecovered);
       parts_.left_behind.OnRefused(
           {.by = {id}, .continued_from = *other.continued_without, .by_spare = other.is_spare});
       return true;
-    case Verdict::kLater:
-    case Verdict::kLaterWithOwnLog:
+    case TestimonyResult::kLater:
+    case TestimonyResult::kLaterWithOwnLog:
       if (!parts_.guard.active() || PLANTED(mutants.ignore_later_history)) return false;
-      parts_.guard.OnShown(other.mark.entry);
+      parts_.guard.OnShown(other.epoch.entry);
       Note(other.name, OtherHistory::Kind::kLater);
       // If a known member has the later history, that is this member's own, and only the leader is out of reach.
-      if (facts.is_member || HearsMemberWith(other.mark.entry, parts_.reports)) {
+      if (facts.is_member || HearsMemberWith(other.epoch.entry, parts_.reports)) {
         return_until_ = {};
         return false;
       }
       // This member must not follow them: it may have entries of its own with their terms and indexes.
-      if (verdict == Verdict::kLater || parts_.guard.is_overtaken()) return false;
+      if (result == TestimonyResult::kLater || parts_.guard.is_overtaken()) return false;
       ReturnIfLasting(id);
       return true;
   }
   return false;
 }
 
-void OtherHistories::OnSpareReport(uint64_t id, const HistoryMark& mark) {
+void OtherHistories::OnSpareReport(uint64_t id, const ConfigurationEpoch& epoch) {
   const std::shared_ptr<const ClusterView> cluster = parts_.directory.view();
-  const HistoryMark own = cluster->history.mark;
-  if (!IsBehind(own, mark)) return;
+  const ConfigurationEpoch own = cluster->history.epoch;
+  if (!IsBehind(own, epoch)) return;
   if (const storage::NodeRecord* const spare = cluster->FindSpare(id))
-    Hear({.mark = own}, {.node_id = id, .name = spare->name, .is_spare = true, .mark = mark}, id,
+    Hear({.epoch = own}, {.node_id = id, .name = spare->name, .is_spare = true, .epoch = epoch}, id,
          /*has_known_key=*/true);
 }
 

@@ -61,7 +61,7 @@ class OtherHistories {
   // join again through `other.members`.
   bool Hear(const Testimony& own, const Testimony& other, uint64_t id, bool has_known_key);
   // A spare's report is a short testimony.
-  void OnSpareReport(uint64_t id, const HistoryMark& mark);
+  void OnSpareReport(uint64_t id, const ConfigurationEpoch& epoch);
   // A member has refused this one, because it comes from another restore.
   void OnOtherRestore(raft::NodeId member);
 

@@ -9,8 +9,8 @@
 namespace regent::server {
 namespace {
 
-constexpr int kProbeAttempts = 3;   // the first put into a new bucket can take seconds
-constexpr int kProbePatience = 12;  // E; the attempts fail earlier
+constexpr int kProbeAttempts = 3;  // the first put into a new bucket can take seconds
+constexpr int kProbeTimeout = 12;  // E; the attempts fail earlier
 
 absl::StatusOr<std::string> AttemptProbe(storage::Bucket& bucket, const BucketProbe& probe) {
   const std::string name = TrialName(probe.object);
@@ -67,7 +67,7 @@ void BucketTrial::Continue(Trial trial) {
   const Step step = trial.steps.front();
   waiting_.emplace(step.probe.number, std::move(trial));
   replica_.seams.raft_loop.PostAfter(
-      kProbePatience * replica_.options.election_timeout, [this, number = step.probe.number] {
+      kProbeTimeout * replica_.options.election_timeout, [this, number = step.probe.number] {
         OnAnswer({number, true, "it does not answer: check that it runs, and try again"});
       });
   step.member == self_ ? Answer(self_, step.probe)
@@ -91,13 +91,14 @@ void BucketTrial::OnAnswer(const ProbeAnswer& answer) {
   auto waited = waiting_.extract(answer.number);
   if (waited.empty()) return;
   Trial& trial = waited.mapped();
-  if (absl::Status judged = Judge(trial.steps.front(), answer); !judged.ok()) return trial.done(std::move(judged));
+  if (absl::Status evaluated = Evaluate(trial.steps.front(), answer); !evaluated.ok())
+    return trial.done(std::move(evaluated));
   trial.steps.pop_front();
   Continue(std::move(trial));
 }
 
 // The witness needs no right to delete.
-absl::Status BucketTrial::Judge(const Step& step, const ProbeAnswer& answer) const {
+absl::Status BucketTrial::Evaluate(const Step& step, const ProbeAnswer& answer) const {
   if (step.probe.kind == BucketProbe::Kind::kDelete) return absl::OkStatus();
   const std::shared_ptr<const ClusterView> cluster = directory_.view();
   const std::string name = NameOf(cluster->members, step.member.value);

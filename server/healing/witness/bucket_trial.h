@@ -44,7 +44,7 @@ class BucketTrial {
   void Continue(Trial trial);
   void Answer(raft::NodeId to, const BucketProbe& probe);
   void OnAnswer(const ProbeAnswer& answer);
-  absl::Status Judge(const Step& step, const ProbeAnswer& answer) const;
+  absl::Status Evaluate(const Step& step, const ProbeAnswer& answer) const;
 
   const Replica& replica_;
   const Directory& directory_;

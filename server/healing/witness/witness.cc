@@ -155,7 +155,7 @@ std::vector<raft::NodeId> Witness::Others(bool only_checked_in) const {
 }
 
 bool Witness::IsCheckInDue(MonotonicTime now) const {
-  if (membership_.directory.view()->history.mark.entry != known_.members_entry) return true;
+  if (membership_.directory.view()->history.epoch.entry != known_.members_entry) return true;
   if (now < known_.check_ins.at) return false;
   const auto is_seen = [this](raft::NodeId id) { return known_.seen.contains(id); };
   return now >= known_.check_in_at || !known_.has_checked_in ||
@@ -164,7 +164,7 @@ bool Witness::IsCheckInDue(MonotonicTime now) const {
 
 void Witness::BeginCheckIn() {
   const raft::Configuration& configuration = replica_.driver.configuration();
-  known_.members_entry = membership_.directory.view()->history.mark.entry;
+  known_.members_entry = membership_.directory.view()->history.epoch.entry;
   known_.check_in_at = Now() + kCheckInInterval;
   CheckInPlan plan{
       .witness = flushed_->id,

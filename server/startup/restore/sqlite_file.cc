@@ -157,9 +157,9 @@ absl::Status SqliteFile::Execute(const std::string& statement) const {
 
 absl::Status SqliteFile::CheckIntegrity(const std::string& argument) const {
   return ForEachRow("PRAGMA integrity_check(" + argument + ")", [](SqliteRow row) {
-    const std::string verdict = absl::StrReplaceAll(std::string(row.Bytes(0)), {{"*** in database main ***\n", ""}});
-    if (verdict == "ok") return absl::OkStatus();
-    return absl::DataLossError("SQLite says: " + verdict.substr(0, verdict.find('\n')));
+    const std::string outcome = absl::StrReplaceAll(std::string(row.Bytes(0)), {{"*** in database main ***\n", ""}});
+    if (outcome == "ok") return absl::OkStatus();
+    return absl::DataLossError("SQLite says: " + outcome.substr(0, outcome.find('\n')));
   });
 }
 

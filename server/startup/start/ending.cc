@@ -61,14 +61,14 @@ SelfHelp Lifetime::self_help() const {
 Ending Lifetime::Report(const Event& event) {
   // The disk may hang, and another thread with it. Or the disk is another one, and must not get a record.
   const bool avoids_disk = std::holds_alternative<Failed>(event) || std::holds_alternative<Displaced>(event);
-  Ending ending = avoids_disk ? OnEvent(LifeFacts(), event) : Prepare(event);
+  Ending ending = avoids_disk ? OnEvent(ProcessFacts(), event) : Prepare(event);
   if (ending.kind != Ending::Kind::kGoOn) on_end_(ending);
   return ending;
 }
 
 Ending Lifetime::Prepare(const Event& event) {
   const MutexLock lock(mutex_);
-  const LifeFacts facts{role_.node_id, role_.is_spare, self_help(), is_ending_};
+  const ProcessFacts facts{role_.node_id, role_.is_spare, self_help(), is_ending_};
   Ending ending = OnEvent(facts, event);
   while (!std::holds_alternative<std::monostate>(ending.message)) {
     const absl::Status recorded = Record(files_, settings_, ending, role_.last, mutants_);

@@ -14,11 +14,11 @@ constexpr char kLeftBehindText[] =
     "the cluster continued without this member, after `regent recover` or with other voters";
 
 // A record would keep a node that nobody can repair from starting.
-Ending::Message ForRepair(const LifeFacts& facts, DamageRecord::Kind kind, const std::string& what) {
+Ending::Message ForRepair(const ProcessFacts& facts, DamageRecord::Kind kind, const std::string& what) {
   return facts.self_help == SelfHelp::kRepairs ? Ending::Message(DamageRecord{kind, what}) : std::monostate();
 }
 
-Ending Decide(const LifeFacts& facts, const Damaged& damaged) {
+Ending Decide(const ProcessFacts& facts, const Damaged& damaged) {
   using enum DamageRecord::Kind;
   const std::string& what = damaged.what;
   if (damaged.part == Damage::kRead) return {Ending::Kind::kFail, what, ForRepair(facts, kSuspect, what)};
@@ -33,7 +33,7 @@ Ending Decide(const LifeFacts& facts, const Damaged& damaged) {
           damaged.part == Damage::kStore ? ForRepair(facts, kSuspect, what) : std::monostate()};
 }
 
-Ending Decide(const LifeFacts& facts, const Removed&) {
+Ending Decide(const ProcessFacts& facts, const Removed&) {
   if (facts.is_spare) {
     return {Ending::Kind::kLeave,
             "the spare has been permanently removed from the cluster, and this process ends. To add this machine "
@@ -45,12 +45,12 @@ Ending Decide(const LifeFacts& facts, const Removed&) {
           RemovalRecord(), kRemovedDelay};
 }
 
-Ending Decide(const LifeFacts& facts, const BecameSpare&) {
+Ending Decide(const ProcessFacts& facts, const BecameSpare&) {
   if (facts.self_help < SelfHelp::kChangesRoles) return Decide(facts, Removed());
   return {Ending::Kind::kRestart, kBecameSpareText, MemberFile::Role::kSpare};
 }
 
-Ending Decide(const LifeFacts& facts, const Refused& refused) {
+Ending Decide(const ProcessFacts& facts, const Refused& refused) {
   switch (refused.reaction) {
     case Reaction::kIgnore:
     case Reaction::kShun:
@@ -72,12 +72,12 @@ Ending Decide(const LifeFacts& facts, const Refused& refused) {
   return {};
 }
 
-Ending Decide(const LifeFacts&, const Called&) {
+Ending Decide(const ProcessFacts&, const Called&) {
   return {Ending::Kind::kRestart, "the cluster needs this spare as a standby", MemberFile::Role::kCalled};
 }
 
 // The member elects no leader meanwhile, and asks again later.
-Ending Decide(const LifeFacts& facts, const AskedToReturn& asked) {
+Ending Decide(const ProcessFacts& facts, const AskedToReturn& asked) {
   const std::string text = kLeftBehindText;
   if (asked.request.ok()) return {Ending::Kind::kRestart, text + ", so it joins again", *asked.request};
   // If it went on, it could continue the old cluster together with other lost members.
@@ -87,34 +87,34 @@ Ending Decide(const LifeFacts& facts, const AskedToReturn& asked) {
           text + ", but it cannot join again yet: " + std::string(asked.request.status().message())};
 }
 
-Ending Decide(const LifeFacts&, const RecoveryRequested& request) {
+Ending Decide(const ProcessFacts&, const RecoveryRequested& request) {
   return {Ending::Kind::kRestart, "regent recover continues the cluster with this member", request, kRecoveryDelay};
 }
 
-Ending Decide(const LifeFacts& facts, const Forgot&) {
+Ending Decide(const ProcessFacts& facts, const Forgot&) {
   return {Ending::Kind::kFail,
           ForgotText(facts.node_id) + ". If its data is still there, run regent recover for advice"};
 }
 
-Ending Decide(const LifeFacts&, const Failed& failed) { return {Ending::Kind::kFail, failed.why}; }
+Ending Decide(const ProcessFacts&, const Failed& failed) { return {Ending::Kind::kFail, failed.why}; }
 
 // Without data, a node with etcd's flags would come back as an empty cluster. That is left to its supervisor.
-Ending Decide(const LifeFacts&, const Displaced& displaced) {
+Ending Decide(const ProcessFacts&, const Displaced& displaced) {
   return {displaced.has_data ? Ending::Kind::kAbandon : Ending::Kind::kFail, displaced.why};
 }
 
-Ending Decide(const LifeFacts&, const SocketLost& lost) {
+Ending Decide(const ProcessFacts&, const SocketLost& lost) {
   return {Ending::Kind::kRestart, "another program has deleted or replaced the socket " + lost.path};
 }
 
 }  // namespace
 
-Ending OnEvent(const LifeFacts& facts, const Event& event) {
+Ending OnEvent(const ProcessFacts& facts, const Event& event) {
   Ending ending = std::visit([&facts](const auto& one) { return Decide(facts, one); }, event);
   return facts.is_ending && ending.kind != Ending::Kind::kFail ? Ending() : std::move(ending);
 }
 
-Ending OnUnrecorded(const LifeFacts& facts, Ending ending, const absl::Status& error) {
+Ending OnUnrecorded(const ProcessFacts& facts, Ending ending, const absl::Status& error) {
   const std::string why(error.message());
   if (std::holds_alternative<ReturnRequest>(ending.message)) return Decide(facts, AskedToReturn{error});
   if (std::holds_alternative<RecoveryRequested>(ending.message)) return {Ending::Kind::kGoOn, why};

@@ -62,7 +62,7 @@ enum class SelfHelp : uint8_t {
   kRepairs,       // its member file names other members, which it does only while healing is on
 };
 
-struct LifeFacts {
+struct ProcessFacts {
   uint64_t node_id = 0;
   bool is_spare = false;
   SelfHelp self_help = SelfHelp::kNone;
@@ -89,9 +89,9 @@ struct Ending {
   Duration delay{0};   // lets the answer to a command reach its client
 };
 
-Ending OnEvent(const LifeFacts& facts, const Event& event);
+Ending OnEvent(const ProcessFacts& facts, const Event& event);
 
 // What to do instead, if the message of `ending` cannot be written.
-Ending OnUnrecorded(const LifeFacts& facts, Ending ending, const absl::Status& error);
+Ending OnUnrecorded(const ProcessFacts& facts, Ending ending, const absl::Status& error);
 
 }  // namespace regent::server

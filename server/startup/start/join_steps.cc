@@ -20,7 +20,7 @@ void JoinSteps::AskPeers(StepDone done) {
   std::erase_if(own->members, [this](const api::Member& member) { return member.name == settings_.name; });
   AskAllForMembers(state_.host.questions(), own->members, PatienceForMemberList(settings_), state_.loop,
                    [this, own = own->facts, done = std::move(done)](const MemberLists& lists) mutable {
-                     const absl::StatusOr<NamedPeers> peers = JudgeNamedPeers(own, lists);
+                     const absl::StatusOr<NamedPeers> peers = EvaluateNamedPeers(own, lists);
                      facts_.peers = peers.value_or(NamedPeers::kNotAsked);
                      done(peers.status());
                    });
@@ -45,16 +45,16 @@ void JoinSteps::JoinNamed(StepDone done) {
 // ---- with a token or a key -----------------------------------------------------------------------------------------
 
 void JoinSteps::JoinWithToken(StepDone done) {
-  state_.applicant.AskWithToken(
-      Applicant::Patience::kFull,
+  state_.join_client.AskWithToken(
+      JoinClient::Retries::kFull,
       [this, done = std::move(done)](absl::StatusOr<JoinAnswer> answer) mutable { done(JoinAnew(std::move(answer))); });
 }
 
 // If neither cluster answers, the next step is the same.
 void JoinSteps::JoinEither(StepDone done) {
   if (was_answered_) return JoinAsSuccessor(std::move(done));
-  state_.applicant.AskWithToken(
-      Applicant::Patience::kBrief, [this, done = std::move(done)](absl::StatusOr<JoinAnswer> answer) mutable {
+  state_.join_client.AskWithToken(
+      JoinClient::Retries::kBrief, [this, done = std::move(done)](absl::StatusOr<JoinAnswer> answer) mutable {
         if (answer.ok()) return done(JoinAnew(std::move(answer)));
         LOG(WARNING) << "the new token of --join is not accepted, so this node asks the members in its member file"
                      << Field("error", std::string(answer.status().message()));
@@ -65,15 +65,15 @@ void JoinSteps::JoinEither(StepDone done) {
 // The cluster lets a former member return once. If that was interrupted for too long, or the member that it asks is lost,
 // the node needs a token.
 void JoinSteps::Return(StepDone done) {
-  state_.applicant.AskMember(found_.returning->target, Applicant::Patience::kFull,
-                             [this, done = std::move(done)](absl::StatusOr<JoinAnswer> answer) mutable {
-                               if (answer.ok() || !facts_.has_token) return done(Join(std::move(answer)));
-                               state_.applicant.AskWithToken(
-                                   Applicant::Patience::kFull,
-                                   [this, done = std::move(done)](absl::StatusOr<JoinAnswer> second) mutable {
-                                     done(Join(std::move(second)));
-                                   });
-                             });
+  state_.join_client.AskMember(found_.returning->target, JoinClient::Retries::kFull,
+                               [this, done = std::move(done)](absl::StatusOr<JoinAnswer> answer) mutable {
+                                 if (answer.ok() || !facts_.has_token) return done(Join(std::move(answer)));
+                                 state_.join_client.AskWithToken(
+                                     JoinClient::Retries::kFull,
+                                     [this, done = std::move(done)](absl::StatusOr<JoinAnswer> second) mutable {
+                                       done(Join(std::move(second)));
+                                     });
+                               });
 }
 
 void JoinSteps::JoinAsSuccessor(StepDone done) {
@@ -86,12 +86,12 @@ void JoinSteps::JoinAsSuccessor(StepDone done) {
 
 void JoinSteps::AskCluster(const std::string& why, Agreed done) {
   if (const absl::Status restored = state_.RestoreKey(); !restored.ok()) return done(restored);
-  state_.applicant.AskUntilAgreed(**found_.member_file, why,
-                                  [this, done = std::move(done)](absl::StatusOr<JoinAnswer> answer) mutable {
-                                    was_answered_ = answer.ok();
-                                    if (absl::IsAborted(answer.status())) return done(StayOutAsClone());
-                                    done(answer.ok() ? std::optional(*std::move(answer)) : std::nullopt);
-                                  });
+  state_.join_client.AskUntilAgreed(**found_.member_file, why,
+                                    [this, done = std::move(done)](absl::StatusOr<JoinAnswer> answer) mutable {
+                                      was_answered_ = answer.ok();
+                                      if (absl::IsAborted(answer.status())) return done(StayOutAsClone());
+                                      done(answer.ok() ? std::optional(*std::move(answer)) : std::nullopt);
+                                    });
 }
 
 // Otherwise, a clone would take the place of the original at its next reboot.

@@ -1,4 +1,4 @@
-// What a node needs in order to ask for a place in a cluster (applicant.h).
+// What a node needs in order to ask for a place in a cluster (join_client.h).
 #pragma once
 
 #include "absl/status/statusor.h"

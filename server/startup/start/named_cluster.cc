@@ -84,7 +84,7 @@ absl::StatusOr<Enrolment> NewCluster(const Settings& settings, uint64_t incarnat
   return created;
 }
 
-absl::StatusOr<NamedPeers> JudgeNamedPeers(const storage::NodeFacts& own, const MemberLists& lists) {
+absl::StatusOr<NamedPeers> EvaluateNamedPeers(const storage::NodeFacts& own, const MemberLists& lists) {
   NamedPeers peers = NamedPeers::kNoObjection;
   for (const absl::StatusOr<ClusterMembers>& running : lists) {
     if (!running.ok() || running->cluster_id != own.identity.cluster_id) continue;

@@ -25,7 +25,7 @@ struct Enrolment {
 absl::StatusOr<Enrolment> NewCluster(const Settings& settings, uint64_t incarnation);
 
 // `lists`: the answers of the other members of the new cluster. An error if one of them knows that this one has run before.
-absl::StatusOr<NamedPeers> JudgeNamedPeers(const storage::NodeFacts& own, const MemberLists& lists);
+absl::StatusOr<NamedPeers> EvaluateNamedPeers(const storage::NodeFacts& own, const MemberLists& lists);
 
 // The running cluster that this member is to join.
 struct NamedCluster {

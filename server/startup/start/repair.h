@@ -2,7 +2,7 @@
 // one (server/core/replica/store_copy.h). Otherwise:
 //
 //   1. The start finds the damage, or a record of it that the last process left.
-//   2. It asks the members in its member file for a new ID (applicant.h, server/core/membership/join_rules.h). That needs a quorum without it.
+//   2. It asks the members in its member file for a new ID (join_client.h, server/core/membership/join_rules.h). That needs a quorum without it.
 //   3. When the cluster has agreed, it moves the data aside, asks again, gets the same answer, and joins as a standby.
 //   4. When it is in sync, it deletes the old data; earlier only if both do not fit on the disk.
 //

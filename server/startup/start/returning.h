@@ -1,6 +1,6 @@
 // How a member joins its cluster again after the cluster has continued without it (WasLeftBehind):
 //
-//   1. The node still runs. It asks the member that refused it for permission to join with its key (applicant.h). If that fails, it tries
+//   1. The node still runs. It asks the member that refused it for permission to join with its key (join_client.h). If that fails, it tries
 //      the token in its settings. If that fails, too, nothing changes.
 //   2. It writes the file `return` into the data directory, and the process replaces itself.
 //   3. The new process finds the file. If member/ still belongs to the former member, it moves the data aside

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "server/startup/start/applicant.h"
+#include "server/startup/start/join_client.h"
 #include "server/startup/start/node_storage.h"
 #include "server/startup/start/survey.h"
 
@@ -31,7 +31,7 @@ struct StartState {
   absl::Status damage;   // that opening the log or the store has found
   std::string obstacle;  // for which the step waits; empty: none
   std::string declined;  // why the last `regent recover` was not carried out; empty: there was none
-  Applicant applicant{{settings, files, host, loop, [this](const std::string& why) { obstacle = why + Advice(); }}};
+  JoinClient join_client{{settings, files, host, loop, [this](const std::string& why) { obstacle = why + Advice(); }}};
 
   // Of the data directory. A new one gets a random number. So does one from before incarnations existed, which was not lost.
   uint64_t incarnation() const;

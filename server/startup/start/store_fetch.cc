@@ -9,7 +9,7 @@
 namespace regent::server {
 namespace {
 
-// This process cannot judge other members, so none of its refusals makes one end.
+// This process cannot evaluate other members, so none of its refusals makes one end.
 TransportEvents EventsForCopy(const storage::NodeFacts& own, Loop& loop, StoreCopy& copy) {
   return {.on_message = [](const raft::Message&) {},
           .on_note =

@@ -1,5 +1,5 @@
 // `regent recover` on a machine whose server cannot answer it, because the server waits for a repair or has exited. The command
-// then judges the data directory itself, and leaves the request that the server's start carries out (recovery_steps.h).
+// then evaluates the data directory itself, and leaves the request that the server's start carries out (recovery_steps.h).
 #pragma once
 
 #include <cstdint>

@@ -55,7 +55,7 @@ absl::Status ErrNoRoomForStream() {
 }
 
 bool HasFailed(const TargetFacts& facts, MonotonicTime now) {
-  return facts.asked_at.has_value() && now - std::max(*facts.asked_at, facts.heard) >= facts.patience;
+  return facts.asked_at.has_value() && now - std::max(*facts.asked_at, facts.heard) >= facts.timeout;
 }
 
 uint64_t ShapeOf(const api::RangeRequest& range) {

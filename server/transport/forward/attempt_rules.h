@@ -25,7 +25,7 @@ absl::Status ErrNoRoomForStream();  // Unavailable, because etcd's clients give 
 struct TargetFacts {
   std::optional<MonotonicTime> asked_at;  // of a probe without an answer
   MonotonicTime heard;                    // as in Channel
-  Duration patience{0};
+  Duration timeout{0};
 };
 bool HasFailed(const TargetFacts& facts, MonotonicTime now);
 

@@ -44,9 +44,9 @@ class Channel {
   virtual void Abort(Calls which) = 0;  // they end with ErrTimeoutDueToConnectionLost
 };
 
-// The first call makes the connection, within `patience`, and only if the member proves to have the key.
+// The first call makes the connection, within `timeout`, and only if the member proves to have the key.
 using OpenMemberChannel =
-    std::function<std::shared_ptr<Channel>(const SocketAddress&, const std::string& key, Duration patience)>;
+    std::function<std::shared_ptr<Channel>(const SocketAddress&, const std::string& key, Duration timeout)>;
 
 // Frees the pieces one by one, so that a large message is not held twice.
 inline std::string JoinPieces(api::WireMessage message) {

@@ -72,8 +72,8 @@ bool ForwardedStream::Review(const Standing& standing) {
   }
   if (!stranded_since_.has_value()) stranded_since_ = standing.now;
   const bool resumes = method_.shape == api::MethodFacts::Shape::kBidirectional;
-  const Duration patience = forwarding_.election_timeout * (resumes ? 1 : 2 * MemberLinks::kFailedAfter) / 2;
-  if (standing.now - *stranded_since_ >= patience) End(api::ErrTimeoutDueToConnectionLost());
+  const Duration timeout = forwarding_.election_timeout * (resumes ? 1 : 2 * MemberLinks::kFailedAfter) / 2;
+  if (standing.now - *stranded_since_ >= timeout) End(api::ErrTimeoutDueToConnectionLost());
   return true;
 }
 

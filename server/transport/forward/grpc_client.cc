@@ -56,7 +56,7 @@ std::string TargetOf(const SocketAddress& address) {
 
 int Milliseconds(Duration time) { return static_cast<int>(time / std::chrono::milliseconds(1)); }
 
-grpc::ChannelArguments ArgumentsOfChannel(Duration patience) {
+grpc::ChannelArguments ArgumentsOfChannel(Duration timeout) {
   grpc::ChannelArguments arguments;
   for (const char* off :
        {GRPC_ARG_ENABLE_RETRIES, GRPC_ARG_ENABLE_HTTP_PROXY, GRPC_ARG_ENABLE_CHANNELZ, GRPC_ARG_HTTP2_BDP_PROBE})
@@ -68,17 +68,17 @@ grpc::ChannelArguments ArgumentsOfChannel(Duration patience) {
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
   arguments.SetInt(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, kUnreadBytesMax);
   arguments.SetInt(GRPC_ARG_MAX_METADATA_SIZE, kTrailerBytesMax);
-  arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, Milliseconds(patience));  // also the timeout of an attempt
+  arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, Milliseconds(timeout));  // also the timeout of an attempt
   arguments.SetMaxReceiveMessageSize(-1);
   return arguments;
 }
 
 bool AcceptsConnection(const SocketAddress& address) {
-  constexpr int kPatienceMilliseconds = 1000;
+  constexpr int kTimeoutMilliseconds = 1000;
   const absl::StatusOr<OwnedFd> socket = BeginConnect(address);
   if (!socket.ok()) return false;
   pollfd connected{.fd = socket->get(), .events = POLLOUT};
-  return poll(&connected, 1, kPatienceMilliseconds) == 1 && ConnectError(socket->get()) == 0;
+  return poll(&connected, 1, kTimeoutMilliseconds) == 1 && ConnectError(socket->get()) == 0;
 }
 
 class GrpcChannel final : public Channel, public std::enable_shared_from_this<GrpcChannel> {
@@ -142,7 +142,7 @@ GrpcClient::~GrpcClient() { Stop(); }
 
 OpenMemberChannel GrpcClient::ToMembers(std::string certificate, std::string private_key) {
   return [this, certificate = std::move(certificate), private_key = std::move(private_key)](
-             const SocketAddress& address, const std::string& key, Duration patience) {
+             const SocketAddress& address, const std::string& key, Duration timeout) {
     GrpcCalls& running = calls();
     // No authority counts. Without one of its own, gRPC would load those of the system.
     tls::TlsChannelCredentialsOptions options;
@@ -154,10 +154,9 @@ OpenMemberChannel GrpcClient::ToMembers(std::string certificate, std::string pri
     options.set_check_call_host(false);
     options.set_certificate_verifier(tls::ExternalCertificateVerifier::Create<KeyVerifier>(key));
     // Ping cannot tell a slow upload from one that is stuck, but TCP can. gRPC sets TCP_USER_TIMEOUT only with keepalives.
-    grpc::ChannelArguments arguments = ArgumentsOfChannel(patience);
+    grpc::ChannelArguments arguments = ArgumentsOfChannel(timeout);
     arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, INT_MAX - 1);
-    arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS,
-                     Milliseconds(std::max<Duration>(patience, std::chrono::seconds(3))));
+    arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, Milliseconds(std::max<Duration>(timeout, std::chrono::seconds(3))));
     return std::make_shared<GrpcChannel>(running, address, tls::TlsCredentials(options), arguments);
   };
 }

@@ -92,8 +92,8 @@ bool MemberLinks::AwaitsFirstAnswers() const {
 Service MemberLinks::ServiceOf(const Link& link) const {
   if (link.answer == nullptr || link.has_other_history || !link.channel->is_connected()) return Service::kNone;
   if (PLANTED(options_.mutants.waits_for_hung_member)) return Service::kServes;
-  const Duration patience = std::max(options_.election_timeout / 2, 4 * link.round_trip);
-  if (HasFailed({link.asked_at, link.channel->heard(), patience}, loop_.Now())) return Service::kSilent;
+  const Duration timeout = std::max(options_.election_timeout / 2, 4 * link.round_trip);
+  if (HasFailed({link.asked_at, link.channel->heard(), timeout}, loop_.Now())) return Service::kSilent;
   const bool recovers = link.answer->recovers && !PLANTED(options_.mutants.ignores_recovered);
   return link.answer->serves ? Service::kServes : recovers ? Service::kRecovers : Service::kResponds;
 }
@@ -172,14 +172,14 @@ void MemberLinks::Tick(uint64_t run) {
 }
 
 void MemberLinks::Report(bool only_to_new) {
-  const Duration patience = kFailedAfter * options_.election_timeout;
+  const Duration timeout = kFailedAfter * options_.election_timeout;
   std::vector<Link> due;
   {
     const MutexLock lock(mutex_);
     for (auto& [id, link] : links_) {
       if ((only_to_new && link.attempts > 0) || link.asked_at.has_value()) continue;
       link.asked_at = loop_.Now();
-      link.expected = history_.mark;
+      link.expected = history_.epoch;
       due.push_back(link);
     }
   }
@@ -187,13 +187,13 @@ void MemberLinks::Report(bool only_to_new) {
   SpareReport own = options_.describe();
   own.history = due.front().expected;
   const std::string report = EncodeSpareReport(own);
-  const CallHeader header{kReportPath, loop_.Now() + patience, {{kCallerKey, EncodeCaller(nullptr)}}};
+  const CallHeader header{kReportPath, loop_.Now() + timeout, {{kCallerKey, EncodeCaller(nullptr)}}};
   for (Link& link : due) {
     const ListedMember& member = link.member;
     if (link.channel == nullptr) {
       const std::vector<PeerUrl> urls = ParsePeerUrls(member.peer_urls);
       if (urls.empty()) continue;
-      link.channel = open_(urls[link.attempts % urls.size()].address, member.key, patience);
+      link.channel = open_(urls[link.attempts % urls.size()].address, member.key, timeout);
       const MutexLock lock(mutex_);
       links_.at(member.id).channel = link.channel;
       ++links_.at(member.id).attempts;
@@ -234,7 +234,7 @@ void MemberLinks::OnAnswer(uint64_t member, const std::shared_ptr<Channel>& chan
       link.served_at = loop_.Now();
     has_failed = answer == nullptr && !is_alive;
     if (has_failed) link = {.member = std::move(link.member), .attempts = link.attempts};
-    is_chosen = ChooseLink() == &link && answer != nullptr && !IsBehind(answer->history.mark, history_.mark);
+    is_chosen = ChooseLink() == &link && answer != nullptr && !IsBehind(answer->history.epoch, history_.epoch);
     if (is_chosen) zone_ = answer->zone;
   }
   if (has_failed) channel->Abort(Channel::Calls::kAll);
@@ -248,20 +248,21 @@ void MemberLinks::CompareHistory(Link& link, const SpareAnswer& answer) {
     history_ = answer.history;
     return;
   }
-  link.has_other_history = IsBehind(answer.history.mark, link.expected);
+  link.has_other_history = IsBehind(answer.history.epoch, link.expected);
   for (const auto& [id, other] : links_) {
     if (answer.history.left_behind.contains(id) && HasServedLately(other)) link.has_other_history = true;
   }
   if (link.has_other_history || !answer.serves) return;
-  if (history_.mark.entry < answer.history.mark.entry || HasLostHistory(answer.history.mark)) history_ = answer.history;
+  if (history_.epoch.entry < answer.history.epoch.entry || HasLostHistory(answer.history.epoch))
+    history_ = answer.history;
 }
 
 // The disks of all members can go back to a time with the same voters. A mark of the lost history would stop them at their next
 // change of the voters.
-bool MemberLinks::HasLostHistory(const HistoryMark& shown) {
+bool MemberLinks::HasLostHistory(const ConfigurationEpoch& shown) {
   const MonotonicTime now = loop_.Now();
-  const bool is_earlier = shown.entry < history_.mark.entry && shown.voters == history_.mark.voters &&
-                          shown.left_behind == history_.mark.left_behind;
+  const bool is_earlier = shown.entry < history_.epoch.entry && shown.voters == history_.epoch.voters &&
+                          shown.left_behind == history_.epoch.left_behind;
   if (!is_earlier || now - earlier_at_ > kFailedAfter * options_.election_timeout) earlier_since_ = now;
   earlier_at_ = now;
   return now - earlier_since_ >= kHistoryLostAfter * options_.election_timeout;

@@ -83,7 +83,7 @@ class MemberLinks {
     size_t attempts = 0;                         // selects the peer URL
     std::optional<MonotonicTime> asked_at = {};  // of the report that is on its way
     Duration round_trip{0};
-    HistoryMark expected;  // the latest when the report was sent: any member that is up to date answers with it
+    ConfigurationEpoch expected;  // the latest when the report was sent: any member that is up to date answers with it
     bool has_other_history = false;
     std::shared_ptr<const SpareAnswer> answer;  // the last one on this channel
     std::optional<MonotonicTime> served_at;
@@ -94,7 +94,7 @@ class MemberLinks {
   bool AwaitsFirstAnswers() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool HasServedLately(const Link& link) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void CompareHistory(Link& link, const SpareAnswer& answer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  bool HasLostHistory(const HistoryMark& shown) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  bool HasLostHistory(const ConfigurationEpoch& shown) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // On the loop:
   void Tick(uint64_t run);
   void Report(bool only_to_new);

@@ -72,7 +72,7 @@ std::string EncodeSpareReport(const SpareReport& report) {
   message.set_io_pressure(report.capacity.io_pressure);
   message.set_memory_pressure(report.capacity.memory_pressure);
   message.set_has_former_data(report.has_former_data);
-  message.set_history(EncodeKnownHistory({.mark = report.history}));
+  message.set_history(EncodeKnownHistory({.epoch = report.history}));
   message.set_has_backup_dir(report.has_backup_dir);
   message.set_command_format(report.command_format);
   return message.SerializeAsString();
@@ -90,7 +90,7 @@ std::optional<SpareReport> DecodeSpareReport(std::string_view bytes) {
                                   PercentIn(message->io_pressure()), PercentIn(message->memory_pressure())},
                      .has_former_data = message->has_former_data(),
                      .has_backup_dir = message->has_backup_dir(),
-                     .history = DecodeKnownHistory(message->history()).mark,
+                     .history = DecodeKnownHistory(message->history()).epoch,
                      .command_format = static_cast<uint8_t>(
                          std::clamp<uint32_t>(message->command_format(), kFirstFormatOfSpares, UINT8_MAX))};
 }

@@ -13,7 +13,7 @@ struct Capacity {
   bool operator==(const Capacity&) const = default;
 };
 
-// `data_bytes` is the size of the store's files on the member that judges.
+// `data_bytes` is the size of the store's files on the member that evaluates.
 
 // The disk space that a node needs to get a copy: compactions and snapshots can double the files, and the log comes on top.
 uint64_t DiskBytesNeeded(uint64_t data_bytes);

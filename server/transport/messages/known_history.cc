@@ -9,7 +9,7 @@
 
 namespace regent::server {
 
-bool IsBehind(const HistoryMark& own, const HistoryMark& shown) {
+bool IsBehind(const ConfigurationEpoch& own, const ConfigurationEpoch& shown) {
   return own.entry != raft::LogEnd{} && own.entry < shown.entry && own.voters != shown.voters;
 }
 
@@ -19,13 +19,13 @@ KnownHistory MakeKnownHistory(const std::optional<raft::Entry>& configuration,
   if (!configuration.has_value()) return {};
   const std::optional<raft::ConfigurationEntry> decoded = raft::DecodeConfigurationEntry(configuration->data);
   if (!decoded.has_value()) return {};
-  KnownHistory history{.mark = {.entry = {configuration->term, configuration->index}},
+  KnownHistory history{.epoch = {.entry = {configuration->term, configuration->index}},
                        .left_behind = std::move(left_behind)};
-  for (const raft::NodeId voter : decoded->configuration.voters) history.mark.voters += Random(voter.value).Next();
-  history.mark.voters += decoded->configuration.pact;
+  for (const raft::NodeId voter : decoded->configuration.voters) history.epoch.voters += Random(voter.value).Next();
+  history.epoch.voters += decoded->configuration.pact;
   for (const auto& [id, end] : history.left_behind) {
-    history.mark.recovered_in = std::max(history.mark.recovered_in, end.term);
-    history.mark.left_behind += Random(id ^ Random(end.index.value).Next()).Next();
+    history.epoch.recovered_in = std::max(history.epoch.recovered_in, end.term);
+    history.epoch.left_behind += Random(id ^ Random(end.index.value).Next()).Next();
   }
   for (const api::Admission& admission : admissions) {
     if (admission.kind == api::AdmissionKind::kKey && admission.uses > 0 && !admission.revoked)
@@ -37,7 +37,7 @@ KnownHistory MakeKnownHistory(const std::optional<raft::Entry>& configuration,
 Testimony AnswerQuestion(Testimony own, const KnownHistory& history, std::vector<api::Member> members,
                          const Testimony& question, const std::string& key, bool is_known) {
   if (question.cluster_id != own.cluster_id || question.origin != own.origin) return own;
-  own.mark = history.mark;
+  own.epoch = history.epoch;
   if (const auto found = history.left_behind.find(question.node_id); found != history.left_behind.end())
     own.continued_without = found->second;
   if (is_known || std::ranges::count(history.returning, key) > 0) own.members = std::move(members);
@@ -51,14 +51,14 @@ void AppendLogEnd(std::string& out, raft::LogEnd end) {
 
 raft::LogEnd ReadLogEnd(storage::RowReader& reader) { return {.term = {reader.Varint()}, .index = {reader.Varint()}}; }
 
-void AppendMark(std::string& out, const HistoryMark& mark) {
-  AppendLogEnd(out, mark.entry);
-  api::AppendVarint(out, mark.voters);
-  api::AppendVarint(out, mark.recovered_in.value);
-  api::AppendVarint(out, mark.left_behind);
+void AppendEpoch(std::string& out, const ConfigurationEpoch& epoch) {
+  AppendLogEnd(out, epoch.entry);
+  api::AppendVarint(out, epoch.voters);
+  api::AppendVarint(out, epoch.recovered_in.value);
+  api::AppendVarint(out, epoch.left_behind);
 }
 
-HistoryMark ReadMark(storage::RowReader& reader) {
+ConfigurationEpoch ReadEpoch(storage::RowReader& reader) {
   return {.entry = ReadLogEnd(reader),
           .voters = reader.Varint(),
           .recovered_in = {reader.Varint()},
@@ -68,7 +68,7 @@ HistoryMark ReadMark(storage::RowReader& reader) {
 std::string EncodeKnownHistory(const KnownHistory& history) {
   std::string bytes;
   if (history == KnownHistory()) return bytes;
-  AppendMark(bytes, history.mark);
+  AppendEpoch(bytes, history.epoch);
   api::AppendVarint(bytes, history.left_behind.size());
   for (const auto& [id, end] : history.left_behind) {
     api::AppendVarint(bytes, id);
@@ -81,7 +81,7 @@ std::string EncodeKnownHistory(const KnownHistory& history) {
 
 KnownHistory DecodeKnownHistory(std::string_view bytes) {
   storage::RowReader reader(bytes);
-  KnownHistory history{.mark = ReadMark(reader)};
+  KnownHistory history{.epoch = ReadEpoch(reader)};
   for (uint64_t left = reader.Varint(); left > 0 && !reader.malformed(); --left) {
     const uint64_t id = reader.Varint();
     history.left_behind[id] = ReadLogEnd(reader);

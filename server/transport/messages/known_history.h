@@ -21,21 +21,21 @@
 namespace regent::server {
 
 // A place in a history. It consists of committed facts, so it never falls within one history.
-struct HistoryMark {
+struct ConfigurationEpoch {
   raft::LogEnd entry;        // the last applied configuration entry; zero: unknown
   uint64_t voters = 0;       // a digest of the voters and the pact in that entry
   raft::Term recovered_in;   // of the entry from which the last `regent recover` continued; zero: there was none
   uint64_t left_behind = 0;  // a digest of KnownHistory::left_behind, which differs for each recovery
-  bool operator==(const HistoryMark&) const = default;
+  bool operator==(const ConfigurationEpoch&) const = default;
 };
 
 // Whether `shown` is later than `own` and has other voters. Only other voters can be a second quorum. In one history, this
 // holds for a member that lags, until it has caught up.
-bool IsBehind(const HistoryMark& own, const HistoryMark& shown);
+bool IsBehind(const ConfigurationEpoch& own, const ConfigurationEpoch& shown);
 
 // A member has this from its store. A spare has it from a member, and keeps it in the member file.
 struct KnownHistory {
-  HistoryMark mark;
+  ConfigurationEpoch epoch;
   std::map<uint64_t, raft::LogEnd> left_behind;  // the members that `regent recover` removed, and where it continued
   std::vector<std::string> returning;            // the keys of those that may still join without a token
   bool operator==(const KnownHistory&) const = default;
@@ -60,7 +60,7 @@ struct Testimony {
   bool is_spare = false;
   bool has_leader = false;
   bool has_stopped = false;  // because it was shown a later history
-  HistoryMark mark;
+  ConfigurationEpoch epoch;
   // In a question: the end of a log that its owner would give up. An answer repeats it if its history has these entries.
   std::optional<TermSpan> log_end;
   // Only in an answer:
@@ -75,8 +75,8 @@ Testimony AnswerQuestion(Testimony own, const KnownHistory& history, std::vector
 
 void AppendLogEnd(std::string& out, raft::LogEnd end);
 raft::LogEnd ReadLogEnd(storage::RowReader& reader);
-void AppendMark(std::string& out, const HistoryMark& mark);
-HistoryMark ReadMark(storage::RowReader& reader);
+void AppendEpoch(std::string& out, const ConfigurationEpoch& epoch);
+ConfigurationEpoch ReadEpoch(storage::RowReader& reader);
 
 // An unknown history is empty, and malformed bytes are an unknown history.
 std::string EncodeKnownHistory(const KnownHistory& history);

@@ -24,7 +24,7 @@ struct SpareReport {
   Capacity capacity;
   bool has_former_data = false;  // from its time as a member
   bool has_backup_dir = false;
-  HistoryMark history;                                      // the latest that it has seen
+  ConfigurationEpoch history;                               // the latest that it has seen
   uint8_t command_format = storage::NewestCommandFormat();  // that it could read as a member
   bool operator==(const SpareReport&) const = default;
 };

@@ -13,7 +13,7 @@ absl::StatusOr<ClusterMembers> RefuseForeignList(absl::StatusOr<ClusterMembers> 
 }
 
 void AskAllForMembers(Questions& questions, const std::vector<api::Member>& nodes,
-                      std::chrono::milliseconds patience_each, Loop& loop, absl::AnyInvocable<void(MemberLists)> done) {
+                      std::chrono::milliseconds timeout_each, Loop& loop, absl::AnyInvocable<void(MemberLists)> done) {
   if (nodes.empty()) return done({});
   struct Poll {
     MemberLists lists;
@@ -22,7 +22,7 @@ void AskAllForMembers(Questions& questions, const std::vector<api::Member>& node
   };
   const auto poll = std::make_shared<Poll>(Poll{MemberLists(nodes.size()), nodes.size(), std::move(done)});
   for (size_t i = 0; i < nodes.size(); ++i) {
-    questions.AskForMembers(nodes[i], patience_each, loop, [poll, i](absl::StatusOr<ClusterMembers> list) {
+    questions.AskForMembers(nodes[i], timeout_each, loop, [poll, i](absl::StatusOr<ClusterMembers> list) {
       poll->lists[i] = std::move(list);
       if (--poll->missing == 0) poll->done(std::move(poll->lists));
     });

@@ -26,11 +26,11 @@ class Questions {
   virtual ~Questions() = default;
 
   // As FetchMembers, JoinCluster and AskForTestimony. Of `node`, only the peer URLs and the key count.
-  virtual void AskForMembers(api::Member node, std::chrono::milliseconds patience_each, Loop& loop,
+  virtual void AskForMembers(api::Member node, std::chrono::milliseconds timeout_each, Loop& loop,
                              MembersDone done) = 0;
-  virtual void AskToJoin(JoinTarget target, JoinRequest request, std::chrono::milliseconds patience, Loop& loop,
+  virtual void AskToJoin(JoinTarget target, JoinRequest request, std::chrono::milliseconds timeout, Loop& loop,
                          JoinDone done) = 0;
-  virtual void AskForHistory(api::Member node, Testimony question, std::chrono::milliseconds patience_each, Loop& loop,
+  virtual void AskForHistory(api::Member node, Testimony question, std::chrono::milliseconds timeout_each, Loop& loop,
                              TestimonyDone done) = 0;
 
   // Waits until the questions in progress have ended. Stop their loops first, or new ones may follow.
@@ -45,6 +45,6 @@ absl::StatusOr<ClusterMembers> RefuseForeignList(absl::StatusOr<ClusterMembers> 
 // Asks all nodes at once. The answers have their order. `loop` must run one task at a time.
 using MemberLists = std::vector<absl::StatusOr<ClusterMembers>>;
 void AskAllForMembers(Questions& questions, const std::vector<api::Member>& nodes,
-                      std::chrono::milliseconds patience_each, Loop& loop, absl::AnyInvocable<void(MemberLists)> done);
+                      std::chrono::milliseconds timeout_each, Loop& loop, absl::AnyInvocable<void(MemberLists)> done);
 
 }  // namespace regent::server

@@ -39,18 +39,18 @@ class SocketQuestions final : public Questions {
  public:
   SocketQuestions(std::optional<TlsOptions> tls, OfferUrls offer) : tls_(std::move(tls)), offer_(std::move(offer)) {}
 
-  void AskForMembers(api::Member node, std::chrono::milliseconds patience_each, Loop& loop, MembersDone done) override {
-    Ask([=, this] { return FetchMembers(ParsePeerUrls(node.peer_urls), tls_, patience_each, node.key); }, NoThread(),
+  void AskForMembers(api::Member node, std::chrono::milliseconds timeout_each, Loop& loop, MembersDone done) override {
+    Ask([=, this] { return FetchMembers(ParsePeerUrls(node.peer_urls), tls_, timeout_each, node.key); }, NoThread(),
         loop, std::move(done));
   }
-  void AskToJoin(JoinTarget target, JoinRequest request, std::chrono::milliseconds patience, Loop& loop,
+  void AskToJoin(JoinTarget target, JoinRequest request, std::chrono::milliseconds timeout, Loop& loop,
                  JoinDone done) override {
-    Ask([=, this] { return JoinCluster(target, tls_.value_or(TlsOptions()), request, patience, offer_); }, NoThread(),
+    Ask([=, this] { return JoinCluster(target, tls_.value_or(TlsOptions()), request, timeout, offer_); }, NoThread(),
         loop, std::move(done));
   }
-  void AskForHistory(api::Member node, Testimony question, std::chrono::milliseconds patience_each, Loop& loop,
+  void AskForHistory(api::Member node, Testimony question, std::chrono::milliseconds timeout_each, Loop& loop,
                      TestimonyDone done) override {
-    Ask([=, this] { return AskForTestimony(node, question, tls_.value_or(TlsOptions()), patience_each); }, std::nullopt,
+    Ask([=, this] { return AskForTestimony(node, question, tls_.value_or(TlsOptions()), timeout_each); }, std::nullopt,
         loop, std::move(done));
   }
 

@@ -27,7 +27,7 @@ std::string EncodeTestimony(const Testimony& testimony) {
                                (testimony.has_stopped ? kSpeakerHasStopped : 0) |
                                (testimony.continued_without.has_value() ? kContinuedWithoutAsker : 0) |
                                (testimony.log_end.has_value() ? kHasLogEnd : 0));
-  AppendMark(frame, testimony.mark);
+  AppendEpoch(frame, testimony.epoch);
   if (testimony.continued_without.has_value()) AppendLogEnd(frame, *testimony.continued_without);
   api::AppendVarint(frame, testimony.members.size());
   for (const api::Member& member : testimony.members) {
@@ -53,7 +53,7 @@ std::optional<Testimony> DecodeTestimony(std::string_view payload) {
   testimony.is_spare = (flags & kSpeakerIsSpare) != 0;
   testimony.has_leader = (flags & kSpeakerHasLeader) != 0;
   testimony.has_stopped = (flags & kSpeakerHasStopped) != 0;
-  testimony.mark = ReadMark(reader);
+  testimony.epoch = ReadEpoch(reader);
   if ((flags & kContinuedWithoutAsker) != 0) testimony.continued_without = ReadLogEnd(reader);
   const uint64_t count = reader.Varint();
   if (count > kTestimonyMembersMax) return std::nullopt;
@@ -70,10 +70,10 @@ std::optional<Testimony> DecodeTestimony(std::string_view payload) {
 }
 
 std::optional<HeardTestimony> AskForTestimony(const api::Member& node, const Testimony& question, const TlsOptions& tls,
-                                              std::chrono::milliseconds patience_each) {
+                                              std::chrono::milliseconds timeout_each) {
   for (const PeerUrl& url : ParsePeerUrls(node.peer_urls)) {
     if (!url.secure) continue;
-    const MonotonicTime deadline = SteadyNow() + patience_each;
+    const MonotonicTime deadline = SteadyNow() + timeout_each;
     absl::StatusOr<BlockingConnection> connection = BlockingConnection::Open(url, tls, deadline);
     if (!connection.ok() || !connection->Send(EncodeTestimony(question)).ok()) continue;
     const absl::StatusOr<Frame> frame = connection->Receive(deadline);

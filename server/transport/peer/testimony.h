@@ -28,8 +28,8 @@ struct HeardTestimony {
   bool has_known_key = false;  // otherwise anybody may have said it, for example a restored node at the same address
 };
 
-// Tries the peer URLs of `node` in order, each for at most `patience_each`, and blocks meanwhile. nullopt: no answer.
+// Tries the peer URLs of `node` in order, each for at most `timeout_each`, and blocks meanwhile. nullopt: no answer.
 std::optional<HeardTestimony> AskForTestimony(const api::Member& node, const Testimony& question, const TlsOptions& tls,
-                                              std::chrono::milliseconds patience_each);
+                                              std::chrono::milliseconds timeout_each);
 
 }  // namespace regent::server

@@ -5,7 +5,7 @@ regent_test(archive_undo_tests SOURCES undo/undo_rules_test.cc undo/undo_test.cc
 regent_test(archive_operating_tests SOURCES archive/operating_test.cc DEPS regent_cli regent_archive regent_forward)
 regent_test(archiver_tests SOURCES archive/archive_rules_test.cc archive/spool_test.cc DEPS regent_archive regent_test_support)
 regent_test(move_tests OPTIMIZED
-  SOURCES move/following_test.cc move/kine_test.cc move/move_steps_test.cc move/move_walk.cc move/source_verdict_test.cc
+  SOURCES move/following_test.cc move/kine_test.cc move/move_steps_test.cc move/move_walk.cc move/source_evaluation_test.cc
   DEPS regent_move)
 regent_test(usage_tests
   SOURCES usage/describe_usage_test.cc usage/usage_scan_test.cc usage/usage_serving_test.cc ../../storage/store_fixture.cc

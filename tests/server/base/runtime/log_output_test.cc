@@ -39,7 +39,7 @@ TEST(LogOutputTest, ABlockedOutputLosesTheOldestLinesAndIsToldHowMany) {
   output.Add("first");
   blocked.get_future().wait();
   for (int i = 0; i < 10; ++i) output.Add(std::to_string(i) + std::string(LogOutput::kQueueBytesMax / 2 - 1, '.'));
-  std::this_thread::sleep_for(LogOutput::kWritePatience);  // a flush that has to wait this long drops more
+  std::this_thread::sleep_for(LogOutput::kWriteTimeout);  // a flush that has to wait this long drops more
   output.Flush();
   EXPECT_EQ(output.dropped(), 8u);
   released.set_value();

@@ -65,7 +65,7 @@ TEST_F(ClusterViewTest, ANewClusterHasItsMembersAndTheDefaults) {
   EXPECT_FALSE(view.healing);
   EXPECT_EQ(view.quota_bytes, 0);
   EXPECT_TRUE(view.spares.empty() && view.retired.empty() && view.removed.empty() && view.incidents.empty());
-  EXPECT_EQ(view.history.mark.entry.index.value, 1u);
+  EXPECT_EQ(view.history.epoch.entry.index.value, 1u);
 }
 
 TEST_F(ClusterViewTest, SettingsAndRecordsHaveTypes) {

@@ -8,28 +8,33 @@ namespace {
 
 using storage::ArchiveHole;
 using storage::ArchiveProgress;
-using storage::Mark;
+using storage::RestorePoint;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
 constexpr int64_t kToday = 1'800'000'000;
 constexpr int64_t kYearSeconds = 365 * kDaySeconds;
 
-Mark MarkOf(uint64_t number) {
+RestorePoint RestorePointOf(uint64_t number) {
   const auto count = static_cast<int64_t>(number);
   return {number, 10 * count, kToday + count, 99 + number, 100 + number};
 }
 
-storage::Series Whole(const Mark& mark) { return {.id = {.mark = mark}, .is_complete = true, .bytes = 7}; }
+storage::Series Whole(const RestorePoint& restore_point) {
+  return {.id = {.restore_point = restore_point}, .is_complete = true, .bytes = 7};
+}
 
 StoredLogs LogsOf(const std::vector<uint64_t>& numbers) {
   StoredLogs logs;
-  for (const uint64_t number : numbers) logs.emplace(number, Whole(MarkOf(number)));
+  for (const uint64_t number : numbers) logs.emplace(number, Whole(RestorePointOf(number)));
   return logs;
 }
 
 ArchiveProgress Reached(uint64_t number) {
-  return {.restorable = MarkOf(number), .checked = MarkOf(1), .base = MarkOf(1), .oldest = MarkOf(1).time};
+  return {.restorable = RestorePointOf(number),
+          .checked = RestorePointOf(1),
+          .base = RestorePointOf(1),
+          .oldest = RestorePointOf(1).time};
 }
 
 TEST(ChooseTime, PrefersTheMachineOnlyWhileItAgreesWithTheBucket) {
@@ -38,7 +43,7 @@ TEST(ChooseTime, PrefersTheMachineOnlyWhileItAgreesWithTheBucket) {
   EXPECT_EQ(ChooseTime(kToday - kYearSeconds, kToday, kToday - kYearSeconds), kToday);
 }
 
-TEST(ChooseTime, WithoutTheBucketTrustsOnlyAClockThatFitsTheLastMark) {
+TEST(ChooseTime, WithoutTheBucketTrustsOnlyAClockThatFitsTheLastRestorePoint) {
   EXPECT_EQ(ChooseTime(kToday + kTimeStepMax, std::nullopt, kToday), kToday + kTimeStepMax);
   EXPECT_EQ(ChooseTime(kToday + kTimeStepMax + 1, std::nullopt, kToday), std::nullopt);
   EXPECT_EQ(ChooseTime(kToday - 60, std::nullopt, kToday), std::nullopt);
@@ -54,9 +59,9 @@ TEST(BucketTime, KeepsATimeThatFitsAndIsOtherwiseLate) {
 
 TEST(Follow, StopsAtAGapAndAtAnotherHistory) {
   StoredLogs logs = LogsOf({2, 3, 5});
-  EXPECT_EQ(Follow(MarkOf(1), logs), MarkOf(3));
-  ++logs[3].id.mark.previous;
-  EXPECT_EQ(Follow(MarkOf(1), logs), MarkOf(2));
+  EXPECT_EQ(Follow(RestorePointOf(1), logs), RestorePointOf(3));
+  ++logs[3].id.restore_point.previous;
+  EXPECT_EQ(Follow(RestorePointOf(1), logs), RestorePointOf(2));
 }
 
 TEST(AddLogs, NeedsABaseAndKeepsTheLogsBehindAGap) {
@@ -64,8 +69,8 @@ TEST(AddLogs, NeedsABaseAndKeepsTheLogsBehindAGap) {
   ArchiveProgress progress;
   AddLogs(logs, progress);
   EXPECT_EQ(progress, ArchiveProgress());
-  AddBase(Whole(MarkOf(1)), logs, progress);
-  EXPECT_EQ(progress.restorable, MarkOf(3));
+  AddBase(Whole(RestorePointOf(1)), logs, progress);
+  EXPECT_EQ(progress.restorable, RestorePointOf(3));
   EXPECT_EQ(progress.log_bytes, 14U);
   EXPECT_THAT(progress.holes, IsEmpty());
   EXPECT_THAT(logs, ElementsAre(::testing::Key(5)));
@@ -74,66 +79,70 @@ TEST(AddLogs, NeedsABaseAndKeepsTheLogsBehindAGap) {
 TEST(AddBase, RecordsAHoleOnlyAheadOfTheLog) {
   StoredLogs logs = LogsOf({8});
   ArchiveProgress progress = Reached(4);
-  AddBase(Whole(MarkOf(3)), logs, progress);
-  EXPECT_EQ(progress.restorable, MarkOf(4));
-  AddBase(Whole(MarkOf(7)), logs, progress);
-  EXPECT_EQ(progress.restorable, MarkOf(8));
-  EXPECT_THAT(progress.holes, ElementsAre(ArchiveHole{MarkOf(4), MarkOf(7)}));
+  AddBase(Whole(RestorePointOf(3)), logs, progress);
+  EXPECT_EQ(progress.restorable, RestorePointOf(4));
+  AddBase(Whole(RestorePointOf(7)), logs, progress);
+  EXPECT_EQ(progress.restorable, RestorePointOf(8));
+  EXPECT_THAT(progress.holes, ElementsAre(ArchiveHole{RestorePointOf(4), RestorePointOf(7)}));
 }
 
 TEST(AddBase, JoinsTheOldestOfTooManyHoles) {
   StoredLogs logs;
   ArchiveProgress progress = Reached(1);
-  for (uint64_t hole = 1; hole <= kHolesMax + 1; ++hole) AddBase(Whole(MarkOf(10 * hole)), logs, progress);
+  for (uint64_t hole = 1; hole <= kHolesMax + 1; ++hole) AddBase(Whole(RestorePointOf(10 * hole)), logs, progress);
   ASSERT_EQ(progress.holes.size(), kHolesMax);
-  EXPECT_EQ(progress.holes.front(), (ArchiveHole{MarkOf(1), MarkOf(20)}));
+  EXPECT_EQ(progress.holes.front(), (ArchiveHole{RestorePointOf(1), RestorePointOf(20)}));
 }
 
 TEST(Reconcile, FindsWhatAFormerLeaderHasSent) {
   StoredLogs logs = LogsOf({2, 3, 4, 5});
   ArchiveProgress progress = Reached(2);
-  Reconcile({Whole(MarkOf(1)), Whole(MarkOf(4)), {.id = {.mark = MarkOf(5)}}}, logs, progress);
-  EXPECT_EQ(progress.base, MarkOf(4));
-  EXPECT_EQ(progress.restorable, MarkOf(5));
-  EXPECT_EQ(progress.checked, MarkOf(5));
+  Reconcile({Whole(RestorePointOf(1)), Whole(RestorePointOf(4)), {.id = {.restore_point = RestorePointOf(5)}}}, logs,
+            progress);
+  EXPECT_EQ(progress.base, RestorePointOf(4));
+  EXPECT_EQ(progress.restorable, RestorePointOf(5));
+  EXPECT_EQ(progress.checked, RestorePointOf(5));
   EXPECT_THAT(progress.holes, IsEmpty());
 }
 
 TEST(Reconcile, GoesBackToALostLogAndGivesUpWithoutItsBase) {
   StoredLogs logs = LogsOf({2, 4});
   ArchiveProgress progress = Reached(4);
-  Reconcile({Whole(MarkOf(1))}, logs, progress);
-  EXPECT_EQ(progress.restorable, MarkOf(2));
+  Reconcile({Whole(RestorePointOf(1))}, logs, progress);
+  EXPECT_EQ(progress.restorable, RestorePointOf(2));
   Reconcile({}, logs, progress);
-  EXPECT_EQ(progress.restorable, Mark());
+  EXPECT_EQ(progress.restorable, RestorePoint());
 }
 
-// The cluster keeps its marks from 10 to 20.
-bool HasForeign(const std::vector<Mark>& marks) {
+// The cluster keeps its restore points from 10 to 20.
+bool HasForeign(const std::vector<RestorePoint>& restore_points) {
   std::vector<storage::Series> listed;
-  std::ranges::transform(marks, std::back_inserter(listed), Whole);
+  std::ranges::transform(restore_points, std::back_inserter(listed), Whole);
   const auto own = [](uint64_t number) {
-    return number >= 10 && number <= 20 ? std::optional(MarkOf(number)) : std::nullopt;
+    return number >= 10 && number <= 20 ? std::optional(RestorePointOf(number)) : std::nullopt;
   };
-  return FindForeign(listed, {.newest = {MarkOf(20)}, .progress = Reached(2)}, own).has_value();
+  return FindForeign(listed, {.newest = {RestorePointOf(20)}, .progress = Reached(2)}, own).has_value();
 }
 
-Mark Twin(uint64_t number) {
-  Mark mark = MarkOf(number);
-  mark.id += 1000;
-  return mark;
+RestorePoint Twin(uint64_t number) {
+  RestorePoint restore_point = RestorePointOf(number);
+  restore_point.id += 1000;
+  return restore_point;
 }
 
-TEST(FindForeign, FindsMarksThatTheClusterLacks) {
-  EXPECT_FALSE(HasForeign({MarkOf(2), MarkOf(5), MarkOf(6), MarkOf(20), MarkOf(1)}));
-  EXPECT_TRUE(HasForeign({MarkOf(21)}));
+TEST(FindForeign, FindsRestorePointsThatTheClusterLacks) {
+  EXPECT_FALSE(
+      HasForeign({RestorePointOf(2), RestorePointOf(5), RestorePointOf(6), RestorePointOf(20), RestorePointOf(1)}));
+  EXPECT_TRUE(HasForeign({RestorePointOf(21)}));
   EXPECT_TRUE(HasForeign({Twin(15)}));
   EXPECT_TRUE(HasForeign({Twin(2)}));
-  EXPECT_TRUE(HasForeign({MarkOf(5), Twin(5)}));
+  EXPECT_TRUE(HasForeign({RestorePointOf(5), Twin(5)}));
 }
 
 // Otherwise the leader would follow the other history to its end, and wait there for good.
-TEST(FindForeign, FindsABrokenChainAmongMarksThatAreNotKept) { EXPECT_TRUE(HasForeign({Twin(5), MarkOf(6)})); }
+TEST(FindForeign, FindsABrokenChainAmongRestorePointsThatAreNotKept) {
+  EXPECT_TRUE(HasForeign({Twin(5), RestorePointOf(6)}));
+}
 
 TEST(IsBaseDue, WeeklyOrForALongLogButNotWithinTenIntervals) {
   ArchiveProgress progress{.base = {.time = kToday}, .base_bytes = 100, .log_bytes = 100};
@@ -149,7 +158,7 @@ TEST(IsBaseDue, WeeklyOrForALongLogButNotWithinTenIntervals) {
 
 // Returns the index of the base. All times are days, and 30 are kept.
 uint64_t KeptOf(const std::vector<int64_t>& times, int64_t now) {
-  std::vector<Mark> bases;
+  std::vector<RestorePoint> bases;
   bases.reserve(times.size());
   for (const int64_t time : times) bases.push_back({.number = bases.size(), .time = kToday + time * kDaySeconds});
   return FirstKept(bases, 30 * kDaySeconds, kToday + now * kDaySeconds).value_or(bases.front()).number;
@@ -157,7 +166,7 @@ uint64_t KeptOf(const std::vector<int64_t>& times, int64_t now) {
 
 // What precedes the first complete base may belong to a damaged one, which the bucket's versions can bring back.
 TEST(FirstKept, AllowsNoDeletionBeforeAYoungBase) {
-  const std::vector<Mark> bases = {{.number = 5, .time = kToday}, {.number = 9, .time = kToday + 50}};
+  const std::vector<RestorePoint> bases = {{.number = 5, .time = kToday}, {.number = 9, .time = kToday + 50}};
   EXPECT_EQ(FirstKept(bases, 100, kToday + 100), std::nullopt);
   EXPECT_EQ(FirstKept(bases, 100, kToday + 101), bases.front());
 }

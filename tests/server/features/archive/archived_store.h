@@ -1,4 +1,4 @@
-// A store whose test decides when marks and bases are archived, and the restore of what it has written.
+// A store whose test decides when restore points and bases are archived, and the restore of what it has written.
 #pragma once
 
 #include <gmock/gmock.h>
@@ -35,25 +35,27 @@ class ArchivedStore : public Store {
   }
 
   // Uploads the log, or the first base.
-  Mark MarkAt(int64_t time) {
-    const MarkRow row{.mark = {++number_, noted_ = revision(), time}, .notes = std::exchange(notes_, {})};
+  RestorePoint RestorePointAt(int64_t time) {
+    const RestorePointRow row{.restore_point = {++number_, noted_ = revision(), time},
+                              .notes = std::exchange(notes_, {})};
     const uint64_t random = machine().digest();  // so two stores are one cluster until their writes differ
-    CHECK(Apply(api::ArchiveRequest{api::ArchiveRequest::Kind::kMark, timeline, random, EncodeMarkRow(row)}).ok());
+    CHECK(Apply(api::ArchiveRequest{api::ArchiveRequest::Kind::kMark, timeline, random, EncodeRestorePointRow(row)})
+              .ok());
     Freeze();
     return Upload(number_ == 1 ? SeriesKind::kBase : SeriesKind::kLog);
   }
-  Mark PutAndMark(const std::string& key, int64_t time) {
+  RestorePoint PutWithRestorePoint(const std::string& key, int64_t time) {
     Put(key, "value");
-    return MarkAt(time);
+    return RestorePointAt(time);
   }
 
-  // For the newest mark.
-  Mark Upload(SeriesKind kind) {
+  // For the newest restore point.
+  RestorePoint Upload(SeriesKind kind) {
     std::optional<SeriesWriter> writer = SeriesWriter::Open(frozen_, timeline, kind, number_, part_bytes_);
     while (writer.has_value()) {
       const SeriesWriter::Part part = writer->Next();
       bucket_.objects[part.name.Text()] = Seal(kTestKey, part.name.Text(), part.records).value();
-      if (part.name.is_end) return part.name.series.mark;
+      if (part.name.is_end) return part.name.series.restore_point;
     }
     LOG(FATAL) << "the frozen rows lack revisions";
   }

@@ -43,7 +43,7 @@ class FakeArchive final : public ArchiveControl {
     running = {.bucket = {site.place}, .key = site.key};
     state->to = site.place.to;
     state->timeline = site.key.NewTimeline(1);
-    MarkNow([&done](const auto&) { done(absl::OkStatus()); });
+    MakeRestorePoint([&done](const auto&) { done(absl::OkStatus()); });
   }
   void End(Done done) override {
     running.reset();
@@ -53,7 +53,7 @@ class FakeArchive final : public ArchiveControl {
     state->incident.clear();
     done(absl::OkStatus());
   }
-  void MarkNow(absl::AnyInvocable<void(absl::StatusOr<uint64_t>)> done) override {
+  void MakeRestorePoint(absl::AnyInvocable<void(absl::StatusOr<uint64_t>)> done) override {
     state->newest = {.number = state->newest.number + 1, .revision = state->newest.revision + 10};
     if (state->progress.error.empty()) state->progress.restorable = state->newest;
     done(state->newest.number);

@@ -43,10 +43,10 @@ TEST(DirectWriters, AReportCountsWheneverItArrives) {
   writers.OnForwarded(2);
   for (const int64_t revision : {1, 2, 3, 4, 5}) writers.OnPut(revision, std::to_string(revision), now);
   writers.OnForwarded(3);
-  EXPECT_EQ(writers.Judge(now).size(), 0U);
-  EXPECT_EQ(writers.Judge(now + DirectWriters::kGrace).size(), 2U);
+  EXPECT_EQ(writers.Evaluate(now).size(), 0U);
+  EXPECT_EQ(writers.Evaluate(now + DirectWriters::kGrace).size(), 2U);
   writers.OnForwarded(5);
-  EXPECT_THAT(writers.Judge(now + DirectWriters::kGrace),
+  EXPECT_THAT(writers.Evaluate(now + DirectWriters::kGrace),
               ::testing::ElementsAre(::testing::Field(&DirectWriters::Put::key, "4")));
 }
 
@@ -55,7 +55,7 @@ TEST(DirectWriters, TheKeyOfAnApiServerOutlastsOthers) {
   writers.Watch(1, {});
   writers.OnPut(2, "/registry/masterleases/10.0.0.3", {});
   for (int64_t revision = 3; revision < 100; ++revision) writers.OnPut(revision, std::to_string(revision), {});
-  const auto& found = writers.Judge(MonotonicTime() + DirectWriters::kGrace);
+  const auto& found = writers.Evaluate(MonotonicTime() + DirectWriters::kGrace);
   EXPECT_EQ(found.front().revision, 99);
   EXPECT_EQ(found.back().revision, 2);
 }

@@ -62,10 +62,10 @@ TEST(KineKeys, OnlyRangesThatTheCopyHasAreCompared) {
 
 TEST(KineAnswers, AWriteCountsExactlyIfTheSwitchHasCopiedIt) {
   const storage::MoveRecord switched{.state = {storage::MovePhase::kServing, 1}, .switched_revision = 7};
-  EXPECT_EQ(JudgeKineAnswer(7, switched), KineAnswer::kValid);
-  EXPECT_EQ(JudgeKineAnswer(8, switched), KineAnswer::kVoid);
-  EXPECT_EQ(JudgeKineAnswer(7, {}), KineAnswer::kUnknown);
-  EXPECT_EQ(JudgeKineAnswer(0, {}), KineAnswer::kVoid);
+  EXPECT_EQ(EvaluateKineAnswer(7, switched), KineAnswer::kValid);
+  EXPECT_EQ(EvaluateKineAnswer(8, switched), KineAnswer::kVoid);
+  EXPECT_EQ(EvaluateKineAnswer(7, {}), KineAnswer::kUnknown);
+  EXPECT_EQ(EvaluateKineAnswer(0, {}), KineAnswer::kVoid);
 }
 
 TEST(KineFormat, OnlyAMoveFromKineNeedsIt) {

@@ -47,13 +47,13 @@ class UndoRulesTest : public ::testing::Test, public PresentKeys {
   // Returns the transactions, each as its names.
   std::vector<std::string> Plan(bool is_forced = false) {
     UndoRules rules(*this, is_forced);
-    for (const auto& [path, key] : archived_) verdicts_[path] = rules.Judge(key).value();
+    for (const auto& [path, key] : archived_) decisions_[path] = rules.Evaluate(key).value();
     rules.Finish();
     std::vector<std::tuple<uint8_t, int64_t, uint32_t, uint8_t, std::string>> order;
-    for (auto& [path, verdict] : verdicts_) {
-      if (verdict.fate == kCreate) verdict = rules.Conclude(archived_[path]).value();
-      const UndoPlace& at = verdict.place;
-      if (verdict.fate == kCreate)
+    for (auto& [path, decision] : decisions_) {
+      if (decision.fate == kCreate) decision = rules.Conclude(archived_[path]).value();
+      const UndoPlace& at = decision.place;
+      if (decision.fate == kCreate)
         order.emplace_back(at.stage, at.revision, at.family, at.depth, path.substr(path.rfind('/') + 1));
     }
     std::ranges::sort(order);
@@ -78,7 +78,7 @@ class UndoRulesTest : public ::testing::Test, public PresentKeys {
   }
 
   std::map<std::string, UndoKey> archived_, live_;
-  std::map<std::string, UndoVerdict> verdicts_;
+  std::map<std::string, UndoDecision> decisions_;
 };
 
 TEST_F(UndoRulesTest, PrerequisitesComeFirstAndWithTheirOwners) {
@@ -92,8 +92,8 @@ TEST_F(UndoRulesTest, PrerequisitesComeFirstAndWithTheirOwners) {
   Archive("deployments/a/young");
   Archive("serviceaccounts/a/default");
   EXPECT_THAT(Plan(), ElementsAre("a default", "claim", "young adopted", "db", "set", "pod"));
-  EXPECT_TRUE(verdicts_["pods/a/pod"].is_replaceable);
-  EXPECT_FALSE(verdicts_["secrets/a/adopted"].is_replaceable || verdicts_["statefulsets/a/db"].is_replaceable);
+  EXPECT_TRUE(decisions_["pods/a/pod"].is_replaceable);
+  EXPECT_FALSE(decisions_["secrets/a/adopted"].is_replaceable || decisions_["statefulsets/a/db"].is_replaceable);
 }
 
 TEST_F(UndoRulesTest, NoOwnerIsLaterThanItsDependent) {
@@ -102,7 +102,7 @@ TEST_F(UndoRulesTest, NoOwnerIsLaterThanItsDependent) {
   std::mt19937 random(1);
   for (int round = 0; round < 300; ++round) {
     archived_.clear();
-    verdicts_.clear();
+    decisions_.clear();
     std::string names = "abcdefghijkl";
     std::ranges::shuffle(names, random);
     std::map<char, char> owners;
@@ -136,8 +136,8 @@ TEST_F(UndoRulesTest, DependentsOfAnObjectThatWasMadeAgainStayAway) {
   Live("deployments/a/web", Object("other"));
   Live("minions/n1", Object("n1"));
   EXPECT_THAT(Plan(), ElementsAre("mirror", "unknown"));
-  EXPECT_EQ(verdicts_["deployments/a/web"].fate, kMadeAgain);
-  EXPECT_EQ(verdicts_["pods/a/pod"].fate, kWithoutOwner);
+  EXPECT_EQ(decisions_["deployments/a/web"].fate, kMadeAgain);
+  EXPECT_EQ(decisions_["pods/a/pod"].fate, kWithoutOwner);
 }
 
 TEST_F(UndoRulesTest, OwnersAreFoundByTheirDefinitionsOrAreCalledUnknown) {
@@ -150,11 +150,11 @@ TEST_F(UndoRulesTest, OwnersAreFoundByTheirDefinitionsOrAreCalledUnknown) {
   Live("example.com/redis/a/r", Object("successor"));
   Live("ingress/a/door", Object("door"));
   EXPECT_THAT(Plan(), ElementsAre("tls", "unknown"));
-  EXPECT_THAT(verdicts_["pods/a/unknown"].detail, HasSubstr("cannot be checked"));
-  EXPECT_FALSE(verdicts_["pods/a/unknown"].is_replaceable);
+  EXPECT_THAT(decisions_["pods/a/unknown"].detail, HasSubstr("cannot be checked"));
+  EXPECT_FALSE(decisions_["pods/a/unknown"].is_replaceable);
   Live("example.com/redis/a/r", Object("r"));
   EXPECT_THAT(Plan(), ElementsAre("tls", "cache", "unknown"));
-  EXPECT_FALSE(verdicts_["statefulsets/a/cache"].is_replaceable);
+  EXPECT_FALSE(decisions_["statefulsets/a/cache"].is_replaceable);
 }
 
 TEST_F(UndoRulesTest, NothingComesWithoutItsNamespace) {
@@ -162,7 +162,7 @@ TEST_F(UndoRulesTest, NothingComesWithoutItsNamespace) {
   Live("namespaces/ending", Object("ending", R"(, "deletionTimestamp": "2026-01-02T03:04:05Z")"));
   for (const char* space : {"a", "owned", "ending", "absent"}) Archive(absl::StrCat("secrets/", space, "/in-", space));
   EXPECT_THAT(Plan(), ElementsAre("in-a"));
-  EXPECT_EQ(verdicts_["secrets/owned/in-owned"].fate, kWaiting);
+  EXPECT_EQ(decisions_["secrets/owned/in-owned"].fate, kWaiting);
 }
 
 TEST_F(UndoRulesTest, WorkloadsWaitForAClaimThatSeemsUnreadable) {
@@ -179,7 +179,7 @@ TEST_F(UndoRulesTest, OnlyAKnownSuccessorIsCalledMadeAgain) {
   Store("secrets/a/hidden", "k8s:enc:aescbc:v1:key:x");
   Live("secrets/a/hidden", "k8s:enc:aescbc:v1:key:y");
   Plan();
-  for (const auto& [path, verdict] : verdicts_) EXPECT_EQ(verdict.fate, kChanged) << path;
+  for (const auto& [path, decision] : decisions_) EXPECT_EQ(decision.fate, kChanged) << path;
 }
 
 TEST_F(UndoRulesTest, AVolumeDependsOnItsClaimAndOnAllThatMayOwnThat) {
@@ -214,7 +214,7 @@ TEST_F(UndoRulesTest, OnlyWhatTheClusterCanReadIsCreated) {
   Live(std::string(kDefinitionResource) + "/widgets.example.com",
        Object("widgets", "", R"(, "spec": {"versions": [{"name": "v1"}]})"));
   EXPECT_THAT(Plan(), ElementsAre("new", "stable"));
-  EXPECT_THAT(verdicts_["secrets/a/kms"].detail, HasSubstr("kms:v2:vault:one"));
+  EXPECT_THAT(decisions_["secrets/a/kms"].detail, HasSubstr("kms:v2:vault:one"));
   EXPECT_EQ(Plan(/*is_forced=*/true).size(), archived_.size());
 }
 
@@ -229,7 +229,7 @@ TEST_F(UndoRulesTest, AVolumeNeedsItsOwnClaim) {
   live_.erase("/registry/persistentvolumeclaims/a/data");
   Archive("persistentvolumeclaims/a/data", "", R"(, "spec": {"volumeName": "disk"})");
   EXPECT_THAT(Plan(), ElementsAre("data", "disk"));
-  EXPECT_EQ(verdicts_["persistentvolumeclaims/a/data"].detail, "");
+  EXPECT_EQ(decisions_["persistentvolumeclaims/a/data"].detail, "");
 }
 
 TEST_F(UndoRulesTest, ServicesCollideOnlyInTheirAddresses) {
@@ -238,7 +238,7 @@ TEST_F(UndoRulesTest, ServicesCollideOnlyInTheirAddresses) {
   Live("services/specs/b/other",
        Object("other", "", R"(, "spec": {"clusterIPs": ["None"], "ports": [{"port": 80}, {"nodePort": 30001}]})"));
   EXPECT_THAT(Plan(), ElementsAre("headless"));
-  EXPECT_EQ(verdicts_["services/specs/a/port"].detail, "b/other has the node port 30001");
+  EXPECT_EQ(decisions_["services/specs/a/port"].detail, "b/other has the node port 30001");
 }
 
 TEST_F(UndoRulesTest, CompressedObjectsAreCheckedLikeOthers) {
@@ -249,8 +249,8 @@ TEST_F(UndoRulesTest, CompressedObjectsAreCheckedLikeOthers) {
   Store("pods/a/ending", CompressObject(Object("ending", R"(, "deletionTimestamp": "2026-01-02T03:04:05Z")")));
   Store("pods/a/later", CompressObject(Object("later")).replace(4, 1, "\2"));
   EXPECT_THAT(Plan(), ElementsAre("sound"));
-  EXPECT_EQ(verdicts_["pods/a/present"].fate, kEqual);
-  EXPECT_EQ(verdicts_["pods/a/later"].fate, kUnreadable);
+  EXPECT_EQ(decisions_["pods/a/present"].fate, kEqual);
+  EXPECT_EQ(decisions_["pods/a/later"].fate, kUnreadable);
 }
 
 }  // namespace

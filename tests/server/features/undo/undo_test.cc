@@ -112,7 +112,7 @@ class UndoSearch : public ::testing::Test, storage::Bucket {
 
   // Both return the revision.
   int64_t Write(const std::string& key, const std::string& value) {
-    const api::Revision next{mark_.revision + 1};
+    const api::Revision next{restore_point_.revision + 1};
     const api::KeyValueRest old = live_.contains(key) ? *api::DecodeKeyValueRest(live_[key]) : api::KeyValueRest{next};
     return AddLog(key, live_[key] = api::EncodeKeyValueRest(old.create_revision, next, old.version + 1, value, {}));
   }
@@ -156,17 +156,19 @@ class UndoSearch : public ::testing::Test, storage::Bucket {
   // The revision, or the error.
   std::string Find(const UndoScope& scope = {true, "shop"}, const DeletionSearchLimits& limits = {}) {
     const storage::Catalog catalog = storage::ReadCatalog(*this, key_).value();
-    const auto found = FindDeletion({*this, key_}, catalog.histories[0], scope, limits, [](const storage::Mark&) {});
+    const auto found =
+        FindDeletion({*this, key_}, catalog.histories[0], scope, limits, [](const storage::RestorePoint&) {});
     return found.ok() ? std::to_string(*found) : found.status().ToString();
   }
 
   // Writes a letter as a renewal of the Lease by that holder, '-' as a deletion of the namespace, and '|' as the end of a log.
   ControllerRestart FindRestartOfB(std::string_view events) {
     std::string records;
-    int64_t revision = mark_.revision;
+    int64_t revision = restore_point_.revision;
     for (const char event : std::string(events) + "|") {
       if (event == '|') {
-        mark_ = {mark_.number + 1, revision, mark_.time + 1, mark_.id, mark_.id + 1};
+        restore_point_ = {restore_point_.number + 1, revision, restore_point_.time + 1, restore_point_.id,
+                          restore_point_.id + 1};
         Store(storage::SeriesKind::kLog, 0, true, std::exchange(records, ""));
         continue;
       }
@@ -187,14 +189,15 @@ class UndoSearch : public ::testing::Test, storage::Bucket {
 
  private:
   int64_t AddLog(const std::string& key, const std::string& rest) {
-    mark_ = {mark_.number + 1, mark_.revision + 1, mark_.time + 1, mark_.id, mark_.id + 1};
+    restore_point_ = {restore_point_.number + 1, restore_point_.revision + 1, restore_point_.time + 1,
+                      restore_point_.id, restore_point_.id + 1};
     std::string record;
-    AppendRecord(record, storage::ChangeRecord{{mark_.revision, 0}, key, rest});
+    AppendRecord(record, storage::ChangeRecord{{restore_point_.revision, 0}, key, rest});
     Store(storage::SeriesKind::kLog, 0, true, record);
-    return mark_.revision;
+    return restore_point_.revision;
   }
   void Store(storage::SeriesKind kind, uint32_t part, bool is_end, const std::string& records) {
-    const std::string name = storage::ObjectName{{key_.NewTimeline(1), kind, mark_}, part, is_end}.Text();
+    const std::string name = storage::ObjectName{{key_.NewTimeline(1), kind, restore_point_}, part, is_end}.Text();
     objects_[name] = storage::Seal(key_, name, records).value();
   }
 
@@ -213,7 +216,7 @@ class UndoSearch : public ::testing::Test, storage::Bucket {
   void Cancel() override {}
 
   const storage::ArchiveKey key_ = storage::ArchiveKey::Generate();
-  storage::Mark mark_{1, 1, 1000, 0, 1};
+  storage::RestorePoint restore_point_{1, 1, 1000, 0, 1};
   std::map<std::string, std::string> live_;
 };
 

@@ -10,14 +10,14 @@ using ::testing::AllOf;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
-// Mark n has revision n + 1.
-void MarkAtTimes(ArchivedStore& store, const std::vector<int64_t>& times) {
-  for (const int64_t time : times) store.PutAndMark("key", time);
+// RestorePoint n has revision n + 1.
+void RestorePointsAt(ArchivedStore& store, const std::vector<int64_t>& times) {
+  for (const int64_t time : times) store.PutWithRestorePoint("key", time);
 }
 
 TEST_F(ArchiveReading, TargetsOutsideTheSpansGetTheNearestStates) {
   ArchivedStore store(bucket);
-  MarkAtTimes(store, {10, 20, 30, 40, 50});
+  RestorePointsAt(store, {10, 20, 30, 40, 50});
   store.Upload(SeriesKind::kBase);
   const std::string lost = store.Lose(SeriesKind::kLog, 3);
   for (const RestoreTarget& target :
@@ -34,7 +34,7 @@ TEST_F(ArchiveReading, TargetsOutsideTheSpansGetTheNearestStates) {
 
 TEST_F(ArchiveReading, LogsBehindAMissingOneAreNotDroppedSilently) {
   ArchivedStore store(bucket);
-  MarkAtTimes(store, {10, 20, 30, 40});
+  RestorePointsAt(store, {10, 20, 30, 40});
   const std::string lost = store.Lose(SeriesKind::kLog, 3);
   EXPECT_THAT(Refusal({}), AllOf(HasSubstr(lost), HasSubstr("--revision 3 ")));
   Store restored;
@@ -44,7 +44,7 @@ TEST_F(ArchiveReading, LogsBehindAMissingOneAreNotDroppedSilently) {
 
 TEST_F(ArchiveReading, AnUnfinishedLastLogIsAWarning) {
   ArchivedStore store(bucket, 1, 1);
-  MarkAtTimes(store, {10, 20, 30});
+  RestorePointsAt(store, {10, 20, 30});
   const std::string lost = store.Lose(SeriesKind::kLog, 3, "-end");
   EXPECT_EQ(Plan({}).value().revision, 3);
   EXPECT_THAT(Plan({}).value().warnings, ElementsAre(HasSubstr(lost)));
@@ -56,10 +56,10 @@ TEST_F(ArchiveReading, AWrongClockBringsInNoLaterWrite) {
   for (const int64_t wrong : {0, 5, 9000}) {
     bucket.objects.clear();
     ArchivedStore store(bucket);
-    MarkAtTimes(store, {100, 200, wrong});
+    RestorePointsAt(store, {100, 200, wrong});
     store.Put("noted", "");
     store.Note(390);
-    MarkAtTimes(store, {400, 500});
+    RestorePointsAt(store, {400, 500});
     EXPECT_EQ(Plan({.time = 150}).value().revision, 2) << wrong;
     EXPECT_EQ(Plan({.time = 250}).value().revision, 3) << wrong;
     EXPECT_EQ(Plan({.time = 395}).value().revision, 5) << wrong;
@@ -70,17 +70,17 @@ TEST_F(ArchiveReading, AWrongClockBringsInNoLaterWrite) {
 
 TEST_F(ArchiveReading, BranchesNeverMix) {
   ArchivedStore one(bucket), clone(bucket);
-  MarkAtTimes(one, {10, 20});
-  MarkAtTimes(clone, {10, 20});
-  const Mark of_one = one.PutAndMark("one", 30), of_clone = clone.PutAndMark("clone", 30);
-  clone.PutAndMark("more", 40);
+  RestorePointsAt(one, {10, 20});
+  RestorePointsAt(clone, {10, 20});
+  const RestorePoint of_one = one.PutWithRestorePoint("one", 30), of_clone = clone.PutWithRestorePoint("clone", 30);
+  clone.PutWithRestorePoint("more", 40);
   for (const RestoreTarget& target : {RestoreTarget{}, {.revision = 4}, {.time = 40}, {.timeline = one.timeline}}) {
     EXPECT_THAT(Refusal(target), AllOf(HasSubstr(ToHex(of_one.id)), HasSubstr(ToHex(of_clone.id))));
   }
   EXPECT_EQ(Plan({.time = 20}).value().revision, 3);
-  for (const auto& [mark, store] : {std::pair(of_one, &one), {of_clone, &clone}}) {
+  for (const auto& [point, store] : {std::pair(of_one, &one), {of_clone, &clone}}) {
     Store restored;
-    ASSERT_TRUE(Restore({.timeline = mark.id}, restored).ok());
+    ASSERT_TRUE(Restore({.timeline = point.id}, restored).ok());
     EXPECT_EQ(AllKeys(restored), AllKeys(*store));
   }
   clone.Lose(SeriesKind::kLog, 3, ToHex(of_clone.id) + "-00000000-end");
@@ -89,15 +89,15 @@ TEST_F(ArchiveReading, BranchesNeverMix) {
 
 TEST_F(ArchiveReading, ATimelineReplacesOnlyOneThatHadEnded) {
   ArchivedStore former(bucket, 2), later(bucket, 1);
-  MarkAtTimes(former, {10, 20});
+  RestorePointsAt(former, {10, 20});
   for (int count = 0; count < 10; ++count) later.Put("key", "");
-  MarkAtTimes(later, {30, 40});
+  RestorePointsAt(later, {30, 40});
   EXPECT_EQ(Plan({}).value().history, later.timeline);
   EXPECT_THAT(Plan({}).value().warnings, ElementsAre(HasSubstr("--timeline " + ToHex(former.timeline))));
   EXPECT_EQ(Plan({.time = 15}).value().history, former.timeline);
   EXPECT_EQ(Plan({.revision = 3}).value().highest_revision, 13);
   EXPECT_THAT(Refusal({.time = 25}), AllOf(HasSubstr("revision 3 "), HasSubstr("revision 12 ")));
-  MarkAtTimes(former, {35});
+  RestorePointsAt(former, {35});
   EXPECT_THAT(Refusal({}), AllOf(HasSubstr(ToHex(former.timeline)), HasSubstr(ToHex(later.timeline))));
   EXPECT_EQ(Plan({.timeline = former.timeline}).value().revision, 4);
   EXPECT_THAT(Refusal({.timeline = 7}), HasSubstr("no timeline"));
@@ -110,7 +110,7 @@ TEST_F(ArchiveReading, TimelinesOfOtherKeysAreIgnored) {
   EXPECT_THAT(Refusal({}), HasSubstr("empty"));
   bucket.objects[ObjectName{{ArchiveKey().NewTimeline(1), SeriesKind::kBase, {1, 99, 99}}, 0, true}.Text()] = "x";
   EXPECT_THAT(Refusal({}), HasSubstr("wrong key"));
-  ArchivedStore(bucket).PutAndMark("key", 10);
+  ArchivedStore(bucket).PutWithRestorePoint("key", 10);
   EXPECT_EQ(Plan({}).value().highest_revision, 2);
 }
 
@@ -128,24 +128,24 @@ TEST(BumpByTime, ALaterRestoreBeginsAboveAnEarlierOne) {
 
 TEST_F(ArchiveReading, MembersAgreeAlthoughTheArchiveGrows) {
   ArchivedStore store(bucket);
-  MarkAtTimes(store, {10, 20});
+  RestorePointsAt(store, {10, 20});
   Store first, second, other;
   ASSERT_TRUE(Restore({.revision = 3}, first, {.rounds_revision = true}).ok());
   store.Upload(SeriesKind::kBase);
-  MarkAtTimes(store, {30});
+  RestorePointsAt(store, {30});
   ASSERT_TRUE(Restore({.revision = 3}, second, {.rounds_revision = true}).ok());
   ASSERT_TRUE(Restore({.revision = 4}, other, {.rounds_revision = true}).ok());
   EXPECT_EQ(first.Rows(), second.Rows());
   EXPECT_NE(first.machine().digest(), other.machine().digest());
 }
 
-TEST_F(ArchiveReading, ALeaseThatEndedBeforeItsMarkGetsAMinute) {
+TEST_F(ArchiveReading, ALeaseThatEndedBeforeItsRestorePointGetsAMinute) {
   ArchivedStore store(bucket);
-  store.MarkAt(10);
+  store.RestorePointAt(10);
   ASSERT_TRUE(store.Grant(7, 500).ok());
   const int64_t revision = store.Put("key", "", 7);
   ASSERT_TRUE(store.Apply(api::LeaseRevokeRequest{.id = {7}}).ok());
-  store.MarkAt(20);
+  store.RestorePointAt(20);
   Store restored;
   ASSERT_TRUE(Restore({.revision = revision}, restored).ok());
   EXPECT_EQ(restored.machine().Leases().at(0).ttl, 60);
@@ -153,7 +153,7 @@ TEST_F(ArchiveReading, ALeaseThatEndedBeforeItsMarkGetsAMinute) {
 
 TEST_F(ArchiveReading, BranchesAndRevisionsHaveLimits) {
   ArchivedStore store(bucket);
-  store.MarkAt(10);
+  store.RestorePointAt(10);
   Store restored;
   EXPECT_TRUE(absl::IsInvalidArgument(Restore({}, restored, {.bump_revision = INT64_MAX}).status()));
   for (uint64_t id = 1; id <= kBranchesMax; ++id) {

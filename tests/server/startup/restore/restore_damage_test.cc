@@ -11,14 +11,14 @@ using ::testing::Contains;
 using ::testing::HasSubstr;
 using RecordList = std::vector<ArchiveRecord>;
 
-// Marks 1 and 3 have bases, and mark 5 is the last. Most parts have two changes.
+// The restore points 1 and 3 have bases, and number 5 is the last. Most parts have two changes.
 class DamagedArchive : public ArchiveReading {
  public:
   DamagedArchive() {
-    for (int mark = 1; mark <= 5; ++mark) {
+    for (int point = 1; point <= 5; ++point) {
       for (const char* key : {"a", "b", "c", "d"}) store.Put(key, "value");
-      marks.push_back(store.PutAndMark(std::to_string(mark), mark));
-      if (mark == 3) store.Upload(SeriesKind::kBase);
+      restore_points.push_back(store.PutWithRestorePoint(std::to_string(point), point));
+      if (point == 3) store.Upload(SeriesKind::kBase);
     }
     intact = bucket.objects;
   }
@@ -39,11 +39,13 @@ class DamagedArchive : public ArchiveReading {
     for (const ArchiveRecord& record : records) AppendRecord(after, record);
     bucket.objects[name] = Seal(kTestKey, name, after).value();
   }
-  absl::Status VerifySecondBase() { return VerifyBase(bucket, kTestKey, store.timeline, marks[0], marks[2], scratch); }
+  absl::Status VerifySecondBase() {
+    return VerifyBase(bucket, kTestKey, store.timeline, restore_points[0], restore_points[2], scratch);
+  }
 
   void ExpectNamed(const std::string& name) {
     const ObjectName parsed = ParseObjectName(name).value_or(ObjectName());
-    const uint64_t number = parsed.series.mark.number;
+    const uint64_t number = parsed.series.restore_point.number;
     const auto names_it = HasSubstr(name.substr(0, name.find("-end")));
     const ArchiveFindings findings = Verify();
     const bool looks_unfinished =
@@ -65,7 +67,7 @@ class DamagedArchive : public ArchiveReading {
   }
 
   ArchivedStore store{bucket};
-  std::vector<Mark> marks;
+  std::vector<RestorePoint> restore_points;
   std::map<std::string, std::string> intact;
 };
 
@@ -91,12 +93,12 @@ TEST_F(DamagedArchive, AnObjectWithAChangedFieldInItsNameIsNamed) {
     const ObjectName original = ParseObjectName(name).value_or(ObjectName());
     const SeriesId& id = original.series;
     std::vector<ObjectName> renamed(6, original);
-    ++renamed[0].series.mark.number;
-    ++renamed[1].series.mark.revision;
-    ++renamed[2].series.mark.time;
-    --renamed[3].series.mark.time;
-    ++renamed[4].series.mark.previous;
-    ++renamed[5].series.mark.id;
+    ++renamed[0].series.restore_point.number;
+    ++renamed[1].series.restore_point.revision;
+    ++renamed[2].series.restore_point.time;
+    --renamed[3].series.restore_point.time;
+    ++renamed[4].series.restore_point.previous;
+    ++renamed[5].series.restore_point.id;
     for (const ObjectName& other : renamed) {
       SCOPED_TRACE(other.Text());
       bucket.objects = intact;
@@ -108,8 +110,8 @@ TEST_F(DamagedArchive, AnObjectWithAChangedFieldInItsNameIsNamed) {
       if (status.ok()) {
         EXPECT_EQ(AllKeys(restored), AllKeys(store));
       } else {
-        EXPECT_THAT(status.ToString(), HasSubstr(ToHex(id.mark.number) + "-"));
-        EXPECT_TRUE(absl::IsDataLoss(status) || other.series.mark.id != id.mark.id) << status;
+        EXPECT_THAT(status.ToString(), HasSubstr(ToHex(id.restore_point.number) + "-"));
+        EXPECT_TRUE(absl::IsDataLoss(status) || other.series.restore_point.id != id.restore_point.id) << status;
       }
     }
   }
@@ -174,7 +176,7 @@ TEST_F(DamagedArchive, AnAuthenticButWrongRecordIsAnError) {
 }
 
 TEST_F(DamagedArchive, TheAdviceWorksAfterADamagedLogWithoutRevisions) {
-  store.MarkAt(6);
+  store.RestorePointAt(6);
   bucket.objects.rbegin()->second.back() ^= 1;
   Store refused, restored;
   EXPECT_THAT(Restore({}, refused).status().ToString(), HasSubstr("--revision 26 "));
@@ -191,7 +193,7 @@ TEST_F(DamagedArchive, AnOutageIsNoDamage) {
 }
 
 TEST_F(DamagedArchive, ARangeNeedsOnlyItsParts) {
-  const RestorePlan plan = Plan({.revision = marks[2].revision}).value();
+  const RestorePlan plan = Plan({.revision = restore_points[2].revision}).value();
   const auto ignore = [](const ArchivedChange&) { return absl::OkStatus(); };
   EXPECT_EQ(ReplayArchive(source, plan, scratch, {.range = {"a", "b"}}, ignore).value().totals.keys, 1U);
   EXPECT_EQ(bucket.gets, 2U);

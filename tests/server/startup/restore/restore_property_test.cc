@@ -26,8 +26,8 @@ class RandomArchive : public ArchiveReading, public ::testing::WithParamInterfac
     for (int64_t second = 100; second <= 140; ++second) {
       for (int64_t count = Below(7); count > 0; --count) Step();
       if (second == 100 || second == 140 || Below(4) == 0) {
-        const Mark mark = store.MarkAt(second);
-        users_by_second[second] = users_by_revision[mark.revision] = UserRowsOf(store);
+        const RestorePoint point = store.RestorePointAt(second);
+        users_by_second[second] = users_by_revision[point.revision] = UserRowsOf(store);
         if (second == 100 || Below(3) == 0) bases.push_back(store.Upload(SeriesKind::kBase));
       }
       store.Note(second);
@@ -110,7 +110,7 @@ class RandomArchive : public ArchiveReading, public ::testing::WithParamInterfac
   std::map<int64_t, std::vector<KeyValue>> keys;  // by revision
   std::map<int64_t, int64_t> revisions;           // by second
   std::map<int64_t, UserRows> users_by_revision, users_by_second;
-  std::vector<Mark> bases;
+  std::vector<RestorePoint> bases;
 };
 
 TEST_P(RandomArchive, RestoresEachRevisionAndSecond) {
@@ -146,8 +146,8 @@ TEST_P(RandomArchive, IsVerifiedWithOneDownload) {
   EXPECT_THAT(findings.problems, ::testing::IsEmpty());
   EXPECT_THAT(findings.warnings, ::testing::IsEmpty());
   EXPECT_EQ(bucket.gets, bucket.objects.size() + bases.size() - 1);  // later indexes are read twice
-  Mark older;
-  for (const Mark& base : bases) {
+  RestorePoint older;
+  for (const RestorePoint& base : bases) {
     EXPECT_EQ(VerifyBase(bucket, kTestKey, store.timeline, std::exchange(older, base), base, scratch),
               absl::OkStatus());
   }

@@ -116,7 +116,7 @@ bool IsSafe(const StartFacts& facts, StartStep step) {
   return false;
 }
 
-// Each combination is also judged with dangerous steps planted in place of the right one.
+// Each combination is also evaluated with dangerous steps planted in place of the right one.
 TEST(StartPlan, NoCombinationDeletesDataOrCreatesAClusterOverIt) {
   constexpr size_t kSteps = static_cast<size_t>(StartStep::kRun) + 1;
   constexpr std::array kPlanted = {StartStep::kCreate,     StartStep::kMoveAside, StartStep::kRemoveTakeOverRemains,

@@ -11,29 +11,29 @@
 namespace regent::server {
 namespace {
 
-constexpr HistoryMark kOld{.entry = {{2}, {10}}, .voters = 1};
-constexpr HistoryMark kNew{.entry = {{3}, {50}}, .voters = 2};
+constexpr ConfigurationEpoch kOld{.entry = {{2}, {10}}, .voters = 1};
+constexpr ConfigurationEpoch kNew{.entry = {{3}, {50}}, .voters = 2};
 constexpr raft::LogEnd kRecoveredAt{{2}, {20}};
 constexpr TestimonyFacts kKnown{.has_known_key = true};
 
-Testimony At(HistoryMark mark) { return {.cluster_id = 7, .node_id = 5, .name = "n5", .mark = mark}; }
+Testimony At(ConfigurationEpoch epoch) { return {.cluster_id = 7, .node_id = 5, .name = "n5", .epoch = epoch}; }
 
-KnownHistory Recovered() { return {.mark = kNew, .left_behind = {{5, kRecoveredAt}}, .returning = {"key of n5"}}; }
+KnownHistory Recovered() { return {.epoch = kNew, .left_behind = {{5, kRecoveredAt}}, .returning = {"key of n5"}}; }
 
-HistoryMark MarkOf(std::vector<raft::NodeId> voters, std::vector<raft::NodeId> learners) {
+ConfigurationEpoch EpochOf(std::vector<raft::NodeId> voters, std::vector<raft::NodeId> learners) {
   const raft::ConfigurationEntry configuration{{.voters = std::move(voters), .learners = std::move(learners)}, ""};
   const raft::Entry entry{
       .index = {10}, .term = {2}, .type = raft::EntryType::kConfiguration, .data = raft::Encode(configuration)};
-  return MakeKnownHistory(entry, {}, {}).mark;
+  return MakeKnownHistory(entry, {}, {}).epoch;
 }
 
-TEST(HistoryMark, DependsOnTheVotersAndNotOnTheStandbys) {
-  EXPECT_EQ(MarkOf({{1}, {2}, {3}}, {}).entry, kOld.entry);
-  EXPECT_EQ(MarkOf({{1}, {2}, {3}}, {}), MarkOf({{1}, {2}, {3}}, {{4}}));
-  EXPECT_NE(MarkOf({{1}, {2}, {6}}, {}), MarkOf({{1}, {3}, {5}}, {}));
+TEST(ConfigurationEpoch, DependsOnTheVotersAndNotOnTheStandbys) {
+  EXPECT_EQ(EpochOf({{1}, {2}, {3}}, {}).entry, kOld.entry);
+  EXPECT_EQ(EpochOf({{1}, {2}, {3}}, {}), EpochOf({{1}, {2}, {3}}, {{4}}));
+  EXPECT_NE(EpochOf({{1}, {2}, {6}}, {}), EpochOf({{1}, {3}, {5}}, {}));
 }
 
-TEST(HistoryMark, IsBehindOnlyALaterEntryWithOtherVoters) {
+TEST(ConfigurationEpoch, IsBehindOnlyALaterEntryWithOtherVoters) {
   EXPECT_TRUE(IsBehind(kOld, kNew));
   EXPECT_FALSE(IsBehind(kNew, kOld));
   EXPECT_FALSE(IsBehind(kOld, {.entry = kNew.entry, .voters = kOld.voters}));
@@ -72,93 +72,95 @@ TEST(Testimony, NamesTheMembersOnlyToKnownKeysOfTheSameCluster) {
   EXPECT_EQ(answer({.cluster_id = 7, .origin = 1, .node_id = 5}, "key of n5", true), At({}));
 }
 
-TEST(JudgeTestimony, BelievesALaterHistoryOnlyFromAKnownKey) {
-  EXPECT_EQ(JudgeTestimony(At(kOld), At(kNew), kKnown), Verdict::kLater);
-  EXPECT_EQ(JudgeTestimony(At({}), At(kNew), kKnown), Verdict::kLater);
-  EXPECT_EQ(JudgeTestimony(At(kOld), At(kNew), {}), Verdict::kNothing);
-  EXPECT_EQ(JudgeTestimony(At(kNew), At(kOld), kKnown), Verdict::kNothing);
-  EXPECT_EQ(JudgeTestimony(At(kOld), {.cluster_id = 8, .mark = kNew}, kKnown), Verdict::kNothing);
+TEST(EvaluateTestimony, BelievesALaterHistoryOnlyFromAKnownKey) {
+  EXPECT_EQ(EvaluateTestimony(At(kOld), At(kNew), kKnown), TestimonyResult::kLater);
+  EXPECT_EQ(EvaluateTestimony(At({}), At(kNew), kKnown), TestimonyResult::kLater);
+  EXPECT_EQ(EvaluateTestimony(At(kOld), At(kNew), {}), TestimonyResult::kNothing);
+  EXPECT_EQ(EvaluateTestimony(At(kNew), At(kOld), kKnown), TestimonyResult::kNothing);
+  EXPECT_EQ(EvaluateTestimony(At(kOld), {.cluster_id = 8, .epoch = kNew}, kKnown), TestimonyResult::kNothing);
 }
 
-TEST(JudgeTestimony, GivesUpOnlyALogThatAnUnknownMemberWithALeaderHas) {
+TEST(EvaluateTestimony, GivesUpOnlyALogThatAnUnknownMemberWithALeaderHas) {
   Testimony own = At(kOld), other = At(kNew);
   own.log_end = other.log_end = TermSpan{{2}, {5}, {20}};
   other.has_leader = true;
   other.members = {{.id = 9}};
-  EXPECT_EQ(JudgeTestimony(own, other, kKnown), Verdict::kLaterWithOwnLog);
-  EXPECT_EQ(JudgeTestimony(own, other, {}), Verdict::kNothing);
-  EXPECT_EQ(JudgeTestimony(own, other, {.has_known_key = true, .is_member = true}), Verdict::kLater);
-  const auto judge_with = [&](const auto& change) {
+  EXPECT_EQ(EvaluateTestimony(own, other, kKnown), TestimonyResult::kLaterWithOwnLog);
+  EXPECT_EQ(EvaluateTestimony(own, other, {}), TestimonyResult::kNothing);
+  EXPECT_EQ(EvaluateTestimony(own, other, {.has_known_key = true, .is_member = true}), TestimonyResult::kLater);
+  const auto evaluate_with = [&](const auto& change) {
     Testimony changed = other;
     change(changed);
-    return JudgeTestimony(own, changed, kKnown);
+    return EvaluateTestimony(own, changed, kKnown);
   };
-  EXPECT_EQ(judge_with([](Testimony& one) { one.has_leader = false; }), Verdict::kLater);
-  EXPECT_EQ(judge_with([](Testimony& one) { one.members.clear(); }), Verdict::kLater);
-  EXPECT_EQ(judge_with([](Testimony& one) { one.log_end.reset(); }), Verdict::kLater);
+  EXPECT_EQ(evaluate_with([](Testimony& one) { one.has_leader = false; }), TestimonyResult::kLater);
+  EXPECT_EQ(evaluate_with([](Testimony& one) { one.members.clear(); }), TestimonyResult::kLater);
+  EXPECT_EQ(evaluate_with([](Testimony& one) { one.log_end.reset(); }), TestimonyResult::kLater);
 }
 
-TEST(JudgeTestimony, LeavesAMemberWithoutALeaderToItsReports) {
+TEST(EvaluateTestimony, LeavesAMemberWithoutALeaderToItsReports) {
   Testimony member = At(kNew);
   const TestimonyFacts facts{.has_known_key = true, .is_member = true};
-  EXPECT_EQ(JudgeTestimony(At(kOld), member, facts), Verdict::kNothing);
+  EXPECT_EQ(EvaluateTestimony(At(kOld), member, facts), TestimonyResult::kNothing);
   member.has_leader = true;
-  EXPECT_EQ(JudgeTestimony(At(kOld), member, facts), Verdict::kLater);
+  EXPECT_EQ(EvaluateTestimony(At(kOld), member, facts), TestimonyResult::kLater);
 }
 
-TEST(JudgeTestimony, SuspectsAStrangerWithLaterVotersIfBothSidesServe) {
+TEST(EvaluateTestimony, SuspectsAStrangerWithLaterVotersIfBothSidesServe) {
   Testimony later = At(kNew), earlier = At(kOld);
   later.has_leader = true;
-  EXPECT_EQ(JudgeTestimony(earlier, later, {.is_ready = true}), Verdict::kNothing);
+  EXPECT_EQ(EvaluateTestimony(earlier, later, {.is_ready = true}), TestimonyResult::kNothing);
   earlier.has_leader = true;
-  EXPECT_EQ(JudgeTestimony(earlier, later, {.is_ready = true}), Verdict::kLagsOrLaterOfStranger);
-  EXPECT_EQ(JudgeTestimony(earlier, later, {}), Verdict::kNothing);
-  EXPECT_EQ(JudgeTestimony(later, earlier, {.is_ready = true}), Verdict::kNothing);
+  EXPECT_EQ(EvaluateTestimony(earlier, later, {.is_ready = true}), TestimonyResult::kLagsOrLaterOfStranger);
+  EXPECT_EQ(EvaluateTestimony(earlier, later, {}), TestimonyResult::kNothing);
+  EXPECT_EQ(EvaluateTestimony(later, earlier, {.is_ready = true}), TestimonyResult::kNothing);
 }
 
-TEST(JudgeTestimony, SuspectsALeaderWithEarlierVoters) {
+TEST(EvaluateTestimony, SuspectsALeaderWithEarlierVoters) {
   Testimony later = At(kNew), earlier = At(kOld);
   const TestimonyFacts facts{.has_known_key = true, .is_member = true, .is_ready = true};
   later.has_leader = true;
-  EXPECT_EQ(JudgeTestimony(later, earlier, facts), Verdict::kNothing);
+  EXPECT_EQ(EvaluateTestimony(later, earlier, facts), TestimonyResult::kNothing);
   earlier.has_leader = true;
-  EXPECT_EQ(JudgeTestimony(later, earlier, facts), Verdict::kLagsOrOlder);
+  EXPECT_EQ(EvaluateTestimony(later, earlier, facts), TestimonyResult::kLagsOrOlder);
 }
 
-TEST(JudgeTestimony, NeverStopsAMemberBecauseOfARecoveryElsewhere) {
+TEST(EvaluateTestimony, NeverStopsAMemberBecauseOfARecoveryElsewhere) {
   Testimony recovered = At(kNew);
-  recovered.mark.recovered_in = kRecoveredAt.term;
-  recovered.mark.left_behind = 1;
-  EXPECT_EQ(JudgeTestimony(At(kOld), recovered, kKnown), Verdict::kNothing);
+  recovered.epoch.recovered_in = kRecoveredAt.term;
+  recovered.epoch.left_behind = 1;
+  EXPECT_EQ(EvaluateTestimony(At(kOld), recovered, kKnown), TestimonyResult::kNothing);
   recovered.continued_without = kRecoveredAt;
-  EXPECT_EQ(JudgeTestimony(At(kOld), recovered, kKnown), Verdict::kLeftBehind);
-  EXPECT_EQ(JudgeTestimony(At(kOld), recovered, {}), Verdict::kNothing);
+  EXPECT_EQ(EvaluateTestimony(At(kOld), recovered, kKnown), TestimonyResult::kLeftBehind);
+  EXPECT_EQ(EvaluateTestimony(At(kOld), recovered, {}), TestimonyResult::kNothing);
 }
 
-TEST(JudgeTestimony, TwoLeadersWithDifferentRecoveriesReportEachOther) {
+TEST(EvaluateTestimony, TwoLeadersWithDifferentRecoveriesReportEachOther) {
   Testimony recovered = At(kOld), other = At(kNew);
-  recovered.mark.recovered_in = kRecoveredAt.term;
-  recovered.mark.left_behind = 1;
+  recovered.epoch.recovered_in = kRecoveredAt.term;
+  recovered.epoch.left_behind = 1;
   recovered.has_leader = other.has_leader = true;
-  EXPECT_EQ(JudgeTestimony(recovered, other, {.is_ready = true}), Verdict::kOlder);
-  EXPECT_EQ(JudgeTestimony(other, recovered, {.is_ready = true}), Verdict::kOtherRecovery);
-  EXPECT_EQ(JudgeTestimony(other, recovered, {}), Verdict::kNothing) << "it may still replay the time before";
-  EXPECT_EQ(JudgeTestimony(recovered, other, {.is_member = true, .is_ready = true}), Verdict::kLagsOrOlder);
-  EXPECT_EQ(JudgeTestimony(other, recovered, {.is_member = true, .is_ready = true}), Verdict::kLagsOrOtherRecovery);
-  other.mark = {};
-  EXPECT_EQ(JudgeTestimony(recovered, other, {.is_member = true, .is_ready = true}), Verdict::kNothing);
+  EXPECT_EQ(EvaluateTestimony(recovered, other, {.is_ready = true}), TestimonyResult::kOlder);
+  EXPECT_EQ(EvaluateTestimony(other, recovered, {.is_ready = true}), TestimonyResult::kOtherRecovery);
+  EXPECT_EQ(EvaluateTestimony(other, recovered, {}), TestimonyResult::kNothing)
+      << "it may still replay the time before";
+  EXPECT_EQ(EvaluateTestimony(recovered, other, {.is_member = true, .is_ready = true}), TestimonyResult::kLagsOrOlder);
+  EXPECT_EQ(EvaluateTestimony(other, recovered, {.is_member = true, .is_ready = true}),
+            TestimonyResult::kLagsOrOtherRecovery);
+  other.epoch = {};
+  EXPECT_EQ(EvaluateTestimony(recovered, other, {.is_member = true, .is_ready = true}), TestimonyResult::kNothing);
 }
 
-TEST(JudgeTestimony, ReportsWhatRunsOrHasStoppedOnTheOtherSide) {
+TEST(EvaluateTestimony, ReportsWhatRunsOrHasStoppedOnTheOtherSide) {
   Testimony other = At(kOld);
   other.has_stopped = true;
-  EXPECT_EQ(JudgeTestimony(At(kNew), other, {}), Verdict::kOlder);
+  EXPECT_EQ(EvaluateTestimony(At(kNew), other, {}), TestimonyResult::kOlder);
   other = At(kOld);
-  EXPECT_EQ(JudgeTestimony(At(kNew), other, {.was_left_behind = true}), Verdict::kNothing);
+  EXPECT_EQ(EvaluateTestimony(At(kNew), other, {.was_left_behind = true}), TestimonyResult::kNothing);
   other.has_leader = true;
-  EXPECT_EQ(JudgeTestimony(At(kNew), other, {.was_left_behind = true}), Verdict::kOlder);
+  EXPECT_EQ(EvaluateTestimony(At(kNew), other, {.was_left_behind = true}), TestimonyResult::kOlder);
   other.origin = 3;
-  EXPECT_EQ(JudgeTestimony(At(kNew), other, {}), Verdict::kOtherRestore);
+  EXPECT_EQ(EvaluateTestimony(At(kNew), other, {}), TestimonyResult::kOtherRestore);
 }
 
 }  // namespace

@@ -15,8 +15,8 @@
 
 #include "server/app/spare_port.h"
 #include "server/base/runtime/mutex.h"
-#include "server/startup/start/applicant.h"
 #include "server/startup/start/ending.h"
+#include "server/startup/start/join_client.h"
 #include "server/startup/start/node_storage.h"
 #include "server/transport/forward/member_links.h"
 #include "server/transport/peer/announcements.h"
@@ -28,7 +28,7 @@ namespace regent::server {
 MemberLinks::Options MakeLinkOptions(const Settings& settings, const NodeStorage& storage, uint64_t process,
                                      std::function<Capacity()> measure);
 
-class SpareLife {
+class SpareRuntime {
  public:
   // Everything that is passed by reference must outlive the object.
   struct Parts {
@@ -44,7 +44,7 @@ class SpareLife {
     std::function<void()> on_waiting_for_quorum;  // repeatedly, until then
   };
 
-  SpareLife(const Parts& parts, Events events);
+  SpareRuntime(const Parts& parts, Events events);
 
   // Both run on any thread. Binds `listen`, and starts the links.
   void Start(MemberLinks& links, MemberLinks::Options options, std::vector<PeerUrl> listen);
@@ -66,7 +66,7 @@ class SpareLife {
   const Events events_;
   const Settings& settings_ = parts_.settings;
   storage::Files& files_ = *parts_.storage.files;
-  Applicant applicant_{{settings_, files_, *parts_.storage.host, parts_.loop}};
+  JoinClient join_client_{{settings_, files_, *parts_.storage.host, parts_.loop}};
   MemberLinks* links_ = nullptr;     // set by Start
   std::unique_ptr<SparePort> port_;  // null: the peer port could not be opened
   Announcements announcements_;

@@ -1,4 +1,4 @@
-#include "server/startup/start/mend_files.h"
+#include "server/startup/start/repair_files.h"
 
 #include "api/contract/status_macros.h"
 #include "server/base/runtime/json_log.h"
@@ -7,7 +7,7 @@
 
 namespace regent::server {
 
-absl::Status MendFiles(const NodeStorage& storage) {
+absl::Status RepairFiles(const NodeStorage& storage) {
   storage::Files& files = *storage.files;
   REGENT_ASSIGN_OR_RETURN(const std::vector<std::string> mended, storage.folder->Mend());
   for (const std::string& name : mended) LOG(WARNING) << "wrote a damaged file again" << Field("file", name);

@@ -6,6 +6,6 @@
 namespace regent::server {
 
 // Writes damaged ones again. DataLoss: the store's CURRENT or MANIFEST is damaged. On the apply loop.
-absl::Status MendFiles(const NodeStorage& storage);
+absl::Status RepairFiles(const NodeStorage& storage);
 
 }  // namespace regent::server

@@ -1,4 +1,4 @@
-#include "server/features/archive/marker.h"
+#include "server/features/archive/restore_point_maker.h"
 
 #include <algorithm>
 #include <cmath>
@@ -12,10 +12,10 @@ constexpr double kNoteAt = 0.95;    // of each second, so that a late timer stil
 
 }  // namespace
 
-Duration Marker::Note(const storage::ArchiveState& state, uint64_t led_term) {
+Duration RestorePointMaker::Note(const storage::ArchiveState& state, uint64_t led_term) {
   const std::shared_ptr<const storage::View> view = store_.view();
-  if (std::exchange(newest_, state.newest.mark) != state.newest.mark) {
-    marked_at_ = noted_at_;
+  if (std::exchange(newest_, state.newest.restore_point) != state.newest.restore_point) {
+    proposed_at_ = noted_at_;
     grown_bytes_ = 0;
   }
   noted_at_ = loop_.Now();
@@ -29,33 +29,33 @@ Duration Marker::Note(const storage::ArchiveState& state, uint64_t led_term) {
   return std::chrono::duration_cast<Duration>(std::chrono::duration<double>(std::floor(now + 0.5) + kNoteAt - now));
 }
 
-bool Marker::HasChanges(const storage::ArchiveState& state) const {
-  return store_.view()->revision().value > state.newest.mark.revision ||
+bool RestorePointMaker::HasChanges(const storage::ArchiveState& state) const {
+  return store_.view()->revision().value > state.newest.restore_point.revision ||
          storage::UsersVersion(*store_.auth()) != state.newest.users;
 }
 
-bool Marker::IsDue(const storage::ArchiveState& state, int64_t interval_seconds, int64_t bytes_max) const {
-  if (state.newest.mark.number == 0 || !HasChanges(state)) return false;
-  return !marked_at_.has_value() || std::llround(InSeconds(loop_.Now() - *marked_at_)) >= interval_seconds ||
+bool RestorePointMaker::IsDue(const storage::ArchiveState& state, int64_t interval_seconds, int64_t bytes_max) const {
+  if (state.newest.restore_point.number == 0 || !HasChanges(state)) return false;
+  return !proposed_at_.has_value() || std::llround(InSeconds(loop_.Now() - *proposed_at_)) >= interval_seconds ||
          grown_bytes_ >= bytes_max || storage::UsersVersion(*store_.auth()) != state.newest.users ||
-         store_.view()->compacted().value > state.newest.mark.revision;
+         store_.view()->compacted().value > state.newest.restore_point.revision;
 }
 
-storage::MarkRow Marker::Next(const storage::ArchiveState& state, uint64_t led_term) const {
-  storage::MarkRow row;
-  row.mark = {.number = state.newest.mark.number + 1, .revision = store_.view()->revision().value};
+storage::RestorePointRow RestorePointMaker::Next(const storage::ArchiveState& state, uint64_t led_term) const {
+  storage::RestorePointRow row;
+  row.restore_point = {.number = state.newest.restore_point.number + 1, .revision = store_.view()->revision().value};
   const MonotonicTime at = loop_.Now();
   const std::optional<double> now = clock_.Now(state);
   if (!now.has_value()) return row;
   const auto second = [&](MonotonicTime then) {
     return std::max<int64_t>(std::llround(std::ceil(*now - InSeconds(at - then))), 1);
   };
-  row.mark.time = second(at);
+  row.restore_point.time = second(at);
   for (const Noted& note : notes_) {
-    if (note.revision > state.newest.mark.revision) row.notes.push_back({second(note.at), note.revision});
+    if (note.revision > state.newest.restore_point.revision) row.notes.push_back({second(note.at), note.revision});
   }
-  const int64_t late = led_term != led_term_ || led_term == 0 ? row.mark.revision : late_through_;
-  if (late > state.newest.mark.revision)
+  const int64_t late = led_term != led_term_ || led_term == 0 ? row.restore_point.revision : late_through_;
+  if (late > state.newest.restore_point.revision)
     row.notes.insert(std::ranges::upper_bound(row.notes, late, {}, &storage::TimeNote::revision), {0, late});
   return row;
 }

@@ -1,4 +1,4 @@
-#include "server/features/move/source_verdict.h"
+#include "server/features/move/source_evaluation.h"
 
 #include <algorithm>
 #include <map>
@@ -51,26 +51,26 @@ std::string FindSplit(const std::vector<SurveyedUrl>& urls) {
   return "";
 }
 
-class Judge {
+class Evaluate {
  public:
-  Judge(const SourceSurvey& survey, const storage::MoveRecord& record, const MoveMutants& mutants)
+  Evaluate(const SourceSurvey& survey, const storage::MoveRecord& record, const MoveMutants& mutants)
       : survey_(survey), record_(record), mutants_(mutants) {
     if (survey.member.has_value()) fences_ = FencesIn(survey.member->alarms, record);
   }
 
-  SourceVerdict Run(int64_t now, bool reports_renewals) {
-    JudgeCertificate(now);
-    JudgeReach();
+  SourceEvaluation Run(int64_t now, bool reports_renewals) {
+    EvaluateCertificate(now);
+    EvaluateReach();
     if (record_.state.TakesCopies() && !record_.state.IsIncomplete() && survey_.lag_ms > kLagWarningMilliseconds) {
       Add("lag", Weight::kWarns, "The copy is not known to have been current for ",
           DurationText(std::chrono::milliseconds(survey_.lag_ms)), ". Backups of this cluster lack the later writes.");
     }
     if (!record_.source.is_kine) {
-      JudgeMembers();
-      Is(MovePhase::kServing) || Is(MovePhase::kLeaving) ? JudgeRaisedFence() : JudgeAlarms();
-      if (Is(MovePhase::kLeaving)) JudgeRestore();
-      JudgeLeases(reports_renewals);
-      JudgePermissions();
+      EvaluateMembers();
+      Is(MovePhase::kServing) || Is(MovePhase::kLeaving) ? EvaluateRaisedFence() : EvaluateAlarms();
+      if (Is(MovePhase::kLeaving)) EvaluateRestore();
+      EvaluateLeases(reports_renewals);
+      EvaluatePermissions();
     }
     return {.findings = findings_, .facts = Facts()};
   }
@@ -101,7 +101,7 @@ class Judge {
   }
 
   // A connection outlives the certificate, so calls fail only when etcd restarts.
-  void JudgeCertificate(int64_t now) {
+  void EvaluateCertificate(int64_t now) {
     const int64_t ends = survey_.certificate_ends;
     if (ends == 0 || ends - now > kCertificateWarningSeconds) return;
     Add(ends <= now ? kExpiredCertificate : "expires", ends <= now ? Fault() : Weight::kWarns,
@@ -109,7 +109,7 @@ class Judge {
         TimeText(ends), ", and no new connection succeeds after that. Renew it, and repeat regent move start.");
   }
 
-  void JudgeReach() {
+  void EvaluateReach() {
     const char* const name = record_.source.name();
     if (!survey_.member.has_value()) {
       const auto listening = std::ranges::find_if(survey_.urls, &SurveyedUrl::is_listening);
@@ -141,7 +141,7 @@ class Judge {
   }
 
   // A balancer that checks /health drops a fenced etcd, and then nothing can lift the fence.
-  void JudgeMembers() {
+  void EvaluateMembers() {
     if (!survey_.member.has_value() || PLANTED(mutants_.trusts_urls)) return;
     if (IsSplit()) {
       Add("split", Fault(), FindSplit(survey_.urls), ", so they may be separate clusters. ",
@@ -167,7 +167,7 @@ class Judge {
     if (missing.empty() || Is(MovePhase::kServing)) return;
     std::ranges::sort(missing);
     const bool has_majority = 2 * missing.size() < VotersAt(*first).size();
-    if (VotersAt(*first).size() <= survey_.urls.size()) {  // JudgeReach has named them
+    if (VotersAt(*first).size() <= survey_.urls.size()) {  // EvaluateReach has named them
       if (!has_majority) Add("members", Fault(), "Most members of etcd do not answer the leader.");
       return;
     }
@@ -176,7 +176,7 @@ class Judge {
         ", and not that of a balancer.");
   }
 
-  void JudgeAlarms() {
+  void EvaluateAlarms() {
     const uint32_t fence = record_.state.fence;
     if (!survey_.member.has_value()) {
       if (fence <= survey_.lifted_fence) return;
@@ -184,7 +184,7 @@ class Judge {
           kNameAllMembers, ", or ", kLiftByHand, ".");
       return;
     }
-    JudgeOtherAlarms();
+    EvaluateOtherAlarms();
     if (fences_.empty()) return;
     if (Is(MovePhase::kHolding)) {
       if (survey_.member->takes_writes) Add("no_fence", Fault(), "etcd lists the fence, but takes writes.");
@@ -203,7 +203,7 @@ class Judge {
   }
 
   // Of two clusters that switch at once, at least the later one lists both fences.
-  void JudgeOtherAlarms() {
+  void EvaluateOtherAlarms() {
     if (HasOtherAlarm(api::AlarmType::kCorrupt) && !PLANTED(mutants_.ignores_other_fences)) {
       Add("alarm", Fault(),
           "etcd has an alarm CORRUPT that is not this cluster's. Either its members differ, or another cluster has "
@@ -212,7 +212,7 @@ class Judge {
     if (HasOtherAlarm(api::AlarmType::kNoSpace)) Add("alarm", Fault(), kSourceHasAlarm);
   }
 
-  void JudgeRaisedFence() {
+  void EvaluateRaisedFence() {
     const auto open = std::ranges::find_if(survey_.urls, &SurveyedUrl::takes_writes);
     const bool is_open = survey_.member.has_value() && survey_.member->takes_writes;
     if (is_open || open != survey_.urls.end()) {
@@ -225,7 +225,7 @@ class Judge {
                                 : "Its alarm was disarmed, or replaced by NOSPACE. Stop the clients that use it.");
   }
 
-  void JudgeRestore() {
+  void EvaluateRestore() {
     if (!survey_.member.has_value()) return;
     if (!fences_.contains(record_.state.fence)) {
       Add("not_restored", Fault(), survey_.member->url, " is not restored from the last file yet",
@@ -241,7 +241,7 @@ class Judge {
     }
   }
 
-  void JudgeLeases(bool reports_renewals) {
+  void EvaluateLeases(bool reports_renewals) {
     if (survey_.direct_leases.empty() || PLANTED(mutants_.trusts_leases)) return;
     std::vector<std::string> ids, keys;
     for (const DirectLease& lease : survey_.direct_leases) {
@@ -261,7 +261,7 @@ class Judge {
         .keys = std::move(keys);
   }
 
-  void JudgePermissions() {
+  void EvaluatePermissions() {
     const auto is_open = [](const SurveyedUrl& url) {
       return Answers(url) && !SourceVersion::Of(url.status.version).ChecksPermissionsWhenFenced();
     };
@@ -293,9 +293,9 @@ class Judge {
 
 }  // namespace
 
-SourceVerdict JudgeSource(const SourceSurvey& survey, const storage::MoveRecord& record, int64_t now,
-                          bool reports_renewals, const MoveMutants& mutants) {
-  return Judge(survey, record, mutants).Run(now, reports_renewals);
+SourceEvaluation EvaluateSource(const SourceSurvey& survey, const storage::MoveRecord& record, int64_t now,
+                                bool reports_renewals, const MoveMutants& mutants) {
+  return Evaluate(survey, record, mutants).Run(now, reports_renewals);
 }
 
 bool IsOneCluster(const std::vector<SurveyedUrl>& urls) { return FindSplit(urls).empty(); }

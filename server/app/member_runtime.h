@@ -12,15 +12,15 @@
 #include "server/app/features.h"
 #include "server/app/node.h"
 #include "server/app/peer_network.h"
-#include "server/startup/start/applicant.h"
 #include "server/startup/start/ending.h"
+#include "server/startup/start/join_client.h"
 #include "server/startup/start/member_file_keeper.h"
 
 namespace regent::server {
 
 class LogKeeper;
 
-class MemberLife {
+class MemberRuntime {
  public:
   struct Loops {
     Loop &raft, &log, &apply, &watch, &background;
@@ -44,9 +44,9 @@ class MemberLife {
   };
 
   // Binds `listen`. `options`: from MakeNodeOptions; the callbacks for the network and for endings are added here.
-  static absl::StatusOr<std::unique_ptr<MemberLife>> Open(const Parts& parts, NodeOptions options,
-                                                          std::vector<PeerUrl> listen);
-  ~MemberLife();
+  static absl::StatusOr<std::unique_ptr<MemberRuntime>> Open(const Parts& parts, NodeOptions options,
+                                                             std::vector<PeerUrl> listen);
+  ~MemberRuntime();
 
   Node& node() { return *node_; }
   Features& features() { return *features_; }
@@ -63,7 +63,7 @@ class MemberLife {
   void OnLoopsStopped();
 
  private:
-  explicit MemberLife(const Parts& parts);
+  explicit MemberRuntime(const Parts& parts);
 
   void StartNetwork();
   void OnNodeEvent(NodeEvent event);
@@ -82,7 +82,7 @@ class MemberLife {
   std::unique_ptr<Features> features_;
   std::unique_ptr<LogKeeper> log_keeper_;
   std::optional<MemberFileKeeper> member_file_;  // only for a node that repairs itself
-  Applicant applicant_{{parts_.settings, *parts_.storage.files, host_, parts_.loops.background}};
+  JoinClient join_client_{{parts_.settings, *parts_.storage.files, host_, parts_.loops.background}};
   Mutex mutex_;
   bool may_start_network_ ABSL_GUARDED_BY(mutex_) = true;
 };

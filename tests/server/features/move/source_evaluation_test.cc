@@ -1,4 +1,4 @@
-#include "server/features/move/source_verdict.h"
+#include "server/features/move/source_evaluation.h"
 
 #include <string>
 #include <vector>
@@ -20,11 +20,11 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
-class SourceVerdictTest : public ::testing::Test {
+class SourceEvaluationTest : public ::testing::Test {
  protected:
   static constexpr int64_t kNow = 1'000'000'000, kDay = 86'400;
 
-  SourceVerdictTest() {
+  SourceEvaluationTest() {
     std::vector<api::Member> members;
     for (uint64_t id = 1; id <= 3; ++id) members.push_back({.id = id, .client_urls = {"url" + std::to_string(id)}});
     for (const api::Member& member : members) {
@@ -34,12 +34,12 @@ class SourceVerdictTest : public ::testing::Test {
     }
   }
 
-  SourceVerdict Verdict() const { return JudgeSource(survey_, record_, kNow); }
-  SourceFacts Facts() const { return Verdict().facts.value_or(SourceFacts()); }
+  SourceEvaluation Evaluation() const { return EvaluateSource(survey_, record_, kNow); }
+  SourceFacts Facts() const { return Evaluation().facts.value_or(SourceFacts()); }
   // "!" marks a warning, and "#" what stops the next step.
   std::vector<std::string> Findings() const {
     std::vector<std::string> names;
-    for (const storage::SourceFinding& finding : Verdict().findings)
+    for (const storage::SourceFinding& finding : Evaluation().findings)
       names.push_back(finding.name + (finding.warns ? "!" : "") + (finding.stops ? "#" : ""));
     return names;
   }
@@ -50,7 +50,7 @@ class SourceVerdictTest : public ::testing::Test {
   SourceSurvey survey_{.copied_revision = 5, .member = SurveyedMember{.url = "url1", .contents = {.revision = 5}}};
 };
 
-TEST_F(SourceVerdictTest, AnUnknownSourceIsNotGood) {
+TEST_F(SourceEvaluationTest, AnUnknownSourceIsNotGood) {
   EXPECT_THAT(Findings(), IsEmpty());
   survey_ = {};
   EXPECT_THAT(Findings(), ElementsAre("unreachable!#", "fence!"));
@@ -59,7 +59,7 @@ TEST_F(SourceVerdictTest, AnUnknownSourceIsNotGood) {
   EXPECT_THAT(Findings(), ElementsAre("refuses!#", "unreachable!#"));
 }
 
-TEST_F(SourceVerdictTest, TheUrlsMustShowAMajorityOfOneCluster) {
+TEST_F(SourceEvaluationTest, TheUrlsMustShowAMajorityOfOneCluster) {
   survey_.urls[2].error = "down";
   EXPECT_THAT(Findings(), ElementsAre("silent!"));
   survey_.urls.pop_back();
@@ -74,16 +74,16 @@ TEST_F(SourceVerdictTest, TheUrlsMustShowAMajorityOfOneCluster) {
   EXPECT_THAT(Findings(), ElementsAre("address", "members!#"));
 }
 
-TEST_F(SourceVerdictTest, ASourceBehindTheCopyStaysFenced) {
+TEST_F(SourceEvaluationTest, ASourceBehindTheCopyStaysFenced) {
   AddFence(2);
-  const auto step = [this] { return NextMoveStep({.state = record_.state, .survey = Verdict().facts}).kind; };
+  const auto step = [this] { return NextMoveStep({.state = record_.state, .survey = Evaluation().facts}).kind; };
   EXPECT_EQ(step(), MoveStep::Kind::kLift);
   member().contents.revision = 4;
   EXPECT_EQ(step(), MoveStep::Kind::kNothing);
   EXPECT_THAT(Findings(), ElementsAre("fence!#"));
 }
 
-TEST_F(SourceVerdictTest, AnotherFenceOrOneWithoutEffectEndsASwitch) {
+TEST_F(SourceEvaluationTest, AnotherFenceOrOneWithoutEffectEndsASwitch) {
   record_.state.phase = MovePhase::kHolding;
   AddFence(2);
   EXPECT_FALSE(Facts().has_obstacle);
@@ -94,7 +94,7 @@ TEST_F(SourceVerdictTest, AnotherFenceOrOneWithoutEffectEndsASwitch) {
   EXPECT_THAT(Findings(), ElementsAre("alarm!#"));
 }
 
-TEST_F(SourceVerdictTest, AfterTheSwitchOnlyAnEtcdThatListensIsAWarning) {
+TEST_F(SourceEvaluationTest, AfterTheSwitchOnlyAnEtcdThatListensIsAWarning) {
   record_.state.phase = MovePhase::kServing;
   survey_ = {.urls = {{.url = "url1", .error = "refused"}}};
   EXPECT_THAT(Findings(), ElementsAre("stopped"));
@@ -102,7 +102,7 @@ TEST_F(SourceVerdictTest, AfterTheSwitchOnlyAnEtcdThatListensIsAWarning) {
   EXPECT_THAT(Findings(), ElementsAre("refuses!"));
 }
 
-TEST_F(SourceVerdictTest, ACertificateIsNamedAMonthAhead) {
+TEST_F(SourceEvaluationTest, ACertificateIsNamedAMonthAhead) {
   survey_.certificate_ends = kNow + 31 * kDay;
   EXPECT_THAT(Findings(), IsEmpty());
   survey_.certificate_ends = kNow + 29 * kDay;
@@ -111,14 +111,14 @@ TEST_F(SourceVerdictTest, ACertificateIsNamedAMonthAhead) {
   EXPECT_THAT(Findings(), ElementsAre("expired!#"));
 }
 
-TEST_F(SourceVerdictTest, FindingsNeedTheirFormatAndHoldInOneState) {
+TEST_F(SourceEvaluationTest, FindingsNeedTheirFormatAndHoldInOneState) {
   const auto format = [this] {
     return storage::FormatOfMove(
         storage::MoveCommand(storage::MoveKind::kEvidence, {}, 0, EncodeMoveEvidence(record_.evidence)));
   };
   EXPECT_EQ(format(), storage::kMoveFormat);
   survey_.direct_leases = {{10, {"private"}}};
-  record_.evidence = {.judged = record_.state, .findings = Verdict().findings, .voters = {{"a", {"url"}}}};
+  record_.evidence = {.evaluated = record_.state, .findings = Evaluation().findings, .voters = {{"a", {"url"}}}};
   EXPECT_EQ(format(), storage::kFindingsFormat);
   storage::MoveRecord read{.state = record_.state};
   ASSERT_TRUE(ParseMoveRow(storage::kMoveEvidenceRow, EncodeMoveEvidence(record_.evidence), read));

@@ -1,4 +1,4 @@
-#include "server/app/member_life.h"
+#include "server/app/member_runtime.h"
 
 #include <algorithm>
 #include <utility>
@@ -17,30 +17,30 @@ constexpr Duration kCheckMemberFile = std::chrono::seconds(10);
 
 }  // namespace
 
-MemberLife::MemberLife(const Parts& parts) : parts_(parts) {
+MemberRuntime::MemberRuntime(const Parts& parts) : parts_(parts) {
   if (RepairsItself(parts.settings)) member_file_.emplace(parts.settings, parts.storage);
 }
 
-absl::StatusOr<std::unique_ptr<MemberLife>> MemberLife::Open(const Parts& parts, NodeOptions options,
-                                                             std::vector<PeerUrl> listen) {
-  std::unique_ptr<MemberLife> opened(new MemberLife(parts));
-  MemberLife& life = *opened;
+absl::StatusOr<std::unique_ptr<MemberRuntime>> MemberRuntime::Open(const Parts& parts, NodeOptions options,
+                                                                   std::vector<PeerUrl> listen) {
+  std::unique_ptr<MemberRuntime> opened(new MemberRuntime(parts));
+  MemberRuntime& runtime = *opened;
   NodeStorage& storage = parts.storage;
   const Loops& loops = parts.loops;
   Random random(parts.seed);
-  PeerNetwork::Events events{.on_refused = std::bind_front(&MemberLife::OnRefused, &life),
-                             .on_changed = [&life] { life.UpdateMemberFile(); }};
-  REGENT_ASSIGN_OR_RETURN(life.network_,
+  PeerNetwork::Events events{.on_refused = std::bind_front(&MemberRuntime::OnRefused, &runtime),
+                             .on_changed = [&runtime] { runtime.UpdateMemberFile(); }};
+  REGENT_ASSIGN_OR_RETURN(runtime.network_,
                           PeerNetwork::Open({parts.settings, storage, loops.raft, std::move(events), parts.mutants},
                                             std::move(listen), random.Next(), parts.metrics));
-  options.key = life.network_->key();
-  options.current_peer_urls = [&life] { return life.network_->CurrentPeerUrls(); };
-  options.on_members = [&life](const std::vector<api::Member>& members) { life.network_->SetMembers(members); };
-  options.can_be_repaired = [&life] { return life.parts_.lifetime.self_help() == SelfHelp::kRepairs; };
-  options.on_event = std::bind_front(&MemberLife::OnNodeEvent, &life);
-  options.on_fatal = [&life](const std::string& why) { life.parts_.lifetime.Report(Failed{why}); };
-  options.on_applied = [&life](const AppliedChange& change) { life.features_->all().OnApplied(change); };
-  options.on_offer_to_lead = [&life](uint64_t member) { life.features_->OnOfferToLead(member); };
+  options.key = runtime.network_->key();
+  options.current_peer_urls = [&runtime] { return runtime.network_->CurrentPeerUrls(); };
+  options.on_members = [&runtime](const std::vector<api::Member>& members) { runtime.network_->SetMembers(members); };
+  options.can_be_repaired = [&runtime] { return runtime.parts_.lifetime.self_help() == SelfHelp::kRepairs; };
+  options.on_event = std::bind_front(&MemberRuntime::OnNodeEvent, &runtime);
+  options.on_fatal = [&runtime](const std::string& why) { runtime.parts_.lifetime.Report(Failed{why}); };
+  options.on_applied = [&runtime](const AppliedChange& change) { runtime.features_->all().OnApplied(change); };
+  options.on_offer_to_lead = [&runtime](uint64_t member) { runtime.features_->OnOfferToLead(member); };
   const NodeSeams seams{.raft_loop = loops.raft,
                         .log_loop = loops.log,
                         .apply_loop = loops.apply,
@@ -48,41 +48,42 @@ absl::StatusOr<std::unique_ptr<MemberLife>> MemberLife::Open(const Parts& parts,
                         .background = loops.background,
                         .log = *storage.log,
                         .state_machine = *storage.state_machine,
-                        .transport = life.network_->transport(),
+                        .transport = runtime.network_->transport(),
                         .seed = random.Next(),
                         .metrics = parts.metrics,
                         .reserve = storage.reserve.get(),
                         .snapshots = storage.snapshots.get(),
                         .calls = loops.calls,
                         .disk_reads = loops.disk_reads};
-  life.log_keeper_ = std::make_unique<LogKeeper>(LogKeeper::Parts{storage, loops.log, loops.apply, loops.background,
-                                                                  [&life] { return life.node_->command_format(); },
-                                                                  options.on_fatal, options.mutants});
+  runtime.log_keeper_ = std::make_unique<LogKeeper>(
+      LogKeeper::Parts{storage, loops.log, loops.apply, loops.background,
+                       [&runtime] { return runtime.node_->command_format(); }, options.on_fatal, options.mutants});
   const Duration request_timeout = options.request_timeout();
   const bool compacts = !options.compaction.off();
-  REGENT_ASSIGN_OR_RETURN(life.node_, Node::Open(seams, std::move(options), storage.recovered));
-  life.features_ = std::make_unique<Features>(
-      Features::Parts{parts.features, parts.settings, storage, *life.node_, seams, request_timeout, compacts}, random);
+  REGENT_ASSIGN_OR_RETURN(runtime.node_, Node::Open(seams, std::move(options), storage.recovered));
+  runtime.features_ = std::make_unique<Features>(
+      Features::Parts{parts.features, parts.settings, storage, *runtime.node_, seams, request_timeout, compacts},
+      random);
   return opened;
 }
 
-MemberLife::~MemberLife() = default;
+MemberRuntime::~MemberRuntime() = default;
 
-void MemberLife::PrepareStop(Loop::Task may_stop) {
+void MemberRuntime::PrepareStop(Loop::Task may_stop) {
   features_->all().PrepareStop(
       [this, may_stop = std::move(may_stop)]() mutable { node_->AwaitPermission(std::move(may_stop)); });
 }
 
-void MemberLife::FinishLog() { log_keeper_->Finish(); }
+void MemberRuntime::FinishLog() { log_keeper_->Finish(); }
 
-void MemberLife::OnLoopsStopped() {
+void MemberRuntime::OnLoopsStopped() {
   features_->all().OnLoopsStopped();
   node_->witness().Stop();
 }
 
 // Messages from other members must find a running node. If no other member votes, the network starts after the log is applied:
 // until then, the store may list members that `regent recover` gave up. This one has a later term and would disturb them.
-void MemberLife::Start(Events events) {
+void MemberRuntime::Start(Events events) {
   events_ = std::move(events);
   parts_.lifetime.SetRole({.node_id = parts_.storage.facts.identity.node_id, .last = [this] { return Conclude(); }});
   // Before any member can connect, and before the loop runs that reports changes of the members.
@@ -103,12 +104,12 @@ void MemberLife::Start(Events events) {
   StartNetwork();  // without the lock, because it may run the task above. StopNetwork follows on this thread
 }
 
-void MemberLife::StartNetwork() {
+void MemberRuntime::StartNetwork() {
   network_->Start(events_.on_http2);
   if (member_file_.has_value()) parts_.loops.raft.Post([this] { CheckMemberFile(); });
 }
 
-void MemberLife::StopNetwork() {
+void MemberRuntime::StopNetwork() {
   {
     const MutexLock lock(mutex_);
     may_start_network_ = false;
@@ -118,7 +119,7 @@ void MemberLife::StopNetwork() {
 
 // ---- endings -------------------------------------------------------------------------------------------------------
 
-void MemberLife::OnNodeEvent(NodeEvent event) {
+void MemberRuntime::OnNodeEvent(NodeEvent event) {
   std::visit(
       [this]<typename One>(One& one) {
         if constexpr (std::is_same_v<One, WasLeftBehind>) {
@@ -133,14 +134,14 @@ void MemberLife::OnNodeEvent(NodeEvent event) {
 }
 
 // On the transport's thread, which waits for the disk only if the process ends at once.
-void MemberLife::OnRefused(Refused refused) {
+void MemberRuntime::OnRefused(Refused refused) {
   if (refused.reaction == Reaction::kLeave) node_->OnRemoved();
   const bool stops_in_order = refused.reaction == Reaction::kLeave || refused.reaction == Reaction::kBeSpare;
   auto report = [this, refused = std::move(refused)] { parts_.lifetime.Report(refused); };
   stops_in_order ? parts_.loops.apply.Post(std::move(report)) : report();
 }
 
-void MemberLife::Return(const WasLeftBehind& event) {
+void MemberRuntime::Return(const WasLeftBehind& event) {
   // After a crash, the store may lack the member, but the log names it.
   const std::vector<api::Member> members = node_->directory().ForJoiners();
   std::vector<api::Member> asked = network_->later_members();
@@ -150,13 +151,13 @@ void MemberLife::Return(const WasLeftBehind& event) {
   // lost members, and acknowledge writes. With a later history, the history guard prevents that.
   if (event.by_recovery) node_->SetSilent(true);
   parts_.loops.background.Post([this, asked = std::move(asked)] {
-    applicant_.AskToReturn(parts_.storage.facts.identity.node_id, asked, [this](absl::StatusOr<ReturnRequest> request) {
-      parts_.lifetime.Report(AskedToReturn{std::move(request)});
-    });
+    join_client_.AskToReturn(
+        parts_.storage.facts.identity.node_id, asked,
+        [this](absl::StatusOr<ReturnRequest> request) { parts_.lifetime.Report(AskedToReturn{std::move(request)}); });
   });
 }
 
-void MemberLife::Recover(absl::AnyInvocable<void(absl::Status)> done) {
+void MemberRuntime::Recover(absl::AnyInvocable<void(absl::Status)> done) {
   node_->control().ReadStatus([this, done = std::move(done)](const ClusterStatus& status) mutable {
     const auto responding = static_cast<size_t>(
         std::ranges::count_if(Voters(status), [](const MemberStatus* voter) { return Responds(*voter); }));
@@ -170,7 +171,7 @@ void MemberLife::Recover(absl::AnyInvocable<void(absl::Status)> done) {
   });
 }
 
-LastKnowledge MemberLife::Conclude() {
+LastKnowledge MemberRuntime::Conclude() {
   LastKnowledge last{.member_keys = KeysOf(node_->directory().view()->members)};
   if (!member_file_.has_value()) return last;
   last.member_file = member_file_->Close();
@@ -181,12 +182,12 @@ LastKnowledge MemberLife::Conclude() {
 
 // ---- the member file -----------------------------------------------------------------------------------------------
 
-void MemberLife::CheckMemberFile() {
+void MemberRuntime::CheckMemberFile() {
   parts_.loops.raft.PostAfter(kCheckMemberFile, [this] { CheckMemberFile(); });
   UpdateMemberFile();
 }
 
-void MemberLife::UpdateMemberFile() {
+void MemberRuntime::UpdateMemberFile() {
   if (!member_file_.has_value() || !node_->ready()) return;
   parts_.loops.background.Post([this, interfaces = network_->interfaces(), spares = network_->spares()] {
     member_file_->Update([&] {

@@ -18,15 +18,15 @@ namespace {
 using std::chrono::seconds;
 using storage::MovePhase;
 
-class Prover {
+class MoveVerifier {
  public:
-  Prover(MoveJob& job, MoveLead& lead) : job_(job), lead_(lead) {}
+  MoveVerifier(MoveJob& job, MoveLead& lead) : job_(job), lead_(lead) {}
 
   void Run() {
     while (!job_.is_ended()) {
       record_ = context_.record();
       job_.Expect(record_->state);
-      lead_.Note(MoveDuty::kProver, Step());
+      lead_.Note(MoveDuty::kVerifier, Step());
       const Duration pause = record_->state.phase == MovePhase::kLeaving ? kLookEvery : seconds(5);
       job_.WaitUntil([this] { return context_.record()->check != record_->check; }, pause).IgnoreError();
     }
@@ -34,7 +34,7 @@ class Prover {
 
  private:
   static constexpr Duration kLookEvery = std::chrono::milliseconds(100);
-  static constexpr Duration kCatchUpPatience = seconds(30);
+  static constexpr Duration kCatchUpTimeout = seconds(30);
   static constexpr int64_t kLagMillisecondsMax = 1000;
 
   absl::Status Step() {
@@ -44,10 +44,10 @@ class Prover {
     if (phase == MovePhase::kServing && known.hashed_fence != record_->state.fence) CompareAfterSwitch();
     if (phase != MovePhase::kFollowing) return absl::OkStatus();
     if (record_->check > known.checked) {
-      const absl::Status verdict = CheckSwitch();
+      const absl::Status outcome = CheckSwitch();
       lead_.With([&](MoveNotes& notes) {
         notes.evidence.checked = record_->check;
-        notes.evidence.refusal = std::string(verdict.message());
+        notes.evidence.refusal = std::string(outcome.message());
       });
       return absl::OkStatus();
     }
@@ -94,11 +94,11 @@ class Prover {
   absl::StatusOr<std::string> FindDifference(const SourceMember& member) {
     if (member.is_kine()) {
       REGENT_ASSIGN_OR_RETURN(const int64_t newest, job_.ReadRevision(member));
-      REGENT_RETURN_IF_ERROR(job_.AwaitRevision(newest, kCatchUpPatience));
+      REGENT_RETURN_IF_ERROR(job_.AwaitRevision(newest, kCatchUpTimeout));
       return DifferenceFromKine(member, newest);
     }
     REGENT_ASSIGN_OR_RETURN(const api::HashKvResult theirs, AskForHash(member));
-    REGENT_RETURN_IF_ERROR(job_.AwaitRevision(theirs.hash_revision, kCatchUpPatience));
+    REGENT_RETURN_IF_ERROR(job_.AwaitRevision(theirs.hash_revision, kCatchUpTimeout));
     REGENT_RETURN_IF_ERROR(CompactAt(theirs.compact_revision));
     return DifferenceFrom(member, theirs);
   }
@@ -120,7 +120,7 @@ class Prover {
   absl::StatusOr<api::HashKvResult> AskForHash(const SourceMember& member) {
     REGENT_ASSIGN_OR_RETURN(const SourceMember apart, job_.ConnectApart(member));
     const MonotonicTime begun = job_.Now();
-    absl::StatusOr<api::HashKvResult> hash = job_.Ask(apart, HashOnSource(), MoveJob::kLongPatience);
+    absl::StatusOr<api::HashKvResult> hash = job_.Ask(apart, HashOnSource(), MoveJob::kLongTimeout);
     if (hash.ok()) intervals_ = std::clamp<int64_t>((job_.Now() - begun) / seconds(1), 1, 24);
     return hash;
   }
@@ -226,7 +226,7 @@ class Prover {
 
   std::string FindRefusal(MoveNotes& notes, Duration waited) const {
     std::string keys;
-    for (const DirectWriters::Put& put : notes.writers.Judge(job_.Now())) {
+    for (const DirectWriters::Put& put : notes.writers.Evaluate(job_.Now())) {
       if (job_.Now() - put.at < seconds(record_->quiet_seconds) + DirectWriters::kGrace)
         absl::StrAppend(&keys, keys.empty() ? "" : ", ", put.key);
     }
@@ -235,18 +235,18 @@ class Prover {
                           record_->quiet_seconds, " seconds: ", keys,
                           ". Point it at this cluster, and try again after that time. regent move status shows more");
     }
-    if (notes.surveyed_check < record_->check && waited < MoveJob::kPatience) return "";
+    if (notes.surveyed_check < record_->check && waited < MoveJob::kTimeout) return "";
     std::string obstacle = FirstObstacle(notes.evidence, record_->state, KeyNames::kShown);
-    if (!obstacle.empty() || waited < MoveJob::kPatience) return obstacle;
+    if (!obstacle.empty() || waited < MoveJob::kTimeout) return obstacle;
     const std::string& of_copier = notes.problems[static_cast<size_t>(MoveDuty::kCopier)];
-    return of_copier.empty() ? notes.problems[static_cast<size_t>(MoveDuty::kStepper)] : of_copier;
+    return of_copier.empty() ? notes.problems[static_cast<size_t>(MoveDuty::kCutoverDriver)] : of_copier;
   }
 
   absl::Status FindRestore() {
     const uint32_t fence = record_->state.fence;
     const std::shared_ptr<SourceLink> link = context_.link.Load();
     const auto is_due = [&](const MoveNotes& notes) {
-      return notes.restored_fence != fence && notes.evidence.judged == record_->state &&
+      return notes.restored_fence != fence && notes.evidence.evaluated == record_->state &&
              FirstObstacle(notes.evidence, record_->state, KeyNames::kHidden).empty();
     };
     if (link == nullptr || !lead_.With(is_due)) return absl::OkStatus();
@@ -285,6 +285,6 @@ class Prover {
 
 }  // namespace
 
-void RunProver(MoveJob& job, MoveLead& lead) { Prover(job, lead).Run(); }
+void RunMoveVerifier(MoveJob& job, MoveLead& lead) { MoveVerifier(job, lead).Run(); }
 
 }  // namespace regent::server

@@ -36,9 +36,9 @@ void KeepVoters(const std::vector<SurveyedUrl>& urls, storage::MoveEvidence& evi
   }
 }
 
-class Stepper {
+class CutoverDriver {
  public:
-  Stepper(MoveJob& job, MoveLead& lead) : job_(job), lead_(lead) {}
+  CutoverDriver(MoveJob& job, MoveLead& lead) : job_(job), lead_(lead) {}
 
   void Run() {
     while (!job_.is_ended()) {
@@ -48,7 +48,7 @@ class Stepper {
       if (is_new) since_ = job_.Now();
       leases_.Begin(*record_, Is(MovePhase::kHolding) ? since_ + kHoldMax : MonotonicTime::max());
       const absl::StatusOr<bool> has_acted = Step(is_new);
-      lead_.Note(MoveDuty::kStepper, has_acted.status());
+      lead_.Note(MoveDuty::kCutoverDriver, has_acted.status());
       ReviewOutage(!is_reached_ && record_->state.TakesCopies());
       if (has_acted.value_or(false) && ++steps_in_a_row_ < kStepsInARowMax) continue;
       steps_in_a_row_ = 0;
@@ -77,10 +77,10 @@ class Stepper {
     const SourceSurvey& survey = surveyor_.Take(record_);
     if (context_.state() != record_->state) return true;
     is_reached_ = survey.member.has_value();
-    const SourceVerdict verdict =
-        JudgeSource(survey, *record_, context_.Seconds(), context_.ReadsFindings(), context_.options.mutants);
-    MoveFacts facts{.state = record_->state, .survey = verdict.facts, .is_kine = record_->source.is_kine};
-    const bool is_unanimous = Publish(survey, verdict, users_before);
+    const SourceEvaluation evaluation =
+        EvaluateSource(survey, *record_, context_.Seconds(), context_.ReadsFindings(), context_.options.mutants);
+    MoveFacts facts{.state = record_->state, .survey = evaluation.facts, .is_kine = record_->source.is_kine};
+    const bool is_unanimous = Publish(survey, evaluation, users_before);
     if (facts.survey.has_value()) facts.survey->is_unanimous = is_unanimous;
     const std::shared_ptr<const storage::View> view = context_.store.view();
     const bool compares_leases = !facts.is_kine && surveyor_.is_complete() &&
@@ -90,7 +90,7 @@ class Stepper {
     facts.is_late = Is(MovePhase::kHolding) && job_.Now() - since_ > kHoldMax;
     const MoveStep step = NextMoveStep(facts, context_.options.mutants);
     if (step.kind == MoveStep::Kind::kPropose) {
-      REGENT_RETURN_IF_ERROR(ChangePhase(step.to, facts, verdict));
+      REGENT_RETURN_IF_ERROR(ChangePhase(step.to, facts, evaluation));
       return true;
     }
     if (!is_reached_) return false;
@@ -102,19 +102,19 @@ class Stepper {
   }
 
   // Returns whether the prover has verified the restore. That proof ends with any obstacle, because the operator must then act.
-  bool Publish(const SourceSurvey& survey, const SourceVerdict& verdict, uint64_t users_before) {
+  bool Publish(const SourceSurvey& survey, const SourceEvaluation& evaluation, uint64_t users_before) {
     const uint64_t users = storage::UsersVersion(*context_.store.auth());
     return lead_.With([&](MoveNotes& notes) {
-      for (const storage::SourceFinding& finding : verdict.findings) {
+      for (const storage::SourceFinding& finding : evaluation.findings) {
         const bool is_new =
             std::ranges::count(notes.evidence.findings, finding.name, &storage::SourceFinding::name) == 0;
         LOG_IF(WARNING, is_new && finding.warns) << "the move needs attention: " << finding.text;
       }
-      notes.evidence.judged = record_->state;
-      notes.evidence.judged_source = survey.source_digest;
-      notes.evidence.findings = verdict.findings;
+      notes.evidence.evaluated = record_->state;
+      notes.evidence.evaluated_source = survey.source_digest;
+      notes.evidence.findings = evaluation.findings;
       if (!Is(MovePhase::kLeaving)) KeepVoters(survey.urls, notes.evidence);
-      if (!verdict.facts.has_value() || verdict.facts->has_obstacle) notes.restored_fence = 0;
+      if (!evaluation.facts.has_value() || evaluation.facts->has_obstacle) notes.restored_fence = 0;
       if (!surveyor_.is_complete()) return false;
       notes.surveyed_check = record_->check;
       notes.has_same_users = survey.member->contents.users == users || survey.member->contents.users == users_before;
@@ -139,7 +139,7 @@ class Stepper {
   // which one.
   void ReviewOutage(bool is_cut_off) {
     if (!is_cut_off) reached_at_ = job_.Now();
-    if (job_.Now() - reached_at_ < MoveJob::kPatience) reports_ = context_.reports.load();
+    if (job_.Now() - reached_at_ < MoveJob::kTimeout) reports_ = context_.reports.load();
     if (reports_ == context_.reports.load()) return;
     reached_at_ = job_.Now();
     const absl::StatusOr<ClusterStatus> cluster = job_.ReadClusterStatus();
@@ -185,7 +185,7 @@ class Stepper {
     api::AlarmRequest alarm{action, record_->FenceId(fence), api::AlarmType::kCorrupt};
     if (PLANTED(context_.options.mutants.fences_with_nospace)) alarm.alarm = api::AlarmType::kNoSpace;
     LOG(INFO) << (action == api::AlarmAction::kActivate ? "raising" : "lifting") << " fence " << fence << " on etcd";
-    return job_.Ask(member, AlarmOnSource(alarm), MoveJob::PatienceIn(record_->state.phase)).status();
+    return job_.Ask(member, AlarmOnSource(alarm), MoveJob::TimeoutIn(record_->state.phase)).status();
   }
 
   // The fence had no effect, or a recovery has lost the way back.
@@ -202,14 +202,14 @@ class Stepper {
     return absl::OkStatus();
   }
 
-  absl::Status ChangePhase(MovePhase to, const MoveFacts& facts, const SourceVerdict& verdict) {
+  absl::Status ChangePhase(MovePhase to, const MoveFacts& facts, const SourceEvaluation& evaluation) {
     api::MoveRequest command = storage::TransitionCommand(facts.state, to);
     std::string why = facts.is_kine ? "kine's last writes were not copied within three seconds"
                                     : "etcd was not fenced and copied within three seconds";
     if (facts.survey.has_value() && facts.survey->contents.users != facts.store.users)
       why = "etcd's users have just changed";
-    const auto obstacle = std::ranges::find_if(verdict.findings, &storage::SourceFinding::stops);
-    if (obstacle != verdict.findings.end()) why = obstacle->text;
+    const auto obstacle = std::ranges::find_if(evaluation.findings, &storage::SourceFinding::stops);
+    if (obstacle != evaluation.findings.end()) why = obstacle->text;
     lead_.With([&](MoveNotes& notes) {
       if (Is(MovePhase::kLeaving) && notes.restored_fence == facts.state.fence)
         command.data = storage::EncodeMoveSource(notes.restored);
@@ -233,6 +233,6 @@ class Stepper {
 
 }  // namespace
 
-void RunStepper(MoveJob& job, MoveLead& lead) { Stepper(job, lead).Run(); }
+void RunCutoverDriver(MoveJob& job, MoveLead& lead) { CutoverDriver(job, lead).Run(); }
 
 }  // namespace regent::server

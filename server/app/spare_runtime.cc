@@ -1,4 +1,4 @@
-#include "server/app/spare_life.h"
+#include "server/app/spare_runtime.h"
 
 #include <algorithm>
 #include <iterator>
@@ -42,9 +42,9 @@ MemberLinks::Options MakeLinkOptions(const Settings& settings, const NodeStorage
           .describe = describe};
 }
 
-SpareLife::SpareLife(const Parts& parts, Events events) : parts_(parts), events_(std::move(events)) {}
+SpareRuntime::SpareRuntime(const Parts& parts, Events events) : parts_(parts), events_(std::move(events)) {}
 
-MemberLinks::Options SpareLife::Connect(MemberLinks::Options options) {
+MemberLinks::Options SpareRuntime::Connect(MemberLinks::Options options) {
   options.describe = [this, describe = std::move(options.describe)] {
     SpareReport report = describe();
     report.has_former_data = has_former_data_.load();
@@ -57,7 +57,7 @@ MemberLinks::Options SpareLife::Connect(MemberLinks::Options options) {
   return options;
 }
 
-void SpareLife::Start(MemberLinks& links, MemberLinks::Options options, std::vector<PeerUrl> listen) {
+void SpareRuntime::Start(MemberLinks& links, MemberLinks::Options options, std::vector<PeerUrl> listen) {
   links_ = &links;
   parts_.lifetime.SetRole(
       {.node_id = file_.node_id, .is_spare = true, .last = [this] { return LastKnowledge{CurrentFile()}; }});
@@ -71,12 +71,12 @@ void SpareLife::Start(MemberLinks& links, MemberLinks::Options options, std::vec
   parts_.loop.PostAfter(kAskAfter * settings_.election_timeout, [this] { Watch(); });
 }
 
-void SpareLife::Stop() {
+void SpareRuntime::Stop() {
   is_ending_.store(true);
   port_ = nullptr;
 }
 
-void SpareLife::OnAnswer(const SpareAnswer& answer) {
+void SpareRuntime::OnAnswer(const SpareAnswer& answer) {
   const AnswerSteps steps = OnSpareAnswer(answer);
   if (is_ending_.load() || !steps.serves) return;
   if (!std::exchange(has_served_, true)) {
@@ -91,7 +91,7 @@ void SpareLife::OnAnswer(const SpareAnswer& answer) {
   LOG_IF(WARNING, !deleted.ok()) << "cannot delete the former data of this spare: " << deleted;
 }
 
-void SpareLife::Watch() {
+void SpareRuntime::Watch() {
   if (is_ending_.load()) return;
   parts_.loop.PostAfter(kAskAfter * settings_.election_timeout, [this] { Watch(); });
   if (!has_served_) events_.on_waiting_for_quorum();
@@ -104,7 +104,7 @@ void SpareLife::Watch() {
 }
 
 // The default route may lead through a card that the members cannot reach.
-void SpareLife::FindOwnUrls(const std::vector<ListedMember>& members) {
+void SpareRuntime::FindOwnUrls(const std::vector<ListedMember>& members) {
   std::vector<std::string> hosts;
   for (const ListedMember& member : members) {
     for (const PeerUrl& url : ParsePeerUrls(member.peer_urls)) hosts.push_back(url.address.host);
@@ -115,7 +115,7 @@ void SpareLife::FindOwnUrls(const std::vector<ListedMember>& members) {
 }
 
 // The addresses in the member file stay, so a wrong announcement loses nothing. A member that serves then names the right ones.
-void SpareLife::TryAddresses(const Announcements::Hosts& hosts) {
+void SpareRuntime::TryAddresses(const Announcements::Hosts& hosts) {
   std::vector<ListedMember> members = links_->members();
   for (ListedMember& member : members) {
     if (!hosts.contains(member.id)) continue;
@@ -130,12 +130,12 @@ void SpareLife::TryAddresses(const Announcements::Hosts& hosts) {
 }
 
 // Unlike the answer to a report, this one is never out of date.
-void SpareLife::AskCluster() {
+void SpareRuntime::AskCluster() {
   if (std::exchange(is_asking_, true)) return;
-  applicant_.AskEachPeer(CurrentFile(), "", [this](const absl::StatusOr<JoinAnswer>& answer) { OnRole(answer); });
+  join_client_.AskEachPeer(CurrentFile(), "", [this](const absl::StatusOr<JoinAnswer>& answer) { OnRole(answer); });
 }
 
-void SpareLife::OnRole(const absl::StatusOr<JoinAnswer>& answer) {
+void SpareRuntime::OnRole(const absl::StatusOr<JoinAnswer>& answer) {
   is_asking_ = false;
   ask_at_ = parts_.loop.Now() + kAskAgainAfter * settings_.election_timeout;
   const SpareRole role = is_ending_.load() ? SpareRole::kUnknown : RoleIn(answer);
@@ -148,14 +148,14 @@ void SpareLife::OnRole(const absl::StatusOr<JoinAnswer>& answer) {
   if (ending.kind != Ending::Kind::kGoOn) is_ending_.store(true);
 }
 
-MemberFile SpareLife::CurrentFile() const {
+MemberFile SpareRuntime::CurrentFile() const {
   MemberFile file = file_;
   file.peers = ToPeers(links_->members());
   file.history = links_->history();
   return file;
 }
 
-void SpareLife::Remember(const std::vector<ListedMember>& members) {
+void SpareRuntime::Remember(const std::vector<ListedMember>& members) {
   std::vector<api::Member> peers = ToPeers(members);
   KnownHistory history = links_->history();
   if (peers == file_.peers && history == file_.history && parts_.loop.Now() < write_file_at_) return;

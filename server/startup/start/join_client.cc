@@ -1,4 +1,4 @@
-#include "server/startup/start/applicant.h"
+#include "server/startup/start/join_client.h"
 
 #include <algorithm>
 #include <chrono>
@@ -63,21 +63,21 @@ absl::Status ReplaceKey(OwnKey& key) {
 }  // namespace
 
 // A member that has met no other one has only guessed its address, so this node remembers where it has reached the member.
-void Applicant::Ask(JoinTarget target, JoinRequest request, std::chrono::milliseconds patience, JoinDone done) {
+void JoinClient::Ask(JoinTarget target, JoinRequest request, std::chrono::milliseconds timeout, JoinDone done) {
   auto on_answer = [target, done = std::move(done)](absl::StatusOr<JoinAnswer> answer) mutable {
     if (answer.ok()) {
       for (api::Member& member : answer->members) member = AlsoAt(target, member);
     }
     done(std::move(answer));
   };
-  environment_.host.questions().AskToJoin(std::move(target), std::move(request), patience, loop_, std::move(on_answer));
+  environment_.host.questions().AskToJoin(std::move(target), std::move(request), timeout, loop_, std::move(on_answer));
 }
 
 // ---- one member ----------------------------------------------------------------------------------------------------
 
-struct Applicant::Attempts {
+struct JoinClient::Attempts {
   JoinTarget target;
-  Patience patience = Patience::kFull;
+  Retries retries = Retries::kFull;
   JoinDone done;
   MonotonicTime end;
   bool may_replace_key = false;
@@ -86,25 +86,24 @@ struct Applicant::Attempts {
   size_t referrals = 0;  // selects the peer URL
 };
 
-void Applicant::AskWithToken(Patience patience, JoinDone done) {
+void JoinClient::AskWithToken(Retries retries, JoinDone done) {
   absl::StatusOr<JoinTarget> target = ReadJoinTarget(settings_);
-  target.ok() ? AskMember(*std::move(target), patience, std::move(done)) : done(target.status());
+  target.ok() ? AskMember(*std::move(target), retries, std::move(done)) : done(target.status());
 }
 
-void Applicant::AskMember(JoinTarget target, Patience patience, JoinDone done) {
+void JoinClient::AskMember(JoinTarget target, Retries retries, JoinDone done) {
   if (const absl::Status usable = CheckJoinKey(settings_); !usable.ok()) return done(usable);
   // Without a secret, this node needs the key that it has. So does a member that asks while it runs.
-  const bool may_replace_key = !target.token.secret.empty() && patience != Patience::kOnce;
+  const bool may_replace_key = !target.token.secret.empty() && retries != Retries::kOnce;
   Attempt(std::make_shared<Attempts>(
-      Attempts{std::move(target), patience, std::move(done), loop_.Now() + kReachTimeout, may_replace_key}));
+      Attempts{std::move(target), retries, std::move(done), loop_.Now() + kReachTimeout, may_replace_key}));
 }
 
 // An issuer that has become a spare names a member instead. Each attempt begins at the issuer, because that member may change.
-void Applicant::Attempt(const std::shared_ptr<Attempts>& attempts) {
+void JoinClient::Attempt(const std::shared_ptr<Attempts>& attempts) {
   const auto ask = [this, attempts](const JoinTarget& target, JoinDone done) {
     Ask(target, MakeJoinRequest(settings_, environment_.files),
-        attempts->patience == Patience::kBrief ? 6 * PatienceForMemberList(settings_) : kAnswerTimeout,
-        std::move(done));
+        attempts->retries == Retries::kBrief ? 6 * PatienceForMemberList(settings_) : kAnswerTimeout, std::move(done));
   };
   ask(attempts->target, [this, attempts, ask](absl::StatusOr<JoinAnswer> answer) {
     std::vector<JoinTarget> referred = TargetsOf(ReferralOf(answer.status()).value_or(api::Member()));
@@ -118,7 +117,7 @@ void Applicant::Attempt(const std::shared_ptr<Attempts>& attempts) {
   });
 }
 
-void Applicant::OnAttempt(const std::shared_ptr<Attempts>& attempts, absl::StatusOr<JoinAnswer> answer) {
+void JoinClient::OnAttempt(const std::shared_ptr<Attempts>& attempts, absl::StatusOr<JoinAnswer> answer) {
   if (answer.ok()) {
     LOG(INFO) << "joined the cluster" << Field("cluster-id", Hexadecimal(answer->cluster_id))
               << Field("member-id", Hexadecimal(answer->member_id)) << Field("members", answer->members.size())
@@ -131,9 +130,9 @@ void Applicant::OnAttempt(const std::shared_ptr<Attempts>& attempts, absl::Statu
     return replaced.ok() ? Attempt(attempts) : attempts->done(replaced);
   }
   const std::string why(answer.status().message());
-  const bool passes = (absl::IsUnavailable(answer.status()) && attempts->patience == Patience::kFull) ||
+  const bool passes = (absl::IsUnavailable(answer.status()) && attempts->retries == Retries::kFull) ||
                       loop_.Now() < attempts->refusable_until;
-  if (!passes || attempts->patience == Patience::kOnce || loop_.Now() >= attempts->end)
+  if (!passes || attempts->retries == Retries::kOnce || loop_.Now() >= attempts->end)
     return attempts->done(absl::Status(answer.status().code(), "cannot join the cluster: " + why));
   LOG_IF(WARNING, why != attempts->said) << "cannot join the cluster yet, trying again" << Field("error", why);
   attempts->said = why;
@@ -143,7 +142,7 @@ void Applicant::OnAttempt(const std::shared_ptr<Attempts>& attempts, absl::Statu
 
 // ---- the members in the member file --------------------------------------------------------------------------------
 
-struct Applicant::Round {
+struct JoinClient::Round {
   MemberFile file;
   JoinRequest request;
   JoinDone done;
@@ -152,7 +151,7 @@ struct Applicant::Round {
   absl::Status best = absl::UnavailableError("it knows no address of another member");
 };
 
-struct Applicant::Rounds {
+struct JoinClient::Rounds {
   MemberFile file;
   std::string why, said;
   JoinDone done;
@@ -160,14 +159,14 @@ struct Applicant::Rounds {
   bool was_heard = false;
 };
 
-void Applicant::AskEachPeer(MemberFile file, const std::string& why, JoinDone done) {
+void JoinClient::AskEachPeer(MemberFile file, const std::string& why, JoinDone done) {
   JoinRequest request = MakeJoinRequest(settings_, environment_.files);
   request.problem = why;
   AskNextPeer(std::make_shared<Round>(Round{std::move(file), std::move(request), std::move(done)}));
 }
 
 // A member with an older history would take a spare back into that one, or tell it that it was removed.
-void Applicant::AskNextPeer(const std::shared_ptr<Round>& round) {
+void JoinClient::AskNextPeer(const std::shared_ptr<Round>& round) {
   const MemberFile& file = round->file;
   if (round->next_peer == file.peers.size()) return round->done(round->best);
   const api::Member& peer = file.peers[round->next_peer++];
@@ -180,16 +179,16 @@ void Applicant::AskNextPeer(const std::shared_ptr<Round>& round) {
                            .node_id = file.node_id,
                            .name = settings_.name,
                            .is_spare = true,
-                           .mark = file.history.mark};
+                           .epoch = file.history.epoch};
   environment_.host.questions().AskForHistory(
       peer, question, 2 * PatienceForMemberList(settings_), loop_,
       [this, round](const std::optional<HeardTestimony>& heard) {
-        const bool is_older = heard.has_value() && IsBehind(heard->testimony.mark, round->file.history.mark);
+        const bool is_older = heard.has_value() && IsBehind(heard->testimony.epoch, round->file.history.epoch);
         is_older ? AskNextPeer(round) : AskNextUrl(round);
       });
 }
 
-void Applicant::AskNextUrl(const std::shared_ptr<Round>& round) {
+void JoinClient::AskNextUrl(const std::shared_ptr<Round>& round) {
   if (round->targets.empty()) return AskNextPeer(round);
   JoinTarget target = std::move(round->targets.front());
   round->targets.erase(round->targets.begin());
@@ -201,12 +200,12 @@ void Applicant::AskNextUrl(const std::shared_ptr<Round>& round) {
       });
 }
 
-void Applicant::AskUntilAgreed(MemberFile file, const std::string& why, JoinDone done) {
+void JoinClient::AskUntilAgreed(MemberFile file, const std::string& why, JoinDone done) {
   environment_.on_obstacle(why);
   BeginRound(std::make_shared<Rounds>(Rounds{std::move(file), why, why, std::move(done), loop_.Now()}));
 }
 
-void Applicant::BeginRound(const std::shared_ptr<Rounds>& rounds) {
+void JoinClient::BeginRound(const std::shared_ptr<Rounds>& rounds) {
   AskEachPeer(rounds->file, rounds->why, [this, rounds](absl::StatusOr<JoinAnswer> answer) {
     if (answer.ok()) return rounds->done(std::move(answer));
     const bool is_heard = absl::IsAborted(answer.status());
@@ -224,7 +223,7 @@ void Applicant::BeginRound(const std::shared_ptr<Rounds>& rounds) {
 
 // ---- after the cluster has continued -------------------------------------------------------------------------------
 
-struct Applicant::Returns {
+struct JoinClient::Returns {
   uint64_t former_id = 0;
   ReturnDone done;
   std::vector<JoinTarget> targets;
@@ -232,7 +231,7 @@ struct Applicant::Returns {
   absl::Status last = absl::UnavailableError("its key is not admitted any more: run regent join");
 };
 
-void Applicant::AskToReturn(uint64_t former_id, const std::vector<api::Member>& through, ReturnDone done) {
+void JoinClient::AskToReturn(uint64_t former_id, const std::vector<api::Member>& through, ReturnDone done) {
   if (!IsKeyed(settings_))
     return done(absl::FailedPreconditionError("the members of this cluster do not know each other by their keys"));
   const auto returns = std::make_shared<Returns>(Returns{former_id, std::move(done)});
@@ -243,10 +242,10 @@ void Applicant::AskToReturn(uint64_t former_id, const std::vector<api::Member>& 
   AskNextToReturn(returns);
 }
 
-void Applicant::AskNextToReturn(const std::shared_ptr<Returns>& returns) {
+void JoinClient::AskNextToReturn(const std::shared_ptr<Returns>& returns) {
   if (returns->next < returns->targets.size()) {
     const JoinTarget& target = returns->targets[returns->next++];
-    return AskMember(target, Patience::kOnce, [this, returns, &target](const absl::StatusOr<JoinAnswer>& answer) {
+    return AskMember(target, Retries::kOnce, [this, returns, &target](const absl::StatusOr<JoinAnswer>& answer) {
       if (answer.ok()) return returns->done(ReturnRequest{returns->former_id, target});
       returns->last = answer.status();
       AskNextToReturn(returns);
@@ -254,7 +253,7 @@ void Applicant::AskNextToReturn(const std::shared_ptr<Returns>& returns) {
   }
   if (returns->targets.empty() || settings_.join.empty()) return returns->done(returns->last);
   // If the right to return has expired or was revoked, a new token helps, which regent join has written to the settings.
-  AskWithToken(Patience::kOnce, [returns](const absl::StatusOr<JoinAnswer>& answer) {
+  AskWithToken(Retries::kOnce, [returns](const absl::StatusOr<JoinAnswer>& answer) {
     if (!answer.ok()) return returns->done(returns->last);
     returns->done(ReturnRequest{returns->former_id, returns->targets.front()});
   });

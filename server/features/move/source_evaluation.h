@@ -1,4 +1,4 @@
-// What the leader has seen of the source, and the one judgement of it. Every step of a move follows that judgement, and the dry
+// What the leader has seen of the source, and the one evaluation of it. Every step of a move follows that evaluation, and the dry
 // run, the status and the alerts show it. What the survey could not find out counts as bad. All functions are pure.
 #pragma once
 
@@ -64,14 +64,14 @@ struct SourceSurvey {
   std::set<std::string> full_urls;      // that would refuse a put for their quota
 };
 
-struct SourceVerdict {
+struct SourceEvaluation {
   std::vector<storage::SourceFinding> findings;
   std::optional<SourceFacts> facts;  // for NextMoveStep; `is_unanimous` is not known here
 };
 
 // `now`: Unix seconds. `reports_renewals`: all members do.
-SourceVerdict JudgeSource(const SourceSurvey& survey, const storage::MoveRecord& record, int64_t now,
-                          bool reports_renewals = true, const MoveMutants& mutants = {});
+SourceEvaluation EvaluateSource(const SourceSurvey& survey, const storage::MoveRecord& record, int64_t now,
+                                bool reports_renewals = true, const MoveMutants& mutants = {});
 
 // The URLs that answer show distinct members of one list.
 bool IsOneCluster(const std::vector<SurveyedUrl>& urls);

@@ -19,7 +19,7 @@
 
 namespace regent::server {
 
-class Applicant {
+class JoinClient {
  public:
   struct Environment {
     const Settings& settings;
@@ -28,18 +28,18 @@ class Applicant {
     Loop& loop;
     std::function<void(const std::string& why)> on_obstacle = [](const std::string&) {};  // before it waits
   };
-  enum class Patience : uint8_t {
+  enum class Retries : uint8_t {
     kOnce,   // for a member that runs
     kBrief,  // for a node that has another way into a cluster: an unreachable one gets a few seconds
     kFull,   // tries an unreachable cluster for a minute
   };
 
-  explicit Applicant(Environment environment) : environment_(std::move(environment)) {}
+  explicit JoinClient(Environment environment) : environment_(std::move(environment)) {}
 
   // Asks the member that --join names.
-  void AskWithToken(Patience patience, JoinDone done);
+  void AskWithToken(Retries retries, JoinDone done);
   // The same with a given target. If it has no secret, the cluster must know this node's key.
-  void AskMember(JoinTarget target, Patience patience, JoinDone done);
+  void AskMember(JoinTarget target, Retries retries, JoinDone done);
 
   // Asks the members in the file once, until one agrees. An answer of the cluster counts for more than a member that cannot
   // be reached. `why` names the damage, if there is one.
@@ -60,7 +60,7 @@ class Applicant {
   struct Rounds;
   struct Returns;
 
-  void Ask(JoinTarget target, JoinRequest request, std::chrono::milliseconds patience, JoinDone done);
+  void Ask(JoinTarget target, JoinRequest request, std::chrono::milliseconds timeout, JoinDone done);
   void Attempt(const std::shared_ptr<Attempts>& attempts);
   void OnAttempt(const std::shared_ptr<Attempts>& attempts, absl::StatusOr<JoinAnswer> answer);
   void AskNextPeer(const std::shared_ptr<Round>& round);
