@@ -1,6 +1,10 @@
-// A client's snapshot during a live move. The source has the newest data then, so the snapshot first waits until the store has all
-// that was acknowledged before it began. It fails if the store lags, differs, or is incomplete: at first, it has no users to
-// protect it either.
+// Keeps a client's snapshot (`etcdctl snapshot save`) from missing acknowledged writes during a live move, an online
+// migration from a running etcd or kine (the *source*).
+//
+// Until the switch to Regent, the source has the newest data, and the local store is only a copy that may lag. So the
+// snapshot first reads the source's revision, and waits up to the request timeout for the store to reach it. The
+// snapshot fails with FailedPrecondition if the store still lags, differs from the source, or is incomplete. (At first,
+// an incomplete store also lacks the users whose permissions would protect the snapshot.)
 #pragma once
 
 #include <memory>
@@ -9,7 +13,9 @@
 
 namespace regent::server {
 
-// `routed` sends reads to the right side. Both arguments must outlive the calls of the result.
+// Opens a snapshot of the local store. The snapshot skips the wait if this cluster has the newest data. `routed` is the
+// backend that sends a read to the side with the newest data (moving_backend.h). Both arguments must outlive the calls
+// on the returned stream.
 std::unique_ptr<api::SnapshotStream> OpenCurrentSnapshot(MoveContext& context, api::Backend& routed);
 
 }  // namespace regent::server

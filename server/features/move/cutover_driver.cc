@@ -1,4 +1,4 @@
-// The stepper of move_lead.h.
+// The cutover driver of move_lead.h.
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
@@ -101,7 +101,7 @@ class CutoverDriver {
     return step.kind != MoveStep::Kind::kNothing;
   }
 
-  // Returns whether the prover has verified the restore. That proof ends with any obstacle, because the operator must then act.
+  // Returns whether the verifier has confirmed the restore. Any obstacle voids that, because the operator must then act.
   bool Publish(const SourceSurvey& survey, const SourceEvaluation& evaluation, uint64_t users_before) {
     const uint64_t users = storage::UsersVersion(*context_.store.auth());
     return lead_.With([&](MoveNotes& notes) {

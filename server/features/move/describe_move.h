@@ -1,4 +1,8 @@
-// How a live move appears in the status, in the metrics and in the output of `regent move`.
+// Presents a live move, an online migration from a running etcd or kine (the *source*), to operators: in the cluster's
+// status, in the metrics and in the output of `regent move`.
+//
+// All functions work on the replicated record of the move (storage/cluster/move_rows.h). That record includes
+// *findings*: the notes and warnings that result from the leader's periodic inspection of the source.
 #pragma once
 
 #include <span>
@@ -12,32 +16,37 @@
 
 namespace regent::server {
 
-// The name of the finding that a fence stops the source's writes, although the move does not need it.
+// A *fence* is the alarm with which Regent stops etcd's writes. The finding of this name says that a fence is still
+// raised, or may be, although the move does not need it.
 inline constexpr char kRemainingFence[] = "fence";
 
-// The cluster's status needs no login, so it names no keys.
+// Whether a text may name keys. The cluster's status needs no login, so it hides them.
 enum class KeyNames : uint8_t { kHidden, kShown };
 
-// `move` is null if there is no move.
+// The move's section of the cluster's status. `move` is null if there is no move.
 StatusSection DescribeMove(const storage::MoveRecord* move, StatusForm form);
-void SetMoveGauges(const storage::MoveRecord& move, Metrics& metrics);
+void SetMoveGauges(const storage::MoveRecord& move, Metrics& metrics);  // sets the metrics regent_move_*
 
-// A fixed sentence about etcd, with the name of this move's source in its place.
+// Replaces each "etcd" in a fixed sentence with "kine", if that is the source.
 std::string AboutSource(const storage::MoveRecord& move, const std::string& sentence);
 std::string SourceText(const storage::MoveSource& source);   // "etcd 3.5.21"
 std::string MovePhaseText(const storage::MoveRecord& move);  // "the cluster follows etcd, which answers all calls"
 std::string MoveAdvice(const storage::MoveRecord& move);     // the operator's next step, in sentences
+// One text for each warning, such as different data or a problem that blocks the move.
 std::vector<std::string> MoveWarnings(const storage::MoveRecord& move, KeyNames names);
-std::string MoveLines(const storage::MoveRecord& move, KeyNames names);  // the phase and the facts
-std::string MoveJson(const storage::MoveRecord& move, KeyNames names);
+std::string MoveLines(const storage::MoveRecord& move, KeyNames names);  // the phase, the lag and other facts, as text
+std::string MoveJson(const storage::MoveRecord& move, KeyNames names);   // the phase, the facts and the findings
+// Whether any comparison of hashes, histories or reads has shown a difference between the source and the copy.
 bool MoveDiffers(const storage::MoveRecord& move);
 
-// Of the leader's evaluation of the source. There are none until it has evaluated the current state.
+// The findings for the move's current state. Empty until the leader has evaluated the source in that state.
 std::span<const storage::SourceFinding> FindingsOf(const storage::MoveRecord& move);
 bool HasFinding(const storage::MoveRecord& move, std::string_view name);
+// The finding's text, followed by its keys if they may be shown.
 std::string FindingText(const storage::SourceFinding& finding, KeyNames names);
-std::string FirstObstacle(const storage::MoveEvidence& evidence, const storage::MoveState& state,
-                          KeyNames names);                   // or empty
-std::string MoveNoteLines(const storage::MoveRecord& move);  // the findings that are no warnings, with their keys
+// The text of the first finding that blocks the next step of the move in `state`. Empty if there is none.
+std::string FirstObstacle(const storage::MoveEvidence& evidence, const storage::MoveState& state, KeyNames names);
+// A line "Note: ..." for each finding that is not a warning, with its keys.
+std::string MoveNoteLines(const storage::MoveRecord& move);
 
 }  // namespace regent::server

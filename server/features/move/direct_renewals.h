@@ -1,11 +1,14 @@
-// Finds clients that still renew their leases on etcd directly. The fence lets renewals pass, so such a client would keep its lock
-// after the cluster has given it to another one.
+// Detects clients that bypass Regent and renew their leases directly on etcd during a live move (an online migration
+// from etcd). At the switch to Regent, an alarm stops etcd's writes, but not its renewals. Such a client would
+// therefore believe that it still holds its lock after Regent has given the lock to another client.
 //
-// etcd shows only the time that a lease has left. If that has grown between two samples, and no member reports a renewal within
-// kGrace, the lease is direct. It stays so until a member renews it, or its time is up. A crash can lose a report, so a single
-// renewal counts only for kMemory. An election renews all leases, so samples of different terms are not compared.
+// etcd does not report renewals; it shows only a lease's remaining TTL. So the leader *samples* that TTL, and Regent's
+// members *report* the renewals that they have forwarded. If the TTL has grown between two samples, and no member
+// reports a renewal within kGrace, the lease is *direct*. During kGrace, it is *undecided*. A lease stays direct until
+// a member forwards a renewal of it, or until it expires. A crash can lose a report, so a single unreported renewal
+// counts only for kMemory. An election in etcd renews all leases, so samples of different terms are not compared.
 //
-// It reads no clock. Threads: one at a time.
+// The class reads no clock. Threads: one at a time.
 #pragma once
 
 #include <cstdint>
@@ -24,36 +27,40 @@ class DirectRenewals {
   static constexpr Duration kGrace = std::chrono::seconds(3);
   static constexpr Duration kMemory = std::chrono::minutes(1);
 
-  void OnList(std::span<const api::LeaseId> sorted);  // of all leases
-  // etcd has answered between these times.
+  // Takes the IDs of all leases on etcd, and forgets all other leases.
+  void OnList(std::span<const api::LeaseId> sorted);
+  // Records a sample: etcd's answer `lease`, which was requested at `asked` and arrived at `answered`.
   void OnSample(api::LeaseId id, const SourceLease& lease, MonotonicTime asked, MonotonicTime answered);
-  // All leases were sampled between these times.
+  // Records a *round*: all leases were sampled between these two times.
   void OnRound(MonotonicTime begun, MonotonicTime ended);
+  // Records that a member has forwarded a grant or a renewal of this lease.
   void OnForwarded(api::LeaseId id, MonotonicTime now);
 
-  // The next round must be a whole one, because samples are missing for a comparison.
+  // Whether the caller must sample all leases next, because no round has been completed in etcd's current term.
   bool needs_round() const { return !since_.has_value(); }
-  // Whether the last whole round would have found each lease that was renewed during this time before it.
+  // Whether the last round would have detected every lease that was renewed within `duration` before that round.
   bool Covers(Duration duration) const;
-  // Whether a renewal that was found up to this time may still be reported.
+  // Whether a renewal that was detected at or before `time` still waits for a member's report.
   bool IsUndecided(MonotonicTime time) const;
 
   std::vector<api::LeaseId> Direct() const;
-  std::vector<api::LeaseId> Suspects() const;                        // direct or undecided. Each round must sample them
-  std::vector<api::LeaseId> EndingBefore(MonotonicTime time) const;  // as far as their samples show
+  // The leases that are direct or undecided. The caller must include them whenever it takes samples.
+  std::vector<api::LeaseId> Suspects() const;
+  // The leases that will expire before `time`, according to their samples.
+  std::vector<api::LeaseId> EndingBefore(MonotonicTime time) const;
 
  private:
   struct Lease {
-    std::optional<MonotonicTime> ends_before;  // unless it is renewed
-    MonotonicTime sampled_at;                  // for `ends_before`
-    std::optional<MonotonicTime> reported_at, found_at;
+    std::optional<MonotonicTime> ends_before;            // the lease expires before this time, unless it is renewed
+    MonotonicTime sampled_at;                            // of the sample that has set `ends_before`
+    std::optional<MonotonicTime> reported_at, found_at;  // the last report; the detection of an unreported renewal
     bool is_direct = false;
-    int unreported = 0;  // renewals in a row
+    int unreported = 0;  // the number of unreported renewals in a row, up to 2
   };
 
   std::map<api::LeaseId, Lease> leases_;
   uint64_t term_ = 0;
-  std::optional<MonotonicTime> term_seen_at_, since_;
+  std::optional<MonotonicTime> term_seen_at_, since_;  // when etcd's term changed; when its first round ended
   MonotonicTime round_begun_;
 };
 

@@ -1,7 +1,12 @@
-// Finds clients that still write to the source directly: a put that no member reports within kGrace has not been forwarded. So a
-// forwarded put whose response was lost counts, too. Deletes do not, because the expiry of leases makes them.
+// Detects clients that bypass Regent and write directly to the old server (etcd or kine, the *source*) during a live
+// move, an online migration. Such clients must be pointed at Regent before the switch, or their writes would fail or
+// get lost.
 //
-// It reads no clock. Threads: one at a time.
+// The leader sees every put in its watch of the source, and Regent's members report the revisions of the puts that they
+// have forwarded. A put that no member reports within kGrace is *direct*. A forwarded put whose response was lost
+// therefore counts as direct, too. Deletes are ignored, because the expiry of leases also causes deletes.
+//
+// The class reads no clock. Threads: one at a time.
 #pragma once
 
 #include <cstdint>
@@ -16,6 +21,7 @@
 
 namespace regent::server {
 
+// The status and the reports keep at most this many bytes of a key.
 inline constexpr size_t kShownKeyBytes = 200;
 
 class DirectWriters {
@@ -24,24 +30,27 @@ class DirectWriters {
 
   struct Put {
     int64_t revision = 0;
-    std::string key;  // its first kShownKeyBytes
-    MonotonicTime at;
+    std::string key;   // the first kShownKeyBytes of the key
+    MonotonicTime at;  // when the leader saw the put
   };
 
-  // All puts above `revision` will be shown, until Pause. Does nothing if it watches already.
+  // Starts the detection: until Pause, the caller passes every put above `revision` to OnPut. Does nothing if the
+  // detection already runs.
   void Watch(int64_t revision, MonotonicTime now);
   void Pause();
-  std::optional<MonotonicTime> watched_since() const { return since_; }
+  std::optional<MonotonicTime> watched_since() const { return since_; }  // nullopt: the detection is paused
 
-  void OnPut(int64_t revision, std::string_view key, MonotonicTime now);  // revisions do not fall
+  // Records a put that the watch of the source has shown. Revisions must not decrease.
+  void OnPut(int64_t revision, std::string_view key, MonotonicTime now);
+  // Records a member's report that it has forwarded the put of this revision. May come before or after OnPut.
   void OnForwarded(int64_t revision);
-  // The last direct put of a few keys, newest first.
+  // Returns the last direct put of up to five keys, newest first.
   const std::vector<Put>& Evaluate(MonotonicTime now);
 
  private:
   std::optional<MonotonicTime> since_;
-  int64_t seen_ = 0;
-  std::set<int64_t> forwarded_;  // above seen_
+  int64_t seen_ = 0;             // the newest revision that the watch has shown
+  std::set<int64_t> forwarded_;  // reported revisions above seen_
   std::map<int64_t, Put> unreported_;
   std::vector<Put> direct_;
 };

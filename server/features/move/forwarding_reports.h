@@ -1,5 +1,10 @@
-// Tells the cluster what this member has forwarded (storage::MoveReport): the revisions of its puts, its renewals, and whether its
-// own store gives the same answer to one range in a hundred.
+// During a live move (an online migration), each member forwards its clients' calls to the old etcd or kine, the
+// *source*. This class reports to the cluster what this member has forwarded, as a storage::MoveReport in Raft's log:
+//
+//   * The revisions of the puts, and the renewed leases. The leader needs them to detect clients that bypass Regent and
+//     use the source directly (direct_writers.h, direct_renewals.h).
+//   * The results of shadow reads: the member repeats one range in a hundred on its own copy of the data, and compares
+//     the two answers.
 //
 // Threads: any.
 #pragma once
@@ -16,17 +21,17 @@ class ForwardingReports {
  public:
   explicit ForwardingReports(MoveContext& context) : context_(context) {}
 
-  // With the source's results.
+  // Call these three after the source has answered a forwarded call with success. `result` is the source's answer.
   void OnWrite(const api::WriteResult& result);
   void OnRenewal(api::LeaseId id);
   void OnRange(const api::RangeRequest& request, const api::RangeResult& result);
-  // Call it twice a second.
+  // Proposes the next report, and starts the pending comparisons in the background. Call it twice a second.
   void Tick();
 
  private:
   struct Sample {
-    api::RangeRequest request;  // with its revision
-    uint64_t digest = 0;
+    api::RangeRequest request;  // with the revision at which the source has answered
+    uint64_t digest = 0;        // of the source's answer
   };
 
   uint64_t DigestOf(const api::RangeRequest& request, const api::RangeResult& result) const;

@@ -1,4 +1,7 @@
-// The copier's way to get what no watch can bring: a snapshot of etcd, or a list of kine's keys. The function blocks.
+// During a live move (an online migration from a running etcd or kine, the *source*), the leader normally copies
+// changes through a watch. A watch cannot deliver the initial data, compacted revisions, or users and roles. For those,
+// the leader makes a *full copy*: it downloads a snapshot of etcd or lists all keys of kine, and proposes what the
+// store lacks.
 #pragma once
 
 #include "server/features/move/move_lead.h"
@@ -7,15 +10,17 @@
 namespace regent::server {
 
 struct FullCopy {
-  SourceMember member;
-  int64_t newest = 0;  // its revision, read linearizably and after the store's
-  storage::MoveState state;
-  bool has_keys = false;  // otherwise, only the users are copied
-  storage::SendRevisions send;
+  SourceMember member;          // the member of the source to copy from
+  int64_t newest = 0;           // the revision of `member`, read linearizably and after the store's revision
+  storage::MoveState state;     // the state of the move when the copy begins
+  bool has_keys = false;        // false: only the users and roles are copied
+  storage::SendRevisions send;  // proposes one batch of revisions, and waits until it is applied
 };
 
-// The store stays complete until the source's data has arrived, and has turned out to continue its history. If it does not, the
-// cluster differs. After a copy of the keys, it follows.
+// Makes the copy, and blocks until it is done. The store's keys stay untouched until the source's data has arrived and
+// has turned out to continue the store's history. After a copy of the keys, the move is in the phase kFollowing. If the
+// data contradicts the store, the move enters kDiffers and the result is Aborted; if the store is already incomplete,
+// the phase stays and the result is DataLoss.
 absl::Status MakeFullCopy(MoveJob& job, MoveLead& lead, const FullCopy& copy);
 
 }  // namespace regent::server

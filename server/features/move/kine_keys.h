@@ -1,8 +1,12 @@
-// What a copy takes from kine or k8s-dqlite, as pure functions. Both serve only the calls of kube-apiserver. Each revision changes
-// one key, some revisions are missing, keys have no version, and the ID of a lease is its TTL.
+// A live move (an online migration) can copy its data from kine or k8s-dqlite, which imitate etcd on top of an SQL
+// database. Both serve only the calls of kube-apiserver, and differ from etcd: each revision changes one key, some
+// revisions are missing, keys have no version, and the ID of a lease is its TTL. These pure functions decide which keys
+// Regent copies, and compare the copy with kine in spite of the differences.
 //
-// The copy has the keys below "/", except kine's own. It also has the key by which API servers take turns at compacting, because
-// they crash if it disappears.
+// The copy has the *data*: the keys below "/", except kine's own health key. It also has kCompactionKey, by which API
+// servers take turns at compacting, because they crash if that key disappears.
+//
+// `rest` means the encoded fields of a KeyValue other than the key (api/contract/wire.h).
 #pragma once
 
 #include <cstdint>
@@ -15,25 +19,27 @@
 
 namespace regent::server {
 
-inline constexpr char kKineKeys[] = "/", kKineKeysEnd[] = "0";
-inline constexpr char kKineHealthKey[] = "/registry/health";  // always exists there
+inline constexpr char kKineKeys[] = "/", kKineKeysEnd[] = "0";  // the range of the keys below "/"
+inline constexpr char kKineHealthKey[] = "/registry/health";    // always exists in kine
 inline constexpr char kCompactionKey[] = "compact_rev_key";
-// A watch also covers kine's other keys, so that the copy reaches their revisions.
+// The end of the watched range. It also covers kine's other keys, so that the copy reaches their revisions.
 inline constexpr char kKineWatchEnd[] = "\x7f";
 
 bool IsDataOfKine(std::string_view key);  // false for kCompactionKey
-// As the store keeps it, with the version 1 for a new key and 2 for a changed one. nullopt: it is not copied.
+// Converts a change in kine to the form that the store keeps, with the version 1 for a new key and 2 for a changed key.
+// nullopt: the key is not copied.
 std::optional<storage::SourceChange> CopyOfKineChange(storage::SourceChange change);
 
-// The sum over a set of keys is their hash. It ignores the version.
+// A hash of one key and its fields, except for the version. The hash of a set of keys is the sum of their digests.
 uint64_t DigestOfKineKey(std::string_view key, std::string_view rest);
-// Whether the copy has all keys of the range.
+// Whether the copy has all keys of the range, so that its answer can be compared with kine's.
 bool IsRangeOfKineData(const api::RangeRequest& range);
+// A hash of the answer to a range, which is equal for kine and for a correct copy.
 uint64_t DigestOfKineRange(const api::RangeRequest& range, const api::RangeResult& result);
 
-// Refuses a write that the switch would lose.
+// FailedPrecondition if the write puts a key that is not copied, and would therefore be lost at the switch to Regent.
 absl::Status CheckWriteToKine(const api::WriteRequest& write);
-// The revision at which kine has changed a key; 0: it has changed none.
+// The revision at which a write has changed a key in kine; 0 if it has changed no key.
 int64_t RevisionOfKineWrite(const api::WriteResult& result);
 
 }  // namespace regent::server

@@ -1,4 +1,7 @@
-// Reads kine page by page, because it has neither snapshots nor hashes. The functions block. OutOfRange: the revision is compacted.
+// kine imitates etcd on top of an SQL database, but offers neither snapshots nor hashes. To copy and verify kine's data
+// in a live move (an online migration to Regent), these functions list its keys page by page instead.
+//
+// The functions block. They fail with OutOfRange if `revision` is compacted.
 #pragma once
 
 #include <cstdint>
@@ -8,14 +11,16 @@
 
 namespace regent::server {
 
-// Visits each key that the copy takes (kine_keys.h), with the number of keys that kine has counted.
+// Lists the keys on kine's `member` at `revision`, and calls `visit` for each key that Regent copies (kine_keys.h).
+// `count` is the total number of keys that kine has counted, for showing progress. An error of `visit` ends the list.
+// DataLoss: kine's list is out of order or does not match its count.
 absl::Status ListKine(MoveJob& job, const SourceMember& member, int64_t revision,
                       absl::FunctionRef<absl::Status(const storage::SourceChange& key, int64_t count)> visit);
 
-// Of the first `keys_max` live keys at `revision`, without their history.
+// Hashes the first `keys_max` live keys of kine at `revision`, without their history.
 absl::StatusOr<uint64_t> HashKine(MoveJob& job, const SourceMember& member, int64_t revision,
                                   int64_t keys_max = INT64_MAX);
-// REQUIRES: the store has reached the revision.
+// Computes the same hash as HashKine from the local store. REQUIRES: the store has reached `revision`.
 absl::StatusOr<uint64_t> HashCopyOfKine(const MoveJob& job, int64_t revision, int64_t keys_max = INT64_MAX);
 
 }  // namespace regent::server

@@ -1,4 +1,8 @@
-// What all parts of a live move share on one member. Threads: any.
+// The dependencies and the state that all parts of a live move share on one member. A live move is an online migration:
+// the cluster copies a running etcd or kine (the *source*) and forwards its clients' calls there, until the operator
+// switches to Regent. The Mover (mover.h) owns the one MoveContext, and the other parts borrow it.
+//
+// Threads: any.
 #pragma once
 
 #include <atomic>
@@ -19,23 +23,24 @@
 
 namespace regent::server {
 
-// The references must outlive the mover.
+// What the member provides to the move. The referenced objects must outlive the Mover.
 struct MoveParts {
   MoveOptions options;
-  api::Backend& node;
-  ClusterControl& control;
+  api::Backend& node;       // this member's own backend, which never calls the source
+  ClusterControl& control;  // for reading the cluster's status
   const storage::StateMachine& store;
-  Loop &raft_loop, &loop, &background;
+  Loop &raft_loop, &loop, &background;  // `loop` runs the move's timers; `background` compares reads
   storage::Files& files;
   std::string folder;  // for temporary files
   Duration request_timeout{0};
-  bool compacts = false;  // automatically, when it serves
-  uint64_t seed = 0;
-  std::function<uint64_t()> rank;  // of this member in the list of all
+  bool compacts = false;           // this node compacts automatically once the cluster has switched
+  uint64_t seed = 0;               // for random numbers
+  std::function<uint64_t()> rank;  // this member's position among all members, ordered by ID
   std::function<double()> unix_seconds;
-  std::function<uint8_t()> command_format;  // of the cluster
-  std::function<bool()> has_archive;
-  // On the raft loop, as in Node:
+  std::function<uint8_t()> command_format;  // the cluster's current format (storage/disk/formats.h)
+  std::function<bool()> has_archive;  // whether the cluster has an archive, which cannot run while it copies a source
+  // Call these two only on the raft loop. `led_term` returns the term in which this member leads, or 0. Other threads
+  // reach `propose` through MoveContext::Propose.
   std::function<uint64_t()> led_term;
   std::function<void(api::WriteRequest, uint64_t term, api::StatusDone)> propose;
 };
@@ -45,17 +50,18 @@ struct MoveContext : MoveParts {
     options.own_cluster_id = node.CurrentHeader().cluster_id;
   }
 
-  // Never null.
+  // The replicated record of the move, as this member has applied it. Never null: without a move, it is `none`.
   std::shared_ptr<const storage::MoveRecord> record() const {
     std::shared_ptr<const storage::MoveRecord> found = store.move_record();
     return found != nullptr ? found : none;
   }
   storage::MoveState state() const { return record()->state; }
-  int64_t revision() const { return store.view()->revision().value; }
-  bool ReadsFindings() const { return command_format() >= storage::kFindingsFormat; }  // all members do
-  int64_t Seconds() const { return static_cast<int64_t>(unix_seconds()); }
+  int64_t revision() const { return store.view()->revision().value; }  // of the local store
+  // Whether all members are new enough to read storage::SourceFinding and the reports of renewed leases.
+  bool ReadsFindings() const { return command_format() >= storage::kFindingsFormat; }
+  int64_t Seconds() const { return static_cast<int64_t>(unix_seconds()); }  // the Unix time
 
-  // `term`: the only one in which the command may take effect; 0: any.
+  // Proposes a command to Raft's log. `term`: the only term in which the command may take effect; 0: any term.
   void Propose(api::MoveRequest command, uint64_t term, api::StatusDone done) {
     raft_loop.Post([this, command = std::move(command), term, done = std::move(done)]() mutable {
       propose(std::move(command), term, std::move(done));
@@ -63,12 +69,14 @@ struct MoveContext : MoveParts {
   }
 
   const std::shared_ptr<const storage::MoveRecord> none = std::make_shared<storage::MoveRecord>();
-  storage::Published<SourceLink> link;  // null: there is no move, or it has just begun
-  std::atomic<uint64_t> reports{0};     // how many of any member were applied
-  std::atomic<bool> is_stopped{false};
+  // The connections to the source. Null if there is no move, or if it has just begun.
+  storage::Published<SourceLink> link;
+  // How many reports of forwarded calls (storage::MoveReport) this member has applied, from any member.
+  std::atomic<uint64_t> reports{0};
+  std::atomic<bool> is_stopped{false};  // this member is shutting down
 };
 
-// One member of the source.
+// One member of the source, identified by the index of its URL.
 struct SourceMember {
   std::shared_ptr<SourceLink> link;
   size_t index = 0;
@@ -77,7 +85,7 @@ struct SourceMember {
   bool is_kine() const { return link->source().is_kine; }
 };
 
-// As SourceLink::Choose.
+// The member of the source that should get new calls (SourceLink::Choose). Unavailable if none works.
 inline absl::StatusOr<SourceMember> ChooseSourceMember(const MoveContext& context) {
   std::shared_ptr<SourceLink> link = context.link.Load();
   const absl::StatusOr<size_t> index =

@@ -1,21 +1,33 @@
-// The paths of the control socket for `regent move`. Responses are as in server/admin/control_endpoints.h. The HTTP status 202
-// says how far something is, and asks for the same request again.
+// The server's side of the command `regent move`, as HTTP paths on the control socket. That command controls a live
+// move, an online migration from a running etcd or kine (the *source*). The cluster first *follows* the source: it
+// copies the data and forwards its clients' calls there. At the *switch*, the cluster takes over. The *way back*
+// returns to etcd, which the operator restores from a snapshot of this cluster.
 //
-//   GET  /move/status     ?format=json
-//   POST /move/start      the body is a storage::MoveSource
-//   GET  /move/following  succeeds when the cluster follows the source, and that takes writes
-//   POST /move/check      ?quiet=SECONDS   asks the leader whether the cluster may switch; answers with the number of this check
-//   GET  /move/verdict    ?check=NUMBER    says what the switch will do, or why it is refused
-//   POST /move/switch     ?check=NUMBER, or ?source-is-gone, perhaps with &ignore-other-members
-//   POST /move/way-back   ?free=BYTES      checks the way back, and says how to restore the file that the body names
-//   POST /move/back       ?name=WORD       stops the writes, and begins a snapshot. With &again, they must have been stopped
-//   POST /move/piece      ?name=WORD&offset=BYTES   the next bytes of it; the last ones have the status 200. After 503, begin again:
-//                                          a spare may have changed its member, and each member has a snapshot of its own
-//   POST /move/cancel     of the way back
-//   POST /move/finish
+// Responses have the form of server/admin/control_endpoints.h. The HTTP status 202 reports progress, and asks the
+// client to repeat its request.
 //
-// After compared reads have differed, a verdict and its switch need &ignore-different-reads. With kine, a check needs
-// &no-fence or &dry-run, and its switch needs &no-fence.
+//   GET  /move/status     ?format=json     describes the move
+//   POST /move/start      starts a move, or replaces its URLs and credentials. The body is a storage::MoveSource
+//   GET  /move/following  succeeds when the cluster follows the source, and the source accepts writes
+//   POST /move/check      ?quiet=SECONDS   asks the leader whether the cluster may switch, and returns the number of
+//                                          this check. No client may have bypassed Regent for SECONDS
+//   GET  /move/verdict    ?check=NUMBER    the result of that check: what the switch will do, or why it is refused
+//   POST /move/switch     ?check=NUMBER    switches after a check that has passed
+//                         ?source-is-gone  switches without the source, perhaps with &ignore-other-members
+//   POST /move/way-back   ?free=BYTES      checks the way back, and says how to restore the file that the body names.
+//                                          BYTES is the free disk space for that file
+//   POST /move/back       ?name=WORD       stops the cluster's writes, and begins a snapshot with this name. With
+//                                          &again, the writes must already have been stopped
+//   POST /move/piece      ?name=WORD&offset=BYTES   the next bytes of that snapshot; the last piece has the status 200
+//   POST /move/cancel     cancels the way back
+//   POST /move/finish     ends the move after the switch, and deletes the source's credentials
+//
+// After the status 503 for a piece, the client must begin the snapshot again. Each member has a snapshot of its own,
+// and a spare (a node without data, which forwards requests) may have turned to another member.
+//
+// If the copy has answered a sampled read differently from the source, /move/verdict and /move/switch need
+// &ignore-different-reads. Nothing can stop (*fence*) kine's writes, so with kine, a check needs &no-fence or &dry-run,
+// and its switch needs &no-fence.
 //
 // Owner: one worker.
 #pragma once
@@ -33,6 +45,7 @@ class MoveEndpoints {
   MoveEndpoints(MoveContext& context, std::shared_ptr<Worker> worker)
       : context_(context), job_(context, std::move(worker), context.is_stopped, 0) {}
 
+  // Executes one request, and blocks until it is answered. Call it on the constructor's `worker`.
   HttpResponse Handle(const HttpRequest& request);
 
  private:
@@ -53,7 +66,7 @@ class MoveEndpoints {
   Result Change(storage::MovePhase from, storage::MovePhase to, const std::string& text);
   absl::Status Require(storage::MovePhase phase) const;
   absl::Status CheckConsent(const HttpRequest& request) const;
-  std::string Named(const std::string& text) const;  // as AboutSource
+  std::string Named(const std::string& text) const;  // replaces "etcd" in `text` with the source's name
   absl::StatusOr<ClusterStatus> CheckCluster(storage::MovePhase phase);
   absl::Status CheckWayBack();
   bool AwaitEvaluation(Duration timeout);
@@ -61,8 +74,8 @@ class MoveEndpoints {
 
   MoveContext& context_;
   MoveJob job_;
-  std::shared_ptr<const storage::MoveRecord> record_;  // when the request began
-  std::unique_ptr<api::SnapshotStream> snapshot_;      // of the way back
+  std::shared_ptr<const storage::MoveRecord> record_;  // as it was when the request began
+  std::unique_ptr<api::SnapshotStream> snapshot_;      // the snapshot for the way back
   storage::MoveState snapshot_state_;
   std::string snapshot_name_;
   uint64_t snapshot_offset_ = 0;

@@ -1,6 +1,11 @@
-// Waiting, for a task on a Worker. Every wait ends with Cancelled when the member stops or the job is ended.
+// The long tasks of a live move (an online migration from a running etcd or kine, the *source*) are written as
+// sequential code on a Worker, a thread that may block. But Raft, the store and the source have asynchronous
+// interfaces. A MoveJob turns their callbacks into blocking calls for one such task.
 //
-// Owner: that task.
+// Every wait ends with Cancelled when the member stops or the job is ended, for example because the member no longer
+// leads.
+//
+// Owner: the task on the worker.
 #pragma once
 
 #include <atomic>
@@ -18,13 +23,14 @@ namespace regent::server {
 class MoveJob {
  public:
   static constexpr Duration kTimeout = std::chrono::seconds(5);
-  static constexpr Duration kLongTimeout = std::chrono::hours(1);  // for what reads a whole store
-  // While calls are held, clients wait for each answer.
+  static constexpr Duration kLongTimeout = std::chrono::hours(1);  // for calls that read a whole store
+  // The timeout for a call to the source. It is short in kHolding, because all clients wait during the switch.
   static Duration TimeoutIn(storage::MovePhase phase) {
     return phase == storage::MovePhase::kHolding ? Duration(std::chrono::seconds(1)) : kTimeout;
   }
 
-  // `term`: as for MoveContext::Propose. The worker must be woken after each change of the move's rows and of `is_ended`.
+  // `is_ended` cancels the job. `term`: the only Raft term in which the job's proposals may take effect; 0: any term.
+  // The caller must wake `worker` after each change of the move's replicated record, and of `is_ended`.
   MoveJob(MoveContext& context, std::shared_ptr<Worker> worker, const std::atomic<bool>& is_ended, uint64_t term)
       : context_(context), worker_(std::move(worker)), is_ended_(is_ended), term_(term) {}
 
@@ -33,14 +39,14 @@ class MoveJob {
   MonotonicTime Now() const { return context_.loop.Now(); }
   bool is_ended() const { return is_ended_.load(); }
 
-  // From now on, all waits but that of Propose end with Aborted in any other state.
+  // From now on, every wait except that of Propose ends with Aborted if the move is not in `state`. nullopt: any state.
   void Expect(std::optional<storage::MoveState> state) { expected_ = state; }
 
-  // DeadlineExceeded if it does not hold in time.
+  // Waits until `holds` returns true, which is tested whenever the worker is woken. DeadlineExceeded after `timeout`.
   absl::Status WaitUntil(absl::FunctionRef<bool()> holds, Duration timeout);
   void Sleep(Duration duration);
-  absl::Status AwaitRevision(int64_t revision, Duration timeout);  // of the store
-  absl::Status Propose(api::MoveRequest command);
+  absl::Status AwaitRevision(int64_t revision, Duration timeout);  // until the local store has reached it
+  absl::Status Propose(api::MoveRequest command);                  // waits until the command is applied
 
   // Calls `start(i, done)` for each i below `count`, and waits for all results.
   template <typename Result, typename Start>
@@ -62,21 +68,24 @@ class MoveJob {
     if (!waited.ok()) return waited;
     return std::move(results->all);
   }
+  // Calls `start(done)`, and waits for the result that is passed to `done`.
   template <typename Result, typename Start>
   absl::StatusOr<Result> Await(Start start) {
     auto results = AwaitAll<Result>(1, [&start](size_t, api::Done<Result> done) { start(std::move(done)); });
     if (!results.ok()) return results.status();
     return std::move(results->front());
   }
+  // Like Await, for an operation whose result is only a status.
   absl::Status AwaitStatus(absl::FunctionRef<void(api::StatusDone)> start);
 
   absl::StatusOr<ClusterStatus> ReadClusterStatus();
 
-  // Waits a moment, as a new link needs it.
+  // The member of the source that should get new calls. Retries for half a second, because a new link needs a moment.
   absl::StatusOr<SourceMember> ChooseMember();
-  // For a long call: a link without probes, which would take the member for hung. It has read linearizably.
+  // Opens a separate link to `member` for a long call, and reads linearizably through it. That link sends no health
+  // probes, which would conclude that the busy member hangs, and abort the call.
   absl::StatusOr<SourceMember> ConnectApart(const SourceMember& member);
-  // An error of the source names the member.
+  // Sends a request to a member of the source, and waits for the answer. An error message begins with the member's URL.
   template <typename Result>
   absl::StatusOr<Result> Ask(const SourceMember& member, SourceRequest<Result> request, Duration timeout = kTimeout) {
     absl::StatusOr<Result> result = Await<Result>([&](api::Done<Result> done) {
@@ -85,7 +94,8 @@ class MoveJob {
     if (result.ok()) return result;
     return absl::Status(result.status().code(), member.url() + ": " + std::string(result.status().message()));
   }
-  absl::StatusOr<int64_t> ReadRevision(const SourceMember& member, Duration timeout = kTimeout);  // linearizably
+  // Reads the source's current revision linearizably.
+  absl::StatusOr<int64_t> ReadRevision(const SourceMember& member, Duration timeout = kTimeout);
 
  private:
   MoveContext& context_;
@@ -95,16 +105,19 @@ class MoveJob {
   std::optional<storage::MoveState> expected_;
 };
 
-// The responses to one request on a stream. It holds a few MiB, and then lets the source wait.
+// Opens a stream to the source, such as a watch or a snapshot, and reads its responses with blocking calls. It buffers
+// a few MiB, and then applies back-pressure to the source.
 class SourceResponses {
  public:
+  // `path` is the gRPC method, and `request` the only message that is sent.
   SourceResponses(MoveJob& job, const SourceMember& member, const char* path, const std::string& request);
   ~SourceResponses() { stream_->OnDone(); }
   SourceResponses(const SourceResponses&) = delete;
 
-  // nullopt: the stream has ended with success. DeadlineExceeded: nothing has arrived in time.
+  // The next response. nullopt: the stream has ended with success. DeadlineExceeded: nothing has arrived in time.
   absl::StatusOr<std::optional<std::string>> Next(Duration timeout);
-  bool was_full() const { return inbox_->was_full.load(); }  // so the source may have a backlog
+  // Whether the buffer has ever been full. The source may then have a backlog.
+  bool was_full() const { return inbox_->was_full.load(); }
 
  private:
   struct Inbox {

@@ -1,17 +1,23 @@
-// Which side answers a call during a live move, as pure functions.
+// During a live move (an online migration), two sides can answer a client's call: the old etcd or kine (the *source*),
+// and this cluster's own store. These pure functions choose the side from the move's replicated state, and keep calls
+// linearizable across the switch from one side to the other.
 //
-// A member's state may be outdated: it may lag, have restarted, or have been replaced while it was cut off. That is harmless for
-// writes, because the wrong side refuses them without effect, so they can be routed again. But a fenced source still answers
-// reads and renewals, with old data. So each of those needs an arbiter that is asked after the call has begun:
+// A member's state may be outdated: the member may lag, have restarted, or have been replaced while it was cut off.
+// That is harmless for writes, because the wrong side refuses a write without effect, so the write can be routed again.
+// (At the switch, Regent *fences* etcd: it raises an alarm that stops etcd's writes.) But a fenced etcd still answers
+// reads and lease renewals, with old data. So each of those calls needs an *arbiter*, which is asked after the call has
+// begun and confirms that the side was right. The arbiter is either
 //
-//   * the cluster, by a linearizable read of the state (MayAnswer), or
-//   * the source, by a list of its alarms (MayReadFromSource). So the source stays usable while the cluster has no quorum.
+//   * this cluster, through a linearizable read of the move's state (MayAnswer), or
+//   * etcd, through the list of its alarms (MayReadFromSource). So etcd stays usable while this cluster has no quorum.
 //
-// kine has no fence: it goes on taking writes and expiring keys, at revisions that the cluster uses again. So the cluster is the
-// arbiter of every call, and is asked after kine has answered. If it does not hold the calls yet, a later switch will read kine's
-// revision after that answer, and copy all that the answer shows. Watches use the store, which has no revision that a switch drops.
-// For a write, the cluster is also asked before. kine reports success for the delete of a key that only the cluster has, with its last
-// revision, so its answer cannot show that the call began after the switch.
+// kine cannot be fenced: after the switch, it goes on accepting writes and expiring keys, at revisions that the cluster
+// uses again. So the cluster is the arbiter of every call, and is asked after kine has answered (EvaluateKineAnswer).
+// If the switch has not begun by then, a later switch will read kine's revision after that answer, and copy everything
+// that the answer shows. Watches use the store, which has no revision that a switch drops.
+//
+// For a write to kine, the cluster is also asked beforehand. kine reports success, with its last revision, for the
+// delete of a key that only the cluster has. So kine's answer cannot show that the call began after the switch.
 #pragma once
 
 #include <cstdint>
@@ -22,22 +28,29 @@
 
 namespace regent::server {
 
+// kWait: the switch is in progress, so route the call again later. kUnavailable: refuse the call.
 enum class MoveRoute : uint8_t { kStore, kSource, kWait, kUnavailable };
 
 MoveRoute RouteOfRead(const storage::MoveState& state);
 MoveRoute RouteOfWrite(const storage::MoveState& state);
 MoveRoute RouteOfWatch(const storage::MoveRecord& record, const MoveMutants& mutants = {});
 
-// Whether a read that was routed by the state `routed` may be answered. If not, it is routed again. The store must be read after
-// the state is confirmed; the source may be read at the same time.
+// Whether a read that was routed by the state `routed` may be answered; otherwise, the caller routes it again.
+// `confirmed` is the state that a linearizable read has shown. The store must be read after the state is confirmed; the
+// source may be read at the same time.
 bool MayAnswer(const storage::MoveState& routed, const storage::MoveState& confirmed, const MoveMutants& mutants = {});
 
-// The read must be sent after the fences were listed, to the same member of the source.
+// Whether etcd may answer a read, given the numbers of this move's fences among etcd's alarms. The read must be sent
+// after the alarms were listed, and to the same member of etcd.
 bool MayReadFromSource(const std::set<uint32_t>& fences, const MoveMutants& mutants = {});
 
-enum class KineAnswer : uint8_t { kValid, kUndecided, kVoid, kUnknown };  // a void call is routed again
+// What to do with kine's answer. kValid: pass it to the client. kUndecided: the switch is in progress, so evaluate it
+// again later. kVoid: the cluster has switched without the call's effect, so route the call again. kUnknown: the move
+// is finished, and its record no longer tells whether the write was copied.
+enum class KineAnswer : uint8_t { kValid, kUndecided, kVoid, kUnknown };
 
-// `written`: as RevisionOfKineWrite. `confirmed`: read linearizably, after kine has answered.
+// `written`: the revision at which the call has changed a key in kine, or 0. `confirmed`: the move's record, read
+// linearizably after kine has answered.
 KineAnswer EvaluateKineAnswer(int64_t written, const storage::MoveRecord& confirmed, const MoveMutants& mutants = {});
 
 }  // namespace regent::server

@@ -1,27 +1,36 @@
-// The leader's next step in a live move (storage/cluster/move_state.h), as a pure function. Copying the source's revisions goes
-// on beside these steps.
+// A live move (an online migration) hands the data over from a running etcd, the *source*, to this cluster, and perhaps
+// back. Both sides must never accept writes at once (split brain). So Regent *fences* etcd: it raises a numbered alarm
+// that stops etcd's writes. The pure function in this file chooses the leader's next step from the move's phase
+// (storage/cluster/move_state.h) and from a *survey*, the leader's latest inspection of the source. The copying of the
+// source's revisions goes on beside these steps.
 //
-//   phase       the survey shows                                 step
-//   holding     this fence, and the store's contents             propose serving
-//               an obstacle, or anything else after the limit    propose following
-//               not this fence                                   raise it. Writes that it refuses are routed again
-//               this fence, and other users                      propose following: only a snapshot has the passwords
-//               this fence, the store's revision, other leases   copy the leases
-//   serving     not this fence, as after `etcdctl alarm disarm`  raise it
-//               fences without effect                            renew them
-//   leaving     this fence and the store's keys everywhere       propose following
-//               no effect of a fence                             raise or renew it: this one only if the source was restored
-//               this fence, and NOSPACE                          disarm that. The survey's own test of the quota raises it
-//   the others  a fence up to this one, and all writes           lift it
+// The phases are *following* (etcd answers the calls), *holding* (calls wait for the switch), *serving* (this cluster
+// answers) and *leaving* (the way back: the operator restores etcd from a snapshot that contains a fence). Below, "the
+// fence" is the one with the number in the current state, and an *obstacle* is a problem that blocks the next phase.
 //
-// At most one side accepts writes, even if the state and the survey are outdated, a former leader still acts, and steps take
-// effect late or twice. Two facts ensure that: a fence is lifted only after the log has given it up, and the cluster serves
-// only behind a fence that the log has not given up. So a new leader simply goes on.
+//   phase       the survey shows                                     step
+//   holding     the fence, and the same contents as the store        propose serving
+//               an obstacle, or anything else after the time limit   propose following
+//               that the fence is missing                            raise it. Writes that it refuses are routed again
+//               the fence, and different users                       propose following: only a snapshot has passwords
+//               the fence, the store's revision, different leases    copy the leases
+//   serving     that the fence is missing, as after a disarm         raise it
+//               fences that do not stop writes                       renew them
+//   leaving     the fence and the store's keys on all members        propose following
+//               that no fence stops writes                           raise or renew one: the current fence if etcd was
+//                                                                    restored, otherwise the previous fence
+//               the fence, and the alarm NOSPACE                     disarm NOSPACE; the survey's quota test raises it
+//   all others  a fence up to the current one, and no missing write  lift that fence
 //
-// kine has no fence, and its leases need no copy. The only step ends the holding: by serving once the store has reached the
-// revision of a survey that began in this state, or by following after the time limit. move_routes.h says why that is enough.
+// At most one side accepts writes, even if the state and the survey are outdated, a former leader still acts, and steps
+// take effect late or twice. Two facts ensure that: a fence is lifted only after a transition in Raft's log has given
+// it up, and the cluster serves only behind a fence that the log has not given up. So a new leader simply continues.
 //
-// No rule can stop an operator from starting etcd with older data: a backup, or the file of a way back that was completed before.
+// The source can also be kine, which has no fence, and whose leases need no copy. The only step then ends the phase
+// holding: with serving once the store has reached the revision of a survey that began in this state, or with following
+// after an obstacle or the time limit. move_routes.h explains why that is enough.
+//
+// No rule can stop an operator from starting etcd with older data: a backup, or the file of an earlier way back.
 #pragma once
 
 #include <cstdint>
@@ -33,46 +42,50 @@
 
 namespace regent::server {
 
+// A summary of one side's data, for comparing the two sides.
 struct StoreContents {
   int64_t revision = 0;
-  uint64_t leases = 0;  // a digest of their IDs and granted times
-  uint64_t users = 0;   // changes with the users, the roles and the switch for authentication
+  uint64_t leases = 0;  // a digest of the leases' IDs and granted TTLs
+  uint64_t users = 0;   // changes with the users, the roles, and enabling or disabling authentication
   bool operator==(const StoreContents&) const = default;
 };
 
-// As source_evaluation.h evaluates a survey.
+// What a survey says about the source. EvaluateSource (source_evaluation.h) derives these facts.
 struct SourceFacts {
-  std::set<uint32_t> fences;
-  // Read linearizably from the same member, and after the fences. So a fence in the survey has frozen these keys and leases.
+  std::set<uint32_t> fences;  // the numbers of this move's fences among the alarms of one member
+  // Read linearizably from the same member, after the fences. So a listed fence has frozen these keys and leases.
   StoreContents contents;
-  // Only for leaving: all members of the source show these fences, and the store's hash. Members that were not restored may
-  // form a cluster of their own, whose fence must stay.
+  // Only for leaving: all members of the source show the current fence, and the store's hash. Members that were not
+  // restored may form a cluster of their own, whose fence must stay.
   bool is_unanimous = false;
-  // Tried after the fences were listed. In etcd 3.4 and 3.5, any change of the alarm NOSPACE ends their effect.
+  // A test write, sent after the fences were listed, was not refused. In etcd 3.4 and 3.5, any change of the alarm
+  // NOSPACE ends the effect of the fences.
   bool takes_writes = false;
-  bool was_restored = false;     // it has shown the fence of this way back
-  bool lacks_space = false;      // it has raised the alarm NOSPACE
-  bool may_lack_writes = false;  // it is behind the store, or not the only cluster at the URLs
-  bool has_obstacle = false;     // a finding stops the next step
+  bool was_restored = false;     // the member has shown the fence of this way back
+  bool lacks_space = false;      // the source has raised the alarm NOSPACE
+  bool may_lack_writes = false;  // the source is behind the store, or its URLs lead to several clusters
+  bool has_obstacle = false;     // a finding of the survey blocks the next phase
 };
 
 struct MoveFacts {
   storage::MoveState state;
-  StoreContents store;                // at the same entry as `state`
-  std::optional<SourceFacts> survey;  // the last one
-  bool is_late = false;               // only for holding; it does not matter for safety
+  StoreContents store;                // the local store, at the same log entry as `state`
+  std::optional<SourceFacts> survey;  // the last survey; nullopt: the source has not answered
+  bool is_late = false;               // holding has exceeded its time limit; safety does not depend on this
   bool is_kine = false;
 };
 
 struct MoveStep {
+  // kRaise and kLift act on `fence`. kRenew lifts the fences of the survey, and then raises `fence`. kEndNoSpace
+  // disarms the alarm NOSPACE. kPropose proposes the phase `to`.
   enum class Kind : uint8_t { kNothing, kRaise, kLift, kRenew, kEndNoSpace, kCopyLeases, kPropose };
   Kind kind = Kind::kNothing;
-  uint32_t fence = 0;  // kRaise and kLift. kRenew lifts all of the survey, and raises this one
-  storage::MovePhase to = storage::MovePhase::kNone;  // kPropose
+  uint32_t fence = 0;
+  storage::MovePhase to = storage::MovePhase::kNone;
   bool operator==(const MoveStep&) const = default;
 };
 
-// The commands of kCopyLeases and kPropose must apply only in `facts.state`.
+// The caller must propose the commands for kCopyLeases and kPropose so that they take effect only in `facts.state`.
 MoveStep NextMoveStep(const MoveFacts& facts, const MoveMutants& mutants = {});
 
 }  // namespace regent::server

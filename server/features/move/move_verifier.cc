@@ -1,4 +1,4 @@
-// The prover of move_lead.h. A hash depends on the compacted revision, so the same duty compacts and hashes.
+// The verifier of move_lead.h. A hash depends on the compacted revision, so the same duty compacts and hashes.
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
@@ -180,7 +180,7 @@ class MoveVerifier {
     });
   }
 
-  // The slow parts come first, so that the verdict is fresh.
+  // The slow parts come first, so that the result is fresh.
   absl::Status CheckSwitch() {
     REGENT_ASSIGN_OR_RETURN(const SourceMember member, job_.ChooseMember());
     const Duration quiet = seconds(record_->quiet_seconds);

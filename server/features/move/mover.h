@@ -1,7 +1,11 @@
-// One member's part in a live move from etcd (docs/live-move.md). It keeps the link to the source, routes the clients' calls, and
-// runs the leader's duties while this member leads. Without a move, it has no thread and no timer.
+// The entry point of the live move, an online migration from a running etcd or kine (the *source*). The cluster copies
+// the source and forwards its clients' calls there, until the operator switches to Regent (docs/live-move.md).
 //
-// Threads: any. Its own work runs on MoveParts::loop.
+// Each member has one Mover, which plugs in as a Feature. The Mover keeps the connections to the source, routes the
+// clients' calls to the right side, and serves the command `regent move`. While this member leads, the Mover also runs
+// the threads that copy the data and drive the switch (move_lead.h). Without a move, it has no thread and no timer.
+//
+// Threads: any. The Mover's own work runs on MoveParts::loop.
 #pragma once
 
 #include <array>
@@ -23,6 +27,7 @@ class Mover final : public Feature {
   Mover(MoveParts parts, Metrics& metrics);
   ~Mover() override;  // REQUIRES: the loops have ended
 
+  // The backend that the API's services must use in place of the node's own backend.
   api::Backend& backend() { return backend_; }
 
   void AddRoutes(Routes& routes) override;  // the paths of move_endpoints.h
@@ -33,6 +38,7 @@ class Mover final : public Feature {
   void OnNodeStopped() override { Stop(); }
 
  private:
+  // Reacts to a change of the move's replicated record. `reports`: the encoded storage::MoveReports that were applied.
   void OnRowsChanged(std::vector<std::string> reports);
   // Ends the watches and the workers. Calls on the source are ended by the owner of the channels.
   void Stop();
@@ -54,7 +60,7 @@ class Mover final : public Feature {
   std::atomic<bool> has_moved_{false}, is_publishing_{false};
 
   Mutex mutex_;
-  std::array<std::shared_ptr<Worker>, kDuties + 1> workers_ ABSL_GUARDED_BY(mutex_);  // the last one for commands
+  std::array<std::shared_ptr<Worker>, kDuties + 1> workers_ ABSL_GUARDED_BY(mutex_);  // the last is for `regent move`
   std::shared_ptr<MoveLead> lead_ ABSL_GUARDED_BY(mutex_);
   std::unique_ptr<MoveEndpoints> endpoints_ ABSL_GUARDED_BY(mutex_);
 

@@ -1,10 +1,14 @@
-// The backend that clients use. While the cluster follows a source, that answers all calls for keys, leases and watches. The rest
-// concerns this cluster, and stays here.
+// Lets clients use Regent during a live move, an online migration from a running etcd or kine (the *source*). This
+// backend stands between the API's services and the node. Until the switch to Regent, it forwards the calls for keys,
+// leases and watches to the source; move_routes.h has the rules. All other calls, such as those for members and alarms,
+// concern this cluster and go to the node.
 //
-// The source sees root's credentials. The services above check reads, watches and renewals as always, and this class checks the
-// writes in place of the state machine. So tokens and the IDs in headers are this cluster's, before and after the switch.
+// The source sees only the move's credentials, which have the role root. So Regent checks the clients' permissions: the
+// services check reads, watches and renewals as always, and this class checks forwarded writes in place of the state
+// machine. Login tokens and the IDs in response headers are therefore this cluster's, before and after the switch.
 //
-// Only an empty store can start a move. One that has keys and no move passes all calls on directly, for good.
+// Only an empty store can start a move. Once the store has keys and no move, the backend is *settled*: it passes all
+// calls directly to the node, for good.
 //
 // Threads: any.
 #pragma once
@@ -26,8 +30,11 @@ class MovingBackend final : public api::Backend {
 
   MovingBackend(MoveContext& context, ForwardingReports& reports) : context_(context), reports_(reports) {}
 
-  void ReviewWatches();  // as RoutedWatch::Review
+  // Calls RoutedWatch::Review on every open watch stream, which ends the streams that are on the wrong side. Call it
+  // after each change of the move's state, and several times a second.
+  void ReviewWatches();
 
+  // These calls are routed to the source or to the node. api::Backend describes them.
   void ProposeAs(api::Identity caller, api::WriteRequest request, MonotonicTime deadline,
                  api::Done<api::WriteResult> done) override;
   void Range(api::RangeRequest request, MonotonicTime deadline, api::Done<api::RangeResult> done) override {
@@ -55,10 +62,13 @@ class MovingBackend final : public api::Backend {
   void LeaseTimeToLive(api::LeaseId id, bool keys, api::Done<api::LeaseTimeToLiveResult> done) override;
   void LeaseLeases(api::Done<api::LeaseLeasesResult> done) override;
   std::unique_ptr<api::WatchStream> OpenWatch(std::shared_ptr<api::WatchSink> sink) override;
-  // With the source's version until the move is finished. kube-apiserver chooses its features by it.
+  // Reports the source's version until the move is finished, because kube-apiserver chooses its features by the
+  // version.
   void Status(api::Done<api::StatusResult> done) override;
-  std::unique_ptr<api::SnapshotStream> OpenSnapshot() override;  // as in current_snapshot.h
+  // The snapshot first waits until the store has caught up with the source (current_snapshot.h).
+  std::unique_ptr<api::SnapshotStream> OpenSnapshot() override;
 
+  // These calls always go to the node.
   bool HasLeader() const override { return node_.HasLeader(); }
   bool ExpectsLeader() const override { return node_.ExpectsLeader(); }
   bool ShowsState() const override { return node_.ShowsState(); }
@@ -104,7 +114,7 @@ class MovingBackend final : public api::Backend {
   api::Backend& node_ = context_.node;
   std::atomic<bool> is_settled_{false};
   Mutex mutex_;
-  std::vector<std::weak_ptr<RoutedWatch>> watches_ ABSL_GUARDED_BY(mutex_);  // some have ended
+  std::vector<std::weak_ptr<RoutedWatch>> watches_ ABSL_GUARDED_BY(mutex_);  // may include ended streams
 };
 
 }  // namespace regent::server

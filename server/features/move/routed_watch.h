@@ -1,6 +1,10 @@
-// A client's watch stream during a live move. It stays on the side where it began, also while calls are held. When the other side
-// takes over, the stream gets a last progress notification and ends with Unavailable. So etcd's clients resume at a revision that
-// is not compacted, and list nothing again. With kine, it is on the store from the start (move_routes.h).
+// Carries a client's watch stream through a live move, an online migration from a running etcd or kine (the *source*).
+// Until the switch to Regent, the source serves the watches; afterwards, the local store does.
+//
+// A stream stays on the side where it began, also while other calls wait for the switch. When the other side takes
+// over, the stream gets a last progress notification and ends with Unavailable. etcd's clients then reconnect, and
+// resume at a revision that is not compacted, so they need not list their keys again. With kine, the store serves the
+// stream from the start (move_routes.h).
 //
 // Threads: any.
 #pragma once
@@ -17,15 +21,17 @@ namespace regent::server {
 
 class RoutedWatch final : public api::WatchSink, public std::enable_shared_from_this<RoutedWatch> {
  public:
+  // `client` receives the responses. The object must be owned by a shared_ptr.
   RoutedWatch(MoveContext& context, std::shared_ptr<api::WatchSink> client)
       : context_(context), client_(std::move(client)) {}
 
-  // Call it once.
+  // Returns the stream that takes the client's requests. Destroying that stream closes the watch. Call it once.
   std::unique_ptr<api::WatchStream> Open();
-  // Call it after each change of the state, and several times a second.
+  // Connects a stream that has no side yet, and ends a stream that is on the wrong side. Call it after each change of
+  // the move's state, and several times a second.
   void Review();
 
-  // From the side that serves:
+  // The WatchSink through which the serving side reaches the client:
   void Send(api::WatchMessage message) override;
   size_t unsent_bytes() const override { return client_->unsent_bytes(); }
   bool MustWait() override { return client_->MustWait(); }
@@ -36,7 +42,7 @@ class RoutedWatch final : public api::WatchSink, public std::enable_shared_from_
 
   template <typename Task>
   void Run(Task task);
-  // In tasks of serial_:
+  // These run only in tasks of serial_:
   void Connect();
   bool IsStoreSuperseded();
   void Pass(api::WatchRequest request);
@@ -50,16 +56,16 @@ class RoutedWatch final : public api::WatchSink, public std::enable_shared_from_
   MoveContext& context_;
   const std::shared_ptr<api::WatchSink> client_;
   api::Serial serial_;
-  std::unique_ptr<api::WatchStream> store_;  // at most one of the two is set
+  std::unique_ptr<api::WatchStream> store_;  // at most one of store_ and source_ is set
   std::unique_ptr<api::StreamHandler> source_;
-  std::shared_ptr<void> claim_;  // of the memory for source_
-  bool has_ordered_progress_ = true;
-  uint32_t returned_fence_ = 0;            // when it began on the store
-  int64_t copied_revision_ = 0;            // likewise
-  int64_t own_revision_ = 0;               // up to here, the store has all events
-  std::vector<api::WatchRequest> held_;    // while there is no side
-  std::deque<api::WatchCreate> creating_;  // on the source; responses keep this order, also refusals
-  std::set<int64_t> with_fragments_;
+  std::shared_ptr<void> claim_;            // reserves the memory for source_
+  bool has_ordered_progress_ = true;       // false: the source's progress notifications can overtake events
+  uint32_t returned_fence_ = 0;            // MoveRecord::returned_fence when the stream began on the store
+  int64_t copied_revision_ = 0;            // MoveRecord::copied_revision at the same time
+  int64_t own_revision_ = 0;               // the store has all events up to this revision
+  std::vector<api::WatchRequest> held_;    // requests that wait until the stream has a side
+  std::deque<api::WatchCreate> creating_;  // not yet answered by the source; responses and refusals keep this order
+  std::set<int64_t> with_fragments_;       // the IDs of the watchers whose client accepts fragments
   bool is_leaving_ = false;
   bool is_closed_ = false;
 };

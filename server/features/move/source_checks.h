@@ -1,5 +1,6 @@
-// Decides whether etcd or kine can be the source of a move. The functions block, and change nothing there. An error tells the
-// operator what to do.
+// Preflight checks for a live move, an online migration to Regent. They decide whether the etcd or kine at the
+// operator's URLs can be the *source* that this cluster copies. The functions block, and change nothing on the source.
+// Their errors tell the operator what to do.
 #pragma once
 
 #include <memory>
@@ -9,14 +10,18 @@
 namespace regent::server {
 
 struct IdentifiedSource {
-  storage::MoveSource source;  // with its cluster ID and version
-  int64_t used_bytes = 0;
+  storage::MoveSource source;  // completed with the cluster ID, the oldest member's version, and `is_kine`
+  int64_t used_bytes = 0;      // the largest database size in use among the members
 };
 
-// All URLs must lead to voters of one cluster that is not this one, and that grants root's rights. Or all lead to kine.
+// Asks every URL of `link` what it is. Either all URLs must lead to kine, or all must lead to voters of one etcd
+// cluster. That cluster must have a supported version, must grant the credentials root's rights, and must not be this
+// Regent cluster itself.
 absl::StatusOr<IdentifiedSource> IdentifySource(MoveJob& job, const std::shared_ptr<SourceLink>& link);
 
-// For `regent move start`, also a repeated one. Returns `given` with its cluster ID and version.
+// All checks for `regent move start`. Returns `given`, completed by IdentifySource. For a new move, etcd must have no
+// alarm, and its data must fit into `quota_bytes`, this cluster's quota (0: none). If a move already runs, `given` must
+// lead to the source of that move.
 absl::StatusOr<storage::MoveSource> CheckSource(MoveJob& job, storage::MoveSource given, int64_t quota_bytes);
 
 }  // namespace regent::server

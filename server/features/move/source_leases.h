@@ -1,4 +1,9 @@
-// etcd's leases, for the stepper of move_lead.h: their list, their renewals, and their copy in the store. The functions block.
+// A live move (an online migration from a running etcd, the *source*) copies keys through a watch, but a watch does not
+// show leases. So the leader polls etcd's leases in each *survey*, its periodic inspection of the source. This class
+// reads the leases, copies them into the store, and samples their remaining TTLs to detect clients that bypass Regent
+// (direct_renewals.h).
+//
+// The functions block. Owner: the cutover driver of move_lead.h.
 #pragma once
 
 #include <set>
@@ -9,26 +14,33 @@
 
 namespace regent::server {
 
+// A hash of the IDs and granted TTLs, for comparing the leases of the two sides.
 uint64_t DigestOfLeases(const storage::LeaseTtls& leases);
 
 class SourceLeases {
  public:
   SourceLeases(MoveJob& job, MoveLead& lead) : job_(job), lead_(lead) {}
 
-  // Call it before each survey. After `until`, the functions ask no more.
+  // Call it before each survey. After the deadline `until`, the other functions send no more requests for single
+  // leases.
   void Begin(const storage::MoveRecord& record, MonotonicTime until);
 
-  // Lists the leases, asks for the new ones, and samples others for MoveNotes::renewals: all of them while the operator waits for
-  // a check. Returns their digest.
+  // Lists etcd's leases, asks for the TTLs of new leases, and samples other leases for MoveNotes::renewals: all of them
+  // while the operator waits for the check before a switch. Returns the digest of etcd's leases.
   absl::StatusOr<uint64_t> Read(const SourceMember& member);
+  // Up to ten leases that clients renew directly on etcd.
   std::vector<DirectLease> Direct();
 
-  // The store's leases. etcd can have keys whose lease is missing; the store has one for them, which is left out.
+  // The local store's leases, for the comparison with etcd's. etcd can have keys whose lease is missing. The store has
+  // a lease for such keys, which the result leaves out, except on the way back to etcd.
   storage::LeaseTtls Own(const storage::View& view) const;
+  // Proposes the changes that turn `own`, the result of Own, into the leases that Read has last seen.
   absl::Status Copy(const storage::LeaseTtls& own);
 
-  // Until the end of the way back, the cluster has acknowledged renewals. A lease that has run out on the source cannot be
-  // renewed there, so the fence must keep it for its TTL. Unavailable: it must stay.
+  // For the end of the way back, on which the operator restores etcd from Regent's snapshot. Regent has acknowledged
+  // renewals until then, so this function renews the leases on etcd. Call it before lifting the *fence*, the alarm that
+  // stops etcd's writes and expiries. A lease that has run out on etcd cannot be renewed there, so the fence must
+  // preserve that lease for its TTL. Unavailable: the fence must stay.
   absl::Status HonourRenewals(const SourceMember& member);
 
  private:
@@ -43,12 +55,12 @@ class SourceLeases {
   MoveLead& lead_;
   MoveContext& context_ = job_.context();
   storage::MoveState state_;
-  MonotonicTime since_, until_;  // it has this state; as for Begin
+  MonotonicTime since_, until_;  // when the move entered state_; the deadline of Begin
   int64_t check_ = 0;
   bool is_checking_ = false;
-  bool has_reports_ = context_.ReadsFindings();  // of forwarded renewals
-  storage::LeaseTtls ttls_;                      // of the source
-  std::set<int64_t> renewed_;                    // there, in this state
+  bool has_reports_ = context_.ReadsFindings();  // all members report the renewals that they forward
+  storage::LeaseTtls ttls_;                      // the granted TTLs of etcd's leases
+  std::set<int64_t> renewed_;                    // the leases that this class has renewed on etcd in state_
   size_t next_sample_ = 0;
 };
 

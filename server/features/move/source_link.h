@@ -1,7 +1,9 @@
-// One member's connections to the members of the source: which of them works, and the login there.
+// The client with which one member of Regent calls the old etcd or kine (the *source*) during a live move, an online
+// migration. A SourceLink keeps a connection to each member of the source, checks their health with probes, fails over
+// between them, and logs in with the move's credentials. A `member` is an index into the source's URLs.
 //
-// A member of the source gets calls only after it has shown the expected cluster ID. The only call that is repeated is one that
-// the source has refused for its token.
+// A member of the source is chosen for calls only after it has shown the expected cluster ID. The link repeats a call
+// only if the source has refused its login token.
 //
 // Threads: any. Callbacks run on any thread, and must not block.
 #pragma once
@@ -21,35 +23,43 @@ namespace regent::server {
 
 class SourceLink : public std::enable_shared_from_this<SourceLink> {
  public:
+  // The callbacks for the responses of a stream.
   struct Receiver {
     std::function<void(std::string)> on_message;
     absl::AnyInvocable<void(absl::Status)> on_end;
-    std::function<bool()> is_full = [] { return false; };  // then no message arrives until StreamHandler::OnSent
+    // Back-pressure: after this returns true, no message arrives until the owner calls StreamHandler::OnSent.
+    std::function<bool()> is_full = [] { return false; };
   };
 
-  // A `cluster_id` of 0 accepts any cluster. `clock` must outlive the calls.
-  // `preferred`: any number; it spreads the nodes over the members, except for the last one, which is asked for hashes.
+  // If `source.cluster_id` is 0, the link accepts any cluster. `clock` must outlive the calls. `preferred` is any
+  // number, and selects the preferred member, so that Regent's nodes spread their calls. The last of several members is
+  // never preferred, because it is asked for hashes, which stall it.
   SourceLink(storage::MoveSource source, const MoveOptions& options, const Loop& clock, uint64_t preferred = 0);
 
   const storage::MoveSource& source() const { return source_; }
   size_t size() const { return source_.urls.size(); }
 
-  // Call it several times a second. It also ends the calls of a member that hangs, if another one works.
+  // Sends the health probes that are due. Also aborts the calls to a member that hangs, if another member works. Call
+  // it several times a second.
   void Probe();
-  // The member for new calls, which is the preferred one while that works. Unavailable, with the cause: there is none.
+  // The member for new calls, which is the preferred member while that works. Unavailable, with the causes, if none
+  // works.
   absl::StatusOr<size_t> Choose();
-  absl::Status FailureOf(size_t member);  // of its last probe, if that has failed
-  std::vector<std::string> Failures();    // "URL: cause" for each of those
-  bool HasSoundMember();                  // whose last probe has succeeded
+  absl::Status FailureOf(size_t member);  // the error of the member's last probe, or OK
+  std::vector<std::string> Failures();    // "URL: cause" for each member whose last probe has failed
+  bool HasSoundMember();                  // whether the last probe of any member has succeeded
+  // Whether anything accepts connections at the member's URL. Blocks for a few seconds at most.
   bool IsListening(size_t member) { return channel(member)->IsListening(); }
-  void EndStreams();
+  void EndStreams();  // aborts all open streams
 
-  // A client's call counts in the node's memory (server/transport/forward/upstream.h).
+  // Describes a call that is forwarded for a client. Such a call counts toward the node's memory limit
+  // (server/transport/forward/upstream.h).
   struct OfClient {
     const api::Call* call = nullptr;  // lives until `done` has run; may be null
-    uint64_t shape = 0;
+    uint64_t shape = 0;  // from ShapeOf (server/transport/forward/attempt_rules.h); 0: the response is small
     bool writes = false;
   };
+  // Sends a unary request, after a login if necessary, and passes the decoded response to `done`.
   template <typename Result>
   void Ask(size_t member, SourceRequest<Result> request, MonotonicTime deadline,
            std::type_identity_t<api::Done<Result>> done, std::optional<OfClient> client = std::nullopt) {
@@ -60,7 +70,7 @@ class SourceLink : public std::enable_shared_from_this<SourceLink> {
                                                    std::make_shared<const std::string>(std::move(request.message)),
                                                    deadline, std::move(decoded), client}));
   }
-  // The owner calls OnDone before it destroys the result.
+  // Opens a stream for the gRPC method `path`. The owner must call OnDone on the result before destroying it.
   std::unique_ptr<api::StreamHandler> Open(size_t member, const char* path, Receiver receiver);
 
  private:
@@ -75,8 +85,8 @@ class SourceLink : public std::enable_shared_from_this<SourceLink> {
   };
   struct Health {
     absl::Status last = absl::UnavailableError("not asked yet");
-    int failures = 0;  // in a row
-    bool is_ours = false;
+    int failures = 0;      // in a row
+    bool is_ours = false;  // the member has shown the expected cluster ID
     MonotonicTime probe_at;
     std::optional<MonotonicTime> asked_at = {};  // until the probe ends, or a new channel is tried
   };
@@ -96,7 +106,7 @@ class SourceLink : public std::enable_shared_from_this<SourceLink> {
   std::vector<std::shared_ptr<Channel>> channels_ ABSL_GUARDED_BY(mutex_);
   std::vector<Health> health_ ABSL_GUARDED_BY(mutex_);
   size_t chosen_ ABSL_GUARDED_BY(mutex_) = 0;
-  // Each member has its own, because one that restarts forgets the tokens. nullopt: a login is needed.
+  // The login token for each member, because a member that restarts forgets its tokens. nullopt: a login is needed.
   std::vector<std::optional<std::string>> tokens_ ABSL_GUARDED_BY(mutex_);
   std::vector<std::vector<std::shared_ptr<Question>>> awaiting_login_ ABSL_GUARDED_BY(mutex_);
 };

@@ -1,4 +1,13 @@
-// Takes the surveys of source_evaluation.h, for the stepper of move_lead.h. It changes no key, lease or fence. The functions block.
+// During a live move (an online migration from a running etcd or kine, the *source*), the leader chooses each step by
+// the source's current condition. This class takes the *survey* for that: it asks the source for its members, alarms,
+// revision, leases and users, tests whether the source refuses writes when it should, and measures the lag of the copy.
+// source_evaluation.h defines the survey and draws the conclusions.
+//
+// A survey changes no key, grants or revokes no lease, and neither raises nor lifts a *fence*, the alarm with which
+// Regent stops etcd's writes. Only on the way back to etcd does a survey have effects: it renews the leases there, and
+// its test of the quota makes a full etcd raise the alarm NOSPACE.
+//
+// The functions block. Owner: the cutover driver of move_lead.h.
 #pragma once
 
 #include <map>
@@ -13,10 +22,13 @@ class SourceSurveyor {
  public:
   SourceSurveyor(MoveJob& job, MoveLead& lead, SourceLeases& leases);
 
-  // Valid until the next call. Asks only what the next step needs while clients wait for it.
+  // Takes a survey for the move's current `record`. The result is valid until the next call. While clients wait for the
+  // next step, the survey asks only for what that step needs.
   const SourceSurvey& Take(std::shared_ptr<const storage::MoveRecord> record);
-  const SourceMember& member() const { return member_; }  // REQUIRES: the last survey has one
-  bool is_complete() const { return is_complete_; }       // the last survey has the leases and the users
+  // The member of the source that the last survey has examined. REQUIRES: that survey's `member` is set.
+  const SourceMember& member() const { return member_; }
+  // Whether the last survey has gone as far as reading the leases and the users.
+  bool is_complete() const { return is_complete_; }
 
  private:
   bool Is(storage::MovePhase phase) const { return record_->state.phase == phase; }
@@ -41,8 +53,8 @@ class SourceSurveyor {
   SourceMember member_;
   SourceSurvey survey_;
   bool is_complete_ = false;
-  std::optional<MonotonicTime> urls_at_, quotas_at_;
-  std::map<int64_t, MonotonicTime> awaited_;  // when the source was first seen at these revisions. Never empty
+  std::optional<MonotonicTime> urls_at_, quotas_at_;  // when all URLs, and their quotas, were last checked
+  std::map<int64_t, MonotonicTime> awaited_;          // when the source was first seen at each revision; never empty
 };
 
 }  // namespace regent::server

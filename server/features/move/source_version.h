@@ -1,4 +1,7 @@
-// What the versions of etcd can do.
+// A live move (an online migration) copies from a running etcd, the *source*, and must work around the bugs and gaps of
+// older releases. SourceVersion parses etcd's version, and tells which behaviour that version has.
+//
+// Several questions concern the *fence*: the alarm CORRUPT with which Regent stops etcd's writes at the switch.
 #pragma once
 
 #include <algorithm>
@@ -9,9 +12,9 @@
 namespace regent::server {
 
 struct SourceVersion {
-  std::array<int, 3> numbers{};
+  std::array<int, 3> numbers{};  // major, minor, patch
 
-  // From "3.5.21". What is no number counts as 0.
+  // Parses a text such as "3.5.21". A part that is not a number counts as 0.
   static SourceVersion Of(std::string_view text) {
     SourceVersion version;
     for (int& number : version.numbers) {
@@ -21,18 +24,22 @@ struct SourceVersion {
     return version;
   }
 
-  // In earlier ones, an alarm can keep a member from restarting.
+  // Whether a live move supports this version. In earlier versions, an alarm can keep a member from restarting.
   bool CanBeFenced() const { return HasFix(23, 5) && numbers < std::array{3, 8, 0}; }
-  // In earlier ones, a progress notification can overtake events.
+  // In earlier versions, a watch's progress notification can overtake events.
   bool HasOrderedProgress() const { return HasFix(31, 13); }
-  // Earlier ones drop the deletes at the compacted revision, without telling a watch that starts there.
+  // Earlier versions drop the deletes at the compacted revision, without telling a watch that starts there.
   bool KeepsCompactedDeletes() const { return HasFix(34, 16); }
-  // In earlier ones, a new alarm switches off the permissions for writes and for changes of users, until the member restarts.
+  // In earlier versions, a new alarm switches off the permission checks for writes and for changes of users, until the
+  // member restarts.
   bool ChecksPermissionsWhenFenced() const { return numbers > std::array{3, 5, 33}; }
-  // In earlier ones, the first alarm NOSPACE replaces the fence, and the end of the last one removes it.
+  // In earlier versions, the first alarm NOSPACE replaces the fence, and the end of the last such alarm removes the
+  // fence.
   bool KeepsFenceWhenFull() const { return numbers >= std::array{3, 6, 0}; }
+  // Whether etcd has the method AuthStatus, which reveals changes of users and roles.
   bool HasAuthStatus() const { return numbers >= std::array{3, 5, 0}; }
 
+  // Whether this version has a fix that was released in 3.4.`in_3_4` and in 3.5.`in_3_5`. All later series have it.
   bool HasFix(int in_3_4, int in_3_5) const {
     return numbers >= (numbers[1] == 4 ? std::array{3, 4, in_3_4} : std::array{3, 5, in_3_5});
   }
