@@ -1,8 +1,11 @@
-// The state of a live move from etcd, the *source*, and its transitions.
+// The state machine of a live move, an online migration from a running etcd or kine (the *source*). The cluster first
+// copies the source and forwards its clients' calls there. At the *switch*, the cluster takes over. On the *way back*,
+// it returns the data to etcd. The state is replicated, and changes only by the transitions in this file.
 //
-// A *fence* is an alarm CORRUPT on the source, which stops all changes of keys and leases there. Fences are numbered, and each
-// number has its own alarm. A call that lifts one may arrive at any later time, so a number is never used again.
-// kine cannot be fenced. With it, the numbers only count the attempts to switch.
+// To keep both sides from accepting writes at once, the switch *fences* etcd: it raises the alarm CORRUPT, which stops
+// all changes of keys and leases there. Fences are numbered, and each number has its own alarm. A delayed request to
+// lift a fence may arrive at any later time, so a number is never used again. kine cannot be fenced; with kine, the
+// numbers only count the attempts to switch.
 #pragma once
 
 #include <array>
@@ -11,37 +14,40 @@
 
 namespace regent::storage {
 
-// The store keeps these numbers.
+// The numeric values are stored on disk.
 enum class MovePhase : uint8_t {
-  kNone,
-  kFirstCopy,  // the source's users are not known yet, so no call can be authorized
-  kFollowing,
-  kCopying,  // the source has compacted revisions that the store lacks
-  kDiffers,
-  kHolding,  // calls wait while the source is fenced
-  kServing,
-  kLeaving,  // the operator restores the source from a snapshot that contains the fence
+  kNone,       // there is no move
+  kFirstCopy,  // the initial copy runs. The source's users are not known yet, so no call can be authorized
+  kFollowing,  // the source answers the calls, and the store copies its changes
+  kCopying,    // a full copy runs again, as when the source has compacted revisions that the store lacks
+  kDiffers,    // the store contradicts the source. The copying has ended for good, but the source still answers
+  kHolding,    // the switch: calls wait while the source is fenced and its last writes are copied
+  kServing,    // the cluster has switched, and answers the calls itself
+  kLeaving,    // the way back: the operator restores etcd from a snapshot that contains the fence
 };
 
 struct MoveState {
   MovePhase phase = MovePhase::kNone;
-  uint32_t fence = 0;  // the newest one; 0: none yet
+  uint32_t fence = 0;  // the number of the newest fence; 0: none yet
 
   // Whether clients, the expiry of leases and compactions may change the store.
   bool TakesWrites() const { return phase == MovePhase::kNone || phase == MovePhase::kServing; }
-  // Whether the source's revisions, leases and users may change it.
+  // Whether revisions, leases and users that are copied from the source may change the store. As an exception, users
+  // are still copied in kDiffers, because forwarded calls need the source's permissions.
   bool TakesCopies() const { return !TakesWrites() && phase != MovePhase::kLeaving && phase != MovePhase::kDiffers; }
-  // Whether the store passes through states that the source never had.
+  // Whether a full copy runs, during which the store passes through states that the source never had.
   bool IsIncomplete() const { return phase == MovePhase::kFirstCopy || phase == MovePhase::kCopying; }
   bool operator==(const MoveState&) const = default;
 };
 
-// A proposal may be applied long after it was made, so it names the state that its author saw.
+// A proposed change of the phase. A proposal may be applied long after it was made, so it names the state that its
+// proposer saw.
 struct MoveTransition {
   MoveState from;
   MovePhase to = MovePhase::kNone;
 };
 
+// An allowed transition. With `has_new_fence`, it increases the number of the fence.
 struct MoveRule {
   MovePhase from;
   MovePhase to;
@@ -65,7 +71,7 @@ inline constexpr auto kMoveRules = std::to_array<MoveRule>({
     {MovePhase::kServing, MovePhase::kNone},  // the operator finishes the move
 });
 
-// Nullopt: the transition is outdated, or has no rule.
+// The state after the transition. nullopt: the transition was proposed in another state, or no rule allows it.
 inline std::optional<MoveState> AfterTransition(const MoveState& state, const MoveTransition& transition) {
   if (transition.from != state) return std::nullopt;
   for (const MoveRule& rule : kMoveRules) {

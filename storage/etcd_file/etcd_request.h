@@ -1,4 +1,8 @@
-// Decodes the data of a normal entry in etcd's log (etcd_log.h), as far as it decides what the entry changes.
+// Before Regent takes over etcd's data directory, it replays the end of etcd's write-ahead log, to check that the
+// database file lacks no write (etcd_replay.h). This file translates the data of a normal entry of that log
+// (etcd_log.h) into a request for Regent's state machine. It decodes only what decides the entry's effect.
+//
+// The data is a protobuf message, written here as {field number: content}:
 //
 //   data = {1: id, 100: header, and one request: 3 range, 4 put, 5 delete, 6 txn, 7 compaction, 8 grant, 9 revoke,
 //           10 alarm, 11 lease checkpoint, 1000 to 1204 authentication, 1300 to 1302 attributes of the cluster}
@@ -15,20 +19,20 @@
 
 namespace regent::storage {
 
-// A request that is not one for Regent's state machine.
+// A request of etcd that has no counterpart in Regent's state machine.
 enum class EtcdOnlyRequest : uint8_t {
   // Reads, and changes of what an import leaves out: logins, versions, client URLs, the remaining time of leases.
   kIrrelevant,
-  kUnknown,  // also malformed data, and a client's write to the API v2
+  kUnknown,  // the effect is unknown: an unknown request, malformed data, or a client's write to the API v2
 };
 
 using EtcdRequest = std::variant<EtcdOnlyRequest, api::WriteRequest>;
 
-// A WriteRequest is valid (validate.h). It has the effect of the original, but not its response, and
-// no password.
+// A returned WriteRequest is valid (api/contract/validate.h). It has the same effect as the original, but may have a
+// different response, and it contains no password.
 EtcdRequest DecodeEtcdRequest(std::string_view data);
 
-// From the header: {2: user, 3: revision of users and roles}.
+// The user who made the request, from the entry's header: {2: user, 3: revision of users and roles}.
 api::Identity DecodeEtcdCaller(std::string_view data);
 
 }  // namespace regent::storage

@@ -1,10 +1,14 @@
-// Brings the keys of a store up to a snapshot of its source: etcd's file, or kine's list of live keys. It serves the first copy,
-// an interrupted one, and a store that a compaction of the source has overtaken.
+// In a live move (an online migration), Regent's store is a replica of a running etcd or kine, the *source*. When a
+// watch cannot deliver the missing revisions, these functions compute them from a snapshot of the source: etcd's
+// database file, or a list of kine's live keys. They serve the first copy, the resumption of an interrupted copy, and a
+// store that has fallen behind a compaction of the source. They only read the store; the caller applies the revisions.
 //
-// A compaction also removes tombstones. So each live key that has no row up to the compacted revision is deleted, at an
-// invented position before that revision. Until the store has reached it, its states are not those of the source.
+// A compaction also removes tombstones, so the snapshot may not show that a key was deleted. Therefore, each live key
+// of the store that has no row in the snapshot up to the compacted revision is deleted, at an invented position before
+// that revision. Until the store has reached the compacted revision, it passes through states that the source never
+// had.
 //
-// Memory: one batch, and that of `scratch`. Threads: one at a time.
+// Memory: one batch, and the memory of `scratch`. Threads: one at a time.
 #pragma once
 
 #include <cstddef>
@@ -20,31 +24,35 @@
 
 namespace regent::storage {
 
-// The snapshot must not be older than the store, nor than that of an interrupted copy.
+// The common arguments. The snapshot must not be older than the store, nor than the snapshot of an interrupted copy.
 struct SnapshotCopy {
-  const Rows& store;             // frozen
-  SortedRows& scratch;           // empty
-  size_t batch_bytes = 1 << 20;  // a batch ends with the revision that exceeds this
+  const Rows& store;             // a frozen view of the store that is to be updated
+  SortedRows& scratch;           // temporary space for sorting; must be empty for each call
+  size_t batch_bytes = 1 << 20;  // a batch ends with the revision that exceeds this size
 };
+// Receives one batch of whole revisions. An error ends the copy.
 using SendRevisions = absl::FunctionRef<absl::Status(SourceRevisions)>;
 
 struct CopiedSnapshot {
   int64_t compacted = -1;  // the caller must compact the store at this revision; -1: none
-  int64_t empty_row = 0;   // as HashKvRequest::empty_row
+  int64_t empty_row = 0;   // needed to reproduce etcd's hash: HashKvRequest::empty_row in storage/mvcc/hash_kv.h
 };
 
-// Passes the missing revisions to `send`, in order, until it fails. DataLoss: the file is damaged. FailedPrecondition: it is
-// older than the store.
+// Passes the revisions of etcd's `file` that the store lacks to `send`, in order. DataLoss: the file is damaged.
+// FailedPrecondition: the file is older than the store.
 absl::StatusOr<CopiedSnapshot> CopySnapshot(BoltReader& file, const SnapshotCopy& copy, SendRevisions send);
 
-// Says how the file contradicts the store, as after a restore of the source from older data. A copy would then mix the two
-// histories. Empty: nothing shows that. `is_complete`: the store is not in the middle of a copy.
+// Call it before a copy. Describes how the file contradicts the store, as it does after the source was restored from
+// older data. A copy would then mix two histories. Empty: no contradiction was found. `is_complete`: the store is not
+// in the middle of a copy.
 absl::StatusOr<std::string> FindOtherHistory(BoltReader& file, const SnapshotCopy& copy, bool is_complete);
 
-// Adds a live key to `list`. No two keys may have the same revision.
+// For kine: adds a live key to `list`. No two keys may have the same revision. Call list.Finish() after the last key.
 absl::Status AddToKeyList(const SourceChange& key, SortedRows& list);
-// As CopySnapshot, for the finished list of all live keys at `revision`. That is the compacted revision.
+// Like CopySnapshot, for the finished list of all live keys at `revision`. The list has no history, so `revision`
+// counts as the compacted revision.
 absl::Status CopyKeyList(const SortedRows& list, int64_t revision, const SnapshotCopy& copy, SendRevisions send);
+// Like FindOtherHistory above, for such a list.
 absl::StatusOr<std::string> FindOtherHistory(const SortedRows& list, int64_t revision, const SnapshotCopy& copy);
 
 }  // namespace regent::storage

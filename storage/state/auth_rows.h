@@ -1,8 +1,11 @@
-// The rows of api::AuthState. They exist from command format 4 on, and stay when a store is restored as a new cluster.
+// Stores the users, the roles, and whether authentication is enabled (api::AuthState) as rows of the store. The rows
+// exist from command format 4 on (storage/disk/formats.h), and stay when a store is restored as a new cluster.
 //
-//   row 'm' 'x'       -> enabled:1 revision:8     without it: disabled, revision 1
-//   row 'm' 'u' name  -> authpb.User
+//   row 'm' 'x'       -> enabled:1 revision:8     sizes in bytes. Without this row: disabled, revision 1
+//   row 'm' 'u' name  -> authpb.User              etcd's protobuf messages
 //   row 'm' 'o' name  -> authpb.Role
+//
+// The revision is that of the users and roles, and is independent of the revision of the keys.
 #pragma once
 
 #include <cstdint>
@@ -15,16 +18,19 @@
 
 namespace regent::storage {
 
+// The value of the row 'm' 'x'.
 struct StoredAuth {
   bool enabled = false;
   uint64_t revision = 1;
 };
 std::optional<StoredAuth> ParseAuthRow(std::string_view value);  // nullopt: malformed
 
-// The rows do not say when a password has changed, so only simple tokens of the loaded revision stay valid.
+// Reads all three kinds of rows. A malformed row ends the process. The rows do not say when a password has changed, so
+// a simple login token (etcd's alternative to a JWT) stays valid only if it was issued at the loaded revision.
 api::AuthState LoadAuth(const Engine& engine);
 
-// Adds the rows that differ to the current entry of `mvcc`, and to its digest.
+// Writes the row 'm' 'x', and the users and roles that differ between `before` and `after`, as part of the log entry
+// that `mvcc` is applying. Also adds these rows to the digest by which the members compare their data.
 void WriteAuth(const api::AuthState& before, const api::AuthState& after, Mvcc& mvcc);
 
 }  // namespace regent::storage

@@ -1,5 +1,9 @@
-// The kinds of commands, as numbered in the encoding (command.cc), and the format that each one needs. Only for command.cc
-// and command_decoder.cc.
+// A *command* is the payload of an entry in Raft's log. This file has two facts that the encoder (command.cc) and the
+// decoder (command_decoder.cc) share, and is only for those two: the number that identifies each kind of command in the
+// encoding, and the *format* that a command needs.
+//
+// Formats make rolling upgrades safe. Each addition to the commands has a format number (storage/disk/formats.h), and a
+// cluster uses a command only when all its members can read that format.
 #pragma once
 
 #include <algorithm>
@@ -14,6 +18,7 @@
 
 namespace regent::storage {
 
+// These numbers are stored in the log, so they must never change.
 enum class CommandKind : uint8_t {
   kRange = 0,
   kPut = 1,
@@ -41,12 +46,12 @@ enum class CommandKind : uint8_t {
   kMemberRetire = 23,
   kIncident = 24,
   kAuth = 25,
-  kCaller = 26,  // precedes the body
+  kCaller = 26,  // not a command, but a prefix before the body: the authenticated user
   kSpareJoin = 27,
   kMemberToSpare = 28,
   kArchive = 29,
   kMove = 30,
-  kWriteName = 31,  // precedes the caller
+  kWriteName = 31,  // a prefix before the caller: the idempotency key of a forwarded write
   kLeaseCheckpoint = 32,
 };
 
@@ -55,6 +60,8 @@ inline bool IsOneOfCommands(const api::WriteRequest& body) {
   return (std::holds_alternative<Requests>(body) || ...);
 }
 
+// Parts of NeededFormat: whether the request uses something that kRepairsFormat, kAuthFormat or kSparesFormat has
+// added.
 inline bool NeedsRepairsFormat(const api::WriteRequest& body) {
   if (const auto* alarm = std::get_if<api::AlarmRequest>(&body)) return alarm->automatic;
   if (const auto* remove = std::get_if<api::MemberRemoveRequest>(&body)) return remove->retires;
@@ -73,6 +80,7 @@ inline bool NeedsSparesFormat(const api::WriteRequest& body) {
   return false;
 }
 
+// The lowest format that can express the command.
 inline uint8_t NeededFormat(const Command& command) {
   const api::WriteRequest& body = command.body;
   if (std::holds_alternative<api::LeaseCheckpointRequest>(body)) return kLeaseCheckpointsFormat;

@@ -1,5 +1,9 @@
-// Writes into a store outside the log, for an import or a restore. Everything counts as the entry kImportedIndex
-// (detached_store.h). It is written in turns, so that the memory stays bounded.
+// An import or a restore fills a store directly, without Raft's log. But Mvcc, the store's write path, expects every
+// write to belong to a log entry, and every entry to a *turn*, a group of entries whose rows are written together.
+// ImportWriter opens and closes these for the caller. All data counts as the one entry kImportedIndex
+// (detached_store.h).
+//
+// Write through mvcc(), call NextTurn from time to time so that the memory stays bounded, and call Finish at the end.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +14,7 @@
 
 namespace regent::storage {
 
-// The disk space that an import must leave. With less, the server would refuse writes at once.
+// The disk space, in bytes, that an import must leave free. With less, the server would refuse writes at once.
 inline constexpr uint64_t kFreeAfterImport = 64 << 20;
 
 class ImportWriter {
@@ -19,11 +23,12 @@ class ImportWriter {
 
   Mvcc& mvcc() { return mvcc_; }
 
+  // Writes the pending rows to the engine, and begins a new turn.
   void NextTurn() {
     Finish();
     BeginTurn();
   }
-  // Writes the last turn.
+  // Writes the pending rows to the engine. Nothing may be written afterwards.
   void Finish() {
     mvcc_.EndEntry(kImportedIndex.value, kImportedTerm.value);
     mvcc_.EndTurn();

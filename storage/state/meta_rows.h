@@ -1,4 +1,6 @@
-// The rows of alarms and of the command format, for the state machine. A malformed row ends the process.
+// Besides the keys, the store has rows with metadata of the cluster. With these functions, the state machine loads two
+// kinds of them when it opens a store: the raised alarms, such as NOSPACE, and the *command format*, the version of the
+// log's commands that the cluster has agreed to use. A malformed row ends the process.
 #pragma once
 
 #include <set>
@@ -11,9 +13,12 @@
 namespace regent::storage {
 
 std::set<api::AlarmMember> LoadAlarms(const Engine& engine);
-ClusterFormat LoadFormat(const Engine& engine);
+ClusterFormat LoadFormat(const Engine& engine);  // format 1 if the store has no such row
 
-// Switches between the two forms of the format's row (format_row.h). Empty if the format keeps earlier programs out anyway.
+// A large log entry is written in several batches, so a crash can leave it unfinished. Versions of Regent from before
+// kWorkLimitFormat cannot recover from that correctly, and must not open such a store. The result holds two writes for
+// Mvcc: `set` gives the format's row a form that those versions refuse, and `clear` restores the normal form when the
+// entry ends (storage/cluster/format_row.h). Both are empty if `format` keeps those versions out anyway.
 Mvcc::UnfinishedMark UnfinishedMarkOf(const ClusterFormat& format);
 
 }  // namespace regent::storage

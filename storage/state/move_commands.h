@@ -1,18 +1,27 @@
-// The commands of a live move (api::MoveRequest). Each names the state that its author saw. Except for revisions, reports and
-// evidence, it is Aborted in any other.
+// A live move is an online migration from a running etcd or kine, the *source*. Everything that the move changes in the
+// cluster goes through Raft's log as an api::MoveRequest, which has a kind, a number and data. This file builds and
+// parses those commands; moving_store.h executes them.
 //
-//   kind        number                data                                        effect
-//   source      the salt              MoveSource                                  starts a move, or replaces URLs and credentials
-//   transition  the next phase        empty, or the MoveSource from now on        by move_state.h
-//   revisions   `after`               through:v (revision:v sub:v key:t rest:t)*  storage/mvcc/source_revisions.h
-//   compaction  the revision
-//   leases                            (id:v ttl:v)*                               TTL 0 removes a lease that has no keys
-//   users       their revision        enabled:1 (is_user:1 name:t authpb:t)*      replaces all; roles come first
-//   evidence                          MoveEvidence
-//   report                            MoveReport
-//   check       seconds without a direct write                                    asks the leader whether the cluster may switch
+// A command may be applied long after it was proposed. So it names the state of the move that its proposer saw
+// (`seen`), and fails with Aborted in any other state. Only revisions, reports and evidence are exempt from that rule.
 //
-// All functions are pure. storage/cluster/move_rows.h explains the notation.
+//   kind        number              data                                        effect
+//   source      MoveRecord::salt    MoveSource                                  starts a move, or replaces its URLs and
+//                                                                               credentials
+//   transition  the next phase      empty, or the MoveSource from now on        changes the phase
+//   revisions   `after`             through:v (revision:v sub:v key:t rest:t)*  adds the source's SourceRevisions
+//   compaction  the revision                                                    repeats a compaction of the source
+//   leases                          (id:v ttl:v)*                               sets leases. TTL 0 removes a lease that
+//                                                                               has no keys
+//   users       their revision      enabled:1 (is_user:1 name:t authpb:t)*      replaces all users and roles; the roles
+//                                                                               come first
+//   evidence                        MoveEvidence                                stores the leader's observations
+//   report                          MoveReport                                  tells what a member has forwarded
+//   check       seconds in which no client may have bypassed Regent             asks the leader whether the cluster may
+//                                                                               switch
+//
+// `:v` is a varint, `:t` a text after its length, and `:1` one byte. storage/cluster/move_rows.h defines the structs,
+// and storage/cluster/move_state.h the phases. All functions are pure.
 #pragma once
 
 #include <cstdint>
@@ -28,22 +37,26 @@
 namespace regent::storage {
 
 using MoveKind = api::MoveRequest::Kind;
-using LeaseTtls = std::map<int64_t, int64_t>;  // by ID
+using LeaseTtls = std::map<int64_t, int64_t>;  // TTLs in seconds, by lease ID
 
+// The error for a cluster that has an archive (a continuous backup), which cannot run while the cluster copies a
+// source.
 absl::Status ErrArchiveInMove();
-// Whether a cluster that serves may go back.
+// Whether a cluster that has switched may return to its source. FailedPrecondition for kine, and with an archive.
 absl::Status CheckWayBack(const MoveSource& source, bool has_archive);
 
+// Builds a command of any kind from the columns of the table. The next four functions encode particular kinds.
 api::MoveRequest MoveCommand(MoveKind kind, const MoveState& seen, int64_t number, std::string data = "");
 api::MoveRequest TransitionCommand(const MoveState& seen, MovePhase to);
 api::MoveRequest RevisionsCommand(const SourceRevisions& revisions);
 api::MoveRequest LeasesCommand(const MoveState& seen, const LeaseTtls& changes);
 api::MoveRequest UsersCommand(const MoveState& seen, const api::AuthState& users);
 
-// Of formats.h. Once kine is the source, all later commands of that move can rely on kKineFormat.
+// The command format (storage/disk/formats.h) that all members need for this command. Once kine is the source, all
+// later commands of that move can rely on kKineFormat.
 uint8_t FormatOfMove(const api::MoveRequest& command);
 
-// nullopt: malformed.
+// Each function parses the data of one kind of command. nullopt: the data is malformed.
 std::optional<SourceRevisions> RevisionsIn(const api::MoveRequest& command);
 std::optional<LeaseTtls> LeasesIn(const api::MoveRequest& command);
 std::optional<api::AuthState> UsersIn(const api::MoveRequest& command);

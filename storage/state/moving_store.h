@@ -1,5 +1,7 @@
-// The state machine's part of a live move: executes its commands (move_commands.h), and keeps all others from changing what the
-// source owns.
+// The state machine's part of a live move, an online migration from a running etcd or kine (the *source*). Until the
+// switch to Regent, the store must be an exact replica of the source. MovingStore executes the move's commands
+// (move_commands.h), which copy the source's data and change the phase, and keeps the move's replicated record. It also
+// tells the state machine which other commands to refuse, because they would change data that the source owns.
 //
 // Owner: the apply loop. published() may be called from any thread.
 #pragma once
@@ -15,27 +17,31 @@ namespace regent::storage {
 
 class MovingStore {
  public:
-  // The current entry.
+  // What a command may change and must know while its log entry is applied.
   struct Entry {
     Mvcc& mvcc;
     Users& users;
     ApplyOutcome& outcome;
-    bool has_archive = false;
+    bool has_archive = false;  // the cluster has an archive (a continuous backup), which rules out following a source
   };
 
-  void Load(const Engine& engine);  // a malformed row ends the process
+  void Load(const Engine& engine);  // reads the move's record from the store. A malformed row ends the process
 
-  // Returns the number of revisions that the caller must skip now.
+  // Executes a command of the move. Returns the number of revisions that the caller must now skip, which only a switch
+  // makes greater than 0. Aborted: the command is outdated.
   absl::StatusOr<int64_t> Execute(const api::MoveRequest& command, const Entry& entry);
-  // For the commands about users and the archive.
+  // Refuses changes of users and roles, and commands of the archive, while the store takes no writes of clients. The
+  // caller itself refuses changes of keys and leases, by state().TakesWrites().
   absl::Status Admit(const api::WriteRequest& request) const;
-  // True if the revisions cannot be skipped now. The switch does it then.
+  // Call it before skipping revisions, as a recovery from a lost quorum does. While the source assigns the revisions,
+  // none can be skipped. The function then records them for the switch to skip, and returns true.
   bool Owe(int64_t revisions, const Entry& entry);
 
   const MoveState& state() const { return record_.state; }
-  // Call it after the batch of a turn is written, and before its view is published.
+  // Makes the record visible through published(). Call it after the applied entries are written to the engine, and
+  // before readers get the view of the store that contains them.
   void Publish();
-  std::shared_ptr<const MoveRecord> published() const { return published_.Load(); }
+  std::shared_ptr<const MoveRecord> published() const { return published_.Load(); }  // null: there is no move
 
  private:
   absl::Status SetSource(const api::MoveRequest& command, const Entry& entry);
