@@ -1,8 +1,11 @@
-// The queue of large reads. They run in order, away from the thread of their connection, and wait while memory for responses
-// is scarce (server/base/runtime/response_memory.h). After such a wait, and until the queue is empty, the newest read runs
-// first: under overload, the old ones mostly belong to the clients that cause it, or that have given up.
+// Admission control for large reads, whose responses could exhaust the memory if too many were built at once.
 //
-// Threads: any. The reads run on `loop`: up to kAtOnceMax while memory is ample, otherwise one at a time.
+// The reads run in the order of their arrival, away from the thread of their connection, and wait in this queue while
+// memory for responses is scarce (server/base/runtime/response_memory.h). After such a wait, and until the queue is
+// empty, the newest read runs first (adaptive LIFO): under overload, the old reads mostly belong to the clients that
+// cause the overload, or to clients that have given up.
+//
+// Threads: any. The reads run on `loop`: up to kAtOnceMax at once while memory is ample, otherwise one at a time.
 #pragma once
 
 #include <chrono>
@@ -18,15 +21,16 @@ namespace regent::server {
 
 class WaitingReads {
  public:
-  static constexpr Duration kWaitMax = std::chrono::seconds(30);
-  static constexpr size_t kRequestBytesMax = 16 << 20;  // of all waiting reads; beyond it, the oldest ones fail
+  static constexpr Duration kWaitMax = std::chrono::seconds(30);  // a read that has waited this long fails
+  static constexpr size_t kRequestBytesMax = 16 << 20;  // for all waiting requests; beyond it, the oldest fail
   static constexpr int kAtOnceMax = 4;
 
   using Read = absl::AnyInvocable<void(absl::Status)>;
 
   WaitingReads(Loop& loop, const ResponseMemory& memory) : loop_(loop), memory_(memory) {}
 
-  // Calls `read` once: with OK when there is memory, or with ErrNoResponseMemory or ErrStopped.
+  // Queues `read` and calls it exactly once: with OK when there is memory, with ErrNoResponseMemory when one of the
+  // limits above is exceeded, or with ErrStopped. `request_bytes` is the size of the request, not of the response.
   void Add(size_t request_bytes, Read read);
   // Fails the waiting reads, and all later ones.
   void Stop();
@@ -47,7 +51,7 @@ class WaitingReads {
   Mutex mutex_;
   std::deque<Waiter> waiters_ ABSL_GUARDED_BY(mutex_);  // oldest first
   size_t request_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
-  int runners_ ABSL_GUARDED_BY(mutex_) = 0;  // calls of RunNext that run, or will
+  int runners_ ABSL_GUARDED_BY(mutex_) = 0;  // calls of RunNext that are running or scheduled
   bool newest_first_ ABSL_GUARDED_BY(mutex_) = false;
   bool stopped_ ABSL_GUARDED_BY(mutex_) = false;
 };

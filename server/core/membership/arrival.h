@@ -1,13 +1,15 @@
-// Decides, after a start, when this member is ready (Replica::ready) and when it shows its state to clients without asking a
-// leader (Replica::shows_state).
+// Keeps a member that has just started or joined from serving outdated state. A member that replays the log passes
+// through states that the cluster left long ago: with deleted secrets, or without users. An applied entry of the
+// leader's term does not prove that the replay is over, because a term can last for years.
 //
-// A member that replays the log passes through states that the cluster left long ago: with deleted secrets, or without
-// users. An entry of the leader's term proves nothing there, because a term can last for years. So a follower
-//   * is ready when it has applied an entry of the leader's term and its own admission;
-//   * shows its state when it has applied the entry in which this data directory introduced itself to the cluster
-//     (Directory::Publish), and everything that clients may have seen before the restart (settling.h).
-// The store contains both entries, so the rules also hold after a restart in the middle of catching up. A leader that has
-// applied an entry of its term has the newest state.
+// This class decides when to set two flags. A follower
+//   * is *ready* for clients (Replica::ready) when it has applied an entry of the leader's term, and the entry that
+//     admitted it to the cluster;
+//   * *shows its state* (Replica::shows_state), that is, answers from its store without asking a leader, when it has
+//     applied the entry in which its data directory introduced itself to the cluster (Directory::Publish), and
+//     everything that clients may have seen before the restart (server/core/replica/settling.h).
+// The store records both the admission and the introduction, so the rules also hold after a restart in the middle of
+// catching up. A leader sets both flags once it has applied an entry of its term, because it then has the newest state.
 //
 // Owner: the apply loop.
 #pragma once
@@ -23,15 +25,15 @@ namespace regent::server {
 
 class Arrival {
  public:
-  // `on_ready` runs once.
+  // `on_ready` runs once, when the member becomes ready.
   Arrival(Replica& replica, const Directory& directory, std::function<void()> on_ready)
       : replica_(replica), directory_(directory), on_ready_(std::move(on_ready)) {}
 
   // Call it once, before the Raft core runs.
   void Start();
-  // An entry of the leader's term is applied. `role`: of this member in that term.
+  // Call it when an entry of the leader's term has been applied. `role` is this member's role in that term.
   void OnTermApplied(raft::Role role);
-  // Call it after Directory::OnApplied.
+  // Evaluates the rules again. Call it after Directory::OnApplied, which updates the list of members.
   void Review();
 
  private:

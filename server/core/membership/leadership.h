@@ -1,10 +1,10 @@
-// Whether this member acts as the leader, and the duties that start and stop with that.
+// Starts and stops the *duties*, the work that only the leader does, and tells whether this member acts as the leader.
 //
-// Raft's role is not enough. A new leader acts only when it has applied an entry of its term, because its state may lack
-// committed entries until then.
+// Raft's role is not enough for that. A new leader acts only when it has applied an entry of its own term, because its
+// store may lack committed entries until then.
 //
-// A duty that must react to the change is added here. A periodic duty keeps its timer running on every member, so that a
-// new leader continues the intervals, and asks `leads` when the timer is due.
+// A duty that must react to a change of leadership registers with Add. A periodic duty instead keeps its timer running
+// on every member, so that a new leader continues the intervals, and checks leads() when the timer is due.
 //
 // Owner: the raft loop.
 #pragma once
@@ -28,7 +28,8 @@ class Leadership {
   // Duties start in the order of these calls, and stop in the reverse order. Call it before the loops run.
   void Add(Duty duty) { duties_.push_back(std::move(duty)); }
 
-  // This member leads `term` and has applied an entry of it. The duties find leads() true.
+  // Call it when this member leads `term` and has applied an entry of that term. leads() is already true when the
+  // duties start.
   void Begin(raft::Term term) {
     leads_ = true;
     for (const Duty& duty : duties_) {
@@ -36,7 +37,7 @@ class Leadership {
     }
   }
 
-  // Call it after every change to another role than leader. The duties find leads() false.
+  // Call it after every change to a role other than leader. leads() is already false when the duties stop.
   void End() {
     leads_ = false;
     for (auto duty = duties_.rbegin(); duty != duties_.rend(); ++duty) {

@@ -1,5 +1,7 @@
-// What the apply loop tells the features about a batch of applied entries. A batch that changes only keys, leases, users or
-// members is not reported, so ordinary writes cost the features nothing.
+// The notification with which the apply loop tells optional features (server/admin/feature.h) that a batch of applied
+// log entries concerns them. Examples of features are the archive (continuous backup to a bucket) and the live move
+// (migration from a running etcd). A batch that changes only keys, leases, users or members is not reported, so
+// ordinary writes cost the features nothing.
 #pragma once
 
 #include <string>
@@ -8,11 +10,13 @@
 namespace regent::server {
 
 struct AppliedChange {
-  bool is_store_replaced = false;  // by a snapshot, so anything may have changed, although the other fields are not set
-  bool is_compacted = false;  // the compacted revision has risen, and the purge of the old versions has not begun yet
-  bool archive_changed = false;           // the replicated state of the archive
-  bool move_changed = false;              // the replicated state of the live move
-  std::vector<std::string> move_reports;  // as in storage::ApplyOutcome
+  // A snapshot has replaced the store, so anything may have changed, although the other fields are not set.
+  bool is_store_replaced = false;
+  bool is_compacted = false;     // the compacted revision has risen; the old versions are not yet being deleted
+  bool archive_changed = false;  // the archive's replicated state has changed
+  bool move_changed = false;     // the live move's replicated state has changed
+  // The encoded MoveReports in the batch, in which members report the calls that they have forwarded in a live move.
+  std::vector<std::string> move_reports;
 };
 
 }  // namespace regent::server

@@ -1,12 +1,13 @@
-// Decides how long a leader gathers writes before it proposes them.
+// Adaptive group commit: decides how long a leader gathers writes before it proposes them as one batch.
 //
-// A batch costs syncs, messages and wake-ups on every member, several times as much CPU as a write in it. So a batch waits
-// for as many writes as were uncommitted at once before the last batch:
+// A batch costs syncs, messages and wake-ups on every member, several times as much CPU as one write in it. But waiting
+// adds latency. So a batch waits for as many writes as were in flight at once before the last batch, at most 16:
 //   * A lone client never waits.
-//   * A few clients that await their answers fall into step, and their batch begins when the last of them is back.
-//   * Independent writes make the batches grow, until the limit of time ends each wait.
-// That limit counts from the start of the last batch, and follows the time that a commit takes. So fast machines wait less, and
-// the first write after a pause does not wait.
+//   * A few clients that each await their answer become synchronized, and their batch begins when the last of them has
+//     sent its next write.
+//   * Independent writes make the batches grow, until a time limit ends each wait.
+// The time limit is three times the average duration of a commit, at most 3 ms, and counts from the start of the last
+// batch. So fast machines wait less, and the first write after a pause does not wait.
 #pragma once
 
 #include <cstdint>
@@ -19,11 +20,14 @@ namespace regent::server {
 
 class BatchPace {
  public:
-  // Call it whenever further writes have been gathered. Returns how long they wait for more; 0: not at all.
+  // Call it whenever further writes have arrived. `gathered` counts the writes that wait for the next batch, and
+  // `uncommitted` the log entries that are proposed but not committed. Returns how long to wait for more writes; 0:
+  // propose now.
   Duration OnGathered(uint64_t gathered, uint64_t uncommitted, MonotonicTime now);
-  // The gathered writes were proposed, and end at `last`.
+  // Call it when the gathered writes have been proposed. `last` is the log index of the last write.
   void OnBatch(raft::Index last, MonotonicTime now);
-  // Returns how long a batch has taken, if this ends one that was timed.
+  // Call it when the commit index rises. One batch at a time is timed; if `commit` covers that batch, returns the time
+  // from its proposal to its commit.
   std::optional<Duration> OnCommitted(raft::Index commit, MonotonicTime now);
 
  private:
@@ -32,10 +36,10 @@ class BatchPace {
     MonotonicTime begun;
   };
 
-  uint64_t at_once_ = 0;  // the most writes that were gathered or uncommitted since the last batch
-  uint64_t expected_ = 0;
-  MonotonicTime begun_;         // of the last batch
-  std::optional<Timed> timed_;  // an uncommitted batch
+  uint64_t at_once_ = 0;        // the most writes that were gathered or uncommitted since the last batch
+  uint64_t expected_ = 0;       // the number of writes for which the next batch waits
+  MonotonicTime begun_;         // when the last batch was proposed
+  std::optional<Timed> timed_;  // the uncommitted batch that is being timed
   Duration commit_time_{0};     // a moving average
 };
 

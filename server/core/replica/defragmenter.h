@@ -1,8 +1,9 @@
-// Returns the disk space of purged revisions to the file system: when a client calls Defragment, and by itself when that is
-// worth the writes. Otherwise the store frees space only as further writes cause compactions, which a full disk prevents.
-// Requests are served meanwhile.
+// Returns the disk space of compacted revisions to the file system. On its own, RocksDB frees that space only when
+// further writes make it merge its files, and a full disk prevents such writes. So this class has the store's files
+// rewritten: when a client calls etcd's Defragment, and automatically when the gain is worth the disk writes. The
+// member keeps serving requests meanwhile.
 //
-// Owner: the apply loop. The work runs on the background pool.
+// Owner: the apply loop. The rewriting runs on the background pool.
 #pragma once
 
 #include <cstdint>
@@ -17,23 +18,26 @@
 namespace regent::server {
 
 struct StoreSizes {
-  storage::EngineSpace::Use disk;
-  int64_t logical_bytes = 0;
-  int64_t freed_bytes = 0;  // logical bytes that compactions have freed since the last defragmentation
+  storage::EngineSpace::Use disk;  // the size of the store's files, and the free space beside them
+  int64_t logical_bytes = 0;       // the size of the data, as the quota counts it
+  int64_t freed_bytes = 0;         // logical bytes that compactions have freed since the last defragmentation
 };
 
-// A defragmentation writes up to all live data. So it must free much more than that, or an eighth if space is short.
+// Whether to defragment automatically. A defragmentation may rewrite all live data, so it must free much more than the
+// size of that data. If disk space is short, an eighth of that size is enough.
 bool IsWorthDefragmenting(const StoreSizes& sizes);
 
 class Defragmenter {
  public:
+  // `purger` deletes the rows of compacted revisions; each run waits for it. `log` is asked to free space after a run.
   Defragmenter(const NodeSeams& seams, Purger& purger, LogDriver& log) : seams_(seams), purger_(purger), log_(log) {}
 
   // Call it before the first entry is applied.
   void Start();
-  // `done` runs, on any loop, when everything that was compacted before the call has left the disk.
+  // Serves a client's Defragment. `done` runs, on any loop, when everything that was compacted before the call has left
+  // the disk.
   void Request(api::Done<std::monostate> done);
-  // Fails the requests, and ends the store's waiting for space.
+  // Fails all open and later requests with ErrStopped, and ends the store's waiting for disk space.
   void Stop();
 
  private:
@@ -48,8 +52,8 @@ class Defragmenter {
   LogDriver& log_;
   std::weak_ptr<storage::EngineSpace> space_;  // of the store that `sizes_` describes
   StoreSizes sizes_;
-  std::vector<api::Done<std::monostate>> waiting_;  // for the next run
-  std::vector<api::Done<std::monostate>> served_;   // by this run
+  std::vector<api::Done<std::monostate>> waiting_;  // requests that wait for the next run
+  std::vector<api::Done<std::monostate>> served_;   // requests that the current run answers
   int64_t freeing_bytes_ = 0;                       // the part of sizes_.freed_bytes that this run covers
   MonotonicTime retry_at_;                          // after a failed run, no automatic one starts earlier
   bool running_ = false;

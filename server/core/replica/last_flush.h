@@ -1,5 +1,8 @@
-// A process whose log fails must end. Usually its next start replays the log. But if another program has deleted or truncated a
-// segment, the store's memory has the only copy of the latest writes on this machine.
+// Saves the latest writes when Raft's log has been destroyed under a running process.
+//
+// A process whose log fails must exit. The store has no write-ahead log of its own, so the next start usually recovers
+// the unflushed writes by replaying Raft's log. But if another program has deleted or truncated a log segment, the
+// store's memory has the only copy of the latest writes on this machine.
 #pragma once
 
 #include "storage/log/log_store.h"
@@ -7,7 +10,8 @@
 
 namespace regent::server {
 
-// On the log loop, before the process ends. The second flush takes the entries that were applied during the first one.
+// Flushes the store to disk if a log segment is lost. Call it on the log loop, before the process exits. The second
+// flush covers the entries that were applied during the first one.
 inline void FlushIfLogIsLost(storage::LogStore& log, storage::StateMachine& store) {
   if (!log.FindLostSegment().empty() && store.Flush().ok()) store.Flush().IgnoreError();
 }

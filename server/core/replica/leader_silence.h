@@ -1,10 +1,13 @@
-// Decides when a follower suspects that its leader has failed, long before the election timeout (E) if the network is quiet.
+// An adaptive failure detector for the leader. Raft's election timeout (E) must suit the worst network, so it makes a
+// failover slow. This class learns how long the leader is usually silent, and lets a follower *suspect* a failure long
+// before E if the network is steady. leader_watch.h acts on the suspicion.
 //
-// The limit is twice the longest gap between two messages of a leader in the last hour. It is at most E, and at least three
-// heartbeat intervals, 0.3 E and 300 ms. For the first 10 E in which this process follows leaders, it is E.
+// The *limit* for a silence is twice the longest gap between two messages of a leader in the last hour. The limit is at
+// most E, and otherwise at least three heartbeat intervals, 0.3 E and 300 ms. For the first 10 E in which this process
+// follows leaders, the limit is E.
 //
-// A suspect that speaks again within 2 E was alive. Its silence then counts as a gap, which at least doubles the limit. A longer
-// silence is a failure, and says nothing about the network.
+// If a suspected leader sends a message after a silence of less than 2 E, the alarm was false. That silence then counts
+// as a gap, which at least doubles the limit. A longer silence is a failure, and says nothing about the network.
 //
 // Owner: the raft loop. `now` never falls and does not include the time when this process slept.
 #pragma once
@@ -22,14 +25,15 @@ class LeaderSilence {
  public:
   LeaderSilence(Duration heartbeat_interval, Duration election_timeout);
 
-  // Call it for every message. `leader`: whom this member follows after it; kNobody if it leads or has no leader.
+  // Call it for every received message. `leader` is the member that this member follows after the message; kNobody if
+  // this member leads or has no leader.
   void OnMessage(raft::NodeId from, raft::NodeId leader, MonotonicTime now);
-  // The member's connection has closed, so its silence is no gap.
+  // Call it when the connection of `member` has closed. The silence that follows does not count as a gap.
   void Forget(raft::NodeId member);
 
-  // The time that `leader` has left to speak, perhaps negative. nullopt: only the election timeout applies.
+  // The time until `leader` exceeds the limit; negative if it already has. nullopt: only the election timeout applies.
   std::optional<Duration> TimeLeft(raft::NodeId leader, MonotonicTime now) const;
-  // The time has run out. TimeLeft is nullopt until a leader speaks.
+  // Call it when TimeLeft has run out. TimeLeft then returns nullopt until the next message of a leader.
   void Suspect();
 
   Duration Limit(MonotonicTime now) const;
@@ -48,9 +52,9 @@ class LeaderSilence {
 
   const Duration election_timeout_;
   const Duration limit_min_;
-  Heard leader_, suspect_;  // `from` may be kNobody
-  Duration observed_{0};    // the sum of all gaps
-  std::array<Period, 7> periods_{};
+  Heard leader_, suspect_;           // the last message of each; `from` may be kNobody
+  Duration observed_{0};             // the sum of all gaps
+  std::array<Period, 7> periods_{};  // a ring of ten-minute periods
 };
 
 }  // namespace regent::server

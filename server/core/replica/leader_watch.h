@@ -1,9 +1,10 @@
-// Starts an election before the election timeout, when the leader's connection has closed or the leader is silent for unusually
-// long (leader_silence.h).
+// Shortens a failover: a follower starts an election before the election timeout when the leader's connection has
+// closed, or when the leader has been silent for unusually long (leader_silence.h).
 //
-// The followers notice the loss at the same moment, but only one should campaign. So each listens to candidates at once, and
-// campaigns after a random part of a heartbeat interval. A false alarm of a minority changes nothing, because the others ignore
-// its pre-vote. No read or lease depends on time, so even a needless election is safe.
+// All followers notice the loss at the same moment, but only one should campaign. So each follower is willing to vote
+// for a candidate at once, but campaigns only after a random part of a heartbeat interval. A false alarm of a minority
+// changes nothing, because the other members ignore its pre-vote. The correctness of reads and leases does not depend
+// on time, so even a needless election is safe.
 //
 // Owner: the raft loop.
 #pragma once
@@ -21,12 +22,16 @@ namespace regent::server {
 
 class LeaderWatch {
  public:
-  // `give_up` tells the core that its leader is gone, and lets it campaign.
+  // This class calls `give_up` after the random delay. It must tell the Raft core that its leader is gone, and let the
+  // core campaign.
   LeaderWatch(const NodeSeams& seams, const NodeOptions& options, raft::Core& core, std::function<void()> give_up);
 
+  // Call it after the core has processed a Raft message.
   void AfterMessage(raft::NodeId from);
-  // A leader that was only slow may learn of its successor first, and then sends the other followers nothing else.
+  // Call it for each periodic health report of a member. A report can reveal a false alarm: a suspected leader that was
+  // only slow may learn of its successor first, and then sends the other followers nothing but reports.
   void AfterReport(raft::NodeId from);
+  // Call it when the connection of `peer` has closed.
   void OnClosed(raft::NodeId peer);
   // Call it at every heartbeat interval.
   void Tick();

@@ -1,12 +1,17 @@
-// The results of the latest forwarded writes, so that any member can tell what has become of one whose answer was lost.
+// Makes forwarded writes take effect exactly once. A node that forwards a client's write to a member may lose the
+// answer, and must not simply retry, because the write may have been applied. So each write carries an idempotency key,
+// its *name*, and every member keeps the results of the latest named writes in this class.
 //
-//   1. The forwarding node names the write: a random ID, and a log index that was applied before it was sent (api::WriteName).
-//      It sends each name once, and the name goes into the log.
-//   2. After a loss, it asks any member. That one raises the *write fence* above the index, through the log. The state machine
-//      refuses all writes that were born before the fence, so the write is now either applied, or never will be.
-//   3. The member looks here. Without a result, the forwarding node sends the write again under a new name.
+//   1. The forwarding node names the write (api::WriteName) with a random ID and with `born`, a log index that was
+//      applied before the write was sent. The node sends each name only once, and the name goes into the log.
+//   2. If the answer is lost, the node asks any member. That member raises the *write fence*, a log index, above
+//      `born`, through the log. The state machine refuses all writes that were born before the fence, so the write now
+//      either has been applied, or never will be.
+//   3. The member looks the name up with Find. If the write has not run, the forwarding node sends it again under a new
+//      name.
 //
-// Only the fence is replicated. A member that may have missed the write's entry, or has dropped its result, cannot tell.
+// Only the fence is replicated; the results are in memory. A member that may have missed the write's entry, or has
+// evicted its result, cannot tell the outcome.
 //
 // Owner: the apply loop.
 #pragma once
@@ -21,14 +26,19 @@ namespace regent::server {
 
 class NamedWrites {
  public:
+  // Beyond `bytes_max`, the oldest results are evicted. `applied` is the store's applied index at the start.
   NamedWrites(size_t bytes_max, uint64_t applied) : bytes_max_(bytes_max), complete_after_(applied) {}
 
-  // REQUIRES: it has a name, and follows the earlier ones in the log.
+  // Keeps the result of an applied write, unless the write has failed without an effect.
+  // REQUIRES: the write has a name, and follows the earlier ones in the log.
   void Add(const storage::Answer& answer);
+  // Call it when a snapshot has advanced the store to `applied`, so that this member has missed the results up to
+  // there.
   void OnSkipped(uint64_t applied) { complete_after_ = applied; }
 
-  // Errors: ErrWriteNotRun; ErrNoSpace or ErrResponseDropped as the write's own result; NotFound if it cannot tell.
-  // REQUIRES: the fence is above the name.
+  // Returns the result of the write. Errors: ErrWriteNotRun if the write had no effect; ErrNoSpace or
+  // ErrResponseDropped as the write's own result; NotFound if this member cannot tell.
+  // REQUIRES: the write fence is above `name.born`.
   absl::StatusOr<api::WriteResult> Find(const api::WriteName& name) const;
 
  private:

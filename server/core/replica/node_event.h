@@ -1,4 +1,6 @@
-// What a running node finds out that can end its process. The node only reports it: server/startup/start/ending_rules.h decides.
+// The events that can force a running node to exit or restart, such as damaged data or its removal from the cluster.
+// The part of the node that detects an event only reports it, through NodeOptions::on_event. One function
+// (server/startup/start/ending_rules.h) then decides whether and how the process exits.
 #pragma once
 
 #include <cstdint>
@@ -11,32 +13,34 @@ namespace regent::server {
 
 // Why a running node must give up its data, or a part of it.
 enum class Damage : uint8_t {
-  kStore,       // a scrub has found it, and the cluster can do without this member
-  kLog,         // likewise
-  kRead,        // of the store has failed. The reader cannot go on
-  kUniqueData,  // it contradicts that of the cluster. The node must not answer another request
+  kStore,       // a scrub (background check) has found a damaged store, and the cluster can do without this member
+  kLog,         // a scrub has found a damaged log, and the cluster can do without this member
+  kRead,        // a read of the store has failed, and the reader cannot continue
+  kUniqueData,  // the node's data contradicts that of the cluster. The node must not answer another request
 };
 
 struct Damaged {
   Damage part = Damage::kStore;
-  std::string what;
+  std::string what;  // a description for operators
 };
 
 // The cluster has removed this member for good.
 struct Removed {};
 
-// The cluster has enough copies without this member.
+// The cluster has enough copies of the data without this member, which is now a spare: a node without data.
 struct BecameSpare {};
 
-// The cluster continued without this member, by `regent recover` (server/healing/history/left_behind.h) or with voters that this member
-// does not know (other_histories.h). It has no newer entry, and may join again with an empty data directory, for example through `by`.
+// The cluster has continued without this member: after `regent recover` on another member
+// (server/healing/history/left_behind.h), or with voters that this member does not know
+// (server/healing/history/other_histories.h). This member has no entry that the cluster lacks, so it may join again
+// with an empty data directory.
 struct WasLeftBehind {
-  raft::NodeId by;
-  bool by_recovery = true;
+  raft::NodeId by;          // the node that has said so, through which this member can join
+  bool by_recovery = true;  // false: the cluster has continued with unknown voters
 };
 
-// The cluster knows this member with another data directory, which was lost. The new one lacks the votes and entries that
-// the member had acknowledged.
+// The cluster knows this member with another data directory, which was lost. The new directory lacks the votes and the
+// entries that the member had acknowledged.
 struct Forgot {};
 
 using NodeEvent = std::variant<Damaged, Removed, BecameSpare, WasLeftBehind, Forgot>;

@@ -1,9 +1,12 @@
-// Fits the pieces of one snapshot transfer to its link: their size, and when a piece is sent again.
+// Congestion control for the sender of one snapshot transfer. The receiver requests the snapshot in *pieces* (chunks),
+// one at a time. This class chooses the size of each piece, and decides when a piece is retransmitted.
 //
-// The receiver repeats its request every second, also while the piece is on its way. If each request got a piece, a thin link
-// would carry little but duplicates. Pieces begin small, and double while the link delivers them about as fast as the
-// fastest one, which shows the round-trip time. Heartbeats and writes may wait behind a piece, so it should occupy the link for
-// only about 100 ms, or for two round trips if those are longer.
+// The receiver repeats its request every second, also while the piece is on its way. If each request were answered, a
+// slow link would carry little but duplicates. So retransmissions follow an exponential back-off.
+//
+// Heartbeats and writes may wait behind a piece, so a piece should occupy the link for only about 100 ms, or for two
+// round trips if those are longer. The fastest delivery shows the round-trip time. Pieces begin small, and double in
+// size while their delivery takes little longer than that.
 #pragma once
 
 #include <algorithm>
@@ -19,13 +22,16 @@ namespace regent::server {
 
 class PiecePace {
  public:
-  using Position = std::pair<uint64_t, uint64_t>;  // a file of the offer, and an offset in it
+  using Position = std::pair<uint64_t, uint64_t>;  // the index of a file of the snapshot, and an offset in that file
 
+  // `bytes_max` is the largest size of a piece.
   explicit PiecePace(size_t bytes_max) : bytes_max_(bytes_max) {}
 
+  // Whether the last request was for the same position.
   bool IsRepeated(Position position) const { return asked_ == position; }
 
-  // Returns the size of the piece to send; 0 if the last one may still arrive.
+  // Call it for each request. Returns the size of the piece to send; 0: send nothing, because the last piece may still
+  // arrive.
   size_t OnRequest(Position position, MonotonicTime now) {
     const Duration took = now - sent_at_;
     if (IsRepeated(position)) {
@@ -56,7 +62,7 @@ class PiecePace {
   size_t bytes_ = kBytesMin;
   std::optional<Position> asked_;
   MonotonicTime sent_at_;
-  bool was_resent_ = false;  // so its time says nothing about the link
+  bool was_resent_ = false;  // the last piece was retransmitted, so its delivery time says nothing about the link
   Duration fastest_ = Duration::max();
   Duration resend_after_ = kResendAfterMin;
 };

@@ -1,9 +1,11 @@
-// Finds a *series* of slow waits, which shows a disk that has turned slow much earlier than a median does.
+// Detects that a disk or a loop has turned slow, much earlier than a median of its latencies would. The caller reports
+// how long each operation has waited, and SlowWaits finds a *series*: a run of slow waits.
 //
-// A disk may also stutter, so a few fast waits do not end a series. It ends after more than two in a row, once they have gone on for
-// longer than the last slow one took. It also ends after 10 seconds without a slow wait.
+// A slow disk may be fast now and then, so a few fast waits do not end a series. A series ends after more than two fast
+// waits in a row, once they have gone on for longer than the last slow wait took. It also ends after 10 seconds without
+// a slow wait.
 //
-// Owner: one loop.
+// Owner: any single loop.
 #pragma once
 
 #include <algorithm>
@@ -16,15 +18,17 @@
 namespace regent::server {
 
 struct SlowSeries {
-  MonotonicTime begun, ended;
-  Duration shortest{0};
-  int64_t steps = 0;  // the slow ones
+  MonotonicTime begun, ended;  // the start of the first slow wait, and the end of the latest
+  Duration shortest{0};        // the shortest of the slow waits
+  int64_t steps = 0;           // the number of slow waits
 };
 
 class SlowWaits {
  public:
+  // A wait is slow if it takes at least `slow_from`.
   explicit SlowWaits(Duration slow_from) : slow_from_(slow_from) {}
 
+  // Records a wait that took `took` and ended at `now`.
   void Add(MonotonicTime now, Duration took) {
     if (took < slow_from_) {
       if (series_.has_value() && ++fast_ > kFastMax && now - series_->ended > last_) series_.reset();
@@ -39,9 +43,11 @@ class SlowWaits {
     fast_ = 0;
   }
 
+  // The latest series. Check its `ended`, because only Add discards a series that is over.
   const std::optional<SlowSeries>& series() const { return series_; }
-  // The shortest wait of a series of several that has gone on within the last two seconds, or that the next slow wait would
-  // continue. A member that is just as slow continues its own series then, and compares it with this. 0: there is none.
+  // The wait to report to other members, which compare their own series with it: the shortest wait of the series.
+  // Returns 0 unless the series has several slow waits, and either had one within the last two seconds or would be
+  // continued by the next one. So the value lasts for as long as an equally slow member continues its own series.
   Duration Usual(MonotonicTime now) const {
     const bool counts = series_.has_value() && series_->steps > 1 &&
                         now - series_->ended < std::max<Duration>(std::chrono::seconds(2), PauseMax());
@@ -56,8 +62,8 @@ class SlowWaits {
 
   const Duration slow_from_;
   std::optional<SlowSeries> series_;
-  Duration last_{0};  // of the slow waits
-  int64_t fast_ = 0;  // since then
+  Duration last_{0};  // how long the last slow wait took
+  int64_t fast_ = 0;  // the number of fast waits since the last slow one
 };
 
 }  // namespace regent::server

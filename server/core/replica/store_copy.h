@@ -1,12 +1,16 @@
-// Repairs a member whose store is damaged and whose log is sound. Before Raft starts, it fetches a checkpoint from any other
-// member, with or without a leader. The member keeps its ID: a store holds only committed entries, and the promises of a
-// member are in its log.
+// Repairs a member whose store (its RocksDB database) is damaged but whose Raft log is intact. Before Raft starts, the
+// member fetches a *checkpoint*, a consistent copy of the store, from any other member; no leader is needed. The member
+// keeps its ID. That is safe because a store holds only committed entries, while the member's votes and acknowledged
+// entries are in its log.
 //
-//   1. StoreCopy asks the other members in turn for a checkpoint that reaches the entry after which the log begins.
-//   2. The checkpoint arrives like a snapshot, and is checked. If the transfer stalls or a restart has interrupted it, its
-//      sender comes first for 20 s in which any member is connected, because only that one can resume it.
-//   3. FitLogToCopy lets the log continue from it.
-//   4. The caller switches stores. After a crash before that, the store is still damaged, and the repair begins again.
+//   1. StoreCopy asks the other members in turn for a checkpoint that is new enough: it must include the entry after
+//      which this member's log begins.
+//   2. The checkpoint is transferred like a Raft snapshot, and is verified. Only its sender can resume a transfer that
+//      has stalled or that a restart has interrupted. So StoreCopy asks only that sender for 20 s, counting only the
+//      time in which any member is connected.
+//   3. FitLogToCopy makes the log continue from the checkpoint.
+//   4. The caller switches to the new store. After a crash before that, the store is still damaged, and the repair
+//      begins again.
 //
 // Owner: SnapshotSeams::raft_loop.
 #pragma once
@@ -25,20 +29,22 @@ class StoreCopy {
  public:
   struct Options {
     raft::NodeId self;
-    std::vector<raft::NodeId> sources;
-    CopyRequest request;
+    std::vector<raft::NodeId> sources;  // the members to ask
+    CopyRequest request;                // the message that they get
     Duration election_timeout{0};
-    NodeMutants mutants;
+    NodeMutants mutants;  // deliberate bugs, for tests
     // Called twice in each election timeout. nullopt: there is no transfer.
     std::function<void(std::optional<CopyProgress>)> on_progress = [](std::optional<CopyProgress>) {};
   };
-  // Called once. OK: the checkpoint waits for SnapshotStorage::SwitchToReceived. Unavailable: for 10 election timeouts, not
-  // counting transfers, no member has delivered one.
+  // Called once. OK: the checkpoint has arrived, and waits for SnapshotStorage::SwitchToReceived. Unavailable: no
+  // member has delivered a checkpoint for 10 election timeouts, not counting the time of transfers.
   using Done = std::function<void(absl::StatusOr<storage::SnapshotFacts>)>;
 
   StoreCopy(const SnapshotSeams& seams, Options options, Done done);
 
   void Start() { Tick(); }
+  // Call it for each message from another member that is not part of Raft. It takes the offers and the pieces of a
+  // checkpoint.
   void OnNote(raft::NodeId from, PeerNote note);
 
  private:
@@ -51,12 +57,13 @@ class StoreCopy {
   Done done_;  // null after its call
   SnapshotReceiver receiver_;
   int idle_ticks_ = 0;
-  Duration waited_for_sender_{0};  // of a stalled transfer
+  Duration waited_for_sender_{0};  // to resume a stalled transfer
   size_t asked_ = 0;
 };
 
-// Step 3. Keeps the log if it has the copy's last entry. Otherwise its entries were never committed or are in the copy, and
-// it restarts there. `recovered` is outdated afterwards.
+// Step 3. Keeps the log if it has the checkpoint's last entry. Otherwise, the log's entries either were never committed
+// or are in the checkpoint, so the log is reset to begin after the checkpoint. `recovered` describes the log as it was
+// opened, and is outdated afterwards.
 absl::Status FitLogToCopy(const storage::SnapshotFacts& copy, const storage::RecoveredLog& recovered,
                           storage::LogStore& log, const NodeMutants& mutants = {});
 
