@@ -1,4 +1,6 @@
-// Why a member that runs and sends reports does not serve its clients well. server/healing/health/progress_rules.h decides it.
+// The kinds of gray failure. An *ailment* is the reason why a member does not serve its clients well, although it runs
+// and sends its health reports. Each member diagnoses itself (server/healing/health/progress_rules.h) and includes the
+// result in its reports. The member's *work* consists of the writes to its log and the operations of its store.
 #pragma once
 
 #include <array>
@@ -9,13 +11,13 @@ namespace regent::server {
 
 enum class Ailment : uint8_t {
   kNone = 0,
-  kOverloaded = 1,  // its work has waited for long, but the others are no better off, so nothing moves
-  kSlow = 2,        // its work waits much longer than that of the others
-  kStalled = 3,     // the same, and its oldest work has waited for long
-  kCutOff = 4,      // its links to several members are broken, while those between the others are not
+  kOverloaded = 1,  // its work has waited for long, but the others are no faster, so no vote or leadership moves
+  kSlow = 2,        // its work waits much longer than that of the other members
+  kStalled = 3,     // it is much slower than the others, and its work has hung for long or its process keeps pausing
+  kCutOff = 4,      // its network links to several members are broken, while those between the others work
 };
 
-// For JSON, and for operators. Both are empty for kNone.
+// AilmentName is the identifier for JSON, and AilmentText the description for operators. Both are empty for kNone.
 constexpr const char* AilmentName(Ailment ailment) {
   return std::array{"", "overloaded", "slow", "stalled", "cut_off"}[static_cast<size_t>(ailment)];
 }

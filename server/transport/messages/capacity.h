@@ -1,4 +1,8 @@
-// What a node has to offer, and what follows from it for votes and copies. Pure functions.
+// The resources and the load of a node's machine. Each node reports them, so that the leader can prefer well-equipped,
+// idle machines when it chooses the voters and the nodes that hold a *copy* (replica) of the data.
+//
+// All functions are pure. Their parameter `data_bytes` is the size of the store's files on the member that calls them,
+// which serves as the size of a copy.
 #pragma once
 
 #include <cstdint>
@@ -6,26 +10,28 @@
 namespace regent::server {
 
 struct Capacity {
-  uint64_t disk_bytes = 0;    // that the data may take: the free space, and what the node's own copy takes. 0: unknown
-  uint64_t memory_bytes = 0;  // that the process may take, within the limits of its cgroup. 0: unknown
-  // For how much of the last ten seconds tasks have waited for the resource, in percent.
+  uint64_t disk_bytes = 0;    // available for the data: the free space plus the size of the node's copy. 0: unknown
+  uint64_t memory_bytes = 0;  // available to the process, within the limits of its cgroup. 0: unknown
+  // Linux's pressure stall information: the percentage of the last ten seconds in which tasks waited for the resource.
   uint8_t cpu_pressure = 0, io_pressure = 0, memory_pressure = 0;
   bool operator==(const Capacity&) const = default;
 };
 
-// `data_bytes` is the size of the store's files on the member that evaluates.
-
-// The disk space that a node needs to get a copy: compactions and snapshots can double the files, and the log comes on top.
+// The disk space that a node needs to get a copy: compactions and snapshots can double the files, and the log needs
+// space, too.
 uint64_t DiskBytesNeeded(uint64_t data_bytes);
+// Whether the node has that much disk space. True if its disk space is unknown.
 inline bool HasRoom(const Capacity& capacity, uint64_t data_bytes) {
   return capacity.disk_bytes == 0 || capacity.disk_bytes >= DiskBytesNeeded(data_bytes);
 }
 
-// A node is *busy* if a pressure has reached 50% and has not fallen below 25% since, if it has less than 100 MiB of memory,
-// or if it has less than three quarters of the disk space that a new copy needs.
+// A node is *busy* if a pressure has reached 50% and has not fallen below 25% since, if it has less than 100 MiB of
+// memory, or if it has less than three quarters of the disk space that a new copy needs. `was_busy` is the previous
+// result for this node.
 bool IsBusy(const Capacity& capacity, uint64_t data_bytes, bool was_busy);
 
-// Orders nodes that are otherwise equal. Less is better. Pressure counts more than disk space and memory.
+// A score that breaks ties between nodes that are otherwise equal. Less is better. Pressure counts more than a lack of
+// disk space or memory.
 uint32_t Shortage(const Capacity& capacity, uint64_t data_bytes);
 
 }  // namespace regent::server

@@ -1,10 +1,12 @@
-// What nodes tell each other about the history of their cluster, so that two histories are noticed
-// (server/healing/history/other_histories.h). All functions are pure.
+// The data that nodes exchange to detect a split brain. A *history* is the sequence of a cluster's committed entries. A
+// second history can arise when former voters return from old disk images, or when an operator runs `regent recover`,
+// which lets one member continue without the others. server/healing/history/other_histories.h acts on this data.
 //
-//   history := mark count:v (id:v term:v index:v)* count:v key:t*      v: varint; t: its length as a varint, then bytes
-//   mark    := term:v index:v voters:v recovered_in:v left_behind:v
+// A *spare* is a node without data. A node's *key* identifies its public key. All functions are pure. A KnownHistory is
+// encoded as follows; later versions may append fields, which earlier versions skip.
 //
-// Later versions may append fields, which earlier versions skip.
+//   history := epoch count:v (id:v term:v index:v)* count:v key:t*    v: varint; t: its length as a varint, then bytes
+//   epoch   := term:v index:v voters:v recovered_in:v left_behind:v
 #pragma once
 
 #include <cstdint>
@@ -20,28 +22,33 @@
 
 namespace regent::server {
 
-// A place in a history. It consists of committed facts, so it never falls within one history.
+// A position in a history, given by the last change of the members. It consists of committed facts, so it never goes
+// back within one history.
 struct ConfigurationEpoch {
   raft::LogEnd entry;        // the last applied configuration entry; zero: unknown
-  uint64_t voters = 0;       // a digest of the voters and the pact in that entry
-  raft::Term recovered_in;   // of the entry from which the last `regent recover` continued; zero: there was none
+  uint64_t voters = 0;       // a digest of the voters and of raft::Configuration::pact in that entry
+  raft::Term recovered_in;   // the term of the entry from which the last `regent recover` continued; zero: none
   uint64_t left_behind = 0;  // a digest of KnownHistory::left_behind, which differs for each recovery
   bool operator==(const ConfigurationEpoch&) const = default;
 };
 
-// Whether `shown` is later than `own` and has other voters. Only other voters can be a second quorum. In one history, this
-// holds for a member that lags, until it has caught up.
+// Whether `shown`, the epoch of another node, is later than `own` and has other voters. Only other voters can form a
+// second quorum. The result is no proof of a split brain: it is also true for a member that lags, until that member has
+// caught up. False if `own` is unknown.
 bool IsBehind(const ConfigurationEpoch& own, const ConfigurationEpoch& shown);
 
-// A member has this from its store. A spare has it from a member, and keeps it in the member file.
+// What a node knows about its own history. A member reads this from its store. A spare receives it from a member, and
+// keeps it on disk in its member file.
 struct KnownHistory {
   ConfigurationEpoch epoch;
-  std::map<uint64_t, raft::LogEnd> left_behind;  // the members that `regent recover` removed, and where it continued
-  std::vector<std::string> returning;            // the keys of those that may still join without a token
+  // The IDs of the members that `regent recover` removed, each with the entry from which the cluster continued.
+  std::map<uint64_t, raft::LogEnd> left_behind;
+  std::vector<std::string> returning;  // the keys of the nodes that may still join without a token
   bool operator==(const KnownHistory&) const = default;
 };
 
-// `configuration`: the last applied configuration entry.
+// Builds the history from a store's data. `configuration` is the last applied configuration entry; without one, the
+// history is unknown. `admissions` are the permissions to join, which provide `returning`.
 KnownHistory MakeKnownHistory(const std::optional<raft::Entry>& configuration,
                               std::map<uint64_t, raft::LogEnd> left_behind,
                               const std::vector<api::Admission>& admissions);
@@ -53,23 +60,26 @@ struct TermSpan {
   bool operator==(const TermSpan&) const = default;
 };
 
-// What one node says to another one (server/transport/peer/testimony.h).
+// A node's statement of who it is and which history it has. One node sends its testimony as a question, and the other
+// node answers with its own (server/transport/peer/testimony.h).
 struct Testimony {
-  uint64_t cluster_id = 0, origin = 0, node_id = 0;
+  uint64_t cluster_id = 0, origin = 0, node_id = 0;  // `origin`: a digest of the data that was restored, if any
   std::string name;
   bool is_spare = false;
   bool has_leader = false;
-  bool has_stopped = false;  // because it was shown a later history
+  bool has_stopped = false;  // the node no longer takes part in Raft, because it has learned of a later history
   ConfigurationEpoch epoch;
-  // In a question: the end of a log that its owner would give up. An answer repeats it if its history has these entries.
+  // In a question: the last entries of the asking node's log, which that node would give up to join again. The answer
+  // repeats the value if the answering node's history has these entries.
   std::optional<TermSpan> log_end;
   // Only in an answer:
-  std::optional<raft::LogEnd> continued_without;  // `regent recover` removed the node that asks
-  std::vector<api::Member> members;               // with only id, key and peer_urls; empty for an unknown key
+  std::optional<raft::LogEnd> continued_without;  // `regent recover` removed the asking node at this entry
+  std::vector<api::Member> members;               // only id, key and peer_urls; empty if the asking key is unknown
   bool operator==(const Testimony&) const = default;
 };
 
-// Completes `own` as the answer to `question`. `key`: of the node that asks. `is_known`: a member or a spare has it.
+// Completes `own`, this node's testimony, as the answer to `question`. `key` is the key of the asking node, and
+// `is_known` says that a member or a spare has that key. A node with another cluster ID or origin gets `own` unchanged.
 Testimony AnswerQuestion(Testimony own, const KnownHistory& history, std::vector<api::Member> members,
                          const Testimony& question, const std::string& key, bool is_known);
 
@@ -78,7 +88,7 @@ raft::LogEnd ReadLogEnd(storage::RowReader& reader);
 void AppendEpoch(std::string& out, const ConfigurationEpoch& epoch);
 ConfigurationEpoch ReadEpoch(storage::RowReader& reader);
 
-// An unknown history is empty, and malformed bytes are an unknown history.
+// An unknown history (the default value) is encoded as an empty string. Malformed bytes decode to an unknown history.
 std::string EncodeKnownHistory(const KnownHistory& history);
 KnownHistory DecodeKnownHistory(std::string_view bytes);
 

@@ -1,4 +1,7 @@
-// What a spare tells every member once per election timeout, and the answer. server/transport/forward carries both.
+// The heartbeat of a spare, and its answer. A *spare* is a node without data: it forwards its clients' calls to
+// members, and the leader can make it a member. Raft does not know spares, so each spare sends a SpareReport to every
+// member once per election timeout. The reports let the leader choose among the spares, and the answers tell a spare
+// where to forward calls. server/transport/forward carries both messages.
 #pragma once
 
 #include <cstdint>
@@ -17,18 +20,20 @@
 namespace regent::server {
 
 struct SpareReport {
-  uint64_t process = 0;  // random
+  uint64_t process = 0;  // a random number for each process, which exposes cloned machines
   std::string version;
-  std::string zone;                    // --zone; empty: not given
-  std::vector<std::string> peer_urls;  // that it would have as a member
+  std::string zone;                    // its failure domain, from --zone; empty: not given
+  std::vector<std::string> peer_urls;  // the URLs that the spare would have as a member
   Capacity capacity;
-  bool has_former_data = false;  // from its time as a member
-  bool has_backup_dir = false;
-  ConfigurationEpoch history;                               // the latest that it has seen
-  uint8_t command_format = storage::NewestCommandFormat();  // that it could read as a member
+  bool has_former_data = false;  // the spare still has data from its time as a member
+  bool has_backup_dir = false;   // the spare is configured with a directory for backups
+  ConfigurationEpoch history;    // the latest change of the members that the spare has seen
+  // The newest format of log commands that the spare could read as a member.
+  uint8_t command_format = storage::NewestCommandFormat();
   bool operator==(const SpareReport&) const = default;
 };
 
+// A member to which the spare can connect. `key` identifies its public key.
 struct ListedMember {
   uint64_t id = 0;
   std::string name, zone, key;
@@ -38,12 +43,12 @@ struct ListedMember {
 
 // The cluster as the answering member knows it.
 struct SpareAnswer {
-  bool is_member = false;  // the cluster wants the sender to hold a copy
-  std::string zone;        // of the sender
-  bool serves = false;     // the answering member is able, and has a leader
+  bool is_member = false;  // the cluster has made the spare a member, so the spare should fetch the data
+  std::string zone;        // the spare's zone, by the cluster's settings
+  bool serves = false;     // the answering member is healthy and has a leader, so it can take forwarded calls
   std::vector<ListedMember> members;
-  // Only for a sender with former data, and only while as many copies are in sync as there should be voters. It may then
-  // delete its own, unless these terms contradict it.
+  // The first index of each recent term. Set only for a spare with former data, and only while as many members are in
+  // sync as there should be voters. The spare may then delete its data, unless these terms contradict that data.
   std::vector<raft::TermRun> terms;
   // For health checks and metrics:
   uint64_t failure_tolerance = 0;
@@ -51,11 +56,14 @@ struct SpareAnswer {
   bool has_auth = false;
   bool is_downgraded = false;
   std::vector<api::AlarmMember> alarms;
-  KnownHistory history;   // unknown if the member runs an earlier version
-  bool recovers = false;  // it would serve, but its disk was slow a short while ago
-  uint64_t applied = 0;   // for api::WriteName::born; 0: writes get no names
+  KnownHistory history;   // to detect a split brain; unknown if the member runs an earlier version
+  bool recovers = false;  // the member would serve, but its disk was slow a short while ago
+  // The member's applied index, for the idempotency keys of forwarded writes (api::WriteName::born); 0: writes get no
+  // such keys.
+  uint64_t applied = 0;
 };
 
+// Receives the answer to a report.
 using SpareDone = absl::AnyInvocable<void(absl::StatusOr<SpareAnswer>)>;
 
 }  // namespace regent::server
