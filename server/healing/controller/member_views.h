@@ -1,5 +1,10 @@
-// What this member knows about the nodes, as input for the pure functions of server/healing/placement. Combines the applied state
-// (`cluster`) with Raft's newest configuration, the reports of members and spares, and their loads. It changes nothing.
+// Builds the input of the pure functions that choose voters and copies of the data (server/healing/placement), and
+// answers questions about the cluster's failure tolerance. The facts about a node come from several places: the applied
+// state (`cluster`), Raft's newest configuration, the nodes' health reports, and their loads. This class combines them
+// into *views* (server/healing/placement/view.h), and changes nothing.
+//
+// A *spare* is a node without data, and a *standby* is a member without a vote. A node is *lost* when it has been
+// unhealthy for long enough to be replaced. To *retire* a node is to remove it but let it join again with its key pair.
 //
 // Owner: the raft loop.
 #pragma once
@@ -31,23 +36,30 @@ class MemberViews {
 
   explicit MemberViews(const Parts& parts) : parts_(parts) {}
 
+  // The state of all members in Raft's newest configuration, standbys included.
   VotersView Voters(const ClusterView& cluster) const;
-  // Adds the spares, in the order of `cluster.spares`.
+  // Extends `voters`, a result of Voters, by the spares, in the order of `cluster.spares`.
   PlacementView Placement(const ClusterView& cluster, VotersView voters) const;
 
   // How many more voters may fail. Negative: the quorum is lost.
   int ToleranceOf(VotersView view) const;
-  // The same as clients would notice it: without overloaded voters, and 0 if a link is missing that a failure would need.
-  // Full disks do not make it negative, because their members still answer reads and accept deletions.
+  // The tolerance to show to operators, as clients would notice it. Unlike ToleranceOf, it does not count overloaded
+  // voters, and is 0 if a network link is broken that would be needed after a failure. Full disks do not make it
+  // negative, because their members still answer reads and accept deletions. It is 1 if a witness (an external
+  // tie-breaker) lets either of two voters continue.
   int ShownTolerance(VotersView view) const;
-  // The quorum remains if this member fails. With `since`, only members count that have answered after that time.
+  // Whether the quorum remains if the member `id` fails. With `since`, only members that have answered after that time
+  // count.
   bool HoldsWithout(VotersView view, raft::NodeId id, std::optional<MonotonicTime> since = std::nullopt) const;
-  bool IsGone(uint64_t id) const;  // as JoinFacts::is_gone
-  // Healing is on and no copy is missing, so a new node joins as a spare.
+  // Whether the member or spare is lost and has been silent for 10 election timeouts, so that a joining machine may
+  // take over its name (JoinFacts::is_gone).
+  bool IsGone(uint64_t id) const;
+  // Whether self-healing is on and no copy of the data is missing. A new node then joins as a spare.
   bool HasEnoughCopies(const ClusterView& cluster) const;
-  // The removal that makes room for a join; nullopt: no node can be retired.
+  // For a join into a full cluster: the removal of the standby, or else of the spare, that has been silent longest and
+  // for which IsGone holds. nullopt: no node can be retired.
   std::optional<api::MemberRemoveRequest> MakeRoom(const ClusterView& cluster) const;
-  // The removal of a member. If possible, it lets the machine join again with its key.
+  // The request that removes the member `id`. If possible, the request retires the member.
   api::MemberRemoveRequest RetirementOf(const ClusterView& cluster, uint64_t id) const;
 
  private:

@@ -1,5 +1,10 @@
-// Answers the reports of spares (server/transport/messages/spare_report.h), and passes them on to SpareReports and OtherHistories.
-// A spare cannot propose, so the leader also stores the settings that follow from a spare's flags.
+// A member's handler for the heartbeats of spares. A *spare* is a node without data that forwards its clients' calls.
+// Raft does not know it, so it sends periodic reports to all members (server/transport/messages/spare_report.h).
+//
+// This class answers each report with the list of members and the state of the cluster. It passes the report on to
+// SpareReports, which tracks the health of spares, and to OtherHistories, which detects a split brain. A spare cannot
+// propose log entries, so on the leader this class also stores the settings that follow from a spare's flags: its zone,
+// and whether it has a backup directory.
 //
 // Owner: the raft loop.
 #pragma once
@@ -35,7 +40,8 @@ class SpareAnswers {
 
   explicit SpareAnswers(const Parts& parts) : parts_(parts) {}
 
-  // From any thread; `done` runs on the raft loop. `key`: of the sender. PermissionDenied: no member or spare has it.
+  // May be called from any thread; `done` runs on the raft loop. `key` identifies the public key of the sender. Fails
+  // with PermissionDenied if no member or spare has that key, and also fails if the report's peer URLs are invalid.
   void OnReport(std::string key, SpareReport report, SpareDone done);
 
  private:

@@ -1,4 +1,8 @@
-// Collects the status for operators (cluster_status.h) from the parts of Membership. It changes nothing.
+// Assembles the status that operators see, for example in `regent status` (server/healing/health/cluster_status.h): the
+// role and the health of each node, the failure tolerance, the alarms, and the changes that the leader plans.
+//
+// These facts are spread over the components that Membership (membership.h) owns. This class only reads them and
+// changes nothing. It asks no other node, so it also works without a leader.
 //
 // Owner: the raft loop.
 #pragma once
@@ -20,6 +24,7 @@ namespace regent::server {
 
 class StatusReader {
  public:
+  // The components to read. They must outlive the reader.
   struct Parts {
     Replica& replica;
     const Directory& directory;
@@ -37,6 +42,7 @@ class StatusReader {
 
   explicit StatusReader(const Parts& parts) : parts_(parts) {}
 
+  // The status as this member knows it now.
   ClusterStatus Read() const;
 
  private:

@@ -1,8 +1,13 @@
-// Which nodes are busy (server/transport/messages/capacity.h), and which are *strained*: busy for five minutes without a break, within the
-// last day. Only strain moves a vote or a copy.
+// Tracks the load of all nodes, so that the leader can move votes and copies of the data away from overloaded machines
+// without reacting to short peaks.
 //
-// The load may come from the role itself, and end with it. The long memory keeps such a role from moving in a circle. So that
-// it outlasts the members, the leader stores it in the settings strained/ID.
+// A node is *busy* while it is short of CPU, I/O, memory or disk space (server/transport/messages/capacity.h). It is
+// *strained* if it was busy for five minutes without a break, within the last day. Only strain moves a vote or a copy.
+// A strained node that has given up its copy is *relieved*.
+//
+// A node's load may come from its role, and end when the role moves away. Remembering the strain for a day keeps such a
+// role from moving in a circle. The leader stores the strain in the replicated settings strained/ID, so that it
+// survives restarts and changes of the members.
 //
 // Owner: the raft loop.
 #pragma once
@@ -29,20 +34,24 @@ class NodeLoads {
 
   explicit NodeLoads(const NodeMutants& mutants) : mutants_(mutants) {}
 
-  // Call it about once a second for each node. The capacity of a silent node is unknown. `is_copying`: the load is no strain.
+  // Call it about once a second for each node, with an unknown (default) capacity for a silent node. `data_bytes` is
+  // the size of a copy. `is_copying`: the node is catching up, so its load does not count as strain.
   void Observe(MonotonicTime now, uint64_t id, const Capacity& capacity, uint64_t data_bytes, bool is_copying);
+  // Forgets the nodes for which `exists` returns false.
   void KeepOnly(const std::function<bool(uint64_t id)>& exists);
-  // A setting that contradicts the observations; nullopt: none does.
+  // Finds a setting strained/ID that contradicts the observations, and returns the request that corrects it, for the
+  // leader to propose. nullopt: all settings are up to date.
   std::optional<api::SettingRequest> FindOutdatedMark(MonotonicTime now,
                                                       const storage::ClusterSettings& settings) const;
 
-  // Sets busy, strained, relieved, shortage and has_room.
+  // Sets the fields busy, strained, relieved, shortage and has_room of `node`, by its ID.
   void Describe(const storage::ClusterSettings& settings, MemberView& node) const;
+  // The last observed capacity of the node; the default value for an unknown node.
   Capacity CapacityOf(uint64_t id) const;
 
  private:
   struct Load {
-    MonotonicTime strained_at;  // the last time, or since when the node is known
+    MonotonicTime strained_at;  // when the strain was last observed, or else since when the node is known
     Capacity capacity = {};
     uint64_t data_bytes = 0;
     std::optional<MonotonicTime> busy_since = std::nullopt;

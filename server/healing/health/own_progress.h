@@ -1,12 +1,18 @@
-// Gathers the facts for progress_rules.h, and acts on its evaluation of this member. E is the election timeout.
+// Reacts to gray failures of this member: a slow disk or a broken network link, despite which heartbeats continue, so
+// that Raft alone would change nothing. This class gathers the facts, lets progress_rules.h diagnose an *ailment* (such
+// as slow, or stalled: hanging for long), and moves the leadership and the clients' calls away. E is the election
+// timeout.
 //
-//   * A leader that is slow or stalled hands over. With healing on, so does one with a link that has been broken for 3 E.
-//   * The clients of a follower that has lost the leader cannot wait that long. So a voter that hears both offers to lead, and the
-//     leader accepts if it has just lost its connection to a voter. A thin link keeps its connection, and moves nothing.
-//   * With three voters, a leader that is in no triangle (IsInTriangle) hands over to a voter that is in one. No hand-over for a link
-//     goes the other way. Other causes can bring the leadership back, so the leader tries again, with an exponential back-off.
-//   * The calls of a slow or stalled member should go to others, until it has been neither for 30 seconds and is able
-//     (member_reports.h).
+//   * A leader that is slow or stalled transfers its leadership ("hands over"). With self-healing on, so does a leader
+//     with a link that has been broken for 3 E.
+//   * The clients of a follower that has lost the leader cannot wait that long. So a voter that hears both of them
+//     offers to lead, and the leader accepts if it has just lost its connection to a voter. A link that is merely slow
+//     keeps its connection, and causes no hand-over.
+//   * A member is in a *triangle* if it reaches two others that reach each other (IsInTriangle). With three voters, a
+//     leader that is in no triangle hands over to a voter that is in one. No hand-over for a broken link goes the other
+//     way. Other causes can bring the leadership back, so the leader tries again, with an exponential back-off.
+//   * A slow or stalled member *holds up clients*, so their calls should be forwarded to other members. That lasts
+//     until the member has been neither slow nor stalled for 30 seconds, and is healthy ("able" in member_reports.h).
 //
 // Owner: the raft loop.
 #pragma once
@@ -28,21 +34,24 @@ class OwnProgress {
 
   // Call it at every heartbeat interval. Reports changes of holds_up_clients to NodeOptions::on_slow_disk.
   void Tick(bool is_healing);
-  void OnOffer(raft::NodeId from);  // REQUIRES: healing is on
+  // Call it when the voter `from` has offered to lead. REQUIRES: self-healing is on.
+  void OnOffer(raft::NodeId from);
 
   bool holds_up_clients() const { return slow_at_.has_value(); }
   bool is_slow_now() const { return ailment() == Ailment::kSlow || ailment() == Ailment::kStalled; }
+  // The links between any two members that have been broken for at least 3 E.
   const std::set<MemberLink>& broken_links() const { return links_.now; }
+  // This class's part of the health report that this member sends to the others.
   ReportProgress Describe() const;
-  // From any thread. Also stalled while the raft loop itself has not ticked for 3 E.
+  // The latest diagnosis; also kStalled while the raft loop itself has not ticked for 3 E. From any thread.
   Ailment ailment() const;
-  // From any thread. Its clients suffer from that, whichever end is to blame.
+  // This member's clients suffer from such a link, whichever end is to blame. From any thread.
   bool has_broken_link_to_leader() const { return has_broken_link_to_leader_.load(); }
 
  private:
   struct Breakage {
-    std::optional<MonotonicTime> since;  // nullopt: it works at the moment
-    std::optional<MonotonicTime> counted_at;
+    std::optional<MonotonicTime> since;       // when the link broke; nullopt: the link works at the moment
+    std::optional<MonotonicTime> counted_at;  // the last time at which it had been broken for 3 E
   };
 
   void WatchLinks(MonotonicTime now);
@@ -62,9 +71,10 @@ class OwnProgress {
   std::atomic<Ailment> ailment_{Ailment::kNone};
   std::atomic<bool> has_broken_link_to_leader_{false};
   std::atomic<MonotonicTime> ticked_at_;
-  std::optional<MonotonicTime> slow_at_;  // the last time
-  MonotonicTime hand_over_at_;            // not earlier
-  // These hand-overs rest on less evidence, so the leadership could circle without a pause:
+  std::optional<MonotonicTime> slow_at_;  // when this member was last slow or stalled; set while it holds up clients
+  MonotonicTime hand_over_at_;            // the earliest time for the next hand-over
+  // The earliest times for the next hand-over for an offer and for a triangle. These rest on less evidence, so the
+  // leadership could circle without a pause.
   MonotonicTime offers_count_at_, triangles_count_at_;
   Duration triangle_back_off_{0};
 };

@@ -54,7 +54,7 @@ struct SocketCheck {
   api::Done<std::vector<api::Member>> done;
 };
 
-// Reports are evaluated at each heartbeat, so a evaluation may be one interval old.
+// Reports are evaluated at each heartbeat, so an evaluation may be one interval old.
 void ContinueSocketCheck(std::unique_ptr<SocketCheck> check, Duration waited) {
   Replica& replica = check->replica;
   if (replica.stopping.load()) return check->done(api::ErrStopped());

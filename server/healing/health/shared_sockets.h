@@ -1,8 +1,12 @@
-// Self-healing members advertise a unix socket for clients, usually with the same path on each machine. A client that takes the URL
-// of another member from the member list therefore reaches its local node. That suits a client that only wants some endpoint. But
-// `etcdctl endpoint health --cluster` would report a dead member as healthy.
+// Keeps the member list from making a dead member look healthy.
 //
-// So the list shows such a URL only if the member has reported since the request. Otherwise, it shows a path that does not exist:
+// Self-healing members advertise a unix socket for clients, usually with the same path on each machine: a *shared*
+// socket. A client that takes the URL of another member from the member list therefore reaches its local node. That
+// suits a client that only wants some endpoint. But `etcdctl endpoint health --cluster` would report a dead member as
+// healthy.
+//
+// So the list shows such a URL only if its member has sent a health report since the request for the list arrived.
+// Otherwise, the list shows a path that does not exist:
 //
 //   unix:///var/lib/regent/client/client.sock.n2-does-not-respond
 //
@@ -17,9 +21,10 @@
 
 namespace regent::server {
 
-// Passes `members` to `done`, as described above. It waits for the next reports, at most for two seconds and half of the time until
-// `deadline`, but not if no socket is shared. The leader has just answered for a linearizable list, so it keeps its URL.
-// A client that synchronizes its endpoints thus always gets a voter's URL that works. From any thread.
+// Passes `members` to `done`, with the URLs changed as described above. If a socket is shared, it first waits for the
+// next reports, at most for two seconds and for half of the time until `deadline`. If the list `is_linearizable`, the
+// leader has just answered, so the leader keeps its URL. A client that synchronizes its endpoints thus always gets a
+// voter's URL that works. May be called from any thread.
 void CheckSharedSockets(Replica& replica, const MemberReports& reports, std::vector<api::Member> members,
                         bool is_linearizable, MonotonicTime deadline, api::Done<std::vector<api::Member>> done);
 

@@ -1,8 +1,10 @@
-// What the spares report about themselves (server/transport/messages/spare_report.h). Each one reports to every member, and none to
-// another spare. So every member can show them, and a new leader can choose among them at once.
+// The failure detector for *spares*: nodes without data, which the leader can make members. Raft does not know spares,
+// so each spare sends periodic reports (server/transport/messages/spare_report.h) to every member, though not to other
+// spares. Every member can therefore show the spares in its status, and a new leader can choose among them at once.
 //
-// A spare is able if its last report is at most 3 election timeouts old, and only one process reports with its key.
-// member_health.h defines ready and lost.
+// A spare is *able* (healthy at the moment) if its last report is at most 3 election timeouts old, and only one process
+// reports with its key. It is *ready* when it has been able for a while, and *lost* when it has not been able for a
+// while; member_health.h has the times.
 //
 // Owner: the raft loop.
 #pragma once
@@ -22,11 +24,12 @@ namespace regent::server {
 
 class SpareReports {
  public:
+  // The evaluation of one spare.
   struct Judgement {
-    SpareReport report;  // the last one
-    Duration silence{0};
-    bool responds = false;
-    bool has_twin = false;  // a copy of the machine runs, too
+    SpareReport report;     // the last report
+    Duration silence{0};    // the time since that report, or since the spare became known
+    bool responds = false;  // the last report is at most 3 election timeouts old
+    bool has_twin = false;  // two processes report with this key, so a clone of the machine runs, too
     bool ready = false;
     bool lost = false;
   };
@@ -34,21 +37,22 @@ class SpareReports {
   SpareReports(Loop& loop, const NodeOptions& options)
       : loop_(loop), options_(options), clock_(options.heartbeat_interval, options.election_timeout) {}
 
-  // Call it at every heartbeat interval.
+  // Evaluates `spares`, the cluster's current spares, and forgets all others. Call it at every heartbeat interval.
   void Tick(const std::vector<storage::NodeRecord>& spares);
   void OnReport(uint64_t id, SpareReport report);
 
-  // As of the last tick. For an unknown ID, returns a spare that does not respond.
+  // The evaluation of the spare as of the last tick. For an unknown ID, returns a spare that does not respond.
   const Judgement& Judge(uint64_t id) const;
-  // The newest command format that the spare, or all of them, let the cluster have (server/core/replica/command_format.h). One that
-  // is silent allows none until it is lost.
+  // During a rolling upgrade, the format of the log's commands may rise only as far as all nodes can read it
+  // (server/core/replica/command_format.h). These functions return the newest format that one spare, or all spares,
+  // allow. A silent spare allows none (0) until it is lost, and any format afterwards.
   uint8_t Readable(uint64_t id) const;
   uint8_t ReadableByAll(const std::vector<storage::NodeRecord>& spares) const;
 
  private:
   struct Known {
     MemberHealth health;
-    MonotonicTime heard;  // its last report, or since when it is known
+    MonotonicTime heard;  // when its last report arrived, or since when it is known
     bool reports = false;
     uint64_t former_process = 0;
     std::optional<MonotonicTime> twin_heard = std::nullopt;

@@ -1,6 +1,8 @@
-// Measures how long work waits for this member's store, without any cost for a request: an empty task passes through the apply loop
-// and another through the watch loop, at most once in a heartbeat interval, and reads of the disk are looked at as often. Time in
-// which the raft loop did not run does not count for them, but as its *pause*.
+// Measures how long work waits for this member's store, so that progress_rules.h can detect a slow or hanging disk.
+//
+// The measurement costs requests nothing, because it uses *probes*: empty tasks, one posted to the apply loop and one
+// to the watch loop, at most once per heartbeat interval. The disk reads in progress are sampled as often. Time in
+// which the raft loop itself did not run is not counted as a wait of the store, but separately, as a *pause*.
 //
 // Owner: the raft loop.
 #pragma once
@@ -19,13 +21,16 @@ class StoreWaits {
  public:
   explicit StoreWaits(Replica& replica);
 
-  // Call it at every heartbeat interval. `is_own_fault`: the others were much faster at the last one. Ends the process if one read
-  // exceeds NodeOptions::disk_stall_max.
+  // Call it at every heartbeat interval. `is_own_fault`: the other members were much faster at the last tick, so
+  // Reported need not remember the wait. Ends the process if one disk read exceeds NodeOptions::disk_stall_max.
   void Tick(bool is_own_fault);
 
+  // The age of the oldest waiting work, and the latest run of slow probes of the apply loop.
   ProgressFacts::Waits waits() const { return {oldest_, applies_.series()}; }
+  // The latest run of long pauses of the raft loop.
   const std::optional<SlowSeries>& pauses() const { return pauses_.series(); }
-  // For the others. A long wait is remembered for three times as long, because they may still be at the same work.
+  // The wait to report to the other members, which compare their own waits with it. A long wait is remembered for three
+  // times its length, because the others may still be doing the same work.
   Duration Reported() const;
 
  private:
@@ -35,7 +40,8 @@ class StoreWaits {
     Duration age{0};
   };
 
-  // Returns the wait of a task that has ended.
+  // Updates the probe's age or, if the probe has run and `sends` is true, posts it again. Returns the wait of a probe
+  // that has just finished.
   static std::optional<Duration> Advance(Probe& probe, Loop& loop, MonotonicTime awake, bool sends);
   Duration LookAtReads(MonotonicTime awake);
 
@@ -44,9 +50,9 @@ class StoreWaits {
   Probe apply_, watch_;
   SlowWaits applies_, pauses_;
   std::optional<MonotonicTime> ticked_at_;
-  std::map<uint64_t, MonotonicTime> reads_;  // that run, and since when
+  std::map<uint64_t, MonotonicTime> reads_;  // the disk reads in progress, and when each was first seen
   uint64_t probed_commit_ = 0;
-  MonotonicTime probe_at_;  // at the latest
+  MonotonicTime probe_at_;  // the time of the next probes if the member is idle
   Duration oldest_{0};
   Duration remembered_{0};
   MonotonicTime forget_at_;

@@ -1,22 +1,32 @@
-// Chooses the nodes that hold a copy of the data. ChooseCopy is a pure function that returns one step: a spare becomes a
-// standby, or a standby becomes a spare. choose.h chooses the voters among the copies. The first rule that applies counts:
+// Replica placement: chooses the nodes that hold a *copy* of the data. A *standby* is a member with a copy but without
+// a vote, and a *spare* is a node without a copy. ChooseCopy is a pure function that returns one step: a spare becomes
+// a standby, or a standby becomes a spare. choose.h then chooses the voters among the members.
 //
-//   1. A copy is missing: the best spare gets one. Copies in progress count. So do members that are lost but not gone, as
-//      during a reboot, unless the cluster needs a new voter.
-//   2. The voters are about to change, or will when a busy standby calms down: no step.
-//   3. A broken link makes the voters fragile, and no standby can change that, even when its copy is complete: the best spare
-//      gets a copy. The links of a spare are unknown, so several may be tried, up to three copies beyond the wanted ones.
-//   4. There are too many copies: the worst standby gives up its own, if all the wanted ones are ready without it. A standby with
-//      a broken link neither counts nor leaves: as a spare, it would look sound, and get the copy back by rule 3 or 5.
-//   5. All copies are ready, and a spare would replace one by rules 2 and 4, which spreads the copies better over the zones
-//      or relieves a strained node: it gets a copy. Nobody is relieved while three spares are calm since they were relieved:
-//      their load came from the copy, and would move with it.
+// view.h has the states of a node. In short: *ready* is healthy for a while, *lost* is unhealthy for a while, and
+// *gone* is lost for so long that the copy should be replaced. *Busy* is short of resources now (the opposite is
+// *calm*), and *strained* is busy for minutes within the last day. *Drained* is excluded by an operator.
 //
-// A spare must be ready, have room and not be drained. Then the number of copies in its zone counts, then whether it is busy
-// or strained, then its shortage. The worst standby is found by the same order.
+// The first rule that applies decides:
 //
-// Each round of rules 5, 2 and 4 lowers the sum of the squared numbers of copies in each zone, or else the number of strained
-// copies. So an unchanged view leads to a stable one.
+//   1. A copy is missing: the best spare gets a copy. Copies in progress count as present. So do members that are lost
+//      but not gone, as during a reboot, unless the cluster needs a new voter.
+//   2. The voters are about to change, or will change when a busy standby calms down: no step.
+//   3. Because of a broken network link, the voters may not survive a failure, and no standby can change that, even
+//      when its copy is complete: the best spare gets a copy. The links of a spare are unknown, so several spares may
+//      be tried, up to three copies beyond the wanted number.
+//   4. There are too many copies: the worst standby gives up its copy, if the wanted number of copies is ready without
+//      it. A standby with a broken link neither counts nor leaves: as a spare, it would look healthy, and get the copy
+//      back by rule 3 or 5.
+//   5. All copies are ready, and a spare would replace one of them by rules 2 and 4, which spreads the copies better
+//      over the zones or *relieves* a strained node of its copy: that spare gets a copy. No node is relieved while
+//      three spares have been calm since they were relieved: their load came from the copy, and would move with it.
+//
+// To get a copy, a spare must be ready, have enough disk space and not be drained. The best spare has the fewest copies
+// in its zone; then it counts whether the spare is strained or busy, and then its shortage of resources. The worst
+// standby is found by the same order.
+//
+// The steps converge: each round of rules 5, 2 and 4 lowers the sum of the squared numbers of copies in each zone, or
+// else the number of strained copies.
 #pragma once
 
 #include <cstddef>
@@ -33,18 +43,20 @@
 namespace regent::server {
 
 struct PlacementView {
-  VotersView voters;
-  std::vector<MemberView> spares;  // `able`: it reports
+  VotersView voters;               // all members, standbys included
+  std::vector<MemberView> spares;  // for a spare, `able` means that it sends reports
   size_t copies_wanted = kMembersMax;
 };
 
 struct CopyChoice {
+  // kMissing is rule 1, kLinks rule 3, and kSurplus rule 4. kZone and kPressure are the two cases of rule 5.
   enum class Why : uint8_t { kUnchanged, kMissing, kSurplus, kLinks, kZone, kPressure };
   Why why = Why::kUnchanged;
-  raft::NodeId id;  // kSurplus: a standby; otherwise a spare
+  raft::NodeId id;  // the node that changes its role: a standby for kSurplus, otherwise a spare
 };
 
-// Rule 1, also for a node that joins.
+// Whether a copy is missing (rule 1). This also decides whether a joining node gets a copy. `mutants` are deliberate
+// bugs for tests.
 bool LacksCopy(const PlacementView& view, const VotersMutants& mutants = {});
 
 CopyChoice ChooseCopy(const PlacementView& view, const VotersMutants& mutants = {});
@@ -52,7 +64,8 @@ CopyChoice ChooseCopy(const PlacementView& view, const VotersMutants& mutants = 
 // A sentence for operators, such as "n7 becomes a standby: a copy is missing"; "" if nothing changes.
 std::string Describe(const CopyChoice& choice, const std::function<std::string(raft::NodeId)>& name);
 
-// For each spare of the view, why it gets no copy; "" for the chosen one. `choice`: the result of ChooseCopy.
+// For each spare of the view, a text for operators that says why it gets no copy; "" for the chosen spare. `choice` is
+// the result of ChooseCopy.
 std::vector<std::string_view> WhyNoCopies(const PlacementView& view, const CopyChoice& choice);
 
 }  // namespace regent::server

@@ -1,15 +1,16 @@
-// Finds damage before a read, a restart or a second fault needs the data. A scrub reads the log and a checkpoint of the store
-// from the disk, and writes damaged small files again. It pauses 64 times as long as it works, and skips the store while
-// the disk is nearly full.
+// Scrubbing: finds silent damage on the disk before a read, a restart or a second fault needs the data. A *scrub* reads
+// the log and a checkpoint of the store from the disk, and rewrites small files that are damaged. To spare the disk, it
+// pauses 64 times as long as it works, and skips the store while the disk is nearly full.
 //
-// The first one runs 5 to 10 minutes after the start, because power failures cause damage. One also follows a snapshot that
-// its receiver has refused.
+// The first scrub runs 5 to 10 minutes after the start, because power failures cause damage. Later scrubs follow
+// NodeOptions::scrub_interval. A scrub also runs after another member has refused a snapshot from this node.
 //
-// A node with damage still works, so it waits until healing is on and the cluster can do without it, and then calls
-// NodeOptions::on_event. Meanwhile, it reports the damage and gives no copies. A leader hands over, because its snapshots would
-// keep the members from catching up for which it waits.
+// A repair takes the node out of service, and a node with damage still works. So the node waits until self-healing is
+// on and the cluster can do without it, and only then requests the repair through NodeOptions::on_event. Meanwhile, it
+// reports the damage and does not serve as the source for another member's repair. A damaged leader transfers its
+// leadership, because it waits for the other members to catch up, which its damaged snapshots would prevent.
 //
-// Owner: the raft loop. The steps run on the background pool.
+// Owner: the raft loop. The reading runs on the background pool.
 #pragma once
 
 #include <functional>
@@ -24,17 +25,20 @@ namespace regent::server {
 class Scrub {
  public:
   struct Cluster {
+    // Whether self-healing is on and the cluster can do without this member during a repair.
     std::function<bool()> can_leave;
-    std::function<raft::NodeId()> sound_voter;  // another one that is in sync; kNobody: none, or healing is off
+    // Another voter that is in sync, to which a damaged leader can transfer its leadership. kNobody: there is none, or
+    // self-healing is off.
+    std::function<raft::NodeId()> sound_voter;
   };
 
   Scrub(Replica& replica, uint64_t seed, Cluster cluster);
 
   // Call it at every heartbeat interval.
   void Tick();
-  // There is a sign of damage.
+  // Call it on a sign of damage. Starts the next scrub early, but at least 10 minutes after the last one has finished.
   void Hurry();
-  const std::string& problem() const { return problem_; }  // empty: none was found
+  const std::string& problem() const { return problem_; }  // the damage that was found; empty: none
 
  private:
   using Done = absl::AnyInvocable<void(absl::Status)>;
@@ -48,9 +52,9 @@ class Scrub {
   Replica& replica_;
   const NodeSeams& seams_;
   const Cluster cluster_;
-  const MonotonicTime repairable_at_;  // an earlier restart would repair nothing
+  const MonotonicTime repairable_at_;  // a restart before this time would not repair anything
   MonotonicTime hand_over_at_;
-  MonotonicTime next_;  // MonotonicTime::max() while one runs
+  MonotonicTime next_;  // the start of the next scrub; MonotonicTime::max() while a scrub runs
   std::optional<MonotonicTime> finished_;
   std::string problem_;
   std::optional<Damage> unreported_;

@@ -1,11 +1,13 @@
-// What the leader does about space while healing is on. E is the election timeout.
+// Lets a cluster recover from a full store without an operator. As in etcd, the alarm NOSPACE refuses writes when the
+// data exceeds the quota; but on etcd, an operator has to clear the alarm. While self-healing is on, the leader does
+// the following:
 //
-//   * It ends NOSPACE when the data is below 90% of the smallest quota of the responding members, and a majority of the voters
-//     has disk space. The alarm of a client stays.
-//   * Kubernetes compacts only after a put, which the alarm refuses. So if its key exists and the alarm has lasted for 30 E,
-//     the leader compacts the history.
-//   * It sets the cluster's quota to a third of what the smallest voter's disk can hold: the rest is for a second store,
-//     compactions and the log. The quota never falls, so the data of a cluster always fits into it.
+//   * It clears NOSPACE when the data is below 90% of the smallest quota of the responding members, and a majority of
+//     the voters has disk space. An alarm that a client has raised stays.
+//   * Kubernetes compacts only after a put to its key compact_rev_key, which the alarm refuses. So if that key exists
+//     and the alarm has lasted for 30 election timeouts, the leader compacts the history of the keys itself.
+//   * It raises the cluster's quota to a third of what the smallest voter's disk can hold: the rest is for a second
+//     store, compactions and the log. The quota never falls, so the data of a cluster always fits into it.
 //
 // Owner: the raft loop.
 #pragma once
@@ -23,14 +25,16 @@ namespace regent::server {
 struct MemberSpace {
   bool votes = false;
   bool responds = false;
-  bool has_space = false;
+  bool has_space = false;       // its disk is not full
   int64_t quota_bytes = 0;      // 0 or less: none
-  uint64_t capacity_bytes = 0;  // its store and the free space beside it; 0: unknown
+  uint64_t capacity_bytes = 0;  // the size of its store plus the free space on that disk; 0: unknown
 };
 
-// Pure functions.
+// Whether NOSPACE may be cleared for a store of `data_bytes` (the first rule above). A pure function.
 bool MayEndAlarm(const std::vector<MemberSpace>& members, int64_t data_bytes);
-std::optional<int64_t> ChooseQuota(const std::vector<MemberSpace>& members, int64_t quota_bytes);  // nullopt: it stays
+// The new quota (the third rule above), if it is clearly higher than both `quota_bytes`, the current one, and the
+// default. nullopt: the quota stays. A pure function.
+std::optional<int64_t> ChooseQuota(const std::vector<MemberSpace>& members, int64_t quota_bytes);
 
 class SpaceKeeper {
  public:
@@ -51,7 +55,7 @@ class SpaceKeeper {
   const MemberReports& reports_;
   const Leadership& leadership_;
   MonotonicTime next_;
-  std::optional<MonotonicTime> alarm_since_;  // or since the last compaction
+  std::optional<MonotonicTime> alarm_since_;  // when the alarm was first seen, or the last compaction for it
 };
 
 }  // namespace regent::server
