@@ -188,7 +188,7 @@ void HistoryGuard::OnShown(raft::LogEnd entry) {
 void HistoryGuard::CheckShown() {
   if (shown_ == raft::LogEnd{} || is_overtaken()) return;
   const RaftDriver::Position applied = replica_.driver.applied();
-  // Before the mark, which is published before the applied index.
+  // Read this before the configuration epoch, which is published before the applied index.
   const bool has_passed =
       raft::LogEnd{applied.term, applied.index} >= shown_ && replica_.applier.applied() >= applied.index;
   if (directory_.view()->history.epoch.entry >= shown_) {

@@ -1,24 +1,35 @@
-// Protects acknowledged writes from disks that went back in time: a restored image, or a device that lied about a sync. Raft
-// alone trusts every disk. Active with healing on. E is the election timeout.
+// Protects acknowledged writes from disks that went back in time: a restored disk image, or a device that lied about a
+// sync. Raft trusts every disk, so a voter that has forgotten entries could help to elect a leader without them. The
+// guard is active while self-healing is on. E is the election timeout, and a *history* is a sequence of committed
+// entries.
 //
-// Members report the newest entry that they have applied, and each stores that of all members every two seconds.
-//   1. No member votes for a log that ends below such an entry. With sound disks, no such log could win. After a start, a
-//      voter first waits for the reports of all members, at most 2 E. It also enters the entry's term, which ends earlier leaders.
-//      A leader of that very term whose log ends below the entry steps down.
-//   2. A member whose log ends before an entry that it has applied is *outdated*. It has forgotten promises, so it votes only
-//      if all voters respond, and only for their best log. That ends when it has caught up with a leader. It keeps its ID:
-//      if several disks go back at once, no quorum would be left to replace them.
-//   3. If all members that know better are off, the others continue, and the writes are lost. A member that returns with
-//      them *conflicts* with the terms in the store, or with their fingerprints. No member listens to it, so that nothing overwrites its
-//      data. The leader records an incident, which raises the revision, and then tells it to keep its data aside and be replaced.
-//      Often only one of two members can see their conflict, so it tells the other. Else rule 1 would keep both from leading.
-//   4. A node that is no member here, such as a spare, can show a later entry with other voters (other_histories.h). Rule 1
-//      holds for that entry, too, and the wait after a start includes those nodes. A member that only lags receives the entry.
-//      If this member's history has passed the entry without it, or lacks it after a linearizable read, the member is
-//      *overtaken*. It then neither leads, votes nor acknowledges, also after a restart, until an operator recovers the
-//      cluster here or gives the data up.
-//   5. With fewer than three voters, rule 1 also holds for the check-ins at a witness (server/healing/witness/check_in.h), and the wait after a
-//      start includes them: up to 10 E, while the bucket answers. While the log lacks one, it is stored, and the member does not lead.
+// In their periodic health reports, members name the newest entry that they have applied. Each member saves these
+// entries of all members to disk every two seconds. An applied entry is committed, so every rightful leader has it.
+//
+//   1. No member votes for a log that ends below such an entry, the *floor*. With sound disks, no such log could win.
+//      After a start, a voter first waits for the reports of all members, at most 2 E. A member also advances to the
+//      entry's term, which deposes earlier leaders. A leader of that very term steps down if its log ends below the
+//      entry.
+//   2. A member whose log ends before an entry that it has itself applied is *outdated*. It has forgotten its votes and
+//      acknowledgements, so it votes only if all voters respond, and only for their best log. That ends when it has
+//      caught up with a leader. The member keeps its ID: if several disks went back at once, no quorum would be left to
+//      replace them.
+//   3. If all members that know of the newer entries are down, the others continue, and those writes are lost. A member
+//      that returns with the writes *conflicts*: its applied entry contradicts the terms in the others' stores, or the
+//      checksums (fingerprints) of those terms. No member accepts its Raft messages, so that nothing overwrites its
+//      data. The leader records an incident for operators, which raises the revision, and then tells the member to move
+//      its data aside and be replaced. Often only one of two members can see their conflict, so it tells the other.
+//      Otherwise, rule 1 would keep both from leading.
+//   4. A node that is not a member here, such as a spare (a node without data), can *show* a later configuration entry
+//      with other voters (other_histories.h). Rule 1 holds for that entry, too, and the wait after a start includes the
+//      answers of those nodes. A member that only lags will receive the entry. But if this member's history has passed
+//      the entry's position without it, or lacks it after a linearizable read, there is a split brain, and this member
+//      is *overtaken*. It then neither leads, votes nor acknowledges, also after a restart, until an operator recovers
+//      the cluster here or gives the data up.
+//   5. A cluster can have a *witness*, a bucket into which members write their newest applied entry as a *check-in*
+//      (server/healing/witness/check_in.h). With fewer than three voters, rule 1 also holds for the check-ins, and the
+//      wait after a start includes them: up to 10 E, while the bucket answers. While the log ends below a check-in,
+//      that check-in is saved to disk, and the member does not lead.
 //
 // Owner: the raft loop.
 #pragma once
@@ -38,48 +49,54 @@ class HistoryGuard {
  public:
   HistoryGuard(Replica& replica, Proposer& proposer, const Directory& directory, const Leadership& leadership);
 
-  // Call it before the first turn of the core.
+  // Loads the saved entries. Call it before the Raft core first runs.
   void Start();
   // Call it at every heartbeat interval.
   void Tick();
-  // Returns false if the sender conflicts, so that the positions in its report mean nothing here.
+  // Call it for each health report. Returns false if the sender conflicts, so that the log positions in its report mean
+  // nothing here.
   bool OnReport(raft::NodeId from, const MemberReport& report);
+  // Whether the Raft core may receive this message. Call it for every message, and drop the message if not.
   bool Admits(const raft::Message& message);
-  // Whether the member may get older entries or a snapshot: a recent report of it shows no conflict.
+  // Whether the member may be sent older entries or a snapshot, which could overwrite its data. That needs a recent
+  // report from the member that shows no conflict.
   bool MayOverwrite(raft::NodeId member) const;
-  // Fills the fields about entries, for a report to this member.
+  // Fills the guard's fields in a health report that will be sent to the member `to`.
   void Describe(raft::NodeId to, ReportDetails& details) const;
 
-  // Rule 4. `entry`: of a ConfigurationEpoch that this member is behind.
+  // Rule 4: another node has shown a ConfigurationEpoch that this member is behind. `entry` is the entry of that epoch.
   void OnShown(raft::LogEnd entry);
-  // Whether the nodes that may show one are still being asked, after the start.
+  // Rule 4: sets whether the other nodes are still being asked for their history (their "testimony") after the start.
   void SetAwaitsTestimonies(bool awaits) { awaits_testimonies_ = awaits; }
   bool is_overtaken() const { return is_overtaken_.load(); }  // from any thread
-  // It is overtaken, or finds no leader that has the entry.
+  // Whether this member is overtaken, or has been shown an entry and finds no leader that has the entry.
   bool is_held_back() const { return is_overtaken() || (shown_ != raft::LogEnd{} && replica_.driver.leader() == 0); }
-  // The entries of the log's last term, if this member has no leader, is not overtaken, and all voters took part in that term. If one
-  // was missing, the others may have come from old images, and a later history may have other entries with the same term and index.
+  // The entries of the log's last term. If a later history contains them, this member can give up its data without
+  // losing a write. nullopt unless this member has no leader, is not overtaken, and all voters took part in that term.
+  // If a voter was missing, the others may have come from old images, and a later history may have other entries with
+  // the same term and index.
   std::optional<TermSpan> FindSharedLogEnd() const;
 
-  // Rule 5. `newest`: of the members' check-ins; it also ends the wait for them.
+  // Rule 5: `newest` is the newest entry in the members' check-ins. The call also ends the wait for the check-ins.
   void OnCheckIns(raft::LogEnd newest);
-  void AwaitCheckIns();           // call it before Start
-  bool lacks_checked_in() const;  // its log ends below a check-in
+  void AwaitCheckIns();           // makes the wait after the start include the check-ins; call it before Start
+  bool lacks_checked_in() const;  // whether this member's log ends below a check-in
 
-  bool active() const;  // from any thread
-  bool awaits_reports() const { return awaits_reports_; }
-  raft::LogEnd newest_applied() const;  // by any member
+  bool active() const;                                     // whether self-healing is on; from any thread
+  bool awaits_reports() const { return awaits_reports_; }  // the wait after the start is not over
+  raft::LogEnd newest_applied() const;                     // the newest entry that any member is known to have applied
 
  private:
   struct Peer {
     raft::LogEnd applied;
-    raft::Index seen_here;  // it knows that this member has applied the entry, which the log lacked; 0: none
+    // An entry that the peer knows this member to have applied, but that this member's log lacked (rule 2); 0: none.
+    raft::Index seen_here;
     std::optional<MonotonicTime> heard;
     raft::LogEnd log;
     raft::NodeId leader;
-    std::optional<raft::LogEnd> conflict;       // its applied entry, if that conflicts
-    bool is_found_here = false;                 // the conflict, which the peer may also have told
-    std::optional<raft::Term> contradicted_in;  // it has led this term with other entries than are committed here
+    std::optional<raft::LogEnd> conflict;       // the peer's applied entry, if that conflicts
+    bool is_found_here = false;                 // this member has found the conflict, and was not only told of it
+    std::optional<raft::Term> contradicted_in;  // the peer has led this term with entries that differ from ours
   };
 
   bool ConflictsHere(raft::LogEnd entry) const;

@@ -1,4 +1,9 @@
-// The rules of history_guard.h and other_histories.h. Pure functions.
+// The pure functions with which a member detects a split brain or a disk that went back in time, and decides which
+// candidates may get its vote. history_guard.h and other_histories.h gather the facts and act on the results.
+//
+// A *history* is a sequence of committed entries; a healthy cluster has only one. A *testimony* is a node's statement
+// of which history it has (server/transport/messages/known_history.h). A *recovery* (`regent recover`) lets one member
+// continue alone, and *leaves behind* the others.
 #pragma once
 
 #include <optional>
@@ -11,49 +16,60 @@
 
 namespace regent::server {
 
-// In place of a member's ID among the applied entries. Earlier versions skip both, like any ID that is no member's.
+// HistoryGuard saves the newest applied entry of each member under the member's ID. These pseudo IDs label an entry of
+// a later configuration that another node has shown, and such an entry that has proved a split brain. Earlier versions
+// skip both, like any ID that belongs to no member.
 inline constexpr uint64_t kShownEntry = 0, kOvertakingEntry = UINT64_MAX;
 
-// Whether no log can contain both `entry` and the entries that a store has applied. `terms`: the store's newest ones
-// (storage/cluster/healing_records.h). They may reach beyond `applied`. False if they cannot tell.
+// Whether no log can contain both `entry` and the entries that a store has applied, up to the index `applied`. `terms`
+// has the first index of each of the store's newest terms (storage/cluster/healing_records.h), and may reach beyond
+// `applied`. False if the terms cannot tell.
 bool Conflicts(const std::vector<raft::TermRun>& terms, raft::Index applied, raft::LogEnd entry);
-// The same by the fingerprints of terms, which also differ where two histories have used the same terms and indices.
+// Whether another member's fingerprint of a term contradicts this member's fingerprints. Fingerprints are checksums of
+// commands, so they also differ where two histories have used the same terms and indices.
 bool Conflicts(const std::vector<storage::TermFingerprint>& own, storage::TermFingerprint other);
 
-// Whether a history has the entries of `span`, in a term that began at the same index. `applied`: any entry that it has.
+// Whether the history with these `terms` has the entries of `span`, in a term that began at the same index. `applied`
+// is the index of any entry that the history is known to have.
 bool Contains(const std::vector<raft::TermRun>& terms, raft::Index applied, const TermSpan& span);
 
 struct FloorFacts {
   raft::LogEnd applied;                  // the newest entry that any member is known to have applied
-  bool awaits_reports = false;           // after a start
+  bool awaits_reports = false;           // this member has just started, and still waits for the others' reports
   bool outdated = false;                 // this member's disk went back in time
-  std::optional<raft::LogEnd> best_log;  // of all voters; nullopt: one of them does not respond
+  std::optional<raft::LogEnd> best_log;  // the most up-to-date log of all voters; nullopt: a voter does not respond
 };
 
-// For raft::Core::SetFloor.
+// The *floor* for raft::Core::SetFloor: no candidate whose log ends below it gets this member's vote. While the member
+// must not vote at all, the floor is above every log. `mutants` are deliberate bugs for tests.
 raft::LogEnd ChooseFloor(const FloorFacts& facts, const NodeMutants& mutants = {});
 
 // What this member knows about the node that has given a testimony.
 struct TestimonyFacts {
-  bool has_known_key = false;
-  bool is_member = false;        // in this member's configuration
-  bool was_left_behind = false;  // by `regent recover` in this member's history
-  bool is_ready = false;         // this member: it does not replay the past
+  bool has_known_key = false;    // the node has authenticated with a key that this member knows
+  bool is_member = false;        // the node is in this member's Raft configuration
+  bool was_left_behind = false;  // a recovery in this member's history has removed the node
+  bool is_ready = false;         // this member (not the node) has finished catching up after its start
 };
 
+// What a testimony says about the other node. With kLagsOr..., one of the two nodes may only be catching up, so the
+// result counts only if it lasts.
 enum class TestimonyResult : uint8_t {
-  kNothing,
-  kOtherRestore,
-  kLeftBehind,
-  kLater,
-  kLaterWithOwnLog,  // it has all of this member's entries, and knows its key. This member does not know the other as a member
-  kOlder,
-  kLagsOrOlder,
-  kLagsOrLaterOfStranger,  // a key that this member does not know proves nothing, so it only reports the node
-  kOtherRecovery,
-  kLagsOrOtherRecovery
+  kNothing,       // no sign of a second history
+  kOtherRestore,  // the node has a leader, and comes from another restore of a backup
+  kLeftBehind,    // the node knows that a recovery has left this member behind
+  kLater,         // the node has a later configuration with other voters
+  // As kLater, and the node's history has all of this member's entries, so this member may join it again. The node
+  // knows this member's key, but is not a member here.
+  kLaterWithOwnLog,
+  kOlder,                  // the node is in an older history, which this member's history has superseded
+  kLagsOrOlder,            // the node has a leader, and earlier voters or an earlier recovery
+  kLagsOrLaterOfStranger,  // as kLater, but an unknown key proves nothing, so the node is only reported
+  kOtherRecovery,          // both sides have a leader, and the node has a recovery that this member lacks
+  kLagsOrOtherRecovery     // as kOtherRecovery, but the node is a member here
 };
 
+// Compares `own`, this member's testimony, with `other`, that of another node.
 TestimonyResult EvaluateTestimony(const Testimony& own, const Testimony& other, const TestimonyFacts& facts);
 
 }  // namespace regent::server

@@ -1,20 +1,24 @@
-// Notices that the cluster has a second history: old disks have returned after their votes moved to other nodes, or an
-// operator has recovered or restored the cluster elsewhere. The members of one history may know no member of the other. So
-// they exchange a *testimony* with every node that they know and that does not work with them, spares included
-// (server/app/history_inquiry.h). E is the election timeout.
+// Detects a split brain: the cluster has a second *history*, or sequence of committed entries. That happens when old
+// disks return after their votes have moved to other nodes, or when an operator has recovered (`regent recover`) or
+// restored the cluster elsewhere.
 //
-//   The other node                                     This member
-//   has a later history with other voters              passes it to history_guard.h, which may stop this member
-//   likewise, with all entries of this member          joins it again, if no leader comes for 10 E
-//   knows that `regent recover` left this one behind   passes that to left_behind.h
-//   comes from another restore                         only reports it: an operator has to choose
-//   has stopped, or was left behind and has a leader   only reports it
-//   has a leader and other recoveries behind it        only reports it, if this member has a leader, too
-//   likewise, but is a member here                     the same, if that lasts
-//   has a leader and earlier voters                    the same, if that lasts
+// The members of one history may know no member of the other. So a member exchanges a *testimony*, a statement of its
+// history, with every node that it knows and that does not currently work with it, including spares (nodes without
+// data). server/app/history_inquiry.h does the asking, and this class acts on the testimonies. To *report* a node is to
+// show it in the status for operators. E is the election timeout.
 //
-// Only a node with a known key can change what this member does. The status reports a node for 30 E after its last testimony,
-// or until it works with this member again.
+//   The other node                                          This member
+//   has a later history with other voters                   tells history_guard.h, which may stop this member
+//   has such a history, with all of this member's entries   joins that history, if no leader appears for 10 E
+//   knows that a recovery left this member behind           tells left_behind.h
+//   comes from another restore                              only reports the node: an operator has to choose
+//   has stopped, or was left behind and has a leader        only reports the node
+//   has a leader, and has had other recoveries              only reports the node, if this member has a leader, too
+//   is such a node, but also a member here                  does the same, if the difference lasts for 10 E
+//   has a leader and earlier voters                         does the same, if the difference lasts for 10 E
+//
+// Only a node with a known public key can change what this member does. The status reports a node for 30 E after its
+// last testimony, or until the node works with this member again.
 //
 // Owner: the raft loop, unless a function says otherwise.
 #pragma once
@@ -45,27 +49,31 @@ class OtherHistories {
   struct KnownNode {
     api::Member node;  // a spare has no peer URLs until it has reported
     bool is_spare = false;
-    bool takes_part = false;  // it works with this member, so it has no other history
+    bool takes_part = false;  // the node sends its reports to this member, so it has no other history
   };
 
   explicit OtherHistories(const Parts& parts) : parts_(parts) {}
 
-  std::vector<KnownNode> Nodes() const;  // without this member
-  // From any thread.
+  // All nodes that this member knows, except itself.
+  std::vector<KnownNode> Nodes() const;
+  // Whether this member has stopped taking part in Raft, because it has learned of a later history. From any thread.
   bool has_stopped() const { return parts_.guard.is_overtaken(); }
-  // As in HistoryGuard.
+  // The last entries of this member's log, which a later history must contain before this member may join it.
+  // HistoryGuard has the conditions.
   std::optional<TermSpan> FindSharedLogEnd() const { return parts_.guard.FindSharedLogEnd(); }
+  // Sets whether the first round of questions after the start is still running, for which elections wait.
   void SetAwaitsTestimonies(bool awaits) { parts_.guard.SetAwaitsTestimonies(awaits); }
 
-  // `own`: what this member says. `id`: under which it knows the other node. Returns whether this member may have to
-  // join again through `other.members`.
+  // Acts on `other`, the testimony of the node that this member knows under `id`. `own` is this member's testimony.
+  // Returns whether this member may have to join the cluster again, through `other.members`.
   bool Hear(const Testimony& own, const Testimony& other, uint64_t id, bool has_known_key);
-  // A spare's report is a short testimony.
+  // Treats the epoch in a spare's periodic report as a short testimony.
   void OnSpareReport(uint64_t id, const ConfigurationEpoch& epoch);
-  // A member has refused this one, because it comes from another restore.
+  // Call it when `member` has refused this member's connection, because the two come from different restores.
   void OnOtherRestore(raft::NodeId member);
 
-  std::vector<OtherHistory> Seen() const;  // by name
+  // The nodes to report in the status, sorted by name.
+  std::vector<OtherHistory> Seen() const;
 
  private:
   struct Sighting {
@@ -80,8 +88,9 @@ class OtherHistories {
 
   const Parts parts_;
   std::map<std::string, Sighting> sightings_;  // by the name of the node
-  std::map<std::string, Sighting> lags_;       // the same, for nodes that may only be catching up
-  MonotonicTime return_at_, return_until_;     // the first counts if the next testimony comes before the second
+  std::map<std::string, Sighting> lags_;       // by name, too: the nodes that may only be catching up
+  // This member joins the later history at return_at_. The wait restarts if no testimony arrives before return_until_.
+  MonotonicTime return_at_, return_until_;
 };
 
 }  // namespace regent::server

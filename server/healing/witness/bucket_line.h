@@ -1,4 +1,6 @@
-// A thread and a connection for calls to the witness's bucket, so that the raft loop never waits for one. Both begin with the first job.
+// Runs blocking calls to the witness's bucket on a thread and a connection of their own, so that the raft loop never
+// waits for the bucket. The *witness* is an S3 bucket that breaks the tie between two voters (witness.h). The thread
+// and the connection are created with the first job.
 //
 // Owner: the raft loop, except for Stop.
 #pragma once
@@ -15,11 +17,12 @@ namespace regent::server {
 
 class BucketLine {
  public:
-  // `home` is the raft loop. It and `options` must outlive the line.
+  // `home` is the raft loop, and `name` the name of the thread. `home` and `options` must outlive this object.
   BucketLine(const WitnessOptions& options, Loop& home, std::string name)
       : options_(options), home_(home), name_(std::move(name)) {}
 
-  // Runs `job(bucket)` after the earlier jobs, and then `done(result)` on the raft loop. `access`: as in storage::WitnessRecord.
+  // Runs `job(bucket)` on the thread, after the earlier jobs, and then `done(result)` on the raft loop. `access` is the
+  // bucket's encoded location and credentials (storage::WitnessRecord::access).
   template <typename Job, typename Done>
   void Run(const std::string& access, Job job, Done done) {
     std::shared_ptr<storage::Bucket> bucket = Open(access);
@@ -28,7 +31,7 @@ class BucketLine {
     });
   }
 
-  // Ends all jobs. Call it after the raft loop has ended.
+  // Cancels the calls to the bucket and stops the thread. Call it after the raft loop has ended.
   void Stop();
 
  private:

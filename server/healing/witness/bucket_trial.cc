@@ -17,7 +17,7 @@ absl::StatusOr<std::string> AttemptProbe(storage::Bucket& bucket, const BucketPr
   if (probe.kind == BucketProbe::Kind::kGet) return bucket.Get(name, kWitnessObjectBytesMax);
   REGENT_RETURN_IF_ERROR(probe.kind == BucketProbe::Kind::kPut ? bucket.Put(name, probe.bytes) : bucket.Delete(name));
   if (probe.kind == BucketProbe::Kind::kPut)
-    REGENT_RETURN_IF_ERROR(bucket.List(name, "", 1).status());  // as in a search
+    REGENT_RETURN_IF_ERROR(bucket.List(name, "", 1).status());  // a check-in may need to list objects, too (check_in.h)
   return "";
 }
 

@@ -1,10 +1,15 @@
-// One visit to the witness: a member reads check-ins, looks for its first bid, and writes its own check-in (objects.h).
+// A member's periodic visit to the *witness*, the bucket that breaks the tie between two voters (witness.h). A
+// *check-in* is an object in that bucket with the newest log entry that its member knows to be applied (objects.h). In
+// one visit, a member reads check-ins, looks whether it has already tried to win the tie-break (its first *bid*,
+// race.h), and writes its own check-in.
 //
-// The check-ins show that both members can use the bucket. They also hold back a member whose log ends below one of them
-// (server/healing/history/history_guard.h): an old image, or a loser whose bucket has lost the bids.
+// The check-ins show that both members can use the bucket. They also keep a member from leading if its log ends below
+// one of them (server/healing/history/history_guard.h). That stops a member that was reset to an old disk image, and
+// the loser of a tie-break if the bucket has lost the bids.
 //
-// An old image may know none of the IDs that check in today. The check-ins of the former IDs hold it back, unless the bucket has lost
-// them. So a member that finds no check-in at its start *searches* for those of any ID, and writes the newest as its own.
+// An old image may know none of the member IDs that check in today. The check-ins of the former IDs stop it, unless the
+// bucket has lost them. So a member that finds no check-in at its start *searches* for the check-ins of any ID, and
+// writes the newest entry as its own check-in.
 #pragma once
 
 #include <cstdint>
@@ -19,22 +24,22 @@
 namespace regent::server {
 
 struct CheckInPlan {
-  uint32_t witness = 0;
+  uint32_t witness = 0;  // the ID of the witness
   raft::NodeId self;
-  std::vector<raft::NodeId> read = {};  // whose check-ins
-  uint64_t pact = 0;                    // 0: it looks for no bid
-  std::optional<raft::LogEnd> applied =
-      std::nullopt;  // to write, unless it has read a later own check-in; nullopt: nothing
-  bool may_search = false;
+  std::vector<raft::NodeId> read = {};  // the members whose check-ins to read
+  uint64_t pact = 0;  // the tie-break (raft::Configuration::pact) in which to look for the own bid; 0: none
+  // The entry to write as the own check-in, unless the visit has read a later own check-in. nullopt: write nothing.
+  std::optional<raft::LogEnd> applied = std::nullopt;
+  bool may_search = false;  // search if none of the check-ins in `read` is found
 };
 
 struct CheckInResult {
-  absl::Status status;                         // after a failure, the rest is what it had found until then
-  std::map<raft::NodeId, raft::LogEnd> found;  // a malformed check-in is missing
-  bool has_bid = false;
+  absl::Status status;                         // after a failure, the other fields have what was found until then
+  std::map<raft::NodeId, raft::LogEnd> found;  // the check-ins, with the one just written; malformed ones are left out
+  bool has_bid = false;                        // this member's first bid for the plan's pact exists
 };
 
-// Blocks.
+// Carries out one visit. Blocks on the bucket.
 CheckInResult CheckIn(storage::Bucket& bucket, const CheckInPlan& plan);
 
 }  // namespace regent::server

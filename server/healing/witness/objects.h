@@ -1,10 +1,15 @@
-// The objects of a witness in its bucket. They are not encrypted, because they hold only IDs and positions in the log. Numbers in
-// names are hexadecimal, except N. All functions are pure.
+// The names and the contents of the objects in a *witness*, the bucket that breaks the tie between two voters
+// (witness.h). A *check-in* records the newest log entry that a member knows to be applied (check_in.h). A *bid* is a
+// member's attempt, in round N, to win the tie-break with the number PACT (race.h). A test object shows whether the
+// bucket is consistent (bucket_trial.h).
 //
 //   name                       bytes
-//   witness/ID/MEMBER          "regent check-in 1\n" TERM " " INDEX "\n"   the newest entry that the member knows to be applied
-//   witness/ID/PACT/MEMBER-N   "regent bid 1\n"                            see race.h; never deleted
-//   witness/test-NUMBER        a few bytes                                 see bucket_trial.h
+//   witness/ID/MEMBER          "regent check-in 1\n" TERM " " INDEX "\n"   a check-in
+//   witness/ID/PACT/MEMBER-N   "regent bid 1\n"                            a bid; never deleted
+//   witness/test-NUMBER        a few bytes                                 a test object
+//
+// ID is the witness's ID, and MEMBER a member's ID. Numbers in names are hexadecimal, except N. The objects are not
+// encrypted, because they hold only IDs and positions in the log. All functions are pure.
 #pragma once
 
 #include <cstdint>
@@ -18,10 +23,10 @@ namespace regent::server {
 
 inline constexpr size_t kWitnessObjectBytesMax = 200;
 
-std::string WitnessFolder(uint32_t witness);  // with its last slash
+std::string WitnessFolder(uint32_t witness);  // "witness/ID/"
 std::string CheckInName(uint32_t witness, raft::NodeId member);
 std::string BidName(uint32_t witness, uint64_t pact, raft::NodeId member, uint64_t number);
-std::string TrialName(uint64_t number);
+std::string TrialName(uint64_t number);  // the name of a test object
 
 std::string EncodeCheckIn(raft::LogEnd applied);
 std::optional<raft::LogEnd> ParseCheckIn(std::string_view bytes);  // nullopt: malformed

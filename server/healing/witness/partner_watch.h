@@ -1,9 +1,12 @@
-// Decides when a member has lost its partner, so that it races. E is the election timeout.
+// The failure detector of a cluster with two voters. It decides when a member has lost its *partner*, the other voter,
+// and should ask the witness (an external tie-breaker, witness.h) for the right to continue alone. E is the election
+// timeout.
 //
-// A leader has lost it after E without an answer, or without progress while the partner lacks entries; a follower after E without a
-// message of its leader. Two heartbeats suffice if the connection has closed. A member that did not lead waits 0.4 E longer, so that
-// a leader that only lost the link wins without a contest. Until the two have worked together, the limit is 10 E: after a power
-// failure, both machines usually return.
+// A leader has lost its partner after E without an answer, or after E without progress while the partner lacks entries.
+// A follower has lost its partner after E without a message from that leader. If the connection has closed, a silence
+// of two heartbeat intervals suffices. A member that did not lead waits 0.4 E longer, so that a leader that has only
+// lost the network link wins without a contest. Until the two members have had contact since this process started, the
+// timeout is 10 E: after a power failure, both machines usually return.
 //
 // Owner: the raft loop. `now` never falls and does not include the time when this process slept.
 #pragma once
@@ -20,18 +23,21 @@ class PartnerWatch {
   PartnerWatch(Duration heartbeat_interval, Duration election_timeout, MonotonicTime now)
       : heartbeat_interval_(heartbeat_interval), election_timeout_(election_timeout), heard_at_(now) {}
 
-  // The partner has followed this member, or led it.
+  // Call it when the partner has answered this member as its leader (`leads` is true), or has sent it a message as the
+  // leader (`leads` is false).
   void OnContact(bool leads, MonotonicTime now);
-  // Call it at every heartbeat interval. `awaited`: the partner's last entry, while this member leads and has more on its disk.
+  // Call it at every heartbeat interval. `awaited` is the last entry that the partner has acknowledged. Set it only
+  // while this member leads and has later entries on its disk.
   void Tick(bool has_partner, std::optional<raft::Index> awaited, MonotonicTime now);
 
+  // Whether the partner is lost by the rules above. `is_connected`: the connection to the partner is open.
   bool IsLost(bool is_connected, MonotonicTime now) const;
 
  private:
   const Duration heartbeat_interval_, election_timeout_;
   MonotonicTime heard_at_;
   bool has_met_ = false;
-  bool led_ = false;  // at heard_at_
+  bool led_ = false;  // whether this member was the leader at heard_at_
   std::optional<raft::Index> awaited_;
   MonotonicTime awaited_since_;
 };

@@ -1,15 +1,20 @@
-// The race for a pact: two members that have lost each other put *bids* into a bucket, and at most one of them wins.
+// The tie-break between two voters that have lost each other: a consensus protocol for two parties over a plain object
+// store. Both members put *bids*, small numbered objects, into the same bucket, and at most one member wins the *race*
+// and may continue alone. Each configuration with two voters has its own set of bids, named by its *pact* (witness.h).
+// Each member runs this loop:
 //
 //   for n = 1, 2, …:
-//     if the other's bid n exists, and then the own one does not: lost
+//     if the other's bid n exists, and then the own bid n does not: lost
 //     put the own bid n, and wait for success
 //     if n > 1 and the other's bid n-1 is absent: won
-//     if n > 1: pause at random
+//     if n > 1: pause for a random time
 //
-// Once a member has won at n, the other one meets its bid n before it can put its own. So the race needs no conditional put, which
-// some servers ignore. It only needs a get that sees every finished put, and bids that stay. A winner wins each later race, too.
+// Once a member has won in round n, the other member finds the winner's bid n before it can put its own. So the race
+// needs no conditional put, which some servers ignore. It only needs a get that sees every finished put, and bids that
+// are never deleted. A winner also wins each later race for the same pact.
 //
-// A Race is pure: its owner sends the requests. After a failure, a new one begins at 1.
+// A Race is a state machine without I/O: its owner sends the request next() to the bucket, and passes the answer to On,
+// until the outcome is no longer kOpen. After kFailed, the owner may start a new Race, which begins at round 1.
 #pragma once
 
 #include <cstdint>
@@ -21,18 +26,21 @@ namespace regent::server {
 class Race {
  public:
   struct Request {
-    enum class Kind : uint8_t { kGetOthers, kGetOwn, kPutOwn };
+    enum class Kind : uint8_t { kGetOthers, kGetOwn, kPutOwn };  // get the other's bid, get or put the own bid
     Kind kind = Kind::kGetOthers;
-    uint64_t bid = 1;
-    bool pauses = false;  // before the request, for a random time
+    uint64_t bid = 1;     // the bid's number n
+    bool pauses = false;  // wait for a random time before sending the request
   };
-  enum class Answer : uint8_t { kDone, kAbsent, kFailed };  // only NotFound means absent
+  // kDone: the put has succeeded, or the get has found the bid. kAbsent: the get has returned NotFound. Every other
+  // error is kFailed.
+  enum class Answer : uint8_t { kDone, kAbsent, kFailed };
   enum class Outcome : uint8_t { kOpen, kWon, kLost, kFailed };
 
+  // `mutants` are deliberate bugs for tests.
   explicit Race(RaceMutants mutants = {}) : mutants_(mutants) {}
 
   Request next() const;
-  // The answer to next(). REQUIRES: the race is open.
+  // Takes the answer to the request next(). REQUIRES: the outcome so far is kOpen.
   Outcome On(Answer answer);
 
   auto operator<=>(const Race&) const = default;

@@ -1,13 +1,23 @@
-// A member's part in the witness, which keeps a cluster of two machines highly available (docs/two-machines.md). Both members vote
-// and sync every write, under a *pact* (raft/types.h). When they lose each other, they race for it in a bucket. The winner is a quorum by
-// itself, and makes itself the only voter. Two voters return with a new pact.
+// Keeps a cluster of two machines highly available (docs/two-machines.md). With plain Raft, neither of two voters can
+// continue without the other. The *witness* is an S3 bucket that breaks the tie, and this class is one member's side of
+// the protocol.
 //
-//   partner_watch.h   when to race          check_in.h       each minute, after a change of the members, and before a race
-//   race.h            who wins              bucket_trial.h   at `regent witness start`, and before a sole voter takes a new partner
-//   server/healing/placement/pair.h chooses the voters, from what this class adds to the member's reports.
+// Both members vote and sync every write. Their configuration contains a *pact*, a random number (raft/types.h). When
+// the two *partners* lose each other, they *race* for the pact in the bucket, and at most one wins. The winner is a
+// quorum by itself, and makes itself the only voter. When there are two voters again, they have a new pact.
 //
-// A member uses the setting only once it is flushed, because a start without a quorum must find it. It does not race while it stops,
-// while its disk does not work, if a check-in is missing, or if it could not lead after a win.
+//   partner_watch.h   decides when to race
+//   race.h            decides who wins
+//   check_in.h        reads and writes *check-ins*, the members' newest applied entries, which expose old disk images:
+//                     each minute, after a change of the members, and before a race
+//   bucket_trial.h    tests the bucket: at `regent witness start`, and before a sole voter takes a new partner
+//
+// server/healing/placement/pair.h chooses the voters, from the facts that this class adds to the member's health
+// reports.
+//
+// A member uses the witness's setting only once its store has flushed the setting to disk, because a start without a
+// quorum must find it. A member does not race while it is stopping, while its disk does not work, while self-healing is
+// off, if a check-in is missing, or if it could not lead after a win.
 //
 // While the cluster has no witness, this class has no thread and no timer.
 //
@@ -36,8 +46,11 @@ class Witness final : public WitnessControl {
 
   // Call it at every heartbeat interval, before Membership::Tick.
   void Tick();
+  // Call it for each received Raft message, which may show that the partner is alive.
   void OnMessage(const raft::Message& message);
+  // Call it for each message from another member that is not part of Raft. The test of the bucket uses such messages.
   void OnNote(raft::NodeId from, const PeerNote& note) { trial_.OnNote(from, note); }
+  // The witness's part of this member's health report; nullopt: this member uses no witness.
   std::optional<ReportWitness> Describe() const;
   // Ends the calls to the bucket. Call it after the raft loop has ended.
   void Stop();
@@ -48,7 +61,7 @@ class Witness final : public WitnessControl {
   void CheckOut(storage::WitnessRecord former, absl::AnyInvocable<void(absl::Status)> done) override;
 
  private:
-  // Of work that is repeated at once, and then ever more rarely.
+  // An exponential back-off.
   struct Retries {
     MonotonicTime at;
     Duration pause{0};
@@ -57,14 +70,14 @@ class Witness final : public WitnessControl {
   // What this process has learned from one witness.
   struct Knowledge {
     std::map<raft::NodeId, raft::LogEnd> applied;  // the newest check-in of each member
-    std::set<raft::NodeId> seen;                   // the other members whose check-ins the last one has found
-    bool has_checked_in = false;                   // at the last attempt
-    bool has_read_own = false;
-    raft::LogEnd members_entry;  // the last change of the members before that
-    MonotonicTime check_in_at;
+    std::set<raft::NodeId> seen;                   // the other members whose check-ins the last visit has found
+    bool has_checked_in = false;                   // the last visit has succeeded
+    bool has_read_own = false;                     // a visit has looked for this member's own check-in
+    raft::LogEnd members_entry;                    // the last change of the members before the last visit
+    MonotonicTime check_in_at;                     // when the next visit is due
     Retries check_ins, trials, races;
-    std::set<raft::NodeId> tried;  // partners with which the bucket is known to work
-    uint64_t spent_pact = 0, lost_pact = 0;
+    std::set<raft::NodeId> tried;            // partners with which the bucket is known to work
+    uint64_t spent_pact = 0, lost_pact = 0;  // the last pacts for which this member may have raced, and has lost
     std::string problem, trial_problem, race_problem;
   };
 
@@ -92,11 +105,11 @@ class Witness final : public WitnessControl {
   PartnerWatch watch_;
   BucketLine line_;
   BucketTrial trial_;
-  std::optional<storage::WitnessRecord> flushed_;
+  std::optional<storage::WitnessRecord> flushed_;  // the setting in use
   bool is_flushing_ = false;
   Retries flushes_;
-  bool is_busy_ = false;  // with a check-in or a race
-  bool is_trying_ = false;
+  bool is_busy_ = false;    // a check-in or a race is running
+  bool is_trying_ = false;  // a test of the bucket is running
   Knowledge known_;
   std::optional<ReportWitness> reported_;
 };

@@ -1,4 +1,6 @@
-// What operators' commands need from the witness of a member. All functions may be called from any thread.
+// The interface through which the operators' commands `regent witness ...` use a running member. The *witness* is an S3
+// bucket that decides which of two voters continues when they lose each other; witness.h implements this interface. All
+// functions may be called from any thread.
 #pragma once
 
 #include <cstdint>
@@ -16,14 +18,17 @@ class WitnessControl {
  public:
   virtual ~WitnessControl() = default;
 
-  // As applied on this member. It is a secret, and must not leave the cluster.
+  // The witness's setting as this member has applied it; nullopt: the cluster has no witness. The record contains
+  // credentials, and must not leave the cluster.
   virtual std::optional<storage::WitnessRecord> record() const = 0;
-  // Tests the record's bucket between this member and each of `others` (bucket_trial.h), and returns the record. One without an ID gets
-  // a new one. `done` runs on a loop of the member and must not block.
+  // Call it before `record` becomes the cluster's witness. Tests the record's bucket between this member and each of
+  // the members `others` (bucket_trial.h), and passes the record or an error to `done`. A record without an ID gets a
+  // new ID. `done` runs on a loop of the member and must not block.
   virtual void Prepare(storage::WitnessRecord record, std::vector<uint64_t> others,
                        absl::AnyInvocable<void(absl::StatusOr<storage::WitnessRecord>)> done) = 0;
-  // Checks in once more at a witness that the cluster has left. An old image still has that witness and its pact, and
-  // would win it. `done`: as above.
+  // Call it after the cluster has stopped using the witness `former`. Writes this member's newest applied entry to that
+  // bucket once more (check_in.h). A member that is reset to an old disk image still uses that witness, and would win
+  // the tie-break there unless it finds this newer entry. `done` runs on a loop of the member and must not block.
   virtual void CheckOut(storage::WitnessRecord former, absl::AnyInvocable<void(absl::Status)> done) = 0;
 };
 
