@@ -1,4 +1,6 @@
-// The sentences and facts about the witness that the text, the page, JSON and the answers to commands share.
+// Describes the witness to operators. The *witness* is an S3 bucket that acts as the tiebreaker in a cluster of two
+// voters: when the two lose contact, the bucket decides which one continues alone. The text status, the status page,
+// the JSON status and the answers to commands all take their wording from here, so that they agree.
 #pragma once
 
 #include <string>
@@ -10,19 +12,23 @@ namespace regent::server {
 
 // All functions REQUIRE: the cluster has a witness.
 
-// "in use: either machine may fail"
+// The state of the witness in a few words, such as "in use: either machine may fail".
 std::string WitnessStateText(const ClusterStatus& status);
+// Whether the cluster has exactly two voters and is highly available, which only the witness makes possible.
 bool IsWitnessInUse(const ClusterStatus& status);
-// "n2 has trouble with the witness: …", for each member that runs.
+// One warning for each running member that has trouble with the bucket: "n2 has trouble with the witness: …".
 std::vector<std::string> WitnessWarnings(const ClusterStatus& status);
-// Why two members that run and are in sync are not highly available. Empty: they will be in a moment.
+// What the operator should do if both members run and are in sync, but the cluster is not highly available. Empty if
+// there is nothing to do, because the cluster will be highly available in a moment.
 std::string WitnessAdvice(const ClusterStatus& status);
 // Whether this member, one of two voters, may lack its quorum only because it cannot use the bucket.
 bool CouldContinueWithBucket(const ClusterStatus& status);
-// For the other of two machines, which does not respond. Nobody can tell whether it runs.
+// How to bring back `name`, the other of two machines, which does not respond. This member cannot tell whether that
+// machine has stopped or is only unreachable, so the advice covers both.
 std::string ReturnAdvice(const ClusterStatus& status, const std::string& name);
 // Why this member, which has no quorum, does not continue alone: a sentence with its full stop, or empty.
 std::string WhyNotAlone(const ClusterStatus& status);
+// The witness as a JSON object with the fields "to" (the bucket), "in_use" and "problems".
 std::string WitnessJson(const ClusterStatus& status);
 
 }  // namespace regent::server

@@ -1,8 +1,9 @@
 // The interface through which an optional feature, such as the archive or the live move, plugs into a running member.
 //
-// Features depend on the rest of the server, but the rest of the server must not depend on them. Otherwise, each new feature would
-// have to edit the status, the metrics, the routes and the shutdown. So a member keeps its features in one list, and calls the hooks
-// below on each of them. Every hook has an empty default. To add a feature, derive from Feature and add it in server/app/features.cc.
+// Features depend on the rest of the server, but the rest of the server must not depend on them. Otherwise, each new
+// feature would have to edit the status, the metrics, the routes and the shutdown. So a member keeps its features in
+// one list, and calls the hooks below on each of them. Every hook has an empty default. To add a feature, derive from
+// Feature and add it in server/app/features.cc.
 #pragma once
 
 #include <memory>
@@ -39,19 +40,21 @@ class Feature {
   // Whole lines that an operator should read before confirming `regent recover`. Called on the raft loop.
   virtual std::string RecoveryWarning() const { return ""; }
 
-  // An orderly shutdown begins, but the member still serves. The shutdown continues when the feature calls `may_stop`, which the
-  // feature must do within a few seconds.
+  // An orderly shutdown begins, but the member still serves. The shutdown continues when the feature calls `may_stop`,
+  // which the feature must do within a few seconds.
   virtual void PrepareStop(Loop::Task may_stop) { may_stop(); }
-  // The member accepts no more requests, but its node still runs. Cancels the operators' running commands. Returns false if a thread
-  // still hangs after `timeout`; the process then exits without destroying the feature.
+  // The member accepts no more requests, but its node still runs. Cancels the operators' running commands. Returns
+  // false if a thread still hangs after `timeout`; the process then exits without destroying the feature.
   virtual bool StopCommands(Duration /*timeout*/) { return true; }
   // The node has failed all remaining calls, but the member's loops still run.
   virtual void OnNodeStopped() {}
-  // The raft loop and the apply loop have ended. This is the only one of the stop hooks that is also called after a failed start.
+  // The raft loop and the apply loop have ended. This is the only one of the stop hooks that is also called after a
+  // failed start.
   virtual void OnLoopsStopped() {}
 };
 
-// The features of one member. Each function calls the hook of the same name on all features, in the order in which they were added.
+// The features of one member. Each function calls the hook of the same name on all features, in the order in which they
+// were added.
 //
 // Threads: add all features first. Then each function has the threads of its hook.
 class FeatureList {

@@ -1,5 +1,6 @@
-// Decides what may leave the machine in `regent report`. Settings and fields of the log pass only if they are on a list, so a
-// new one is hidden until it is added there. Names of keys count as secret, because some programs store tokens in them.
+// Redacts secrets from the settings and the log that `regent report` collects, because that diagnostic report is meant
+// to leave the machine. Free-text settings and log fields pass only if they are on an allowlist, so a new one is hidden
+// until it is added there. The names of stored keys count as secret, because some programs put tokens into them.
 #pragma once
 
 #include <string>
@@ -8,14 +9,15 @@
 
 namespace regent::server {
 
-// A line NAME=VALUE for each option that differs from its default.
+// Returns a line NAME=VALUE for each option that differs from its default. A secret value reads "(hidden)".
 std::string FilterSettings(const Settings& settings);
 
-// Takes any text, and returns JSON lines for its log lines in the formats json and console, and for systemd's notes on how the
-// process has ended. A last line counts all others. Quoted text within a message is a user's input, and is hidden.
+// Accepts any text. Returns one redacted JSON line for each log line in the format json or console, and for each of
+// systemd's notes on how the process has ended. All other lines are omitted, and a last line counts them. Quoted text
+// within a message is hidden, because it is a user's input.
 std::string FilterLog(std::string_view log);
 
-// Removes join tokens, and users and passwords from URLs. JSON stays valid.
+// Hides join tokens, and the user names and passwords in URLs. If `text` is JSON, the result is valid JSON, too.
 std::string HideCredentials(std::string text);
 
 }  // namespace regent::server

@@ -1,4 +1,5 @@
-// The building blocks of the status page, for the page itself and for the sections that features add to it.
+// Builds pieces of HTML for the status page that a node shows in a browser. The page itself and the sections that
+// features (feature.h) add to it both use these functions, so that they look alike and escape text in the same way.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +19,8 @@ std::string Capitalized(std::string text);
 // The escaped text, with a coloured symbol before it.
 std::string Mark(Level level, std::string_view text);
 
-// A <section> with a title, a marked state, and a list of labels and values. The title and the labels are not escaped.
+// A <section> with a heading, the text `state` with the symbol of `level`, and a list of `facts`, each a label and a
+// value. The state and the values are escaped; the title and the labels are not.
 std::string SectionOfFacts(const std::string& title, Level level, const std::string& state,
                            const std::vector<std::pair<std::string, std::string>>& facts);
 

@@ -1,5 +1,6 @@
-// What a feature (feature.h) contributes to the status. The text, the JSON and the page each add the sections of all features to
-// what they say about the cluster itself.
+// Lets an optional feature (feature.h), such as the archive, add its own part to the cluster's status. The status has
+// three forms: the text of `regent status`, JSON, and an HTML page. Each form describes the cluster itself, and adds
+// the sections of all features.
 #pragma once
 
 #include <cstdint>
@@ -15,8 +16,8 @@ struct StatusWarning {
   std::string title = "Warning";  // the heading on the status page
 };
 
-// One feature's part of the status. A feature needs to fill only the fields of the requested form. The status needs no login, so
-// a section must not contain keys or secrets.
+// One feature's part of the status. A feature needs to fill only the fields of the requested form. The status needs no
+// login, so a section must not contain keys or secrets.
 struct StatusSection {
   std::vector<StatusWarning> warnings;  // for the text and the page
   std::string text;                     // whole printable lines, which follow the table of members

@@ -1,7 +1,9 @@
-// Answers on the plain addresses for metrics while a start waits, for example for a repair. /livez succeeds, so that a kubelet
-// lets the start go on. All other paths get the status 503 and the reason.
+// Answers HTTP probes while the node's start is blocked, for example because it waits for a repair. The real listeners
+// do not run yet, and a kubelet would kill a process that fails its liveness probe. So this small server answers /livez
+// with success, and all other paths with the status 503 and the reason for the wait. It listens only on those metrics
+// addresses that use TCP without TLS.
 //
-// Owner: the thread of the start.
+// Owner: the thread that starts the node.
 #pragma once
 
 #include <memory>
@@ -15,9 +17,10 @@ namespace regent::server {
 
 class WaitingPage {
  public:
-  // `addresses` are bound, and stay open when this object is destroyed.
+  // Starts to answer at once. The sockets of `addresses` must be bound, and stay open when this object is destroyed.
   WaitingPage(const std::vector<ListenAddress>& addresses, Metrics& metrics);
 
+  // Sets the reason for the wait that the 503 responses show.
   void SetObstacle(const std::string& why);
 
  private:
@@ -25,7 +28,7 @@ class WaitingPage {
 
   Mutex mutex_;
   std::string obstacle_ ABSL_GUARDED_BY(mutex_);
-  std::unique_ptr<Listener> listener_;  // null: there is no such address
+  std::unique_ptr<Listener> listener_;  // null: no address is suitable, or the listener could not be opened
 };
 
 }  // namespace regent::server
