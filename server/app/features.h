@@ -1,4 +1,7 @@
-// Creates the optional features of a member, and connects them to the node. The server and the simulation both use this list.
+// Creates the optional features of a member (server/admin/feature.h), and connects them to its node. The features are
+// the archive (continuous backup to a bucket), undo (brings deleted keys back from the archive), the live move
+// (migration from a running etcd or kine), and the analysis of what fills the store. The real server and the
+// deterministic simulation both use this list.
 #pragma once
 
 #include <functional>
@@ -17,7 +20,7 @@ namespace regent::server {
 
 class Archiver;
 
-// The threads and the network of the features, which the simulation replaces.
+// How the features get their threads and reach the network. The simulation passes its own replacements.
 struct FeatureOptions {
   struct Undo {
     std::function<std::unique_ptr<storage::Bucket>(const BucketOptions&)> open_bucket;
@@ -38,22 +41,27 @@ class Features {
     const Settings& settings;
     NodeStorage& storage;
     Node& node;
-    const NodeSeams& seams;  // of the node
+    const NodeSeams& seams;  // the node's loops, metrics and other dependencies
     Duration request_timeout{0};
-    bool compacts = false;  // the node compacts automatically
+    bool compacts = false;  // whether the node compacts its history automatically
   };
 
   // Reads the store, so create the features before the apply loop runs.
   Features(const Parts& parts, Random& random);
 
+  // The list through which the member calls the hooks of all features.
   FeatureList& all() { return all_; }
 
-  // What the rest of the member needs from one particular feature. From any thread, unless stated otherwise.
-  api::Backend& backend() { return *backend_; }  // for the clients' calls, which a live move may send to its source
+  // The other functions give the rest of the member access to one particular feature. They may be called from any
+  // thread, unless stated otherwise.
+  //
+  // The backend for the clients' calls. It passes them to the node or, during a live move, to the old server.
+  api::Backend& backend() { return *backend_; }
   ArchiveControl& archive();
-  ArchiveIncident archive_incident();
-  BucketPlace archive_place() const;    // empty: the cluster has no archive
-  void OnOfferToLead(uint64_t member);  // on the raft loop, as NodeOptions::on_offer_to_lead
+  ArchiveIncident archive_incident();  // lets `regent confirm` clear a reported fault of the archive
+  BucketPlace archive_place() const;   // the archive's bucket; empty: the cluster has no archive
+  // Tells the archive that `member` offers to take over as leader (NodeOptions::on_offer_to_lead). On the raft loop.
+  void OnOfferToLead(uint64_t member);
 
  private:
   void AddArchive(const Parts& parts, uint64_t seed);

@@ -31,8 +31,8 @@ KnownHistory HistoryInquiry::history() const {
   return !node_.ready() && own.epoch.entry < remembered_.history.epoch.entry ? remembered_.history : own;
 }
 
-// The mark is that of the store: the question is whether this member's data is behind. A member that hangs still remembers
-// its last leader, and would look like a second cluster.
+// The configuration epoch is that of the store: the question is whether this member's data is behind. A member that
+// hangs still remembers its last leader, and would look like a second cluster.
 Testimony HistoryInquiry::DescribeSelf() const {
   return {.cluster_id = facts_.identity.cluster_id,
           .origin = facts_.origin,

@@ -1,9 +1,15 @@
-// Exchanges testimonies (server/transport/peer/testimony.h) for a member of a self-healing cluster, which
-// server/healing/history/other_histories.h then evaluates. E is the election timeout.
+// Detects a split brain in a self-healing cluster. If several voters return from old disk images, they can form a
+// quorum without knowing that the cluster has continued without them. So each member asks the nodes that it does not
+// hear from which history they have seen. Question and answer are each a *testimony*, a node's statement of its history
+// (server/transport/peer/testimony.h). This class only exchanges the testimonies;
+// server/healing/history/other_histories.h evaluates them.
 //
-// It asks the nodes that this member knows and that do not work with it: at the start, before this member votes; then every
-// 2 E without a leader, and every 5 E with one. A round asks at most 16 nodes at once, and the next round continues with the
-// others. Only reports name the addresses of spares, so the member file keeps them for the next start.
+// The first round of questions comes at the start, before this member votes. Further rounds follow every 2 election
+// timeouts without a leader, and every 5 with a leader. A round asks at most 16 nodes at once, and the next round
+// continues with the others.
+//
+// Spares, the nodes without data, are asked, too. A member learns their addresses only from their periodic reports, so
+// it saves the addresses for its next start in its member file (server/startup/start/member_file.h).
 //
 // Owner: the raft loop, unless a function says otherwise.
 #pragma once
@@ -24,21 +30,25 @@ namespace regent::server {
 class HistoryInquiry {
  public:
   struct Events {
-    // Receives the members of the cluster that has continued without this member.
+    // Receives a testimony that lists the members of a cluster that has continued without this member.
     std::function<void(const Testimony&)> on_members;
+    // The result of spares() has changed.
     std::function<void()> on_spares_changed;
   };
 
-  // `settings`, `node` and `loop` must outlive the object. Call it before the node starts.
+  // `settings`, `node` and the raft loop `loop` must outlive the object. Create it before the node starts.
   HistoryInquiry(const Settings& settings, const NodeStorage& storage, Node& node, Loop& loop, Events events);
 
   void Start() { Tick(); }
 
-  // For TransportEvents::on_testimony; from any thread.
+  // Answers another node's question, for TransportEvents::on_testimony. `key` identifies the sender's public key.
+  // Returns the encoded testimony, or an empty string if `payload` is malformed. From any thread.
   std::string Answer(std::string_view payload, const std::string& key);
-  // From any thread. A former spare tells what it knew until it has the data.
+  // The latest history that this node knows. Until the node is ready, the member file may know a later one than the
+  // store, as on a former spare that is still copying the data. From any thread.
   KnownHistory history() const;
-  const std::vector<api::Member>& spares() const { return spares_; }  // for the member file
+  // The spares with their addresses, for the member file.
+  const std::vector<api::Member>& spares() const { return spares_; }
 
  private:
   Testimony DescribeSelf() const;  // from any thread
@@ -50,7 +60,7 @@ class HistoryInquiry {
 
   const Settings& settings_;
   const storage::NodeFacts facts_;
-  const MemberFile remembered_;  // at the start. After a power failure, it can be newer than the store
+  const MemberFile remembered_;  // as read at the start; after a power failure, it can be newer than the store
   Questions& questions_;
   Node& node_;
   Loop& loop_;
@@ -58,7 +68,7 @@ class HistoryInquiry {
   std::vector<api::Member> spares_;
   size_t unanswered_ = 0;  // questions of the current round
   MonotonicTime asked_at_;
-  size_t next_ = 0;  // of the absent nodes
+  size_t next_ = 0;  // where the next round begins in the list of absent nodes
 };
 
 }  // namespace regent::server

@@ -1,10 +1,13 @@
-// Looks after the files of a running member's log, which other programs on the machine may take for text logs.
+// Protects the segment files of a running member's Raft log from cleanup jobs, which may mistake them for text logs and
+// delete or truncate them. The keeper does two things.
 //
-// It renames the segments once no member can go back to a version that needs their former suffix (storage/log/log_folder.h).
+// First, it renames the segments from *.log to *.seg, as soon as no member can be downgraded to a version that needs
+// the old suffix (storage/log/log_folder.h).
 //
-// Once a second, it also looks for segments that were deleted or truncated. The log's writer would never notice that, and the next
-// start would fail, perhaps on all machines at once. But the running member still has every entry in its store or in memory. So it
-// continues in a new segment, flushes the store, and releases the lost segments. It keeps its ID and its vote.
+// Second, it looks once a second for segments that were deleted or truncated. The log's writer would never notice the
+// loss, and the next start would fail, perhaps on all machines at once. But the running member still has every entry in
+// its store or in memory. So the keeper continues the log in a new segment, flushes the store, and releases the lost
+// segments. The member keeps its ID and its vote.
 //
 // Owner: the log loop.
 #pragma once
@@ -24,16 +27,16 @@ class LogKeeper {
   struct Parts {
     NodeStorage& storage;
     Loop &log_loop, &apply_loop, &background;
-    std::function<uint8_t()> command_format;               // of the cluster
-    std::function<void(const std::string& why)> on_fatal;  // the log has failed
-    NodeMutants mutants;
+    std::function<uint8_t()> command_format;               // returns the cluster's format number, which never falls
+    std::function<void(const std::string& why)> on_fatal;  // the log has failed, and the process must end
+    NodeMutants mutants;                                   // deliberate bugs, for tests
   };
 
   explicit LogKeeper(Parts parts) : parts_(std::move(parts)) {}
 
-  // From any thread.
+  // Starts the periodic check. From any thread.
   void Start() { CheckLater(); }
-  // A last look, after an orderly stop. REQUIRES: the loops have ended.
+  // Checks for lost segments a last time, after an orderly stop. REQUIRES: the loops have ended.
   void Finish();
 
  private:

@@ -1,9 +1,16 @@
-// The way from a client, or from another node, to a member. The server and the simulation both run it.
+// Assembles the chain of handlers through which an API call reaches a member, either directly from a client or
+// forwarded by another node. The real server and the deterministic simulation both run this chain.
 //
 //   client ─▶ detour ─▶ guard ─▶ services ─▶ move ─▶ node
 //   node   ─▶ relay  ─▶ guard ─▶ …
 //
-// Threads: any. Stop the loops and the channels before it is destroyed.
+//   detour    forwards calls to another member while this member has no data yet or a slow disk
+//   relay     accepts the calls that other nodes forward, and checks that the sender belongs to the cluster
+//   guard     checks the caller's permissions
+//   services  decode and validate etcd's requests
+//   move      sends calls to the old etcd or kine during a live migration
+//
+// Threads: any. Stop the loops and the channels to other members before this object is destroyed.
 #pragma once
 
 #include <future>
@@ -27,23 +34,29 @@ class MemberCalls {
     MemberRuntime& runtime;
     api::Credentials& credentials;
     Metrics& metrics;
-    Forwarder::Parts forwarder;                     // without `open`, the member never forwards
-    std::function<MemberLinks::Options()> joining;  // for the time before it has the data
-    const Routes& routes;                           // for the commands that spares pass on
+    // For the detour. If its `open` is null, the member never forwards.
+    Forwarder::Parts forwarder;
+    // Returns the detour's options for connecting to the members, for the time before this member has the data.
+    std::function<MemberLinks::Options()> joining;
+    // Handles the operators' commands that spares, the nodes without data, pass on.
+    const Routes& routes;
   };
 
-  // Whether it takes calls before it is ready, because it has been a spare and its clients may have no other endpoint.
+  // Whether the member accepts and forwards calls before it is ready. It does so if it has just been a spare, because
+  // its clients may have no other endpoint.
   static bool ForwardsAtFirst(const NodeStorage& storage);
 
   explicit MemberCalls(Parts parts);
 
-  // They refer to this object.
+  // The API's methods for the client port, and for the calls that other nodes forward. This object must outlive them.
   std::vector<api::Method> ForClients();
   std::vector<api::Method> ForNodes() { return relay_.Methods(services_.Methods()); }
   const Relay& relay() const { return relay_; }
   api::Services& services() { return services_; }
 
+  // Call it when the node is ready to serve clients.
   void OnReady();
+  // Call it when the member's disk becomes slow, or recovers.
   void OnSlowDisk(bool is_slow);
   void StopForwarding();  // REQUIRES: the forwarder's loop has stopped
 
@@ -56,7 +69,7 @@ class MemberCalls {
   Node& node_ = parts_.runtime.node();
   api::Services services_;
   const Relay relay_;
-  std::unique_ptr<Detour> detour_;  // may be null
+  std::unique_ptr<Detour> detour_;  // null: the member never forwards
 };
 
 }  // namespace regent::server

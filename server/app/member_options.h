@@ -1,4 +1,5 @@
-// Translates validated settings into the options of a member.
+// Translates the validated settings of the process, such as its flags, into the NodeOptions with which a member runs.
+// The real server and the deterministic simulation share this translation.
 #pragma once
 
 #include <cstdint>
@@ -9,7 +10,8 @@
 
 namespace regent::server {
 
-// Without what depends on the machine's memory and load. The result refers to `storage`.
+// Leaves out the options that depend on the machine's memory and load; FitToMachine adds those
+// (server/app/process/part_options.h). `storage` must outlive the result, whose callbacks refer to it.
 NodeOptions MakeNodeOptions(const Settings& settings, int64_t quota_bytes, const NodeStorage& storage);
 
 }  // namespace regent::server

@@ -117,7 +117,7 @@ void MemberRuntime::StopNetwork() {
   network_->Stop();
 }
 
-// ---- endings -------------------------------------------------------------------------------------------------------
+// ---- events that end the process -----------------------------------------------------------------------------------
 
 void MemberRuntime::OnNodeEvent(NodeEvent event) {
   std::visit(

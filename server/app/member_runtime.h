@@ -1,7 +1,12 @@
-// A member from the end of its start to the end of its process, without its clients: the node, its network, its member file,
-// its features, and the events that end it. The server and the simulation both run it.
+// Assembles and runs a member, a node that holds the data, from the moment its storage is open until its process ends.
+// The runtime owns the Node (Raft and the state machine), the network to the other members, and the optional features.
+// It keeps the member file current, with which the node can rejoin after losing its data. It also reports each event
+// that may end the process to Lifetime, which chooses the exit reason (server/startup/start/ending.h).
 //
-// Threads: any. Stop the loops, and drain the host's questions, before it is destroyed.
+// The clients' side is in member_calls.h. The real server and the deterministic simulation both run this class.
+//
+// Threads: any. Before this object is destroyed, stop the loops, and wait for the pending requests to other nodes with
+// Questions::Drain (server/transport/peer/questions.h).
 #pragma once
 
 #include <functional>
@@ -24,8 +29,8 @@ class MemberRuntime {
  public:
   struct Loops {
     Loop &raft, &log, &apply, &watch, &background;
-    Loop* calls = nullptr;       // as in NodeSeams
-    Loop* disk_reads = nullptr;  // likewise
+    Loop* calls = nullptr;       // runs reads that had to wait; null: `background` does
+    Loop* disk_reads = nullptr;  // runs small reads that need the disk; null: `background` does
   };
   // Everything that is passed by reference must outlive the object.
   struct Parts {
@@ -34,32 +39,39 @@ class MemberRuntime {
     Lifetime& lifetime;
     Loops loops;
     Metrics& metrics;
-    uint64_t seed = 0;  // must be random
-    PeerMutants mutants = {};
+    uint64_t seed = 0;         // must be random
+    PeerMutants mutants = {};  // deliberate bugs, for tests
     FeatureOptions features = {};
   };
   struct Events {
-    std::function<void()> on_ready;                                    // on the apply loop
-    std::function<void(ByteStream, const std::string& key)> on_http2;  // as in TransportEvents
+    // The member is ready to serve clients. On the apply loop.
+    std::function<void()> on_ready;
+    // Receives each HTTP/2 connection on the peer port, over which another node forwards calls, with that node's key.
+    std::function<void(ByteStream, const std::string& key)> on_http2;
   };
 
-  // Binds `listen`. `options`: from MakeNodeOptions; the callbacks for the network and for endings are added here.
+  // Binds the peer addresses `listen`, but starts nothing. `options` come from MakeNodeOptions; this function adds the
+  // callbacks for the network and for the events that end the process.
   static absl::StatusOr<std::unique_ptr<MemberRuntime>> Open(const Parts& parts, NodeOptions options,
                                                              std::vector<PeerUrl> listen);
   ~MemberRuntime();
 
   Node& node() { return *node_; }
   Features& features() { return *features_; }
+  // Starts the node, the features and the network.
   void Start(Events events);
-  // For ControlEndpoints::Recover: the next process carries out the request.
+  // Carries out `regent recover` for ControlEndpoints: records the request and restarts the process, whose next start
+  // continues the cluster with this member alone. `done` gets FailedPrecondition if the process does not restart.
   void Recover(absl::AnyInvocable<void(absl::Status)> done);
-  // Before Node::Stop: lets the features finish their work, and then waits as Node::AwaitPermission.
+  // Call it before Node::Stop. Lets the features finish their work, waits until the cluster can do without this member
+  // (Node::AwaitPermission), and then calls `may_stop` on the raft loop.
   void PrepareStop(Loop::Task may_stop);
   // Call it after Node::Stop, or instead of Start.
   void StopNetwork();
-  // Call it after an orderly stop, when all loops have ended.
+  // Replaces log segments that another program has just deleted (log_keeper.h). Call it after an orderly stop, when all
+  // loops have ended.
   void FinishLog();
-  // Call it after the raft loop has ended.
+  // Stops the remaining work of the features and the witness. Call it after the raft loop has ended.
   void OnLoopsStopped();
 
  private:

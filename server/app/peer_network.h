@@ -1,8 +1,11 @@
-// Connects a node with the other members: the transport, and the gatekeeper that decides who may connect.
+// Connects a member's Node with the other members. The network owns the TCP transport, and passes the messages that
+// arrive to the node. Its gatekeeper decides who may connect, and refuses peers such as clones or members of another
+// cluster (server/transport/peer/gatekeeper.h).
 //
-// It also keeps the addresses up to date (server/transport/peer/address_keeper.h), and asks other nodes for their history (history_inquiry.h).
+// The network also follows the members' addresses when they change (server/transport/peer/address_keeper.h), and asks
+// other nodes for their history in order to detect a split brain (history_inquiry.h).
 //
-// Owner: the raft loop, unless a member says otherwise.
+// Owner: the raft loop, unless a comment says otherwise.
 #pragma once
 
 #include <atomic>
@@ -32,8 +35,10 @@ namespace regent::server {
 class PeerNetwork {
  public:
   struct Events {
-    std::function<void(Refused)> on_refused;  // so that the process may have to end; on the transport's thread
-    std::function<void()> on_changed;         // the members, the spares or the interfaces
+    // A peer has refused this member for a reason that may end the process. On the transport's thread.
+    std::function<void(Refused)> on_refused;
+    // The list of members, spares() or interfaces() may have changed, so the member file may need an update.
+    std::function<void()> on_changed;
   };
   // Everything that is passed by reference must outlive the network.
   struct Parts {
@@ -41,30 +46,34 @@ class PeerNetwork {
     const NodeStorage& storage;
     Loop& raft_loop;
     Events events;
-    PeerMutants mutants;
+    PeerMutants mutants;  // deliberate bugs, for tests
   };
 
-  // Binds `listen`. `seed` must be random.
+  // Binds the peer addresses `listen`. Then call Attach, and then Start. `seed` must be random.
   static absl::StatusOr<std::unique_ptr<PeerNetwork>> Open(Parts parts, std::vector<PeerUrl> listen, uint64_t seed,
                                                            Metrics& metrics);
 
   Transport& transport() { return *transport_; }
-  const std::string& key() const { return key_; }  // as NodeOptions::key
+  // The SHA-256 of this member's public key. Empty if the members do not identify each other by their keys.
+  const std::string& key() const { return key_; }
 
-  // Call it before the node starts, with the members in the store.
+  // Sets the node that receives the messages. Call it before the node starts, with the members that its store lists.
   void Attach(Node& node, const std::vector<api::Member>& members);
-  // For NodeOptions::on_members.
+  // Call it when the list of members changes (NodeOptions::on_members).
   void SetMembers(const std::vector<api::Member>& members);
-  // For NodeOptions::current_peer_urls.
+  // The URLs at which other nodes can reach this member now (NodeOptions::current_peer_urls).
   std::vector<std::string> CurrentPeerUrls() const;
 
-  // Messages from other members must find a running node, so start the network last. Both from any thread.
+  // Messages from other members must find a running node, so start the network last. `on_http2` receives the
+  // connections over which other nodes forward calls. Start and Stop may be called from any thread.
   void Start(decltype(TransportEvents::on_http2) on_http2);
   void Stop() { transport_->Stop(); }
 
-  // Of the cluster that has continued without this member, as a testimony named them.
+  // If the cluster has continued without this member: its members, as another node has named them. Otherwise empty.
   const std::vector<api::Member>& later_members() const { return later_members_; }
-  // For the member file. REQUIRES: the node repairs itself.
+  // The next three functions supply the member file, with which a node rejoins after losing its data
+  // (server/startup/start/member_file.h). They return the network interfaces through which other members have reached
+  // this member, the nodes without data, and the latest known history. REQUIRES: RepairsItself(settings).
   const std::set<std::string>& interfaces() const { return addresses_->interfaces(); }
   const std::vector<api::Member>& spares() const { return inquiry_->spares(); }
   KnownHistory history() const { return inquiry_->history(); }  // from any thread

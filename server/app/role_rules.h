@@ -1,4 +1,9 @@
-// What a spare concludes from the answers of members. Pure functions.
+// Pure functions that decide what a spare does after a member has answered it. A *spare* is a node without data, which
+// forwards its clients' calls to a member. The cluster may at any time *call* the spare, which means that it is to
+// become a member with a copy of the data, or remove it.
+//
+// The spare has two ways to learn its role. The answers to its periodic reports are cheap, but may be stale. The answer
+// to a join request goes through Raft's log, and is authoritative.
 #pragma once
 
 #include <cstdint>
@@ -9,18 +14,23 @@
 
 namespace regent::server {
 
+// What the spare does after the answer to a report.
 struct AnswerSteps {
-  bool serves = false;         // otherwise the answer counts for nothing
-  bool asks_for_role = false;  // instead of believing the rest of the answer
+  // The member can serve clients. If it cannot, the spare ignores the answer.
+  bool serves = false;
+  // The answer lists this node as a member. The spare sends a join request instead of believing the rest.
+  bool asks_for_role = false;
+  // The cluster has enough copies, so the spare deletes the data that it kept from its time as a member.
   bool deletes_former_data = false;
 };
 
-// For the chosen member's answer to a report.
+// Evaluates the answer to a report, from the member to which the spare currently forwards.
 AnswerSteps OnSpareAnswer(const SpareAnswer& answer);
 
 enum class SpareRole : uint8_t { kUnknown, kSpare, kCalled, kRemoved };
 
-// For the answer to a request to join, which has passed the log. Errors: those of JoinCluster.
+// Evaluates the answer to a join request, whose errors are those of JoinCluster. NotFound means kRemoved, and any other
+// error kUnknown.
 SpareRole RoleIn(const absl::StatusOr<JoinAnswer>& answer);
 
 }  // namespace regent::server

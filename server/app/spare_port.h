@@ -1,6 +1,12 @@
-// The peer port of a spare. It answers questions about the history of the cluster (server/transport/peer/testimony.h), so that members
-// of an older history learn of the later one. It refers newcomers to a member, because it may have issued their tokens while it
-// was one. It refuses everything else.
+// The listener on the peer port of a *spare*, a node that holds no data and takes no part in Raft. The port still has
+// two tasks:
+//
+//   * It tells other nodes which history of the cluster the spare has seen (server/transport/peer/testimony.h). Members
+//     that have returned with old data thus learn that the cluster has continued without them.
+//   * It refers a node that joins with a token to a member, because the spare may have issued that token while it was
+//     a member itself.
+//
+// The port refuses everything else.
 #pragma once
 
 #include <memory>
@@ -16,7 +22,8 @@ namespace regent::server {
 
 class SparePort {
  public:
-  // Binds `listen`. `links` and `metrics` must outlive the port.
+  // Binds `listen`, and answers until the port is destroyed. `links` are the spare's connections to the members.
+  // `links` and `metrics` must outlive the port.
   static absl::StatusOr<std::unique_ptr<SparePort>> Open(const Settings& settings, const NodeStorage& storage,
                                                          std::vector<PeerUrl> listen, MemberLinks& links,
                                                          Metrics& metrics);
@@ -25,7 +32,7 @@ class SparePort {
  private:
   SparePort() = default;
 
-  MemberKeys keys_;  // none, so that nobody gets a member list
+  MemberKeys keys_;  // stays empty, so that no peer gets a member list
   std::unique_ptr<TcpTransport> transport_;
 };
 

@@ -1,10 +1,16 @@
-// A spare from the end of its start to the end of its process, without its clients. The server and the simulation both run it.
+// Runs a *spare*, a node without data, from the end of its start until its process ends. The clients' side is in
+// spare_calls.h. The real server and the deterministic simulation both run this class.
 //
-// It keeps the member file up to date, deletes the data of its time as a member when the cluster has enough copies, and reports
-// when it is called or removed (server/app/role_rules.h). If no member accepts it, it asks as a node that joins would. If none
-// serves it, it also tries the addresses that they announce.
+// The spare sends periodic reports to the members, and acts on their answers (role_rules.h):
+//   * It keeps its member file current, which lists the members' addresses for the next start.
+//   * It deletes the data from its time as a member, once the cluster has enough other copies.
+//   * If the cluster wants it as a member ("calls" it) or has removed it, the spare reports that to Lifetime, which
+//     restarts or ends the process (server/startup/start/ending.h).
+//   * If no member serves it, the spare asks for its role with a join request, and also tries the addresses that the
+//     members announce on the local network.
 //
-// Owner: the loop in Parts, which waits for the disk. Stop that, and drain the host's questions, before this is destroyed.
+// Owner: the loop in Parts, which may block on the disk. Before this object is destroyed, stop that loop, and wait for
+// the pending requests to other nodes with Questions::Drain (server/transport/peer/questions.h).
 #pragma once
 
 #include <atomic>
@@ -23,8 +29,9 @@
 
 namespace regent::server {
 
-// Also for a node that is still copying the data. `process` must be random. `measure` returns the machine's memory and load.
-// The result refers to `storage`. REQUIRES: that has a member file.
+// The options for the connections to the members, for a spare or for a new member that is still copying the data.
+// `process` is a random number that identifies this process. `measure` returns the machine's memory and load. `storage`
+// must outlive the result. REQUIRES: `storage` has a member file.
 MemberLinks::Options MakeLinkOptions(const Settings& settings, const NodeStorage& storage, uint64_t process,
                                      std::function<Capacity()> measure);
 
@@ -37,18 +44,18 @@ class SpareRuntime {
     Lifetime& lifetime;
     Loop& loop;
     Metrics& metrics;
-    NodeMutants mutants = {};
+    NodeMutants mutants = {};  // deliberate bugs, for tests
   };
   struct Events {
-    std::function<void()> on_serving;             // once
-    std::function<void()> on_waiting_for_quorum;  // repeatedly, until then
+    std::function<void()> on_serving;             // called once, when a member first serves this spare
+    std::function<void()> on_waiting_for_quorum;  // called every two election timeouts until on_serving
   };
 
   SpareRuntime(const Parts& parts, Events events);
 
-  // Both run on any thread. Binds `listen`, and starts the links.
+  // Starts `links`, the connections to the members, and opens the peer port on `listen`. From any thread.
   void Start(MemberLinks& links, MemberLinks::Options options, std::vector<PeerUrl> listen);
-  // Closes the peer port. Nothing is reported or written afterwards.
+  // Closes the peer port. Nothing is reported or written afterwards. From any thread.
   void Stop();
 
  private:
@@ -75,8 +82,8 @@ class SpareRuntime {
   Mutex mutex_;
   std::vector<std::string> peer_urls_ ABSL_GUARDED_BY(mutex_);  // for the reports
   MemberFile file_ = *parts_.storage.member_file;
-  MonotonicTime write_file_at_;  // again, in case it is damaged
-  MonotonicTime ask_at_;
+  MonotonicTime write_file_at_;  // when to write the unchanged member file again, in case it is damaged
+  MonotonicTime ask_at_;         // the earliest time for the next join request while no member serves
   bool is_asking_ = false;
   bool has_served_ = false;
 };

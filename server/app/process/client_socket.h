@@ -1,4 +1,6 @@
-// The unix socket for the clients of this machine, and who may use it.
+// Creates the unix socket through which clients on this machine, such as kube-apiserver, reach the server. The socket's
+// file permissions control the access: only the server's own user may connect, and the user and the group that
+// --client-socket-user and --client-socket-group name.
 #pragma once
 
 #include <memory>
@@ -9,14 +11,16 @@
 
 namespace regent::server {
 
-// Creates the socket with its directory, and listens. It is as private as the data, except for --client-socket-group and
-// --client-socket-user. It has its permissions before it listens. A name that does not exist gets no permission.
+// Creates the socket at `address` with its directory, sets the permissions, and only then listens. A user or group that
+// does not exist gets no permission.
 absl::Status BindClientSocket(const Settings& settings, SocketAddress& address);
 
-// Distributions create their users at the first start, delete them at a reset, and create them again with other numbers. So this
-// class looks up both names once a second, and gives the permission to their present numbers. Open connections stay.
+// Keeps the socket's permissions current. Kubernetes distributions create their users at their first start, delete them
+// at a reset, and create them again with other IDs. So this class looks up the user and the group once a second, and
+// grants access to their present IDs. Connections that are already open stay open.
 //
-// It has a thread of its own, because a look-up may wait for a directory service. Create it after BindClientSocket.
+// The class has a thread of its own, because a look-up may wait for a directory service such as LDAP. Create it after
+// BindClientSocket.
 class ClientSocketAccess {
  public:
   explicit ClientSocketAccess(const Settings& settings);
@@ -26,7 +30,7 @@ class ClientSocketAccess {
 
  private:
   struct Follower;
-  std::unique_ptr<Follower> follower_;  // null: there is no name to follow
+  std::unique_ptr<Follower> follower_;  // null: the settings name no user or group, or no such socket
 };
 
 }  // namespace regent::server

@@ -1,4 +1,4 @@
-// Ends the process at once, from any thread.
+// Handles fatal errors, after which the process must end at once, without an orderly shutdown.
 #pragma once
 
 #include <functional>
@@ -6,11 +6,13 @@
 
 namespace regent::server {
 
+// Logs `why`, and exits with an error without running destructors. From any thread.
 [[noreturn]] void EndProcess(const std::string& why);
 
-// Debian's RocksDB is built with assertions, and some damage to a table fails one instead of causing an error. Without a
-// record, the node would end in the same way after every start. So `on_damage` runs just before such an assertion ends the
-// process. Call it while no store is open.
+// Debian's RocksDB is built with assertions, and some damage to a table file fails an assertion instead of returning an
+// error. Unless the damage is recorded for a repair, the node would crash in the same way after every start. So this
+// function registers `on_damage`, which runs just before such an assertion aborts the process. Null removes the
+// callback. Call it while no store is open.
 void WatchAssertions(std::function<void(const std::string& what)> on_damage);
 
 }  // namespace regent::server

@@ -7,10 +7,10 @@
 
 namespace regent::server {
 
-// The versions and feature gates, on members and spares.
+// Sets the metrics for the versions and the feature gates. For every node, also for a spare, which has no data.
 void PublishVersions(const Settings& settings, Metrics& metrics);
 
-// The member's ID and its past repairs.
+// Sets the metrics for the member's ID, and for the number and the last time of the repairs of its data.
 void PublishMember(const NodeStorage& storage, Metrics& metrics);
 
 }  // namespace regent::server

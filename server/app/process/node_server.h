@@ -1,4 +1,6 @@
-// A node whose start is complete, with its listeners: a member (member_server.h) or a spare (spare_server.h).
+// The interface through which the process controls its running server, whichever role the node has. Once the storage is
+// open, the process opens either the server of a *member*, which holds the data (member_server.h), or that of a
+// *spare*, which has no data and forwards its clients' calls (spare_server.h).
 #pragma once
 
 #include <functional>
@@ -20,12 +22,13 @@ namespace regent::server {
 class NodeServer {
  public:
   struct Events {
-    // On another thread: the node is ready to serve client requests, and the listeners accept connections. On a full disk
-    // this may take long, and Stop may be called first. The URLs are for clients on this machine.
+    // On another thread: the node is ready to serve client requests, and the listeners accept connections. On a full
+    // disk this may take long, and Stop may be called first. The URLs are for clients on this machine.
     std::function<void(const std::vector<std::string>& client_urls)> on_serving;
-    // On another thread: the node has waited for a quorum for some time. Until on_serving, it answers only what needs none.
+    // On another thread: the node has waited for a quorum for some time. Until on_serving, the node answers only the
+    // requests that need no quorum.
     std::function<void()> on_waiting_for_quorum;
-    // Waits until the file descriptor is readable, or until the process is asked to end.
+    // Blocks until `fd` is readable, or until the process is asked to end. Stop waits with this function.
     std::function<void(int fd)> await;
   };
   // Everything must outlive the server.
@@ -35,18 +38,22 @@ class NodeServer {
     NodeStorage& storage;
     Lifetime& lifetime;
     Metrics& metrics;
+    // The process's memory budgets for responses, for requests, and for the clients' connections, streams and watchers.
     std::shared_ptr<ResponseMemory> response_memory;
     std::shared_ptr<RequestMemory> request_memory;
     std::shared_ptr<ClientMemory> client_memory;
-    ControlSocket* control_socket = nullptr;  // null: it could not be opened
-    uint64_t seed = 0;                        // random
+    ControlSocket* control_socket = nullptr;  // for operators' commands; null: it could not be opened
+    uint64_t seed = 0;                        // must be random
   };
 
   virtual ~NodeServer() = default;  // REQUIRES: Stop has returned true
 
-  // A member first waits until the cluster keeps its quorum without it (server/healing/health/stop_permission.h). Then stops accepting
-  // connections, drains requests, flushes and closes. False: the disk of --backup-dir does not respond to a thread, which
-  // still uses the server. All data is safe, and the process can end.
+  // Shuts the server down in order. A member first waits until the cluster keeps its quorum without it
+  // (server/healing/health/stop_permission.h). Then the server stops accepting connections, drains the requests,
+  // flushes and closes.
+  //
+  // Returns false if a thread still hangs and uses the server: a backup whose --backup-dir does not respond, or a
+  // feature's command. All data is safe even then, and the process can exit, but it must not destroy the server.
   virtual bool Stop() = 0;
 };
 

@@ -1,4 +1,5 @@
-// Translates validated settings into the options of the server's parts. The server adds the callbacks that connect them.
+// Derives the options of the production server's components from the validated settings and from this machine's memory,
+// so that caches and queues fit the machine. The server then adds the callbacks that connect the components.
 #pragma once
 
 #include <vector>
@@ -12,23 +13,28 @@
 
 namespace regent::server {
 
-// Returns the quota according to the settings, negative for none, and logs it.
+// Returns the store's quota (--quota-backend-bytes or its default), negative for none, and logs it.
 int64_t QuotaBytes(const Settings& settings);
 
-// From --memory-bytes and the limit that the cgroup had when the process first asked.
+// The memory budget for caches and queues. It follows --memory-bytes, or else the machine's memory and the limit that
+// the cgroup had at the first call.
 MemoryPlan PlanMemory(const Settings& settings);
+// The memory budget for the clients' connections, calls, streams, watchers and leases.
 size_t ClientMemoryBytes(const Settings& settings);
 
-// The parts for production, with RocksDB. `on_damage`: as in storage::RocksOptions.
+// The production dependencies for opening a node's storage, with RocksDB as the engine. `on_damage` is called on any
+// thread when a read finds damage in the store, just before the process ends.
 StorageParts MakeStorageParts(const Settings& settings, int64_t quota_bytes, const std::shared_ptr<WatchedFiles>& files,
                               std::function<void(const std::string& what)> on_damage);
 
-// Adds what depends on the memory and the load of this machine.
+// Fits the queues and buffers in `options` to this machine's memory, and adds the functions that measure its load.
 void FitToMachine(const Settings& settings, NodeOptions& options);
 
+// The memory limits for the calls that this node forwards to other servers.
 UpstreamLimits MakeUpstreamLimits(const Settings& settings, std::shared_ptr<const ResponseMemory> responses);
 
-// The function returns the memory and the load of this machine, without the disk space. From any thread.
+// Returns a function that measures the memory and the load of this machine, but not its disk space. Any thread may call
+// that function.
 std::function<Capacity()> MakeCapacityMeter();
 
 }  // namespace regent::server

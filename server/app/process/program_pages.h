@@ -1,4 +1,6 @@
-// The start runs much code that is never needed again, and the kernel maps the neighbours of each page that is used.
+// Reduces the resident memory of the process once the node serves clients. The start runs much code that is never
+// needed again, and the kernel also maps the neighbours of each page that is used. All these pages would otherwise stay
+// in the resident set.
 #pragma once
 
 #include <link.h>

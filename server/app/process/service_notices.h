@@ -1,7 +1,8 @@
-// Tells the service manager, if one started the process, how the start goes.
+// Reports the progress of the start to systemd, with the sd_notify protocol (READY=1, STATUS=…, STOPPING=1). Does
+// nothing if the environment has no NOTIFY_SOCKET.
 //
-// systemd lets the boot, and package upgrades, wait until the service is ready. The other members may never return, so
-// a start that waits for them counts as ready after a while. Its status says what it waits for.
+// systemd lets the boot and package upgrades wait until the service is ready. But a node may wait for other members
+// that never return. So a start that waits counts as ready after a timeout, and its status text says what it waits for.
 //
 // Thread-safe.
 #pragma once
@@ -17,13 +18,17 @@ namespace regent::server {
 
 class ServiceNotices {
  public:
-  // `is_member`: the node has belonged to a cluster before.
+  // `is_member`: the node has belonged to a cluster before. The timeout is then 5 s, and otherwise 35 s.
   ServiceNotices(const std::map<std::string, std::string>& environment, bool is_member);
 
-  // Call it repeatedly while the start waits, before the node runs.
+  // Shows `why` as the status, and reports readiness once the timeout has passed. Call it repeatedly while the start
+  // waits, before the node runs.
   void OnObstacle(const std::string& why);
+  // The node runs, but has no quorum. Shows that as the status, and reports readiness.
   void OnWaitingForQuorum();
+  // The node serves clients. Clears the status, and reports readiness.
   void OnServing();
+  // The start has failed. Shows the first line of `why` as the status.
   void OnFailure(std::string_view why);
   void OnStopping() const { Notify("STOPPING=1"); }
 

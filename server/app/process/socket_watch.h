@@ -1,5 +1,6 @@
-// A unix socket whose name is deleted keeps listening, but nobody can connect to it any more, and the node looks healthy to the
-// others. Jobs that remove old files do that, because a socket's date is that of the start.
+// Detects that another program has deleted or replaced the file of a listening unix socket. Such a socket keeps
+// listening, but no client can connect any more, while the node still looks healthy to the other nodes. Cleanup jobs
+// that remove old files cause this, because a socket file keeps the date on which the process started.
 #pragma once
 
 #include <functional>
@@ -9,8 +10,8 @@
 
 namespace regent::server {
 
-// Looks at `path` now, and then once a second on `loop`. Calls `on_lost` at each look that finds another file there, or none.
-// Does nothing if there is no such file now.
+// Notes which file is at `path` now, and checks the path once a second on `loop`. Calls `on_lost` at every check that
+// finds another file there, or none. Does nothing if `path` does not exist now.
 void WatchSocket(Loop& loop, const std::string& path, std::function<void()> on_lost);
 
 }  // namespace regent::server

@@ -1,5 +1,6 @@
-// The server of a node without data (server/app/spare_runtime.h): a front whose methods forward all calls
-// (server/transport/forward/forwarder.h). Operators' commands go to a member, too.
+// The production server of a *spare*, a node that holds no data (server/app/spare_runtime.h). A spare has the same
+// listeners as a member, but works as a proxy: it forwards its clients' calls (server/transport/forward/forwarder.h)
+// and its operator's commands to a member. member_server.h is the counterpart for a node with data.
 #pragma once
 
 #include <memory>
@@ -11,10 +12,11 @@
 
 namespace regent::server {
 
-// After an error, nothing is running.
+// Starts the spare, and listens on `addresses`. After an error, nothing is running.
 absl::StatusOr<std::unique_ptr<NodeServer>> OpenSpareServer(const NodeServer::Parts& parts, BoundAddresses addresses);
 
-// Also for a member. Errors name the unreadable file.
+// Returns the function that opens gRPC channels to members, with this node's own certificate and key. A member that
+// forwards calls uses it, too. If the certificate is unreadable, the error names its file.
 absl::StatusOr<OpenMemberChannel> ChannelsToMembers(const NodeServer::Parts& parts, GrpcClient& client);
 
 }  // namespace regent::server
