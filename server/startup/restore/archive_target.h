@@ -1,4 +1,6 @@
-// Parses the options that choose a state of an archive: --time, --revision and --timeline. All functions are pure.
+// Parses the command-line options of a point-in-time restore from the archive, the cluster's continuous backup in a
+// bucket. --time or --revision chooses the moment. --timeline chooses among the archive's *timelines*, each of which
+// holds everything since one start of the archive. All functions are pure.
 #pragma once
 
 #include <cstdint>
@@ -9,13 +11,15 @@
 
 namespace regent::server {
 
-// Unix seconds, from RFC 3339 with a zone ("2026-01-02T03:04:05Z", "2026-01-02 04:04 +01:00"), from "@1767323045", or from a
-// duration before `now` ("10m ago", "1h30m", "2 days ago"). InvalidArgument shows these forms.
+// Returns Unix seconds. Accepts RFC 3339 with a time zone ("2026-01-02T03:04:05Z", "2026-01-02 04:04 +01:00"), Unix
+// seconds ("@1767323045"), or a duration before `now` ("10m ago", "1h30m", "2 days ago"). Any other text gives
+// InvalidArgument, with examples of these forms.
 absl::StatusOr<int64_t> ParsePointInTime(std::string_view text, int64_t now);
 
-// `name` has no dashes.
+// Whether `name`, without its dashes, is one of the three options.
 bool IsTargetOption(std::string_view name);
-// REQUIRES: IsTargetOption(name). InvalidArgument names the option.
+// Parses `value`, and stores it in `target`. InvalidArgument names the option if the value is malformed, or if both
+// --time and --revision are given. REQUIRES: IsTargetOption(name).
 absl::Status SetTargetOption(std::string_view name, std::string_view value, int64_t now,
                              storage::RestoreTarget& target);
 

@@ -1,5 +1,5 @@
-// Lets a command clean up before SIGINT, SIGTERM or SIGHUP ends it. Such a signal stays pending while this object exists, and
-// takes its usual effect in the destructor.
+// Lets a command clean up before SIGINT, SIGTERM or SIGHUP ends it. Such a signal stays pending while this object
+// exists, and takes its usual effect in the destructor.
 //
 // Owner: the main thread. REQUIRES: the process has no other thread yet.
 #pragma once
@@ -14,10 +14,12 @@ namespace regent::server {
 
 class DeferredSignals {
  public:
-  // `on_arrival` runs at most once, on another thread.
+  // `on_arrival` runs on another thread when the first of these signals arrives, so that the command can cancel its
+  // work. It runs at most once.
   explicit DeferredSignals(std::function<void()> on_arrival);
   ~DeferredSignals();
 
+  // Whether one of the signals is pending.
   bool has_arrived() const;
 
  private:

@@ -1,8 +1,11 @@
-// Fills a new store with the current keys of a database that is not etcd. There is no history: the store is compacted at a
-// revision above all imported ones, so that clients that watch from an old revision list again. The same keys give the
-// same store on every member.
+// Fills a new store with the current keys of a database that is not etcd, such as kine's SQLite file or a MicroK8s
+// backup. Call Add for each key, and then Finish.
 //
-// The whole import counts as the log entry kImportedIndex (detached_store.h). After an error, the store is useless.
+// The import has no old versions of keys. So the store is compacted at a revision above all imported ones, which makes
+// clients that watch from an old revision list again. The same keys give the same store on every member.
+//
+// For Raft, the whole import counts as the one log entry kImportedIndex (storage/state/detached_store.h). After an
+// error, the store is unusable.
 #pragma once
 
 #include <cstdint>
@@ -20,22 +23,23 @@ struct ImportedKey {
   std::string_view value;
   int64_t create_revision = 0;
   int64_t mod_revision = 0;
-  int64_t ttl_seconds = 0;  // from the start of the server; 0: the key does not expire
+  int64_t ttl_seconds = 0;  // counted from the start of the server; 0: the key does not expire
 };
 
 class KeyImport {
  public:
-  // `free_bytes`: of the disk that holds the store.
+  // `engine` is the new, empty store. `free_bytes` is the free space on its disk.
   KeyImport(storage::Engine& engine, uint64_t free_bytes) : writer_(engine), free_bytes_(free_bytes) {}
 
-  // REQUIRES: each key comes once. DataLoss: the numbers are impossible, or mod_revision does not ascend.
-  // ResourceExhausted: the disk would become full.
+  // Add the keys in ascending order of mod_revision. DataLoss: the order is wrong, the key is empty, or its revisions
+  // or its TTL are impossible. ResourceExhausted: the disk would become full. REQUIRES: each key is added only once.
   absl::Status Add(const ImportedKey& key);
 
-  // Returns the revision of the store: `bump`, but at least 1, above `newest` and all keys.
+  // Completes the store, and returns its revision: the highest of `newest` and the keys' revisions, plus `bump` but at
+  // least plus 1. `newest` is the last revision of the source database.
   absl::StatusOr<int64_t> Finish(int64_t newest, int64_t bump);
 
-  uint64_t keys() const { return keys_; }
+  uint64_t keys() const { return keys_; }  // the number of keys added
 
  private:
   storage::ImportWriter writer_;

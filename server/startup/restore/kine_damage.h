@@ -1,10 +1,12 @@
-// Decides whether the table of a damaged database of kine (kine_file.h) is intact.
+// Decides whether a damaged SQLite database of kine (kine_file.h) can still be restored. A restore reads only the
+// table, so damage that is confined to the indexes does no harm.
 //
-// SQLite has no checksums, and "row 7 missing from index" does not say which side is wrong. But kine has several indexes,
-// and each is a copy of some columns. So the table counts as intact if its pages are well-formed, and if no other version
-// of the columns id, name and deleted is in more indexes than the table's version. An unreadable index has no vote.
+// SQLite has no checksums, and its message "row 7 missing from index" does not say whether the table or the index is
+// wrong. But kine has several indexes, and each is a copy of some columns, so the indexes can vote. The table counts as
+// intact if its pages are well-formed and if, for each of the columns id, name and deleted, no other content is found
+// in more indexes than the table's content. An unreadable index has no vote.
 //
-// The check makes a few sequential passes, and keeps only a digest of each.
+// The check makes a few sequential passes over the database, and keeps only a digest of each pass in memory.
 #pragma once
 
 #include "absl/status/status.h"
@@ -12,7 +14,7 @@
 
 namespace regent::server {
 
-// DataLoss: the table is damaged, or may be.
+// OK if the table is intact. DataLoss: the table is damaged, or may be.
 absl::Status CheckKineTable(const SqliteFile& database);
 
 }  // namespace regent::server

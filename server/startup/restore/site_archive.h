@@ -1,4 +1,6 @@
-// The archive that a site file names, for the commands that read it without a server. All calls block.
+// Opens the archive, the cluster's continuous backup in a bucket, for commands that read it without a running server,
+// such as a restore. The *site file* tells them the bucket's address, the credentials and the encryption key. All calls
+// block.
 #pragma once
 
 #include <cstdint>
@@ -14,14 +16,16 @@ namespace regent::server {
 
 struct SiteArchive {
   SiteFile site;
-  std::unique_ptr<storage::Bucket> bucket;  // once it has answered, it outlasts an outage of 15 minutes
-  storage::Catalog catalog;
-  double listed_at = 0;  // Unix seconds, by the bucket's clock if that differs from this machine's
+  std::unique_ptr<storage::Bucket> bucket;  // after its first answer, it retries through outages of 15 minutes
+  storage::Catalog catalog;                 // what the archive contains
+  // When the catalog was read, in Unix seconds. By the bucket's clock if that differs from this machine's.
+  double listed_at = 0;
 
-  // Errors name the place.
+  // Connects to the bucket, and reads the catalog. Errors name the bucket.
   static absl::StatusOr<SiteArchive> Open(const SiteFile& site);
 
-  // The result shows on `line` how much of `total_bytes` it has downloaded.
+  // Returns a source for reading the archive's objects, which shows on `line` how much of `total_bytes` it has
+  // downloaded, as "VERB 40 % of 120 MiB". This object and `line` must outlive the result.
   storage::ArchiveSource ShowingProgress(const TerminalLine& line, std::string verb, uint64_t total_bytes) const;
 };
 

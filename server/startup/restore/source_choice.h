@@ -1,5 +1,8 @@
-// Pure functions that decide which data in a container (container.h) is restored. They never guess which of two candidates
-// is newer. One candidate outranks another only in the layouts that a distribution defines:
+// Chooses what `regent restore` restores from a *container*: a directory or an archive file (container.h). A container,
+// such as a copy of a server's whole directory, may hold several databases or backups, which are the *candidates*.
+//
+// These pure functions never guess which of two candidates is newer. One candidate outranks another only in the layouts
+// that a Kubernetes distribution defines:
 //
 //   k3s, RKE2   etcd/member/ outranks state.db*, snapshots/ and etcd-*/ beside it: the server uses etcd if it has data
 //   k0s         etcd-snapshot.db and kine-state-backup.db outrank the archives in images/, manifests/ and helmhome/
@@ -19,17 +22,17 @@ namespace regent::server {
 
 enum class SourceKind : uint8_t {
   // Files:
-  kSnapshot,
-  kKine,     // kine_file.h
-  kArchive,  // a further container
+  kSnapshot,  // a snapshot in etcd's format
+  kKine,      // kine's SQLite database (kine_file.h)
+  kArchive,   // a nested container, such as a zip file
   // Directories:
-  kEtcdDirectory,  // has member/snap/db and member/wal
-  kMicroK8s,       // microk8s_archive.h
-  kBackups,        // of one member of Regent
+  kEtcdDirectory,  // etcd's data directory, with member/snap/db and member/wal
+  kMicroK8s,       // a backup of MicroK8s (microk8s_archive.h)
+  kBackups,        // the backup directory of one Regent member
 };
 
 struct SourceCandidate {
-  std::string name;  // in the container. That of a directory is empty or ends with a slash
+  std::string name;  // the path in the container; for a directory, it is empty or ends with a slash
   SourceKind kind = SourceKind::kSnapshot;
 
   // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 objects to the comparison that the compiler generates.
@@ -41,20 +44,23 @@ struct SourceChoice {
   std::vector<std::string> warnings;
 };
 
-// `head`: the first bytes of the file.
+// Recognises a file's format by `head`, its first bytes. nullopt: the format is unknown.
 std::optional<SourceKind> KindOfFile(std::string_view head);
 
-// The candidate that a file belongs to. `head` is nullopt for a link. Well-known names count whatever their content is, so
-// that damaged or missing data leads to an error instead of an older candidate.
+// The candidate to which the file `name` belongs, if any. `head` is the file's first bytes, or nullopt for a link. A
+// file with a well-known name counts whatever its content is, so that damaged or missing data leads to an error instead
+// of the restore of an older candidate.
 std::optional<SourceCandidate> CandidateOf(const std::string& name, const std::optional<std::string>& head);
 
 // Whether restoring the candidate needs this file.
 bool IsPartOf(const SourceCandidate& candidate, const std::string& name);
 
-// REQUIRES: there is a candidate. InvalidArgument names the candidates if several remain.
+// Returns the candidate that outranks all others. If there is none, InvalidArgument lists the candidates. REQUIRES:
+// `candidates` is not empty.
 absl::StatusOr<SourceChoice> ChooseSource(const std::set<SourceCandidate>& candidates);
 
-// For example "a, b and 7 more". `names` are the first of `count` names.
+// ListNames formats up to kListedNamesMax names for a message, such as "a, b and 7 more". `names` are the first of
+// `count` names.
 inline constexpr size_t kListedNamesMax = 12;
 std::string ListNames(std::vector<std::string> names, uint64_t count);
 

@@ -1,5 +1,8 @@
-// Finds the data in the file or directory that `regent restore` is given. A container (container.h) is read twice: first to
-// choose the data (source_choice.h), then to unpack only its files. The files of a directory are used where they are.
+// Finds the database or backup within the path that an operator gives to `regent restore`. The path may be the data
+// itself, or a *container*: a directory or an archive file, which may hold further archives (container.h).
+//
+// An archive is read twice: first to choose the data (source_choice.h), and then to unpack only the files of that data.
+// The files of a directory are used where they are.
 #pragma once
 
 #include <string>
@@ -10,15 +13,16 @@
 
 namespace regent::server {
 
+// The data that LocateSource has found.
 struct RestoreSource {
   SourceKind kind = SourceKind::kSnapshot;  // never kArchive. A file of no known format counts as a snapshot
   std::string path;                         // where to read; for kMicroK8s, the container, which is not unpacked
-  std::string inner;                        // the name in the innermost container
+  std::string inner;                        // the data's path within the innermost container
   std::string shown;                        // for messages, such as "backup.zip/db/state.db"
   std::vector<std::string> warnings;
 };
 
-// `scratch`: an empty directory for unpacked files, which the caller removes. Errors name the container.
+// `scratch` is an empty directory for unpacked files, which the caller removes. Errors name the container.
 absl::StatusOr<RestoreSource> LocateSource(const std::string& path, const std::string& scratch);
 
 }  // namespace regent::server

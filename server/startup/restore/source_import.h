@@ -1,4 +1,6 @@
-// Fills the store of a new member from the source of `regent restore`, whatever its kind is.
+// The central step of `regent restore`: builds the RocksDB store of a new member from the source that the operator has
+// named. There is one function for Regent's own backups, one for a point-in-time restore from the archive (the
+// continuous backup in a bucket), and one for all other sources.
 #pragma once
 
 #include <cstdint>
@@ -15,30 +17,37 @@
 
 namespace regent::server {
 
+// Where the new store is built.
 struct ImportTarget {
-  std::string directory;  // of the new store
-  uint64_t generation = 0;
-  std::string scratch;  // an empty directory on the same disk, which the caller removes
+  std::string directory;    // of the new store
+  uint64_t generation = 0;  // the number of the store within its data directory
+  std::string scratch;      // an empty directory on the same disk, which the caller removes
 };
 
-// The texts, like those of errors, may contain any bytes from the source.
+// The open store, and texts for the operator. These texts, like those of errors, may contain any bytes from the source,
+// so escape them before printing.
 struct ImportedStore {
   std::shared_ptr<storage::Engine> engine;
   std::string summary;  // such as "revision 7 with 3 keys"
   std::vector<std::string> warnings;
 };
 
+// Copies one of Regent's own backups, and checks all its rows. A `bump_revision` above 0 raises the revision by that
+// much and compacts the history, so that clients which have seen newer revisions notice the restore.
 absl::StatusOr<ImportedStore> ImportBackup(const storage::FoundBackup& found, int64_t bump_revision,
                                            const ImportTarget& target);
 
-// As ReadRows in stranded_store.h.
+// Visits all rows of the RocksDB store in the directory `store`, without changing it. Fails if the store is damaged.
 absl::Status ReadRocksRows(const std::string& store, RowVisitor visit);
 
+// Downloads from the archive `source` the state that `plan` has chosen.
 absl::StatusOr<ImportedStore> ImportPlannedState(const storage::ArchiveSource& source, const storage::RestorePlan& plan,
                                                  const storage::ArchiveImportOptions& options,
                                                  const ImportTarget& target);
 
-// For a stranded store, and everything that source_file.h finds.
+// Imports `arguments.source`, which is either a Regent data directory whose store is intact but with which no server
+// can start (stranded_store.h), or anything that source_file.h finds: etcd's snapshot or data directory, kine's
+// database, a MicroK8s backup, or packed backups of Regent.
 absl::StatusOr<ImportedStore> ImportSource(const RestoreArguments& arguments, const ImportTarget& target);
 
 }  // namespace regent::server

@@ -1,6 +1,8 @@
-// A *stranded* store is sound, but no server starts with its data directory: the log or the identity is lost, or a damage record
-// keeps the member out. If that happens on all machines, such a store is the best data that is left. `regent recover` and
-// `regent restore` accept it, and say what it may lack.
+// Finds usable data in a data directory with which no server can start. A member's store, its RocksDB database, is
+// *stranded* if the store itself is intact, but Raft's log or the identity file is lost, or a damage record
+// (server/startup/start/repair.h) forbids the member to run. If that happens on all machines, a stranded store is the
+// best data that is left. So `regent recover` and `regent restore` accept it, and tell the operator which writes it may
+// lack.
 #pragma once
 
 #include <cstdint>
@@ -18,32 +20,36 @@
 namespace regent::server {
 
 struct StrandedStore {
-  std::string path;
-  std::string problem;        // why no server starts with it
-  bool has_identity = false;  // otherwise, only a restore can use it
-  std::string sound_log;      // its directory, if the log continues the store; otherwise empty
-  raft::LogEnd end;           // of that log, or else of the store
-  int64_t revision = 0;       // of the store
-  raft::LogEnd known;         // NewestKnownEntry
+  std::string path;           // the store's directory
+  std::string problem;        // why no server can start with the data directory
+  bool has_identity = false;  // the identity file fits the store; otherwise, only a restore can use the store
+  std::string sound_log;      // the log's directory, if the log is intact and continues the store; otherwise empty
+  raft::LogEnd end;           // the last entry of that log, or else the last entry that the store has applied
+  int64_t revision = 0;       // the store's revision
+  raft::LogEnd known;         // how far the cluster had come (NewestKnownEntry)
 };
 
-// Visits all rows of the store in a directory, without changing it. An error if the store is damaged.
+// A ReadRows function visits all rows of the store in the directory `store`, without changing it. It returns an error
+// if the store is damaged.
 using RowVisitor = absl::FunctionRef<absl::Status(std::string_view row, std::string_view value)>;
 using ReadRows = std::function<absl::Status(const std::string& store, RowVisitor visit)>;
 
-// Takes no lock, and changes nothing. nullopt: a server could start with the directory, or the directory has no store. DataLoss: the
-// store is damaged, too, or there is no data at all.
+// Examines the data directory in `options`. Takes no lock, and changes nothing. nullopt: a server could start with the
+// directory, or the directory has no store. DataLoss: the store is damaged, too, or there is no data at all.
 absl::StatusOr<std::optional<StrandedStore>> FindStrandedStore(storage::Files& files,
                                                                const storage::DataFolderOptions& options,
                                                                const ReadRows& read_rows);
 
-// As CheckAgainstStore. It also finds a log from before the recovery that the store has seen, as on a disk that was mounted later.
+// Checks that `log` continues a store whose last applied entry is `applied`. DataLoss if the log ends before that
+// entry, begins after it, or ends in an earlier term. The last case is a log from before a `regent recover` that the
+// store has seen, as on a disk that was mounted late.
 absl::Status CheckLogFitsStore(raft::LogEnd applied, const storage::RecoveredLog& log);
 
 // The newest entry that any member is known to have applied (storage/disk/applied_file.h).
 raft::LogEnd NewestKnownEntry(storage::Files& files, const storage::DataFolder& folder);
 
-// Sentences for the operator about data that ends with the entry `end`.
+// Tells the operator which writes may be missing from data that ends with the entry `end`. `known` comes from
+// NewestKnownEntry.
 std::string MissingWritesText(raft::LogEnd end, raft::LogEnd known);
 
 }  // namespace regent::server
