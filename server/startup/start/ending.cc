@@ -12,7 +12,7 @@
 namespace regent::server {
 namespace {
 
-// An earlier verdict stays, unless the new one protects more.
+// An earlier record stays if its kind is stronger than that of the new record.
 absl::Status RecordDamage(storage::Files& files, const std::string& folder, const DamageRecord& record) {
   const std::optional<DamageRecord> earlier = ReadDamageRecord(files, folder).value_or(std::nullopt);
   if (earlier.has_value() && earlier->kind > record.kind) return absl::OkStatus();

@@ -1,5 +1,9 @@
-// The one owner of the end of a process. It decides by ending_rules.h, and is the only code with which a running node leaves
-// a message for its next start.
+// Decides and prepares the end of a node's process, in one place. A node makes large changes, such as a repair or a
+// change between member and spare, by ending its process and leaving a message on disk that tells the next start what
+// to do. This is the only code with which a running node writes such a message.
+//
+// The parts of the node report events to Lifetime. The rules in ending_rules.h turn each event into an Ending: the exit
+// reason, with the way to exit and the message for the next start.
 #pragma once
 
 #include <functional>
@@ -14,38 +18,40 @@
 
 namespace regent::server {
 
-// What a node knows when it ends.
+// The node's latest view of its cluster, which some messages for the next start include.
 struct LastKnowledge {
-  MemberFile member_file;
-  std::vector<std::string> member_keys;
+  MemberFile member_file;                // the member file as it should be now
+  std::vector<std::string> member_keys;  // the keys that identify the cluster's members
 };
 
-// Makes the message of `ending` durable. `last` is called only for a new role or a removal.
+// Writes the message of `ending` to disk, durably. `last` is called only if the message is a new role or a removal.
 absl::Status Record(storage::Files& files, const Settings& settings, const Ending& ending,
                     const std::function<LastKnowledge()>& last, const NodeMutants& mutants = {});
 
-// Thread-safe. The functions wait for the disk.
+// Receives the events of one process. Thread-safe. The functions may block on the disk.
 class Lifetime {
  public:
-  // Told of each ending but kGoOn, after its message is durable. It must not return from kFail or kAbandon, or else silence the node.
+  // Ends the process. It is called for each Ending except kGoOn, after the message is durable. For kFail and kAbandon,
+  // it must either not return, or make sure that the node sends nothing more.
   using OnEnd = std::function<void(const Ending&)>;
-  // The node that this process has become.
+  // What the start has made of this process: a member, or a spare, which has no data.
   struct Role {
     uint64_t node_id = 0;
     bool is_spare = false;
-    std::function<LastKnowledge()> last;  // a member writes its member file no more afterwards
+    std::function<LastKnowledge()> last;  // after this call, a member no longer writes its member file
   };
 
   Lifetime(const Settings& settings, storage::Files& files, OnEnd on_end, const NodeMutants& mutants = {})
       : settings_(settings), files_(files), on_end_(std::move(on_end)), mutants_(mutants) {}
 
-  // Call it before the node reports an event. Until then, only the store can: a failed read.
+  // Call it before the node reports an event. The only event that may come earlier is a failed read of the store.
   void SetRole(Role role);
+  // How far this node can recover without an operator, according to its settings and its member file.
   SelfHelp self_help() const;
 
-  // Decides, records, and tells the owner.
+  // Chooses the Ending for `event`, writes its message, and calls OnEnd unless the process goes on.
   Ending Report(const Event& event);
-  // Only the first two, for a caller that ends the process itself.
+  // Like Report, but does not call OnEnd. For a caller that ends the process itself.
   Ending Prepare(const Event& event);
 
  private:

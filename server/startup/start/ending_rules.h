@@ -1,5 +1,11 @@
-// How a node's process ends. Every part of a running node reports an Event, OnEvent chooses the Ending, and ending.h leaves
-// what the next start (plan.h) must find. OnEvent is pure, and a test follows all combinations into that start.
+// The rules that decide whether and how a node's process ends. The parts of a running node never exit by themselves;
+// they report an Event, such as damage or the node's removal from the cluster. OnEvent then chooses the Ending, which
+// is the exit reason: whether the process continues, restarts or exits, and which message it leaves on disk for the
+// next start (plan.h). ending.h writes that message.
+//
+// OnEvent is pure, so a test follows every combination of event and facts into the next start.
+//
+// A *member* holds the data, a *standby* is a member without a vote, and a *spare* is a node without data.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +21,7 @@
 
 namespace regent::server {
 
-// Another member has refused this one.
+// Another member has refused this member's connection. `reaction` is what this member must do about the refusal.
 struct Refused {
   Reaction reaction = Reaction::kIgnore;
   std::string text;
@@ -24,15 +30,16 @@ struct Refused {
 // The cluster wants this spare as a standby.
 struct Called {};
 
-// The cluster that continued without this member has answered whether it may join again.
+// The cluster has continued without this member, which has asked to join again (returning.h). `request` is the record
+// for the next start if the cluster has agreed, and otherwise the error.
 struct AskedToReturn {
   absl::StatusOr<ReturnRequest> request;
 };
 
-// `regent recover --yes`.
+// An operator has run `regent recover --yes`, so that this member continues the cluster alone.
 struct RecoveryRequested {
-  int64_t unix_seconds = 0;
-  size_t responding_voters = 0;
+  int64_t unix_seconds = 0;      // the time of the request
+  size_t responding_voters = 0;  // how many voters responded at that time
 };
 
 // The disk failed or broke a guarantee. Everything acknowledged is on the disk; continuing would be a guess.
@@ -40,10 +47,11 @@ struct Failed {
   std::string why;
 };
 
-// The paths of the data directory no longer lead to the files that this process has opened (watched_files.h).
+// The paths of the data directory no longer lead to the files that this process has opened, for example because a disk
+// was mounted over them (watched_files.h).
 struct Displaced {
   std::string why;
-  bool has_data = false;  // they lead to the data of a member
+  bool has_data = false;  // the paths now lead to other data of a member
 };
 
 // Another program has deleted the socket for clients or for operators.
@@ -54,27 +62,29 @@ struct SocketLost {
 using Event = std::variant<Damaged, Refused, Removed, BecameSpare, Called, AskedToReturn, RecoveryRequested, Forgot,
                            Failed, Displaced, SocketLost>;
 
-// How much a node can do for itself. Each includes the earlier ones.
+// How far a node can recover without an operator. Each level includes the earlier ones.
 enum class SelfHelp : uint8_t {
   kNone,
-  kReturns,       // the members know it by its key
-  kChangesRoles,  // it runs with --self-healing
-  kRepairs,       // its member file names other members, which it does only while healing is on
+  kReturns,       // it can join again, because the members know it by its key
+  kChangesRoles,  // it can change between member and spare, because it runs with --self-healing
+  kRepairs,       // it can replace its data: its member file names other members, which requires healing to be on
 };
 
+// What the rules need to know about the process.
 struct ProcessFacts {
   uint64_t node_id = 0;
   bool is_spare = false;
   SelfHelp self_help = SelfHelp::kNone;
-  bool is_ending = false;  // an earlier event has decided that
+  bool is_ending = false;  // an earlier event has already decided that the process ends
 };
 
-// Written into the data directory, so that `regent join` may replace the data. The member file is deleted.
+// The message that the cluster has removed this member. It is written into the data directory, so that `regent join`
+// may replace the data. The member file is deleted.
 struct RemovalRecord {};
 
 struct Ending {
   enum class Kind : uint8_t {
-    kGoOn,
+    kGoOn,     // the process keeps running
     kRestart,  // the process stops in order, and replaces itself
     kAbandon,  // it replaces itself at once, and writes nothing more
     kLeave,    // it stops in order, and exits with success
@@ -89,9 +99,10 @@ struct Ending {
   Duration delay{0};   // lets the answer to a command reach its client
 };
 
+// If the process is already ending, the result is kGoOn unless the event demands kFail.
 Ending OnEvent(const ProcessFacts& facts, const Event& event);
 
-// What to do instead, if the message of `ending` cannot be written.
+// Returns the Ending to use instead if the message of `ending` cannot be written, as on a full disk.
 Ending OnUnrecorded(const ProcessFacts& facts, Ending ending, const absl::Status& error);
 
 }  // namespace regent::server

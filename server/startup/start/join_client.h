@@ -1,9 +1,13 @@
-// Asks a cluster for a place in it: with a token, or with the key that the cluster knows. Every question is safe to repeat, and
-// then gets the same answer. Nothing is written but this node's key.
+// The client side of joining a cluster: asks a member to admit this node. A new node authenticates with a join token. A
+// node that has belonged to the cluster before authenticates with its key pair, which the cluster still knows. The
+// answer gives the node its ID and its role: member, or spare without data.
 //
-// Errors have texts for the operator, never contain the token, and have the codes of JoinCluster.
+// Every request is idempotent: a repetition gets the same answer. The client writes nothing to disk except this node's
+// key. Errors have texts for the operator, never contain the token, and have the codes of JoinCluster
+// (server/transport/peer/join_cluster.h).
 //
-// Owner: the loop in Environment, which must be stopped before the applicant is destroyed. `done` may run within the call.
+// Owner: the loop in Environment, which must be stopped before the client is destroyed. A callback `done` may run
+// before the function returns.
 #pragma once
 
 #include <chrono>
@@ -26,35 +30,38 @@ class JoinClient {
     storage::Files& files;
     Host& host;
     Loop& loop;
-    std::function<void(const std::string& why)> on_obstacle = [](const std::string&) {};  // before it waits
+    // Called with the reason before the client waits for another attempt.
+    std::function<void(const std::string& why)> on_obstacle = [](const std::string&) {};
   };
   enum class Retries : uint8_t {
-    kOnce,   // for a member that runs
-    kBrief,  // for a node that has another way into a cluster: an unreachable one gets a few seconds
-    kFull,   // tries an unreachable cluster for a minute
+    kOnce,   // a single attempt, for a member that is running
+    kBrief,  // a few seconds for an unreachable cluster, if the node has another way to join
+    kFull,   // retries an unreachable cluster for a minute
   };
 
   explicit JoinClient(Environment environment) : environment_(std::move(environment)) {}
 
-  // Asks the member that --join names.
+  // Asks the member whose address is in --join, with the token in that flag.
   void AskWithToken(Retries retries, JoinDone done);
-  // The same with a given target. If it has no secret, the cluster must know this node's key.
+  // Asks the member `target`. If the target has no token secret, the cluster must know this node's key.
   void AskMember(JoinTarget target, Retries retries, JoinDone done);
 
-  // Asks the members in the file once, until one agrees. An answer of the cluster counts for more than a member that cannot
-  // be reached. `why` names the damage, if there is one.
+  // Asks the members that this node's member file lists, in turn and once each, until one agrees. If none agrees, a
+  // refusal by the cluster takes precedence over the error of an unreachable member. `why` describes the damage to this
+  // node's data, if there is any.
   void AskEachPeer(MemberFile file, const std::string& why, JoinDone done);
-  // Repeats that. Errors:
+  // Repeats AskEachPeer until a member agrees. Errors:
   //   Unavailable  no member has agreed for 10 election timeouts
-  //   Aborted      for 60 election timeouts, the cluster has heard another process with this key
+  //   Aborted      for 60 election timeouts, the cluster has heard another process with this key, such as a clone's
   void AskUntilAgreed(MemberFile file, const std::string& why, JoinDone done);
 
-  // Step 1 of returning.h. `through`: members of the cluster that has continued without this one.
+  // AskToReturn asks a cluster that has continued without this member whether the member may join again (step 1 of
+  // returning.h). `former_id` is this member's ID so far, and `through` are the members to ask.
   using ReturnDone = absl::AnyInvocable<void(absl::StatusOr<ReturnRequest>)>;
   void AskToReturn(uint64_t former_id, const std::vector<api::Member>& through, ReturnDone done);
 
  private:
-  // The state of each series of questions.
+  // The state of each series of requests.
   struct Attempts;
   struct Round;
   struct Rounds;

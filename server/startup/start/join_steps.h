@@ -1,4 +1,7 @@
-// The steps of a start (plan.h) that give a node without log entries its place in a cluster. Only for starter.h.
+// The steps of a node's start (plan.h) that create a cluster or join one, for a node whose Raft log has no entries yet.
+// Each public step carries out the StartStep of the same name. Only starter.h uses this class.
+//
+// The *member file* (member_file.h) survives the loss of a node's data, and lists the members that the node can ask.
 #pragma once
 
 #include <optional>
@@ -13,17 +16,26 @@ class JoinSteps {
  public:
   explicit JoinSteps(StartState& state) : state_(state) {}
 
+  // Asks the other members in --initial-cluster whether they already run this cluster.
   void AskPeers(StepDone done);
+  // Creates the data of a new cluster with the members in --initial-cluster.
   absl::Status Create();
+  // Joins the running cluster that --initial-cluster names, as etcd does.
   void JoinNamed(StepDone done);
+  // Joins with the token in --join.
   void JoinWithToken(StepDone done);
+  // Tries a new token in --join briefly, and falls back to JoinAsSuccessor.
   void JoinEither(StepDone done);
+  // Asks the members in the member file to admit this node again, after it has lost its data or was a spare.
   void JoinAsSuccessor(StepDone done);
+  // Joins again after the cluster has continued without this member (returning.h).
   void Return(StepDone done);
 
-  // Also for repairs. Asks the members in the member file for a new ID. nullopt: they have not agreed yet.
+  // AskCluster asks the members in the member file for a new ID; repair_steps.h uses it, too. `why` says what is wrong
+  // with the data. `done` gets nullopt if the members have not agreed yet.
   using Agreed = absl::AnyInvocable<void(absl::StatusOr<std::optional<JoinAnswer>>)>;
   void AskCluster(const std::string& why, Agreed done);
+  // Records in the member file that the cluster has made this node a spare, a node without data.
   absl::Status RememberSpare(const JoinAnswer& answer);
 
  private:
@@ -41,7 +53,7 @@ class JoinSteps {
   Surveyed& found_ = state_.found;
   StartFacts& facts_ = state_.facts;
   NodeStorage& opened_ = state_.opened;
-  bool was_answered_ = false;  // by the cluster of the member file
+  bool was_answered_ = false;  // the cluster of the member file has agreed to the last request
 };
 
 }  // namespace regent::server

@@ -1,4 +1,5 @@
-// What a node needs in order to ask for a place in a cluster (join_client.h).
+// Reads and checks the settings with which a node joins a cluster, and builds its join request. join_client.h sends the
+// request. The flag --join holds a member's address and a join token, or names a file that holds them.
 #pragma once
 
 #include "absl/status/statusor.h"
@@ -9,15 +10,18 @@
 
 namespace regent::server {
 
-// Without a secret and a key, which JoinCluster adds.
+// The request with this node's name, zone, peer URLs and free disk space. JoinCluster adds the token's secret and the
+// node's key.
 JoinRequest MakeJoinRequest(const Settings& settings, storage::Files& files);
 
-// The value of --join, or of the file that it names.
+// Parses the value of --join, or the contents of the file that it names.
 absl::StatusOr<JoinTarget> ReadJoinTarget(const Settings& settings);
-// An error if this node has no key with which it can join.
+// A node can join only with a key pair that it generates itself. InvalidArgument if the settings rule that out, as
+// --peer-cert-file does.
 absl::Status CheckJoinKey(const Settings& settings);
 
-// Refuses a wrong --join before anything is written. Does nothing if the node has data, which then does not join.
+// Refuses an unusable --join early, before the start writes anything. Checks nothing if the node has data or a record
+// of its cluster, because the node then does not depend on the flag.
 absl::Status CheckJoinTarget(const Settings& settings, storage::Files& files);
 
 }  // namespace regent::server

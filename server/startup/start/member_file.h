@@ -1,12 +1,17 @@
-// What a self-healing member needs to return to its cluster when its data is damaged or gone. There are two copies outside
-// member/; --member-file-dir moves the second one out of the data directory.
+// The *member file* lets a node of a self-healing cluster rejoin when its data is damaged or gone. The file holds the
+// node's IDs, its private key, and the addresses of the other members. A *spare*, a node without data, finds its
+// cluster with this file, too.
 //
-//   file := "regent member 1\n" line* checksum            see storage/disk/checked_file.h
-//         | "regent member 2\n" line* checksum            of a spare; it also has the number `called`
-//   line := name " " 16 hex digits "\n"                   cluster, origin, node, incarnation, separate-log, repairs, repaired-at
-//         | name " " bytes in hex "\n"                    private-key, token, history; interface (any number)
-//         | "peer " 16 hex digits (" " bytes in hex)+ "\n"      ID, key and peer URLs
-//         | "spare " 16 hex digits (" " bytes in hex)+ "\n"     the same
+// There are two copies, both outside the folder member/ that holds the data. --member-file-dir moves the second copy
+// out of the data directory.
+//
+//   file := "regent member 1\n" line* checksum       see storage/disk/checked_file.h
+//         | "regent member 2\n" line* checksum       of a spare; the number `called` is 1 for Role::kCalled
+//   line := name " " 16 hex digits "\n"              cluster, origin, node, incarnation, separate-log, repairs,
+//                                                    repaired-at
+//         | name " " bytes in hex "\n"               private-key, token, history; interface (any number)
+//         | "peer " 16 hex digits (" " bytes in hex)+ "\n"      a member's ID, key and peer URLs
+//         | "spare " 16 hex digits (" " bytes in hex)+ "\n"     a spare's ID, key and peer URLs
 //
 // Unknown lines are skipped.
 #pragma once
@@ -32,40 +37,44 @@ struct MemberFile {
     kCalled,  // a spare that the cluster wants as a member
   };
   Role role = Role::kMember;
+  // `origin` tells apart restored clusters with the same IDs. `incarnation` is the data directory's random number.
   uint64_t cluster_id = 0, origin = 0, node_id = 0, incarnation = 0;
   uint64_t separate_log = 0;         // 1: the log is outside the data directory
-  uint64_t repairs = 0;              // in a row, each within a day of the one before
-  uint64_t repaired_at = 0;          // Unix seconds
-  std::string private_key;           // the text of its file
-  std::string token;                 // TokenDigest when the member last ran
-  std::set<std::string> interfaces;  // through which other members have reached this one
-  std::vector<api::Member> peers;    // the others, with only id, key and peer_urls
-  std::vector<api::Member> spares;   // likewise; only a member knows them
-  KnownHistory history;              // the latest that this node has seen
+  uint64_t repairs = 0;              // the number of repairs in a row, each within a day of the one before
+  uint64_t repaired_at = 0;          // the time of the last repair, in Unix seconds
+  std::string private_key;           // the contents of the node's key file
+  std::string token;                 // the TokenDigest when the node last ran, to recognise a new token
+  std::set<std::string> interfaces;  // the network interfaces through which members have reached this node
+  std::vector<api::Member> peers;    // the other members, with only id, key and peer_urls
+  std::vector<api::Member> spares;   // the spares, with the same fields; only in a member's file
+  KnownHistory history;              // the latest history of the cluster that this node has seen
   bool operator==(const MemberFile&) const = default;
 };
 
+// Both convert the file's lines, without the checksum.
 std::string EncodeMemberFile(const MemberFile& file);
 std::optional<MemberFile> ParseMemberFile(std::string_view lines);  // nullopt: malformed
 
-// Sets `peers`. Leaves out this member, its predecessors, and members without a key.
+// Sets `file.peers` from `members`. Leaves out this member, its predecessors (the same key under a former ID), and
+// members without a key.
 void SetPeers(const std::vector<api::Member>& members, MemberFile& file);
 
-// Those that are known.
+// The keys of those members that have one.
 std::vector<std::string> KeysOf(const std::vector<api::Member>& members);
 
 // A hash of the value of --join. Empty if there is none, or if its file cannot be read.
 std::string TokenDigest(const Settings& settings);
 
-// The first sound copy. nullopt: none exists. An error: the copies that exist cannot be used.
+// Returns the first intact copy. nullopt: no copy exists. An error: the copies that exist cannot be used.
 absl::StatusOr<std::optional<MemberFile>> ReadMemberFile(storage::Files& files, const Settings& settings);
-// Both work on each copy that needs it, even if the other one fails. Durable on return.
+// These two write or remove each copy that needs it, and go on if one copy fails. The change is durable on return.
 absl::Status WriteMemberFile(storage::Files& files, const Settings& settings, const MemberFile& file);
 absl::Status RemoveMemberFile(storage::Files& files, const Settings& settings);
-// Like WriteMemberFile, but one copy is enough if the next start reads that one. Logs the error of the other.
+// Like WriteMemberFile, but also succeeds if only one copy was written, provided that the next start reads that copy.
+// The other copy's error is then only logged.
 absl::Status CommitMemberFile(storage::Files& files, const Settings& settings, const MemberFile& file);
 
-// "PATH and PATH", for advice.
+// The paths of both copies as "PATH and PATH", for messages to the operator.
 std::string MemberFilePaths(const Settings& settings);
 
 }  // namespace regent::server

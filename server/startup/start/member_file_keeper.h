@@ -1,6 +1,8 @@
-// Keeps the member file of a running node up to date. It also writes the file and the key again if they are damaged.
+// Keeps the member file (member_file.h) of a running member up to date, so that the node can find its cluster again if
+// it loses its data. The keeper also rewrites the member file and the node's key file if they are damaged. While the
+// cluster's healing is off, the keeper removes the member file instead.
 //
-// Thread-safe. All functions wait for the disk.
+// Thread-safe. All functions may block on the disk.
 #pragma once
 
 #include <functional>
@@ -15,11 +17,12 @@ namespace regent::server {
 
 class MemberFileKeeper {
  public:
+  // The member's current view of its cluster.
   struct Seen {
     std::vector<api::Member> members;
-    bool healing = false;
-    std::set<std::string> interfaces;
-    std::vector<raft::TermRun> terms = {};
+    bool healing = false;                   // the cluster's setting
+    std::set<std::string> interfaces;       // the network interfaces through which members have reached this node
+    std::vector<raft::TermRun> terms = {};  // the terms of the entries that the store has applied
     std::vector<api::Member> spares = {};
     KnownHistory history = {};
   };
@@ -27,10 +30,12 @@ class MemberFileKeeper {
   // `storage` must outlive the keeper.
   MemberFileKeeper(const Settings& settings, const NodeStorage& storage);
 
+  // Writes the view that `look` returns; errors are logged. `look` is called under the lock, so that an older view
+  // never replaces a newer one. The first update also deletes the old data that a repair has replaced (repair.h).
   // REQUIRES: the node has applied everything that was committed before it started.
-  // `look` is called under the lock, so that an older view never replaces a newer one.
   void Update(const std::function<Seen()>& look);
-  // Returns the file as it should be now. Later updates do nothing: ending.h writes the last one.
+  // Returns the file as it should be now, and makes later updates do nothing. Call it when the process ends, because
+  // ending.h writes the last version of the file.
   MemberFile Close();
 
  private:
@@ -42,7 +47,7 @@ class MemberFileKeeper {
   Mutex mutex_;
   MemberFile file_ ABSL_GUARDED_BY(mutex_);
   bool is_closed_ ABSL_GUARDED_BY(mutex_) = false;
-  bool has_deleted_ ABSL_GUARDED_BY(mutex_) = false;  // the data that a repair has replaced
+  bool has_deleted_ ABSL_GUARDED_BY(mutex_) = false;  // the deletion of the replaced data has been tried
   absl::Status last_ ABSL_GUARDED_BY(mutex_);
 };
 

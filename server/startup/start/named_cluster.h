@@ -1,4 +1,6 @@
-// The cluster that --initial-cluster names: the IDs that a new member gets in it, and what its running members say.
+// Static bootstrapping with etcd's flags. A member with an empty data directory either creates or joins the *named
+// cluster*, whose members --initial-cluster lists. These functions find the member's IDs, and check them against the
+// answers of the members that already run. The caller sends the requests (join_steps.h).
 #pragma once
 
 #include <string>
@@ -13,18 +15,21 @@
 
 namespace regent::server {
 
-// The place of a new member in its cluster.
+// The identity of a new member, and the members of its cluster.
 struct Enrolment {
   storage::NodeFacts facts;
   std::vector<api::Member> members;  // sorted by id, so that every member writes the same entry
 };
 
-// `incarnation` is that of the data directory. Errors have texts for the operator.
+// In all functions, `incarnation` is the random number that identifies this member's data directory. Errors have texts
+// for the operator.
 
-// Derives the ids of a new cluster.
+// Derives the IDs of a new cluster and of its members from the settings.
 absl::StatusOr<Enrolment> NewCluster(const Settings& settings, uint64_t incarnation);
 
-// `lists`: the answers of the other members of the new cluster. An error if one of them knows that this one has run before.
+// Decides whether this member may create the cluster. `own` comes from NewCluster, and `lists` are the other members'
+// answers. Returns an error if one of them knows that this member has run before, because a member that has lost its
+// data has forgotten its votes.
 absl::StatusOr<NamedPeers> EvaluateNamedPeers(const storage::NodeFacts& own, const MemberLists& lists);
 
 // The running cluster that this member is to join.
@@ -32,9 +37,11 @@ struct NamedCluster {
   std::vector<BootstrapMember> members;
   std::vector<std::string> other_peer_urls;
 };
+// Reads the members from --initial-cluster, or discovers them with --discovery-srv.
 absl::StatusOr<NamedCluster> FindNamedCluster(const Settings& settings);
 
-// Finds this member in the list of a running one.
+// Finds this member, by its peer URLs, in `existing`, the member list that a running member has sent. Fails if that
+// list differs from `named`, if this member has run before, or if a restore of the cluster is incomplete.
 absl::StatusOr<Enrolment> JoinNamedCluster(const Settings& settings, uint64_t incarnation, const NamedCluster& named,
                                            const absl::StatusOr<ClusterMembers>& existing);
 

@@ -1,6 +1,9 @@
-// The parts of a node that are on disk, opened: the data directory, the log, the store and the reserve file.
+// The result of a node's start (NodeStorage), and the dependencies from which the start builds it (StorageParts). The
+// result is the node's open state on disk: the locked data directory, Raft's log, the store, and the reserve file,
+// which sets space aside for a full disk. open_node_storage.h runs the start.
 //
-// Owner: the composition root creates it before any loop runs and destroys it after the last one has ended.
+// Owner: the code that assembles the process creates the NodeStorage before any of the node's loops runs, and destroys
+// it after the last loop has ended.
 #pragma once
 
 #include <functional>
@@ -30,18 +33,20 @@ class WatchedFiles;
 
 struct NodeStorage {
   std::shared_ptr<storage::Files> files;
-  std::shared_ptr<Host> host;
+  std::shared_ptr<Host> host;  // the machine's network, key and wall clock
   std::unique_ptr<storage::DataFolder> folder;
   std::unique_ptr<storage::ReserveFile> reserve;
-  storage::RecoveredLog recovered;
+  storage::RecoveredLog recovered;  // what was found when the log was opened
   std::unique_ptr<storage::LogStore> log;
   std::unique_ptr<FolderSnapshots> snapshots;
   std::unique_ptr<storage::StateMachine> state_machine;
-  std::vector<api::Member> joining;       // the members of the cluster that this member joins
-  storage::NodeFacts facts;               // ids: from the data directory if it has some, else newly assigned
+  std::vector<api::Member> joining;       // if this member is joining a cluster: its members
+  storage::NodeFacts facts;               // the IDs: from the data directory, or else newly assigned
   std::optional<MemberFile> member_file;  // as the start has found or left it
-  bool is_spare = false;                  // only the folder is open, and holds the lock
-  bool was_spare = false;                 // until this start, or one that has received no data
+  // The node runs as a spare, without data. Only `folder` is open, and holds the lock.
+  bool is_spare = false;
+  // The node is a member, but was a spare until this start, or has joined at an earlier start and received no data yet.
+  bool was_spare = false;
 };
 
 // What a node's storage is built from. Tests replace single parts.
@@ -53,19 +58,24 @@ struct StorageParts {
   // Wraps the log that the node uses; null: no wrapper.
   std::function<std::unique_ptr<storage::LogStore>(std::unique_ptr<storage::LogStore>)> wrap_log = nullptr;
   storage::ReserveFile::Sizes reserve{.bytes = 16 << 20, .for_start_bytes = 2 << 20};
-  std::shared_ptr<Host> host = nullptr;     // null: this machine
-  std::function<void()> on_locked = [] {};  // the data directory belongs to this process from now on
+  std::shared_ptr<Host> host = nullptr;  // null: this machine
+  // Called when this process has locked the data directory.
+  std::function<void()> on_locked = [] {};
+  // Creates the check of the files of a store in a given directory.
   CheckStore check_store = nullptr;
-  std::shared_ptr<WatchedFiles> watched = nullptr;  // the same object as `files`; null: nothing is watched
-  std::vector<PeerUrl> peer_addresses = {};         // bound, for a copy of the store; the start leaves them open
-  NodeMutants mutants = {};
-  // As StoreCopy::Options::on_progress, from any thread. It gets nullopt when the copy has ended.
+  // The same object as `files`, if that detects a replaced data directory (watched_files.h). Otherwise null.
+  std::shared_ptr<WatchedFiles> watched = nullptr;
+  // The bound peer sockets, over which a repair copies another member's store. The start leaves them open.
+  std::vector<PeerUrl> peer_addresses = {};
+  NodeMutants mutants = {};  // deliberate bugs, for tests
+  // Reports the progress of such a copy, from any thread. It gets nullopt when the copy has ended.
   std::function<void(std::optional<CopyProgress>)> on_copy = [](std::optional<CopyProgress>) {};
-  // The start does not carry out the `regent recover` of this second. `why` is a sentence for the operator.
+  // Called if the start declines the `regent recover` that was requested at the Unix second `requested_at`. `why` is a
+  // sentence for the operator.
   std::function<void(int64_t requested_at, const std::string& why)> on_declined = [](int64_t, const std::string&) {};
 };
 
-// The end of an error about a directory that cannot be created or read.
+// Advice to append to an error about a directory that cannot be created or read.
 inline constexpr char kDirectoryAdvice[] =
     ". Give a --data-dir (and --wal-dir) in which the user of this process can create files";
 

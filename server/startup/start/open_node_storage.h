@@ -1,4 +1,6 @@
-// The start of a node in a process of its own.
+// The blocking entry point through which the real server starts a node: it examines the data directory, creates, joins
+// or repairs as needed, and returns the open storage. The steps themselves are asynchronous (starter.h), so that the
+// simulation can run them, too.
 #pragma once
 
 #include <functional>
@@ -9,8 +11,9 @@
 
 namespace regent::server {
 
-// Runs a Starter (starter.h) on this thread, until the node can run. `may_wait` is called at least ten times a second while the
-// start waits for the given reason, and cancels it by returning false. Null: it may not wait.
+// Runs a Starter on this thread, until the node can run or the start fails. The start may have to wait, for example for
+// a lock or for the cluster. Meanwhile, `may_wait` is called with the reason at least ten times a second, and cancels
+// the start by returning false. If `may_wait` is null, a start that has to wait is cancelled. `seed` must be random.
 absl::StatusOr<std::unique_ptr<NodeStorage>> OpenNodeStorage(
     const Settings& settings, StorageParts parts, uint64_t seed, Metrics& metrics,
     const std::function<bool(const std::string& why)>& may_wait = nullptr);

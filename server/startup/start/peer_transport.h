@@ -1,4 +1,6 @@
-// The options of the transport between members, for the running node and for a start that copies a store.
+// Builds the options of the TCP transport between members: this member's IDs, its addresses, TLS and the timeouts. A
+// running member needs this transport, and so does a start that copies another member's store for a repair
+// (store_fetch.h). Both take the options from here, so that they present the same identity to their peers.
 #pragma once
 
 #include <vector>
@@ -8,7 +10,8 @@
 
 namespace regent::server {
 
-// `seed` must be random. The caller sets TransportOptions::keys.
+// `listen` are the peer addresses to listen on. `seed` must be random. The caller sets TransportOptions::keys, the
+// public keys by which the transport recognises the members.
 TransportOptions MakeTransportOptions(const Settings& settings, const NodeStorage& storage, std::vector<PeerUrl> listen,
                                       uint64_t seed);
 

@@ -1,5 +1,13 @@
-// How a node starts. The start is a loop (starter.h): Survey finds the facts, NextStep chooses one step, and the step
-// is carried out. Every step is safe to repeat after a crash. NextStep is pure, and a test tries all combinations of facts.
+// Decides what a starting node does next. A node may find its data directory empty, damaged, written by etcd, or
+// halfway through a repair, and one loop (starter.h) handles all cases: Survey (survey.h) collects the StartFacts,
+// NextStep chooses one step, and the loop carries out that step. Every step is safe to repeat after a crash. NextStep
+// is pure, and a test tries all combinations of facts.
+//
+//   spare        a node without data, which forwards its clients' calls
+//   member file  a small file with the node's key and the members' addresses, which survives the loss of the data
+//   take-over    the conversion of etcd's data directory into Regent's
+//   repair       the node replaces its damaged data from other members; no acknowledged write is lost
+//   recovery     this member continues the cluster alone, after the quorum is lost; writes can be lost
 #pragma once
 
 #include <cstdint>
@@ -9,55 +17,59 @@ namespace regent::server {
 // What the data directory holds.
 enum class Contents : uint8_t {
   kNothing,
-  kUnfinished,  // the identity of a first start that was interrupted; the member has never run
-  kMember,
+  kUnfinished,        // only the identity from an interrupted first start; the member has never run
+  kMember,            // the complete data of a member
   kMemberWithoutLog,  // --wal-dir is wrong, or the data is being moved aside
   kDamaged,           // also data without an identity
-  kEtcd,
-  kEtcdMovedAside,  // a take-over lacks only its last step
-  kUnusable,        // an interrupted restore, foreign files, an unknown format, or a failing read
+  kEtcd,              // the data of an etcd server
+  kEtcdMovedAside,    // a take-over lacks only its last step
+  kUnusable,          // an interrupted restore, foreign files, an unknown format, or a failing read
 };
 
-// The request to join the cluster again (returning.h).
+// Whether the data directory has a request to join again, after the cluster has continued without this member
+// (returning.h). kNamesOwner: the data of the member that left the request is still in place. kNamesFormerOwner: that
+// data has been moved aside.
 enum class Returning : uint8_t { kNo, kNamesOwner, kNamesFormerOwner };
 
-// The request of `regent recover`.
+// Whether `regent recover` has left a request. A request is recent for five minutes; an old one is dropped.
 enum class RecoveryWish : uint8_t { kNone, kRecent, kOld };
 
-// member_file.h.
+// What the member file (member_file.h) says about this node.
 enum class Remembered : uint8_t {
-  kNothing,
-  kAnotherMember,  // the data has replaced that member
-  kNobodyToAsk,    // this node was alone, or the file is unreadable
-  kPeers,
-  kPeersAndNewToken,  // the node has no data, and --join has changed since it ran as a member or a spare
-  kSpare,             // any data is that of its time as a member
+  kNothing,           // there is no member file, or the node does not use one
+  kAnotherMember,     // the file is outdated: the data directory belongs to another member
+  kNobodyToAsk,       // this node was alone, or the file is unreadable
+  kPeers,             // the file lists members that this node can ask
+  kPeersAndNewToken,  // as kPeers, but the node has no data, and --join has changed since it last ran
+  kSpare,             // the node is a spare; any data is left from its time as a member
 };
 
-// What this process has learned about a repair (repair.h).
+// What this process has learned about a repair (repair.h). kNeeded: opening the data has found damage. kPostponed: no
+// repair is possible now. kAgreed: the old data may be moved aside.
 enum class Repair : uint8_t { kNotAsked, kNeeded, kPostponed, kAgreed };
 
-// How far this process has come.
+// How far this process has come: through the steps kLock and kPrepare to an open log, without or with entries.
 enum class Stage : uint8_t { kBegun, kLocked, kPrepared, kLogIsEmpty, kLogHasEntries };
 
-// The other members in --initial-cluster.
+// What the other members in --initial-cluster have answered.
 enum class NamedPeers : uint8_t {
   kNotAsked,
   kNoObjection,  // silent, or part of the cluster that this member would create
   kRestored,     // they run a restored cluster with the same IDs
 };
 
+// Before a recovery: whether most of the voters that this member's data lists respond again.
 enum class StoredVoters : uint8_t { kNotAsked, kMostRespond, kMostAreSilent };
 
 struct StartFacts {
   // From the disk:
   Contents contents = Contents::kNothing;
-  bool has_take_over_remains = false;
+  bool has_take_over_remains = false;  // the working directory of a take-over still exists
   Returning returning = Returning::kNo;
   RecoveryWish recovery = RecoveryWish::kNone;
   Remembered remembered = Remembered::kNothing;
-  bool is_suspect = false;     // DamageRecord::Kind::kSuspect
-  bool has_sound_log = false;  // nothing speaks against the log and the identity, so any damage is in the store
+  bool is_suspect = false;     // there is a damage record; unless its kind is kSuspect, `contents` is kDamaged
+  bool has_sound_log = false;  // the log and the identity seem intact, so any damage is in the store
   // From the settings:
   bool has_token = false;        // --join
   bool expects_cluster = false;  // --initial-cluster-state=existing
@@ -67,40 +79,40 @@ struct StartFacts {
   NamedPeers peers = NamedPeers::kNotAsked;
   StoredVoters voters = StoredVoters::kNotAsked;
   Repair repair = Repair::kNotAsked;
-  bool has_tried_copy = false;  // since it last asked for a new ID
-  bool has_enrolled = false;    // it has created or joined the cluster
-  bool has_forced = false;
+  bool has_tried_copy = false;  // kCopyStore has been tried since the node last asked for a new ID
+  bool has_enrolled = false;    // this process has created or joined the cluster
+  bool has_forced = false;      // this process has carried out --force-new-cluster or kSalvage
 };
 
 enum class StartStep : uint8_t {
-  kRefuse,
-  kTakeOver,  // this step and the next one hold etcd's lock and that of the new directory
-  kFinishTakeOver,
-  kLock,
-  kMoveAside,  // gives up the lock
-  kDiscardMemberFile,
-  kCopyStore,
-  kAskForRepair,
-  kDropSuspicion,
-  kPrepare,  // the key, the mode and the control socket
-  kOpen,     // log and store
-  kRemoveTakeOverRemains,
-  kAskPeers,
-  kCreate,
-  kJoinNamed,  // the members in --initial-cluster
-  kJoinWithToken,
-  kJoinAsSuccessor,
-  kJoinEither,  // the cluster of the new token, or else that of the member file
-  kReturn,
-  kEndReturn,
-  kAskVoters,
-  kRecover,
-  kDropRecovery,
-  kContinueAlone,
-  kSalvage,  // either order, for a member that cannot start with its data
-  kGiveUpData,
-  kServeAsSpare,  // ends the start, like the next one
-  kRun,
+  kRefuse,                 // fail, and tell the operator what is wrong
+  kTakeOver,               // convert etcd's data; this step and the next hold etcd's lock and the new directory's
+  kFinishTakeOver,         // complete an interrupted take-over
+  kLock,                   // lock the data directory, waiting for another process if necessary
+  kMoveAside,              // move the old data aside, release the lock, and begin again
+  kDiscardMemberFile,      // delete a member file that does not apply to the data
+  kCopyStore,              // replace a damaged store with a copy from another member, keeping the ID
+  kAskForRepair,           // ask the cluster for a new ID, in order to replace all data
+  kDropSuspicion,          // no repair is possible now: delete the damage record, and run with the data
+  kPrepare,                // read the directory, ensure the node's key, and remember --self-healing
+  kOpen,                   // open the log and the store
+  kRemoveTakeOverRemains,  // delete the working directory of a finished take-over
+  kAskPeers,               // ask the members in --initial-cluster whether they run already
+  kCreate,                 // create a new cluster
+  kJoinNamed,              // join the members in --initial-cluster
+  kJoinWithToken,          // join with the token in --join
+  kJoinAsSuccessor,        // join the members in the member file, which know this node's key
+  kJoinEither,             // join the cluster of the new token, or else that of the member file
+  kReturn,                 // join again, as the request in the data directory says (see Returning)
+  kEndReturn,              // delete that request, because the new log has entries
+  kAskVoters,              // before a recovery, find out how many voters respond
+  kRecover,                // carry out `regent recover`
+  kDropRecovery,           // delete its request, because that is old or most voters respond
+  kContinueAlone,          // carry out --force-new-cluster
+  kSalvage,                // carry out either of the two for a member that cannot start with its data
+  kGiveUpData,             // mark the data of a node that has become a spare as replaced
+  kServeAsSpare,           // end the start, and run as a spare
+  kRun,                    // end the start, and run as a member
 };
 
 StartStep NextStep(const StartFacts& facts);

@@ -1,4 +1,6 @@
-// The steps of a start (plan.h) that continue the cluster with this member alone (forced_cluster.h). Only for starter.h.
+// The steps of a node's start (plan.h) for disaster recovery: the quorum is lost, and this member continues the cluster
+// alone (forced_cluster.h). An operator orders that either with `regent recover`, which leaves a request in the data
+// directory, or with --force-new-cluster. Only starter.h uses this class.
 #pragma once
 
 #include <optional>
@@ -15,18 +17,23 @@ class RecoverySteps {
  public:
   explicit RecoverySteps(StartState& state) : state_(state) {}
 
-  // For `regent recover`. Log and store must be open.
+  // Finds out whether most voters respond again, which would make the request of `regent recover` obsolete, and stores
+  // the result in StartFacts::voters. For this step and the next three, the log and the store must be open.
   void AskVoters(StepDone done);
+  // Carries out the request of `regent recover`, and removes it.
   absl::Status Recover();
+  // Removes the request without carrying it out, and logs `why`.
   absl::Status DropRequest(std::string_view why);
-  // For --force-new-cluster, likewise.
+  // Carries out --force-new-cluster.
   absl::Status ContinueAlone();
 
-  // Either order, for a member that cannot start although its store is sound. A log that does not open is replaced, so the writes
-  // that were only there are lost. Revisions therefore jump as after `regent recover`, also with --force-new-cluster.
+  // Carries out `regent recover` or --force-new-cluster for a member that cannot start although its store is intact. A
+  // log that does not open is replaced, so the writes that were only in the log are lost. Revisions therefore jump as
+  // after `regent recover`, even with --force-new-cluster.
   //
-  // Between the new log and the entries that remove the others, the member would look like a sound voter that has forgotten its
-  // promises. A damage record covers that time: after a crash, the member runs only if the order is still there.
+  // After the new log is created and before it has the entries that remove the other members, this member would look
+  // like a healthy voter, but would have forgotten its votes and acknowledged entries. A damage record (repair.h)
+  // covers that time: after a crash, the member runs only if the operator's request or flag is still there.
   void Salvage(StepDone done);
 
  private:

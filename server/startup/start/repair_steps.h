@@ -1,4 +1,6 @@
-// The steps of a start (plan.h) that replace the data of a node, or give it up (repair.h). Only for starter.h.
+// The steps of a node's start (plan.h) that replace damaged data from other members (repair.h), or give up data that
+// the node no longer needs. Each public step carries out the StartStep of the same name. Only starter.h uses this
+// class.
 #pragma once
 
 #include <memory>
@@ -14,13 +16,19 @@ class RepairSteps {
  public:
   RepairSteps(StartState& state, JoinSteps& joins) : state_(state), joins_(joins) {}
 
-  // If anything fails, the node asks for a new ID next.
+  // Replaces a damaged store with a copy from another member; the member keeps its log and its ID. A failed copy is not
+  // an error: the node asks for a new ID next.
   void CopyStore(StepDone done);
+  // Asks the cluster for a new ID, under which the node will receive all data again. Postpones the repair if the
+  // cluster has not agreed yet, or if the node was repaired too often lately.
   void AskForRepair(StepDone done);
+  // For a member that has become a spare, a node without data: marks its data as replaced, so that the data is moved
+  // aside now and deleted later. Data that contradicts the cluster's is moved aside, too, but stays.
   absl::Status GiveUpData();
+  // Renames the folder with the old data, and releases the lock, so that the start begins again without data.
   absl::Status MoveAside();
 
-  // Ends a copy that is in progress.
+  // Cancels a copy of the store that is in progress.
   void Cancel() { fetch_ = nullptr; }
 
  private:
@@ -39,7 +47,7 @@ class RepairSteps {
   StartFacts& facts_ = state_.facts;
   NodeStorage& opened_ = state_.opened;
   const std::string member_folder_ = layout::MemberFolder(state_.data_dir);
-  uint64_t copies_ = 0;  // attempts; each one is another process to the other members
+  uint64_t copies_ = 0;  // the number of attempts; each looks like a new process to the other members
   std::unique_ptr<StoreFetch> fetch_;
 };
 

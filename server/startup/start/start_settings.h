@@ -1,4 +1,5 @@
-// Completes the flags of a process with what its machine and its data directory say.
+// Completes the parsed flags of a server before its node starts. Some defaults depend on the machine, such as its host
+// name and its address, and some on what the data directory remembers of earlier runs.
 #pragma once
 
 #include "server/base/config/flags.h"
@@ -10,11 +11,13 @@ namespace regent::server {
 
 enum class StartedBy : uint8_t {
   kOthers,  // an operator or a supervisor
-  kItself,  // Ending::Kind::kRestart. The orders that were meant for one start are dropped
+  kItself,  // the process has restarted itself, so one-time flags (--force-new-cluster) are dropped
 };
 
-// Unless the flags say otherwise, a self-healing node stays one, and keeps its name. Only reads. Returns whether the node has
-// belonged to a cluster before. Errors: those of SetHealingDefaults.
+// Updates `flags`, and only reads the disk. Unless the flags say otherwise, a node that has run with --self-healing
+// keeps that mode and its name. Returns whether the node has belonged to a cluster before. Fails if the first node of a
+// cluster must choose between several addresses (SetHealingDefaults), or if a new node has an invalid --zone. `mutants`
+// are deliberate bugs, for tests.
 absl::StatusOr<bool> CompleteSettings(storage::Files& files, Machine machine, StartedBy started_by, ParsedFlags& flags,
                                       const NodeMutants& mutants = {});
 

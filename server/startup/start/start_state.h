@@ -1,4 +1,5 @@
-// What the steps of a start (plan.h) share: the facts, and what they have opened so far. Only for starter.h.
+// The state that all steps of a node's start (plan.h) share: what they know about the data directory, and what they
+// have opened so far. Only starter.h and its steps use this struct.
 //
 // Owner: `loop`.
 #pragma once
@@ -21,33 +22,38 @@ struct StartState {
   Loop& loop;
   const uint64_t seed;
   Metrics& metrics;
-  NodeStorage& opened;
+  NodeStorage& opened;  // the result of the start, which the steps fill in
 
   storage::Files& files = *parts.files;
   Host& host = *parts.host;
   const std::string data_dir = DataDirectory(settings);
-  Surveyed found;  // before the step
-  StartFacts facts;
-  absl::Status damage;   // that opening the log or the store has found
-  std::string obstacle;  // for which the step waits; empty: none
+  Surveyed found;        // what the data directory held before the current step
+  StartFacts facts;      // the input from which NextStep chooses the step
+  absl::Status damage;   // the damage that opening the log or the store has found
+  std::string obstacle;  // what the current step waits for, as text for the operator; empty: nothing
   std::string declined;  // why the last `regent recover` was not carried out; empty: there was none
   JoinClient join_client{{settings, files, host, loop, [this](const std::string& why) { obstacle = why + Advice(); }}};
 
-  // Of the data directory. A new one gets a random number. So does one from before incarnations existed, which was not lost.
+  // The *incarnation* is a random number that identifies a data directory, so that peers notice when a member has lost
+  // its data. Returns the stored number. A new directory gets new_incarnation(), and so does an intact directory from a
+  // version without incarnations.
   uint64_t incarnation() const;
   uint64_t new_incarnation() const;
   int64_t unix_seconds() const { return static_cast<int64_t>(host.UnixSeconds()); }
-  // Why the node cannot run with its data, and what to do.
+  // An error that tells the operator why the node cannot run with its data, and what to do.
   absl::Status Problem() const;
-  // Sentences after the obstacle of a node that waits for its cluster: what else an operator can do on this machine.
+  // Sentences to append to `obstacle` while a damaged node waits for its cluster. They say what else an operator can do
+  // on this machine. Empty if the data is not damaged.
   std::string Advice() const;
 
-  // From the member file, if that belongs to this node. Otherwise, a missing key is generated.
+  // Restores the node's private key from the member file (member_file.h), if that file belongs to this node. Otherwise,
+  // generates a key if there is none.
   absl::Status RestoreKey() const;
-  // Log and store. `first_members`: of a new cluster.
+  // Opens the log and the store for the member `owner`. `first_members` are the members of a new cluster, if this start
+  // creates one.
   absl::Status OpenData(const storage::NodeFacts& owner, const std::vector<api::Member>& first_members = {});
   void CloseData();
-  // Gives up the lock and forgets what it has read, so that the start begins again.
+  // Closes the data, releases the directory's lock and resets `facts`, so that the start begins again.
   void Unlock();
 };
 

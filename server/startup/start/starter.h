@@ -1,7 +1,12 @@
-// Carries out the steps of plan.h until the node can run. It never waits for the network or for time to pass: the server drives
-// it with sockets (OpenNodeStorage), and the simulation with its own network.
+// Takes a node from whatever its data directory holds to open storage with which it can run. The starter repeats three
+// things: it surveys the directory, lets plan.h choose a step, such as creating a cluster, joining or repairing, and
+// carries out that step.
 //
-// Owner: `loop`. Stop that, and drain the host's questions, before the starter is destroyed.
+// The starter is asynchronous, and never blocks on the network or on a timer. So the real server can drive it with
+// sockets (open_node_storage.h), and the deterministic simulation with its own network.
+//
+// Owner: `loop`. Before the starter is destroyed, stop that loop, and wait for the pending requests to other nodes with
+// Questions::Drain (server/transport/peer/questions.h).
 #pragma once
 
 #include <memory>
@@ -18,17 +23,21 @@ namespace regent::server {
 
 class Starter {
  public:
-  // `seed` must be random: the log and the incarnation use it. REQUIRES: `parts` has a host.
+  // `seed` must be random, because the log and the ID of a new data directory derive from it. REQUIRES: `parts` has a
+  // host.
   Starter(const Settings& settings, StorageParts parts, Loop& loop, uint64_t seed, Metrics& metrics);
 
-  // `done` is called once. An error says what is wrong and what to do.
+  // Start calls `done` once, with the open storage or with an error that says what is wrong and what to do.
   using Done = absl::AnyInvocable<void(absl::StatusOr<std::unique_ptr<NodeStorage>>)>;
   void Start(Done done);
-  // Calls `done` with an error. No further task of the loop may run. REQUIRES: there is an obstacle.
+  // Gives up a start that is waiting, and calls `done` with an error. No further task of the loop may run afterwards.
+  // REQUIRES: obstacle() is not empty.
   void Cancel();
 
-  StartStep step() const { return step_; }                         // the current or the last one
-  const std::string& obstacle() const { return state_.obstacle; }  // for which it waits; empty: none
+  // The current step, or the last one after the start has ended.
+  StartStep step() const { return step_; }
+  // What the start waits for, as text for the operator. Empty if it does not wait.
+  const std::string& obstacle() const { return state_.obstacle; }
 
  private:
   void TakeStep();
@@ -53,8 +62,8 @@ class Starter {
   NodeStorage& opened_ = state_.opened;
   Done done_;
   StartStep step_ = StartStep::kLock;
-  std::vector<std::string> earlier_names_;  // in the data directory
-  std::string held_lock_;                   // by another process, with its holder; empty: none
+  std::vector<std::string> earlier_names_;  // the files that the data directory had before this start
+  std::string held_lock_;                   // the lock that another process holds, with its holder; empty: none
   absl::Status lock_error_;
 };
 

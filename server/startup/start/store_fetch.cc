@@ -9,7 +9,7 @@
 namespace regent::server {
 namespace {
 
-// This process cannot evaluate other members, so none of its refusals makes one end.
+// Without a store, this process cannot tell who is a member now. So none of its refusals makes a peer end its process.
 TransportEvents EventsForCopy(const storage::NodeFacts& own, Loop& loop, StoreCopy& copy) {
   return {.on_message = [](const raft::Message&) {},
           .on_note =

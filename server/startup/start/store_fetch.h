@@ -1,4 +1,6 @@
-// Runs server/core/replica/store_copy.h during a start, with a transport and loops of its own. Destroying it ends the copy.
+// Downloads another member's store during a start, to replace this member's damaged store. The protocol is in
+// server/core/replica/store_copy.h. The node does not run yet, so this class supplies what the protocol needs: a
+// transport to the other members, and two loops. Destroying the object cancels the copy.
 #pragma once
 
 #include <memory>
@@ -13,8 +15,9 @@ namespace regent::server {
 
 class StoreFetch {
  public:
-  // Asks the members in the member file. `why` names the damage. `done` runs on the loop of the start.
-  // REQUIRES: the log is open, and stays so.
+  // Starts the copy from one of the members that the member file (member_file.h) lists. `why` describes the damage to
+  // them. `seed` must be random. `done` runs on the loop of the start; the caller then switches to the received store.
+  // REQUIRES: the log is open, and stays open.
   static absl::StatusOr<std::unique_ptr<StoreFetch>> Begin(const StartState& state, const std::string& why,
                                                            uint64_t seed, StoreCopy::Done done);
   ~StoreFetch();

@@ -1,15 +1,17 @@
-// Protects the data of a disk that is mounted while the process runs. From that moment, the paths of the data directory lead to
-// files that the process has never read, while its open files and sockets are hidden:
+// A wrapper around the file system that protects the data on a disk which is mounted late, while the process already
+// runs. From that moment, the paths of the data directory lead to files that the process has never read, while its open
+// files and sockets are hidden:
 //
 //   1. A machine boots without its data disk. The node finds an empty directory, and waits for a repair or gets one.
 //   2. The disk is mounted.
 //   3. The node writes an identity or flushes its store, and thereby destroys the intact data on that disk.
 //
-// So the process keeps its directories open, and compares them with their paths before each call and once a second. After a
-// difference, it reports Displaced, and every call fails. This also covers directories that are unmounted, moved or deleted.
+// So the wrapper keeps the directories open, and checks that their paths still lead to them, before each call and once
+// a second. If they do not, the wrapper reports the event Displaced, and every call fails. Only SyncFolder and
+// FreeBytes are not checked. This also covers directories that are unmounted, moved or deleted.
 //
-// If only the directory of the log is another one, only the calls for its paths fail. The store is still in place, and must be
-// flushed before the process ends (server/core/replica/last_flush.h).
+// If only the directory of Raft's log was replaced, only the calls for paths in that directory fail. The store is still
+// in place, and must be flushed before the process ends (server/core/replica/last_flush.h).
 //
 // Thread-safe.
 #pragma once
@@ -29,15 +31,18 @@ namespace regent::server {
 
 class WatchedFiles final : public storage::Files {
  public:
-  // `loop` waits for the disk; stop it before this object is destroyed. `on_displaced` is called on any thread.
+  // `loop` runs the periodic check, which may block on the disk; stop it before this object is destroyed.
+  // `on_displaced` is called on any thread.
   WatchedFiles(std::shared_ptr<storage::Files> files, Loop& loop, std::function<void(const Displaced&)> on_displaced)
       : files_(std::move(files)), loop_(loop), on_displaced_(std::move(on_displaced)) {}
 
-  // Call it when the process has locked the data directory, and before it reads what is there.
+  // Begins to watch the data directory, its folder member/ and the log's directory. Call it when the process has locked
+  // the data directory, and before it reads what is there.
   absl::Status Watch(const storage::DataPlaces& places);
   // Call it before the process itself moves or removes member/. The data directory stays watched.
   void ReleaseMemberFolder();
-  // For code that uses paths without this object.
+  // Runs the check now, for code such as RocksDB that uses paths without this object. If the data directory or member/
+  // was replaced, reports Displaced and returns an error.
   absl::Status Check();
 
   absl::StatusOr<std::unique_ptr<storage::File>> Open(const std::string& path, storage::OpenMode mode) override;
