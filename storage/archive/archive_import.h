@@ -1,13 +1,16 @@
-// Fills a new store with one state of an archive:
+// The last step of a point-in-time restore: fills a new store with one past state from the archive, which is the
+// cluster's continuous backup in a bucket. A caller lists the archive, chooses the state, and imports that state:
 //
 //   catalog = ReadCatalog(bucket, key);
 //   plan = PlanRestore({bucket, key}, *catalog, {.revision = 7});
 //   ImportArchive({bucket, key}, *plan, {files, path}, engine, {});
 //
-// The store gets the live keys, their leases and the users, but no history: it is compacted at a revision above all that
-// clients may have seen. The same objects give the same store on every member.
+// The store gets the live keys, their leases and the users, but no history. Clients may remember newer revisions than
+// the restored one, so the store's revision is raised ("bumped") above all that they may have seen, and the store is
+// compacted there. The same archive objects give the same store on every member.
 //
-// The whole import counts as the log entry kImportedIndex (detached_store.h). After an error, the store is useless.
+// The whole import counts as the Raft log entry kImportedIndex (storage/state/detached_store.h). After an error, the
+// store is useless.
 #pragma once
 
 #include <cstdint>
@@ -19,28 +22,33 @@
 
 namespace regent::storage {
 
+// The default distance between the archive's highest revision and the revision of the new store.
 inline constexpr int64_t kArchiveRevisionBump = 1'000'000'000;
+// The TTL for a restored key's lease if the lease had ended before the archive could record its TTL.
 inline constexpr int64_t kLostLeaseSeconds = 60;
 
 struct ArchiveImportOptions {
-  int64_t bump_revision = kArchiveRevisionBump;  // above RestorePlan::highest_revision
-  // Raises the revision further, to a multiple of kArchiveRevisionBump. Members then agree although the archive has grown
-  // between their restores.
+  int64_t bump_revision = kArchiveRevisionBump;  // added to RestorePlan::highest_revision
+  // Raises the revision further, to the next multiple of kArchiveRevisionBump. Members that restore one after the other
+  // then get the same revision, although the archive has grown between their restores.
   bool rounds_revision = false;
-  std::string version;  // of this program, for the row of the command format
+  std::string version;  // the version of this program, which the store records with its command format
 };
 
-// A restored cluster may serve without archiving, so the archive does not know all revisions that clients have seen. This bump
-// grows faster with the time `now` than any cluster's revision, so a later restore begins above an earlier one.
+// Returns a value for `bump_revision` that grows by a million each second, faster than any cluster's revision.
+// `highest` is Catalog::highest, and `now` is in Unix seconds. A restored cluster may serve without archiving, so the
+// archive does not know all revisions that clients have seen. With this bump, a later restore still begins above the
+// revisions of an earlier restore.
 int64_t BumpByTime(const RestorePoint& highest, double now);
 
 struct ImportedArchive {
-  int64_t revision = 0;  // of the new store
-  uint64_t keys = 0;
-  std::vector<std::string> warnings;  // without those of the plan
+  int64_t revision = 0;               // the revision of the new store
+  uint64_t keys = 0;                  // the number of imported keys
+  std::vector<std::string> warnings;  // for the operator, in addition to RestorePlan::warnings
 };
 
-// Errors: as for ReplayArchive. ResourceExhausted: the engine's disk would become full.
+// Downloads the state that `plan` describes, and writes it into the empty `engine`. Errors: those of ReplayArchive
+// (replay.h). ResourceExhausted: the engine's disk would become full. InvalidArgument: the bump is too large.
 absl::StatusOr<ImportedArchive> ImportArchive(const ArchiveSource& source, const RestorePlan& plan,
                                               const ScratchFile& scratch, Engine& engine,
                                               const ArchiveImportOptions& options);

@@ -1,13 +1,20 @@
-// The seam for the place that holds an archive: S3, a directory (both in server/base/bucket), or the memory of a test.
+// The interface to the object storage that holds the archive, which is the cluster's continuous backup. The
+// implementations are S3 and a directory (both in server/base/bucket), and an in-memory bucket for tests.
 //
-// Names are relative to the archive's prefix. They consist of letters, digits, '-' and '/', and no name is a folder of another.
-// All calls block, and fail when they make no progress for a while. A call that has failed may still take effect, also later.
+// Object names are relative to the archive's prefix. They consist of letters, digits, '-' and '/', and no name is a
+// folder of another name. All calls block, and time out when they make no progress for a while. A call that has failed
+// may still take effect, even later.
 //
-// Errors: NotFound and kInColdStorage only from Get and Touch, for the object itself. Unavailable: it may help to try again.
-// Cancelled: after Cancel. PermissionDenied, FailedPrecondition and others: an operator must act. The messages name the cause, are
-// printable, and contain no secret. Up to kServerSays, they stay the same while the cause does.
+// Errors:
+//   * NotFound, kInColdStorage: only from Get and Touch, and only about the requested object itself.
+//   * Unavailable: a retry may help.
+//   * Cancelled: Cancel was called.
+//   * PermissionDenied, FailedPrecondition and others: an operator must act.
 //
-// Threads: one at a time, but any thread may call Cancel.
+// Error messages name the cause, are printable, and contain no secret. The text before kServerSays stays the same while
+// the cause does, so a caller can recognise a repeated failure.
+//
+// Threads: one call at a time, but any thread may call Cancel.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +27,9 @@
 
 namespace regent::storage {
 
+// The error code for an object that exists, but cannot be read because it was moved to cold storage.
 inline constexpr absl::StatusCode kInColdStorage = absl::StatusCode::kUnimplemented;
+// In an error message, this separates the cause from the storage server's own text, which may vary.
 inline constexpr char kServerSays[] = ". The server says: ";
 
 struct ListedObject {
@@ -30,8 +39,8 @@ struct ListedObject {
 };
 
 struct ListedPage {
-  std::vector<ListedObject> objects;  // ascending
-  bool has_more = false;              // then `objects` is not empty
+  std::vector<ListedObject> objects;  // in ascending order of their names
+  bool has_more = false;              // more names follow; if true, `objects` is not empty
 };
 
 class Bucket {
@@ -40,23 +49,25 @@ class Bucket {
 
   // Creates or replaces the object, atomically and durably. A write-once bucket refuses to replace it.
   virtual absl::Status Put(const std::string& name, std::string_view bytes) = 0;
-  // DataLoss, before anything is downloaded, if the object has more than `bytes_max` bytes.
+  // Returns the object's content. Fails with DataLoss, before any download, if the object is larger than `bytes_max`.
   virtual absl::StatusOr<std::string> Get(const std::string& name, size_t bytes_max) = 0;
-  // Whether Get would begin to deliver the object.
+  // Checks that the object exists and is readable, without downloading it. Changes nothing.
   virtual absl::Status Touch(const std::string& name) {
     const absl::Status read = Get(name, 0).status();
     return absl::IsDataLoss(read) ? absl::OkStatus() : read;
   }
-  // A hint: a Get of this object will follow those of the earlier hints.
+  // A hint for read-ahead: the caller will Get this object, after the objects of its earlier hints.
   virtual void Expect(const ListedObject& /*object*/) {}
-  // The first names above `after` that begin with `prefix`, which need not end at a slash: at most `count_max`.
+  // Returns the first names that sort after `after` and begin with `prefix`, at most `count_max` of them. The prefix
+  // need not end with a slash.
   virtual absl::StatusOr<ListedPage> List(const std::string& prefix, const std::string& after, size_t count_max) = 0;
-  // Also OK if there is no such object.
+  // Deletes the object. Also succeeds if there is no such object.
   virtual absl::Status Delete(const std::string& name) = 0;
 
-  // Unix seconds by the bucket's own clock when it answered the last call; nullopt if that call has not shown it.
+  // The time of the last call's response, in Unix seconds by the bucket's own clock; nullopt if that call did not
+  // reveal the time.
   virtual std::optional<int64_t> answered_at() const = 0;
-  // The running call and all later ones fail at once.
+  // Makes the running call and all later calls fail at once.
   virtual void Cancel() = 0;
 };
 

@@ -1,16 +1,21 @@
-// The names of an archive's objects, and what a list of them says.
+// The naming scheme for the objects of an archive (the cluster's continuous backup), and functions that list these
+// objects. The names carry enough metadata that a list of the bucket shows what can be restored.
 //
 //   name = TIMELINE "/" ("base" | "log") "/" NUMBER "-" REVISION "-" TIME "-" PREVIOUS "-" ID "-" PART ["-end"]
 //
-// NUMBER to ID are the fields of a restore point. PART counts from 0 and has 8 hexadecimal digits, all other numbers have 16. The parts
-// of one restore point and kind form a series, whose last part has "-end":
-//   * a base has the keys that are live at the restore point;
-//   * a log has all changes after the previous restore point, up to this one. The first restore point of a timeline has no log.
+// TIMELINE identifies everything that was written since one start of the archive. NUMBER to ID are the fields of a
+// restore point, which is a revision up to which the cluster has agreed to archive (storage/cluster/archive_rows.h).
+// PART counts from 0 and has 8 hexadecimal digits; all other numbers have 16.
 //
-// Readers skip all other names, such as those of probes.
+// The objects ("parts") of one restore point and kind form a series, whose last part has "-end". The kinds are:
+//   * A base has all keys that are live at the restore point.
+//   * A log has all changes after the previous restore point, up to this one. A timeline's first restore point has
+//     no log.
 //
-// Equal names mean equal changes, so two members may write the same object, and need no lock. Two restore points with the same number
-// in one timeline belong to different histories.
+// Readers skip all other names, such as those of the probe objects that test a bucket.
+//
+// Equal names mean equal changes, so two members may write the same object, and need no lock. Two restore points with
+// the same number in one timeline mean that the history has forked, for example because the cluster was cloned.
 #pragma once
 
 #include <cstdint>
@@ -26,6 +31,7 @@ namespace regent::storage {
 
 enum class SeriesKind : uint8_t { kBase, kLog };
 
+// Identifies one base or one log.
 struct SeriesId {
   uint64_t timeline = 0;
   SeriesKind kind = SeriesKind::kBase;
@@ -33,44 +39,52 @@ struct SeriesId {
   auto operator<=>(const SeriesId&) const = default;
 };
 
-// Ordered as their texts.
+// A parsed name. Names compare in the same order as their texts.
 struct ObjectName {
   SeriesId series;
   uint32_t part = 0;
-  bool is_end = false;
+  bool is_end = false;  // the last part of its series
 
   std::string Text() const;
   auto operator<=>(const ObjectName&) const = default;
 };
 
+// The inverse of ObjectName::Text. nullopt: `text` is not the name of a part.
 std::optional<ObjectName> ParseObjectName(std::string_view text);
 
-// "TIMELINE/KIND/", and the same with a number, which all names of that number begin with.
+// "TIMELINE/KIND/", the prefix of all bases or all logs of a timeline.
 std::string SeriesFolder(uint64_t timeline, SeriesKind kind);
+// "TIMELINE/KIND/NUMBER", the prefix of all such names with this restore point number.
 std::string NumberPrefix(uint64_t timeline, SeriesKind kind, uint64_t number);
 
+// What a list of the bucket has shown of one series.
 struct Series {
   SeriesId id;
-  uint32_t parts = 0;  // that were listed from 0 on without a gap; so also the first missing one
-  bool has_end = false;
+  uint32_t parts = 0;        // the number of parts from 0 on without a gap, and so the index of the first missing part
+  bool has_end = false;      // the part with "-end" was listed
   bool is_complete = false;  // all parts were listed
-  uint64_t bytes = 0;
+  uint64_t bytes = 0;        // the total size of the listed parts
 
   ObjectName Part(uint32_t part) const { return {id, part, is_complete && part + 1 == parts}; }
 };
 
 inline constexpr size_t kListedNamesMax = 10'000'000;
 
-// Both return the series in the order of their names, and skip other names. ResourceExhausted: above kListedNamesMax.
+// Lists the series whose names begin with `prefix`, in the order of their names. ResourceExhausted: there are more than
+// kListedNamesMax objects.
 absl::StatusOr<std::vector<Series>> ListSeries(Bucket& bucket, const std::string& prefix);
-// Those with the numbers from `first` to `last`.
+// Lists the series of one timeline and kind whose restore point numbers are from `first` to `last`, inclusive. The
+// order and the limit are the same as above.
 absl::StatusOr<std::vector<Series>> ListSeries(Bucket& bucket, uint64_t timeline, SeriesKind kind, uint64_t first,
                                                uint64_t last = UINT64_MAX);
-// The first name of this kind from the number `first` on, with a single request as a rule.
+// Returns the first name of this timeline and kind whose restore point number is at least `first`; nullopt if there is
+// none. This usually takes a single request.
 absl::StatusOr<std::optional<ObjectName>> FirstName(Bucket& bucket, uint64_t timeline, SeriesKind kind, uint64_t first);
 
-// Lists as a restore does, without a prefix, but in tiny pages. DataLoss: these do not have the `stored` names in their order.
-// REQUIRES: those ascend, and begin with `common`, which few other names do.
+// Checks that the bucket's paginated lists work, because a restore depends on them. Lists without a prefix, as a
+// restore does, but in tiny pages. `stored` are the names of objects that are known to exist. DataLoss: the pages do
+// not contain these names in order.
+// REQUIRES: `stored` is ascending and not empty, and its names begin with `common`, which few other names do.
 absl::Status CheckPaging(Bucket& bucket, const std::string& common, const std::vector<std::string>& stored);
 
 }  // namespace regent::storage

@@ -1,23 +1,32 @@
-// The content of an archive's objects.
+// The format of the plaintext in the objects of an archive, the cluster's continuous backup. seal.h compresses and
+// encrypts this plaintext.
+//
+// An object is one part of a base or of a log. A base is a full copy of the live keys at a restore point (an agreed
+// revision), and a log has the changes since the previous restore point. Each part is a sequence of records:
 //
 //   records = record*
-//   record  = 1 revision:v sub:v key rest    a change. rest: fields 2 to 6 of the mvccpb.KeyValue; empty: a delete
-//           | 2 id:s ttl:s                   a lease that a change of this object names; missing if it had ended
-//           | 3 second:v revision:v          a TimeNote
-//           | 4 enabled:1 revision:v         all users and roles at the restore point follow, and replace the earlier ones
-//           | 5 name user                    an authpb.User
-//           | 6 name role                    an authpb.Role
-//           | 7 key                          the first kFirstKeyBytes of the first key of the next part, from part 0 on
-//           | 8 keys:v sum:v                 the number of a base's changes, and the sum of their hashes modulo 2^64
+//   record  = 1 revision:v sub:v key rest   a change. rest: fields 2 to 6 of the mvccpb.KeyValue; empty: a delete
+//           | 2 id:s ttl:s                  a lease that a change in this object uses; omitted if it had ended
+//           | 3 second:v revision:v         a TimeNote: the store's revision at that second
+//           | 4 enabled:1 revision:v        the state of authentication. All users and roles at the restore point
+//                                           follow, and replace the earlier ones
+//           | 5 name user                   an authpb.User
+//           | 6 name role                   an authpb.Role
+//           | 7 key                         the first kFirstKeyBytes of a part's first key; one record for each
+//                                           part, from part 0 on
+//           | 8 keys:v sum:v                the number of a base's changes, and the sum of their hashes modulo 2^64
 //
-// v, s and texts are encoded as in storage/state/command.cc. The hash of a change is the ShortHash (seal.h) of its record.
+// :1 is one byte, :v a varint, and :s a zigzag varint. These and the strings are encoded as in
+// storage/state/command.cc. `sub` orders the changes within a revision. The hash of a change is the ShortHash (seal.h)
+// of its record.
 //
-//   * The parts of a log have changes in the order of their positions, and leases. A revision may span parts. The last part
-//     also has the notes, and the users if they have changed.
-//   * The parts of a base have puts in the order of their keys, and leases. The last part is the index: it has no changes, but
-//     the users, the first keys and the totals.
+//   * The parts of a log have changes in the order of revision and `sub`, and leases. A revision may span parts. The
+//     last part also has the time notes, and the users if they have changed.
+//   * The parts of a base have puts in the order of their keys, and leases. The last part is the index: it has no
+//     changes, but the users, the first keys and the totals (record 8).
 //
-// A part ends with the change that brings its changes to kPartBytes, so that all members cut at the same places.
+// A part ends with the change that brings the size of its changes to kPartBytes, so all members split a series of parts
+// at the same places.
 //
 // Example: revision 5 deletes "a":  01 05 00 01 61 00.
 #pragma once
@@ -37,6 +46,7 @@ namespace regent::storage {
 inline constexpr size_t kPartBytes = 2 << 20;
 inline constexpr size_t kFirstKeyBytes = 256;
 
+// The structs below are the decoded records of the grammar above. They do not own their strings.
 struct ChangeRecord {
   Position position;
   std::string_view key;
@@ -67,14 +77,17 @@ struct TotalsRecord {
   bool operator==(const TotalsRecord&) const = default;
 };
 
-// In the order of their numbers.
+// The alternatives are in the order of the record numbers 1 to 8.
 using ArchiveRecord =
     std::variant<ChangeRecord, LeaseRecord, TimeNote, AuthRecord, UserRecord, RoleRecord, FirstKeyRecord, TotalsRecord>;
 
+// Encodes `record`, and appends it to `records`.
 void AppendRecord(std::string& records, const ArchiveRecord& record);
 
-// Calls `visit` with each record and its bytes, until it returns an error. It checks only the grammar: DataLoss, with `name`.
+// Receives a decoded record and its encoded bytes.
 using VisitRecord = absl::FunctionRef<absl::Status(const ArchiveRecord& record, std::string_view bytes)>;
+// Decodes `records` and calls `visit` for each record, until `visit` returns an error. Checks only the grammar; a
+// malformed record gives DataLoss, with the object's `name` in the message.
 absl::Status VisitRecords(const std::string& name, std::string_view records, VisitRecord visit);
 
 }  // namespace regent::storage

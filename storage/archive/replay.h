@@ -1,8 +1,13 @@
-// Computes the live keys of a planned state, in bounded memory. It sorts the log by key, and merges it with the base while that
-// is downloaded. So only the log needs temporary disk space. Each change must continue the version of its key before it.
+// Reconstructs the keys of a past state from the archive (the cluster's continuous backup), in bounded memory.
+// Restores, verification and undo use it.
 //
-// If the base is damaged, it starts again with an older one. It then skips the keys that it has visited, after it has proved
-// by their hashes that they were right.
+// A RestorePlan describes the state as a base (a full copy of the keys, in key order) and the log of the changes after
+// that base. The replay sorts the log by key in a temporary file, and merges the log with the base while the base is
+// downloaded. So only the log needs disk space. As a consistency check, the version and the create revision of each
+// change must follow from the key's previous state.
+//
+// If the base is damaged, the replay starts again from an older base. No key is visited twice: the second pass skips
+// the keys that were already visited, and checks by their hashes that they were correct.
 #pragma once
 
 #include <string>
@@ -15,26 +20,29 @@
 
 namespace regent::storage {
 
-// For a temporary file, as in SortedRows.
+// Where a temporary file for sorting may be created. The folder of `path` must exist.
 struct ScratchFile {
   Files& files;
   std::string path;
 };
 
 struct ReplayOptions {
-  ArchiveRange range;
-  bool needs_values = true;  // otherwise visited keys may have empty values, and the temporary file is much smaller
+  ArchiveRange range;        // the keys to visit
+  bool needs_values = true;  // if false, visited keys may have empty values, and the temporary file is much smaller
   SortedRows::Options sort = {.run_bytes = 2 << 20, .read_bytes = 2 << 20};
 };
 
 struct ReplayedState {
-  api::AuthState users;
-  TotalsRecord totals;  // of the visited keys
-  std::vector<std::string> warnings;
+  api::AuthState users;               // the users and roles of the state
+  TotalsRecord totals;                // the number and the checksum of the visited keys
+  std::vector<std::string> warnings;  // for the operator, such as that an older base was used
 };
 
-// Visits each live key of the range once, in the order of the keys. After an error, the visited keys may be wrong. Errors: as
-// in archive_reader.h, and those of the temporary file, which are never DataLoss.
+// Calls `visit` once for each key of the range that is live in the planned state, in ascending order. After an error,
+// the keys visited so far may be wrong.
+//
+// DataLoss: an object is missing, damaged or inconsistent; the message names it. Other errors come from the bucket, a
+// callback or the temporary file.
 absl::StatusOr<ReplayedState> ReplayArchive(const ArchiveSource& source, const RestorePlan& plan,
                                             const ScratchFile& scratch, const ReplayOptions& options,
                                             VisitChange visit);

@@ -1,12 +1,18 @@
-// Chooses the state that a restore yields, and the series that lead to it.
+// Plans a point-in-time restore: translates the operator's target into an exact revision, and chooses the objects of
+// the archive that lead to that revision.
 //
-//   target      state
-//   none        the newest restore point. It is refused if a finished series lies behind a missing object
+// The archive has a restore point (an agreed revision) for each interval with changes. A restore starts from a base,
+// which is a full copy of the keys at a restore point, and applies the logs of the later restore points. A log has the
+// changes since the previous restore point, and time notes that give the revision at each second.
+//
+//   target      restored state
+//   none        the newest restore point. Refused if an object is missing and a later upload has finished
 //   a revision  that revision, with the users of the last restore point that does not exceed it
-//   a time      the note or restore point with the latest time up to that second; of several, the last one
+//   a time      the time note or restore point with the latest time up to that second; of several, the last one
 //
-// A timeline that is replaced (catalog.h) is passed over, with a warning. If several histories remain and differ at the target, the
-// operator must choose.
+// An archive may hold several histories: each start of the archive begins a timeline, and a timeline can fork into
+// branches (catalog.h). A timeline that had ended before another began is skipped, with a warning. If several histories
+// remain and differ at the target, the operator must choose one with --timeline.
 #pragma once
 
 #include <cstdint>
@@ -19,32 +25,41 @@
 
 namespace regent::storage {
 
+// The state that the operator asks for. Without a revision and a time, this is the newest state.
 struct RestoreTarget {
   std::optional<int64_t> revision;
   std::optional<int64_t> time;  // Unix seconds; not together with `revision`
-  uint64_t timeline = 0;        // or the ID of any restore point of a branch; 0: any
+  uint64_t timeline = 0;        // a timeline's ID, or the ID of any restore point of a branch; 0: any
   bool operator==(const RestoreTarget&) const = default;
 };
 
 struct RestorePlan {
-  uint64_t history = 0;  // ArchiveHistory::id
-  int64_t revision = 0;
-  int64_t time = 0;          // at which the store had this revision; 0: unknown
-  int64_t revision_max = 0;  // that the store may have had at the target's time; 0: the notes are exact
-  // They follow each other. The first has a complete base, and the others have complete logs.
+  uint64_t history = 0;  // the ArchiveHistory::id of the chosen history
+  int64_t revision = 0;  // the revision to restore
+  int64_t time = 0;      // Unix seconds at which the store had this revision; 0: unknown
+  // If the time notes around the target are inexact, the highest revision that the store may have had at the target's
+  // time. Otherwise 0.
+  int64_t revision_max = 0;
+  // Consecutive restore points. The first has a complete base, and the others have complete logs.
   std::vector<ArchivedRestorePoint> restore_points;
-  bool reaches_last_restore_point = true;  // otherwise the state lies within the last log
-  bool is_by_revision = false;             // then a damaged log without revisions at the end is only a warning
-  int64_t highest_revision = 0;            // of the whole archive
-  std::vector<std::string> warnings;
+  // Whether the state is that of the last restore point. Otherwise the state lies within the last log.
+  bool reaches_last_restore_point = true;
+  // Whether the target was a revision. If so, damage in a final log that changes no key is only a warning.
+  bool is_by_revision = false;
+  int64_t highest_revision = 0;       // the highest revision in the whole archive
+  std::vector<std::string> warnings;  // for the operator
 
-  // The indexes of the restore points whose bases lead to the state, newest first.
+  // The indexes in `restore_points` of all bases from which the state can be reached, newest first.
   std::vector<size_t> Bases() const;
-  uint64_t DownloadBytes() const;  // if the newest base is intact
+  // The size of the newest of these bases and of the logs after it: the download, unless that base is damaged.
+  uint64_t DownloadBytes() const;
 };
 
-// Only a time makes it read objects. OutOfRange: the target is in a hole, or outside the archive; the message names the nearest
-// states. FailedPrecondition: the message lists the choices for --timeline. DataLoss: an object is missing or damaged.
+// Downloads objects only if the target is a time.
+//
+// OutOfRange: the target is outside the archive, or in a hole (a period that cannot be restored); the message names the
+// nearest restorable states. FailedPrecondition: --timeline is needed or unknown; the message says how to choose it.
+// DataLoss: an object is missing or damaged.
 absl::StatusOr<RestorePlan> PlanRestore(const ArchiveSource& source, const Catalog& catalog,
                                         const RestoreTarget& target);
 

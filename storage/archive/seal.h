@@ -1,9 +1,11 @@
-// Compresses and encrypts the objects of an archive, with zstd and libsodium.
+// Compresses and encrypts ("seals") the objects of the archive, the cluster's continuous backup, so that the storage
+// provider can neither read them nor change them unnoticed. It uses zstd and libsodium.
 //
 //   object = "RGA1" nonce:24 seal(zstd(records))
 //
-// `seal` is crypto_aead_xchacha20poly1305_ietf, with a random nonce and with the object's name as associated data, so an object
-// is useless under another name. The zstd frame states its size. Nothing is decoded before it is authenticated.
+// `records` is the plaintext (records.h). `seal` is the authenticated encryption crypto_aead_xchacha20poly1305_ietf,
+// with a random nonce of 24 bytes. The object's name is the associated data, so a renamed object fails authentication.
+// The zstd frame states its uncompressed size. Nothing is decoded before it is authenticated.
 //
 // Threads: any.
 #pragma once
@@ -17,27 +19,33 @@
 
 namespace regent::storage {
 
-// Far above the usual size of a part, because a part ends with a whole value, or has all users.
+// The size limits of one object, before and after sealing. They are far above the usual size, because an object always
+// ends with a whole value, and one object holds all users.
 inline constexpr size_t kRecordsBytesMax = 128 << 20;
 inline constexpr size_t kObjectBytesMax = kRecordsBytesMax + (1 << 20);
 
+// The secret key that encrypts an archive.
 struct ArchiveKey {
   std::array<unsigned char, 32> bytes{};
 
-  static ArchiveKey Generate();
-  // The first 4 bytes of the 32-byte BLAKE2b of "regent timeline" with this key, as a big-endian number. It is the upper half
-  // of each timeline's ID, so names tell a wrong key from damage, and sites with different keys can share a prefix.
+  static ArchiveKey Generate();  // a new random key
+  // A public identifier of the key: the first 4 bytes of the 32-byte BLAKE2b of "regent timeline" with this key, as a
+  // big-endian number.
   uint32_t Fingerprint() const;
+  // Returns the ID for a new timeline, which is everything written since one start of the archive. The upper half of
+  // the ID is the fingerprint, and object names begin with the ID. So the names distinguish a wrong key from damage,
+  // and clusters with different keys can share a prefix in a bucket.
   uint64_t NewTimeline(uint64_t random) const { return uint64_t{Fingerprint()} << 32 | (random % UINT32_MAX + 1); }
   bool operator==(const ArchiveKey&) const = default;
 };
 
-// ResourceExhausted: above kRecordsBytesMax.
+// Returns the object to store under `name`. ResourceExhausted: `records` is larger than kRecordsBytesMax.
 absl::StatusOr<std::string> Seal(const ArchiveKey& key, const std::string& name, std::string_view records);
-// Returns the records. DataLoss, with the name.
+// Returns the records of `object`. DataLoss: the object is damaged or renamed, or the key is wrong; the message
+// contains `name`.
 absl::StatusOr<std::string> Unseal(const ArchiveKey& key, const std::string& name, std::string object);
 
-// SipHash-2-4 with a key of zeros, as a little-endian number.
+// The hash for the checksums of archived keys: SipHash-2-4 with a key of zeros, as a little-endian number.
 uint64_t ShortHash(std::string_view bytes);
 
 }  // namespace regent::storage

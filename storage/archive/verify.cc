@@ -13,7 +13,8 @@ constexpr uint32_t kPagedPartsMax = 6;
 
 absl::Status IgnoreChange(const ArchivedChange&) { return absl::OkStatus(); }
 
-// Replays the base of the first restore point and the logs of the others. If the last restore point has a base, its index must agree.
+// Replays the base of the first restore point and the logs of the others. If the last restore point has a base, its
+// index must agree.
 absl::Status VerifyChain(const ArchiveSource& source, std::vector<ArchivedRestorePoint> restore_points,
                          const ScratchFile& scratch) {
   const Series newer = restore_points.size() > 1 ? std::exchange(restore_points.back().base, {}) : Series();
@@ -40,7 +41,8 @@ absl::StatusOr<Series> FindBase(Bucket& bucket, uint64_t timeline, const Restore
   return base;
 }
 
-// The restore points from `older` to `newer`, with their logs. The search goes backwards, because other branches may be listed.
+// The restore points from `older` to `newer`, with their logs. The search goes backwards, because other branches may
+// be listed.
 absl::StatusOr<std::vector<ArchivedRestorePoint>> FindChain(Bucket& bucket, uint64_t timeline,
                                                             const RestorePoint& older, const RestorePoint& newer) {
   REGENT_ASSIGN_OR_RETURN(const std::vector<Series> logs,

@@ -1,26 +1,39 @@
-// The replicated state of the archive, from command format 7 on, and how an api::ArchiveRequest changes it.
+// The replicated state of the archive, which is the cluster's continuous backup to a bucket. Raft replicates this state
+// so that any new leader can continue the uploads. This file defines the state, its rows in the store, and the commands
+// that change it. They exist from command format 7 on.
 //
-//   kind       effect
-//   kStart     `data` is the site file. `timeline` begins if there is none. Otherwise `number` must name the present
-//              one, unless the file is the same
-//   kStop      removes all rows
-//   kMark      `data` is a restore point with its number, revision, time and notes; apply adds the rest. `number` is random
-//   kProgress  `data` is the progress
-//   kIncident  `data` is a text for operators; an empty one ends the incident
-//   kFork      the timeline `number` begins, with the incident `data`
+//   site file      the bucket's address, its credentials and the encryption key
+//   timeline       everything that is uploaded since one start of the archive; it has a random ID
+//   restore point  a revision up to which the cluster has agreed to upload the changes
+//   base, log      a full copy of the keys at a restore point; the changes since the previous restore point
+//   incident       a fault, such as a damaged base, that the status reports until `regent confirm`
 //
-// All but kStart are refused unless `timeline` is the present one, and a restore point unless it has the next number.
+// The command is an api::ArchiveRequest, with the fields `kind`, `timeline`, `number` and `data`:
 //
-//   row 'm' 'z' 's'           -> timeline:8 site file
-//   row 'm' 'z' 'n'           -> restore point                  the newest one
-//   row 'm' 'z' 'm' number:8  -> restore point from:v users:v users_changed:1 count:v (second:s revision:s)*
-//                                                      notes are differences to the note before
-//   row 'm' 'z' 'p'           -> restorable checked base base_bytes:v log_bytes:v count:v (restore point restore point)* error
-//                                oldest:v verified_number:v verified_at:v warning
-//   row 'm' 'z' 'i'           -> the incident
-//   restore point = number:v revision:v time:v previous:v id:v
+//   kStart     Stores the site file `data`. Without a running archive, `timeline` begins. With one, `number` must be
+//              the current timeline, unless the site file is unchanged.
+//   kStop      Removes all rows.
+//   kMark      Adds a restore point. `data` is a RestorePointRow with the number, revision, time and notes; the state
+//              machine fills in the rest. `number` is a random input for the restore point's ID.
+//   kProgress  Stores the ArchiveProgress `data`.
+//   kIncident  Stores the incident `data`, a text for operators. An empty text ends the incident.
+//   kFork      Begins the new timeline `number`, with the incident `data`.
 //
-// v, s and texts are encoded as in storage/state/command.cc. All times are Unix seconds by the bucket's clock; 0: unknown.
+// All kinds but kStart are refused unless `timeline` is the current timeline. A restore point is refused unless it has
+// the next number. The rows are:
+//
+//   row 'm' 'z' 's'           -> timeline:8 site_file
+//   row 'm' 'z' 'n'           -> restore_point                                     (the newest one)
+//   row 'm' 'z' 'm' number:8  -> restore_point from:v users:v users_changed:1 count:v (second:s revision:s)*
+//                                (a RestorePointRow; each note is stored as its difference from the previous note)
+//   row 'm' 'z' 'p'           -> restorable checked base base_bytes:v log_bytes:v
+//                                count:v (restore_point restore_point)* error
+//                                oldest:v verified_number:v verified_at:v warning  (the ArchiveProgress)
+//   row 'm' 'z' 'i'           -> incident
+//   restore_point = number:v revision:v time:v previous:v id:v
+//
+// :1 and :8 are sizes in bytes, :v is a varint, and :s a zigzag varint. These and the strings are encoded as in
+// storage/state/command.cc. All times are Unix seconds by the bucket's clock; 0 means unknown.
 #pragma once
 
 #include <compare>
@@ -39,85 +52,93 @@ namespace regent::storage {
 
 class Mvcc;
 
+// The store keeps the rows of this many of the newest restore points.
 inline constexpr uint64_t kRestorePointsKept = 1000;
 
-// A point in the history that the cluster has agreed on. Its ID is a hash of the previous ID and a
-// random number. So two histories have no restore point in common after they part, even if they make the same changes.
+// A point in the history that the cluster has agreed on. Its ID is a hash of the previous ID and a random number. So a
+// cluster and its clone have no restore point in common after they diverge, even if they make the same changes.
 struct RestorePoint {
   uint64_t number = 0;  // counts from 1 in each timeline; 0: no restore point
   int64_t revision = 0;
-  int64_t time = 0;       // at which the store had reached `revision`
-  uint64_t previous = 0;  // the ID of the restore point before; 0 for the first
+  int64_t time = 0;       // when the store had reached `revision`
+  uint64_t previous = 0;  // the ID of the previous restore point; 0 for the first
   uint64_t id = 0;
 
   bool Follows(const RestorePoint& other) const { return number == other.number + 1 && previous == other.id; }
   auto operator<=>(const RestorePoint&) const = default;
 };
 
-// The store had reached `revision` when this second began. The second 0 says that the revisions up to this one may be older than
-// the other notes of the restore point tell.
+// Maps a time to a revision, for point-in-time restores: the store had reached `revision` when `second` began. A note
+// whose `second` is 0 is a warning instead: the revisions up to `revision` may have been written earlier than the other
+// notes of the restore point say.
 struct TimeNote {
   int64_t second = 0;
   int64_t revision = 0;
   bool operator==(const TimeNote&) const = default;
 };
 
+// A restore point, with the data that is needed to write its log.
 struct RestorePointRow {
   RestorePoint restore_point;
-  int64_t from = 0;    // the revision of the restore point before
-  uint64_t users = 0;  // UsersVersion
-  bool users_changed = false;
+  int64_t from = 0;             // the revision of the previous restore point
+  uint64_t users = 0;           // the UsersVersion at this restore point
+  bool users_changed = false;   // since the previous restore point
   std::vector<TimeNote> notes;  // with ascending revisions above `from`, up to that of the restore point
   bool operator==(const RestorePointRow&) const = default;
 };
 
-// Nothing between the two restore points can be restored.
+// A period between two restore points that cannot be restored, because logs are missing.
 struct ArchiveHole {
   RestorePoint from;
   RestorePoint to;
   bool operator==(const ArchiveHole&) const = default;
 };
 
-// What the leader knows about the present timeline in the bucket. It serves the status and the next leader; a restore relies
-// on the bucket alone.
+// What the leader knows about the objects of the current timeline in the bucket. The status and the next leader use it;
+// a restore relies on the bucket alone.
 struct ArchiveProgress {
-  RestorePoint restorable;  // the log reaches from `base` to here
-  RestorePoint checked;     // a list of the bucket has shown that up to here
-  RestorePoint base;        // the newest one
+  RestorePoint restorable;  // the logs reach from `base` to here without a gap; number 0: there is no usable base
+  RestorePoint checked;     // a list of the bucket has confirmed the logs up to here
+  RestorePoint base;        // the restore point of the newest base
   uint64_t base_bytes = 0;
-  uint64_t log_bytes = 0;          // since the base
+  uint64_t log_bytes = 0;          // the size of the logs since that base
   std::vector<ArchiveHole> holes;  // oldest first
-  std::string error;               // why uploads fail
+  std::string error;               // why uploads fail; empty if they work
 
   int64_t oldest = 0;            // the time of the oldest base
-  uint64_t verified_number = 0;  // of the last base that has passed the verification; 0: none
-  int64_t verified_at = 0;       // the last success
-  std::string warning;           // why verification or retention cannot do their work, or about another timeline
+  uint64_t verified_number = 0;  // the restore point number of the last base that passed verification; 0: none
+  int64_t verified_at = 0;       // the time of the last successful verification
+  std::string warning;           // why verification or retention fails, or that another timeline competes
   bool operator==(const ArchiveProgress&) const = default;
 };
 
+// The content of the rows, except for the older restore points.
 struct ArchiveState {
   uint64_t timeline = 0;  // 0: there is no archive
-  std::string site;       // a secret
+  std::string site;       // the text of the site file; a secret
   RestorePointRow newest;
   ArchiveProgress progress;
-  std::string incident;
+  std::string incident;  // empty: none
 };
 
-// Changes with each change of the users, the roles or the switch for authentication.
+// A number that changes whenever a user or a role changes, or authentication is switched on or off.
 inline uint64_t UsersVersion(const api::AuthState& auth) { return 2 * auth.revision + (auth.enabled ? 1 : 0); }
 
+// These two encode the `data` of the commands kMark and kProgress.
 std::string EncodeRestorePointRow(const RestorePointRow& row);
 std::string EncodeArchiveProgress(const ArchiveProgress& progress);
 
-// A malformed row ends the process.
+// Both read from the store's rows. A malformed row ends the process.
 ArchiveState LoadArchive(const Rows& rows);
-std::optional<RestorePointRow> LoadRestorePoint(const Rows& rows, uint64_t number);  // nullopt: it is not kept
+// nullopt: there is no restore point with this number among the last kRestorePointsKept.
+std::optional<RestorePointRow> LoadRestorePoint(const Rows& rows, uint64_t number);
 
-// "site", "newest", "restore point", "progress" or "incident"; empty if the row is malformed.
+// Validates one of the rows above, and returns its type: "site", "newest", "mark" (a restore point), "progress" or
+// "incident". Returns an empty string if the row is malformed.
 std::string_view ArchiveRowName(std::string_view row, std::string_view value);
 
-// Changes `state`, and adds the rows to the current entry of `mvcc`. After an error, nothing has changed.
+// Applies a command: changes `state`, and adds the changed rows to the log entry that `mvcc` is applying. `users` is
+// the current UsersVersion. After an error, nothing has changed.
 absl::Status ApplyArchiveRequest(const api::ArchiveRequest& request, uint64_t users, ArchiveState& state, Mvcc& mvcc);
 
 }  // namespace regent::storage
