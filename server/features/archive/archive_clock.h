@@ -1,7 +1,9 @@
-// The time of the archive. Sites boot with wrong clocks, so the bucket's clock corrects that of the machine (ChooseTime).
-// Between two answers of the bucket, its time advances with the monotonic clock.
+// The clock for the timestamps in the archive, the cluster's continuous backup. Point-in-time restores and retention
+// depend on these timestamps, but machines often boot with a wrong clock. So this class corrects the machine's clock
+// with the time that the bucket reports in its responses. Between two responses, it advances the bucket's time with the
+// monotonic clock. ChooseTime (archive_rules.h) decides which of the two clocks to trust.
 //
-// Threads: any.
+// All times are Unix seconds. Threads: any.
 #pragma once
 
 #include <algorithm>
@@ -19,10 +21,14 @@ inline double InSeconds(Duration duration) { return std::chrono::duration<double
 
 class ArchiveClock {
  public:
+  // `loop` supplies the monotonic clock, and `unix_seconds` reads the machine's wall clock.
   ArchiveClock(const Loop& loop, std::function<double()> unix_seconds) : loop_(loop), own_(std::move(unix_seconds)) {}
 
+  // The machine's wall clock, uncorrected.
   double own() const { return own_(); }
 
+  // The corrected time. Until the bucket has reported its time, the machine's clock is checked against the time of the
+  // last restore point (archived revision) in `state`. nullopt: no clock can be trusted.
   std::optional<double> Now(const storage::ArchiveState& state) const {
     const int64_t last_restore_point = state.newest.restore_point.time != 0
                                            ? state.newest.restore_point.time
@@ -34,13 +40,13 @@ class ArchiveClock {
                       last_restore_point);
   }
 
-  // Whether the bucket has shown its time to this process.
+  // Whether this process has learned the bucket's time through OnAnswer.
   bool is_confirmed() const {
     const MutexLock lock(mutex_);
     return offset_.has_value();
   }
 
-  // `took`: since the request began.
+  // Records that a response of the bucket showed the time `bucket_seconds`. `took` is the duration of the request.
   void OnAnswer(int64_t bucket_seconds, Duration took) {
     const double own_now = own();
     const double uptime = Uptime();

@@ -1,11 +1,20 @@
-// The paths of the control socket that start and stop the archive. Responses are as in control_endpoints.h.
+// The server side of `regent archive start` and `regent archive stop`: the HTTP handlers on the control socket that
+// start and stop the archive, which is the cluster's continuous backup to a bucket. A site file holds the bucket's
+// address, its credentials and the encryption key.
 //
-//   POST /archive/test    the body is a site file. Answers whether the archive could start with it
-//   POST /archive/start   the same, and starts the archive. If it runs with this key and place, its credentials are replaced
-//   GET  /archive/base    ?key=FINGERPRINT (decimal)   succeeds if that archive can be restored; otherwise it says how far it is
-//   POST /archive/stop    ?timeout=30s&yes   archives the last changes first. Without `yes`, it fails if that is impossible
+//   POST /archive/test
+//       The body is a site file. Tests the cluster and the bucket, and answers whether the archive could start.
+//   POST /archive/start
+//       Runs the same test, and then starts the archive. If the archive already runs with this key and destination,
+//       its credentials are replaced.
+//   GET /archive/base?key=FINGERPRINT
+//       Succeeds if the archive with this key (ArchiveKey::Fingerprint, in decimal) can be restored. Otherwise
+//       reports the progress of the base, the full copy of the keys that a restore needs.
+//   POST /archive/stop?timeout=30s&yes
+//       Uploads the last changes, and stops the archive. If the upload fails or times out, stops only with `yes`.
 //
-// No response and no log line contains a secret of the site file.
+// A response is a text for the operator, with the command's exit code in the header Regent-Exit
+// (server/admin/control_endpoints.h). No response and no log line contains a secret of the site file.
 //
 // Threads: any. Only Stop blocks.
 #pragma once
@@ -22,37 +31,41 @@
 
 namespace regent::server {
 
-// The HTTP status of a start that has certainly changed nothing. After any other failure, the cluster may use the key.
+// The HTTP status of a refused start, which has certainly changed nothing. After any other failure, the outcome is
+// unknown, and the cluster may be using the key.
 inline constexpr int kArchiveRefused = 412;
+// The default for `timeout` in /archive/stop.
 inline constexpr std::chrono::seconds kArchiveStopTimeout{30};
 
 class ArchiveEndpoints {
  public:
   using Open = std::function<std::unique_ptr<storage::Bucket>(const BucketOptions&)>;
 
-  // `control`, `archive` and `loop` must outlive the endpoints, and the endpoints all pending responses.
+  // Requests wait on `loop`, and `open` opens the buckets to test. `control`, `archive` and `loop` must outlive this
+  // object, and this object must outlive all pending responses.
   ArchiveEndpoints(ClusterControl& control, ArchiveControl& archive, Loop& loop, Open open)
       : control_(control), archive_(archive), loop_(loop), open_(std::move(open)) {}
 
   void AddTo(Routes& routes);
 
-  // As BucketTester::Stop. Call it before the member stops.
+  // Cancels the running bucket tests; the archive itself continues. Call it before the member stops. Returns false if a
+  // test still hangs after `timeout`; the process must then exit without destroying this object.
   bool Stop(Duration timeout) { return tester_.Stop(timeout); }
 
  private:
   struct StopTerms {
     Duration timeout;
-    bool may_lose = false;
+    bool may_lose = false;  // `yes`: stop even if the last changes are not archived
   };
 
   void Start(const HttpRequest& request, HttpDone done);
   void StopArchive(const HttpRequest& request, HttpDone done);
   void Check(const SiteFile& site, BucketTester::Done done);
   absl::Status CheckSameArchive(const SiteFile& site) const;
-  // `text` is the answer after a success.
+  // Proposes the start. `text` is the response after a success.
   void Begin(const SiteFile& site, const std::string& text, MonotonicTime deadline, HttpDone done);
   void Flush(StopTerms terms, OperatorCommands::Done done);
-  // `obstacle`: why the last changes are not archived; empty: they are.
+  // Proposes the stop. `obstacle` says why the last changes are not archived, and is empty if they are.
   void End(StopTerms terms, const std::string& obstacle, OperatorCommands::Done done);
 
   ClusterControl& control_;

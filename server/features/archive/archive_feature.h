@@ -1,6 +1,8 @@
-// Plugs the archive into a member: the archiver, the operators' commands, and the archive's part of the status.
+// Plugs the archive, the cluster's continuous backup to a bucket, into a member. This class owns the Archiver, which
+// makes the backup, and the ArchiveEndpoints, which serve the operators' commands. It passes the member's lifecycle
+// hooks (server/admin/feature.h) on to them, and adds the archive to the status and the metrics.
 //
-// Threads: as in Feature.
+// Threads: each hook runs on the threads that Feature documents for it.
 #pragma once
 
 #include <string>
@@ -13,7 +15,7 @@ namespace regent::server {
 
 class ArchiveFeature final : public Feature {
  public:
-  // The operators' commands wait on `commands_loop`. Both references must outlive the feature.
+  // The operators' commands wait on `commands_loop`. `control` and `commands_loop` must outlive the feature.
   ArchiveFeature(const Archiver::Parts& parts, ClusterControl& control, Loop& commands_loop)
       : metrics_(parts.metrics),
         archiver_(parts),
@@ -38,7 +40,8 @@ class ArchiveFeature final : public Feature {
   ArchiveEndpoints endpoints_;
 };
 
-// For `regent confirm`. The result refers to `archive`.
+// Returns the callbacks with which `regent confirm` finds and clears the archive's incident: a fault, such as a damaged
+// object, that the status reports until an operator confirms it. `archive` must outlive the callbacks.
 ArchiveIncident IncidentOf(ArchiveControl& archive);
 
 }  // namespace regent::server

@@ -66,8 +66,9 @@ void ArchiveLead::OnLost(uint64_t number) {
   lost_through_ = std::max(lost_through_, number);
 }
 
-// An ordinary base begins where the log has arrived, so it never overtakes the log. Retention relies on the time of a base,
-// so its restore point must be recent by the bucket's clock. Later checks begin at the base, so each base needs a check before it.
+// An ordinary base begins where the log has arrived, so it never overtakes the log. Retention relies on the time of a
+// base, so its restore point must be recent by the bucket's clock. Later checks begin at the base, so each base needs a
+// check before it.
 std::optional<storage::SeriesWriter> ArchiveLead::NextBase(const Moment& moment) {
   if (is_foreign_ || moment.now < next_base_) return std::nullopt;
   if (!needs_base() && (is_in_upkeep_ || moment.unix_seconds == 0 ||

@@ -1,4 +1,8 @@
-// The seams and the limits of a member's archiver.
+// The injected dependencies and the internal limits of the Archiver, which makes the cluster's continuous backup to a
+// bucket. Tests replace them; the operator's settings are in storage::ArchiveSettings instead.
+//
+// The archive uploads a log of the changes for each restore point (an agreed revision), and from time to time a base, a
+// full copy of the keys. Logs that cannot be sent yet wait in the spool, a folder on the local disk.
 #pragma once
 
 #include <cstdint>
@@ -12,42 +16,49 @@
 
 namespace regent::server {
 
-// Planted bugs (raft/planted_bug.h).
+// Switches for bugs that tests plant on purpose, to prove that they detect them (raft/planted_bug.h). Each comment
+// describes the bug.
 struct ArchiveMutants {
-  bool ignores_other_histories = false;  // the leader keeps a timeline that a clone writes, too
-  bool trusts_own_clock = false;         // the bucket's clock is ignored
-  bool hides_holes = false;              // a base after a hole does not record it
-  bool forgets_compacted = false;        // nothing keeps the events that a compaction removes
-  bool rounds_time_down = false;
-  bool drops_notes = false;
-  bool halves_keep = false;
-  bool deletes_nothing = false;
-  bool follower_keeps_spool = false;
-  bool counts_spooled_as_stored = false;
-  bool checks_always = false;
-  bool base_at_each_term = false;
-  bool forks_at_each_term = false;
-  bool verifies_across_holes = false;
-  bool asks_on_raft_loop = false;
-  bool trusts_base = false;  // it is not audited
-  bool trusts_late_notes = false;
+  bool ignores_other_histories = false;   // the leader keeps uploading to a timeline that a cloned cluster also writes
+  bool trusts_own_clock = false;          // the bucket's clock is ignored
+  bool hides_holes = false;               // a new base does not record the unrestorable period before it
+  bool forgets_compacted = false;         // nothing keeps the events that a compaction removes
+  bool rounds_time_down = false;          // a restore point dates its first changes one second too early
+  bool drops_notes = false;               // restore points lack the revisions of the single seconds
+  bool halves_keep = false;               // retention deletes objects after half the configured time
+  bool deletes_nothing = false;           // retention never runs
+  bool follower_keeps_spool = false;      // a follower does not upload its spool
+  bool counts_spooled_as_stored = false;  // a log in the spool counts as uploaded
+  bool checks_always = false;             // the base is verified again after every log
+  bool base_at_each_term = false;         // every new leader uploads a new base
+  bool forks_at_each_term = false;        // every new leader begins a new timeline
+  bool verifies_across_holes = false;     // verification replays logs across a known gap
+  bool asks_on_raft_loop = false;         // the raft loop makes a blocking call to the bucket
+  bool trusts_base = false;               // the leader never audits whether the base still exists
+  bool trusts_late_notes = false;         // restore points do not say which of their times are inexact
 };
 
 struct SpoolLimits {
-  uint64_t free_bytes_min = 512 << 20;  // on the disk
-  size_t objects_max = 50'000;          // their names are in memory
+  uint64_t free_bytes_min = 512 << 20;  // the disk space that the spool leaves free
+  size_t objects_max = 50'000;          // limits the memory for the names of the spooled objects
 };
 
 struct ArchiveOptions {
   std::function<std::unique_ptr<storage::Bucket>(const BucketOptions&)> open_bucket;
-  // For tasks that block, at a low priority. Called only once the cluster has an archive.
+  // Creates a loop with a low priority, for tasks that block. Not called until the cluster has an archive.
   std::function<std::unique_ptr<StoppableLoop>(const std::string& name)> new_loop;
 
-  size_t part_bytes = storage::kPartBytes;         // the same on all members
-  int64_t restore_point_bytes = 4 << 20;           // so many new bytes do not wait for the interval
-  uint64_t log_bytes_min = 16 << 20;               // a shorter log is no reason for a base
-  Duration frozen_for = std::chrono::minutes(10);  // see kept_history.h
-  std::chrono::milliseconds retry_pause{0};        // of the upkeep; it is real time
+  // The size at which a base or a log is split into objects. It must be the same on all members.
+  size_t part_bytes = storage::kPartBytes;
+  // When the store has grown by this much, the next restore point does not wait for the end of the interval.
+  int64_t restore_point_bytes = 4 << 20;
+  // The logs since the last base must exceed this size before their size is a reason for a new base.
+  uint64_t log_bytes_min = 16 << 20;
+  // How long a member keeps snapshots of the store for changes that are not archived yet (kept_history.h).
+  Duration frozen_for = std::chrono::minutes(10);
+  // The first back-off after a failed request of verification or retention (upkeep.h). It passes in real time, also in
+  // the simulation.
+  std::chrono::milliseconds retry_pause{0};
   SpoolLimits spool;
   ArchiveMutants mutants;
 };

@@ -1,4 +1,12 @@
-// The decisions of the archiver, as pure functions. Times are as in storage/cluster/archive_rows.h.
+// The rules of the archive (the cluster's continuous backup), as pure functions: which clock to trust, how far the
+// archive can be restored, when a new full copy is due, and what retention may delete.
+//
+// A restore point is a numbered revision up to which the cluster has agreed to archive. Its log has the changes since
+// the previous restore point, and a base is a full copy of the keys at a restore point. `progress.restorable` is the
+// newest restore point that the uploaded logs reach from a base. A hole is a period that cannot be restored, because
+// logs are missing.
+//
+// Times are Unix seconds; in a restore point, 0 means unknown.
 #pragma once
 
 #include <cstdint>
@@ -14,42 +22,52 @@
 namespace regent::server {
 
 inline constexpr int64_t kDaySeconds = int64_t{24} * 3600;
-// A longer step between two times is taken for a wrong clock. A running archive has a restore point every week.
+// A longer jump between two times counts as a wrong clock, because a running archive has a restore point every week.
 inline constexpr int64_t kTimeStepMax = 30 * kDaySeconds;
-inline constexpr size_t kHolesMax = 16;  // then the oldest two count as one
+// The progress records at most this many holes. Beyond that, the oldest two are merged.
+inline constexpr size_t kHolesMax = 16;
 
-// The time for restore points. The machine's clock is more exact than the bucket's, so it counts while the two agree. Without an answer
-// of the bucket, it counts if it fits the time of the last restore point. nullopt: no clock can be trusted.
+// Chooses the current time for restore points from the machine's clock `own` and the bucket's clock. The machine's
+// clock is more precise, so it is used while the two agree; otherwise the bucket's clock wins. If the bucket's time is
+// unknown, the machine's clock is used if it is plausible after the time `last_restore_point`. nullopt: no clock can be
+// trusted.
 std::optional<double> ChooseTime(double own, std::optional<double> bucket, int64_t last_restore_point);
-// The bucket's time after a request that has taken `took` seconds, during which its clock showed the second `shown`. It is
-// `assumed` if that fits. Otherwise it is as late as possible, because early notes would bring later writes into a restore.
+// Estimates the bucket's time at the end of a request that took `took` seconds, and whose response showed the second
+// `shown`. Returns the previous estimate `assumed` if that is consistent with the response. Otherwise returns the
+// latest possible time, because timestamps that are too early would bring later writes into a point-in-time restore.
 double BucketTime(int64_t shown, double took, double assumed);
 
-using StoredLogs = std::map<uint64_t, storage::Series>;  // complete ones, by number
+// Logs that are completely in the bucket, by the numbers of their restore points.
+using StoredLogs = std::map<uint64_t, storage::Series>;
+// Selects the complete logs from a list of the bucket.
 StoredLogs CompleteLogs(const std::vector<storage::Series>& listed);
-// The last restore point to which the logs lead from `from`.
+// Returns the last restore point that `logs` reach from `from` without a gap; `from` itself if the next log is missing.
 storage::RestorePoint Follow(storage::RestorePoint from, const StoredLogs& logs);
 
-// Both move `restorable` as far as possible, and remove the logs that it has passed.
+// Advances `progress.restorable` as far as `logs` reach, and removes the logs up to there from `logs`.
 void AddLogs(StoredLogs& logs, storage::ArchiveProgress& progress);
+// Records a newly uploaded base in `progress`, and a hole if the logs did not reach that base. Then calls AddLogs.
 void AddBase(const storage::Series& base, StoredLogs& logs, storage::ArchiveProgress& progress);
 
-// Corrects the progress by lists of the bases from its `base` on, and of the logs from its `checked` on. Without its base,
-// nothing is restorable.
+// Corrects `progress` to match the bucket. `bases` lists the bucket's bases from `progress.base` on, and `logs` its
+// logs from `progress.checked` on. If the newest base is missing, nothing is restorable.
 void Reconcile(const std::vector<storage::Series>& bases, StoredLogs& logs, storage::ArchiveProgress& progress);
 
-// A listed series that another history has written. `own` returns the cluster's restore point of a number, if it is still kept. The
-// cluster's state must have been read after the list.
+// Returns this cluster's restore point with the given number, if the store still keeps it.
 using OwnRestorePoint = absl::FunctionRef<std::optional<storage::RestorePoint>(uint64_t number)>;
+// Detects a second writer, such as a cloned cluster: returns a listed base or log that does not belong to this
+// cluster's restore points, if there is one. `state` must have been read after the bucket was listed.
 std::optional<storage::Series> FindForeign(const std::vector<storage::Series>& listed,
                                            const storage::ArchiveState& state, OwnRestorePoint own);
 
-// Whether a log without a hole should get a new base. It shortens restores, and lets retention go on.
+// Whether a new base is due although no log is missing, because the last base is old or the logs have outgrown both
+// that base and `log_bytes_min`. A new base shortens restores, and lets retention delete older objects.
 bool IsBaseDue(const storage::ArchiveProgress& progress, const storage::ArchiveSettings& settings,
                uint64_t log_bytes_min, int64_t now);
 
-// The oldest base that retention keeps: the newest one that is older than `keep_seconds`, but never the last. A step above
-// kTimeStepMax adds nothing to the age of the bases before it. Nullopt: nothing may be deleted. REQUIRES: `bases` ascend.
+// Returns the oldest base that retention must keep: the newest base that is older than `keep_seconds`, not counting the
+// last element of `bases`. A jump in time above kTimeStepMax adds nothing to the age of the bases before it. nullopt:
+// nothing may be deleted. REQUIRES: `bases` is in ascending order.
 std::optional<storage::RestorePoint> FirstKept(const std::vector<storage::RestorePoint>& bases, int64_t keep_seconds,
                                                int64_t now);
 

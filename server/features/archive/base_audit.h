@@ -1,6 +1,11 @@
-// Looks whether the bucket still has the newest base, and the beginning of its log. Those are the oldest objects that a restore
-// needs, so a rule of the bucket deletes them first, or moves them to cold storage. An audit takes four small requests, one in each
-// step, so that the uploads go on in between.
+// Detects that a bucket's lifecycle rule has made the archive (the cluster's continuous backup) unrestorable.
+//
+// A restore of the latest state needs the newest base, which is a full copy of the keys, and the logs of all changes
+// since. The base and the first log after it are the oldest of these objects, so a lifecycle rule deletes them first,
+// or moves them to cold storage. An audit therefore tests that they are still readable, without downloading them. It
+// lists the base, probes the base's first object and one other object in rotation, and probes the first log.
+//
+// An audit usually takes four small requests. Each step makes one of them, so that uploads continue in between.
 //
 // Owner: the archive loop.
 #pragma once
@@ -13,10 +18,15 @@ namespace regent::server {
 
 class BaseAudit {
  public:
+  // kGoesOn: the audit needs more steps. kIntact: it has ended and found everything. kLacksLog: it has ended, and the
+  // first log after the base is missing.
   enum class Result : uint8_t { kGoesOn, kIntact, kLacksLog };
 
-  // DataLoss: the base cannot be read; the message names the object. After other errors, the next call repeats the step.
-  // REQUIRES: the progress has a restorable restore point.
+  // Takes the next step in the audit of `progress.base`, among the objects of `timeline`. The audit starts again after
+  // it has ended, or when the base has changed.
+  //
+  // DataLoss: the base is incomplete, or an object is in cold storage; the message names the object. After other
+  // errors, the next call repeats the step. REQUIRES: `progress.restorable` is set.
   absl::StatusOr<Result> Step(storage::Bucket& bucket, uint64_t timeline, const storage::ArchiveProgress& progress);
 
  private:
@@ -27,8 +37,8 @@ class BaseAudit {
 
   Next next_ = Next::kList;
   storage::Series base_;
-  std::string first_log_;  // its name; empty: it has not been listed yet
-  uint32_t audits_ = 0;
+  std::string first_log_;  // the name of the first log's first object; empty: not listed yet
+  uint32_t audits_ = 0;    // the number of completed audits, which selects the other object to probe
 };
 
 }  // namespace regent::server

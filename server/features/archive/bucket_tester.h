@@ -1,5 +1,7 @@
-// Tests buckets for `regent archive start` in the server, whose user, sandbox and network are those of the archiver. The tests
-// block, so they run in turn on a worker.
+// Before `regent archive start` begins the continuous backup, it must know that the bucket works. The test runs in the
+// server and not in the command, because the uploads will depend on the server's user, sandbox and network. A test
+// (TestBucket) writes, reads, lists and deletes a few small objects. It blocks, so this class runs the tests one after
+// the other on a worker thread.
 //
 // Threads: any.
 #pragma once
@@ -19,15 +21,18 @@ namespace regent::server {
 
 class BucketTester {
  public:
-  using Result = absl::StatusOr<std::vector<std::string>>;  // of TestBucket: warnings
+  // Warnings for the operator if the bucket is usable, and otherwise the reason why it is not.
+  using Result = absl::StatusOr<std::vector<std::string>>;
   using Done = absl::AnyInvocable<void(const Result&)>;
 
-  static constexpr size_t kPendingMax = 4;
+  static constexpr size_t kPendingMax = 4;  // tests that run or wait
 
-  // Calls `done` on the worker, or at once if the test is refused: beyond kPendingMax, and after Stop.
+  // Queues a test of `bucket`, and later calls `done` on the worker thread. If kPendingMax tests are pending, or after
+  // Stop, calls `done` at once with an error.
   void Test(std::shared_ptr<storage::Bucket> bucket, Done done);
 
-  // Cancels all tests, which then do not call `done`. Otherwise as Worker::Stop.
+  // Cancels all tests, which then do not call `done`, and waits for the worker. Returns false if a test still hangs
+  // after `timeout`; the process must then exit without destroying this object.
   bool Stop(Duration timeout);
 
  private:

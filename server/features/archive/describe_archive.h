@@ -1,4 +1,5 @@
-// How the archive appears in the status, in the metrics and in the answers to commands.
+// Presents the state of the archive (the cluster's continuous backup) to operators: in `regent status`, on the status
+// page, in the metrics, and in the responses to commands.
 #pragma once
 
 #include <string>
@@ -10,17 +11,24 @@
 
 namespace regent::server {
 
+// Whether the archive has a complete base, the full copy of the keys from which a restore starts.
 bool IsRestorable(const ArchiveStatus& archive);
 
-// Why the leader, or else this member, cannot use the bucket; empty if both can. It is not printable yet.
+// Why the leader cannot use the bucket or, if the leader can, why this member cannot. Empty if both can. The text is
+// not sanitised, so pass it through Printable before showing it.
 const std::string& ArchiveError(const ArchiveStatus& archive);
 
-// "restorable up to 12s ago (revision 5120)", or how far the first base is.
+// A phrase such as "restorable up to 12s ago (revision 5120)", or the progress of the base if none is complete. Without
+// a quorum, this member's knowledge may be stale, so the phrase only gives a lower bound.
 std::string RestorableText(const ArchiveStatus& archive, bool has_quorum = true);
 
-// `archive` is null if the cluster has no archive. docs/archive.md lists the fields of the JSON.
+// The archive's section of the status, as text, HTML or JSON. `archive` is null if the cluster has no archive.
+// docs/archive.md lists the fields of the JSON.
 StatusSection DescribeArchive(const ArchiveStatus* archive, const ClusterStatus& status, StatusForm form);
+// The warning that `regent recover` shows before it continues the cluster from this member alone: a restore from the
+// archive may lose fewer writes. Empty if `archive` is null.
 std::string ArchiveRecoveryWarning(const ArchiveStatus* archive);
+// Sets the gauges regent_archive_*. Without an archive, pass a default ArchiveStatus.
 void SetArchiveGauges(const ArchiveStatus& archive, Metrics& metrics);
 
 }  // namespace regent::server

@@ -1,8 +1,13 @@
-// The archive's state as applied on this member, and the history that is not archived yet.
+// Keeps changes readable for the archive (the cluster's continuous backup) after a compaction has removed them from the
+// store. It also publishes the archive's replicated state, as applied on this member, to other threads.
 //
-// Compactions never wait for the archive. Instead, each member freezes its rows at each compaction and each restore point, and releases
-// them when the archive has passed them. So a new leader has the events, too. Frozen rows keep disk space, so they last at
-// most ten minutes, and survive neither a full disk nor a restart. Events that are gone by then become a hole.
+// Compactions never wait for the archive, so they may delete changes that are not uploaded yet. Each member therefore
+// freezes its rows, which means that it takes a snapshot of the engine, at each compaction and at each restore point (a
+// revision up to which the cluster has agreed to archive). It releases a snapshot when the archive has its changes.
+// Followers do the same, so that a new leader has these changes, too.
+//
+// Snapshots hold on to disk space, so they are kept for at most `kept_for` (ten minutes), and survive neither a full
+// disk nor a restart. Changes that are lost in this way leave a hole in the archive, a period that cannot be restored.
 //
 // Threads: any, except where a function says otherwise.
 #pragma once
@@ -23,21 +28,24 @@ class KeptHistory {
   KeptHistory(const storage::StateMachine& store, const Loop& clock, Duration kept_for)
       : store_(store), clock_(clock), kept_for_(kept_for) {}
 
-  // On the apply loop, before the purge goes on: the archive's rows or the compacted revision have changed, or a snapshot has
-  // replaced the store.
+  // Reloads the archive's state, and takes a snapshot if one is needed. Call it on the apply loop, before the purge of
+  // compacted rows continues, whenever the archive's state or the compacted revision has changed, or Raft has replaced
+  // the whole store (`is_replaced`).
   void OnApplied(bool is_replaced);
-  // The history up to this restore point of `timeline` is not needed any more. Also releases what is too old.
+  // Releases the snapshots that are needed only up to the restore point `through`, and those older than `kept_for`.
+  // Does nothing unless `timeline`, the ID of one run of the archive, is the current one.
   void Release(uint64_t timeline, const storage::RestorePoint& through);
 
   std::shared_ptr<const storage::ArchiveState> state() const;  // never null
-  // Oldest first, and the present rows last. Empty if the timeline has ended. It may wait for the disk.
+  // Returns the kept snapshots, oldest first, followed by a snapshot of the current store. Empty if `timeline` is no
+  // longer the current one. May block on the disk.
   std::vector<storage::FrozenStore> Stores(uint64_t timeline) const;
 
  private:
   struct Kept {
     storage::FrozenStore store;
-    uint64_t restore_point = 0;  // the number of the newest one
-    int64_t compacted = 0;       // later rows lack nothing above it
+    uint64_t restore_point = 0;  // the number of the newest restore point in the snapshot
+    int64_t compacted = 0;       // the snapshot's compacted revision; later snapshots lack nothing above it
     MonotonicTime since;
   };
 

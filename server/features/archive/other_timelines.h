@@ -1,4 +1,11 @@
-// The timelines that other clusters have written with the same key, as after a restore that was only meant as a rehearsal.
+// Detects that another cluster writes to the same archive (continuous backup) with the same encryption key.
+//
+// Each start of the archive begins a timeline, a separate set of objects in the bucket. A restored cluster begins a new
+// timeline, and a later restore prefers a timeline that began after the others had ended: that timeline "replaces"
+// them. If the restore was only a rehearsal and the original cluster still runs, a later restore may thus choose the
+// wrong timeline, or fail as ambiguous. The leader uses these functions to warn the operator.
+//
+// In all functions, `own` is the ID of this cluster's timeline.
 #pragma once
 
 #include <cstdint>
@@ -10,16 +17,18 @@
 
 namespace regent::server {
 
-using TimelineEnds =
-    std::map<uint64_t, storage::RestorableSpan>;  // the oldest base and the last restore point, by timeline
+// For each timeline's ID, the first and the last restore point (archived revision) in the bucket. The first is that of
+// the oldest base, a full copy of the keys.
+using TimelineEnds = std::map<uint64_t, storage::RestorableSpan>;
 
-// Finds all timelines with the key of `own`, without listing their logs: it takes two requests for each that has not grown since
-// `known`. For `own`, it finds only the oldest base. Blocks.
+// Finds all timelines that have the same key as `own`, without listing all their objects. `known` is the previous
+// result; a timeline that has not grown since then takes two requests. For `own`, only the oldest base is looked up.
+// Blocks.
 absl::StatusOr<TimelineEnds> SurveyTimelines(storage::Bucket& bucket, uint64_t own, const TimelineEnds& known);
 
-// A sentence about a timeline that `own` does not replace, or nothing. Pure.
+// Returns a warning about another timeline that `own` does not replace, or an empty string if there is none. Pure.
 std::string RivalText(const TimelineEnds& timelines, uint64_t own);
-// Whether a restore would prefer another timeline to one that ends with this restore point. Pure.
+// Whether a restore would prefer another timeline to `own`, if `own` ends with the restore point `last`. Pure.
 bool IsReplaced(const TimelineEnds& timelines, uint64_t own, const storage::RestorePoint& last);
 
 }  // namespace regent::server

@@ -1,10 +1,16 @@
-// Notes the revision at each second, and makes the restore points that carry these notes into the log. Every member takes notes, so a
-// change of the leader loses none. The time of a note is rounded up: a restore to a second has no write from after it.
+// A point-in-time restore needs to know the store's revision at each second, but revisions carry no time. So this class
+// samples the revision once a second; a sample is called a note. It also decides when the next restore point is due,
+// and builds it. A restore point is a revision up to which the cluster agrees, through Raft, to upload its changes to
+// the archive. It carries the notes since the previous restore point.
 //
-// Only a leader sees each change at once. The others may be cut off or behind, and a restart loses all notes. So a restore point says up to
-// which revision its notes may be late.
+// Every member takes notes, so a change of the leader loses none. The time of a note is rounded up, so a restore to a
+// given second contains no later write.
 //
-// Owner: the raft loop.
+// Only the leader sees each change at once. A follower may be cut off or behind, and a restart loses all notes. So a
+// restore point also says up to which revision the times of its notes may be too late (storage::TimeNote).
+//
+// In all functions, `state` is the archive's replicated state, and `led_term` is the Raft term in which this member
+// leads, or 0. Owner: the raft loop.
 #pragma once
 
 #include <deque>
@@ -21,14 +27,18 @@ class RestorePointMaker {
   RestorePointMaker(const storage::StateMachine& store, const Loop& loop, const ArchiveClock& clock)
       : store_(store), loop_(loop), clock_(clock) {}
 
-  // Returns the time until the next call, which is just before the next second. `led_term`: as in Node.
+  // Takes a note. Returns the delay until the next call, which is due just before the next full second.
   Duration Note(const storage::ArchiveState& state, uint64_t led_term);
-  // Changes wait for the interval, unless they are many, concern the users, or have been compacted. The first restore point of a
-  // timeline is never due, because it should have the bucket's time.
+  // Whether the leader should propose a restore point now. Changes wait for the end of the interval, unless the store
+  // has grown by `bytes_max`, users or roles have changed, or a compaction has passed the newest restore point. The
+  // very first restore point after a start of the archive is never due, because it should have the bucket's time;
+  // ArchiveLead requests that one.
   bool IsDue(const storage::ArchiveState& state, int64_t interval_seconds, int64_t bytes_max) const;
+  // Builds the next restore point at the store's current revision, for the caller to propose. It has no time and no
+  // notes if no clock can be trusted.
   storage::RestorePointRow Next(const storage::ArchiveState& state, uint64_t led_term) const;
 
-  // Whether the store has changes that the newest restore point lacks. From any thread.
+  // Whether keys, users or roles have changed since the newest restore point. May be called from any thread.
   bool HasChanges(const storage::ArchiveState& state) const;
 
  private:
@@ -41,13 +51,14 @@ class RestorePointMaker {
   const Loop& loop_;
   const ArchiveClock& clock_;
   std::deque<Noted> notes_;
-  uint64_t led_term_ = 0;     // at the last note
-  int64_t late_through_ = 0;  // a revision
+  uint64_t led_term_ = 0;     // at the time of the last note
+  int64_t late_through_ = 0;  // the notes up to this revision may be too late
   storage::RestorePoint newest_;
-  std::optional<MonotonicTime> proposed_at_;  // nullopt: not in this process
+  // About when the newest restore point was made; nullopt: before this process began.
+  std::optional<MonotonicTime> proposed_at_;
   std::optional<MonotonicTime> noted_at_;
   int64_t size_bytes_ = 0;
-  int64_t grown_bytes_ = 0;  // since the newest restore point
+  int64_t grown_bytes_ = 0;  // the store's growth since the newest restore point
 };
 
 }  // namespace regent::server

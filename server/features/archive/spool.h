@@ -1,8 +1,13 @@
-// Sealed parts of logs that wait for the bucket, as files in one folder. A file has the object's name, with '_' for '/'.
+// The spool is an on-disk queue for the archive, the cluster's continuous backup. While the bucket is unreachable or
+// slow, encrypted objects wait here for their upload, so that their changes survive compactions and restarts.
 //
-// The spool takes at most a quarter of the space that would be free without it, and leaves SpoolLimits::free_bytes_min. It
-// gives up its newest objects first, so it never has the end of a series whose other parts it has dropped. A crash can leave
-// the last file incomplete: authenticate each object before it is sent.
+// The spool holds only logs. A log has the changes up to one numbered restore point, and is a series of one or more
+// objects (storage/archive/names.h). Each object is a file in one folder, and has the object's name with '_' for '/'.
+//
+// The spool takes at most a quarter of the disk space that would be free without it, and leaves
+// SpoolLimits::free_bytes_min free. When it must shrink, it drops its newest objects first, so it never has the last
+// object of a log whose other objects it has dropped. A crash can leave the last file incomplete, so the caller must
+// authenticate each object before sending it.
 //
 // Owner: the archive loop.
 #pragma once
@@ -22,23 +27,29 @@ class Spool {
  public:
   Spool(storage::Files& files, std::string folder, SpoolLimits limits);
 
-  // Finds what earlier processes have left. Further calls do nothing once it has succeeded.
+  // Finds the files that earlier processes have left. Add fails until this has succeeded; further calls then do
+  // nothing.
   void Load();
 
-  // Durable on return. False: there is no space, or the disk has failed.
+  // Stores an object durably. Returns false if there is no space, or if the disk has failed.
   bool Add(const storage::ObjectName& name, std::string_view object);
   absl::StatusOr<std::string> Read(const storage::ObjectName& name);
   void Remove(const storage::ObjectName& name);
+  // Removes all objects of one log.
   void Drop(const storage::SeriesId& series);
 
-  // Drops what exceeds the limits. With `needs_all`, the limit is nothing until the next call. Returns the number of objects.
+  // Drops the objects that exceed the limits on disk space, and returns how many it has dropped. `needs_all` says that
+  // the store needs all disk space: the spool then drops everything, and refuses objects until the next call of Trim.
   size_t Trim(bool needs_all);
-  void RemoveAll();  // and the folder
+  void RemoveAll();  // removes all objects, and the folder
 
+  // The first object in the order of the names; nullopt if the spool is empty.
   std::optional<storage::ObjectName> First() const;
+  // The first object of `timeline` whose restore point has a number above `number`; nullopt if there is none.
   std::optional<storage::ObjectName> FirstAfter(uint64_t timeline, uint64_t number) const;
+  // Whether the spool has the last object of the log of the restore point `number`.
   bool HasEnd(uint64_t timeline, uint64_t number) const;
-  uint64_t bytes() const { return bytes_; }  // on the disk
+  uint64_t bytes() const { return bytes_; }  // the disk space that the objects take
 
  private:
   std::string PathOf(const storage::ObjectName& name) const;

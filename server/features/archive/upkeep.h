@@ -1,5 +1,13 @@
-// Verification and retention of the present timeline, and the look at the others. It blocks for as long as the downloads take, so
-// it runs as a job beside the uploads.
+// The periodic maintenance ("upkeep") of the archive, the cluster's continuous backup. The archive consists of bases,
+// which are full copies of the keys, and logs of the changes between them. The objects since one start of the archive
+// form a timeline. An upkeep job does up to three things:
+//
+//   * Verification downloads the newest base, to prove that it can be restored.
+//   * Retention ("pruning") deletes the expired bases and logs of the current timeline.
+//   * A survey looks for timelines that other clusters write with the same key (other_timelines.h).
+//
+// The leader's ArchiveLead decides which of these are due. A job blocks for as long as its downloads take, so it runs
+// on a loop of its own, beside the uploads.
 #pragma once
 
 #include <cstdint>
@@ -13,22 +21,26 @@ namespace regent::server {
 
 struct UpkeepJob {
   storage::ArchiveKey key;
-  uint64_t timeline = 0;
-  storage::ArchiveProgress progress;
-  bool verifies = false;  // the newest base; against the last verified one, unless a hole is between them
-  bool prunes = false;    // unless the verification finds damage
-  int64_t keep_seconds = 0;
-  int64_t now = 0;
-  std::optional<TimelineEnds> timelines;  // as last seen; nullopt: they are not surveyed
+  uint64_t timeline = 0;              // the current timeline
+  storage::ArchiveProgress progress;  // names the newest base, the last verified base, and the gaps in the logs
+  // Whether to verify the newest base. The job also replays the logs from the last verified base to the newest base and
+  // compares the result, unless there is a gap between the two.
+  bool verifies = false;
+  // Whether to run retention. The job skips it if the verification finds damage.
+  bool prunes = false;
+  int64_t keep_seconds = 0;               // the retention period
+  int64_t now = 0;                        // Unix seconds
+  std::optional<TimelineEnds> timelines;  // the result of the previous survey; nullopt: do not survey
 };
 
 struct UpkeepResult {
-  absl::Status verified;  // DataLoss: damage
-  absl::Status pruned;
-  std::optional<storage::RestorePoint> oldest;  // the first base that is kept
-  std::optional<TimelineEnds> timelines;
+  absl::Status verified;                        // DataLoss: the archive is damaged. Also OK if verification did not run
+  absl::Status pruned;                          // also OK if retention did not run
+  std::optional<storage::RestorePoint> oldest;  // the oldest base that retention keeps; nullopt: not determined
+  std::optional<TimelineEnds> timelines;        // nullopt: the survey did not run, or failed
 };
 
+// Runs the job, and blocks until it has ended. `scratch` is the place for the verification's temporary file.
 UpkeepResult RunUpkeep(const UpkeepJob& job, storage::Bucket& bucket, const storage::ScratchFile& scratch);
 
 }  // namespace regent::server

@@ -1,12 +1,19 @@
-// Carries objects to the bucket: on the leader those that archive_lead.h chooses, and on every member those of its spool.
+// Encrypts ("seals") the objects of the archive, the cluster's continuous backup, and uploads them to the bucket.
 //
-// Each step seals one part of a log, or makes one use of the bucket, and blocks meanwhile. Sealing and sending take turns, so
-// a slow link fills the spool instead of losing history. A part that can be sent at once never touches the disk. A base is
-// never spooled: its frozen rows keep it, and it begins again after a change of the leader or an outage of an hour.
+// There are two kinds of uploads, each a series of objects ("parts"): a log has the changes of one interval, and a base
+// is a full copy of the keys. On the leader, ArchiveLead chooses what to upload. Parts of logs that cannot be sent at
+// once wait in the spool, a queue on the local disk; other parts never touch the disk. Every member uploads its own
+// spool, also after it has lost the leadership.
 //
-// Every member asks the bucket once a day, to learn its time, and to show whether this member could take over. While the leader's
-// uploads fail, each voter tries a put of its own, and offers to lead if that succeeds. The leader hands over if it fails again
-// after the offer, so an outage of the bucket itself moves nothing.
+// The Uploader works in blocking steps, each of which seals one part of a log or uses the bucket once. Sealing and
+// sending take turns, so a slow link fills the spool instead of losing changes to a compaction. A base is never
+// spooled, because it is read from a snapshot of the store. Its upload starts again after a change of the leader, or
+// after an outage of an hour.
+//
+// Every member contacts the bucket at least once a day, to learn the bucket's time and to show whether this member
+// could take over. While the leader's uploads fail, each voter tries to upload a probe, and offers to lead if that
+// succeeds. The leader hands over only if it fails again after the offer, so an outage of the bucket itself does not
+// move the leadership.
 //
 // Owner: the archive loop, except where a function says otherwise.
 #pragma once
@@ -25,62 +32,64 @@
 
 namespace regent::server {
 
-// What the raft loop tells the archive loop.
+// The member's current role and configuration, which the raft loop passes to the Uploader.
 struct UploadOrders {
-  uint64_t timeline = 0;  // 0: there is no archive, and no bucket
-  uint64_t term = 0;      // 0: this member does not lead
-  bool is_ready = false;  // it has replayed its log, so the timeline is not a past one
-  bool may_offer = false;
-  bool is_flushing = false;  // the member is about to stop
+  uint64_t timeline = 0;     // the ID of the current run of the archive; 0: there is no archive, and no bucket
+  uint64_t term = 0;         // the Raft term in which this member leads; 0: it does not lead
+  bool is_ready = false;     // the member has replayed Raft's log, so `timeline` is not outdated
+  bool may_offer = false;    // the member may offer to take over the leadership
+  bool is_flushing = false;  // the member is about to stop, so a failed upload is retried at once
   struct Offer {
     uint64_t member = 0;
     MonotonicTime at;
-  } offer;  // the last one that this member has got
+  } offer;  // the last offer to lead that this member has received
   storage::ArchiveKey key;
   storage::ArchiveSettings settings;
   std::shared_ptr<storage::Bucket> bucket;
-  std::shared_ptr<storage::Bucket> upkeep_bucket;
+  std::shared_ptr<storage::Bucket> upkeep_bucket;  // a second client, for verification and retention (upkeep.h)
 };
 
 // The part of ArchiveStatus that only this member knows.
 struct UploadState {
   uint64_t spool_bytes = 0;
-  uint64_t base_sent_bytes = 0;
-  std::string error;
+  uint64_t base_sent_bytes = 0;  // the bytes sent so far of the base that is being uploaded
+  std::string error;             // why this member cannot use the bucket; empty: it can
 };
 
 class Uploader {
  public:
   struct Parts {
     const ArchiveOptions& options;
-    Loop& loop;
-    Loop& upkeep_loop;
+    Loop& loop;         // the archive loop
+    Loop& upkeep_loop;  // runs verification and retention
     const storage::StateMachine& store;
     storage::Files& files;
     std::string data_dir;
     KeptHistory& history;
     ArchiveClock& clock;
     Metrics& metrics;
-    storage::Published<const UploadState>& shown;
+    storage::Published<const UploadState>& shown;  // where the Uploader publishes its state after each step
+    // Proposes a command through Raft, if this member still leads in `term`.
     std::function<void(api::ArchiveRequest request, uint64_t term)> propose;
-    std::function<void()> defragment;
-    std::function<void()> offer;
-    std::function<void(uint64_t member)> hand_over;
+    std::function<void()> defragment;                // makes the store release disk space
+    std::function<void()> offer;                     // offers the leader to take over
+    std::function<void(uint64_t member)> hand_over;  // transfers the leadership to `member`
   };
 
   explicit Uploader(Parts parts);
 
-  // Takes steps until there is nothing to do. Call it every second. From any thread.
+  // Passes new orders, and makes the archive loop take steps until there is nothing to do. The Uploader has no timer,
+  // so call this every second. May be called from any thread.
   void Wake(UploadOrders orders);
 
  private:
   using Moment = ArchiveLead::Moment;
-  // A series on its way.
+  // A base or a log that is being uploaded.
   struct Transfer {
     storage::SeriesWriter writer;
     storage::ObjectName name{};
-    std::string object{};  // empty: the next part is not sealed yet
-    uint64_t bytes = 0;    // of the parts before
+    std::string object{};  // the sealed current part; empty: the next part is not sealed yet
+    uint64_t bytes = 0;    // the size of the parts that were sent
   };
 
   void Schedule();
@@ -92,7 +101,7 @@ class Uploader {
   void BeginUpkeep(UpkeepJob job);
   void Report(ArchiveLead& lead, const Moment& moment);
 
-  // These return whether they have done something.
+  // These five return whether they have done any work.
   bool SealLog(const Moment& moment);
   bool Send(const Moment& moment);
   bool SendAsLeader(ArchiveLead& lead, const Moment& moment);
@@ -100,7 +109,7 @@ class Uploader {
   bool OfferToLead(const Moment& moment);
 
   void SendPart(ArchiveLead& lead, const Moment& moment, std::unique_ptr<Transfer>& transfer);
-  // These return whether they have succeeded.
+  // These three return whether they have succeeded.
   bool SealPart(Transfer& transfer);
   bool Put(const storage::ObjectName& name, std::string_view object);
   bool Ask(absl::FunctionRef<absl::Status()> request);
@@ -112,7 +121,7 @@ class Uploader {
   std::atomic<bool> is_scheduled_{false};
   UploadOrders orders_;
   Spool spool_;
-  uint64_t spooled_series_bytes_ = 0;  // sent of the present one
+  uint64_t spooled_series_bytes_ = 0;  // the bytes sent so far of the current log from the spool
 
   // Only on the leader:
   std::shared_ptr<ArchiveLead> lead_;
@@ -120,15 +129,15 @@ class Uploader {
   std::unique_ptr<Transfer> base_;
   MonotonicTime next_report_;
 
-  bool is_sealing_ = false;  // otherwise it is the turn of sending
+  bool is_sealing_ = false;  // whose turn it is: sealing or sending
   MonotonicTime turn_ends_;
-  std::optional<MonotonicTime> put_at_;  // of the last step, if it has sent an object
-  bool is_slow_ = false;                 // the last object took longer than a turn
-  bool was_log_ = false;                 // that object belonged to a log
+  std::optional<MonotonicTime> put_at_;  // when the last step began to send an object, if it did
+  bool is_slow_ = false;                 // sending the last object took longer than a turn
+  bool was_log_ = false;                 // the last object belonged to a log
 
   MonotonicTime next_measurement_;
-  std::optional<MonotonicTime> in_the_way_since_;  // frozen rows may keep space that the store needs
-  int64_t freed_through_ = 0;                      // none are older than the purge of this revision
+  std::optional<MonotonicTime> in_the_way_since_;  // since when snapshots may hold disk space that the store needs
+  int64_t freed_through_ = 0;                      // no kept snapshot is older than the purge of this revision
 
   std::string error_;
   MonotonicTime failing_since_;
