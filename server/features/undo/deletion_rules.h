@@ -1,12 +1,20 @@
-// Finds the revision at which the last deletion of a scope began, from changes that are added newest first. It is pure.
+// `regent archive undo` brings deleted keys back from the archive, the cluster's continuous backup. If the operator
+// names no revision or time, undo uses the state just before the last deletion began. That is not obvious, because
+// Kubernetes deletes a namespace over many revisions. These rules find the revision. They are pure: the caller reads
+// the archived changes newest first, converts each with ClueOf, and passes the clues to DeletionRules until it has
+// ended.
 //
-//   scope                          the deletion began with
-//   a prefix                       the last revision that deleted one of its keys
-//   a namespace                    the change to Terminating before the last delete of its key; without one, that delete
-//   the same, encrypted at rest    the last write of its key before its ServiceAccount "default" was deleted
+// The scope is the set of keys to bring back:
 //
-// The last rule holds because Kubernetes' controller deletes the content before it writes the namespace's status. Changes after
-// the last delete are ignored, so an undo that is repeated finds the same revision.
+//   scope                           the deletion began with
+//   a key prefix                    the last revision that deleted one of its keys
+//   a namespace                     the change to Terminating before the last delete of the Namespace object;
+//                                   without such a change, that delete
+//   a namespace, encrypted at rest  the last write of the Namespace object before its ServiceAccount "default" was
+//                                   deleted
+//
+// The last rule holds because Kubernetes' controller deletes the content before it writes the namespace's status.
+// Changes after the last delete are ignored, so a repeated undo finds the same revision.
 #pragma once
 
 #include <cstdint>
@@ -18,31 +26,37 @@
 
 namespace regent::server {
 
+// An archived change that matters for the rules above.
 struct DeletionClue {
+  // In this order: a key with the prefix was deleted, the Namespace object was deleted, its ServiceAccount "default"
+  // was deleted, or the Namespace object was written.
   enum class Kind : uint8_t { kKeyDeleted, kNamespaceDeleted, kAccountDeleted, kNamespaceWritten };
   Kind kind = Kind::kKeyDeleted;
   int64_t revision = 0;
-  // Of a write:
+  // Only for kNamespaceWritten, the state of the Namespace object after the write:
   NamespacePhase phase = NamespacePhase::kUnreadable;
   int64_t create_revision = 0;
   int64_t version = 0;
 };
 
-// nullopt: the change says nothing about the deletion.
+// Returns the clue that `change` gives about the deletion of `scope`; nullopt if the change is irrelevant.
 std::optional<DeletionClue> ClueOf(const UndoScope& scope, const storage::ArchivedChange& change);
 
 class DeletionRules {
  public:
+  // kSeeksDelete: no delete was seen yet. kSeeksBeginning: the namespace's delete was seen, but not yet its change to
+  // Terminating. kFound: revision() is the result. kUndecidable: unreadable values hide when the deletion began.
   enum class State : uint8_t { kSeeksDelete, kSeeksBeginning, kFound, kUndecidable };
 
-  // Adding the oldest write again does no harm.
+  // Adds a clue that is older than all clues so far. Adding the oldest write a second time does no harm.
   void AddOlder(const DeletionClue& clue);
-  // Whether this write may be added at once, because no change after it is still needed.
+  // Whether the caller may add the much older `write` next, and skip all changes in between. That is the case if
+  // `write` is the active version of the namespace that directly precedes the oldest write so far.
   bool CanSkipTo(const DeletionClue& write) const;
 
   State state() const { return state_; }
   bool has_ended() const { return state_ == State::kFound || state_ == State::kUndecidable; }
-  int64_t revision() const { return revision_; }  // REQUIRES: kFound
+  int64_t revision() const { return revision_; }  // where the deletion began. REQUIRES: the state is kFound
 
  private:
   void AddWrite(const DeletionClue& write);

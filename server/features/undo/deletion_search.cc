@@ -19,7 +19,7 @@ class DeletionSearch {
 
   const DeletionRules& rules() const { return rules_; }
 
-  // Goes back from the restore point `index` to the one before. REQUIRES: the restore point is continued.
+  // Goes back from the restore point `index` to the one before. REQUIRES: its `is_continued` is set.
   absl::Status StepBack(size_t index) {
     std::vector<DeletionClue> clues;
     const auto collect = [&](const storage::ArchivedChange& change) {
@@ -42,7 +42,7 @@ class DeletionSearch {
     if (base_index_ > reached) {
       base_index_ = reached;
       while (!restore_points_[base_index_].base.is_complete)
-        --base_index_;  // a restorable restore point has one at or before it
+        --base_index_;  // a restore point that can be restored has a base at or before it
       in_base_.reset();
       const auto keep = [this](const storage::ArchivedChange& change) {
         in_base_ = ClueOf(scope_, change);
@@ -109,7 +109,7 @@ absl::StatusOr<EarlierRemovals> FindEarlierRemovals(const storage::ArchiveSource
     }
     return absl::OkStatus();
   };
-  size_t first = restore_points.size() - 1;  // a restore point has at least a second
+  size_t first = restore_points.size() - 1;  // restore points are at least a second apart
   while (first > 1 && restore_points.size() - first < kWindowSeconds &&
          restore_points[first - 1].restore_point().time >= restore_points.back().restore_point().time - kWindowSeconds)
     --first;

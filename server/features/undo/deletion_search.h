@@ -1,4 +1,10 @@
-// Searches an archive for the deletions that an operator wants to undo.
+// Searches the archive (the cluster's continuous backup) for the deletions that an operator wants to revert with
+// `regent archive undo`. The scope of an undo is a Kubernetes namespace or a key prefix, and its target is the past
+// state from which the keys return. FindDeletion finds the default target, and FindEarlierRemovals shows whether an
+// earlier target would bring back more keys.
+//
+// Both download logs, each of which has the changes of one interval, and block meanwhile. Errors: DataLoss for a
+// missing or damaged object, and the errors of the bucket (storage/archive/archive_reader.h).
 #pragma once
 
 #include <cstdint>
@@ -12,25 +18,31 @@
 
 namespace regent::server {
 
-// A mistyped name must not download the whole archive.
+// Limits a search, so that a mistyped name does not download the whole archive.
 struct DeletionSearchLimits {
   size_t logs_max = 10'080;  // a week at the default interval
   uint64_t bytes_max = uint64_t{1} << 30;
 };
 
-// Reads backwards until DeletionRules has the revision at which the deletion began. It stops at a hole, which may hide a later
-// deletion. NotFound: the message says how far it has searched. Other errors: as in archive_reader.h.
+// Returns the revision at which the last deletion of `scope` began, as deletion_rules.h defines it. Reads the logs of
+// `history` backwards, and calls `on_reached` before each log, for a progress display. Stops at a gap in the logs,
+// because the last deletion may lie in that gap. NotFound: the message says how far the search got.
 absl::StatusOr<int64_t> FindDeletion(const storage::ArchiveSource& source, const storage::ArchiveHistory& history,
                                      const UndoScope& scope, const DeletionSearchLimits& limits,
                                      absl::FunctionRef<void(const storage::RestorePoint&)> on_reached);
 
-// The keys that were removed in about the last quarter of an hour up to the target, as before `kubectl delete namespace`, with the
-// revisions at which that began. Only the first kEarlierRemovalsMax count. Damaged logs are left out.
+// EarlierRemovals records only the first this many keys.
 inline constexpr size_t kEarlierRemovalsMax = 10'000;
+// Keys that are absent at the target, or are being deleted, because they were removed shortly before. For example, an
+// operator has deleted some objects by hand, and then run `kubectl delete namespace`. Objects that controllers usually
+// generate, such as pods, do not count.
 struct EarlierRemovals {
-  std::map<std::string, int64_t> revisions;  // by key
-  int64_t begun = 0;                         // the first of them after which no such key was created; 0: none
+  std::map<std::string, int64_t> revisions;  // for each key, the revision at which its removal began
+  // Where the final run of removals began: the first of these revisions after which no key that counts was created. 0:
+  // there is none.
+  int64_t begun = 0;
 };
+// Finds the removals within `scope` in about the last quarter of an hour up to `target`. Skips damaged logs.
 absl::StatusOr<EarlierRemovals> FindEarlierRemovals(const storage::ArchiveSource& source,
                                                     const storage::RestorePlan& target, const UndoScope& scope);
 

@@ -1,5 +1,9 @@
-// Whether the deletion of a key may cost the data of a volume. Kubernetes deletes that with the volume's claim, and a claim with its
-// owner, or with the owner of that. Where encryption hides a fact, the worse case counts.
+// Protects the data of PersistentVolumes when an operator takes back an undo. `regent archive undo` brings deleted
+// Kubernetes objects back from a backup, and its option --take-back deletes these objects again.
+//
+// Such a deletion can cascade: Kubernetes deletes a PersistentVolumeClaim together with its owner, or with the owner's
+// owner. With the reclaim policy Delete or Recycle, it then deletes the volume's data. This class tells whether
+// deleting a key may have that effect. If encryption at rest hides a fact, the class assumes the worse case.
 #pragma once
 
 #include <string>
@@ -11,17 +15,18 @@ namespace regent::server {
 
 class EndangeredVolumes {
  public:
+  // Reads the running cluster's volumes whose data Kubernetes may delete, and their claims.
   static absl::StatusOr<EndangeredVolumes> Find(PresentKeys& present);
 
-  // The key of a volume that may depend on this present key; or empty.
+  // Returns the key of a volume whose data may be lost if the existing object `key` is deleted; empty if there is none.
   std::string DependingOn(const UndoKey& key) const;
 
  private:
   struct Volume {
     std::string key;
-    std::string claim;  // its key; empty: any
-    bool may_be_owned = true;
-    std::vector<ObjectReference> owners = {};  // of the claim
+    std::string claim;                         // the key of the volume's claim; empty: unknown, so any claim may be it
+    bool may_be_owned = true;                  // the claim has owners, or encryption hides whether it has
+    std::vector<ObjectReference> owners = {};  // the owners of the claim
   };
 
   std::vector<Volume> volumes_;

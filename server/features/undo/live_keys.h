@@ -1,7 +1,11 @@
-// The blocking calls that an undo job makes to its own member. It writes as the user root, who exists whenever authentication
-// is enabled: access to the control socket already implies access to the data directory.
+// Gives an undo job blocking access to the keys of the running cluster. The job (`regent archive undo`) brings deleted
+// keys back from a backup. It runs on a thread of its own inside a member, and this class wraps that member's
+// asynchronous api::Backend for it.
 //
-// Errors: those of the backend, and Cancelled. Owner: the job's thread.
+// If authentication is enabled, the job writes as the user root, which then always exists. That grants the operator
+// nothing new: access to the control socket, which starts the job, already implies access to the data directory.
+//
+// Errors: those of the backend, and Cancelled if the job is cancelled through `progress`. Owner: the job's thread.
 #pragma once
 
 #include <optional>
@@ -20,14 +24,23 @@ class LiveKeys final : public PresentKeys {
  public:
   LiveKeys(api::Backend& backend, UndoProgress& progress) : backend_(backend), progress_(progress) {}
 
-  // Later reads see all that the cluster has acknowledged before this call.
+  // Reads are served from this member's store, and may be stale. After this call, they see every write that the cluster
+  // had acknowledged before the call.
   absl::Status CatchUp();
+  // The current revision of this member's store.
   int64_t revision() const { return backend_.CurrentHeader().revision.value; }
+  // Reads one key; nullopt if it does not exist.
   absl::StatusOr<std::optional<UndoKey>> Find(std::string_view key) override;
+  // Visits the keys with `prefix` in ascending order, until `visit` returns false.
   absl::Status Visit(const std::string& prefix, absl::FunctionRef<bool(const UndoKey&)> visit) override;
-  absl::StatusOr<bool> IsTerminating(std::string_view name);  // of a namespace
-  // Both make one transaction, and return its revision. 0: a key exists, or has another create_revision, so nothing has changed.
+  // Whether Kubernetes is deleting the namespace `name`. If the Namespace object is encrypted, this is inferred from
+  // the absence of its ServiceAccount "default".
+  absl::StatusOr<bool> IsTerminating(std::string_view name);
+  // Creates all `keys` in one transaction, and returns its revision. Returns 0 and changes nothing if any of the keys
+  // exists.
   absl::StatusOr<int64_t> Create(std::span<const UndoKey> keys);
+  // Deletes the key in one transaction, and returns its revision. Returns 0 and changes nothing if the key is absent,
+  // or has another create revision than `key`.
   absl::StatusOr<int64_t> Delete(const UndoKey& key);
 
  private:

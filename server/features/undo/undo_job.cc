@@ -114,7 +114,7 @@ absl::Status UndoJob::RefuseTerminating() {
                                        scope_.name);
 }
 
-// Returns the newest restorable restore point, once it has the target of `order`, or else the latest changes.
+// Waits until the archive has the target of `order`, or else the latest changes. Returns ArchiveProgress::restorable.
 absl::StatusOr<storage::RestorePoint> UndoJob::ArchiveLatestChanges(const UndoOrder& order) {
   progress_.Show("Waiting for the latest changes to reach the archive");
   const api::MonotonicTime begun = progress_.Now();

@@ -1,4 +1,8 @@
-// Counts the keys of an undo, and describes them for the operator. It is pure, and its size does not grow with the keys.
+// Formats the plan that `regent archive undo` shows before it brings deleted keys back from a backup. The plan tells
+// the operator how many keys would be created, are already equal, differ, or are skipped, and lists examples with the
+// reasons. undo_rules.h makes these decisions; this file only counts and describes them.
+//
+// The classes do no I/O, and their memory does not grow with the number of keys.
 #pragma once
 
 #include <array>
@@ -12,40 +16,45 @@
 
 namespace regent::server {
 
-std::string KeyCountText(uint64_t count);  // "1 key"
+std::string KeyCountText(uint64_t count);  // "1 key", "2 keys"
 
-// A number of keys, and the first few of them.
+// Counts keys, and remembers the first kShownMax of them as examples for the operator.
 class KeySample {
  public:
   static constexpr uint64_t kShownMax = 20;
 
+  // `detail` is an optional explanation, which is shown after the key.
   void Add(std::string_view key, std::string_view detail = "");
   uint64_t count() const { return count_; }
-  std::string Text(std::string_view heading) const;  // a paragraph; empty if there are no keys
+  // A paragraph with `heading`, the count and the examples; empty if no key was added.
+  std::string Text(std::string_view heading) const;
 
  private:
   uint64_t count_ = 0;
   std::string lines_;
 };
 
+// Add every key with its decision, and then print Text.
 class UndoPlan {
  public:
+  // The limit for the rows of the table. Further groups of keys share the row "(others)".
   static constexpr size_t kGroupsMax = 100;
 
   explicit UndoPlan(UndoScope scope) : scope_(std::move(scope)) {}
 
-  // REQUIRES: the scope contains the key.
+  // REQUIRES: the key belongs to `scope`, the namespace or the prefix that is being brought back.
   void Add(std::string_view key, const UndoDecision& decision);
   bool empty() const { return groups_.empty(); }
-  // A table by Kubernetes' resource, or else by the first folder after the prefix. Samples of the keys follow.
+  // A table of counts, with a row for each Kubernetes resource or, for other keys, for each first folder after the
+  // prefix. Examples of the keys follow the table.
   std::string Text() const;
 
  private:
   const UndoScope scope_;
-  std::map<std::string, std::array<uint64_t, 4>> groups_;  // counts by column
+  std::map<std::string, std::array<uint64_t, 4>> groups_;  // for each row, the counts CREATE, EQUAL, DIFFER and SKIP
   std::map<UndoFate, KeySample> samples_;
-  KeySample warned_;
-  uint64_t replaceable_ = 0, hidden_ = 0;
+  KeySample warned_;                       // keys to create that have a warning
+  uint64_t replaceable_ = 0, hidden_ = 0;  // keys to create with UndoDecision::is_replaceable, and with is_hidden
 };
 
 }  // namespace regent::server

@@ -1,16 +1,27 @@
-// Which archived keys an undo may create, and in which order. Undo writes past the API server, so these rules make its checks: whether
-// today's cluster can read an object, whether it collides with a live one, and what controllers do when it appears. They only read.
+// Decides which keys `regent archive undo` may bring back from the archive (the cluster's continuous backup), and in
+// which order. The keys come from a past state, the target.
 //
-//   for (each key at the target) rules.Judge(key);        // keep those with kCreate
+// Undo writes directly to the store and bypasses Kubernetes' API server, so these rules must make the API server's
+// checks: whether today's cluster can read an object, whether the object collides with a live one, and what controllers
+// will do when it appears. The rules only read. They take two passes, because objects depend on each other:
+//
+//   for (each key at the target) rules.Evaluate(key);  // keep the keys with kCreate
 //   rules.Finish();
-//   for (each kept key) rules.Conclude(key);              // write those with kCreate, by their places
+//   for (each kept key) rules.Conclude(key);           // write the keys with kCreate, sorted by UndoPlace
 //
-// The order is: namespaces and definitions; claims, Secrets, accounts and the like; volumes; all other keys by their former
-// creation, but after their owners. Controllers would make the first kinds anew, and the garbage collector deletes an object without
-// its owner. So where an owner would come after such an object, the two form a family, which one transaction writes. Other keys get
-// a revision each, because a watcher that resumes in the middle of a revision misses its rest.
+// The keys are written in stages:
 //
-// It keeps about 200 bytes for each absent object of Kubernetes, and nothing for other keys.
+//   1. Namespaces and CustomResourceDefinitions ("frames").
+//   2. PersistentVolumeClaims, Secrets, ServiceAccounts and other objects that workloads need ("prerequisites").
+//   3. PersistentVolumes.
+//   4. All other keys, in the order of their original creation, but after their owners.
+//
+// The first stages come early because controllers would otherwise create such objects anew. But the garbage collector
+// deletes an object whose owner is absent. So if an early object's owner would come later, the two form a "family",
+// which one transaction writes. Every other key gets a revision of its own, because a watcher that resumes in the
+// middle of a revision misses the rest of that revision.
+//
+// The rules keep about 200 bytes for each absent Kubernetes object, and nothing for other keys.
 #pragma once
 
 #include <array>
@@ -30,6 +41,7 @@
 
 namespace regent::server {
 
+// A key with its value, from the archive or from the running cluster.
 struct UndoKey {
   std::string key;
   std::string value;
@@ -38,75 +50,84 @@ struct UndoKey {
   bool has_lease = false;
 };
 
-// The keys of the running cluster.
+// Read access to the keys of the running cluster.
 class PresentKeys {
  public:
   virtual ~PresentKeys() = default;
+  // nullopt: the key does not exist.
   virtual absl::StatusOr<std::optional<UndoKey>> Find(std::string_view key) = 0;
-  // Until `visit` returns false.
+  // Visits the keys with `prefix`, until `visit` returns false.
   virtual absl::Status Visit(const std::string& prefix, absl::FunctionRef<bool(const UndoKey&)> visit) = 0;
 };
 
+// What the undo does with an archived key. Only keys with kCreate are written.
 enum class UndoFate : uint8_t {
   kCreate,
-  kEqual,
-  kChanged,
-  kMadeAgain,
-  // Skipped:
-  kLeased,
-  kEnding,
-  kUnreadable,
-  kTaken,
-  kWithoutClaim,
-  kWithoutOwner,
-  kWaiting,  // for its namespace, or for a claim in it
+  kEqual,      // the key exists, with the same content
+  kChanged,    // the key exists, and has changed since the target
+  kMadeAgain,  // the key exists, but was deleted and created again as a different object
+  // The key is absent, but is skipped:
+  kLeased,        // it was attached to an etcd lease
+  kEnding,        // Kubernetes was already deleting the object at the target
+  kUnreadable,    // the API server probably cannot read the object
+  kTaken,         // another object has its cluster IP, its node port or its disk
+  kWithoutClaim,  // it is a volume whose claim is absent, so Kubernetes may delete its data
+  kWithoutOwner,  // its owners are absent, so the garbage collector would delete it
+  kWaiting,       // its namespace is absent, or a claim in that namespace is skipped as unreadable
 };
 
+// A key's position in the order of writing. Keys are sorted by these fields, from the first to the last.
 struct UndoPlace {
-  uint8_t stage = 0;
-  int64_t revision = 0;
-  uint32_t family = 0;  // 0: none
-  uint8_t depth = 0;    // below its owners
+  uint8_t stage = 0;     // a value of the enum Stage in undo_rules.cc, which refines the stages above
+  int64_t revision = 0;  // the original create revision, or that of the key's owner or family
+  uint32_t family = 0;   // keys with the same number are written together; 0: none
+  uint8_t depth = 0;     // sorts a key after its owners where the other fields are equal
 };
 
 struct UndoDecision {
   UndoFate fate = UndoFate::kCreate;
-  std::string detail;  // not printable yet. With kCreate, it is a warning
-  // Of Conclude:
+  std::string detail;  // an explanation for the operator, not sanitised for printing; with kCreate, a warning
+  // Set only by Conclude:
   UndoPlace place;
-  bool is_replaceable = false;  // a controller may make an equivalent object instead
-  bool is_hidden = false;       // its owners and addresses are unknown
+  bool is_replaceable = false;  // a controller may create an equivalent object instead, as for a pod
+  bool is_hidden = false;       // encryption at rest hides the object's owners and addresses
 };
 
 class UndoRules {
  public:
-  // `is_forced`: also what the cluster probably cannot read is created. Keys that were created within `resumed` count as absent.
+  // With `is_forced`, even objects that the cluster probably cannot read are created. `resumed` has the revisions at
+  // which an interrupted run of the same undo has written; keys that were created there count as absent.
   UndoRules(PresentKeys& present, bool is_forced, UndoSpan resumed = {})
       : present_(present), is_forced_(is_forced), resumed_(resumed) {}
 
+  // The first pass: decides on one key by itself. kCreate is provisional, and every other fate is final.
   absl::StatusOr<UndoDecision> Evaluate(const UndoKey& archived);
+  // Resolves the dependencies between the keys. Call it once, after the last Evaluate.
   void Finish();
+  // The second pass: returns the final decision for a key for which Evaluate has returned kCreate.
   absl::StatusOr<UndoDecision> Conclude(const UndoKey& archived);
-  // After Finish: whether any UID returns, and whether that of this key does. An encrypted object has one, too.
+  // After Finish: whether the undo brings back any object with a Kubernetes UID, and whether `key` is such an object.
+  // An encrypted object counts as having a UID.
   bool ReturnsUids() const;
   bool ReturnsUid(std::string_view key) const;
 
  private:
   enum class Presence : uint8_t { kUnknown, kPresent, kAbsent };
-  // From an object to an owner, or to what it needs.
+  // A dependency of the object absent_[from] on an owner, or on another object that it needs.
   struct Link {
     uint32_t from = 0;
-    std::optional<uint32_t> to;  // an absent object; after Finish
-    UndoFate without = UndoFate::kWithoutOwner;
-    Presence presence = Presence::kUnknown;  // in the cluster
-    uint64_t uid = 0;                        // hashes; 0: any
-    std::array<uint64_t, 2> keys{};
+    std::optional<uint32_t> to;                  // the index of the needed object, if it is in absent_; set by Finish
+    UndoFate without = UndoFate::kWithoutOwner;  // the fate of `from` if the needed object is missing
+    Presence presence = Presence::kUnknown;      // whether the running cluster has the needed object
+    uint64_t uid = 0;                            // the hash of the needed object's UID; 0: any
+    std::array<uint64_t, 2> keys{};              // the hashes of its possible keys
   };
+  // An archived Kubernetes object that the running cluster lacks.
   struct Absent {
     UndoFate fate = UndoFate::kCreate;
     bool is_hidden = false;
     UndoPlace place;
-    uint64_t space = 0;  // a hash
+    uint64_t space = 0;  // the hash of its namespace
     bool has_uid = false;
     bool has_unknown_owner = false;
   };
@@ -128,22 +149,23 @@ class UndoRules {
   const bool is_forced_;
   const UndoSpan resumed_;
   std::vector<Absent> absent_;
-  std::vector<Link> links_;                                    // by `from`
-  std::unordered_map<uint64_t, uint32_t> indexes_;             // by the hashes of keys and UIDs
+  std::vector<Link> links_;                                    // sorted by `from`
+  std::unordered_map<uint64_t, uint32_t> indexes_;             // into absent_, by the hashes of keys and UIDs
   std::unordered_map<uint64_t, Presence> presences_;           // by the hashes of UIDs
-  std::map<std::string, std::string> unreadable_;              // why, by resource and encoding
+  std::map<std::string, std::string> unreadable_;              // the reasons, by resource and encoding
   std::map<std::string, std::string> holders_;                 // keys, by resource and KubernetesObject::holds
   std::optional<std::map<std::string, std::string>> defined_;  // resources, by "GROUP/KIND"
-  std::set<uint64_t> lacking_claims_;                          // hashes of namespaces
+  std::set<uint64_t> lacking_claims_;                          // hashes of namespaces with an unreadable claim
 };
 
-// Whether `present` is the archived key or object, perhaps with later changes if it has a UID.
+// Whether `present` is the same object as `archived`: it has the same value, or the same Kubernetes UID.
 bool IsSameObject(const UndoKey& archived, const UndoKey& present);
-// Whether a change removes a key that no controller would make again, or begins to. nullopt: a delete.
+// Whether a change deletes `key`, or marks its object for deletion. `value` is the new value, or nullopt for a delete.
+// Always false for objects that controllers usually generate, such as pods.
 bool IsRemoval(std::string_view key, std::optional<std::string_view> value);
-// Whether other keys are useless without this one: a namespace or a definition.
+// Whether the key is a namespace or a CustomResourceDefinition, without which other objects are useless.
 bool IsFrame(std::string_view key);
-// Whether objects of this key's resource are needed by workloads, and own none.
+// Whether the key is of a kind that workloads need and that owns no workload, such as a Secret or a claim.
 bool IsPrerequisite(std::string_view key);
 
 }  // namespace regent::server

@@ -1,7 +1,12 @@
-// Creates the keys of an undo's plan by their places (undo_rules.h), each after the one before is committed, and then checks that
-// they stay. The order also holds after an interruption, and if two members run the same job.
+// The writing phase of `regent archive undo`, which brings deleted keys back from a backup into the running cluster.
 //
-// Owner: the job's thread.
+// Kubernetes' controllers react to each key as it appears, so the order matters: for example, an owner must not come
+// after its dependents. undo_rules.h assigns each key a position in that order (UndoPlace). The writer sorts the keys
+// accordingly, and begins each transaction only after the previous one is committed. The order also holds after an
+// interruption, and if two members run the same job. Finally, the writer checks that nothing has deleted the keys
+// again.
+//
+// Owner: the thread of the undo job.
 #pragma once
 
 #include <cstdint>
@@ -14,16 +19,18 @@
 
 namespace regent::server {
 
-// Keys on disk, by a text that precedes them.
+// Sorts keys in a temporary file, because they may not fit in memory. Call Add for each key, then Finish, then Visit.
 class SortedKeys {
  public:
   explicit SortedKeys(const storage::ScratchFile& scratch)
       : rows_(scratch.files, scratch.path, {.run_bytes = 2 << 20, .read_bytes = 2 << 20}) {}
 
-  // REQUIRES: each `order` has the same size.
+  // Keys are sorted by the bytes of `order`, and then by name. Only the name, the value and the create revision are
+  // kept. REQUIRES: `order` has the same size in every call.
   absl::Status Add(const std::string& order, const UndoKey& key);
   absl::Status Finish() { return rows_.Finish(); }
   uint64_t count() const { return rows_.count(); }
+  // Visits the keys in sorted order, and shows "ACTIVITY: 3 of 7 keys" in `progress`.
   absl::Status Visit(const std::string& activity, UndoProgress& progress,
                      absl::FunctionRef<absl::Status(std::string_view order, UndoKey key)> visit) const;
 
@@ -32,17 +39,23 @@ class SortedKeys {
   size_t order_bytes_ = 0;
 };
 
+// Call Add for each key, then Create, then Check. Create and Check print what has happened to `progress`. An error from
+// either means that the result is not what the plan has shown to the operator.
 class UndoWriter {
  public:
   UndoWriter(const storage::ScratchFile& scratch, LiveKeys& live, UndoProgress& progress)
       : keys_(scratch), live_(live), progress_(progress) {}
 
+  // Queues a key to create. `decision` is the result of UndoRules::Conclude.
   absl::Status Add(const UndoKey& key, const UndoDecision& decision);
   uint64_t count() const { return keys_.count(); }
 
-  // Both print what has happened. An error: the result is not what the plan has shown.
+  // Writes the queued keys. Skips a key that exists by now or is too large, and stops at any other failure.
   absl::Status Create();
-  absl::Status Check();  // REQUIRES: Create has succeeded
+  // Waits 30 s, and checks that the created keys still exist; a cancellation skips this wait and this check. Fails if a
+  // key was too large. Also fails if a client or a controller has created a key first or deleted it again, unless
+  // controllers are expected to replace that key. REQUIRES: Create has succeeded.
+  absl::Status Check();
 
  private:
   absl::Status Write();
@@ -52,8 +65,8 @@ class UndoWriter {
   SortedKeys keys_;
   LiveKeys& live_;
   UndoProgress& progress_;
-  std::vector<bool> is_replaceable_;  // for each key that was read
-  std::vector<int64_t> created_at_;   // for each key that was tried; 0: it was not created
+  std::vector<bool> is_replaceable_;  // UndoDecision::is_replaceable of each key so far, in sorted order
+  std::vector<int64_t> created_at_;   // the revision of each key that was tried; 0: it was not created
   KeySample too_large_, overtaken_, vanished_, replaced_;
 };
 
