@@ -1,4 +1,6 @@
-// A set of keys, made of ranges as requests name them (key_range.h). Ranges that touch or overlap are joined.
+// The set of keys that a user may read or write, for permission checks. The set is built from ranges, which are given
+// as `key` and `range_end` like in etcd's requests (key_range.h). Ranges that touch or overlap are merged, so a request
+// may span several permissions.
 #pragma once
 
 #include <map>
@@ -16,7 +18,8 @@ class KeySet {
   bool Covers(std::string_view key, std::string_view range_end) const;
 
  private:
-  std::map<std::string, std::string, std::less<>> ends_;  // by the first key; exclusive; empty: no end
+  // The first key of each range -> its exclusive end; empty: no end.
+  std::map<std::string, std::string, std::less<>> ends_;
 };
 
 }  // namespace regent::api

@@ -1,4 +1,6 @@
-// Converts requests to the messages of the protobuf library.
+// Converts Regent's own request structs to the classes that protobuf generates for etcd's API, for code that has to
+// serialize or print a request. Each overload of Fill copies all fields of the request into `message`, which should be
+// empty.
 #pragma once
 
 #include "api/contract/proto/range.pb.h"

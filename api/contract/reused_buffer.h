@@ -1,4 +1,5 @@
-// A buffer that is reused saves allocations, but must not keep the size of one burst, such as a catch-up, for good.
+// Limits the memory of buffers that are reused. Reuse saves allocations, but one burst, such as a follower's catch-up,
+// would otherwise leave the buffer at its peak capacity for ever.
 #pragma once
 
 #include <cstddef>
@@ -7,7 +8,8 @@
 
 namespace regent {
 
-// Whether to free a buffer after a use that needed `used_bytes` of it. It stays for as long as the burst lasts.
+// Whether to free a buffer with a capacity of `held_bytes` after a use that needed only `used_bytes`. During a burst,
+// each use needs much of the buffer, so the buffer is kept.
 constexpr bool IsOversized(size_t held_bytes, size_t used_bytes) {
   constexpr size_t kAlwaysKeptBytes = 256 << 10;
   return held_bytes > kAlwaysKeptBytes && used_bytes < held_bytes / 16;

@@ -1,11 +1,15 @@
-// The Lock and Campaign calls that are in progress on this member, and the rule for removing their keys.
+// Decides whether a Lock or Campaign call that gives up may delete its key. Such a call, a *contender*, queues for the
+// lock by putting the key NAME/LEASE (lock_service.h). If the call is cancelled, its key should go, or the key blocks
+// the lock.
 //
-// Calls with the same name and lease share one key: a client repeats a call whose member does not respond, and that
-// member may notice much later that its call was abandoned. So every call puts the key, also if it exists, and the key's
-// version counts the calls. The last call that gives up on a member removes the key, provided that the version equals the
-// number of puts that were made here, and that none of these calls has won. Any other call, at any time before the removal is
-// applied, has raised the version. A key that calls on several members have shared therefore stays until it is unlocked
-// or its lease expires.
+// But calls with the same name and lease share one key. A client retries on another member if the first member does not
+// respond, and the first member may notice much later that its call was abandoned. Deleting the key then would release
+// a lock that the client holds.
+//
+// So every call puts the key, even if the key exists, and the key's version counts the calls. This class tracks the
+// calls on this member. The last of them to give up deletes the key, provided that none of them has won, and that the
+// version still equals the number of puts made here. Any other call before the deletion is applied raises the version.
+// A key that calls on several members have shared therefore stays until it is unlocked or its lease expires.
 //
 // Threads: any. No callback runs under the mutex.
 #pragma once
@@ -23,29 +27,32 @@ namespace regent::api {
 
 class Contenders {
  public:
-  using Ticket = uint64_t;
-  // The key may be removed while it has this create revision and this version.
+  using Ticket = uint64_t;  // identifies one call
+  // The condition for the deletion: the key must still have this create revision and this version.
   struct Claim {
     Revision created;
     int64_t version = 0;
     bool operator==(const Claim&) const = default;
   };
 
-  // A call uses these functions in this order. Add precedes its put; `abort` makes the call give up. nullopt: the member stops.
+  // A call uses the next five functions in this order.
+  // Registers the call before its put. `abort` makes the call give up. nullopt: the member is stopping.
   std::optional<Ticket> Add(const std::string& key, std::function<void()> abort);
+  // The call's put was applied. `created` is the key's create revision.
   void OnPut(const std::string& key, Revision created);
+  // The call has acquired the lock or won the election.
   void OnWon(const std::string& key, Revision created);
-  // The call no longer waits. nullopt: the key must stay.
+  // The call no longer waits. Returns the condition under which the caller deletes the key; nullopt: the key must stay.
   std::optional<Claim> Leave(const std::string& key);
-  // The call has ended, and so has the removal of its key.
+  // The call has ended, and so has the deletion of its key, if there was one.
   void Remove(Ticket ticket);
 
-  // Aborts all calls and refuses new ones. `done` runs when all are removed. Call it once.
+  // Aborts all calls and refuses new ones. `done` runs when Remove has been called for all of them. Call it once.
   void Stop(std::function<void()> done);
 
  private:
   struct Key {
-    int calls = 0;
+    int calls = 0;  // between Add and Leave
     Claim claim;
     bool is_won = false;
   };

@@ -1,9 +1,9 @@
-// v3lockpb.Lock and v3electionpb.Election. They use the same keys as the package `concurrency` of etcd's Go client, so
-// both kinds of clients can compete for one lock.
+// v3lockpb.Lock and v3electionpb.Election: etcd's services for distributed locks and leader election. They use the same
+// keys as the package `concurrency` of etcd's Go client, so both kinds of clients can compete for one lock.
 //
-// A contender puts the key NAME/LEASE, with the lease's ID in hexadecimal. The key with the lowest create revision holds
-// the lock, or leads. Every other contender watches only the key before its own. The services never renew a lease.
-// contenders.h says when a call that gives up removes its key.
+// A contender puts the key NAME/LEASE, with the lease's ID in hexadecimal. The key with the lowest create revision
+// holds the lock, or leads. Every other contender watches only the key before its own. The services never renew a
+// lease. contenders.h says when a call that gives up removes its key.
 #pragma once
 
 #include <vector>

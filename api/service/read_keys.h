@@ -1,5 +1,6 @@
-// Reads keys with the caller's permissions. They are checked twice: before the read, so that a refused read costs
-// nothing, and after it, because the read may have waited while the permission was revoked.
+// Reads keys with the caller's permissions; ReadKeys is the entry point. The permissions are checked twice: before the
+// read, so that a refused read costs nothing, and after the read, because a permission may have been revoked while the
+// read waited.
 #pragma once
 
 #include <memory>
@@ -13,7 +14,7 @@
 
 namespace regent::api {
 
-// The second check of a RangeRequest or TxnRequest.
+// Keeps a copy of a RangeRequest or TxnRequest that has passed the first check. Confirm makes the second check.
 template <typename Request>
 class ReadPermit {
  public:
@@ -29,11 +30,14 @@ class ReadPermit {
   }
 
  private:
-  std::unique_ptr<const Request> request_;  // null: the caller is nobody, so the keys do not matter
+  // Null: authentication was disabled and the call has no credentials. If authentication is enabled meanwhile, the call
+  // is refused whatever its keys are, so no copy is needed.
+  std::unique_ptr<const Request> request_;
 };
 
-// Makes the first check, and calls `read(call, request, permit)` or `refuse(call, status)`. This member may be behind,
-// so it refuses a linearizable read only after it has caught up.
+// Makes the first check, and calls `read(call, request, permit)` or `refuse(call, status)`. This member may lag and not
+// know a new permission yet. So before it refuses, it catches up with the leader and checks again. Only a serializable
+// range is refused at once.
 template <typename Request, typename Read, typename Refuse>
 void WhenPermitted(ServiceContext& context, std::shared_ptr<Call> call, Request request, Read read, Refuse refuse) {
   const auto check = [&context](const Call& of, const Request& what) -> absl::StatusOr<ReadPermit<Request>> {
@@ -59,7 +63,7 @@ void WhenPermitted(ServiceContext& context, std::shared_ptr<Call> call, Request 
                                });
 }
 
-// Reads a range or a read-only transaction, and calls `then(call, result)`. `then` must be copyable.
+// Reads a range or a read-only transaction with both checks, and calls `then(call, result)`. `then` must be copyable.
 template <typename Request, typename Then>
 void ReadKeys(ServiceContext& context, std::shared_ptr<Call> call, Request request, Then then) {
   constexpr bool kIsRange = std::is_same_v<Request, RangeRequest>;

@@ -1,4 +1,5 @@
-// Passes every function on to another call. A wrapper overrides only what it changes.
+// The base class for decorators of a Call (call.h), the handler's view of one RPC. Every function delegates to the
+// wrapped call, so a subclass overrides only what it changes, such as the metadata or the final status.
 #pragma once
 
 #include <memory>
