@@ -1,4 +1,5 @@
-// Derives the samples of the status page from metrics that the server keeps anyway.
+// Computes the data points for the status page's charts of the last hour: write rate, write latency, disk sync time and
+// store size. The server's metrics are cumulative, so a sample is the difference between two readings of them.
 #pragma once
 
 #include <cstdint>
@@ -10,20 +11,22 @@ namespace regent::server {
 
 struct Metrics;
 
-// Since the start of the process.
+// One reading of the metrics. All figures are totals since the start of the process.
 struct ActivityTotals {
+  // The number of operations, and the sum of their durations.
   struct Times {
     uint64_t count = 0;
     double seconds = 0;
   };
-  MonotonicTime at;
-  uint64_t writes = 0;
-  Times requests;
-  Times syncs;
+  MonotonicTime at;     // the time of the reading
+  uint64_t writes = 0;  // puts and delete requests that this member has applied
+  Times requests;       // successful Put, DeleteRange and Txn requests
+  Times syncs;          // syncs of Raft's log
 };
 
 ActivityTotals ReadActivity(const Metrics& metrics, MonotonicTime now);
 
+// Returns the rates and means between two readings. `used_bytes`, the size of the store, is copied into the sample.
 // REQUIRES: `after` is later than `before`.
 ActivitySample ActivityBetween(const ActivityTotals& before, const ActivityTotals& after, int64_t used_bytes);
 

@@ -1,4 +1,5 @@
-// How the usage of the store appears in the status, and the texts that `regent usage` shares with the status.
+// Formats the part of a member's status that tells operators how full the store is and which Kubernetes resources fill
+// it. The command `regent usage` shares the helper functions, so that both use the same texts.
 #pragma once
 
 #include <string>
@@ -10,16 +11,19 @@
 
 namespace regent::server {
 
-inline constexpr char kOtherKeys[] = "(other keys)";  // the label of the keys that have no resource
+inline constexpr char kOtherKeys[] = "(other keys)";  // the label of keys that belong to no Kubernetes resource
 
+// The name of the resource in printable form, or kOtherKeys if the name is empty.
 std::string ResourceLabel(const NamedUsage& resource);
 
 // "1.7 GiB of 2.0 GiB (85% of the quota)". Without a quota (0 or less), only the size.
 std::string FillText(uint64_t used_bytes, int64_t quota_bytes);
 
-// The fields of `object`, and then the amounts.
+// Returns a JSON object with the fields of `object`, followed by keys, live_bytes, history_bytes and writes.
 std::string AmountsJson(const UsageAmounts& amounts, JsonObject object = {});
 
+// Returns the status section in the given form. JSON has the object "usage". The other forms have a warning if the
+// store is nearly full, and the HTML page also has bars for the largest resources and the charts of the last hour.
 StatusSection DescribeUsage(const UsageStatus& usage, const ClusterStatus& status, StatusForm form);
 
 }  // namespace regent::server

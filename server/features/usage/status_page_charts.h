@@ -1,4 +1,5 @@
-// The charts of the status page, as inline SVG. They contain no text from users.
+// Draws the charts of the last hour on a member's HTML status page, as inline SVG. The charts contain no text from
+// users, so nothing needs escaping.
 #pragma once
 
 #include <span>
@@ -8,7 +9,8 @@
 
 namespace regent::server {
 
-// A section with writes, latency, disk syncs and size. The time axis covers the samples in whole minutes.
+// Returns an HTML section with four charts: write rate, store size, write latency and disk sync time. `samples` are in
+// order, oldest first, and may be empty. The time axis covers the samples, rounded up to whole minutes.
 std::string ActivitySection(std::span<const ActivitySample> samples);
 
 }  // namespace regent::server

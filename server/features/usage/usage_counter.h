@@ -1,10 +1,15 @@
-// Adds up the rows of one state of the store. It depends only on its input.
+// Computes what fills the store, for `regent usage` and the status. The caller passes in the rows of one consistent
+// state of the store, and gets the keys, bytes and writes for each *group* of keys: a Kubernetes resource, a namespace
+// or a key prefix (usage_query.h). The result depends only on the input.
 //
-// The versions of a key are adjacent, newest first, so one pass tells which of them the quota counts, whatever the purge
-// has deleted so far: a version is released once its successor is compacted, and a tombstone once it is compacted itself.
+// Sizes are those that the quota counts. A compaction frees quota at once, although its rows are deleted later in the
+// background. The result does not depend on how far that deletion has got: the versions of a key are adjacent, newest
+// first, so one pass can tell which still count. A version stops counting when the compaction reaches the next newer
+// version, and a tombstone when the compaction reaches the tombstone itself.
 //
-// Memory is bounded: names are cut, and a full table of groups moves its smaller half into the rest. That loses nothing
-// for resources and prefixes, whose keys are adjacent. The keys of a namespace are not, so there it clears `is_exact`.
+// Memory is bounded. Long names are truncated, and when the table of groups is full, its smaller half is added to
+// StoreUsage::rest. The largest resources and prefixes stay exact, because the keys of each are adjacent. The keys of a
+// namespace are scattered, so in that case StoreUsage::is_exact becomes false.
 #pragma once
 
 #include <map>
@@ -22,20 +27,22 @@ namespace regent::server {
 
 class UsageCounter {
  public:
-  static constexpr size_t kNameBytesMax = 1024;  // a longer name keeps one more byte, which shows that it was cut
-  static constexpr size_t kNamespacesMax = 32'768;
+  // A longer name is truncated to one byte more than this, so that the output can tell that it was truncated.
+  static constexpr size_t kNameBytesMax = 1024;
+  static constexpr size_t kNamespacesMax = 32'768;  // the size of the table of groups, when grouping by namespace
 
   explicit UsageCounter(UsageQuery query) : query_(std::move(query)) {}
 
-  // Takes the leases, the counters and the versions in the order of the store, and ignores other rows. REQUIRES: the row is
-  // well-formed (CHECK).
+  // Counts one row. Pass the rows of leases, the row of counters and the rows of versions in the store's order; other
+  // rows are ignored. REQUIRES: the row is well-formed (CHECK).
   void Add(std::string_view row, std::string_view value);
-  // Call it once, after the last row.
+  // Returns the result. Call it once, after the last row.
   StoreUsage Finish();
 
-  uint64_t keys() const { return usage_.total.keys; }  // so far
+  uint64_t keys() const { return usage_.total.keys; }  // the live keys counted so far
 
  private:
+  // The key whose versions are being added.
   struct Key {
     std::string rows;  // the prefix of its rows
     std::string name;
@@ -52,7 +59,7 @@ class UsageCounter {
   storage::Counters counters_;
   Key key_;
   std::map<std::string, UsageAmounts, std::less<>> groups_;
-  UsageAmounts ungrouped_;  // apart from `groups_`, because these keys are not adjacent
+  UsageAmounts ungrouped_;  // the keys without a group; not in `groups_`, because they are not adjacent
   StoreUsage usage_;
 };
 

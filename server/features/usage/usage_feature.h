@@ -1,6 +1,8 @@
-// Plugs the analysis of the store's usage into a member: `regent usage`, and the usage and the charts in the status.
+// The usage feature tells operators what fills the store. This class owns the feature's parts and plugs them into a
+// member (server/admin/feature.h): it adds the HTTP route for `regent usage`, and contributes the largest Kubernetes
+// resources and the charts of the last hour to the status.
 //
-// Threads: as in Feature.
+// Threads: each function is called on the threads that Feature names for that hook.
 #pragma once
 
 #include <functional>
@@ -17,11 +19,13 @@ class UsageFeature final : public Feature {
   // The references must outlive the feature, and `loop` must stop before the feature is destroyed.
   struct Parts {
     const storage::StateMachine& store;
-    Loop& loop;  // for the scans, at a low priority
+    Loop& loop;  // runs the scans of the store, at a low priority
     const Metrics& metrics;
-    // From any thread:
+    // These two are called from any thread:
     std::function<int64_t()> quota_bytes;
-    std::function<bool()> has_caught_up;  // before that, the store may show a past that clients must not see
+    // Whether the member has caught up with the cluster since its start. Until then, the store may show an old state
+    // that clients must not see, and the route answers with status 503.
+    std::function<bool()> has_caught_up;
   };
 
   explicit UsageFeature(Parts parts) : parts_(std::move(parts)) {}

@@ -1,14 +1,16 @@
-// Keeps the usage for the status and its page: the samples of the last hour, and the last scan by resource.
+// Caches the usage figures that the status and the HTML status page show: the activity samples of the last hour, and
+// the result of the last scan of the store, grouped by Kubernetes resource.
 //
-// Readers need no login, so they never wait for a scan, and cannot cause many. A scan starts only if the store has changed, if
-// the rest after the last one is over, and if one of these holds:
+// A scan reads the whole store, and anyone may read the status without a login. So readers get the cached result and
+// never wait for a scan, and scans are rate-limited. A scan starts only if the store has changed, if the pause (*rest*)
+// after the last scan is over, and if one of these holds:
 //
-//   * The page is read.
+//   * The status page is read.
 //   * The store is nearly full, and the status is read.
-//   * The store is nearly full, and its size differs from that of the last scan by a twentieth. So the first reader
-//     already gets the largest groups.
+//   * The store is nearly full, and its size has changed by 5% since the last scan. So even the first reader of the
+//     status sees the largest resources.
 //
-// Owner: the usage loop. The public functions may be called from any thread.
+// Owner: the usage loop (Parts::loop). The public functions may be called from any thread.
 #pragma once
 
 #include <chrono>
@@ -25,7 +27,9 @@ namespace regent::server {
 
 class UsageMonitor {
  public:
-  static constexpr int kRest = 100;  // times as long as the last scan worked
+  // The pause after a scan is kRest times the scan's working time, but at least kRestMin, or kRestAfterFailure if the
+  // scan failed.
+  static constexpr int kRest = 100;
   static constexpr std::chrono::seconds kRestMin{10};
   static constexpr std::chrono::minutes kRestAfterFailure{10};
   static constexpr size_t kSamplesMax = std::chrono::hours(1) / kActivityInterval;
@@ -35,15 +39,17 @@ class UsageMonitor {
     UsageScanner& scanner;
     Loop& loop;
     const Metrics& metrics;
-    std::function<int64_t()> quota_bytes;  // from any thread
+    std::function<int64_t()> quota_bytes;  // called from any thread
   };
 
   explicit UsageMonitor(Parts parts) : parts_(std::move(parts)) {}
 
-  // Begins to take samples. Call it once, when the log is replayed, because replayed writes count in the metrics.
+  // Begins to take samples. Call it once, after the log has been replayed, because replayed writes count in the
+  // metrics.
   void Start();
 
-  UsageStatus Read(UsageReader reader);  // does not block
+  // Returns the cached figures, and may start a scan for later readers. Does not block.
+  UsageStatus Read(UsageReader reader);
 
  private:
   void SampleAfter(const ActivityTotals& before);

@@ -1,5 +1,6 @@
-// The output of `regent usage` and `regent inspect usage`. docs/usage.md has an example, and lists the JSON fields, which
-// are stable. `quota_bytes` is 0 or less if there is no quota, or if it is not known.
+// Formats the result of a scan of what fills the store, as the output of `regent usage` and `regent inspect usage`.
+// docs/usage.md has an example, and lists the JSON fields, which are stable. In both functions, `usage` is the result
+// for `query`, and `quota_bytes` is 0 or less if there is no quota, or if the quota is not known.
 #pragma once
 
 #include <string>
@@ -9,7 +10,8 @@
 
 namespace regent::server {
 
-// Names are quoted for a shell, so they cannot act on a terminal.
+// Returns tables for a terminal. Names are quoted as for a shell, so that control characters in a key cannot affect the
+// terminal.
 std::string StoreUsageText(const UsageQuery& query, const StoreUsage& usage, int64_t quota_bytes);
 std::string StoreUsageJson(const UsageQuery& query, const StoreUsage& usage, int64_t quota_bytes);
 

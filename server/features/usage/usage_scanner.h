@@ -1,7 +1,8 @@
-// Paces the scans of a member. They take turns, and each step is followed by a pause, so all of them together work for at
-// most a quarter of the time. They end with the loop.
+// Runs and throttles the scans that count what fills a member's store (usage_scan.h), so that they do not slow down
+// clients. The running scans take steps in round-robin order, and a pause follows each step, so all scans together work
+// for at most a quarter of the time. Unfinished scans end when the loop stops.
 //
-// Owner: the usage loop.
+// Owner: the usage loop, the low-priority task queue that is passed to the constructor.
 #pragma once
 
 #include <deque>
@@ -17,19 +18,20 @@ namespace regent::server {
 
 class UsageScanner {
  public:
-  static constexpr int kPause = 3;  // times as long as a step took
+  static constexpr int kPause = 3;  // the pause after a step is this many times as long as the step
 
-  // `work` is the time of the scan's steps.
+  // Receives the result. `work` is the total time of the scan's steps, without the pauses.
   using Done = absl::AnyInvocable<void(absl::StatusOr<StoreUsage> usage, Duration work)>;
   struct Job {
-    std::optional<UsageScan> scan;  // nullopt: it has ended
+    std::optional<UsageScan> scan;  // nullopt: the scan has ended
     Done done;
     Duration work{0};
   };
 
   UsageScanner(const storage::StateMachine& store, Loop& loop) : store_(store), loop_(loop) {}
 
-  // Counts the store as it is now. Dropping the job cancels it.
+  // Starts a scan of the store as it is now. Keep the returned job: dropping it cancels the scan, and `done` is not
+  // called.
   [[nodiscard]] std::shared_ptr<const Job> Start(const UsageQuery& query, Done done);
 
  private:
