@@ -1,15 +1,18 @@
-// Lets a member forward its clients' calls like a spare while it cannot answer them in time, because they may have no other
-// endpoint:
-//   * all calls, while a spare that has become a standby copies the data
-//   * the calls for keys, watches, leases and logins, while its disk is slow (server/healing/health/own_progress.h) and another member
-//     serves, except for very large lists. If the others then fail it, such a call returns to this member like to any other
+// Lets a member forward its clients' calls to another member while it cannot answer them in time, because the clients
+// may have no other endpoint. Such a period is a *detour*. There are two cases:
+//   * A spare (a node without data) has just become a member, and still copies the data. It forwards all calls.
+//   * The member's disk is slow (server/healing/health/own_progress.h), and another member can serve. It forwards the
+//     calls for keys, watches, leases and logins, except for very large lists. If the other members then fail such a
+//     call, the call may be retried on this member like on any other.
 //
-// Each call is answered where it began. Streams of watches and renewals end with ErrStopped when they are on the wrong side:
-// the member's own at once, forwarded ones a request timeout after the detour. etcd's clients resume them from their last
-// revision.
+// A running call is not moved when a detour begins or ends. But the long-lived streams of watches and lease renewals
+// end with ErrStopped: local streams when the detour begins, and forwarded streams one request timeout after its end.
+// etcd's clients resume them from their last revision.
 //
-// Serializable reads must not go back in time, although either side may be behind the other. So forwarded ones become
-// linearizable. Those on this member are linearizable, too, until it has applied all that a forwarded call can have shown.
+// Serializable reads must not go back in time, although this member and the other one may each be behind the other. So
+// with a slow disk, forwarded serializable ranges become linearizable, and serializable transactions are not forwarded.
+// Serializable reads on this member are linearizable, too, until the member has applied everything that a forwarded
+// call can have shown.
 //
 // Threads: any.
 #pragma once
@@ -29,29 +32,31 @@ class Detour {
  public:
   // The functions must not wait for the disk, and must stay valid until Stop has returned.
   struct Parts {
-    Forwarder::Parts forwarder;                             // its loop must not wait for the disk
-    std::function<MemberLinks::Options()> links;            // with the present members
-    std::function<void(bool)> set_clients_ahead;            // as Node::SetClientsAhead
-    std::function<void(api::StatusDone)> catch_up;          // as Backend::AwaitState for a linearizable read
-    std::function<void(bool)> on_forwarding = [](bool) {};  // whether new calls are forwarded
+    Forwarder::Parts forwarder;                     // its loop must not wait for the disk
+    std::function<MemberLinks::Options()> links;    // returns the options, with the current members
+    std::function<void(bool)> set_clients_ahead;    // true makes this member's serializable reads linearizable
+    std::function<void(api::StatusDone)> catch_up;  // waits until this member is as current as a linearizable read
+    std::function<void(bool)> on_forwarding = [](bool) {};  // is told whether new calls are forwarded
   };
 
   explicit Detour(Parts parts) : parts_(std::move(parts)) {}
 
-  // Returns methods that run either `own` or their forwarded forms. They refer to this object.
+  // Wraps the member's methods, so that each call either runs the handler in `own` or is forwarded. The returned
+  // methods refer to this object.
   std::vector<api::Method> Wrap(std::vector<api::Method> own);
 
-  // Forwards all calls until OnReady. Call it before the first call and before the other functions.
+  // For a member that starts without data: forwards all calls until OnReady. Call it before the first client call and
+  // before the other functions.
   void BeginWithoutData(MemberLinks::Options links);
-  void OnReady();
-  void OnSlowDisk(bool is_slow);
+  void OnReady();                 // the member has its data, and can serve clients
+  void OnSlowDisk(bool is_slow);  // the disk has become slow, or has recovered
 
-  // Ends the forwarded calls. The object must live until the answer to Parts::catch_up can no longer come.
-  // REQUIRES: the loop has stopped.
+  // Ends the forwarded calls. The object must live until the callback of Parts::catch_up can no longer run.
+  // REQUIRES: the forwarder's loop has stopped.
   void Stop();
 
  private:
-  enum class Scope : uint8_t { kNothing, kData, kAll };
+  enum class Scope : uint8_t { kNothing, kData, kAll };  // which new calls are forwarded
 
   api::Method WrapUnary(api::Method own);
   api::Method WrapStream(api::Method own);
@@ -69,11 +74,11 @@ class Detour {
   std::vector<std::weak_ptr<api::Call>> own_streams_ ABSL_GUARDED_BY(mutex_);  // some have ended
 
   // Owned by the loop:
-  bool is_on_trip_ = false;  // the links run
+  bool is_on_trip_ = false;  // the connections to the other members are in use
   bool lacks_data_ = false;
   bool is_slow_ = false;
-  MonotonicTime needed_at_;  // the last time
-  uint64_t trips_ = 0;
+  MonotonicTime needed_at_;  // when the detour was last needed
+  uint64_t trips_ = 0;       // counts the detours
 };
 
 }  // namespace regent::server

@@ -1,5 +1,9 @@
-// Where a member receives forwarded calls (relay.h): gRPC on the peer port, over TLS with the keys of the cluster. These connections
-// have an RPC engine of their own, which no other client reaches. It starts with the first connection.
+// The server side of forwarding. Nodes that cannot answer their clients themselves, such as spares (nodes without
+// data), forward the calls to a member. They connect to the member's peer port and speak gRPC, over TLS with the public
+// keys by which the cluster knows its nodes. The Entrance takes over these connections.
+//
+// Forwarding nodes are trusted to name their clients (relay.h), so their connections have an RPC engine (a gRPC server)
+// of their own, which no other client can reach. The engine starts with the first connection.
 //
 // Threads: any.
 #pragma once
@@ -19,16 +23,17 @@ namespace regent::server {
 class Entrance {
  public:
   struct Parts {
-    RpcEngine::Options engine;  // with the methods of a Relay
-    std::function<bool(std::string_view key)> admits;
+    RpcEngine::Options engine;                         // with the methods of a Relay
+    std::function<bool(std::string_view key)> admits;  // whether the key belongs to a node of the cluster
   };
 
-  // `metrics` must outlive the entrance, and the entrance all calls.
+  // `metrics` must outlive the Entrance, and the Entrance must outlive all calls.
   Entrance(Parts parts, Metrics& metrics) : parts_(std::move(parts)), metrics_(metrics) {}
 
-  // `key`: of the other side. Closes the connection if the key is not admitted.
+  // Serves a connection whose TLS handshake is complete. `key` identifies the public key of the other side. Closes the
+  // connection if the key is not admitted.
   void Add(ByteStream stream, const std::string& key);
-  // Tells the nodes to use other members, and ends their calls after a moment. Required before the destruction.
+  // Tells the connected nodes to use other members, and ends their calls after 100 ms. Required before the destruction.
   void Shutdown();
 
  private:

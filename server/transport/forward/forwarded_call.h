@@ -1,10 +1,15 @@
-// A unary call on its way to the members. If its member is lost or stops serving, it turns to another one, until the request
-// timeout: a read is sent again, and a named write is asked for (server/core/replica/named_writes.h). Other writes end with an unknown
-// outcome.
+// One unary client call that this node forwards to a member, including its retries. If the member is lost or stops
+// serving, the call fails over to another member, until the request timeout:
+//   * A read is sent again.
+//   * A *named* write has an idempotency key (server/core/replica/named_writes.h). The call asks the other member for
+//     the write's result, and sends the write again only if it has certainly not run.
+//   * Any other write that may have reached the member ends with an unknown outcome.
 //
-// A read whose response may be large is first sent with a limit. If it exceeds that, it is sent again, alone.
+// Large responses share a memory budget, of which each reserves a part (upstream.h). A read whose response may be large
+// is first sent with its reservation as a size limit. If the response exceeds the limit, the read is sent again
+// *alone*, with the whole budget.
 //
-// Threads: any, one step at a time.
+// Threads: any. The steps of one call run one at a time.
 #pragma once
 
 #include <functional>
@@ -20,16 +25,19 @@ class ForwardedCall final : public Forwarded, public std::enable_shared_from_thi
  public:
   struct Parts {
     const api::MethodFacts& method;
-    std::shared_ptr<api::Call> client;
+    std::shared_ptr<api::Call> client;  // receives the response
     api::SharedBytes request;
     CallNeeds needs;
-    // Of a member with data, for a read that exceeds all turns together: its own are sent while they are read. May be null.
+    // Answers the call locally; null unless this node is a member with data. Used for a read whose response exceeds the
+    // whole budget, because a local response is sent while it is read, and need not fit into memory.
     std::function<void(std::shared_ptr<api::Call>, std::string_view request)> answer_here = nullptr;
   };
 
   ForwardedCall(Forwarding& forwarding, Parts parts);
 
+  // Sends the call to the best member, or waits for one. Call it once to start; retries follow by themselves.
   void Attempt();
+  // See Forwarded in forwarding.h.
   bool Review(const Standing& standing) override;
   void End(const absl::Status& why) override;
 
@@ -39,27 +47,27 @@ class ForwardedCall final : public Forwarded, public std::enable_shared_from_thi
   Outcome OutcomeOf(Upstream::Fate fate, const absl::Status& status) const;
   void OnTooLarge();
   void AnswerHere();
-  bool Leave();  // true for the first caller
+  bool Leave();  // marks the call as ended; true for the first caller
   void Fail(const absl::Status& status);
 
   Forwarding& forwarding_;
   const Parts parts_;
-  const MonotonicTime until_;  // for the start of an attempt
+  const MonotonicTime until_;  // no attempt starts after this time
   // Owned by the running step:
   int attempts_ = 0;
-  api::WriteName name_;  // of the last attempt
-  bool asks_ = false;    // that attempt may have had an effect
-  uint64_t refused_born_ = 0;
+  api::WriteName name_;        // the idempotency key of the last attempt
+  bool asks_ = false;          // that attempt may have had an effect, so the next one only asks for its result
+  uint64_t refused_born_ = 0;  // WriteName::born of the last write that has certainly not run
   bool goes_alone_ = false;
 
   Mutex mutex_;
   bool has_ended_ ABSL_GUARDED_BY(mutex_) = false;
-  bool waits_ ABSL_GUARDED_BY(mutex_) = false;  // for a member
+  bool waits_ ABSL_GUARDED_BY(mutex_) = false;  // the call waits for a member to become available
   struct Running {
-    uint64_t number = 0;
+    uint64_t number = 0;               // from Upstream::Start
     const Channel* channel = nullptr;  // null: no attempt runs
     MonotonicTime since = {};
-    bool may_move = false;
+    bool may_move = false;  // the call may fail over to another member
   } running_ ABSL_GUARDED_BY(mutex_);
 };
 

@@ -1,5 +1,8 @@
-// Serves the methods of the API by forwarding them to the member that member_links.h has chosen. It keeps the calls
-// (forwarded_call.h) and streams (forwarded_stream.h), and lets them review their members regularly.
+// A gRPC proxy for the whole API. A node that cannot answer clients itself, such as a spare (a node without data) or a
+// member with a slow disk, uses it to forward their calls to the member that member_links.h has chosen.
+//
+// The Forwarder owns the unary calls (forwarded_call.h) and the streams (forwarded_stream.h) in progress. It regularly
+// lets each of them *review* its member, that is, check whether to give that member up for a better one.
 //
 // Threads: any. Stop the loop and the channels before the object is destroyed.
 #pragma once
@@ -17,27 +20,31 @@ class Forwarder {
  public:
   struct Parts {
     Loop& loop;
-    Upstream& upstream;
+    Upstream& upstream;  // sends the attempts, within the memory limits
     OpenMemberChannel open;
     Duration election_timeout{0};
-    uint64_t seed = 0;  // must be random
-    NodeMutants mutants = {};
+    uint64_t seed = 0;         // must be random, because the idempotency keys of writes begin here
+    NodeMutants mutants = {};  // bugs that tests plant
   };
 
   explicit Forwarder(Parts parts);
 
-  MemberLinks& links() { return links_; }  // the owner starts them
+  MemberLinks& links() { return links_; }  // the Forwarder's owner must start the links
 
-  // They refer to this object.
+  // Returns all methods of the API, with handlers that forward. The handlers refer to this object.
   std::vector<api::Method> Methods();
+  // Forwards one unary call, and answers its client.
   void Forward(ForwardedCall::Parts call);
-  // Null: there is no room for it, and `client` is untouched.
+  // Forwards one stream, and returns the handler for the client's messages. Null: there is no memory for another
+  // stream, and `client` is untouched.
   std::unique_ptr<api::StreamHandler> Open(const api::MethodFacts& method, const std::shared_ptr<api::Call>& client);
-  // A call of spare_wire.h by this node itself. `facts` is a constant. `done` runs on any thread.
+  // Makes a call on this node's own behalf, to one of the methods in spare_wire.h. `facts` must refer to a constant.
+  // `done` runs on any thread.
   void Ask(const api::MethodFacts& facts, std::string_view request, MonotonicTime deadline,
            api::Done<std::string> done);
 
-  // These end calls with ErrStopped. After Stop, later ones get the same error.
+  // These end calls with ErrStopped: EndStreams only the streams, the other two also the unary calls. After Stop, new
+  // calls get the same error.
   void EndStreams() { EndAll(streams_); }
   void EndCalls();
   void Stop();
@@ -50,7 +57,7 @@ class Forwarder {
   std::vector<std::shared_ptr<Forwarded>> Copy(const Kept& kept);
   void EndAll(const Kept& kept);
   // On the loop:
-  bool Review(bool with_streams);  // true: some wait for a member
+  bool Review(bool with_streams);  // true: some calls wait for a member
   void Tick();
 
   Loop& loop_;

@@ -1,4 +1,6 @@
-// The running calls of a GrpcClient, and the thread that completes their operations. The response of a unary call is held as a whole.
+// The asynchronous core of GrpcClient (grpc_client.h), with which a node forwards calls to other servers. It runs the
+// calls of all connections on one completion queue of gRPC C++, owns the thread that polls the queue, and tracks the
+// running calls so that they can be aborted. The response of a unary call is held in memory as a whole.
 //
 // Threads: any.
 #pragma once
@@ -19,28 +21,32 @@ class CompletionQueue;
 
 namespace regent::server {
 
+// A connection to one server.
 struct GrpcConnection {
   std::shared_ptr<grpc::Channel> channel;
-  std::atomic<MonotonicTime> heard{};
+  std::atomic<MonotonicTime> heard{};  // when the server's last message arrived
 };
 
 class GrpcCalls {
  public:
-  class Running;
+  class Running;  // one call in progress
 
+  // Starts the thread. While `memory`, the budget for responses, is overrun, a large message aborts its stream.
   explicit GrpcCalls(const ResponseMemory& memory);
   ~GrpcCalls();  // REQUIRES: Stop has returned
 
-  // As in Channel.
+  // Implement Channel::Unary and Channel::Stream (channel.h) on the connection `on`.
   Channel::Cancel Unary(std::shared_ptr<GrpcConnection> on, const CallHeader& header, std::string_view request,
                         api::Done<api::WireMessage> done);
   std::unique_ptr<api::StreamHandler> Stream(std::shared_ptr<GrpcConnection> on, const CallHeader& header,
                                              std::shared_ptr<api::Call> receiver);
-  void Abort(const GrpcConnection* on, Channel::Calls which, const absl::Status& why);  // null: on all connections
+  // Ends the selected calls on the connection `on` with the status `why`. If `on` is null, on all connections.
+  void Abort(const GrpcConnection* on, Channel::Calls which, const absl::Status& why);
+  // Ends all calls with ErrStopped, also later ones, and joins the thread.
   void Stop();
 
  private:
-  // Operations may be started between a successful Begin and End.
+  // A call may start gRPC operations only between a successful Begin and End. Begin fails after Stop.
   bool Begin(std::shared_ptr<Running> call);
   void End(const Running& call);
   void Run();

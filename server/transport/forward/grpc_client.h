@@ -1,6 +1,8 @@
-// The channels for production, with the generic client of gRPC C++. Nothing starts before the first one is opened.
+// Creates the client connections (channel.h) over which a node forwards calls in production: to members of its cluster,
+// or to the etcd that a live migration replaces. It uses the generic client of gRPC C++, which passes encoded messages
+// through. Neither gRPC nor a thread starts before the first channel is opened.
 //
-// Threads: any. One thread of the client completes all operations.
+// Threads: any. One thread, which this object owns, completes the operations of all channels.
 #pragma once
 
 #include <memory>
@@ -16,15 +18,18 @@ class GrpcCalls;
 
 class GrpcClient {
  public:
+  // `memory` is the node's budget for responses, which forwarded streams respect.
   explicit GrpcClient(std::shared_ptr<const ResponseMemory> memory);
   ~GrpcClient();
 
-  // The texts of this node's files (server/base/net/self_certificate.h). The result refers to this object.
+  // Returns a factory for channels to members, which refers to this object. The arguments are the contents of this
+  // node's PEM files (server/base/net/self_certificate.h), with which the node authenticates itself.
   OpenMemberChannel ToMembers(std::string certificate, std::string private_key);
   struct EtcdTls {
-    std::string authorities, certificate, private_key;  // PEM; the last two may be empty
+    std::string authorities, certificate, private_key;  // in PEM; the last two may be empty
   };
-  // `tls` may be null. The channel connects again by itself.
+  // Opens a channel to an etcd server. If `tls` is null, the channel is not encrypted. The channel reconnects by
+  // itself.
   std::shared_ptr<Channel> OpenEtcd(const SocketAddress& address, const EtcdTls* tls);
 
   // Ends all calls with ErrStopped, also later ones, and waits for their end.

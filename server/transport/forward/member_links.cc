@@ -257,8 +257,8 @@ void MemberLinks::CompareHistory(Link& link, const SpareAnswer& answer) {
     history_ = answer.history;
 }
 
-// The disks of all members can go back to a time with the same voters. A mark of the lost history would stop them at their next
-// change of the voters.
+// The disks of all members can go back to a time with the same voters. A configuration epoch of the lost history would
+// stop them at their next change of the voters.
 bool MemberLinks::HasLostHistory(const ConfigurationEpoch& shown) {
   const MonotonicTime now = loop_.Now();
   const bool is_earlier = shown.entry < history_.epoch.entry && shown.voters == history_.epoch.voters &&

@@ -1,13 +1,20 @@
-// A node's connections to the members, and the choice of the one that gets its calls (route.h).
+// Health checking and load balancing for a node that forwards its clients' calls, such as a spare (a node without
+// data). The class keeps a connection, or *link*, to every member, and chooses the member that gets new calls
+// (route.h).
 //
-// It sends a report on each connection per election timeout (E), and more often while calls wait. The answers say which members
-// serve, and who the members are.
+// The health check is a *report* (SpareReport), which the node sends on each link once per election timeout (E), and
+// more often while calls wait. The answer says whether that member *serves*, that is, is healthy and has a leader, and
+// lists the current members.
 //
 //   * A member whose connection has closed gets no new call.
-//   * One that does not serve gets none while the first answers of others are due, for at most E / 2. Not every call can move on later.
-//   * A member that has sent nothing for E / 2 after a report is silent. After 3 E, it has failed, and its calls end.
-//   * A member whose history is behind the latest one that has served gets no new call, and its list of members is ignored.
-//     Nor does a member that `regent recover` has separated from members that still serve.
+//   * After the start, a member that does not serve gets no call while the first answers of other members are
+//     outstanding, for at most E / 2. The reason is that not every call can fail over later.
+//   * A member that has sent nothing for E / 2 after a report, or for four round trips if that is longer, is *silent*.
+//     After 3 E, the member has failed, and its calls end.
+//   * To avoid the stale side of a split brain, the node remembers the latest *history* (KnownHistory, mainly the last
+//     change of the configuration) with which a member has served. A member that is behind this history gets no new
+//     call, and its list of members is ignored. A member that `regent recover` has separated from members that still
+//     serve gets no new call either.
 //
 // Threads: any. Stop the loop before the object is destroyed.
 #pragma once
@@ -29,63 +36,69 @@
 
 namespace regent::server {
 
-std::vector<ListedMember> ToListed(const std::vector<api::Member>& members);  // those with a key
+// Convert between the two descriptions of a member. ToListed omits members without a public key.
+std::vector<ListedMember> ToListed(const std::vector<api::Member>& members);
 std::vector<api::Member> ToPeers(const std::vector<ListedMember>& members);
 
 class MemberLinks {
  public:
-  static constexpr int kFailedAfter = 3;  // E
+  static constexpr int kFailedAfter = 3;  // in election timeouts
 
   // The functions run on the loop, and must not block.
   struct Options {
     uint64_t self = 0;                  // this node's ID
-    std::vector<ListedMember> members;  // until one of them names others
-    KnownHistory history;               // until a member serves with a later one
+    std::vector<ListedMember> members;  // the initial list, until a member answers with another
+    KnownHistory history;               // the initial history, until a member serves with a later one
     Duration election_timeout{0};
-    std::function<SpareReport()> describe;
-    std::function<void(const SpareAnswer&)> on_answer = [](const SpareAnswer&) {};  // of the chosen member
-    NodeMutants mutants;
-    std::optional<ListedMember> own = std::nullopt;  // of a member with data, which may serve its own calls best
+    std::function<SpareReport()> describe;  // produces this node's report
+    // Gets the chosen member's answers.
+    std::function<void(const SpareAnswer&)> on_answer = [](const SpareAnswer&) {};
+    NodeMutants mutants;  // bugs that tests plant
+    // This node, if it is a member with data. It then is a candidate, too, and may be the best one for its own calls.
+    std::optional<ListedMember> own = std::nullopt;
   };
+  // The member that gets new calls.
   struct Target {
     uint64_t member = 0;
     std::shared_ptr<Channel> channel;  // null: no member responds
     Service service = Service::kNone;
-    uint64_t applied = 0;  // as in SpareAnswer
-    bool is_own = false;
+    uint64_t applied = 0;  // the member's applied index, for idempotency keys; 0: writes get none
+    bool is_own = false;   // the member is this node
   };
 
   // `on_changed` runs on the loop, after each tick and each answer.
   MemberLinks(OpenMemberChannel open, Loop& loop, std::function<void()> on_changed)
       : open_(std::move(open)), loop_(loop), on_changed_(std::move(on_changed)) {}
 
-  // Not while it runs. Call the first one before the functions below.
+  // Starts the reports. Call it before the functions below, and again only after Stop.
   void Start(Options options);
-  // Ends all calls, and drops the channels. On the loop, or when that has stopped.
+  // Ends all calls, and drops the channels. Call it on the loop, or after the loop has stopped.
   void Stop();
-  void SetMembers(std::vector<ListedMember> members);
-  void Hurry();  // reports now, unless it has just done so
+  void SetMembers(std::vector<ListedMember> members);  // replaces the list of members
+  void Hurry();                                        // sends the reports now, unless Hurry has just done so
 
   Target Choose();
-  std::map<const Channel*, Service> services();
+  std::map<const Channel*, Service> services();  // how well the member on each channel serves
+  // Whether a member other than this node has served within the last 3 E.
   bool HasOtherServedLately();
   // The last answer of the chosen member. Null: no member responds.
   std::shared_ptr<const SpareAnswer> answer();
-  std::vector<ListedMember> members();  // those that respond first
-  KnownHistory history();               // the latest one with which a member has served
-  SpareReport Describe();
-  Duration age();
+  std::vector<ListedMember> members();  // the members that respond come first
+  KnownHistory history();               // the latest history with which a member has served
+  SpareReport Describe();               // the result of Options::describe
+  Duration age();                       // the time since Start
 
  private:
   struct Link {
     ListedMember member;
     std::shared_ptr<Channel> channel = nullptr;  // null: the next report opens one
-    size_t attempts = 0;                         // selects the peer URL
-    std::optional<MonotonicTime> asked_at = {};  // of the report that is on its way
+    size_t attempts = 0;                         // counts the opened channels, and selects the peer URL
+    std::optional<MonotonicTime> asked_at = {};  // when the unanswered report was sent
     Duration round_trip{0};
-    ConfigurationEpoch expected;  // the latest when the report was sent: any member that is up to date answers with it
+    // The latest known epoch when the report was sent. A member that is up to date does not answer with an earlier one.
+    ConfigurationEpoch expected;
     bool has_other_history = false;
-    std::shared_ptr<const SpareAnswer> answer;  // the last one on this channel
+    std::shared_ptr<const SpareAnswer> answer;  // the last answer on this channel
     std::optional<MonotonicTime> served_at;
   };
 
@@ -105,7 +118,7 @@ class MemberLinks {
   Loop& loop_;
   const std::function<void()> on_changed_;
   Mutex mutex_;
-  Options options_;                            // changes under the mutex, and only while it does not run
+  Options options_;                            // changes under the mutex, and only in Start
   uint64_t runs_ ABSL_GUARDED_BY(mutex_) = 0;  // counts Start and Stop
   MonotonicTime begun_ ABSL_GUARDED_BY(mutex_), hurried_at_ ABSL_GUARDED_BY(mutex_);
   std::map<uint64_t, Link> links_ ABSL_GUARDED_BY(mutex_);  // by member

@@ -1,10 +1,14 @@
-// Carries single attempts of clients' calls to other servers, within the node's memory. It chooses no target, and repeats nothing.
+// Admission control for forwarded calls: sends clients' calls to other servers without exceeding this node's memory.
+// Upstream carries out single *attempts*; its callers choose the server and decide about retries.
 //
-//   * Every running call and stream counts, with its request. Calls wait for room in a bounded queue; streams are refused.
-//   * A channel holds a response as a whole. So a call whose response may be large also waits for a *turn* of its expected bytes.
-//     Small calls do not wait behind those.
-//   * An attempt ends at its deadline, and shortly after its client has gone.
-//   * Large messages keep everything behind them waiting, so the server is pinged meanwhile (Channel::heard).
+//   * Every running call and stream counts against a memory limit, a call together with its request. At the limit,
+//     calls wait in a bounded queue, and streams are refused.
+//   * A channel (channel.h) holds each response in memory as a whole. So a call whose response may be large also waits
+//     for a *turn*: a reservation of the response's expected size in a second budget. Small calls do not wait behind
+//     such calls.
+//   * An attempt ends at its deadline, and shortly after its client has disconnected.
+//   * A large message delays all messages behind it, which could make the server look dead. So Upstream pings the
+//     server meanwhile (Channel::Ping).
 //
 // Threads: any. Stop the loop and end all attempts before the object is destroyed.
 #pragma once
@@ -22,55 +26,64 @@
 
 namespace regent::server {
 
-// A large transfer may outlast the request timeout by so much, but never the client's deadline.
+// A large transfer may outlast the request timeout by this time, but never the client's deadline.
 inline constexpr Duration kTransferTime = std::chrono::minutes(1);
 
 struct UpstreamLimits {
-  size_t call_bytes_max = SIZE_MAX / 2;  // of the running calls and streams; as much may wait
-  size_t waiting_max = 10'000;
-  size_t response_bytes_max = SIZE_MAX;  // that the process can hold once
+  size_t call_bytes_max = SIZE_MAX / 2;  // for running calls and streams; the same again for waiting requests
+  size_t waiting_max = 10'000;           // the number of calls that may wait
+  size_t response_bytes_max = SIZE_MAX;  // the largest single response that the process can hold
   std::shared_ptr<const ResponseMemory> responses = std::make_shared<ResponseMemory>();
 };
 
 class Upstream {
  public:
-  static constexpr size_t kCallBytes = 16 << 10;  // what gRPC needs for one
+  static constexpr size_t kCallBytes = 16 << 10;  // the memory that gRPC needs for one call
 
   struct Attempt {
     std::shared_ptr<Channel> channel;
     CallHeader header;
     api::SharedBytes request;
+    // If the attempt still waits at this time, it fails with ErrTimeout.
     MonotonicTime start_by = MonotonicTime::max();
-    const api::Call* client = nullptr;  // lives until `done` has run; may be null
-    uint64_t shape = 0;                 // as in attempt_rules.h
-    size_t turn_bytes = 0;              // 0 if and only if there is no shape
+    const api::Call* client = nullptr;  // checked for cancellation; may be null; must live until `done` has run
+    uint64_t shape = 0;                 // a hash that similar large requests share (attempt_rules.h); 0: small
+    size_t turn_bytes = 0;              // the size of the turn, see TurnBytes; 0 if and only if `shape` is 0
   };
-  enum class Fate : uint8_t { kNotSent, kCancelled, kEnded };  // only with kEnded, the result is the channel's
+  // How an attempt ended: before it was sent, by a cancellation after it was sent, or with a result from the channel.
+  // In the first two cases, the result is a local error.
+  enum class Fate : uint8_t { kNotSent, kCancelled, kEnded };
   using AttemptDone = absl::AnyInvocable<void(Fate, absl::StatusOr<api::WireMessage>)>;
 
   Upstream(Loop& loop, UpstreamLimits limits) : loop_(loop), limits_(std::move(limits)) {}
 
-  // `done` runs exactly once. Returns a number for Cancel.
+  // Sends or queues the attempt, and returns a number for Cancel. `done` runs exactly once; with ErrTooManyRequests if
+  // the queue is full.
   uint64_t Start(Attempt attempt, AttemptDone done);
   void Cancel(uint64_t number, const absl::Status& why);
 
-  // By the last response of this shape, with a margin. The first turn depends on what else bounds the response.
+  // The kind of a response, which determines the size of the turn for a shape that has not been seen yet.
   enum class Response : uint8_t {
-    kOfWrite,    // rarely large, and a write keeps its turn during a whole commit
-    kLimited,    // the target is told to send no more than the turn
-    kUnlimited,  // two come at a time
+    kOfWrite,    // a small turn: such a response is rarely large, and a write keeps its turn during a whole commit
+    kLimited,    // a medium turn: the server is told to send no more than the turn
+    kUnlimited,  // half of the budget, so that two such responses arrive at a time
   };
+  // Returns the size for a turn: that of the last response with this shape plus a margin, or else a guess by
+  // `response`.
   size_t TurnBytes(uint64_t shape, Response response);
-  size_t turn_bytes_max() const { return limits_.responses->response_bytes_max(); }  // of all turns together
+  // The budget of all turns together.
+  size_t turn_bytes_max() const { return limits_.responses->response_bytes_max(); }
   const UpstreamLimits& limits() const { return limits_; }
 
-  // The channels whose requests would still be on their way at 1 Mbit/s. Their silence may say nothing about the server.
+  // Returns the channels whose requests would still be in transit at 1 Mbit/s. The silence of such a channel does not
+  // show that the server has failed.
   std::set<const Channel*> Uploading();
 
-  // The room for one stream, as long as the result lives. Null: there is none.
+  // Reserves the memory for one stream, for as long as the result lives. Null: the limit is reached.
   std::shared_ptr<void> ClaimStream();
 
  private:
+  // An attempt that waits or runs.
   struct Known {
     Attempt attempt;
     AttemptDone done;
@@ -89,8 +102,10 @@ class Upstream {
   const UpstreamLimits limits_;
   Mutex mutex_;
   std::map<uint64_t, Known> known_ ABSL_GUARDED_BY(mutex_);
-  std::array<std::deque<uint64_t>, 2> waiting_ ABSL_GUARDED_BY(mutex_);  // without and with a turn; some have ended
-  std::array<std::pair<uint64_t, size_t>, 509> sizes_ ABSL_GUARDED_BY(mutex_){};  // shapes and their last bytes
+  // The queues of the attempts without and with a turn. Some of the attempts may have ended.
+  std::array<std::deque<uint64_t>, 2> waiting_ ABSL_GUARDED_BY(mutex_);
+  // A hash table of shapes, with the size of the last response of each.
+  std::array<std::pair<uint64_t, size_t>, 509> sizes_ ABSL_GUARDED_BY(mutex_){};
   uint64_t numbers_ ABSL_GUARDED_BY(mutex_) = 0;
   size_t call_bytes_ ABSL_GUARDED_BY(mutex_) = 0, turn_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
   size_t waiting_count_ ABSL_GUARDED_BY(mutex_) = 0, waiting_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
