@@ -1,6 +1,9 @@
-// Passwords and tokens for the services, as --auth-token, --auth-token-ttl and --bcrypt-cost configure them.
+// Logs users in and verifies their tokens; this is the implementation of api::Credentials. As in etcd, --auth-token
+// selects one of two kinds of token: random *simple tokens*, which are replicated through the log (simple_tokens.h), or
+// signed JSON Web Tokens (web_tokens.h). --auth-token-ttl and --bcrypt-cost also apply.
 //
-// Threads: any. Passwords are hashed and tokens are signed on `hashing`, so that logins block no thread that serves calls.
+// Threads: any. bcrypt and signing are slow, so they run on the loop Environment::hashing, and logins block no thread
+// that serves calls.
 #pragma once
 
 #include <atomic>
@@ -19,30 +22,31 @@
 
 namespace regent::server {
 
-// What the settings say, with the key loaded.
+// The parsed flags, with the signing key loaded. If neither kind of token is enabled, every login fails.
 struct LoginOptions {
   bool has_simple_tokens = false;
-  std::unique_ptr<WebTokens> web_tokens;  // null: none
-  Duration simple_ttl{};
+  std::unique_ptr<WebTokens> web_tokens;  // null: JSON Web Tokens are not used
+  Duration simple_ttl{};                  // a simple token expires after this time without use
   uint64_t bcrypt_cost = 0;
 
-  // Errors: see SigningKey::Load.
+  // Errors: an invalid --auth-token, and those of SigningKey::Load.
   static absl::StatusOr<LoginOptions> From(const Settings& settings);
 };
 
 class Logins final : public api::Credentials {
  public:
-  static constexpr size_t kWaitingMax = 1000;  // further passwords get ErrTooManyRequests
+  static constexpr size_t kWaitingMax = 1000;  // passwords that may wait for bcrypt; more get ErrTooManyRequests
 
   struct Environment {
-    api::Backend& backend;
+    api::Backend& backend;  // proposes the log entries of simple tokens
     Loop& hashing;
-    std::function<double()> unix_seconds;
+    std::function<double()> unix_seconds;  // the wall clock, for JSON Web Tokens
   };
   Logins(LoginOptions options, Environment environment);
 
+  // Call it with the logins that this member has applied from the log. Their simple tokens become valid here.
   void OnApplied(const std::vector<api::Login>& logins) { simple_tokens_.Add(logins, environment_.hashing.Now()); }
-  // Passwords that still wait get ErrStopped.
+  // Makes the calls of Hash and LogIn that still wait for bcrypt fail with ErrStopped.
   void Stop() { is_stopped_.store(true); }
 
   void Hash(std::string password, MonotonicTime deadline, api::Done<std::string> done) override;
@@ -52,7 +56,7 @@ class Logins final : public api::Credentials {
   std::optional<api::Identity> Identify(std::string_view token, const api::AuthState& state) override;
 
  private:
-  // Runs `job` on `hashing`, unless the client has given up by then.
+  // Runs `job` on `hashing`, unless `deadline` has passed by then.
   void Queue(MonotonicTime deadline, api::Done<std::string> done, absl::AnyInvocable<void(api::Done<std::string>)> job);
   void IssueSimpleToken(const api::Identity& caller, MonotonicTime deadline, api::Done<std::string> done);
 

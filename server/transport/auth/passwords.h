@@ -1,4 +1,7 @@
-// bcrypt, by libcrypt. With the default cost, each function takes about 60 ms of CPU time. Threads: any.
+// Hashes and verifies users' passwords with bcrypt, as etcd does, using the system's libcrypt. With the default cost,
+// each function takes about 60 ms of CPU time, so keep them off threads that serve calls.
+//
+// Threads: any.
 #pragma once
 
 #include <cstdint>
@@ -10,10 +13,11 @@ namespace regent::server {
 
 inline constexpr uint64_t kBcryptCostMin = 4, kBcryptCostDefault = 10, kBcryptCostMax = 31;
 
-// REQUIRES: the cost is within its limits, and the password has no zero byte.
+// Returns the hash, with a random salt. Errors: Internal if libcrypt cannot compute bcrypt.
+// REQUIRES: the cost is within the limits above, and the password has no zero byte.
 absl::StatusOr<std::string> HashPassword(const std::string& password, uint64_t cost);
 
-// False also if `hash` is not one of bcrypt.
+// Whether `hash` is a hash of `password`. Also false if `hash` is not a bcrypt hash.
 bool MatchesHash(const std::string& password, const std::string& hash);
 
 }  // namespace regent::server

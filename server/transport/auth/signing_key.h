@@ -1,5 +1,7 @@
-// The key and the algorithm for JSON Web Tokens. cpp-jwt computes the signatures with a shared secret. OpenSSL computes
-// those with a key pair, because cpp-jwt would parse the key for each token, which takes far longer than the check.
+// Signs and verifies the JSON Web Tokens of users' logins (web_tokens.h), with the key and the algorithm that
+// --auth-token names. The library cpp-jwt computes the signatures with a shared secret (HMAC). OpenSSL computes the
+// signatures with a key pair, because cpp-jwt would parse the key again for each token, which takes far longer than the
+// verification.
 //
 // Threads: any.
 #pragma once
@@ -15,11 +17,12 @@ namespace regent::server {
 
 class SigningKey {
  public:
-  // Reads the files. InvalidArgument, with a text for the operator, if they do not suit the method or each other.
+  // Reads the key files. Errors: InvalidArgument, with a text for the operator, if a file cannot be read, or if the
+  // keys do not suit the algorithm or each other.
   static absl::StatusOr<std::unique_ptr<const SigningKey>> Load(const JwtOptions& options);
   virtual ~SigningKey() = default;
 
-  // ErrVerifyOnlyKey without a private key.
+  // Returns the raw signature of `text`. Errors: ErrVerifyOnlyKey if only a public key was given.
   virtual absl::StatusOr<std::string> Sign(std::string_view text) const = 0;
   virtual bool Verifies(std::string_view text, const std::string& signature) const = 0;
 };

@@ -1,7 +1,9 @@
-// Everything between the sockets of clients and a list of methods: the listeners, the RPC engine, the JSON gateway and the
-// HTTP endpoints. It does not know what implements the methods.
+// The *front* is the client-facing network stack of a node: the listeners, the RPC engine (the gRPC server), the JSON
+// gateway, and the HTTP endpoints for health and metrics. It serves a list of methods without knowing what implements
+// them, so members and nodes that only forward calls use the same front. This file also derives the front's memory
+// limits from the settings.
 //
-// Threads: any, one call at a time.
+// Threads: any, but only one function of a Front may run at a time.
 #pragma once
 
 #include <functional>
@@ -17,46 +19,50 @@
 
 namespace regent::server {
 
-// Large enough to read every value that can be written, also as JSON.
+// The memory budget for responses. It is large enough to read every value that can be written, also as JSON.
 size_t ResponseMemoryBytes(const Settings& settings, const MemoryPlan& memory);
 
-// For the large requests in progress. The leader's limit on uncommitted entries has room for those of eight members.
+// The memory budget for large requests in progress. The leader's limit on uncommitted entries is large enough for the
+// budgets of eight members.
 size_t RequestMemoryBytes(const Settings& settings, const MemoryPlan& memory);
 
-// Each scrape shows their use.
+// Exports the three memory budgets as metrics, so that each scrape shows their current use.
 void ShowBudgets(std::shared_ptr<const RequestMemory> requests, std::shared_ptr<const ResponseMemory> responses,
                  std::shared_ptr<const ClientMemory> clients, Metrics& metrics);
 
-// Larger messages are refused unread.
+// The size limit of a request message. Larger messages are refused without being read.
 size_t MessageBytesMax(const Settings& settings);
 
+// Translates the settings into the options of an RPC engine that serves `methods`.
 RpcEngine::Options MakeEngineOptions(const Settings& settings, std::vector<api::Method> methods);
 
 class Front {
  public:
   struct Parts {
     std::vector<api::Method> methods;
-    api::Health& health;
-    Loop& calls;  // runs the calls that arrive as JSON
+    api::Health& health;  // answers the health checks
+    Loop& calls;          // runs the calls that arrive as JSON
     std::vector<ListenAddress> client_addresses, metrics_addresses;
     std::shared_ptr<ResponseMemory> response_memory;
     std::shared_ptr<RequestMemory> request_memory;
-    // As in HttpEndpoints::Options.
+    // These two are passed on as the fields of the same names in HttpEndpoints::Options (http_endpoints.h).
     HttpHandler status;
     std::function<void(absl::AnyInvocable<void()>)> refresh_metrics;
     std::shared_ptr<ClientMemory> client_memory = std::make_shared<ClientMemory>();
   };
 
-  // Connections wait until they are served. An error names the address or the certificate. Everything that is passed by
-  // reference must outlive the front.
+  // Binds the addresses, but serves nothing yet: connections wait until ServeMetrics or ServeClients is called. An
+  // error names the address or the certificate that failed. Everything that is passed by reference must outlive the
+  // front.
   static absl::StatusOr<std::unique_ptr<Front>> Open(const Settings& settings, Parts parts, Metrics& metrics);
 
-  void ServeMetrics();
-  void ServeClients();
+  void ServeMetrics();  // starts serving `metrics_addresses`, which need not wait until the node is ready
+  void ServeClients();  // starts serving `client_addresses`
   const std::vector<ListenAddress>& client_addresses() const { return listener_->addresses(); }
 
-  // The end has two steps, between which the owner answers or fails the calls in progress. After the first,
-  // clients send no new call on their connections, where it could only fail.
+  // A graceful shutdown has two steps, between which the owner answers or fails the calls in progress. StopAccepting
+  // stops the listeners and sends GOAWAY, so that clients send no new call on their connections, where it could only
+  // fail. Shutdown then stops the RPC engine.
   void StopAccepting();
   void Shutdown();
 

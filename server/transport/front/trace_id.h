@@ -1,4 +1,6 @@
-// Connects a line of the log with the client's distributed trace.
+// Adds the ID of a client's distributed trace to a log line, so that an operator can match the line with the trace:
+//
+//   LOG(WARNING) << "..." << TraceId{traceparent};
 #pragma once
 
 #include <ostream>
@@ -8,7 +10,7 @@
 
 namespace regent::server {
 
-// In a log line, this becomes the field "trace id", or nothing if the header has no ID.
+// Prints as the log field "trace id", or as nothing if the header contains no well-formed ID.
 struct TraceId {
   std::string_view traceparent;  // the header of W3C Trace Context: VERSION-TRACE-PARENT-FLAGS, in hexadecimal
 };

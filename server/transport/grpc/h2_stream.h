@@ -1,5 +1,8 @@
-// One stream of an HTTP/2 connection: the request received so far and the response still to be sent. Belongs to its
-// connection (h2_connection.h) and is accessed only in the worker's turn.
+// The state of one HTTP/2 stream in the gRPC server: the request received so far, and the response still to be sent. A
+// stream usually carries a gRPC call, but may also carry a plain HTTP request.
+//
+// The struct belongs to its connection (h2_connection.h). It is accessed only in a *turn* of the connection's worker,
+// that is, under the worker's lock (h2_worker.h).
 #pragma once
 
 #include <memory>
@@ -30,8 +33,8 @@ struct H2Stream {
   H2HeaderRules rules;
 
   // The call, after the headers are complete.
-  ClientMemory::Share own_memory;
-  api::MonotonicTime started_at;  // for the metrics
+  ClientMemory::Share own_memory;  // counts the stream itself in the memory budget for clients
+  api::MonotonicTime started_at;   // for the metrics
   ServedMethod* method = nullptr;
   api::MonotonicTime deadline = api::MonotonicTime::max();
   std::shared_ptr<api::Call> call;         // unary calls: until the request is complete
@@ -39,18 +42,18 @@ struct H2Stream {
   std::shared_ptr<OpenStream> open;        // streams only
   std::shared_ptr<StreamBacklog> backlog;  // streams only
   MessageReader reader;
-  RequestMemory::Claim claim;        // of the incomplete message or body
-  size_t asked_bytes = 0;            // its part of the connection's asked_bytes_
-  bool waits_to_decompress = false;  // held_request waits for its admission
+  RequestMemory::Claim claim;        // the incomplete message or body, in the memory budget for requests
+  size_t asked_bytes = 0;            // this stream's part of H2Connection::asked_bytes_
+  bool waits_to_decompress = false;  // held_request waits until the budget for requests admits it
   size_t window_bytes = 0;           // received but not yet returned to the client's flow-control window
   bool got_request = false;          // unary calls: the request is complete
-  ReceivedMessage held_request;      // unary calls: the request while it waits for the answer budget
+  ReceivedMessage held_request;      // unary calls: the request while it waits for the budget for responses
   bool remote_closed = false;        // the client will send no more data
 
   // For requests that are not gRPC calls (h2_http.cc).
   struct Http {
     HttpRequest request;         // until it is complete
-    size_t announced_bytes = 0;  // of the body; without a length, the limit
+    size_t announced_bytes = 0;  // the body's announced length, or the size limit if none was announced
     bool is_head = false;
     OwnedHttpChannel channel;
     bool has_open_body = false;  // the request's body goes to `channel`
@@ -60,30 +63,32 @@ struct H2Stream {
 
   // The response.
   ByteQueue queue;
-  ResponseMemory::Share memory;  // of `queue` and `source`
-  StallWatch stall;
+  ResponseMemory::Share memory;                // counts `queue` and `source` in the budget for responses
+  StallWatch stall;                            // detects a client that does not read the response
   std::unique_ptr<api::MessageSource> source;  // provides the data after `queue`; null: none
   size_t source_bytes = 0;                     // bytes left in `source`
   size_t promised_bytes = 0;                   // bytes of `queue` that belong to a frame already begun
   bool responded = false;                      // the response headers are submitted
-  bool deferred = false;                       // the session waits until there is more data
-  std::optional<absl::Status> finish;
-  bool overdue = false;   // the deadline has passed and was handled
-  bool sent_end = false;  // the end of the response was sent, so the call's result is `finish`
+  bool deferred = false;                       // nghttp2 waits until there is more data
+  std::optional<absl::Status> finish;          // the call's final status, once it is known
+  bool overdue = false;                        // the deadline has passed and was handled
+  bool sent_end = false;                       // the end of the response was sent, so the call's result is `finish`
 
+  // Appends a gRPC message of `size_bytes` to `queue`, with its length prefix.
   void Add(const api::WireMessage& message, size_t size_bytes);
+  // Like Add, for a message that is produced while it is sent.
   void ReadFrom(std::unique_ptr<api::MessageSource> from);
   // Reads more from `source` or the HTTP channel if the queue is short.
   void Refill();
   // Updates `memory` after a change of `queue` or `source`.
   void CountMemory();
-  // The size of an incomplete message or body.
+  // The bytes received so far of the incomplete request message or HTTP body.
   size_t partial_bytes() const { return reader.buffered_bytes() + (http == nullptr ? 0 : http->request.body.size()); }
-  // The most memory that it will take.
+  // The most memory that this message or body will take.
   size_t expected_bytes() const { return http == nullptr ? reader.expected_bytes() : http->announced_bytes; }
-  // Allocates for up to so many bytes of it at once. A string that grows by itself takes up to twice its size.
+  // Allocates up to `bytes` for this message or body at once. A string that grows by itself takes up to twice its size.
   void Reserve(size_t bytes);
-  void DropPartial();
+  void DropPartial();  // frees the incomplete message or body
   size_t unsent_answer_bytes() const { return queue.size_bytes() + source_bytes; }
 };
 

@@ -1,19 +1,22 @@
-// An HTTP/1.1 connection, plain or with TLS: receives a request, waits for its response, sends it, and starts again.
+// The server's side of one HTTP/1.1 connection, plain or with TLS. It receives a request, waits for the handler's
+// response, sends the response, and starts again.
 //
-// Owned and called only by the listener's thread. It never blocks: Advance does as much as the socket allows and
-// returns the new phase. The socket is watched edge-triggered, so Advance always continues until the socket would
-// block.
+// Owned and called only by the listener's thread. The connection never blocks: Advance does as much as the socket
+// allows, and returns the new phase. The socket is watched edge-triggered, so Advance always continues until the socket
+// would block.
 //
 //   receiving ──request complete──▶ answering ──Answer()──▶ sending ──all sent──▶ receiving (keep-alive)
 //       │ refused                                              └──close──▶ closing (until the peer has closed)
 //       └──────────────────────────────────────────────────────▶ sending, then closing
 //
-// A large body stays in the socket until it is admitted (request_memory.h).
+// A large body stays in the socket until the memory budget for requests (RequestMemory) admits it.
 //
-// A streamed response alternates between sending and streaming, in which it waits for the next pieces of its body.
-//
-// An open request body or a WebSocket is the input of the request's channel. It is received in the phases answering, sending
-// and streaming, as fast as the handler reads it. If the response ends before the input, the connection closes.
+// Streaming calls exchange their data with the handler through an HttpChannel (http_channel.h):
+//   * A streamed response alternates between the phases sending and streaming, in which the connection waits for the
+//     next pieces of the body.
+//   * The channel's input is a WebSocket, or an *open* request body, which still arrives while the handler runs. The
+//     input is received in the phases answering, sending and streaming, as fast as the handler reads it. If the
+//     response ends before the input, the connection closes.
 #pragma once
 
 #include <cstddef>
@@ -33,6 +36,7 @@ namespace regent::server {
 
 class HttpConnection {
  public:
+  // kIdle is like kReceiving, before the first byte of a request.
   enum class Phase { kIdle, kReceiving, kAnswering, kSending, kStreaming, kClosing, kClosed };
 
   // `refusals` must outlive the connection. `certificate_name`: see Call::certificate_name. `wake` runs on any
@@ -54,11 +58,12 @@ class HttpConnection {
 
   // Gives request() its channel. Call Advance when the channel has output.
   void Attach(std::shared_ptr<HttpChannel> channel);
-  // The handler has copied what it needs of request().
+  // Frees the body of request(). Call it when the handler has copied what it needs.
   void ForgetBody();
   // The client has closed its side. As in Go's server, this cancels a call that is still running.
   void OnHangUp();
-  // Ends a streamed response, as far as the socket takes the rest at once. Destroy the connection afterwards.
+  // Ends a streamed response, and sends as much of the rest as the socket accepts at once. Destroy the connection
+  // afterwards.
   void OnServerStop();
 
   // Sets the response to request().
@@ -69,13 +74,14 @@ class HttpConnection {
   size_t request_bytes() const { return receiver_.held_bytes() + request_.body.size(); }
   size_t answer_bytes() const { return unsent_.size() + UnsentFrameBytes(); }
 
-  // True if the client has stopped reading the response. Call it about once a second in phase kSending.
+  // Returns true if the client has stopped reading the response. Call it about once a second in phase kSending.
   bool ReviewReader() {
     stall_.OnSecond(unsent_.size() - unsent_offset_);
     return stall_.stalled();
   }
 
-  // True if the client has stopped sending a request that holds up others. Call it about once a second in phase kReceiving.
+  // Returns true if the client has stopped sending a request whose reserved memory holds up other requests. Call it
+  // about once a second in phase kReceiving.
   bool ReviewUpload() { return claim_.Review(RequestMemory::Siblings::kNone); }
 
   Phase phase() const { return phase_; }
@@ -107,7 +113,7 @@ class HttpConnection {
   ClientRefusals& refusals_;
   const std::shared_ptr<RequestMemory> memory_;
   const std::function<void()> wake_;
-  RequestMemory::Claim claim_;  // of the incomplete request, or of the unread input
+  RequestMemory::Claim claim_;  // counts the incomplete request, or the unread input, in `memory_`
   HttpReceiver receiver_;
   Phase phase_ = Phase::kIdle;
   HttpRequest request_;

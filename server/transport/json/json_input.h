@@ -1,6 +1,9 @@
-// Reads JSON objects from the input of a channel: an open request body, or a WebSocket. The stream may have any length, but
-// each object has a limit. An incomplete object counts in the budget for requests like any upload (request_memory.h), so a
-// large one waits for its admission and may be cancelled if it stalls.
+// Reads the requests of a streaming call in the JSON gateway. They arrive as JSON objects through an HttpChannel,
+// either from a WebSocket or from a request body that stays open while the call runs.
+//
+// The stream may have any length, but each object has a size limit. Like any upload, an incomplete object counts in the
+// memory budget for requests (RequestMemory). So a large object waits until the budget *admits* it, and the call may be
+// cancelled if the object's upload stalls.
 //
 // Owned by one call.
 #pragma once
@@ -27,12 +30,14 @@ class JsonInput {
         on_admitted_(std::move(on_admitted)),
         claim_(memory) {}
 
-  // Returns the text of the objects that have become complete, and an error only after them. If the text is empty and the
-  // input has not ended, wait for the channel or the admission.
+  // Returns the text of the objects that have become complete. An error is returned only after all objects before it.
+  // If the text is empty and the input has not ended, call Take again after new input on the channel, or after
+  // `on_admitted`.
   absl::StatusOr<std::string> Take();
   bool has_ended() const { return has_ended_; }
 
-  // Call Review about once a second while it is needed. An error ends the call.
+  // While needs_review is true, call Review about once a second. Review returns an error if the upload has stalled; end
+  // the call with that error.
   bool needs_review() const { return splitter_.held_bytes() > RequestMemory::kTinyBytes; }
   absl::Status Review();
 
@@ -44,7 +49,7 @@ class JsonInput {
   const size_t object_bytes_max_;
   const std::function<void()> on_admitted_;
   JsonSplitter splitter_;
-  RequestMemory::Claim claim_;  // of the incomplete object
+  RequestMemory::Claim claim_;  // counts the incomplete object in `memory_`
   absl::Status failure_;
   bool has_ended_ = false;
 };

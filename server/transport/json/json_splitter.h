@@ -1,5 +1,8 @@
-// Holds back the incomplete JSON object at the end of a text that arrives in portions. It looks at each byte once, and only
-// follows braces and strings; json_scan.h validates the rest. Text outside of objects is passed on, to be refused there.
+// Finds the ends of JSON objects in a stream that arrives in arbitrary portions, so that the JSON gateway parses only
+// complete requests. The splitter holds back the incomplete object at the end, and passes on everything before it.
+//
+// It looks at each byte once, and tracks only braces and strings; json_scan.h validates the rest later. Text outside of
+// objects is passed on, so that this validation refuses it.
 #pragma once
 
 #include <cstddef>
@@ -12,9 +15,9 @@ namespace regent::server {
 
 class JsonSplitter {
  public:
-  // Returns the text that has become complete, which may have several objects or none.
+  // Adds the next portion. Returns the text that has become complete, which may contain several objects or none.
   std::string Add(std::string_view bytes);
-  // Returns the incomplete object, at the end of the text.
+  // Returns the incomplete object that was held back. Call it when the stream has ended.
   std::string TakeRest() { return std::exchange(held_, {}); }
   size_t held_bytes() const { return held_.size(); }
 

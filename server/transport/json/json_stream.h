@@ -1,12 +1,14 @@
-// Serves a streaming method through the JSON gateway.
+// Serves a streaming gRPC method, such as Watch, through the JSON gateway, which offers the API as JSON over HTTP.
 //
-//   request    JSON objects with any whitespace between them. An open body is read while the call runs. The end of
-//              the body is a half-close: a watch continues, and a keep-alive ends after its last response.
+//   request    JSON objects with any whitespace between them. An *open* body, which is still arriving, is read while
+//              the call runs. The end of the body is a half-close: a watch continues, and a lease keep-alive ends
+//              after its last response.
 //   response   one line for each message: {"result":{…}}. An error is the last line: {"error":{"code":…,"message":…}}.
-//              Before the first message, it also sets the HTTP status.
+//              An error before the first message also sets the HTTP status.
 //
-// A method that is a stream only inside the server, such as Lock, answers like a unary one. The call ends when the client
-// closes its connection. Messages count as unsent, and in the memory for responses, until the connection takes them.
+// A method that is a stream only inside the server, such as Lock, answers like a unary method. The call ends when the
+// client closes its connection. Until the connection takes a response message, the message counts in Call::unsent_bytes
+// and in the memory budget for responses.
 #pragma once
 
 #include <cstddef>
@@ -20,17 +22,18 @@
 namespace regent::server {
 
 struct JsonStreamEnvironment {
-  std::shared_ptr<const void> owner;  // keeps the references valid
+  std::shared_ptr<const void> owner;  // keeps the references below valid
   const JsonEndpoint& endpoint;
   const api::MessageJson& json;
   Loop& executor;  // runs the handler and the conversions
   ResponseMemory& memory;
   RequestMemory& request_memory;
-  size_t message_bytes_max = 0;
-  size_t object_bytes_max = 0;  // of the JSON of one request in an open body
+  size_t message_bytes_max = 0;  // the limit of one request, as protobuf
+  size_t object_bytes_max = 0;   // the limit of one request in an open body, as JSON
 };
 
-// REQUIRES: the request has a channel. `done` is null if the head of the response is sent already.
+// Starts the call and returns at once. `done` receives the response's status and headers; pass null if these are sent
+// already. A streamed body goes to the request's HttpChannel. REQUIRES: the request has a channel.
 void ServeJsonStream(JsonStreamEnvironment environment, HttpRequest request, HttpDone done);
 
 }  // namespace regent::server

@@ -1,16 +1,18 @@
-// The rules of etcd's gateway for a request that asks for a WebSocket (HttpRequest::wants_web_socket). As in etcd, every
-// origin is accepted.
+// The WebSocket handshake of the JSON gateway, which lets browsers use streaming calls such as Watch. These functions
+// handle an HTTP request that asks for the upgrade (HttpRequest::wants_web_socket) by the rules of etcd's gateway. As
+// in etcd, every Origin is accepted.
 #pragma once
 
 #include "server/transport/http/http_message.h"
 
 namespace regent::server {
 
-// Returns status 101, or the refusal of an invalid handshake.
+// Returns a response with status 101 (Switching Protocols), or with 400 or 405 for an invalid handshake.
 HttpResponse AnswerUpgrade(const HttpRequest& request);
 
-// The headers that the call sees. Browsers cannot set Authorization, so the token comes from the cookie `token`, or else
-// from "Sec-WebSocket-Protocol: Bearer, TOKEN". The request's own Authorization and metadata are ignored.
+// Returns the headers that the call sees: only Authorization with the login token, if there is a token. Browsers cannot
+// set that header on a WebSocket, so the token comes from the cookie `token`, or else from "Sec-WebSocket-Protocol:
+// Bearer, TOKEN". The request's own Authorization and gRPC metadata are ignored.
 HttpHeaders HeadersAfterUpgrade(const HttpRequest& request);
 
 }  // namespace regent::server

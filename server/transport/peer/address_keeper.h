@@ -1,12 +1,17 @@
-// Keeps members in contact whose addresses change, as with DHCP. A key identifies a machine; an address is only a hint.
+// Keeps the members of a cluster in contact when their IP addresses change, as with DHCP. A machine is identified by
+// its public key, and an address is only a hint where to find it. These mechanisms work together:
 //
-//   * Each hello names the address from which it is sent, so the receiver can connect back.
-//   * This member publishes the address at which the others reach it (address_rules.h).
-//   * After 10 election timeouts without a leader, it broadcasts an announcement every two seconds, on the cards that
-//     ChooseCards names. Receivers try the sender's address after the one in the member list.
-//   * At the same times, it asks a member that it reaches for the addresses of those that it does not reach. Otherwise two
-//     members that have both moved would not meet.
-//   * While a spare does not report, it announces itself every 10 election timeouts. Spares only listen.
+//   * Each hello, the first message of a connection between members, names the sender's address, so that the receiver
+//     can connect back.
+//   * This member *publishes* the address at which the others reach it, by updating its peer URLs in the replicated
+//     member list (address_rules.h).
+//   * Publishing needs a leader. After 10 election timeouts without a leader, the member broadcasts an announcement
+//     (announcements.h) every two seconds, on the network interfaces that ChooseCards selects. Receivers try the
+//     sender's address after the address in the member list.
+//   * At the same times, the member asks a member that it reaches for the addresses of those that it does not reach.
+//     Otherwise, two members that have both moved would not meet.
+//   * While a spare (a node without data) fails to report to this member, the member broadcasts an announcement every
+//     10 election timeouts. Spares only listen.
 //
 // Owner: the loop in Environment.
 #pragma once
@@ -27,8 +32,9 @@
 
 namespace regent::server {
 
-// The address that a node offers before members have reached it: that of --address, or else the one from which it sends to the
-// first of these IP addresses of members to which it has a route, or else a guess. Empty: it has none, or flags name its URLs.
+// Returns the IP address that a node offers to the cluster before any member has connected to it. That is the address
+// of --address, or else the local address from which the node sends to the first of `members` (IP addresses) to which
+// it has a route, or else a guess. Empty: the node has no address, or flags name its peer URLs.
 std::string OfferedAddress(const Settings& settings, Host& host, const std::vector<std::string>& members);
 
 class AddressKeeper {
@@ -38,21 +44,25 @@ class AddressKeeper {
     Host& host;
     Loop& loop;
     const Transport& transport;
-    uint64_t self = 0;
+    uint64_t self = 0;  // this member's ID
     std::function<bool()> has_leader;
-    std::function<bool()> misses_spare;
+    std::function<bool()> misses_spare;     // whether a spare fails to report
     std::function<void(PeerUrls)> connect;  // receives all addresses to try, after each change
-    // Both call `done` on the loop, whatever the outcome.
+    // `ask` requests the member list from another member. `publish` proposes new peer URLs for this member. Both call
+    // `done` on the loop, whatever the outcome.
     std::function<void(const api::Member&, Questions::MembersDone done)> ask;
     std::function<void(std::vector<std::string> peer_urls, std::function<void()> done)> publish;
   };
 
-  // `interfaces` and `remembered` are from the member file. After a power failure, it can be newer than the store.
+  // `interfaces` and `remembered`, the last known members, come from the member file, a small file that the node keeps
+  // apart from its store. After a power failure, that file can be newer than the store.
   AddressKeeper(Environment environment, std::set<std::string> interfaces, const std::vector<api::Member>& remembered);
 
-  void Start();
-  void SetMembers(std::vector<api::Member> members);
+  void Start();                                       // does nothing if flags name the peer URLs
+  void SetMembers(std::vector<api::Member> members);  // call it whenever the member list changes
+  // The member `by` has connected to this machine at the address `local_host`.
   void OnReached(raft::NodeId by, const std::string& local_host);
+  // The network interfaces through which members have reached this machine, to be saved in the member file.
   const std::set<std::string>& interfaces() const { return interfaces_; }
 
  private:
@@ -69,16 +79,16 @@ class AddressKeeper {
   const Settings& settings_ = environment_.settings;
   std::set<std::string> interfaces_;
   std::vector<api::Member> members_;
-  PeerUrls hints_;
-  PeerUrls told_;  // by other members, until this one's list has a new address
-  std::map<raft::NodeId, std::string> reached_;
+  PeerUrls hints_;  // from announcements and the member file
+  PeerUrls told_;   // from other members' lists; kept until this member's list has a new address
+  std::map<raft::NodeId, std::string> reached_;  // the local address to which each peer has last connected
   Announcements announcements_;
   MonotonicTime announce_at_, call_spares_at_;
   MonotonicTime had_leader_at_;
-  std::string wanted_;  // as in AddressFacts, when the addresses were last listed
+  std::string wanted_;  // AddressFacts::wanted, as of the last listing of the machine's addresses
   bool publishing_ = false;
   bool asking_ = false;
-  size_t asked_ = 0;  // number of questions
+  size_t asked_ = 0;  // counts the requests for member lists
 };
 
 }  // namespace regent::server

@@ -1,4 +1,7 @@
-// Which address a member publishes if no flag names its peer URLs, and where it announces that address. Pure functions.
+// If no flag names a member's peer URLs, the member finds its own IP address, and follows changes of that address, as
+// with DHCP. These pure functions make the decisions for address_keeper.h: which address the member *publishes* in the
+// cluster's member list, and on which network interfaces (*cards*) it broadcasts announcements when the members have
+// lost contact.
 #pragma once
 
 #include <map>
@@ -13,32 +16,34 @@
 namespace regent::server {
 
 struct AddressFacts {
-  std::string published;
-  std::string wanted = {};                   // that of --address; empty: none, or the machine lacks it
-  std::map<std::string, std::string> local;  // LocalAddresses()
-  std::vector<std::string> reached;          // the addresses to which the running members have last connected
-  bool is_alone = false;
-  std::string by_default_route;  // OwnAddress(); empty: none
+  std::string published;                     // this member's address in the member list
+  std::string wanted = {};                   // the address of --address; empty: not given, or the machine lacks it
+  std::map<std::string, std::string> local;  // all addresses of this machine, each with the name of its card
+  std::vector<std::string> reached;          // the local addresses to which the running members have last connected
+  bool is_alone = false;                     // no other member can confirm a new address by connecting to it
+  std::string by_default_route;              // the result of OwnAddress(); empty: none
 };
 
-// Unless an operator wants it, an address changes only after another member has reached the new one, because the default route
-// can lead through a modem.
+// Returns the address to publish. Unless --address selects it or the member is alone, a new address is chosen only
+// after another member has connected to it, because the default route can lead through a modem.
 std::string ChooseAddress(const AddressFacts& facts);
 
-// The cards on which a member announces itself: those through which it was reached, and the one with its published address.
-// If that address is gone, the cards may also have new names, as after a change of the hypervisor. The member then uses all
-// candidates if it has none of the remembered cards, or if they have not helped (`is_late`).
+// Returns the cards on which to broadcast: those through which the member was reached (`remembered`), and the card with
+// the `published` address. `all` lists the machine's addresses.
+// If the published address is gone, the cards may also have new names, as after a change of the hypervisor. The member
+// then uses all cards that may lead to other machines, if none of the remembered cards exists, or if broadcasting on
+// them has not helped (`is_late`).
 std::set<std::string> ChooseCards(const std::set<std::string>& remembered, const std::string& published,
                                   const std::vector<CardAddress>& all, bool is_late);
 
-// The advertised URLs, with `host` for the listeners on all addresses.
-//
-// No two members can publish the same text. But another member may still be listed with this address: if both have swapped
-// theirs, or if it is off. As long as one of `others` has the URL, the port gets a leading zero.
+// Returns the peer URLs to advertise, with `host` filled in for each listener that listens on all addresses.
+// No two members can publish the same URL text. But another member may still be listed with this address, if the two
+// have swapped addresses or if that member is switched off. So the port gets a leading zero as long as one of `others`
+// has the same text.
 std::vector<std::string> PeerUrlsAt(const Settings& settings, const std::string& host,
                                     const std::vector<api::Member>& others = {});
 
-// The inverse; empty if the URLs do not fit the settings.
+// The inverse of PeerUrlsAt: returns the host in `peer_urls`; empty if the URLs do not fit the settings.
 std::string OwnHostIn(const Settings& settings, const std::vector<std::string>& peer_urls);
 
 }  // namespace regent::server

@@ -1,5 +1,6 @@
-// The broadcasts by which nodes find members whose addresses have changed. Anybody can forge one, so it only adds an address to
-// try; the key of the connection decides.
+// Discovery on the local network: the UDP broadcasts by which nodes find members whose IP addresses have changed. An
+// announcement names a member by its public key, and the datagram's source is the member's new address. Anyone can
+// forge an announcement, so it only adds an address to try; the TLS connection to that address must then prove the key.
 //
 //   announcement := "REGENT HERE 1\n" api::Member::key        to the peer port, by UDP
 //
@@ -21,13 +22,16 @@ namespace regent::server {
 
 class Announcements {
  public:
-  using Hosts = std::map<uint64_t, std::set<std::string>>;
+  using Hosts = std::map<uint64_t, std::set<std::string>>;  // IP addresses, by member ID
 
-  // Nothing is sent or received before this call, or if the settings name an address or turn announcements off.
+  // Opens the socket; nothing is sent or received before. Does nothing if flags name the peer URLs, if announcements
+  // are turned off, or if the cluster does not identify its members by keys.
   void Open(const Settings& settings, Host& host);
 
+  // Broadcasts the announcement of `own`, this member, on each of these network interfaces.
   void Send(const api::Member& own, const std::set<std::string>& interfaces);
-  // The addresses that these members have announced since the last call, by ID. A member may share several networks with this node.
+  // Returns the addresses that `members` have announced since the last call. A member may have several, because it may
+  // share several networks with this node.
   Hosts Receive(const std::vector<api::Member>& members);
 
  private:

@@ -1,4 +1,6 @@
-// Planted bugs (raft/planted_bug.h) of the network between members.
+// Switches for deliberate bugs in the network between members. A test turns one on to prove that the test detects the
+// bug, as in mutation testing (raft/planted_bug.h). No flag of the program sets them. Each comment describes the wrong
+// behavior.
 #pragma once
 
 namespace regent::server {

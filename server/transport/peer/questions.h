@@ -1,7 +1,9 @@
-// The seam for single questions to the peer port of another node. Each has a connection of its own, which shows this node's
-// key, and none needs a running member.
+// The interface for *questions*: one-off requests to the peer port of another node, such as for its member list.
+// Questions work without a running member, so a node can use them while it starts or joins. Each question opens a
+// connection of its own, on which this node presents its public key. system_host.h implements the interface with
+// sockets, and the simulation has its own implementation.
 //
-// Threads: any. No function but Drain blocks. `done` runs on `loop`, which must exist until Drain has returned.
+// Threads: any. Only Drain blocks. `done` runs on `loop`, which must exist until Drain has returned.
 #pragma once
 
 #include <chrono>
@@ -25,24 +27,30 @@ class Questions {
 
   virtual ~Questions() = default;
 
-  // As FetchMembers, JoinCluster and AskForTestimony. Of `node`, only the peer URLs and the key count.
+  // Requests the member list, like FetchMembers (fetch_members.h). Of `node`, only the peer URLs and the key are used.
+  // The URLs are tried in order, each for at most `timeout_each`.
   virtual void AskForMembers(api::Member node, std::chrono::milliseconds timeout_each, Loop& loop,
                              MembersDone done) = 0;
+  // Requests to join the cluster, like JoinCluster (join_cluster.h).
   virtual void AskToJoin(JoinTarget target, JoinRequest request, std::chrono::milliseconds timeout, Loop& loop,
                          JoinDone done) = 0;
+  // Asks what `node` knows of the cluster's history, to detect a split brain, like AskForTestimony (testimony.h).
+  // `node` and `timeout_each` are used as in AskForMembers. `done` gets nullopt if there is no answer.
   virtual void AskForHistory(api::Member node, Testimony question, std::chrono::milliseconds timeout_each, Loop& loop,
                              TestimonyDone done) = 0;
 
-  // Waits until the questions in progress have ended. Stop their loops first, or new ones may follow.
+  // Waits until the questions in progress have ended. Stop their loops first, or new questions may follow.
   virtual void Drain() = 0;
 };
 
-// Passes on an answer to AskForMembers, but turns the list of another cluster into Unavailable. A restored cluster counts as
-// another one: it has the same IDs, but not the same origin.
+// Returns `list`, an answer to AskForMembers, but turns the list of another cluster into the error Unavailable. A
+// restored cluster counts as another cluster: it has the same IDs, but another *origin*, the digest of the data from
+// which it was restored.
 absl::StatusOr<ClusterMembers> RefuseForeignList(absl::StatusOr<ClusterMembers> list, uint64_t cluster_id,
                                                  uint64_t origin);
 
-// Asks all nodes at once. The answers have their order. `loop` must run one task at a time.
+// AskAllForMembers asks all `nodes` in parallel, and passes the answers to `done` in the order of `nodes`. `loop` must
+// run one task at a time.
 using MemberLists = std::vector<absl::StatusOr<ClusterMembers>>;
 void AskAllForMembers(Questions& questions, const std::vector<api::Member>& nodes,
                       std::chrono::milliseconds timeout_each, Loop& loop, absl::AnyInvocable<void(MemberLists)> done);

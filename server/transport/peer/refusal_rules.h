@@ -1,5 +1,8 @@
-// Who may connect to a member, and what a member does when another one refuses it. Pure functions, which the server and the
-// simulation call through gatekeeper.h.
+// Decides which peers may connect to a member, and what a member does when a peer refuses it. Raft assumes that an ID
+// always stands for the same log and votes, so a member must refuse peers that were removed, or that have the right ID
+// but other data. A peer introduces itself with a *hello*, the first message of its connection (hello.h).
+//
+// The functions are pure. The server and the simulation call them through gatekeeper.h.
 #pragma once
 
 #include <cstdint>
@@ -13,48 +16,55 @@
 
 namespace regent::server {
 
-// This member, as in storage::NodeFacts.
+// This member's identity, from storage::NodeFacts.
 struct OwnFacts {
   uint64_t cluster_id = 0;
-  uint64_t origin = 0;
+  uint64_t origin = 0;  // a digest of the data from which the cluster was restored; 0: none is known
   raft::NodeId id;
-  bool restored = false;
-  PeerMutants mutants;
+  bool restored = false;  // this member's data comes from a backup, a snapshot file or an etcd
+  PeerMutants mutants;    // bugs that tests plant
 };
 
 // What this member knows about the sender of a hello.
 struct KnownSender {
-  PeerStanding standing;
-  KeyMatch key = KeyMatch::kNotListed;
-  bool shunned = false;  // see Reaction::kShun
+  PeerStanding standing;                // what the store says, such as that the sender was removed
+  KeyMatch key = KeyMatch::kNotListed;  // how the sender's public key compares with the member list
+  bool shunned = false;                 // see Reaction::kShun
 };
 
-// nullopt: the sender may connect, provided that it is its member's one and only process (incarnations.h, copies.h).
+// Returns the refusal to send. nullopt: the sender may connect, provided that it also passes the checks for a lost or
+// cloned data directory (incarnations.h, copies.h).
 std::optional<Refusal> JudgeHello(const OwnFacts& own, const KnownSender& sender, const Hello& hello);
 
-// A member that restarts can be taken for a copy until the others notice that its former process has ended.
+// A process gives up after peers have refused it as a clone for this long. It must not give up at once, because a
+// member that restarts looks like a clone until the others notice that its former process has ended.
 inline constexpr Duration kCopyFor = 2 * Copies::kSilent;
 
 // This member at the moment of a refusal.
 struct Situation {
   bool has_leader = false;
-  Duration refused_as_copy{0};  // for how long, without a gap
+  Duration refused_as_copy{0};  // for how long peers have refused it as a clone, without a gap
 };
 
+// What a refused member does.
 enum class Reaction : uint8_t {
-  kIgnore,     // and try again
-  kShun,       // the peer has the same origin, but comes from another restore of that data: refuse it, too
-  kLeave,      // the cluster has removed this member: end with success
-  kFail,       // this process must not act as the member: end with the text of the refusal
-  kRepair,     // the same, but the machine is the right one: the next start replaces its data
-  kReturn,     // the same, and the cluster has all of its data
-  kBeSpare,    // the next process gives up the data
-  kJoinAgain,  // if server/healing/history/left_behind.h agrees
+  kIgnore,  // keep trying to connect
+  kShun,    // refuse the peer, too: it has the same origin, but comes from another restore of that data
+  kLeave,   // exit with success: the cluster has removed this member
+  kFail,    // exit with the text of the refusal: this process must not act as the member
+  kRepair,  // exit like kFail, but the machine is the right one: the next start replaces its outdated data
+  // Exit like kRepair. The cluster has dropped this member while it was away, and has all of its data. The machine may
+  // join again.
+  kReturn,
+  kBeSpare,  // continue as a spare, a node without data: the next process gives up the data
+  // `regent recover` has continued the cluster without this member. Join again, if server/healing/history/left_behind.h
+  // finds it safe to give up the data.
+  kJoinAgain,
 };
 
 Reaction OnRefusal(const OwnFacts& own, const Situation& situation, RefusalReason reason);
 
-// For the operators of both sides.
+// The message for the operators of two members that come from different restores.
 inline constexpr char kOtherRestoreText[] =
     "the data of the two members does not come from the same restore, so they refuse each other. Stop the one with the "
     "unwanted data and move its data away. Then restore there the file or backup that the other one got, or add it as "

@@ -1,4 +1,5 @@
-// The machine on which this process runs.
+// The production implementation of Host (host.h), the interface through which a node uses its machine: real key files,
+// sockets, threads and the wall clock.
 #pragma once
 
 #include <memory>
@@ -8,7 +9,8 @@
 
 namespace regent::server {
 
-// Each question has a thread while it lasts, so that nodes that are switched off do not delay the others.
+// Each one-off request to another node (questions.h) runs on a thread of its own, so that nodes that are switched off
+// do not delay the requests to other nodes.
 std::unique_ptr<Host> OpenSystemHost(const Settings& settings);
 
 }  // namespace regent::server
