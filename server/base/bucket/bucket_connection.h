@@ -1,4 +1,5 @@
-// The HTTP connection to a bucket, directly or through a proxy's tunnel. It is opened on demand, and kept between requests.
+// The HTTP connection to an S3 server, either direct or through a proxy's CONNECT tunnel. The first request opens the
+// connection, and later requests reuse it (keep-alive), which saves a TCP and a TLS handshake each.
 //
 // Threads: one at a time. Calls block.
 #pragma once
@@ -16,10 +17,14 @@ namespace regent::server {
 
 class BucketConnection {
  public:
+  // `ca_certificates`: the trusted CAs in PEM; if empty, those of the system. `waiter` supplies the timeouts, the rate
+  // limit and the cancellation, and must outlive the connection.
   BucketConnection(const S3Address& address, const std::string& ca_certificates, BucketWaiter& waiter)
       : origin_(address.origin), proxy_(address.proxy), tls_(origin_.host, ca_certificates), waiter_(waiter) {}
 
-  // The request must be idempotent: it is sent again if a kept connection turns out to be dead.
+  // Sends one request and returns its response, whatever the HTTP status is. `head` is the request line with the
+  // headers. `response_bytes_max` limits the body of a successful response. The request must be idempotent, because it
+  // is sent again if a reused connection turns out to be dead.
   absl::StatusOr<BucketResponse> Send(std::string_view head, std::string_view body, size_t response_bytes_max);
 
  private:

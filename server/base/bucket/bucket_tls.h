@@ -1,5 +1,6 @@
-// TLS towards a bucket. The certificate must come from a trusted CA, name the host, and be valid by this machine's clock.
-// A new connection resumes the last session, which saves the traffic of the certificates.
+// The client side of TLS for the connections to one S3 server. The server's certificate must come from a trusted CA,
+// name the host, and be valid by this machine's clock. A new connection resumes the last TLS session, so the server
+// need not send its certificates again.
 //
 // Threads: one at a time.
 #pragma once
@@ -14,14 +15,16 @@ namespace regent::server {
 
 class BucketTls {
  public:
-  // Without `ca_certificates`, those of the system are trusted.
+  // `ca_certificates`: the trusted CAs in PEM; if empty, those of the system.
   BucketTls(std::string host, std::string ca_certificates)
       : host_(std::move(host)), ca_certificates_(std::move(ca_certificates)) {}
 
+  // Returns OpenSSL's state for one connection. The caller attaches a socket and performs the handshake.
   absl::StatusOr<SslHandle> NewConnection();
-  // Call it after a response: TLS 1.3 sends its tickets after the handshake.
+  // Remembers the session of `ssl` for the next connection. Call it after a response, because TLS 1.3 sends its session
+  // tickets after the handshake.
   void KeepSession(const SSL* ssl);
-  // The cause of a failed handshake, and its remedy.
+  // Returns an error that tells the operator why the handshake on `stream` has failed, and what to do about it.
   absl::Status HandshakeFailure(const ByteStream& stream) const;
 
  private:

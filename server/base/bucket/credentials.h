@@ -1,10 +1,12 @@
-// Reads the credentials of a bucket, in the forms in which providers and tools hand them out:
+// Parses the credentials for an S3 bucket. Operators should not have to retype a key, so the parser accepts the files
+// in which providers and tools hand keys out:
 //
-//   * AWS's credentials file, rclone.conf and .s3cfg: the profile "default", or the only one with a key. Not those that need
-//     SSO, a role or a program;
-//   * variables such as AWS_ACCESS_KEY_ID, for a shell, systemd, Docker, cmd or PowerShell. A value that needs expanding is refused;
-//   * the CSV file of AWS's console;
-//   * the JSON of MinIO's console, and of "aws iam create-access-key".
+//   * AWS's credentials file, rclone.conf and .s3cfg. It takes the profile "default", or the only profile with a key. A
+//     profile that needs SSO, a role or a program is refused.
+//   * Assignments of variables such as AWS_ACCESS_KEY_ID, for a shell, systemd, Docker, cmd or PowerShell. A value that
+//     a shell would have to expand is refused.
+//   * The CSV file of AWS's console.
+//   * The JSON of MinIO's console, and of "aws iam create-access-key".
 #pragma once
 
 #include <string_view>
@@ -14,8 +16,9 @@
 
 namespace regent::server {
 
-// Sets the key ID, the secret and the session token. Also takes a region and an endpoint from the text, if the place has none.
-// InvalidArgument repeats nothing of the text. Pure.
+// Sets the access key ID, the secret and the session token in `place`, the description of the bucket. Also takes the
+// region and the endpoint from the text, where `place` has none. The error is InvalidArgument, and never quotes the
+// text. Pure.
 absl::Status ParseCredentials(std::string_view text, BucketPlace& place);
 
 }  // namespace regent::server

@@ -1,4 +1,5 @@
-// Blocking calls on files, for callers that choose their advice by the system's error. After false, errno has the cause.
+// Small wrappers around blocking system calls on files. They return false and leave the cause in errno, instead of
+// returning a Status, because their callers choose the advice for the operator by the error number.
 #pragma once
 
 #include <string>
@@ -6,13 +7,15 @@
 
 namespace regent::server {
 
-// Appends `count` bytes, or fewer at the end of the file.
+// Reads `count` bytes from `fd`, or fewer at the end of the file, and appends them to `bytes`.
 [[nodiscard]] bool AppendFromFile(int fd, size_t count, std::string& bytes);
+// Writes all of `bytes`. Does not sync.
 [[nodiscard]] bool WriteToFile(int fd, std::string_view bytes);
-// Also true if the file system cannot sync directories, as with some network shares.
+// Calls fsync on the directory. Also returns true if the file system cannot sync directories, as with some network
+// shares.
 [[nodiscard]] bool SyncDirectoryAt(const std::string& path);
 
-// 16 hexadecimal digits for a name that no other machine chooses.
+// Returns 16 random hexadecimal digits, for a file name that no other machine chooses.
 std::string UniqueSuffix();
 
 }  // namespace regent::server

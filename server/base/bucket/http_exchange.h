@@ -1,8 +1,10 @@
-// Sends one HTTP request, and reads its response. Blocks.
+// Sends one HTTP request over an open connection and reads the response, for the S3 client. Blocks.
 //
-// It reads while it sends, because a server may refuse a request before it has the body. There is no deadline for the whole:
-// the exchange fails once it has fallen behind 100 bytes a second by the waiter's stall_max. Bytes that leave the socket's
-// buffer count, because a slow link needs minutes to empty it.
+// The exchange reads while it sends, because a server may refuse a request before it has received the body.
+//
+// A large object on a slow link can take any time, so there is no overall deadline. Instead, the exchange must keep up
+// a rate of 100 bytes a second, and fails once it has fallen behind that rate by BucketWaiter::stall_max. Bytes that
+// leave the socket's send buffer count as progress, because a slow link needs minutes to empty that buffer.
 #pragma once
 
 #include <string_view>
@@ -13,11 +15,12 @@
 
 namespace regent::server {
 
-// After OK, the parser is done, and the response's date is advanced by the time that its body took.
+// Sends `head` (the request line and the headers) and `body`, and feeds the response to `parser`. After OK, the parser
+// holds the complete response, whose date has been advanced by the time that its body took to arrive.
 absl::Status ExchangeHttp(ByteStream& stream, std::string_view head, std::string_view body, ResponseParser& parser,
                           BucketWaiter& waiter);
 
-// Unavailable, for any step of a connection that takes too long.
+// Returns the error (Unavailable) for any step of a connection that times out.
 absl::Status ConnectionStalled();
 
 }  // namespace regent::server

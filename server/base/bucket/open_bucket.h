@@ -1,4 +1,6 @@
-// Opens the bucket that a site file names.
+// Creates the right storage::Bucket (an object store) for a configured location: an S3 client for s3://BUCKET/PREFIX,
+// or a directory bucket for a path. The location and its credentials, together called the *place*, usually come from
+// the archive's site file (site_file.h).
 #pragma once
 
 #include <cstdint>
@@ -13,14 +15,15 @@ namespace regent::server {
 
 struct BucketOptions {
   BucketPlace place;
-  uint64_t bytes_per_second = 0;  // 0: no limit
-  Duration stall_max = kBucketStallMax;
+  uint64_t bytes_per_second = 0;         // the rate limit; 0: none
+  Duration stall_max = kBucketStallMax;  // a call fails after this time without progress
   bool operator==(const BucketOptions&) const = default;
 };
 
-// Never null, and does not block: the calls of the bucket report what is wrong with the place.
+// Never returns null, and does not block. If the place is invalid, each call of the bucket returns that error.
 std::unique_ptr<storage::Bucket> OpenBucket(const BucketOptions& options);
-// The same for commands that read much: with retries, and unless the rate is limited, as in read_ahead.h.
+// Like OpenBucket, for commands that read many objects, such as a restore. The bucket retries failed calls by `rules`.
+// Unless the rate is limited, it also prefetches objects in parallel (read_ahead.h).
 std::unique_ptr<storage::Bucket> OpenBucketForReading(const BucketOptions& options, RetryRules rules = {});
 
 }  // namespace regent::server

@@ -1,4 +1,6 @@
-// A place as bytes, for the witness's record and between nodes. They are a secret. Both functions are pure.
+// Serializes a BucketPlace: the location of an S3 bucket with its credentials. This encoding is sent between nodes, and
+// stored in the record of the witness, the bucket that breaks the tie in a cluster of two machines. The bytes contain
+// the credentials, so they are a secret. Both functions are pure.
 //
 //   place := to endpoint region access-key-id secret-access-key session-token ca-certificates proxy
 //
@@ -14,7 +16,7 @@
 namespace regent::server {
 
 std::string EncodePlace(const BucketPlace& place);
-// nullopt: malformed. It does not check the fields; CompletePlace does.
+// Returns nullopt if the bytes are malformed. Does not validate the fields; CompletePlace (place.h) does that.
 std::optional<BucketPlace> DecodePlace(std::string_view bytes);
 
 }  // namespace regent::server

@@ -1,7 +1,9 @@
-// A bucket in S3 or a compatible store. It needs only PutObject, GetObject, ListObjectsV2 and DeleteObject.
+// The S3 client: implements storage::Bucket, the object store interface, for Amazon S3 and compatible servers. It needs
+// only the operations PutObject, GetObject, ListObjectsV2 and DeleteObject.
 //
-// Credentials and the proxy come only from the place, and redirects are not followed. Requests are signed with the time of the
-// server's last Date header, so this machine's clock matters only for the dates of certificates.
+// The credentials and the proxy come only from the given BucketPlace, never from the environment, and redirects are not
+// followed. S3 refuses a request whose signature has the wrong time. So the client corrects its clock by the server's
+// last Date header, and this machine's clock matters only for the dates of certificates.
 #pragma once
 
 #include <functional>
@@ -13,7 +15,8 @@
 
 namespace regent::server {
 
-// `clock` returns Unix seconds. REQUIRES: an S3 place from CompletePlace.
+// `waiter` supplies the timeouts, the rate limit and the cancellation. `clock` returns this machine's time in Unix
+// seconds. REQUIRES: `place` is an S3 location that has passed CompletePlace (place.h).
 std::unique_ptr<storage::Bucket> OpenS3Bucket(const BucketPlace& place, std::shared_ptr<BucketWaiter> waiter,
                                               std::function<double()> clock);
 

@@ -1,4 +1,5 @@
-// AWS Signature Version 4 for S3, and the encoding of URLs that it prescribes. All functions are pure.
+// Signs requests to S3 with AWS Signature Version 4, which includes the percent-encoding of their URLs. All functions
+// are pure.
 #pragma once
 
 #include <cstdint>
@@ -12,18 +13,19 @@ namespace regent::server {
 
 struct S3Request {
   std::string method;
-  std::string path;  // not encoded, like the query
+  std::string path;  // neither the path nor the query is percent-encoded yet
   std::map<std::string, std::string> query;
-  std::map<std::string, std::string> headers;  // in lower case; at least host and x-amz-content-sha256
+  std::map<std::string, std::string> headers;  // names in lower case; at least host and x-amz-content-sha256
 };
 
-// The request line and the headers, up to the empty line. Adds the date and the session token, and signs all headers.
+// Returns the HTTP request line and the headers, including the empty line that ends them. Adds the date and the session
+// token, and signs all headers with the credentials and the region in `place`.
 std::string SignedHead(S3Request request, const BucketPlace& place, int64_t unix_seconds);
 
-std::string PayloadSha256(std::string_view body);  // hexadecimal
-std::string ContentMd5(std::string_view body);     // Base64; empty if OpenSSL is configured without MD5
+std::string PayloadSha256(std::string_view body);  // hexadecimal, for x-amz-content-sha256
+std::string ContentMd5(std::string_view body);     // Base64, for content-md5; empty if OpenSSL has no MD5
 
-// A percent sign without two hexadecimal digits stays.
+// Decodes percent-encoding. A percent sign that is not followed by two hexadecimal digits is kept.
 std::string DecodePercents(std::string_view text);
 
 }  // namespace regent::server

@@ -1,5 +1,7 @@
-// The site file: everything that is needed to reach and to read an archive. `regent archive start` writes it, and the cluster
-// replicates its text. It is a secret. All functions are pure.
+// The format of the *site file*. After the loss of a whole cluster, an operator needs three things to restore it from
+// its archive (the continuous, encrypted backup): the location, the credentials and the encryption key. The site file
+// holds all of them, so it is a secret. `regent archive start` writes the file, and the cluster replicates its text.
+// All functions are pure.
 //
 //   regent archive 1
 //   # a comment
@@ -8,9 +10,9 @@
 //   -----BEGIN CERTIFICATE-----            any number of CA certificates in PEM
 //   key = 00010203-…-1c1d1e1f-FINGERPRINT
 //
-// The key has 8 groups of 8 hexadecimal digits. A ninth, its fingerprint, reveals typing errors. The key is written last, so a
-// file that is cut off is refused. server/base/config/saved_text.h says how else the text may be spelled. It may stand within a password manager's
-// note.
+// The key has 8 groups of 8 hexadecimal digits. A ninth group, the key's fingerprint, reveals typing errors. The key is
+// written last, so a truncated file is refused. The parser also accepts the variations of
+// server/base/config/saved_text.h, and a site file that is embedded in a password manager's note.
 #pragma once
 
 #include <string>
@@ -21,6 +23,7 @@
 
 namespace regent::server {
 
+// A *place*: the location of an object store, and what is needed to access it.
 struct BucketPlace {
   std::string to;  // s3://BUCKET/PREFIX, or an absolute directory
   // Only for S3:
@@ -42,12 +45,14 @@ struct SiteFile {
 
 inline constexpr size_t kSiteFileBytesMax = 512 << 10;
 
+// Returns the text of the file.
 std::string FormatSiteFile(const SiteFile& site);
-// Also true for other versions of the format.
+// Whether `text` looks like a site file, in this or any other version of the format.
 bool BeginsLikeSiteFile(std::string_view text);
-// InvalidArgument, with the line and the cause, but without its secret. The place has passed CompletePlace.
+// Parses the text, and validates and completes its place with CompletePlace (place.h). InvalidArgument names the line
+// and the cause, but quotes no secret.
 absl::StatusOr<SiteFile> ParseSiteFile(std::string_view text);
-// The same, but the place is as it is written.
+// Like ParseSiteFile, but returns the place as it is written, for callers that still change it.
 absl::StatusOr<SiteFile> ParseIncompleteSiteFile(std::string_view text);
 
 }  // namespace regent::server

@@ -1,6 +1,8 @@
-// All waits of a bucket, so that Cancel can end them: for sockets, for the rate limit, and for system calls that may hang.
+// Makes the blocking calls of a bucket (the client for S3 or a network directory) cancellable, and gives them a timeout
+// and a rate limit. A bucket does all its waiting through one BucketWaiter: for sockets, for the rate limit, and for
+// system calls that may hang. So Cancel can interrupt any call, for example at a shutdown.
 //
-// Threads: any. Every wait returns Cancelled after Cancel.
+// Threads: any. After Cancel, every wait returns Cancelled.
 #pragma once
 
 #include <poll.h>
@@ -21,21 +23,23 @@ inline constexpr Duration kBucketStallMax = std::chrono::seconds(30);
 
 class BucketWaiter {
  public:
+  // `bytes_per_second` is the rate limit; 0: none. `stall_max` is the timeout for a call that makes no progress.
   explicit BucketWaiter(uint64_t bytes_per_second = 0, Duration stall_max = kBucketStallMax);
 
   void Cancel();
   absl::Status Pause(Duration duration) const { return Await({.fd = -1}, duration).status(); }
-  // Returns false after the timeout.
+  // Waits for the events in `wanted`, as poll does. Returns true when they occur, and false after the timeout.
   absl::StatusOr<bool> Await(pollfd wanted, Duration timeout) const;
 
   // How many bytes to transfer at once, so that the rate is smooth.
   size_t piece_bytes() const;
-  // Notes progress, and pauses as long as the rate limit demands for these bytes.
+  // Records that a call has made progress by `bytes`, which may be 0, and pauses as long as the rate limit demands.
   absl::Status Advance(size_t bytes);
   Duration stall_max() const { return stall_max_; }
 
-  // Runs `call` on a new thread, and abandons it with `stalled` if it neither returns nor calls Advance for stall_max. So `call`
-  // must own all that it uses. While several abandoned calls still hang, further ones fail at once.
+  // Runs `call`, which may hang in a system call, on a new thread, and waits for its result. If `call` neither returns
+  // nor calls Advance for stall_max, the thread is abandoned and the error `stalled` is returned. So `call` must own
+  // everything that it uses. While several abandoned calls still hang, further calls fail at once.
   template <typename Result>
   absl::StatusOr<Result> RunDetached(std::function<absl::StatusOr<Result>()> call, const absl::Status& stalled) {
     const auto result = std::make_shared<absl::StatusOr<Result>>();
