@@ -1,4 +1,6 @@
-// Reads text as editors, spreadsheets and password managers save it. All functions are pure.
+// Tolerant parsing of small text files, such as credentials, that have passed through an editor, a spreadsheet or a
+// password manager. These programs may change the encoding, the line endings and the quotes, and add invisible
+// characters. All functions are pure.
 #pragma once
 
 #include <optional>
@@ -8,7 +10,8 @@
 
 namespace regent::server {
 
-// The lines of a text in UTF-8 or UTF-16, with any kind of line ending: in UTF-8, and trimmed. There is at least one.
+// Splits a text in UTF-8 or UTF-16, with any kind of line ending, into trimmed lines in UTF-8. Returns at least one
+// line.
 std::vector<std::string> SavedLines(std::string_view bytes);
 
 // Removes white space from both ends, also Unicode's invisible kinds.
@@ -17,14 +20,14 @@ std::string_view TrimBlanks(std::string_view text);
 // Removes the quotes around a value, and a comment after it. There are no escapes.
 std::string BareValue(std::string_view text);
 
-// Only the letters and digits, in lower case, so that "Access key ID" equals "access_key_id".
+// Returns only the letters and digits of `name`, in lower case, so that "Access key ID" equals "access_key_id".
 std::string FoldedName(std::string_view name);
 
 struct NamedValue {
-  std::string name;   // folded
-  std::string value;  // bare
+  std::string name;   // as from FoldedName
+  std::string value;  // as from BareValue
 };
-// "name = value" or "name: value".
+// Splits "name = value" or "name: value". Returns nullopt if the line has neither separator.
 std::optional<NamedValue> SplitNamedValue(std::string_view line);
 
 }  // namespace regent::server

@@ -1,9 +1,10 @@
-// Reads the first document of a YAML text in UTF-8 or UTF-16 into a tree, as etcd does. libyaml parses the syntax; etcd's
-// parser is a translation of it to Go.
+// Parses YAML into a tree, mainly for --config-file. A configuration file must mean the same to Regent as to etcd, so
+// this parser follows etcd's. libyaml parses the syntax; etcd's parser is a translation of libyaml to Go. The text may
+// be UTF-8 or UTF-16, and only its first document is read.
 //  * An alias stands for the latest anchor of its name.
 //  * A repeated key replaces the earlier value completely.
-//  * A merge key (<<) sets its keys where it stands, so it replaces earlier keys, too. In a list of merged maps, the first
-//    one takes precedence.
+//  * A merge key (<<) sets its keys where it stands, so it replaces earlier keys, too. In a list of merged maps, the
+//    first one takes precedence.
 #pragma once
 
 #include <cstddef>
@@ -18,6 +19,7 @@
 
 namespace regent::server {
 
+// A scalar, a list or a map. The YamlDocument owns all nodes to which the pointers lead.
 struct YamlNode {
   struct Entry {
     size_t line = 0;  // of the key
@@ -26,10 +28,10 @@ struct YamlNode {
 
   YamlKind kind = YamlKind::kNull;
   size_t line = 1;
-  std::string text;    // of a scalar, as written
-  std::string normal;  // see YamlScalar
-  std::vector<const YamlNode*> items;
-  std::map<std::string, Entry> entries;
+  std::string text;                      // of a scalar, as written
+  std::string normal;                    // of a scalar, in the canonical form of YamlScalar::normal
+  std::vector<const YamlNode*> items;    // of a list
+  std::map<std::string, Entry> entries;  // of a map, by key
 };
 
 struct YamlDocument {
@@ -37,10 +39,10 @@ struct YamlDocument {
   std::vector<std::string> warnings;             // about parts of the text that have no effect
 };
 
-// Errors and warnings have the form of AtLine.
+// Errors and warnings begin with the line number, as AtLine formats it.
 absl::StatusOr<YamlDocument> ReadYamlDocument(std::string_view text);
 
-// "line 3: what"
+// Returns a message such as "line 3: what".
 std::string AtLine(size_t line, const std::string& what);
 
 }  // namespace regent::server

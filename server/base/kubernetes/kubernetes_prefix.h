@@ -1,4 +1,5 @@
-// Where kube-apiserver keeps its objects: under --etcd-prefix, which is /registry by default and /kubernetes.io in OpenShift.
+// Finds the key prefix under which kube-apiserver keeps its objects. The API server's --etcd-prefix sets it, and the
+// store is never told. The two *usual* prefixes are /registry, the default, and /kubernetes.io in OpenShift.
 #pragma once
 
 #include <string>
@@ -8,11 +9,12 @@
 
 namespace regent::server {
 
-// The prefix of `key` if it is one of those two, with the slash that follows; empty: it is not.
+// Returns the usual prefix with which `key` begins, including its final slash; empty if it begins with neither.
 std::string_view UsualKubernetesPrefix(std::string_view key);
 
-// The first prefix of up to three parts that has the namespace kube-system, the usual ones first; /registry/ if there is none. It
-// seeks a few hundred rows at most, so it may wait for the disk.
+// Searches the store for a prefix of up to three path segments under which the namespace kube-system exists, and tries
+// the usual prefixes first. Returns /registry/ if it finds none. It does up to a few hundred seeks, so it may wait for
+// the disk.
 std::string FindKubernetesPrefix(const storage::Rows& rows);
 
 }  // namespace regent::server

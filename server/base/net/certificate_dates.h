@@ -1,4 +1,4 @@
-// When certificates expire.
+// Reads the expiry dates of X.509 certificates, so that the server can warn before a certificate expires.
 #pragma once
 
 #include <cstdint>
@@ -8,8 +8,10 @@
 
 namespace regent::server {
 
-// Unix seconds, for each certificate in a PEM file. Empty if it is not a readable, regular file.
+// Returns the expiry (notAfter) of each certificate in a PEM file, in Unix seconds. The result is empty if `path` is
+// not a readable, regular file.
 std::vector<int64_t> ExpiryDates(const std::string& path);
+// Like ExpiryDates, for PEM text in memory.
 std::vector<int64_t> ExpiryDatesInText(std::string_view pem);
 
 }  // namespace regent::server

@@ -1,4 +1,5 @@
-// Tells whether files have changed, without reading them.
+// Detects that files have changed, by stat and without reading them. The server uses this to notice renewed
+// certificates: it keeps the result of FileStates, and compares it with a later one.
 #pragma once
 
 #include <sys/stat.h>
@@ -9,13 +10,15 @@
 
 namespace regent::server {
 
-// Changes whenever the file is written or replaced, except twice within a few milliseconds. All zero: it is missing.
+// The state differs after each write or replacement of the file, unless two changes happen within a few milliseconds.
+// All fields are zero if the file is missing.
 struct FileState {
   uint64_t device = 0, inode = 0;
   int64_t size_bytes = 0, changed_nanoseconds = 0;
   bool operator==(const FileState&) const = default;
 };
 
+// Returns one state for each path, in the same order.
 inline std::vector<FileState> FileStates(const std::vector<std::string>& paths) {
   std::vector<FileState> states;
   for (const std::string& path : paths) {

@@ -1,4 +1,8 @@
-// A loop without a thread of its own: the thread that owns it runs its tasks.
+// A Loop (a queue of tasks that run one at a time) that has no thread of its own. Its owner runs the tasks by calling
+// RunOne repeatedly. A blocking function can thus drive asynchronous code on its own thread, as the start of a node
+// does.
+//
+// Threads: any thread may post or cancel tasks. Only the owner calls RunOne.
 #pragma once
 
 #include <optional>
@@ -12,7 +16,7 @@ namespace regent::server {
 
 class CallingLoop final : public Loop {
  public:
-  // Runs the next task, if one is ready within `timeout`.
+  // Waits up to `timeout` for a task to become due, and runs that one task on the calling thread.
   void RunOne(Duration timeout);
 
   void Post(Task task) override { PostAfter(Duration::zero(), std::move(task)); }

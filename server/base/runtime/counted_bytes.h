@@ -1,4 +1,6 @@
-// One holder's part of a sum of bytes, which it gives back when it ends.
+// An RAII handle for memory accounting. It adds a number of bytes to a shared atomic sum, and subtracts them again when
+// it is destroyed, so that no error path can leave them counted. The memory budgets for clients and responses build on
+// it.
 //
 // Threads: one owner at a time. The sum must outlive the object.
 #pragma once
@@ -21,7 +23,7 @@ class CountedBytes {
   }
   ~CountedBytes() { Set(0); }
 
-  // REQUIRES: it belongs to a sum.
+  // Changes this object's part of the sum to `bytes`. REQUIRES: the object has a sum, unlike a default-constructed one.
   void Set(size_t bytes) {
     if (bytes != bytes_) sum_->fetch_add(bytes - std::exchange(bytes_, bytes), std::memory_order_relaxed);
   }

@@ -1,4 +1,5 @@
-// Keeps text from users, such as member names and paths, from acting on the terminal that shows it.
+// Sanitizes untrusted text, such as member names, keys and paths, before it is printed. Control characters in such text
+// could otherwise send escape sequences to the operator's terminal, or forge lines of output.
 #pragma once
 
 #include <cstdint>
@@ -9,18 +10,20 @@
 
 namespace regent::server {
 
-// Control characters, and the characters of Unicode that break a line or reorder the text after them.
+// Whether the code point is a control character, or a Unicode character that breaks a line or reorders the text after
+// it.
 bool IsControlCharacter(uint32_t code);
 
 // Replaces control characters and bytes that are not UTF-8 by "?". The result is a single line.
 std::string Printable(std::string_view text);
-// Any bytes as one printable word for bash: a, 'a b' or $'a\x1b'.
+// Quotes any bytes as one printable word for bash: a, 'a b' or $'a\x1b'.
 std::string QuoteForShell(std::string_view bytes);
-// As QuoteForShell, but a long key is shortened.
+// Like QuoteForShell, but shortens a key of more than 512 bytes.
 std::string QuoteKey(std::string_view key);
 
-// While it exists, the stream writes only printable text, newlines and tabs. It does not buffer, so each insertion must
-// consist of whole characters. A name within a line still needs Printable, because it may contain a newline.
+// While this object exists, it filters `stream`, which then writes only printable text, newlines and tabs. The filter
+// does not buffer, so each insertion must consist of whole UTF-8 characters. A name within a line still needs
+// Printable, because the name may contain a newline.
 class PrintableStream final : private std::streambuf {
  public:
   explicit PrintableStream(std::ostream& stream) : stream_(stream), target_(stream.rdbuf(this)) {}

@@ -1,4 +1,5 @@
-// The newest lines of a log, for `regent report`. Threads: any.
+// Keeps the newest lines of the server's log in memory, so that `regent report` can put them into a bug report wherever
+// the log is written. When the lines exceed `bytes_max`, the oldest are dropped. Threads: any.
 #pragma once
 
 #include <deque>
@@ -20,6 +21,7 @@ class RecentLines {
     for (; bytes_ > bytes_max_; lines_.pop_front()) bytes_ -= lines_.front().size();
   }
 
+  // Returns the kept lines, oldest first.
   std::string Text() const {
     std::string text;
     const MutexLock lock(mutex_);

@@ -1,21 +1,25 @@
-// The budget for incoming requests, on all connections of the process. Each request has a Claim from its first bytes until its
-// memory is freed.
+// Admission control for incoming requests, so that many large uploads at once cannot run the server out of memory. One
+// budget covers all connections of the process. A large request waits for its turn, and flow control holds back its
+// client meanwhile (back-pressure). Each request has a Claim from its first bytes until its memory is freed.
 //
 //   tiny    up to 4 KiB    Not counted, and never delayed or refused.
 //   small   up to 64 KiB   Never delayed: it fits into the first flow-control window, so it has arrived anyway.
 //   large                  Needs admission. Until then, the connection accepts no more than the first window.
 //
-// Admission reserves the whole size of a request, so admitted requests never wait for each other. It is granted in the order of
-// arrival, while the admitted requests fit into the budget. The budget counts a request once; the process holds several copies.
+// Admission reserves the whole size of a request, so admitted requests never wait for each other. Requests are admitted
+// in the order of arrival, as long as they fit into the budget. The budget counts a request once, although the process
+// holds several copies of it.
 //
-// Small requests and the first windows of waiting ones are *unreserved*. Flow control cannot stop them, so above a multiple of
-// the budget new requests are refused: first the large ones of connections that already have one, last the small ones.
+// Small requests, and the first windows of waiting large ones, are *unreserved* bytes. Flow control cannot stop these
+// bytes. So when they exceed a multiple of the budget, new requests are refused: first large requests on connections
+// that already have one, and small requests last.
 //
-// Uploads that hold up others lose their reservation:
+// An admitted upload that makes other requests wait loses its reservation:
 //   * After a second, a slow upload moves to a second budget of the same size, if it fits there.
 //   * An upload that delivers less than 64 KiB in three seconds is cancelled.
-// The place then goes to the newest waiting request, because those that arrived with the slow one may be as slow. If the
-// second budget is full, requests of up to an eighth of the budget overtake the others, and may exceed it by a quarter.
+// The freed memory then goes to the newest waiting request, because the requests that arrived together with the slow
+// upload may be just as slow. If the second budget is full, requests of up to an eighth of the budget overtake the
+// others, and may exceed the budget by a quarter.
 //
 // Threads: any. A Claim has one owner at a time, and must not outlive the budget.
 #pragma once
@@ -45,7 +49,7 @@ class RequestMemory {
     std::atomic<Stage> stage{Stage::kNew};  // changes under the mutex
     int reviews = 0;                        // since its admission
     std::function<void()> on_admitted;
-    std::list<Large*>::iterator place;  // in waiting_
+    std::list<Large*>::iterator place;  // its position in waiting_
   };
 
  public:
@@ -55,6 +59,8 @@ class RequestMemory {
   // Whether other large requests of the same connection are incomplete.
   enum class Siblings : uint8_t { kNone, kSome };
 
+  // One request's use of the budget. Call OnReceived as bytes arrive, and Ask as soon as must_ask() is true. Read
+  // further bytes only while may_receive() is true, and call OnComplete after the last byte.
   class Claim {
    public:
     Claim() = default;  // only to be assigned
@@ -68,22 +74,23 @@ class RequestMemory {
       if (large_ != nullptr || unreserved_bytes_ > 0) Release();
     }
 
-    // These three return false if the request must be refused.
+    // OnReceived, RequireAdmission and OnComplete return false if the request must be refused.
     //
-    // The incomplete request has `bytes` so far, of at most `expected_bytes`. It becomes large only when the client has sent
-    // some kilobytes, so that an announcement alone reserves nothing.
+    // The incomplete request has `bytes` so far, of at most `expected_bytes`. It counts as large only once the client
+    // has sent some kilobytes, so that announcing a size alone reserves nothing.
     [[nodiscard]] bool OnReceived(size_t bytes, size_t expected_bytes, Siblings siblings);
-    // Makes the request large, whatever has arrived. REQUIRES: it is not large yet.
+    // Treats the request as large, however little has arrived. REQUIRES: it is not large yet.
     [[nodiscard]] bool RequireAdmission(size_t expected_bytes, Siblings siblings);
-    // The request takes `bytes` from now on. If it is not admitted, it stops waiting and counts as a small one.
+    // The request has arrived, and occupies `bytes` from now on. If it was not admitted, it stops waiting and counts as
+    // a small request.
     [[nodiscard]] bool OnComplete(size_t bytes);
 
-    // Joins the queue. `on_admitted` runs once, on any thread, possibly at once or after the end of the claim.
-    // REQUIRES: must_ask()
+    // Joins the queue for admission. `on_admitted` runs once, on any thread, possibly at once or after the claim has
+    // been destroyed. REQUIRES: must_ask()
     void Ask(std::function<void()> on_admitted);
 
-    // Call it about once a second while the request is incomplete. Returns true if the request must be cancelled.
-    // `siblings`: whether any wait for this one.
+    // Checks the upload's progress. Call it about once a second while the request is incomplete. Returns true if the
+    // request must be cancelled. `siblings`: whether other requests of the connection wait for this one.
     [[nodiscard]] bool Review(Siblings siblings);
 
     size_t large_bytes() const { return large_ == nullptr ? 0 : large_->bytes; }  // 0: not large
@@ -104,11 +111,13 @@ class RequestMemory {
     int silent_reviews_ = 0;
   };
 
-  // `silent_reviews`: after so many without progress, an upload may be cancelled. The first one may follow at once.
+  // `silent_reviews`: after this many calls of Claim::Review without progress, an upload may be cancelled. The first of
+  // these calls may come at once, so 4 stands for three seconds.
   explicit RequestMemory(size_t budget_bytes = SIZE_MAX / 16, int silent_reviews = 4)
       : budget_bytes_(budget_bytes), silent_reviews_max_(silent_reviews) {}
 
-  // For a holder that may outlive the other owners of the budget.
+  // Returns a handle that keeps both the claim and its budget alive, for a holder that may outlive the budget's other
+  // owners.
   static std::shared_ptr<const void> Share(std::shared_ptr<RequestMemory> memory, Claim claim);
 
   struct Use {

@@ -1,4 +1,4 @@
-// Hashes and compares the secrets of tokens, by OpenSSL. Threads: any.
+// Hashes and compares random secrets, such as those of join tokens, with OpenSSL. Threads: any.
 #pragma once
 
 #include <openssl/crypto.h>
@@ -9,7 +9,7 @@
 
 namespace regent::server {
 
-// SHA-256. A secret must be random: this is too fast for a password.
+// Returns the 32 raw bytes of the SHA-256 hash. The secret must be random: this hash is too fast for a password.
 inline std::string HashSecret(std::string_view secret) {
   std::string hash(SHA256_DIGEST_LENGTH, '\0');
   SHA256(reinterpret_cast<const unsigned char*>(secret.data()), secret.size(),
@@ -17,7 +17,7 @@ inline std::string HashSecret(std::string_view secret) {
   return hash;
 }
 
-// The time does not depend on where the two differ.
+// Compares in constant time, so that the duration does not reveal where the two differ.
 inline bool IsSameSecret(std::string_view one, std::string_view other) {
   return one.size() == other.size() && CRYPTO_memcmp(one.data(), other.data(), one.size()) == 0;
 }

@@ -1,4 +1,5 @@
-// A loop that its owner ends. Loops that post to each other must all be stopped before one of them is destroyed.
+// The interface of a Loop (a queue of tasks that run one at a time) that its owner can stop. Stopping is separate from
+// destruction, because loops post tasks to each other: the owner must stop all of them before it destroys any.
 #pragma once
 
 #include "server/base/runtime/loop.h"
@@ -7,7 +8,7 @@ namespace regent::server {
 
 class StoppableLoop : public Loop {
  public:
-  // No task runs after it has returned. Not on the loop itself.
+  // After Stop has returned, no task runs any more. Must not be called from a task of this loop.
   virtual void Stop() = 0;
 };
 
