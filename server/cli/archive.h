@@ -1,4 +1,5 @@
-// `regent archive`: its help, and the choice among its commands.
+// The entry point of `regent archive`, the commands for the cluster's continuous, encrypted backup to S3 or a
+// directory. It dispatches to the subcommands start, prepare, stop, undo, list and verify.
 #pragma once
 
 #include <map>
@@ -9,9 +10,10 @@
 
 namespace regent::server {
 
+// Describes the command and its subcommands for the help, shell completion and the manual page.
 SubCommand ArchiveCommand();
 
-// `words`: the arguments after "archive". Returns the exit code.
+// `words` are the arguments after "archive", and `environment` the process's variables. Returns the exit code.
 int RunArchive(const std::vector<std::string>& words, const std::map<std::string, std::string>& environment);
 
 }  // namespace regent::server

@@ -1,7 +1,9 @@
-// `regent archive start` and `stop`, which are clients of server/features/archive/archive_endpoints.h, and `regent archive prepare`.
+// The commands that turn the archive, the cluster's continuous backup, on and off. `regent archive start` and `stop`
+// are clients of server/features/archive/archive_endpoints.h. `regent archive prepare` only prints a new *site file*,
+// the file with the archive's location, credentials and encryption key.
 //
-// A start has the server test the bucket, then writes the site file, and only then lets the cluster use its key. So no object is
-// ever sealed with a key that only the cluster has.
+// `start` first has the server test the bucket, then writes the site file, and only then lets the cluster use the key.
+// So no object is ever encrypted with a key that only the cluster has.
 #pragma once
 
 #include <chrono>
@@ -15,17 +17,21 @@
 
 namespace regent::server {
 
-// `name`: one of the three; `words`: the arguments after it. Returns an ExitCode.
+// Runs the command `name`, which is "start", "stop" or "prepare". `words` are the arguments after the name. Returns an
+// ExitCode.
 int RunArchiveChange(const std::string& name, const std::vector<std::string>& words,
                      const std::map<std::string, std::string>& environment);
 
-// Starts the archive of a site file that is stored already, through the control socket `socket`. Waits for the first base for
-// at most `timeout`, and prints its progress. DeadlineExceeded: the archive runs, but cannot be restored yet.
+// Starts the archive of a site file that is already saved, through the server's control socket `socket`. Waits up to
+// `timeout` for the first *base* (a full copy of the keys), and prints the progress. DeadlineExceeded: the archive
+// runs, but cannot be restored yet.
 absl::Status StartArchive(const std::string& socket, const SiteFile& site, std::chrono::seconds timeout);
 
+// Describes the command `name` for the help, shell completion and the manual page.
 SubCommand DescribeArchiveChange(const std::string& name);
 
-// Inserts the help for the flags of IsPlaceFlag after the first text, which is that of --to.
+// Adds the help texts of --endpoint, --region, --credentials, --cacert and --proxy. They are inserted after the first
+// element of `texts`, which must be the text of --to.
 std::vector<FlagText> WithPlaceFlags(std::vector<FlagText> texts);
 
 }  // namespace regent::server

@@ -1,5 +1,6 @@
-// A process that never outlives this object or the thread that has started it, not even after SIGKILL. It has its own session,
-// so the terminal sends it no signals.
+// Starts and owns a child process, such as a node of `regent demo`, and makes sure that it is never left behind. The
+// child is killed when this object is destroyed or the thread that started it ends, even if the parent dies by SIGKILL.
+// The child has its own session, so the terminal sends it no signals.
 //
 // Owner: one thread.
 #pragma once
@@ -17,10 +18,10 @@ class ChildProcess {
  public:
   struct Launch {
     std::string program;                 // a path, or a name in PATH
-    std::vector<std::string> arguments;  // with the program's name
+    std::vector<std::string> arguments;  // argv, beginning with the program's name
     std::vector<std::string> variables;  // the whole environment, as NAME=VALUE
-    std::string directory = "/";
-    int output = -1;  // becomes stdout and stderr
+    std::string directory = "/";         // the working directory
+    int output = -1;                     // the descriptor that becomes the child's stdout and stderr
   };
 
   // If the program cannot be executed, the process exits with 127.
@@ -32,7 +33,7 @@ class ChildProcess {
 
   pid_t id() const { return id_; }
 
-  // The status as from waitpid; nullopt while the process runs.
+  // Returns the child's exit status in the format of waitpid, or nullopt while the child runs. Does not block.
   std::optional<int> Ending();
 
  private:

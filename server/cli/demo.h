@@ -1,4 +1,5 @@
-// `regent demo`: a self-healing cluster on this machine, in a temporary directory, for users who want to break one.
+// `regent demo` lets a user try out failures without installing anything. It runs a self-healing cluster of five nodes
+// on this machine, in a temporary directory, and reads commands that crash, stop or damage the nodes.
 #pragma once
 
 #include <string>
@@ -7,10 +8,12 @@
 
 namespace regent::server {
 
+// Describes the command for the help, shell completion and the manual page.
 SubCommand DemoCommand();
 
-// `words` follow "demo". Returns an ExitCode, or ends by the signal that has arrived, after it has removed the nodes and their
-// files. REQUIRES: the process has no other thread yet.
+// `words` are the arguments after "demo". Removes the nodes and their files at the end, and returns an ExitCode. If a
+// signal has ended the demo, the process dies by that signal after the clean-up. REQUIRES: the process has no other
+// thread yet.
 int RunDemo(const std::vector<std::string>& words);
 
 }  // namespace regent::server

@@ -1,4 +1,6 @@
-// The five nodes of `regent demo` with their load, and the commands that a user types. It prints what happens on stdout.
+// The local cluster of `regent demo`, on which a user tries out failures. This class starts and supervises the five
+// nodes, writes a steady trickle of keys, carries out the commands that the user types, and prints on stdout how the
+// cluster reacts.
 //
 // Owner: the main thread.
 #pragma once
@@ -15,6 +17,7 @@
 
 namespace regent::server {
 
+// The help text for the commands. A standby is a member that has the data, but no vote.
 inline constexpr char kDemoCommands[] =
     "  kill [NODE]    crash the leader, or NODE; it restarts, as under systemd\n"
     "  stop [NODE]    switch it off, so that a standby takes its vote\n"
@@ -27,9 +30,11 @@ inline constexpr char kDemoCommands[] =
 
 class DemoCluster {
  public:
+  // `page` is kept pointing at a running node, and must outlive the cluster.
   explicit DemoCluster(DemoPage& page) : page_(page) {}
 
-  // Returns when the cluster is highly available and has its data. `pause` waits a moment; after false, the result is Cancelled.
+  // Starts the nodes in `directory`, and returns when the cluster is highly available and has its sample data. Between
+  // its checks it calls `pause`, which should wait a moment. If `pause` returns false, the result is Cancelled.
   absl::Status Form(const std::string& directory, const std::function<bool()>& pause);
 
   // Supervises the nodes, reports changes, and writes one key. To be called several times a second.
@@ -49,7 +54,7 @@ class DemoCluster {
   DemoPage& page_;
   std::vector<DemoNode> nodes_;
   size_t source_ = 0;  // the node that provides the status and the page, and gets the writes
-  DemoView told_;
+  DemoView told_;      // the state that was last reported to the user
   MonotonicTime quorum_seen_at_;
   uint64_t acknowledged_count_ = 0, failed_count_ = 0;
 };

@@ -1,5 +1,9 @@
-// One node of `regent demo`: this program as a server on the loopback interface, supervised by the rules of
-// deploy/systemd/regent.service. Its files in the demo's directory are NAME/, NAME-member/ and NAME.log.
+// One node of `regent demo`, a local cluster for trying out failures. The node is a child process that runs this
+// program as a server on the loopback interface. This class plays the part of systemd, with the restart rules of
+// deploy/systemd/regent.service, and injects the failures that the user asks for.
+//
+// The node's files in the demo's directory are NAME/ (its data), NAME-member/ (the member file, with which it rejoins
+// after losing its data) and NAME.log.
 //
 // Owner: the main thread.
 #pragma once
@@ -18,21 +22,23 @@ namespace regent::server {
 
 class DemoNode {
  public:
-  // Reserves the ports. They stay reserved while the node is down.
+  // Creates the node's files and reserves its ports, but starts no process. The ports stay reserved while the node is
+  // down.
   static absl::StatusOr<DemoNode> Create(const std::string& directory, const std::string& name);
 
-  // The first start. `join` is ADDRESS/TOKEN, or empty for a new cluster.
+  // Schedules the first start. `join` is ADDRESS/TOKEN of the cluster to join, or empty to create a new cluster.
   void Begin(std::string join);
-  void SwitchOn() { start_at_ = SteadyNow(); }  // REQUIRES: is_off()
-  void SwitchOff();
-  void Crash();  // SIGKILL, and a restart
+  void SwitchOn() { start_at_ = SteadyNow(); }  // schedules a start. REQUIRES: is_off()
+  void SwitchOff();                             // kills the process, which stays off until SwitchOn
+  void Crash();                                 // kills the process, and schedules a restart
 
-  // The path of the store's largest file of values; nullopt before the first flush.
+  // The path of the largest RocksDB blob file, which holds values; nullopt before the store's first flush.
   std::optional<std::string> LargestBlob() const;
-  // Overwrites a sector of that file, and returns its path.
+  // Overwrites a sector of the largest blob file, and returns the file's path.
   absl::StatusOr<std::string> Damage() const;
 
-  // Starts the process when it is due. Returns sentences about what has happened to the node since the last call.
+  // Call it regularly. Starts the process when a start is due, and returns sentences for the user about what has
+  // happened to the node since the last call.
   std::vector<std::string> Supervise();
 
   const std::string& name() const { return name_; }

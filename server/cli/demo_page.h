@@ -1,5 +1,6 @@
-// One address for the status page of `regent demo`, which outlasts every node. It relays the page of a running node, as a
-// load balancer would.
+// A small reverse proxy for the status page of `regent demo`, a local cluster for trying out failures. Each node serves
+// the page, but the user may kill any node. So the browser gets one stable address, which relays the page of a running
+// node, as a load balancer would.
 //
 // Owner: the main thread.
 #pragma once
@@ -18,10 +19,12 @@ namespace regent::server {
 
 class DemoPage {
  public:
-  // Without a port, it prefers 2390 and otherwise takes a free one.
+  // Starts listening on 127.0.0.1. Without a `port`, it uses 2390, or a free port if 2390 is taken.
   absl::Status Open(std::optional<uint16_t> port);
 
+  // The address for the browser. REQUIRES: Open has succeeded.
   std::string url() const { return "http://" + ToText(listener_->addresses().front()); }
+  // Chooses the node whose page is relayed from now on.
   void SetSource(const SocketAddress& node) { source_port_ = node.port; }
 
  private:

@@ -1,4 +1,5 @@
-// `regent kubeadm`: prints the configuration with which kubeadm uses this machine's service as its external etcd.
+// `regent kubeadm` prints a configuration for `kubeadm init`. With it, Kubernetes uses the Regent service on this
+// machine as its external etcd, through a Unix socket.
 #pragma once
 
 #include <string>
@@ -8,12 +9,14 @@
 
 namespace regent::server {
 
+// Describes the command for the help, shell completion and the manual page.
 SubCommand KubeadmConfigCommand();
 
-// `socket`: the absolute path of the socket for clients. `endpoint`: of the control plane.
+// Returns the configuration as YAML. `socket` is the absolute path of Regent's socket for clients. `endpoint` is
+// kubeadm's controlPlaneEndpoint, at which all machines reach the API servers.
 std::string KubeadmConfig(const std::string& socket, const std::string& endpoint);
 
-// `words` follow the command's name. Returns the exit code.
+// `words` are the arguments after "kubeadm". Returns the exit code.
 int RunKubeadmConfig(const std::vector<std::string>& words);
 
 }  // namespace regent::server

@@ -1,4 +1,6 @@
-// `regent report`: writes what can be learned about this machine's node into one archive, without secrets.
+// `regent report` collects a support bundle for a bug report. It writes the status, metrics, settings and recent log of
+// this machine's node into one .tar.gz file, without secrets. If the node is stopped or hangs, the bundle says which
+// parts are missing.
 #pragma once
 
 #include <map>
@@ -8,9 +10,11 @@
 
 namespace regent::server {
 
+// Describes the command for the help, shell completion and the manual page.
 SubCommand ReportCommand();
 
-// `words` follow "report". Returns an ExitCode. Threads that hang may remain, so the process should end.
+// `words` are the arguments after "report". Returns an ExitCode. Threads that hang on a broken disk may remain, so the
+// process should exit afterwards.
 int RunReport(const std::vector<std::string>& words, const std::map<std::string, std::string>& environment);
 
 }  // namespace regent::server

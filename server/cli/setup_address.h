@@ -1,4 +1,9 @@
-// What `regent init` and `regent join` say about the addresses of this machine. Pure functions; `all` is CardAddresses().
+// Checks and advice about this machine's IP address, for the setup commands `regent init` and `regent join`. A machine
+// with several network interfaces (*cards*) may advertise an address that its peers cannot reach, so the operator can
+// choose an address or a card with --address.
+//
+// All functions are pure. `settings` is the environment file of the systemd service, and `all` is the list of this
+// machine's addresses from CardAddresses().
 #pragma once
 
 #include <string>
@@ -12,20 +17,24 @@
 
 namespace regent::server {
 
+// The variable in `settings` that stores --address.
 inline constexpr const char* kAddressVariable = "ETCD_ADDRESS";
 
-// Whether the settings of the service name the node's peer URLs, so that --address has no effect.
+// Whether the settings already fix the node's peer URLs, so that --address has no effect.
 bool NamesPeerUrls(const EnvironmentFile& settings);
 
-// Refuses a value of --address that the service would ignore.
+// Refuses `wanted`, the value of --address, if the service would ignore it: the peer URLs are fixed, or this machine
+// has no such address or card.
 absl::Status CheckAddress(const std::string& wanted, const EnvironmentFile& settings,
                           const std::vector<CardAddress>& all);
 
-// Refuses a target at which this machine would only reach itself, as if the NAT cards of all machines have the same address.
+// Refuses to join through an address at which this machine would only reach itself. That happens if all machines have
+// the same address on their NAT cards.
 absl::Status CheckTargetIsElsewhere(const JoinTarget& target, const EnvironmentFile& settings,
                                     const std::vector<CardAddress>& all);
 
-// Lines that show the alternatives to the address that a single node has guessed. Empty if there are none.
+// For a single node that has guessed its own address: returns lines for the operator that list the addresses of the
+// other cards. Empty if there are none.
 std::string DescribeAlternatives(const std::string& guessed, const std::vector<CardAddress>& all);
 
 }  // namespace regent::server

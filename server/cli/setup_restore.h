@@ -1,6 +1,10 @@
-// The steps that --restore adds to `regent init`. The data is restored before any setting changes, so a failure leaves the
-// machine without data. Until the archive runs again, a note beside the data names the key and the options. The same command
-// then continues with this data, and any other one is refused.
+// The steps of `regent init --restore FILE`, which rebuilds a lost cluster from its archive, the continuous backup
+// (point-in-time restore). FILE is the *site file*, with the archive's location, credentials and key. `regent init`
+// calls RestoreForService, starts the service, and then calls ArchiveRestoredService.
+//
+// The data is restored before any setting changes, so a failed restore leaves the machine without data. A later step
+// may fail, too. So until the archive runs again, a small file beside the data records the key's fingerprint and the
+// options. Repeating the same command then continues with the restored data, and any other command is refused.
 #pragma once
 
 #include <map>
@@ -13,17 +17,21 @@
 
 namespace regent::server {
 
-// Values of flags, by their names without dashes: "restore", "rehearsal", and those of archive_target.h and site_files.h.
+// The values of flags, by their names without dashes: "restore", "rehearsal" (a trial restore that does not write to
+// the archive), and those of server/startup/restore/archive_target.h and server/base/bucket/site_files.h.
 using RestoreFlags = std::map<std::string, std::string>;
 
-// InvalidArgument: the flags are wrong.
+// Returns the time or revision to restore, as the flags choose it. InvalidArgument: the flags are wrong.
 absl::StatusOr<storage::RestoreTarget> TargetOfInit(const RestoreFlags& flags);
 
-// Fills the data directory of the service for a node with this name, and returns the site file.
+// Restores the data into the service's data directory, for a node named `name`, and returns the parsed site file.
+// `settings` is the service's environment file. `found` describes what the data directory already contains; an existing
+// node is refused.
 absl::StatusOr<SiteFile> RestoreForService(const RestoreFlags& flags, const EnvironmentFile& settings,
                                            const std::string& name, const Surveyed& found);
 
-// Begins a new timeline, and waits for its first base, unless it is a rehearsal. REQUIRES: the service runs.
+// Resumes the backup, unless this is a rehearsal: starts a new *timeline* (a separate history in the archive), and
+// waits for its first full copy of the keys. REQUIRES: the service runs.
 absl::Status ArchiveRestoredService(const RestoreFlags& flags, const SiteFile& site, const EnvironmentFile& settings);
 
 }  // namespace regent::server

@@ -1,4 +1,6 @@
-// How long regent init and regent join wait until the node has settled.
+// The timeout with which `regent init` and `regent join` wait for the new node to be ready. A fixed timeout would
+// either report a broken node late, or give up on a node that is copying a large store. So the deadline is 30 seconds
+// after the start, and moves to three minutes after each sign that the node receives data, up to one hour in total.
 #pragma once
 
 #include <algorithm>
@@ -13,10 +15,11 @@ class StartDeadline {
   explicit StartDeadline(MonotonicTime begun)
       : slow_from_(begun + kQuickStart), latest_(begun + kWithCopy), deadline_(begun + kWithoutCopy) {}
 
-  // Call it whenever the node is found to receive the cluster's data.
+  // Call it whenever the node is seen to receive a copy of the cluster's data.
   void OnCopying(MonotonicTime now) { deadline_ = std::min(now + kAfterCopy, latest_); }
-  // Call it whenever the log of a node that is not in sync has changed. A young cluster sends its log instead of a copy. But every
-  // start writes to the log at first, also one that then receives nothing.
+  // Call it whenever the Raft log of a node that is not yet in sync has changed, because a young cluster sends its log
+  // instead of a copy. Changes in the first ten seconds do not count: every start writes to the log, even if the node
+  // then receives nothing.
   void OnLogChanged(MonotonicTime now) {
     if (now >= slow_from_) OnCopying(now);
   }

@@ -1,4 +1,6 @@
-// `regent usage`: shows what fills the store. It polls a scan of this machine's server (server/features/usage/usage_endpoint.h).
+// `regent usage` shows what fills the store and what is written most, by Kubernetes resource, namespace or key prefix.
+// The server on this machine scans its keys (server/features/usage/usage_endpoint.h), and the command polls for the
+// result.
 #pragma once
 
 #include <chrono>
@@ -11,15 +13,19 @@
 
 namespace regent::server {
 
+// Describes the command for the help, shell completion and the manual page.
 SubCommand UsageCommand();
 
-// Returns the exit code: 0, or 3 if there is no answer or the arguments are wrong.
+// `words` are the arguments after "usage". Returns the exit code: 0, or 3 if there is no answer or the arguments are
+// wrong.
 int RunUsage(const std::vector<std::string>& words, const std::map<std::string, std::string>& environment);
 
-// Usage by resource as JSON, without names of keys or namespaces. Blocks until the scan ends, or `timeout` is over.
+// Returns the usage by resource as JSON, without the names of keys or namespaces, for `regent report`. `socket` is the
+// server's control socket. Blocks until the scan ends or `timeout` is over.
 absl::StatusOr<std::string> FetchAnonymousUsage(const std::string& socket, std::chrono::seconds timeout);
 
-// The flags that make a UsageQuery, which `regent inspect usage` has, too.
+// The help texts of the flags that select and group the keys, such as --by. `regent inspect usage` has these flags,
+// too.
 std::vector<FlagText> UsageQueryFlags();
 
 }  // namespace regent::server

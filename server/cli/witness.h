@@ -1,4 +1,6 @@
-// `regent witness start` and `stop`, which are clients of server/admin/witness_endpoints.h.
+// `regent witness start` and `regent witness stop`. A cluster of two machines has no majority when one of them fails.
+// The *witness* is an S3 bucket that acts as the tie-breaker: when the machines lose each other, it decides which one
+// continues. The commands are clients of server/admin/witness_endpoints.h.
 #pragma once
 
 #include <map>
@@ -9,8 +11,9 @@
 
 namespace regent::server {
 
+// Describes the command and its subcommands for the help, shell completion and the manual page.
 SubCommand WitnessCommand();
-// `words` follow "witness". Returns the exit code.
+// `words` are the arguments after "witness". Returns the exit code.
 int RunWitness(const std::vector<std::string>& words, const std::map<std::string, std::string>& environment);
 
 }  // namespace regent::server
