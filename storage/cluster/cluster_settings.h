@@ -1,27 +1,35 @@
-// The replicated settings of a cluster. Each one has a row in the table of cluster_settings.cc, with its type, its limits,
-// who may set it and the command format that it needs. cluster_rows.h stores them. All functions are pure.
+// Names, validates and decodes the settings that apply to a whole cluster. Unlike flags, they are replicated through
+// Raft's log, so all members agree on them. Operators change them with `regent set`, and members maintain some
+// themselves. cluster_rows.h stores them as text. All functions are pure.
+//
+// A *standby* is a member without a vote (a learner), and a *spare* is a node without data. The *archive* is the
+// continuous backup. A node is *strained* if its machine has been overloaded for minutes.
 //
 //   setting         value                     default  meaning
 //   voters          1, 3, 5 or 7              3        the number of voters, if there are enough members
-//   standbys        0 to 12                   not set  the number of further copies; not set: as many as the limit of members allows
-//   healing         on, off                   off      whether the controller may change the voters
-//   event-guard     on, off                   off      with healing on: see server/base/kubernetes/event_guard.h
+//   standbys        0 to 12                   not set  the number of standbys; not set: up to the limit of members
+//   healing         on, off                   off      whether the leader may change the voters by itself
+//   event-guard     on, off                   off      with healing on: refuse Kubernetes events near the quota
+//                                                      (server/base/kubernetes/event_guard.h)
 //   drained/ID      on                        not set  the member should not vote, because of maintenance
 //   zone/ID         a Kubernetes label value  not set  the failure domain of the member, as an operator has set it
-//   own-zone/ID     the same                  not set  the same, as the member itself was told (--zone)
-//   node-zone/ID    the same                  not set  the same, as the label of its Kubernetes node says
-//   strained/ID     on, relieved              not set  see server/healing/health/node_loads.h. Apply writes "relieved"
+//   own-zone/ID     a Kubernetes label value  not set  the failure domain from the member's own --zone
+//   node-zone/ID    a Kubernetes label value  not set  the failure domain from the label of its Kubernetes node
+//   strained/ID     on, relieved              not set  the node is strained (server/healing/health/node_loads.h); the
+//                                                      state machine writes "relieved" when it becomes a spare
 //   backup-dir/ID   on                        not set  the node has --backup-dir
-//   expect-backups  on, off                   off      the status warns if no member makes backups. --backup-dir sets it
-//   downgrade       3.6.0                     not set  see api::kDowngradeVersion
+//   expect-backups  on, off                   off      the status warns if no member makes backups; set by --backup-dir
+//   downgrade       3.6.0                     not set  the etcd version that is reported during a downgrade
 //
 //   archive-interval  1s to 1h                60s      how often the archive stores changes
-//   archive-keep      1s to 3650d             30d      how far back it can be restored
-//   archive-rate      bytes a second          0        the limit of its traffic in each direction; 0: none
-//   archive-metered   on, off                 off      on: the cluster downloads nothing to verify it
-//   archive-proxy     http://HOST:PORT        not set  replaces the proxy of the site file
+//   archive-keep      1s to 3650d             30d      how far back the archive can be restored
+//   archive-rate      bytes a second          0        the limit of the archive's traffic in each direction; 0: none
+//   archive-metered   on, off                 off      on: the cluster downloads nothing to verify the archive
+//   archive-proxy     http://HOST:PORT        not set  replaces the proxy in the archive's site file
 //
-// healing_records.h and witness_record.h list further names in the same rows.
+// Each setting has a row in the table of cluster_settings.cc, with its type, its limits, who may set it, and the
+// command format (the version of the log's commands) that it needs. healing_records.h and witness_record.h list further
+// names in the same rows of the store.
 //
 // ID is the ID of a member or a spare as etcdctl prints it: hexadecimal, in lower case, without leading zeros.
 #pragma once
@@ -64,7 +72,7 @@ struct NodeSettings {
   bool relieved = false;  // implies `strained`
   bool has_backup_dir = false;
 
-  // The first of the three zones that is set. Empty: the node is a zone of its own.
+  // The first of the three zones above that is set. If it is empty, the node counts as a zone of its own.
   const std::string& zone() const;
 };
 
@@ -76,7 +84,7 @@ struct ArchiveSettings {
   std::string proxy;
 };
 
-// nullopt: not set.
+// All settings, decoded. A field is nullopt if its setting is not set.
 struct ClusterSettings {
   size_t voters = kVotersDefault;
   std::optional<size_t> standbys;
@@ -90,12 +98,12 @@ struct ClusterSettings {
   NodeSettings Of(uint64_t node) const;  // the defaults for an unknown node
 };
 
-// Skips the records of healing_records.h.
+// Decodes the stored names and values. Skips the records of healing_records.h.
 ClusterSettings DecodeSettings(const SettingMap& rows);
-// As ClusterSettings::healing with its default, without decoding the other rows.
+// Whether the setting "healing" is on, without decoding the other rows.
 bool IsHealingOn(const SettingMap& rows);
 
-// The name of a member's setting. `kind`: one of the names that end with a slash.
+// The name of a member's setting, such as "zone/ID". `kind` is one of the constants above that end with a slash.
 std::string MemberSetting(std::string_view kind, uint64_t member);
 // The names of all settings that the member can have.
 std::vector<std::string> MemberSettings(uint64_t member);
@@ -105,10 +113,12 @@ std::optional<uint64_t> MemberOfSetting(std::string_view name);
 // InvalidArgument, with a text for the operator, if there is no such setting or if it cannot have this value. The empty
 // value, which removes a setting, is always valid.
 //
-// Apply refuses a setting by these rules, so they are a part of the command format (command.h): if members had
-// different rules, their stores would differ. The rules also limit the rows: to thirteen, and six for each node.
+// The state machine refuses a setting by these rules, so they are a part of the command format
+// (storage/state/command.h): if members had different rules, their stores would differ. The rules also limit the number
+// of rows: to thirteen, and six for each node.
 absl::Status CheckSetting(const api::SettingRequest& setting);
-// The same for a setting that an operator names. It also refuses the settings and records that members maintain themselves.
+// Like CheckSetting, for a request from an operator. It also refuses the settings and records that members maintain
+// themselves.
 absl::Status CheckOperatorSetting(const api::SettingRequest& setting);
 
 // The command format (storage/disk/formats.h) of a SettingRequest with this name, which need not be valid.

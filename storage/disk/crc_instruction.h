@@ -1,5 +1,8 @@
-// The instruction for CRC-32C of x86-64 and arm64, for crc32c.cc. Some processors lack it, so only functions with the mark
-// REGENT_USES_CRC_INSTRUCTION are compiled for it, and they may run only if HasCrcInstruction().
+// Wraps the hardware instructions for CRC-32C on x86-64 and arm64, for crc32c.cc. Some processors lack these
+// instructions, so the program as a whole is not compiled for them. Only functions that are declared with
+// REGENT_USES_CRC_INSTRUCTION may use them, and such functions may run only if HasCrcInstruction() is true.
+//
+// CrcOfByte and CrcOfWord extend the running checksum `crc` by one byte and by eight bytes.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,5 @@
-// Reads stored data and verifies its checksums, in steps, so that the caller can pause between them.
+// The interface for checks that read stored files and verify their checksums, such as the periodic scrub for silent
+// corruption. A check works in small steps, so that the caller can pause between them and limit the load on the disk.
 //
 // Threads: any, one call at a time.
 #pragma once
@@ -16,10 +17,11 @@ using FileCrcs = std::map<std::string, uint32_t>;  // the CRC-32C of whole files
 class FileCheck {
  public:
   virtual ~FileCheck() = default;
-  // Before the first step. These files have just been written, so they need not be read if that is their right checksum.
+  // Optional; call it before the first step. `written` has the checksums that the caller computed while it wrote these
+  // files. The check need not read a file whose checksum there is the expected one.
   virtual void Know(const FileCrcs& /*written*/) {}
-  // Returns true while there is more to read. DataLoss, with the name of the file: it is damaged. Other errors say nothing
-  // about the data.
+  // Checks the next part, and returns true while there is more to read. DataLoss means that a file is damaged, and
+  // names the file. Other errors say nothing about the data.
   virtual absl::StatusOr<bool> Step() = 0;
 };
 

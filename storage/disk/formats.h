@@ -1,7 +1,10 @@
-// The numbers of all formats on disk and between members.
+// The version numbers and magic strings of all formats on disk and between members, in one place. Old data must stay
+// readable after an upgrade, and members of different versions must work together during a rolling upgrade. The
+// comments name the header that specifies each format.
 //
-// A format is frozen once it is on main. A new command, row, note or fact gets a new number here, and a directory in
-// tests/formats. Every later version reads all earlier numbers.
+// A format is frozen once it is on main. A new command, row, message between members or field of a file gets a new
+// number here, and a directory in tests/formats. Every later version reads all earlier numbers. docs/glossary.md
+// defines the features that are named below.
 #pragma once
 
 #include <cstdint>
@@ -9,14 +12,15 @@
 
 namespace regent::storage {
 
-// data_folder.h. 2: the identity has an origin. Directories without one keep format 1.
-// 3: the log's segments end in ".seg", and the origin is optional. A directory gets it with command format 16.
+// The data directory (data_folder.h). 2: the identity file has an *origin*, a digest of the data from which the cluster
+// was restored. Directories without an origin keep format 1.
+// 3: the log's segments end in ".seg", and the origin is optional. A directory gets format 3 with command format 16.
 inline constexpr std::string_view kFolderFormat = "1";
 inline constexpr std::string_view kFolderFormatWithOrigin = "2";
 inline constexpr std::string_view kFolderFormatNewest = "3";
 
 inline constexpr char kMemberFileFormat[] = "regent member 1";  // server/startup/start/member_file.h
-inline constexpr char kSpareFileFormat[] = "regent member 2";   // the same, of a node without data
+inline constexpr char kSpareFileFormat[] = "regent member 2";   // the member file of a node without data
 inline constexpr std::string_view kAppliedMagic = "Apl1";       // applied_file.h
 
 inline constexpr uint32_t kLogFormatVersion = 1;         // storage/log/log_format.h
@@ -24,11 +28,16 @@ inline constexpr std::string_view kReachMagic = "Rch1";  // storage/log/log_reac
 inline constexpr uint32_t kHardStateFormat = 1;          // storage/log/log_hard_state.h
 inline constexpr uint8_t kRowFormat = 1;                 // storage/engine/keys.h
 
-// storage/state/command.h; the newest that this program can read. 2: settings, keys, tokens, voters and recoveries.
+// The *command format* is the version of the commands in Raft's log (storage/state/command.h), and of the rows and
+// messages that go with them. A cluster uses a feature only when all members can read the feature's format.
+// kCommandFormatNewest is the newest that this program can read. A *note* is a message between members outside Raft,
+// and a *report* is the note with a member's health. Each number has added:
+// 2: settings, keys, tokens, voters and recoveries.
 // 3: the rows of storage/cluster/healing_records.h, and the notes that repairs need.
 // 4: the callers of commands, the rows of storage/state/auth_rows.h, and downgrades.
 // 5: spares, the number of standbys, and reports with a node's capacity.
-// 6: the state machine limits the work of a transaction (storage/mvcc/txn_work.h); the settings about backups; testimonies and histories.
+// 6: the state machine limits the work of a transaction (storage/mvcc/txn_work.h); the settings about backups;
+//    testimonies (a node's statement of the history that it has seen) and histories.
 // 7: the commands, rows and settings of the archive.
 // 8: the commands and rows of a live move.
 // 9: a live move from kine; the setting that refuses Kubernetes events; reports with the progress of copies.
@@ -61,14 +70,15 @@ inline constexpr uint8_t kCommandFormatNewest = 16;
 
 inline constexpr std::string_view kBackupFormat = "format 1\n";  // storage/backup/backup_folder.h
 
-inline constexpr std::string_view kArchiveMagic = "RGA1";  // storage/archive/seal.h, with names.h and records.h
+inline constexpr std::string_view kArchiveMagic = "RGA1";  // storage/archive/: seal.h, names.h and records.h
 inline constexpr std::string_view kSiteFileFormat = "regent archive 1";  // server/base/bucket/site_file.h
 
 inline constexpr uint8_t kWitnessRecordFormat = 1;                         // storage/cluster/witness_record.h
 inline constexpr std::string_view kCheckInFormat = "regent check-in 1\n";  // server/healing/witness/objects.h
-inline constexpr std::string_view kBidFormat = "regent bid 1\n";           // likewise
+inline constexpr std::string_view kBidFormat = "regent bid 1\n";           // server/healing/witness/objects.h
 
-// server/transport/peer/hello.h. 2: hellos and member lists have an origin. Only programs that read kSparesFormat meet spares.
+// The protocol between members (server/transport/peer/hello.h). 2: hellos and member lists have an origin. Only
+// programs that read kSparesFormat meet spares (nodes without data).
 inline constexpr uint16_t kPeerVersionMin = 1;
 inline constexpr uint16_t kPeerVersionWithOrigin = 2;
 inline constexpr uint16_t kPeerVersionMax = 2;

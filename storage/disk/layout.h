@@ -1,4 +1,5 @@
-// The names in a data directory. No other file spells them.
+// The names of all files and directories in a node's data directory. Many parts of the program create, inspect or clean
+// up these files, so the names are defined here once, and no other source file spells them.
 //
 //   <data-dir>/member/lock               locked while the process runs
 //   <data-dir>/member/identity           the member that owns the directory (data_folder.h)
@@ -10,19 +11,20 @@
 //   <data-dir>/member/recover            `regent recover` was run: the next start carries it out and removes the file
 //   <data-dir>/member/removed            the last process ended because the cluster has removed the member
 //   <data-dir>/member/applied            what each member is known to have applied (applied_file.h)
-//   <data-dir>/member/damage             what an earlier process found wrong with this data (server/startup/start/repair.h)
-//   <data-dir>/member/archive/           objects that wait for the bucket (server/features/archive/spool.h)
-//   <data-dir>/member-<id>/              data of a member that will never run again; <wal-dir> has such a directory, too
+//   <data-dir>/member/damage             the damage that an earlier process found (server/startup/start/repair.h)
+//   <data-dir>/member/archive/           backup objects that wait for their upload (server/features/archive/spool.h)
+//   <data-dir>/member-<id>/              data of a member that will never run again; <wal-dir> has one, too
 //   <data-dir>/mode                      whether the node runs with --self-healing (stored_mode.h)
-//   <data-dir>/membership-1, -2          two copies of the member file (server/startup/start/member_file.h)
+//   <data-dir>/membership-1, -2          two copies of the member file, with which a node rejoins after losing its data
+//                                        (server/startup/start/member_file.h)
 //   <data-dir>/return                    the node joins its cluster again (server/startup/start/returning.h)
 //   <data-dir>/fixtures/                 generated keys, in folders of server/base/net/self_certificate.h
 //   <data-dir>/client/client.sock        for clients on this machine
 //   <data-dir>/control.sock              for operators' commands
 //   <data-dir>/restoring/, taking-over/  a data directory that is being built (server/startup/restore/new_node.h)
-//   <data-dir>/etcd-before-regent/       etcd's files after a take-over
+//   <data-dir>/etcd-before-regent/       etcd's files, after Regent has taken over etcd's data directory
 //
-// etcd_guard.h explains the names that make etcd refuse the directory.
+// etcd_guard.h explains the names that make etcd refuse the directory: kProxy, kNoteForEtcd and kEtcdStore.
 #pragma once
 
 #include <cstdint>
@@ -46,7 +48,7 @@ inline constexpr char kEtcdAside[] = "etcd-before-regent";
 inline constexpr char kProxy[] = "proxy";
 inline constexpr char kNoteForEtcd[] = "this-data-belongs-to-regent-start-regent-not-etcd";
 inline constexpr char kLostAndFound[] = "lost+found";  // at the root of every ext4 file system
-inline constexpr char kLogPlace[] = "wal-dir";         // only while the directory is being built
+inline constexpr char kLogPlace[] = "wal-dir";         // holds the log's path while the directory is being built
 
 // In member/:
 inline constexpr char kLock[] = "lock";
@@ -71,13 +73,14 @@ inline constexpr std::string_view kOutgoingPrefix = "outgoing-";
 
 // In the directory of the log:
 inline constexpr std::string_view kSegmentSuffix = ".seg";
-inline constexpr std::string_view kFormerSegmentSuffix = ".log";  // storage/log/log_folder.h
-inline constexpr std::string_view kDamagedSuffix = ".damaged";    // storage/log/log_restart.h
-inline constexpr std::string_view kSparePrefix = "spare-";
+inline constexpr std::string_view kFormerSegmentSuffix =
+    ".log";                                                     // before directory format 3 (storage/log/log_folder.h)
+inline constexpr std::string_view kDamagedSuffix = ".damaged";  // storage/log/log_restart.h
+inline constexpr std::string_view kSparePrefix = "spare-";      // old segments that wait for reuse
 inline constexpr const char* kHardStates[] = {"term-and-vote-1", "term-and-vote-2"};
 inline constexpr std::string_view kEtcdLogSuffix = ".wal";
 
-// Of a small file while it is being replaced.
+// The suffix of the temporary file through which a small file is replaced atomically.
 inline constexpr std::string_view kReplacementSuffix = ".new";
 
 inline std::string In(const std::string& folder, std::string_view name) { return folder + "/" + std::string(name); }
@@ -92,6 +95,7 @@ inline std::string ClientCertificateFolder(const std::string& data_dir) {
 }
 inline std::string ClientSocket(const std::string& data_dir) { return In(In(data_dir, kClient), "client.sock"); }
 
+// Whether `name` is a directory member-<id>, with the data of a member that will never run again.
 inline bool IsMovedAside(std::string_view name) { return name.starts_with(kAsidePrefix); }
 inline bool IsSegment(std::string_view name) {
   return name.ends_with(kSegmentSuffix) || name.ends_with(kFormerSegmentSuffix);

@@ -1,11 +1,12 @@
-// For headers, which do not include formats.h: a new format number would rebuild most of the program.
+// Gives headers the newest command format, the version of the commands in Raft's log that this program can read.
+// Headers do not include formats.h, because each new format number would then rebuild most of the program.
 #pragma once
 
 #include <cstdint>
 
 namespace regent::storage {
 
-// Returns kCommandFormatNewest.
+// Returns kCommandFormatNewest of formats.h.
 uint8_t NewestCommandFormat();
 
 }  // namespace regent::storage

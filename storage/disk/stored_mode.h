@@ -1,9 +1,11 @@
-// Whether a node runs with --self-healing. The data directory remembers it, because the defaults without the flag would
-// serve the data to every local user.
+// Remembers in the data directory whether the node runs with --self-healing. That flag also selects safer defaults,
+// such as a private socket for clients. If a later start forgot the flag, etcd's defaults would serve the data to every
+// local user. The file <data-dir>/mode has this format:
 //
 //   mode := "self-healing " ("0" | "1") "\n" checksum        see checked_file.h
 //
-// Without the file, the folder of the private socket for clients shows that the flag was used. A damaged file counts as "1".
+// If the file is missing, a generated peer key together with the directory of the private socket shows that the flag
+// was used. A damaged file counts as "1".
 #pragma once
 
 #include <string>

@@ -1,4 +1,6 @@
-// Makes a folder survive a power failure, whoever has created it: an earlier process, systemd or an operator.
+// Makes a directory survive a power failure. A new directory is durable only after an fsync of its parent, and its
+// creator (an earlier process, systemd or an operator) may not have done that. Synced files in the directory could then
+// vanish with it.
 #pragma once
 
 #include <filesystem>
@@ -10,8 +12,8 @@
 
 namespace regent::storage {
 
-// Syncs the folder and all that contain it. Those that are missing, unreadable or read-only are skipped. Any other
-// failure is returned.
+// Syncs `folder` and every directory above it. Skips directories that are missing, unreadable or read-only. Returns any
+// other failure.
 [[nodiscard]] inline absl::Status SyncAncestors(Files& files, const std::string& folder) {
   std::error_code error;
   std::filesystem::path path = std::filesystem::weakly_canonical(std::filesystem::absolute(folder, error), error);

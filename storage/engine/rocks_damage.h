@@ -1,4 +1,6 @@
-// Tells RocksOptions::on_damage about the errors that are damage. Threads: any.
+// Tells apart two kinds of RocksDB errors. *Damage* means that the store's files are corrupt or unreadable, so a fresh
+// copy from another member would help. Other errors come from the environment, such as a full disk or missing
+// permissions. The listener reports only damage to RocksOptions::on_damage. Threads: any.
 #pragma once
 
 #include <cerrno>
@@ -15,7 +17,7 @@ class DamageListener final : public rocksdb::EventListener {
  public:
   explicit DamageListener(const RocksOptions& options) : on_damage_(options.on_damage) {}
 
-  // Returns the text of the error.
+  // Calls on_damage if `error` is damage. Returns the text of the error in either case.
   std::string Report(const rocksdb::Status& error) const {
     std::string text = RocksErrorText(error);
     if (on_damage_ && IsDamage(error)) on_damage_(text);
@@ -23,7 +25,8 @@ class DamageListener final : public rocksdb::EventListener {
   }
   void OnBackgroundError(rocksdb::BackgroundErrorReason, rocksdb::Status* error) override { Report(*error); }
 
-  // Errors that a new store would meet, too, are no damage. RocksDB has only the system's text for them.
+  // An error that a new store would meet, too, is not damage. RocksDB does not expose errno, so such errors are
+  // recognized by the system's text for them.
   static bool IsDamage(const rocksdb::Status& error) {
     for (const int number : {EACCES, EPERM, EROFS, EMFILE, ENFILE, ENOMEM, ENOSPC, EDQUOT, EAGAIN}) {
       if (error.ToString().find(std::generic_category().message(number)) != std::string::npos) return false;

@@ -1,6 +1,10 @@
-// Compares the tables and blob files of a store with the checksums of whole files in its MANIFEST. It reads one file after
-// the other from start to end, which is much faster than reading the values in the order of their keys.
-// It bypasses the page cache where the file system allows that, so it sees the disk and evicts nothing.
+// The fast way to check a RocksDB store for corruption: compares its tables and blob files with the whole-file
+// checksums in its MANIFEST. Reading one file after the other, from start to end, is much faster than reading the
+// values in the order of their keys. If this check cannot prove the store intact, the caller reads all rows
+// (rocks_check.h).
+//
+// The check bypasses the page cache where the file system allows that, so it sees what is on the disk and evicts
+// nothing.
 #pragma once
 
 #include <cstdint>
@@ -17,18 +21,20 @@ namespace regent::storage {
 class FileSums {
  public:
   enum class Result : uint8_t {
-    kOpen,
-    kIntact,
+    kOpen,      // not finished: call Step again
+    kIntact,    // all files match their checksums
     kUnproven,  // a file differs, cannot be read, or has no checksum, like those that release c97e74c wrote
   };
 
-  // `written`: as for FileCheck::Know.
+  // `written` has the checksums of files that the caller has just written. A file whose checksum there matches the
+  // MANIFEST is not read.
   explicit FileSums(rocksdb::DB& db, const FileCrcs& written = {});
   ~FileSums() { Close(); }
   FileSums(const FileSums&) = delete;
   FileSums& operator=(const FileSums&) = delete;
 
-  // Reads at most `bytes_max` bytes. With kUnproven, the unproven files have left the page cache.
+  // Reads at most `bytes_max` further bytes. Before it returns kUnproven, it evicts the unproven files from the page
+  // cache, so that a check of their rows reads the disk, too.
   Result Step(size_t bytes_max);
 
  private:

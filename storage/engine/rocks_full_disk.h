@@ -1,9 +1,11 @@
-// Stands between RocksDB and a full disk. RocksDB cannot safely continue after a failed flush or a failed write to its
-// MANIFEST, and a restart would only repeat them. So these writes wait for space. A compaction must not wait, because its
-// output takes the space that is missing: it fails, and RocksDB deletes the output. Neither takes the last megabytes,
-// which the log needs for the deletes that free space.
+// Lets the store survive a full disk, by wrapping RocksDB's file system and listening to its errors.
 //
-// Every other error of a background job ends the process. The log can replay everything.
+// RocksDB cannot safely continue after a failed flush or a failed write to its MANIFEST, and a restart would only
+// repeat the failure. So these writes wait until there is disk space. A compaction must not wait, because its
+// unfinished output occupies the missing space: it fails, and RocksDB deletes the output. Flushes and compactions leave
+// the last kLeftFreeBytes free, because Raft's log needs them for the deletes that free space.
+//
+// Every other error of a background job ends the process. No write is lost, because the next start replays Raft's log.
 //
 // Threads: any.
 #pragma once
@@ -22,17 +24,19 @@ namespace regent::storage {
 
 class FullDiskGuard final : public rocksdb::EventListener {
  public:
+  // The free bytes and inodes on the store's disk; a very large number if they are unknown.
   static constexpr uint64_t kLeftFreeBytes = 4 << 20;
 
-  enum class Disk : uint8_t { kReal, kSimulated };  // a simulated one has its own threads, and nothing waits for it
+  // A simulated disk has its own threads. The guard does not wrap it, so no write waits for it.
+  enum class Disk : uint8_t { kReal, kSimulated };
 
   // Guards the files in `directory`. `base` must outlive the guard.
   FullDiskGuard(rocksdb::Env& base, Disk disk, std::string directory);
 
-  // For the store, which must be closed before the guard is destroyed.
+  // The environment with which to open the store. The store must be closed before the guard is destroyed.
   rocksdb::Env* environment() const { return &environment_; }
 
-  // See EngineSpace.
+  // Writes wait for space only between Start and Stop. Stop is final, and makes waiting writes fail.
   void Start() { started_.store(true); }
   void Stop();
   bool active() const { return started_.load() && !stopped_.load(); }
@@ -41,7 +45,7 @@ class FullDiskGuard final : public rocksdb::EventListener {
   // A very large number if it is unknown.
   uint64_t FreeBytes() const;
   uint64_t FreeInodes() const;
-  // Pauses before another attempt to write. False: give up.
+  // Pauses before a write is tried again. Returns false if the write should give up, because the guard is not active.
   bool AwaitSpace();
   // Whether a compaction has run out of space since the last call.
   bool TakeFailedCompaction() { return compaction_failed_.exchange(false); }

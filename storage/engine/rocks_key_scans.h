@@ -1,5 +1,8 @@
-// Lets a scan of keys skip the values in blob files, each of which costs a read. RocksDB has an option for that from 9.8 on.
-// In 7.8, the blob cache gives such a scan the same byte for every value. The releases in between read the values.
+// Lets a scan that needs only keys, such as a count, skip large values. RocksDB keeps those in separate blob files, and
+// its iterator normally reads the value of each row that it passes, which costs one read per key.
+//
+// The method depends on RocksDB's release. From 9.8 on, there is a read option. In 7.8, a wrapper around the blob cache
+// answers each lookup of such a scan with a one-byte placeholder. The releases in between read the values.
 #pragma once
 
 #include <memory>
@@ -10,15 +13,17 @@
 
 namespace regent::storage {
 
-// The blob cache of a store that keeps its values in `cache`.
+// Returns the blob cache for a store that caches its values in `cache`: the wrapper in 7.8, and otherwise `cache`
+// itself.
 std::shared_ptr<rocksdb::Cache> MakeBlobCache(std::shared_ptr<rocksdb::Cache> cache);
 
-// A scan of keys needs these options, and a SkippingValues around each move of its iterator.
+// Prepares the options of a key-only scan. The scan also needs a SkippingValues around each move of its iterator.
 void AllowSkippedValues(rocksdb::ReadOptions& options);
 
-// While it exists with `skips` set, the blob cache answers the calling thread's lookups with a placeholder, so RocksDB reads
-// no blob file. The mode belongs to the thread because RocksDB passes nothing from an iterator to its cache. Keep it only
-// around one Seek or Next, and do not nest it: any other read on the thread would get the placeholder as its value.
+// While it exists with `skips` set, the blob cache answers the calling thread's lookups with a placeholder, so RocksDB
+// reads no blob file. The mode belongs to the thread because RocksDB passes nothing from an iterator to its cache. Keep
+// it only around one Seek or Next, and do not nest it: any other read on the thread would get the placeholder as its
+// value.
 class SkippingValues {
  public:
   explicit SkippingValues(bool skips);

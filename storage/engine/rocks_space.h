@@ -1,4 +1,8 @@
-// EngineSpace for RocksDB: how much free space the store needs, and how it returns the space of deleted rows.
+// Manages the disk space of a RocksDB store, as the implementation of EngineSpace (engine.h). RocksDB needs free space
+// for flushes and compactions, and frees the space of deleted rows only by rewriting files. This class estimates the
+// needed space, pauses compactions while the disk is nearly full, and reclaims the space of deleted rows.
+//
+// Threads: any.
 #pragma once
 
 #include <atomic>
@@ -15,15 +19,20 @@ namespace regent::storage {
 
 class RocksSpace final : public EngineSpace {
  public:
-  // Both must outlive this object.
+  // `db` and `guard` must outlive this object.
   RocksSpace(rocksdb::DB& db, FullDiskGuard& guard);
 
+  // Returns the size of the store, and the free space that would remain after a flush and a compaction.
   Use Measure() const override;
+  // Between Start and Stop, flushes wait for space instead of failing. Stop is final, and also cancels Defragment.
   void Start() override { guard_.Start(); }
   void Stop() override;
+  // Pauses or resumes compactions, and tunes them to the store's contents. Call it about once a second. May block.
   void Maintain() override;
+  // Rewrites files until deleted rows take no space. ResourceExhausted: the disk is too full for that.
   absl::Status Defragment() override;
 
+  // Whether the disk has enough free space to flush the memtables now.
   bool FlushFits() const;
 
  private:
@@ -42,12 +51,12 @@ class RocksSpace final : public EngineSpace {
   FullDiskGuard& guard_;
   const rocksdb::Options options_;
   std::atomic<bool> cancelled_{false};
-  mutable std::atomic<uint64_t> shortages_{0};  // results of Measure in a row
+  mutable std::atomic<uint64_t> shortages_{0};  // how often in a row Measure has found too little space
   std::mutex mutex_;                            // held during Maintain; guards the next four
-  bool compacts_;
-  bool collects_ = false;         // compactions collect the garbage of blob files
-  bool has_tiny_tables_ = false;  // the levels are shaped for a large store of large values
-  int pause_calls_ = 0;           // of Maintain, before compactions may resume
+  bool compacts_;                               // automatic compactions are enabled
+  bool collects_ = false;                       // compactions collect the garbage of blob files
+  bool has_tiny_tables_ = false;                // the levels are shaped for a large store of large values
+  int pause_calls_ = 0;                         // the calls of Maintain that remain before compactions may resume
 };
 
 }  // namespace regent::storage

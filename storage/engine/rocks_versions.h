@@ -1,4 +1,5 @@
-// What differs between the supported releases of RocksDB. third_party/README.md lists their known faults.
+// A compatibility layer over the supported releases of RocksDB. Regent builds with several releases, whose APIs and
+// bugs differ, and these functions hide the differences. third_party/README.md lists the known faults of each release.
 #pragma once
 
 #include <cstdint>
@@ -9,6 +10,7 @@
 #include "rocksdb/db.h"
 #include "rocksdb/version.h"
 
+// The release as one number for #if, such as 708 for 7.8.
 #define REGENT_ROCKSDB_RELEASE (ROCKSDB_MAJOR * 100 + ROCKSDB_MINOR)
 
 // Newer releases define the class Cache in a header of its own.
@@ -20,12 +22,15 @@ namespace regent::storage {
 
 enum class RocksAccess : uint8_t { kReadWrite, kReadOnly };
 
+// Opens the database in `directory` into `*db`.
 rocksdb::Status OpenRocks(const rocksdb::Options& options, const std::string& directory, RocksAccess access,
                           std::unique_ptr<rocksdb::DB>* db);
 
-// From 10.2 on, a store always needs to write its OPTIONS file.
+// Sets whether a failure to write RocksDB's OPTIONS file is an error. From 10.2 on it always is, and this has no
+// effect.
 void RequireOptionsFile(bool required, rocksdb::Options& options);
 
+// Returns RocksDB's limiter for background I/O. Before 8.7, it is wrapped to avoid a lost wake-up in RocksDB.
 std::shared_ptr<rocksdb::RateLimiter> MakeRateLimiter(uint64_t bytes_per_second);
 
 }  // namespace regent::storage

@@ -1,5 +1,7 @@
-// Replaces a log that no longer opens by an empty one that continues behind a store. The member thereby forgets entries that
-// it has acknowledged, so this is only for a member that continues its cluster alone (server/startup/start/recovery_steps.h).
+// A last resort for a member whose Raft log is too damaged to open: replaces the log by an empty one that continues
+// after the last entry in the member's store. The member thereby forgets entries that it has acknowledged, which Raft
+// does not allow. So this is only for disaster recovery, in which one member continues its cluster alone
+// (server/startup/start/recovery_steps.h).
 #pragma once
 
 #include <string>
@@ -11,9 +13,10 @@
 
 namespace regent::storage {
 
-// `base`: the last entry that the store has applied. The new log has the highest of `term` and the former term, if that is
-// readable. Former segments that are not empty get the suffix ".damaged", because they may hold the only copy of some writes.
-// After a crash, the call can be repeated.
+// `directory` holds the log, and `base` is the last entry that the store has applied. The new log's term is the highest
+// of `term`, the term of `base`, and the old log's term, if that is readable. Old segments that are not empty are kept
+// with the suffix ".damaged", because they may hold the only copy of some writes. After a crash, the call can be
+// repeated.
 [[nodiscard]] absl::Status RestartLog(Files& files, const std::string& directory, LogIdentity identity,
                                       const LogOptions& options, raft::LogEnd base, raft::Term term);
 

@@ -1,4 +1,6 @@
-// What the owner of the state machine passes down to the code that writes keys, and the counts that it gets back.
+// The types that the state machine shares with the MVCC code below it, which writes the keys: the limits for applying
+// log entries, the counts of executed operations for the metrics, and a callback to the watchers. A *turn* is the group
+// of committed entries that one call of Apply processes.
 #pragma once
 
 #include <cstddef>
@@ -13,15 +15,19 @@ namespace regent::storage {
 struct StateMachineOptions {
   size_t chunk_bytes_max = 4 << 20;        // an entry with more bytes of rows is written in several batches
   size_t head_cache_bytes_max = 32 << 20;  // for the newest versions of recently used keys
-  size_t posted_events_max = 10'000;       // watchers read larger revisions from the index (EventBatch::too_large)
-  size_t posted_bytes_max = 32 << 20;      // likewise larger turns. Previous values count, and can be many
-  int64_t quota_bytes = 0;                 // of this member; 0 or less: unlimited. See ApplyOutcome::over_quota
-  bool quota_is_default = false;           // the cluster's quota replaces it (storage/state/quota.h)
-  uint8_t command_format_max = NewestCommandFormat();  // a newer command ends the process; tests play other versions
-  // Of the key-values in the answers of one turn. Beyond it, a command with a large result is applied as on every member,
-  // but its answer here is ErrResponseDropped.
+  // Events normally go to the watchers in memory. If a revision has more events than posted_events_max, or a turn more
+  // bytes of events than posted_bytes_max, the watchers read them from the store instead (EventBatch::too_large). The
+  // bytes include previous values, which can be large.
+  size_t posted_events_max = 10'000;
+  size_t posted_bytes_max = 32 << 20;
+  int64_t quota_bytes = 0;        // of this member; 0 or less: unlimited. See ApplyOutcome::over_quota
+  bool quota_is_default = false;  // if true, the cluster's quota replaces it (storage/state/quota.h)
+  // The newest version of commands to accept. A newer command ends the process. Tests set it to play other versions.
+  uint8_t command_format_max = NewestCommandFormat();
+  // Limits the key-values in the answers of one turn. Beyond the limit, a command with a large result is still applied
+  // as on every other member, but its answer on this member is ErrResponseDropped.
   size_t result_bytes_max = SIZE_MAX;
-  // Bugs that tests plant.
+  // Deliberate bugs, which tests switch on to prove that they detect them.
   bool mutant_start_raises_auth_revision = false;
   bool mutant_snapshot_keeps_users = false;
 };

@@ -1,12 +1,18 @@
-// The replicated state of leases: their ttl and the attached keys. The expiry is decided elsewhere (server/core/kv) and
-// arrives as a command.
+// Stores the replicated state of etcd's leases: each lease's TTL in seconds, and the keys that are attached to it. The
+// state machine has no clock, so the leader decides when a lease expires (server/core/kv), and the expiry arrives as a
+// command.
 //
-//   row 'm' 'l' id:8        -> ttl:v [remaining:v era:v]   the ttl is also held in memory; the checkpoint needs command format 13
-//   row 'm' 'k' id:8 key    -> empty                 only in the engine; changes are in memory until they are written
+//   row 'm' 'l' id:8      -> ttl:v [remaining:v era:v]   a lease; its TTL is also held in memory
+//   row 'm' 'k' id:8 key  -> empty                       a *link* from a lease to a key; in memory only until written
 //
-// The second kind of row is a link. Changes become rows when an entry ends (WriteRows). The intermediate batches of a large
-// entry contain links, too (WriteLinks), but no ttl. Invariant: the link (id, key) exists exactly if the newest version of the
-// key is live and has this lease.
+// ":8" is a number of eight bytes, and ":v" a varint. The part in brackets is a *checkpoint*, from command format 13
+// on: the seconds that the lease had left, so that a new leader need not grant the full TTL again. A checkpoint is
+// valid only in its *era*, a number that changes when a member is removed, because a recovery may have lost the
+// checkpoint's removal.
+//
+// Changes are collected in memory, and become rows when a log entry ends (WriteRows). A large entry is written in
+// several batches; the intermediate ones contain links, too (WriteLinks), but no TTL. Invariant: the link (id, key)
+// exists exactly if the newest version of the key is live and has this lease.
 //
 // Owner: the apply loop.
 #pragma once
@@ -32,24 +38,28 @@ class Leases {
   explicit Leases(const Engine& engine);
 
   bool Contains(int64_t id) const { return ttls_.contains(id); }
+  // The TTL of each lease, by its ID.
   const absl::btree_map<int64_t, int64_t>& ttls() const { return ttls_; }
 
   void Grant(int64_t id, int64_t ttl);
-  // As api::LeaseCheckpointRequest. False: there is no such lease, or `remaining` is not between 0 and its ttl.
+  // Records that the lease has `remaining` seconds left; 0 removes its checkpoint. Returns false if there is no such
+  // lease, or if `remaining` is not between 0 and its TTL.
   bool Checkpoint(int64_t id, int64_t remaining, uint64_t era);
-  // Skips those of other eras. Reads the engine. REQUIRES: all changes are written.
+  // Visits the checkpoints of this era. Reads the engine. REQUIRES: all changes are written.
   void VisitCheckpoints(uint64_t era, absl::FunctionRef<void(int64_t id, int64_t remaining)> visit) const;
   // REQUIRES: no key is attached to the lease, or it is granted again at once.
   void Remove(int64_t id);
 
   void Attach(int64_t id, std::string_view key);
   void Detach(int64_t id, std::string_view key);
-  // Visits the lease's keys from `from` on, in ascending order, until `visit` returns false. `visit` must not change links.
+  // Visits the lease's keys from `from` on, in ascending order, until `visit` returns false. `visit` must not change
+  // links.
   void VisitKeys(int64_t id, std::string_view from, absl::FunctionRef<bool(std::string_view key)> visit) const;
 
   // Adds the rows of all changes since the last call to `batch`.
   void WriteRows(Batch& batch);
-  // The same for the links only; false if there are none. REQUIRES: the batch is written before the next VisitKeys.
+  // Like WriteRows, but only for the links. Returns false if no link has changed. REQUIRES: the batch is written before
+  // the next VisitKeys.
   bool WriteLinks(Batch& batch);
   // Call after the batches of all previous WriteRows calls have been written to the engine.
   void Written() { in_batch_.clear(); }
@@ -59,8 +69,8 @@ class Leases {
 
   const Engine& engine_;
   absl::btree_map<int64_t, int64_t> ttls_;
-  Rows noted_;
-  Rows in_batch_;
+  Rows noted_;     // changes that are not yet in a batch
+  Rows in_batch_;  // changes in a batch that may not be written yet
 };
 
 }  // namespace regent::storage

@@ -1,5 +1,7 @@
-// Whole revisions of another store, the *source*, with its own positions and encoded versions. Transactions could not carry
-// them: a revision may exceed their limits, or change one key twice.
+// Replays the history of another store, the *source*, such as the etcd or kine from which a cluster is migrated.
+// Clients must see the same revision numbers afterwards, so whole revisions are copied, with the source's own positions
+// and encoded versions. Ordinary transactions could not carry them: a revision may exceed the limits of a transaction,
+// or change one key twice.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +15,8 @@ namespace regent::storage {
 
 class Mvcc;
 
-// Events do not tell the time to live of a lease. It has this one until the source's leases are copied.
+// Watch events name a key's lease, but not its TTL. Such a lease has this TTL, in seconds, until the source's leases
+// are copied.
 inline constexpr int64_t kUnknownLeaseTtl = 3600;
 
 // The time to live, in seconds, of a lease that is known only by the ID in a key's version.
@@ -21,25 +24,26 @@ using TtlOfLease = int64_t (*)(int64_t id);
 inline int64_t TtlOfEtcdLease(int64_t /*id*/) { return kUnknownLeaseTtl; }
 int64_t TtlOfKineLease(int64_t id);  // kine uses the TTL as the ID
 
+// One put or delete in the source.
 struct SourceChange {
-  Position position;
+  Position position;  // the revision, and the order within that revision
   std::string key;
-  std::string rest;  // as the store keeps it; empty: a delete
+  std::string rest;  // the KeyValue without its key, as from api::EncodeKeyValueRest; empty: a delete
 };
 
-// All that the source still has of the revisions above `after`, up to `through`.
+// All changes that the source still has in the revisions above `after`, up to and including `through`.
 struct SourceRevisions {
   int64_t after = 0;
   int64_t through = 0;
   std::vector<SourceChange> changes;  // by position
 };
 
-// Whether `rest` can be the version of a key at this revision.
+// Whether `rest` is a well-formed SourceChange::rest for a put at this revision.
 bool IsVersionAt(int64_t revision, std::string_view rest);
 
-// Adds them to the current entry of `mvcc`, and returns the leases that it has created for their keys. After an error, nothing
-// has changed. Aborted: the store is not at `after`, as when they arrive twice or an earlier batch was lost. InvalidArgument:
-// they are malformed.
+// Writes the revisions as a part of the log entry that `mvcc` is applying. Creates the missing leases of their keys,
+// and returns the IDs of those leases. After an error, nothing has changed. Aborted: the store is not at revision
+// `after`, as when the revisions arrive twice or an earlier batch was lost. InvalidArgument: they are malformed.
 absl::StatusOr<std::vector<int64_t>> ApplySourceRevisions(const SourceRevisions& revisions, Mvcc& mvcc,
                                                           TtlOfLease ttl_of = TtlOfEtcdLease);
 

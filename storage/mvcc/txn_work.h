@@ -1,16 +1,17 @@
 // Limits the work of one transaction, so that a small request cannot occupy every member for minutes.
 //
 // The work is counted in keys, before anything is compared or written:
-//   * A compare or a delete of a range counts the live keys in that range. So does a read, except that a read in key order
-//     without filters counts at most its limit, and one that only returns the count counts none.
+//   * A compare or a delete of a range counts the live keys in that range. So does a read, except that a read in key
+//     order without filters counts at most its limit, and one that only returns the count counts none.
 //   * Each of these counts api::kTxnRangeWork more. Operations on single keys count nothing.
 //   * Of the two branches of a transaction, the one with more work counts.
 // The limit is api::kTxnWorkBase plus twice the live keys of the store, so any two passes over a range are allowed.
 //
-// The decision depends only on the request and on the set of live keys. Deleted keys and old versions slow a scan, too, but
-// they cannot count: each member purges them at its own pace.
+// The decision depends only on the request and on the set of live keys. Deleted keys and old versions slow a scan, too,
+// but they cannot count: each member purges them at its own pace.
 //
-// These rules and numbers belong to command format 6. Changing them needs a new format.
+// These rules and numbers belong to command format 6 (storage/disk/formats.h), because all members must reach the same
+// decision. Changing them needs a new format.
 #pragma once
 
 #include "absl/status/status.h"
@@ -24,7 +25,8 @@ namespace regent::storage {
 // Whether the transaction has a compare or an operation on a range. If not, CheckWork always passes.
 bool HasRanges(const api::TxnRequest& txn);
 
-// `counts` describes the rows as of `newest`. Errors: ErrTooMuchWork, and those of RowSource::Iterate.
+// Returns ErrTooMuchWork if `txn` exceeds the limit, or an error of RowSource::Iterate. `counts` has the numbers of
+// live keys in `rows` as of `newest`, the position of the newest change.
 absl::Status CheckWork(const api::TxnRequest& txn, const RowSource& rows, const CountTree& counts, Position newest);
 
 }  // namespace regent::storage
