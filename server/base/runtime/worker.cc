@@ -1,5 +1,6 @@
 #include "server/base/runtime/worker.h"
 
+#include <atomic>
 #include <future>
 #include <utility>
 
@@ -32,12 +33,13 @@ class ThreadWorker final : public Worker {
     woken_.NotifyOne();
   }
   bool Stop(Duration timeout) override {
-    if (const MutexLock lock(mutex_); std::exchange(is_stopped_, true) || thread_ == nullptr) return true;
+    if (const MutexLock lock(mutex_); std::exchange(is_stopped_, true) || thread_ == nullptr) return !hangs_;
     if (timeout != Duration::max()) {
       std::promise<void> idle;
       const std::future<void> is_idle = idle.get_future();
       thread_->Post([idle = std::move(idle)]() mutable { idle.set_value(); });
-      if (is_idle.wait_for(timeout) != std::future_status::ready) return false;
+      hangs_ = is_idle.wait_for(timeout) != std::future_status::ready;
+      if (hangs_) return false;
     }
     thread_->Stop();
     return true;
@@ -50,7 +52,8 @@ class ThreadWorker final : public Worker {
   Condition woken_;
   bool is_woken_ ABSL_GUARDED_BY(mutex_) = false;
   bool is_stopped_ ABSL_GUARDED_BY(mutex_) = false;
-  std::unique_ptr<Pool> thread_;  // changes under the mutex, and not after Stop
+  std::atomic<bool> hangs_{false};  // a Stop has given up on a task
+  std::unique_ptr<Pool> thread_;    // changes under the mutex, and not after Stop
 };
 
 }  // namespace

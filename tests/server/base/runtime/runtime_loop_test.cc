@@ -339,6 +339,7 @@ TEST(WorkerTest, StopGivesUpOnATaskThatHangs) {
   const std::shared_ptr<Worker> worker = NewThreadWorker("worker");
   worker->Post([hang = released.get_future()] { hang.wait(); });
   EXPECT_FALSE(worker->Stop(10ms));
+  EXPECT_FALSE(worker->Stop(10ms)) << "a second call must not suggest that the worker may be destroyed";
   released.set_value();
 }
 
