@@ -18,14 +18,15 @@ struct MethodRule {
     kRoot,       // needs the role root
     kByRequest,  // depends on the request, so the handler or the state machine calls a function of permissions.h
   };
-  // A member that has just started may have outdated users and roles. This says how current they must be before the
-  // member checks a call; until then, the call waits.
+  // A member that has just started may have outdated users and roles. This enum says how current the users and roles
+  // must be before the member checks a call; until then, the call waits.
   enum class Users : uint8_t {
     kAny,  // no wait: the call reveals no keys, and operators need it on a member without a quorum
-    // As current as this member was before its restart. The call shows only data of that time, or is checked again
-    // later.
+    // As current as this member was before its restart. That suffices if the call shows only data of that time, or if
+    // the call is checked again later, like a Put when it is applied.
     kOwn,
-    // As current as the cluster, because the effect of the call would last after the member has caught up.
+    // As current as the cluster, because a call that outdated roles had permitted, such as a Watch, would keep its
+    // effect after the member has caught up.
     kCluster,
   };
   std::string_view path;  // "/package.Service/Method"

@@ -8,8 +8,9 @@
 //
 // So every call puts the key, even if the key exists, and the key's version counts the calls. This class tracks the
 // calls on this member. The last of them to give up deletes the key, provided that none of them has won, and that the
-// version still equals the number of puts made here. Any other call before the deletion is applied raises the version.
-// A key that calls on several members have shared therefore stays until it is unlocked or its lease expires.
+// version still equals the number of puts made here. If another call puts the key before the deletion is applied, the
+// version rises, and the deletion has no effect. A key that calls on several members have shared therefore stays until
+// it is unlocked or its lease expires.
 //
 // Threads: any. No callback runs under the mutex.
 #pragma once

@@ -16,11 +16,12 @@
 
 namespace regent::api {
 
-// In a live move (an online migration), this cluster follows another server, the source, and forwards calls to it. If
-// the source's address leads back to this cluster, that would be a loop. So the move sends this value as the metadata
-// client-api-version, and Guard refuses such calls with FailedPrecondition and kCallOfOwnMove. The cluster ID of a
-// response cannot reveal the loop, because an etcd with the same peer URLs and token has the same ID. Spares (nodes
-// that only forward) pass this metadata on, and etcd only counts it.
+// Returns the value by which a cluster recognizes calls that it has forwarded to itself. In a live move (an online
+// migration), this cluster follows another server, the source, and forwards calls to it. If the source's address leads
+// back to this cluster, that would be a loop. So the move sends this value as the metadata client-api-version, and
+// Guard refuses such calls with FailedPrecondition and kCallOfOwnMove. The cluster ID of a response cannot reveal the
+// loop, because an etcd with the same peer URLs and token has the same ID. Spares (nodes that only forward) pass this
+// metadata on, and etcd only counts it.
 std::string ApiVersionOfMove(uint64_t cluster_id);
 inline constexpr char kCallOfOwnMove[] = "the server is this cluster itself";
 
