@@ -2,8 +2,8 @@
 // may have no other endpoint. Such a period is a *detour*. There are two cases:
 //   * A spare (a node without data) has just become a member, and still copies the data. It forwards all calls.
 //   * The member's disk is slow (server/healing/health/own_progress.h), and another member can serve. It forwards the
-//     calls for keys, watches, leases and logins, except for very large lists. If the other members then fail such a
-//     call, the call may be retried on this member like on any other.
+//     calls for keys, watches, leases and logins, except for very large lists. This member remains a candidate for
+//     these calls, so a call that fails on another member may be retried here.
 //
 // A running call is not moved when a detour begins or ends. But the long-lived streams of watches and lease renewals
 // end with ErrStopped: local streams when the detour begins, and forwarded streams one request timeout after its end.
@@ -11,8 +11,8 @@
 //
 // Serializable reads must not go back in time, although this member and the other one may each be behind the other. So
 // with a slow disk, forwarded serializable ranges become linearizable, and serializable transactions are not forwarded.
-// Serializable reads on this member are linearizable, too, until the member has applied everything that a forwarded
-// call can have shown.
+// A client may have seen newer data on the other member. So this member also runs its own serializable reads as
+// linearizable ones, until it has applied everything that a forwarded call can have shown.
 //
 // Threads: any.
 #pragma once

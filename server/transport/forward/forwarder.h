@@ -23,7 +23,7 @@ class Forwarder {
     Upstream& upstream;  // sends the attempts, within the memory limits
     OpenMemberChannel open;
     Duration election_timeout{0};
-    uint64_t seed = 0;         // must be random, because the idempotency keys of writes begin here
+    uint64_t seed = 0;         // must be random, because the writes' idempotency keys are numbered from it
     NodeMutants mutants = {};  // bugs that tests plant
   };
 

@@ -7,14 +7,15 @@
 // lists the current members.
 //
 //   * A member whose connection has closed gets no new call.
-//   * After the start, a member that does not serve gets no call while the first answers of other members are
-//     outstanding, for at most E / 2. The reason is that not every call can fail over later.
+//   * After Start, the node waits up to E / 2 for the first answers of all members before it gives calls to a member
+//     that does not serve. A better member may still answer, and not every call can fail over later.
 //   * A member that has sent nothing for E / 2 after a report, or for four round trips if that is longer, is *silent*.
 //     After 3 E, the member has failed, and its calls end.
-//   * To avoid the stale side of a split brain, the node remembers the latest *history* (KnownHistory, mainly the last
-//     change of the configuration) with which a member has served. A member that is behind this history gets no new
-//     call, and its list of members is ignored. A member that `regent recover` has separated from members that still
-//     serve gets no new call either.
+//   * To avoid the stale side of a split brain, each answer includes the member's *history* (KnownHistory): mainly the
+//     last change of the member list that it has applied. The node remembers the latest history of any serving member.
+//     A member whose history is older and has other voters gets no new call, and its list of members is ignored. Nor
+//     does a member get new calls if it has continued alone through `regent recover` while a member that it dropped
+//     still serves.
 //
 // Threads: any. Stop the loop before the object is destroyed.
 #pragma once
@@ -36,7 +37,8 @@
 
 namespace regent::server {
 
-// Convert between the two descriptions of a member. ToListed omits members without a public key.
+// Convert between api::Member and ListedMember, the form in which answers list the members. ToListed omits members
+// without a public key.
 std::vector<ListedMember> ToListed(const std::vector<api::Member>& members);
 std::vector<api::Member> ToPeers(const std::vector<ListedMember>& members);
 

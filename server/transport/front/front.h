@@ -22,8 +22,8 @@ namespace regent::server {
 // The memory budget for responses. It is large enough to read every value that can be written, also as JSON.
 size_t ResponseMemoryBytes(const Settings& settings, const MemoryPlan& memory);
 
-// The memory budget for large requests in progress. The leader's limit on uncommitted entries is large enough for the
-// budgets of eight members.
+// The memory budget for large requests in progress. Writes from all members meet at the leader, whose limit on
+// uncommitted log entries is large enough for eight such budgets.
 size_t RequestMemoryBytes(const Settings& settings, const MemoryPlan& memory);
 
 // Exports the three memory budgets as metrics, so that each scrape shows their current use.

@@ -33,7 +33,7 @@ class StallWatch {
   // Whether the connection may be closed if memory is scarce.
   bool stalled() const { return seconds_ >= 2; }
   // Like stalled, for a stream to a *relay*, a node that forwards its clients' calls. A relay that is short of memory
-  // pauses all its streams until it has closed its own stalled clients, so the timeout is longer.
+  // pauses all its streams until it has closed its own stalled clients, so the timeout is 5 seconds instead of 2.
   bool stalled_behind_relay() const { return seconds_ >= 5; }
   // Whether a range response that is read from the store while it is sent must end, because it keeps old memtables and
   // files of the store alive.

@@ -8,10 +8,11 @@
 //   * Publishing needs a leader. After 10 election timeouts without a leader, the member broadcasts an announcement
 //     (announcements.h) every two seconds, on the network interfaces that ChooseCards selects. Receivers try the
 //     sender's address after the address in the member list.
-//   * At the same times, the member asks a member that it reaches for the addresses of those that it does not reach.
-//     Otherwise, two members that have both moved would not meet.
-//   * While a spare (a node without data) fails to report to this member, the member broadcasts an announcement every
-//     10 election timeouts. Spares only listen.
+//   * Every two seconds in that state, the member also asks a connected peer for the addresses of the unreachable
+//     peers. Otherwise, two members that have both moved would not meet.
+//   * A spare (a node without data) sends regular reports to the members, and never broadcasts. If its reports stop,
+//     the spare may have lost this member's address, so the member broadcasts an announcement every 10 election
+//     timeouts.
 //
 // Owner: the loop in Environment.
 #pragma once
@@ -32,9 +33,10 @@
 
 namespace regent::server {
 
-// Returns the IP address that a node offers to the cluster before any member has connected to it. That is the address
-// of --address, or else the local address from which the node sends to the first of `members` (IP addresses) to which
-// it has a route, or else a guess. Empty: the node has no address, or flags name its peer URLs.
+// Returns the IP address that a node offers to the cluster before any member has connected to it. `members` are the
+// members' IP addresses. In order of preference, the result is: the address of --address; the local address of the
+// route to the first of `members` that has a route; a guess. Empty: the node has no address, or flags name its peer
+// URLs.
 std::string OfferedAddress(const Settings& settings, Host& host, const std::vector<std::string>& members);
 
 class AddressKeeper {

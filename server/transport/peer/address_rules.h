@@ -25,21 +25,22 @@ struct AddressFacts {
 };
 
 // Returns the address to publish. Unless --address selects it or the member is alone, a new address is chosen only
-// after another member has connected to it, because the default route can lead through a modem.
+// after another member has connected to it, because the address of the default route may be unreachable for the
+// members, as when that route leads through a modem.
 std::string ChooseAddress(const AddressFacts& facts);
 
 // Returns the cards on which to broadcast: those through which the member was reached (`remembered`), and the card with
 // the `published` address. `all` lists the machine's addresses.
-// If the published address is gone, the cards may also have new names, as after a change of the hypervisor. The member
-// then uses all cards that may lead to other machines, if none of the remembered cards exists, or if broadcasting on
-// them has not helped (`is_late`).
+// If the published address is gone, the cards may also have new names, as after a change of the hypervisor. The result
+// then includes all cards that may lead to other machines, in two cases: none of the remembered cards exists, or the
+// member has had no leader for 30 election timeouts (`is_late`).
 std::set<std::string> ChooseCards(const std::set<std::string>& remembered, const std::string& published,
                                   const std::vector<CardAddress>& all, bool is_late);
 
 // Returns the peer URLs to advertise, with `host` filled in for each listener that listens on all addresses.
 // No two members can publish the same URL text. But another member may still be listed with this address, if the two
-// have swapped addresses or if that member is switched off. So the port gets a leading zero as long as one of `others`
-// has the same text.
+// have swapped addresses or if that member is switched off. So zeros are put before the port (":02380") until the text
+// differs from all URLs of `others`, the other members.
 std::vector<std::string> PeerUrlsAt(const Settings& settings, const std::string& host,
                                     const std::vector<api::Member>& others = {});
 

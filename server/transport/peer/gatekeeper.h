@@ -4,7 +4,8 @@
 // no sockets and no clock.
 //
 // A peer's hello, the first message of its connection, must pass three checks:
-//   1. JudgeHello: the peer belongs to this cluster and comes from the same restore.
+//   1. JudgeHello: the peer belongs to this cluster. A restore from a backup can reuse the IDs, so the peer must also
+//      come from the same restore as this member, if there was one.
 //   2. incarnations.h: the peer has not lost its data directory and started again under its old ID.
 //   3. copies.h: the peer is neither a clone of a running member nor an older disk image.
 //

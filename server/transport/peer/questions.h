@@ -31,7 +31,7 @@ class Questions {
   // The URLs are tried in order, each for at most `timeout_each`.
   virtual void AskForMembers(api::Member node, std::chrono::milliseconds timeout_each, Loop& loop,
                              MembersDone done) = 0;
-  // Requests to join the cluster, like JoinCluster (join_cluster.h).
+  // The new node's side of joining: asks a member to admit this node, like JoinCluster (join_cluster.h).
   virtual void AskToJoin(JoinTarget target, JoinRequest request, std::chrono::milliseconds timeout, Loop& loop,
                          JoinDone done) = 0;
   // Asks what `node` knows of the cluster's history, to detect a split brain, like AskForTestimony (testimony.h).

@@ -49,12 +49,14 @@ struct Situation {
 // What a refused member does.
 enum class Reaction : uint8_t {
   kIgnore,  // keep trying to connect
-  kShun,    // refuse the peer, too: it has the same origin, but comes from another restore of that data
+  // Keep running, but refuse the peer, too. The same backup was restored twice, and the peer belongs to the other
+  // restore. Neither side can tell which restore the operator wants.
+  kShun,
   kLeave,   // exit with success: the cluster has removed this member
   kFail,    // exit with the text of the refusal: this process must not act as the member
   kRepair,  // exit like kFail, but the machine is the right one: the next start replaces its outdated data
-  // Exit like kRepair. The cluster has dropped this member while it was away, and has all of its data. The machine may
-  // join again.
+  // Exit like kRepair. The cluster has dropped this member while it was away, and needs none of the member's data. The
+  // machine may join again.
   kReturn,
   kBeSpare,  // continue as a spare, a node without data: the next process gives up the data
   // `regent recover` has continued the cluster without this member. Join again, if server/healing/history/left_behind.h
@@ -62,6 +64,7 @@ enum class Reaction : uint8_t {
   kJoinAgain,
 };
 
+// Returns what this member must do after a peer has refused its hello for `reason`.
 Reaction OnRefusal(const OwnFacts& own, const Situation& situation, RefusalReason reason);
 
 // The message for the operators of two members that come from different restores.

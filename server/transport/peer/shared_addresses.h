@@ -4,8 +4,8 @@
 // for new connections.
 //
 // So the class remembers which key has last answered at each address. The peer with that key may always be dialled
-// there. All other peers share one attempt at a time, with exponential back-off while the same key answers. Whichever
-// attempt finds a new key, the peer with that key can then be dialled at once.
+// there. All other peers share one attempt at a time, with exponential back-off while the same key answers. If an
+// attempt finds a new key at the address, the peer with that key may be dialled there at once.
 //
 // Owner: the transport's thread.
 #pragma once

@@ -3,7 +3,7 @@
 // statement of the cluster's history as the sender knows it. Both members and spares (nodes without data) answer.
 //
 // The question and the answer are one frame each, without the usual handshake (hello.h), and the connection closes
-// afterwards. Earlier versions close the connection at once.
+// afterwards. A version of Regent that does not know this exchange closes the connection without an answer.
 //
 //   testimony := cluster:v origin:v node:v name:t flags:v epoch (term:v index:v)? count:v member*
 //                (term:v first:v last:v)?
