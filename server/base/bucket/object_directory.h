@@ -6,9 +6,9 @@
 // user may have a different ID on each machine.
 //
 // If the share is not mounted, its mount point looks like an empty directory, which must be taken neither for an empty
-// archive nor for a place to write. So the root is never created, and it must contain .regent or the directory of a
-// timeline (everything archived since one start of the archive). Only *probes*, the test objects of TestBucket
-// (test_bucket.h), may be written to a root that has neither. The first probe creates .regent.
+// archive nor for a place to write. So the root is never created, and it counts as mounted only if it contains .regent
+// or a directory of archived data (a *timeline*). Only *probes*, the test objects of TestBucket (test_bucket.h), may be
+// written to a root that has neither. The first probe creates .regent.
 //
 // Calls may hang forever; directory_bucket.h adds the timeout. Threads: any.
 #pragma once

@@ -39,7 +39,7 @@ class BucketWaiter {
 
   // Runs `call`, which may hang in a system call, on a new thread, and waits for its result. If `call` neither returns
   // nor calls Advance for stall_max, the thread is abandoned and the error `stalled` is returned. So `call` must own
-  // everything that it uses. While several abandoned calls still hang, further calls fail at once.
+  // everything that it uses. While eight calls still run or hang, further calls fail at once.
   template <typename Result>
   absl::StatusOr<Result> RunDetached(std::function<absl::StatusOr<Result>()> call, const absl::Status& stalled) {
     const auto result = std::make_shared<absl::StatusOr<Result>>();

@@ -14,6 +14,7 @@
 
 namespace regent::server {
 
+// Whether `value` begins like the format above.
 bool IsCompressedObject(std::string_view value);
 
 // Returns `value` itself if it is not compressed. Otherwise the result may point into `buffer`, which gets at most 2

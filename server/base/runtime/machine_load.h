@@ -23,8 +23,8 @@ struct MachineLoad {
 };
 
 // Keep one meter, and call Read repeatedly. The kernel counts a task that its cgroup throttles as waiting for the CPU,
-// even while the CPUs are idle. So the meter caps the machine's CPU pressure by how scarce idle time was since an
-// earlier reading.
+// even while the CPUs are idle. So the meter caps the machine's CPU pressure by the CPUs' use since an earlier reading:
+// the cap is 100 if they were never idle, and falls to 0 if they were idle for half of the time.
 class MachineLoadMeter {
  public:
   // `root` is put before the paths /proc and /sys, for tests.

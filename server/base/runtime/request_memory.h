@@ -11,8 +11,9 @@
 // holds several copies of it.
 //
 // Small requests, and the first windows of waiting large ones, are *unreserved* bytes. Flow control cannot stop these
-// bytes. So when they exceed a multiple of the budget, new requests are refused: first large requests on connections
-// that already have one, and small requests last.
+// bytes. So new requests are refused when the unreserved bytes exceed a multiple of the budget: above 4 times, large
+// requests on connections that already have a large one; above 5 times, all large requests; above 6 times, small
+// requests, too.
 //
 // An admitted upload that makes other requests wait loses its reservation:
 //   * After a second, a slow upload moves to a second budget of the same size, if it fits there.

@@ -7,8 +7,8 @@
 //
 //   * The status page is read.
 //   * The store is nearly full, and the status is read.
-//   * The store is nearly full, and its size has changed by 5% since the last scan. So even the first reader of the
-//     status sees the largest resources.
+//   * The store is nearly full, and its size has changed by 5% since the last scan. This scan needs no reader, so the
+//     result is ready when an operator first reads the status.
 //
 // Owner: the usage loop (Parts::loop). The public functions may be called from any thread.
 #pragma once
