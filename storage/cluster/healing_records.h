@@ -9,13 +9,16 @@
 //
 //   name              value
 //   quota             BYTES                          for members without --quota-backend-bytes; the leader sets it
-//   automatic-alarm   on                             no client has raised one of the active NOSPACE alarms
+//   automatic-alarm   on                             the active NOSPACE alarms are the cluster's own, not a client's
 //   terms             TERM:INDEX (" " TERM:INDEX)*   the first applied entry of each of the last 512 terms
-//   fingerprints      TERM:CRC (" " TERM:CRC)*       of the last 512 terms with a command; from command format 15 on
-//   revisions-raised  TERM                           in which revisions were last skipped because writes were lost
+//   fingerprints      TERM:CRC (" " TERM:CRC)*       see TermFingerprint; from command format 15 on
+//   revisions-raised  TERM                           the last term in which the revision jumped; see below
 //   incident/ID       ("loss" | "difference") " " UNIX-SECONDS " " NAME
 //   retired/ID        INDEX " " KEY " " NAME         the entry that retired the member, and its public key in hex
 //   spare/ID          INDEX " " KEY " " NAME         the same for a spare; from command format 5 on
+//
+// After a loss of writes, the store's revision jumps ahead, so that revisions that clients have already seen are not
+// used again for other writes. "revisions-raised" keeps one loss from causing several jumps.
 //
 // A SettingRequest in the log can set the quota, raise the write fence (see below), and remove an incident or a retired
 // member. The state machine writes all other values itself. All functions are pure, and skip malformed values. Those
@@ -41,9 +44,10 @@ inline constexpr char kAutomaticAlarmRecord[] = "automatic-alarm";
 inline constexpr char kTermsRecord[] = "terms";
 inline constexpr char kFingerprintsRecord[] = "fingerprints";
 inline constexpr char kRaisedRecord[] = "revisions-raised";
-// The *write fence*, a log index that only rises. A forwarded write carries an index from before it was sent, and has
-// no effect if that index is below the fence. So a write whose answer was lost can be retried safely
-// (server/core/replica/named_writes.h).
+// The *write fence*, a log index that only rises, keeps a delayed write from taking effect. A forwarded write carries
+// an index from before it was sent, and is refused if that index is below the fence. If a write's answer is lost, a
+// member raises the fence above the write's index. A write that has not run by then never will, and can be retried
+// safely (server/core/replica/named_writes.h).
 inline constexpr char kWriteFenceRecord[] = "write-fence";
 inline constexpr std::string_view kIncidentRecords = "incident/";
 inline constexpr std::string_view kRetiredRecords = "retired/";
@@ -66,7 +70,8 @@ api::SettingRequest WithTerm(const SettingMap& settings, raft::TermRun newest);
 
 // Detects a split brain. Members whose disks are reset to older images forget their votes, and can elect a second
 // leader in the same term. The first command of the term tells the two histories apart, because each process numbers
-// its commands from a random start, and no write of the term precedes that command.
+// its commands from a random start, and no write of the term precedes that command. The record keeps a fingerprint for
+// each of the last 512 terms that have a command.
 struct TermFingerprint {
   raft::Term term;
   uint32_t crc = 0;  // CRC-32C of the first commands of all terms up to this one

@@ -23,8 +23,9 @@ struct WitnessRecord {
   std::string access;  // the location with its credentials (server/base/bucket/place_bytes.h); a secret
   bool operator==(const WitnessRecord&) const = default;
 
-  // A *pact* is the number in Raft's configuration under which the two voters race. Its upper half is the witness's
-  // `id`, so both voters race in the same bucket, whichever settings they have applied.
+  // Returns a new *pact*: a random number that goes into Raft's configuration of two voters. The pact names the race
+  // that they run at the witness when they lose each other, so that each race has at most one winner. Its upper half is
+  // the witness's `id`, so both voters race in the same bucket, whichever settings they have applied.
   uint64_t NewPact(uint64_t random) const { return uint64_t{id} << 32 | random >> 32; }
   // Whether `pact` belongs to this witness.
   bool Decides(uint64_t pact) const { return pact >> 32 == id; }

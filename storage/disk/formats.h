@@ -35,18 +35,19 @@ inline constexpr uint8_t kRowFormat = 1;                 // storage/engine/keys.
 // 2: settings, keys, tokens, voters and recoveries.
 // 3: the rows of storage/cluster/healing_records.h, and the notes that repairs need.
 // 4: the callers of commands, the rows of storage/state/auth_rows.h, and downgrades.
-// 5: spares, the number of standbys, and reports with a node's capacity.
+// 5: spares (nodes without data), the number of standbys (members without a vote), and reports with a node's capacity.
 // 6: the state machine limits the work of a transaction (storage/mvcc/txn_work.h); the settings about backups;
 //    testimonies (a node's statement of the history that it has seen) and histories.
-// 7: the commands, rows and settings of the archive.
-// 8: the commands and rows of a live move.
+// 7: the commands, rows and settings of the archive (the continuous backup).
+// 8: the commands and rows of a live move (an online migration from another server, the source).
 // 9: a live move from kine; the setting that refuses Kubernetes events; reports with the progress of copies.
-// 10: the findings about the source of a live move, and reports with renewed leases.
+// 10: the findings of the periodic inspection of the source in a live move, and reports with renewed leases.
 // 11: the note in which a voter offers to lead, because it reaches the archive.
-// 12: the names of forwarded writes, and their fence.
+// 12: the idempotency keys (names) of forwarded writes, and the fence that keeps a delayed write from taking effect.
 // 13: reports with a member's progress; the checkpoints of leases.
-// 14: the witness: its setting, configurations with a pact, and its notes and reports.
-// 15: the fingerprints of terms, in the store and in reports.
+// 14: the witness (a bucket that breaks the tie between two voters): its setting, its notes and reports, and
+//     configurations with a pact, the number that identifies one tie-break.
+// 15: the fingerprints of terms (checksums that reveal a split brain), in the store and in reports.
 // 16: every member can read a data directory of format 3.
 inline constexpr uint8_t kRepairsFormat = 3;
 inline constexpr uint8_t kAuthFormat = 4;
@@ -73,6 +74,8 @@ inline constexpr std::string_view kBackupFormat = "format 1\n";  // storage/back
 inline constexpr std::string_view kArchiveMagic = "RGA1";  // storage/archive/: seal.h, names.h and records.h
 inline constexpr std::string_view kSiteFileFormat = "regent archive 1";  // server/base/bucket/site_file.h
 
+// The witness: its record in the store, and its objects in the bucket. A check-in notes the newest entry that a member
+// knows to be applied, and a bid is a member's attempt to win a tie-break.
 inline constexpr uint8_t kWitnessRecordFormat = 1;                         // storage/cluster/witness_record.h
 inline constexpr std::string_view kCheckInFormat = "regent check-in 1\n";  // server/healing/witness/objects.h
 inline constexpr std::string_view kBidFormat = "regent bid 1\n";           // server/healing/witness/objects.h

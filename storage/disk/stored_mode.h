@@ -15,6 +15,7 @@
 
 namespace regent::storage {
 
+// Returns whether the directory belongs to a node with --self-healing, by the rules above.
 absl::StatusOr<bool> ReadSelfHealing(Files& files, const std::string& data_dir);
 
 // Durable on return. Writes nothing if nothing changes.

@@ -23,7 +23,7 @@ class FileSums {
   enum class Result : uint8_t {
     kOpen,      // not finished: call Step again
     kIntact,    // all files match their checksums
-    kUnproven,  // a file differs, cannot be read, or has no checksum, like those that release c97e74c wrote
+    kUnproven,  // a file differs, cannot be read, or has no checksum, as in stores from early versions of Regent
   };
 
   // `written` has the checksums of files that the caller has just written. A file whose checksum there matches the

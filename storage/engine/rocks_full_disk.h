@@ -24,7 +24,7 @@ namespace regent::storage {
 
 class FullDiskGuard final : public rocksdb::EventListener {
  public:
-  // The free bytes and inodes on the store's disk; a very large number if they are unknown.
+  // The disk space that flushes and compactions leave free for Raft's log.
   static constexpr uint64_t kLeftFreeBytes = 4 << 20;
 
   // A simulated disk has its own threads. The guard does not wrap it, so no write waits for it.
@@ -42,7 +42,7 @@ class FullDiskGuard final : public rocksdb::EventListener {
   bool active() const { return started_.load() && !stopped_.load(); }
   bool stopped() const { return stopped_.load(); }
 
-  // A very large number if it is unknown.
+  // The free bytes and inodes on the store's disk; a very large number if they are unknown.
   uint64_t FreeBytes() const;
   uint64_t FreeInodes() const;
   // Pauses before a write is tried again. Returns false if the write should give up, because the guard is not active.

@@ -6,9 +6,10 @@
 //   row 'm' 'k' id:8 key  -> empty                       a *link* from a lease to a key; in memory only until written
 //
 // ":8" is a number of eight bytes, and ":v" a varint. The part in brackets is a *checkpoint*, from command format 13
-// on: the seconds that the lease had left, so that a new leader need not grant the full TTL again. A checkpoint is
-// valid only in its *era*, a number that changes when a member is removed, because a recovery may have lost the
-// checkpoint's removal.
+// on: the seconds that the lease had left, so that a new leader need not grant the full TTL again. Disaster recovery
+// may lose the entry that removed a checkpoint, and the stale checkpoint would expire the lease too early. Every such
+// recovery removes members. So a checkpoint is valid only in its *era*: the number of members that have been removed so
+// far.
 //
 // Changes are collected in memory, and become rows when a log entry ends (WriteRows). A large entry is written in
 // several batches; the intermediate ones contain links, too (WriteLinks), but no TTL. Invariant: the link (id, key)

@@ -1,9 +1,10 @@
 // Limits the work of one transaction, so that a small request cannot occupy every member for minutes.
 //
 // The work is counted in keys, before anything is compared or written:
-//   * A compare or a delete of a range counts the live keys in that range. So does a read, except that a read in key
-//     order without filters counts at most its limit, and one that only returns the count counts none.
-//   * Each of these counts api::kTxnRangeWork more. Operations on single keys count nothing.
+//   * A compare or a delete of a range counts the live keys in that range. A read of a range also counts its live keys,
+//     with two exceptions: a read in key order without filters counts at most its limit, and a read with count_only
+//     counts no keys.
+//   * Each range also adds a fixed cost, api::kTxnRangeWork. Operations on single keys count nothing.
 //   * Of the two branches of a transaction, the one with more work counts.
 // The limit is api::kTxnWorkBase plus twice the live keys of the store, so any two passes over a range are allowed.
 //
