@@ -27,8 +27,9 @@ class ArchiveClock {
   // The machine's wall clock, uncorrected.
   double own() const { return own_(); }
 
-  // The corrected time. Until the bucket has reported its time, the machine's clock is checked against the time of the
-  // last restore point (archived revision) in `state`. nullopt: no clock can be trusted.
+  // Returns the corrected time. Until the bucket has reported its time, this is the machine's time, or nullopt if that
+  // time is implausible: more than 5 seconds before, or more than 30 days after, the last restore point (archived
+  // revision) in `state`.
   std::optional<double> Now(const storage::ArchiveState& state) const {
     const int64_t last_restore_point = state.newest.restore_point.time != 0
                                            ? state.newest.restore_point.time

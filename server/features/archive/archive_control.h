@@ -33,13 +33,15 @@ class ArchiveControl {
 
   virtual ~ArchiveControl() = default;
 
-  // Both reflect the entries that this member has applied. Null and nullopt: the cluster has no archive.
+  // These return the archive's status and its Access, as of the Raft entries that this member has applied. They return
+  // null or nullopt if the cluster has no archive.
   virtual std::shared_ptr<const ArchiveStatus> status() const = 0;
   virtual std::optional<Access> access() const = 0;
 
   // Starts the archive on a new timeline. If an archive already runs with the same key and destination
   // (BucketPlace::to), only replaces the rest of its site file, such as the credentials. Does not test the bucket.
-  // AlreadyExists: a different archive runs. FailedPrecondition: the cluster's command format is too old.
+  // AlreadyExists: a different archive runs. FailedPrecondition: the cluster's command format (the version of its Raft
+  // commands) is too old for an archive.
   virtual void Begin(const SiteFile& site, Done done) = 0;
   // Stops the archive. The cluster forgets the site file, and all members delete their spools (the objects that wait on
   // disk for their upload). The bucket keeps its objects.

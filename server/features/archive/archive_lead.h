@@ -5,7 +5,8 @@
 //
 // The cluster agrees on numbered restore points, which are revisions. Each needs a log, with the changes since the
 // previous restore point, and some get a base, a full copy of the keys. Logs that cannot be sent yet wait in the spool
-// on the local disk. A lost log leaves a hole, a period that cannot be restored, and a new base must follow.
+// on the local disk. A lost log leaves a hole, a period that cannot be restored, and a new base must follow. The
+// progress (storage::ArchiveProgress) is the cluster's record of what the bucket holds.
 //
 // The bucket is examined in three ways:
 //   * A check lists the new objects, to correct the progress and to detect another writer, such as a cloned cluster.
@@ -40,8 +41,10 @@ class ArchiveLead {
     const storage::ArchiveState& state;
     const storage::ArchiveSettings& settings;
     MonotonicTime now;
-    int64_t unix_seconds = 0;        // from ArchiveClock; 0: no clock can be trusted
-    bool is_time_confirmed = false;  // the bucket has reported its time; a directory does so only when it is written
+    int64_t unix_seconds = 0;  // from ArchiveClock; 0: no clock can be trusted
+    // Whether the bucket has reported its time, which retention waits for. A bucket that is a directory reports its
+    // time only after a write.
+    bool is_time_confirmed = false;
 
     Duration interval() const { return std::chrono::seconds(settings.interval_seconds); }
   };
@@ -50,7 +53,7 @@ class ArchiveLead {
 
   uint64_t timeline() const { return timeline_; }
   const storage::ArchiveProgress& progress() const { return progress_; }
-  // The restore point of the last OnSealed. The archive no longer needs the store's history up to there.
+  // The restore point that was last passed to OnSealed. The archive no longer needs the store's history up to there.
   const storage::RestorePoint& sealed() const { return sealed_restore_point_; }
   // Whether the archive cannot advance without a new base, because it has no usable base or a log is lost.
   bool needs_base() const { return progress_.restorable.number == 0 || lost_through_ > progress_.restorable.number; }
@@ -58,14 +61,15 @@ class ArchiveLead {
   // Returns a writer for the next log that neither the bucket nor the spool has, if there is such a log. The same log
   // is returned again until OnSealed.
   std::optional<storage::SeriesWriter> NextLog(const Moment& moment, const Spool& spool);
-  // Returns a writer for a base if one should begin now. Instead, it may first schedule a check or request a restore
-  // point, and return nullopt.
+  // Returns a writer for a base if a base should begin now, and otherwise nullopt. A base needs a recent check and a
+  // recent restore point. If either is lacking, this function asks for it and returns nullopt, so call it again later.
   std::optional<storage::SeriesWriter> NextBase(const Moment& moment);
-  // All parts of this restore point's log are encrypted ("sealed"), and are in the bucket or in the spool.
+  // Call it when all objects of this restore point's log are encrypted ("sealed"), and are in the bucket or in the
+  // spool.
   void OnSealed(const storage::RestorePoint& restore_point);
-  // The log of the restore point `number` cannot be produced.
+  // Call it when the log of the restore point `number` cannot be produced.
   void OnLost(uint64_t number);
-  // All parts of a base or a log are in the bucket.
+  // Call it when all objects of a base or a log are in the bucket.
   void OnStored(const Moment& moment, const storage::Series& series);
 
   bool IsCheckDue(MonotonicTime now) const { return !is_foreign_ && now >= next_check_; }
@@ -75,7 +79,8 @@ class ArchiveLead {
   absl::Status Check(const Moment& moment, storage::Bucket& bucket);
 
   bool IsAuditDue(MonotonicTime now) const;
-  // Takes one step of the audit. Returns only errors of the bucket; damage leads to an incident and a new base.
+  // Takes one step of the audit. Returns only errors of the bucket; damage leads to a new base and to an incident, a
+  // fault that the status reports to the operator.
   absl::Status Audit(const Moment& moment, storage::Bucket& bucket);
 
   // Returns an upkeep job if one is due. The caller fills in the encryption key, runs the job, and must then call
@@ -84,7 +89,8 @@ class ArchiveLead {
   void OnUpkeep(const Moment& moment, const UpkeepJob& job, const UpkeepResult& result);
 
   // Returns the commands that the leader must propose, because `state` does not reflect them yet. `error` says why
-  // uploads fail, or is empty. The caller fills in the new restore point of a kMark, and the new timeline of a kFork.
+  // uploads fail, or is empty. The caller must complete two kinds of commands: kMark (add a restore point) with that
+  // restore point, and kFork (leave a timeline that another cluster also writes) with the new timeline's ID.
   std::vector<api::ArchiveRequest> Requests(const storage::ArchiveState& state, const std::string& error);
 
  private:

@@ -24,7 +24,7 @@ struct ArchiveMutants {
   bool hides_holes = false;               // a new base does not record the unrestorable period before it
   bool forgets_compacted = false;         // nothing keeps the events that a compaction removes
   bool rounds_time_down = false;          // a restore point dates its first changes one second too early
-  bool drops_notes = false;               // restore points lack the revisions of the single seconds
+  bool drops_notes = false;               // restore points do not record the revision at each second
   bool halves_keep = false;               // retention deletes objects after half the configured time
   bool deletes_nothing = false;           // retention never runs
   bool follower_keeps_spool = false;      // a follower does not upload its spool
@@ -52,12 +52,12 @@ struct ArchiveOptions {
   size_t part_bytes = storage::kPartBytes;
   // When the store has grown by this much, the next restore point does not wait for the end of the interval.
   int64_t restore_point_bytes = 4 << 20;
-  // The logs since the last base must exceed this size before their size is a reason for a new base.
+  // A new base is due when the logs since the last base are larger than both that base and this size (IsBaseDue).
   uint64_t log_bytes_min = 16 << 20;
   // How long a member keeps snapshots of the store for changes that are not archived yet (kept_history.h).
   Duration frozen_for = std::chrono::minutes(10);
-  // The first back-off after a failed request of verification or retention (upkeep.h). It passes in real time, also in
-  // the simulation.
+  // The first back-off after a failed request of verification or retention (upkeep.h). This pause takes real time, even
+  // in tests that simulate the clock.
   std::chrono::milliseconds retry_pause{0};
   SpoolLimits spool;
   ArchiveMutants mutants;

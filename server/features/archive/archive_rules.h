@@ -22,15 +22,16 @@
 namespace regent::server {
 
 inline constexpr int64_t kDaySeconds = int64_t{24} * 3600;
-// A longer jump between two times counts as a wrong clock, because a running archive has a restore point every week.
+// If two consecutive times in the archive are more than this far apart, a clock counts as wrong, because a running
+// archive has a restore point at least every week.
 inline constexpr int64_t kTimeStepMax = 30 * kDaySeconds;
 // The progress records at most this many holes. Beyond that, the oldest two are merged.
 inline constexpr size_t kHolesMax = 16;
 
 // Chooses the current time for restore points from the machine's clock `own` and the bucket's clock. The machine's
-// clock is more precise, so it is used while the two agree; otherwise the bucket's clock wins. If the bucket's time is
-// unknown, the machine's clock is used if it is plausible after the time `last_restore_point`. nullopt: no clock can be
-// trusted.
+// clock is more precise, so it is used while the two agree within 5 seconds; otherwise the bucket's clock wins. If the
+// bucket's time is unknown, returns `own`, or nullopt if `own` is more than 5 seconds before or more than kTimeStepMax
+// after a known time `last_restore_point`.
 std::optional<double> ChooseTime(double own, std::optional<double> bucket, int64_t last_restore_point);
 // Estimates the bucket's time at the end of a request that took `took` seconds, and whose response showed the second
 // `shown`. Returns the previous estimate `assumed` if that is consistent with the response. Otherwise returns the
@@ -60,14 +61,17 @@ using OwnRestorePoint = absl::FunctionRef<std::optional<storage::RestorePoint>(u
 std::optional<storage::Series> FindForeign(const std::vector<storage::Series>& listed,
                                            const storage::ArchiveState& state, OwnRestorePoint own);
 
-// Whether a new base is due although no log is missing, because the last base is old or the logs have outgrown both
-// that base and `log_bytes_min`. A new base shortens restores, and lets retention delete older objects.
+// Whether a new base is due although no log is missing. A new base shortens restores, and lets retention delete older
+// objects. It is due when the last base is a week old, or as old as a quarter of the retention period. It is also due
+// when the logs since the last base are larger than both that base and `log_bytes_min`. But it is never due within 10
+// of the archive's intervals after the last base.
 bool IsBaseDue(const storage::ArchiveProgress& progress, const storage::ArchiveSettings& settings,
                uint64_t log_bytes_min, int64_t now);
 
-// Returns the oldest base that retention must keep: the newest base that is older than `keep_seconds`, not counting the
-// last element of `bases`. A jump in time above kTimeStepMax adds nothing to the age of the bases before it. nullopt:
-// nothing may be deleted. REQUIRES: `bases` is in ascending order.
+// Returns the oldest base that retention must keep: the newest base that is older than `keep_seconds`, because a
+// restore to the beginning of the retention period starts from it. The last element of `bases` is never chosen, so at
+// least two bases remain. A jump in time above kTimeStepMax adds nothing to the age of the bases before it, so that a
+// wrong clock does not expire them. nullopt: nothing may be deleted. REQUIRES: `bases` is in ascending order.
 std::optional<storage::RestorePoint> FirstKept(const std::vector<storage::RestorePoint>& bases, int64_t keep_seconds,
                                                int64_t now);
 

@@ -1,7 +1,7 @@
 // Runs the archive on one member. The archive is the cluster's continuous, encrypted backup to a bucket, which allows
 // point-in-time restores (docs/archive.md). After each interval with changes, the leader proposes a restore point, a
-// revision up to which it then uploads the changes. Writes never wait for the archive, and while the cluster has no
-// archive, the Archiver has no thread and no timer.
+// revision up to which it then uploads the changes. The interval is a setting of the cluster. Writes never wait for the
+// archive, and while the cluster has no archive, the Archiver has no thread and no timer.
 //
 // The Archiver creates and connects these components:
 //
@@ -45,7 +45,7 @@ class Archiver final : public ArchiveControl {
     std::function<bool()> expects_leader;                // whether this member knows a leader, or knew one recently
     std::function<bool()> may_offer;                     // whether this member may offer to lead
     std::function<void()> offer;                         // sends that offer to the leader
-    std::function<void(uint64_t member)> hand_over;      // transfers the leadership to `member`, if that is fit
+    std::function<void(uint64_t member)> hand_over;      // transfers the leadership to `member`, if it is healthy
     // Proposes a command through Raft. Unless `term` is 0, the command takes effect only in that term.
     std::function<void(api::ArchiveRequest request, uint64_t term, Done done)> propose;
     std::function<void()> defragment;  // makes the store release disk space; called from any thread
@@ -59,7 +59,8 @@ class Archiver final : public ArchiveControl {
   // Call it on the apply loop, when the node has replayed its log and is ready to serve.
   void OnReady();
   // Call it on the apply loop when the archive's state or the compacted revision has changed, or when a snapshot has
-  // replaced the store (`is_replaced`). The call must precede the purge of the compacted rows.
+  // replaced the store (`is_replaced`). Call it before the store deletes the compacted rows, because the Archiver may
+  // have to keep them in a snapshot.
   void OnHistory(bool is_replaced);
   // Call it when `member` has offered to take over the leadership.
   void OnOffer(uint64_t member);

@@ -3,7 +3,8 @@
 // A restore of the latest state needs the newest base, which is a full copy of the keys, and the logs of all changes
 // since. The base and the first log after it are the oldest of these objects, so a lifecycle rule deletes them first,
 // or moves them to cold storage. An audit therefore tests that they are still readable, without downloading them. It
-// lists the base, probes the base's first object and one other object in rotation, and probes the first log.
+// lists the base's objects, and then probes (Bucket::Touch) three objects: the base's first object, another object of
+// the base that changes with each audit, and the first object of the first log.
 //
 // An audit usually takes four small requests. Each step makes one of them, so that uploads continue in between.
 //
@@ -22,8 +23,8 @@ class BaseAudit {
   // first log after the base is missing.
   enum class Result : uint8_t { kGoesOn, kIntact, kLacksLog };
 
-  // Takes the next step in the audit of `progress.base`, among the objects of `timeline`. The audit starts again after
-  // it has ended, or when the base has changed.
+  // Takes the next step in the audit of `progress.base`, the newest base of `timeline` (the ID of the current run of
+  // the archive). The audit starts again after it has ended, or when the base has changed.
   //
   // DataLoss: the base is incomplete, or an object is in cold storage; the message names the object. After other
   // errors, the next call repeats the step. REQUIRES: `progress.restorable` is set.

@@ -14,8 +14,8 @@ namespace regent::server {
 // Whether the archive has a complete base, the full copy of the keys from which a restore starts.
 bool IsRestorable(const ArchiveStatus& archive);
 
-// Why the leader cannot use the bucket or, if the leader can, why this member cannot. Empty if both can. The text is
-// not sanitised, so pass it through Printable before showing it.
+// Returns the leader's error in using the bucket. If the leader has none, returns this member's error, which may be
+// empty too. The text is not sanitised, so pass it through Printable before showing it.
 const std::string& ArchiveError(const ArchiveStatus& archive);
 
 // A phrase such as "restorable up to 12s ago (revision 5120)", or the progress of the base if none is complete. Without

@@ -2,9 +2,9 @@
 // store. It also publishes the archive's replicated state, as applied on this member, to other threads.
 //
 // Compactions never wait for the archive, so they may delete changes that are not uploaded yet. Each member therefore
-// freezes its rows, which means that it takes a snapshot of the engine, at each compaction and at each restore point (a
-// revision up to which the cluster has agreed to archive). It releases a snapshot when the archive has its changes.
-// Followers do the same, so that a new leader has these changes, too.
+// takes a snapshot of its storage engine (a FrozenStore) at each compaction and at each restore point (a revision up to
+// which the cluster has agreed to archive). It releases a snapshot when the archive has its changes. Followers do the
+// same, so that a new leader has these changes, too.
 //
 // Snapshots hold on to disk space, so they are kept for at most `kept_for` (ten minutes), and survive neither a full
 // disk nor a restart. Changes that are lost in this way leave a hole in the archive, a period that cannot be restored.
@@ -28,9 +28,9 @@ class KeptHistory {
   KeptHistory(const storage::StateMachine& store, const Loop& clock, Duration kept_for)
       : store_(store), clock_(clock), kept_for_(kept_for) {}
 
-  // Reloads the archive's state, and takes a snapshot if one is needed. Call it on the apply loop, before the purge of
-  // compacted rows continues, whenever the archive's state or the compacted revision has changed, or Raft has replaced
-  // the whole store (`is_replaced`).
+  // Reloads the archive's state, and takes a snapshot if one is needed. Call it on the apply loop, whenever the
+  // archive's state or the compacted revision has changed, or Raft has replaced the whole store (`is_replaced`). Call
+  // it before the store deletes the compacted rows, so that the snapshot still has them.
   void OnApplied(bool is_replaced);
   // Releases the snapshots that are needed only up to the restore point `through`, and those older than `kept_for`.
   // Does nothing unless `timeline`, the ID of one run of the archive, is the current one.

@@ -1,9 +1,10 @@
 // Detects that another cluster writes to the same archive (continuous backup) with the same encryption key.
 //
-// Each start of the archive begins a timeline, a separate set of objects in the bucket. A restored cluster begins a new
-// timeline, and a later restore prefers a timeline that began after the others had ended: that timeline "replaces"
-// them. If the restore was only a rehearsal and the original cluster still runs, a later restore may thus choose the
-// wrong timeline, or fail as ambiguous. The leader uses these functions to warn the operator.
+// Each start of the archive begins a timeline, a separate set of objects in the bucket. A restored cluster also begins
+// a new timeline. If a timeline began after the last upload of another timeline, it "replaces" that other timeline, and
+// restores prefer it. But a restored cluster may be only a rehearsal, while the original cluster still runs. The next
+// restore may then choose the wrong timeline, or fail as ambiguous. The leader uses these functions to warn the
+// operator.
 //
 // In all functions, `own` is the ID of this cluster's timeline.
 #pragma once

@@ -6,8 +6,10 @@
 // Every member takes notes, so a change of the leader loses none. The time of a note is rounded up, so a restore to a
 // given second contains no later write.
 //
-// Only the leader sees each change at once. A follower may be cut off or behind, and a restart loses all notes. So a
-// restore point also says up to which revision the times of its notes may be too late (storage::TimeNote).
+// Only the leader sees each change at once. A follower may be cut off or behind, and a restart loses all notes. A note
+// from before this member began to lead may therefore have a time that is later than the real write of its revision. A
+// restore point records the highest revision for which that may be so (storage::TimeNote), and a restore warns about
+// it.
 //
 // In all functions, `state` is the archive's replicated state, and `led_term` is the Raft term in which this member
 // leads, or 0. Owner: the raft loop.
@@ -29,10 +31,11 @@ class RestorePointMaker {
 
   // Takes a note. Returns the delay until the next call, which is due just before the next full second.
   Duration Note(const storage::ArchiveState& state, uint64_t led_term);
-  // Whether the leader should propose a restore point now. Changes wait for the end of the interval, unless the store
-  // has grown by `bytes_max`, users or roles have changed, or a compaction has passed the newest restore point. The
-  // very first restore point after a start of the archive is never due, because it should have the bucket's time;
-  // ArchiveLead requests that one.
+  // Whether the leader should propose a restore point now. If there are changes, a restore point is due
+  // `interval_seconds` after the previous one. It is due earlier in three cases: the store has grown by `bytes_max`,
+  // users or roles have changed, or a compaction has passed the newest restore point. Returns false until the archive
+  // has its first restore point, which ArchiveLead requests after it has contacted the bucket, so that the bucket's
+  // clock can date it.
   bool IsDue(const storage::ArchiveState& state, int64_t interval_seconds, int64_t bytes_max) const;
   // Builds the next restore point at the store's current revision, for the caller to propose. It has no time and no
   // notes if no clock can be trusted.

@@ -5,9 +5,9 @@
 // objects (storage/archive/names.h). Each object is a file in one folder, and has the object's name with '_' for '/'.
 //
 // The spool takes at most a quarter of the disk space that would be free without it, and leaves
-// SpoolLimits::free_bytes_min free. When it must shrink, it drops its newest objects first, so it never has the last
-// object of a log whose other objects it has dropped. A crash can leave the last file incomplete, so the caller must
-// authenticate each object before sending it.
+// SpoolLimits::free_bytes_min free. When it must shrink, it drops its newest objects first, so a log that has lost
+// objects has also lost its last one, and cannot pass for complete. A crash can leave the last file incomplete, so the
+// caller must check that each object decrypts (storage::Unseal) before sending it.
 //
 // Owner: the archive loop.
 #pragma once
@@ -45,7 +45,8 @@ class Spool {
 
   // The first object in the order of the names; nullopt if the spool is empty.
   std::optional<storage::ObjectName> First() const;
-  // The first object of `timeline` whose restore point has a number above `number`; nullopt if there is none.
+  // The first object of `timeline` (the ID of one run of the archive) whose restore point has a number above `number`;
+  // nullopt if there is none.
   std::optional<storage::ObjectName> FirstAfter(uint64_t timeline, uint64_t number) const;
   // Whether the spool has the last object of the log of the restore point `number`.
   bool HasEnd(uint64_t timeline, uint64_t number) const;

@@ -1,19 +1,19 @@
 // Encrypts ("seals") the objects of the archive, the cluster's continuous backup, and uploads them to the bucket.
 //
-// There are two kinds of uploads, each a series of objects ("parts"): a log has the changes of one interval, and a base
-// is a full copy of the keys. On the leader, ArchiveLead chooses what to upload. Parts of logs that cannot be sent at
-// once wait in the spool, a queue on the local disk; other parts never touch the disk. Every member uploads its own
-// spool, also after it has lost the leadership.
+// There are two kinds of uploads, each a series of objects: a log has the changes of one interval, and a base is a full
+// copy of the keys. On the leader, ArchiveLead chooses what to upload. If an object of a log cannot be sent at once, it
+// waits in the spool, a queue on the local disk; no other object touches the disk. Every member uploads its own spool,
+// also after it has lost the leadership.
 //
-// The Uploader works in blocking steps, each of which seals one part of a log or uses the bucket once. Sealing and
-// sending take turns, so a slow link fills the spool instead of losing changes to a compaction. A base is never
-// spooled, because it is read from a snapshot of the store. Its upload starts again after a change of the leader, or
-// after an outage of an hour.
+// The Uploader works in blocking steps, each of which seals one object of a log or uses the bucket once. Sealing and
+// sending take turns of 2 seconds. A slow link therefore does not hold up the sealing: changes move to the spool, where
+// a compaction cannot remove them. A base is never spooled, because it is read from a snapshot of the store. The upload
+// of a base starts from the beginning after a change of the leader, or after the bucket has failed for an hour.
 //
 // Every member contacts the bucket at least once a day, to learn the bucket's time and to show whether this member
-// could take over. While the leader's uploads fail, each voter tries to upload a probe, and offers to lead if that
-// succeeds. The leader hands over only if it fails again after the offer, so an outage of the bucket itself does not
-// move the leadership.
+// could take over. While the leader's uploads fail, each voter tries to upload a small test object, and offers to lead
+// if that succeeds. The leader hands over only if its own requests to the bucket still fail after that offer, so an
+// outage of the bucket itself does not move the leadership.
 //
 // Owner: the archive loop, except where a function says otherwise.
 #pragma once
@@ -49,7 +49,7 @@ struct UploadOrders {
   std::shared_ptr<storage::Bucket> upkeep_bucket;  // a second client, for verification and retention (upkeep.h)
 };
 
-// The part of ArchiveStatus that only this member knows.
+// The fields of ArchiveStatus that only this member knows.
 struct UploadState {
   uint64_t spool_bytes = 0;
   uint64_t base_sent_bytes = 0;  // the bytes sent so far of the base that is being uploaded
@@ -58,6 +58,7 @@ struct UploadState {
 
 class Uploader {
  public:
+  // The Uploader's dependencies.
   struct Parts {
     const ArchiveOptions& options;
     Loop& loop;         // the archive loop
@@ -72,7 +73,7 @@ class Uploader {
     // Proposes a command through Raft, if this member still leads in `term`.
     std::function<void(api::ArchiveRequest request, uint64_t term)> propose;
     std::function<void()> defragment;                // makes the store release disk space
-    std::function<void()> offer;                     // offers the leader to take over
+    std::function<void()> offer;                     // tells the leader that this member offers to lead
     std::function<void(uint64_t member)> hand_over;  // transfers the leadership to `member`
   };
 
@@ -88,8 +89,8 @@ class Uploader {
   struct Transfer {
     storage::SeriesWriter writer;
     storage::ObjectName name{};
-    std::string object{};  // the sealed current part; empty: the next part is not sealed yet
-    uint64_t bytes = 0;    // the size of the parts that were sent
+    std::string object{};  // the current object, sealed; empty: the next object is not sealed yet
+    uint64_t bytes = 0;    // the size of the objects that were sent
   };
 
   void Schedule();
@@ -137,7 +138,7 @@ class Uploader {
 
   MonotonicTime next_measurement_;
   std::optional<MonotonicTime> in_the_way_since_;  // since when snapshots may hold disk space that the store needs
-  int64_t freed_through_ = 0;                      // no kept snapshot is older than the purge of this revision
+  int64_t freed_through_ = 0;                      // no snapshot keeps rows compacted up to this revision
 
   std::string error_;
   MonotonicTime failing_since_;
