@@ -40,8 +40,8 @@ enum class ControllerRestart : uint8_t {
 std::optional<std::string> HolderOfLease(std::string_view value);
 
 // Finds out whether `holder`, the current holder, has taken the Lease after the last deletion of any key that the undo
-// will create. `is_planned` selects these keys. Reads the archived changes of `history` backwards from the newest one,
-// within `limits`.
+// will create. `is_planned` selects these keys. Reads `history`, the cluster's archived changes, backwards from the
+// newest one, within `limits`.
 //
 // REQUIRES: the history has the deletions of all planned keys. Errors: DataLoss for a missing or damaged object, and
 // the errors of the bucket (storage/archive/archive_reader.h).

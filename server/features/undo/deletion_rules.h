@@ -1,20 +1,21 @@
 // `regent archive undo` brings deleted keys back from the archive, the cluster's continuous backup. If the operator
 // names no revision or time, undo uses the state just before the last deletion began. That is not obvious, because
 // Kubernetes deletes a namespace over many revisions. These rules find the revision. They are pure: the caller reads
-// the archived changes newest first, converts each with ClueOf, and passes the clues to DeletionRules until it has
-// ended.
+// the archived changes newest first, converts each with ClueOf, and passes the clues to DeletionRules until has_ended()
+// is true.
 //
 // The scope is the set of keys to bring back:
 //
 //   scope                           the deletion began with
 //   a key prefix                    the last revision that deleted one of its keys
-//   a namespace                     the change to Terminating before the last delete of the Namespace object;
-//                                   without such a change, that delete
+//   a namespace                     the change of the Namespace object to Terminating that led to its last delete;
+//                                   if it never was Terminating, that delete itself
 //   a namespace, encrypted at rest  the last write of the Namespace object before its ServiceAccount "default" was
 //                                   deleted
 //
-// The last rule holds because Kubernetes' controller deletes the content before it writes the namespace's status.
-// Changes after the last delete are ignored, so a repeated undo finds the same revision.
+// Encryption hides whether a namespace is Terminating. But Kubernetes deletes the content, including that
+// ServiceAccount, before it writes the Namespace object again, so the write in the last rule is the change to
+// Terminating. Changes after the last delete are ignored, so a repeated undo finds the same revision.
 #pragma once
 
 #include <cstdint>
@@ -50,8 +51,9 @@ class DeletionRules {
 
   // Adds a clue that is older than all clues so far. Adding the oldest write a second time does no harm.
   void AddOlder(const DeletionClue& clue);
-  // Whether the caller may add the much older `write` next, and skip all changes in between. That is the case if
-  // `write` is the active version of the namespace that directly precedes the oldest write so far.
+  // A shortcut for a caller that has found an older `write` of the Namespace object in a full copy of the keys. Returns
+  // whether the caller may add `write` next, without reading the changes in between. That is the case if `write` has
+  // the phase Active, and its version directly precedes that of the oldest write added so far.
   bool CanSkipTo(const DeletionClue& write) const;
 
   State state() const { return state_; }

@@ -31,15 +31,15 @@ absl::StatusOr<int64_t> FindDeletion(const storage::ArchiveSource& source, const
                                      const UndoScope& scope, const DeletionSearchLimits& limits,
                                      absl::FunctionRef<void(const storage::RestorePoint&)> on_reached);
 
-// EarlierRemovals records only the first this many keys.
+// The maximum number of keys in EarlierRemovals. Further keys are left out.
 inline constexpr size_t kEarlierRemovalsMax = 10'000;
-// Keys that are absent at the target, or are being deleted, because they were removed shortly before. For example, an
+// Keys that the undo would miss, because their deletion happened or began shortly before the target. For example, an
 // operator has deleted some objects by hand, and then run `kubectl delete namespace`. Objects that controllers usually
 // generate, such as pods, do not count.
 struct EarlierRemovals {
   std::map<std::string, int64_t> revisions;  // for each key, the revision at which its removal began
-  // Where the final run of removals began: the first of these revisions after which no key that counts was created. 0:
-  // there is none.
+  // The revision of the first removal since the last creation of a key (generated objects aside). The operator is
+  // offered the state just before it as another target. 0: there is no such removal.
   int64_t begun = 0;
 };
 // Finds the removals within `scope` in about the last quarter of an hour up to `target`. Skips damaged logs.

@@ -33,8 +33,8 @@ class LiveKeys final : public PresentKeys {
   absl::StatusOr<std::optional<UndoKey>> Find(std::string_view key) override;
   // Visits the keys with `prefix` in ascending order, until `visit` returns false.
   absl::Status Visit(const std::string& prefix, absl::FunctionRef<bool(const UndoKey&)> visit) override;
-  // Whether Kubernetes is deleting the namespace `name`. If the Namespace object is encrypted, this is inferred from
-  // the absence of its ServiceAccount "default".
+  // Whether Kubernetes is deleting the namespace `name`. If the Namespace object is encrypted, the namespace counts as
+  // terminating if that object has changed since its creation and its ServiceAccount "default" is absent.
   absl::StatusOr<bool> IsTerminating(std::string_view name);
   // Creates all `keys` in one transaction, and returns its revision. Returns 0 and changes nothing if any of the keys
   // exists.

@@ -8,6 +8,9 @@
 //   report = ("running" | "done" | "failed" | "unknown") "\n" REVISION [" " span] "\n" note "\n" output
 //   span   = FIRST "-" [LAST]
 //
+// REVISION is the target's revision. The span is the range of revisions in which the undo writes. The operator needs
+// the span to take the undo back, that is, to delete the created keys again.
+//
 // All functions are pure.
 #pragma once
 
@@ -22,9 +25,9 @@
 
 namespace regent::server {
 
-// The paths on the control socket. Version 0.2.0 knows only kFormerUndoPath, and no span. It does not check a plan for
-// safety, and would mistake an order to take back an undo for an order to undo. The separate kUndoPath keeps such a
-// member from running these orders.
+// The paths on the control socket. A member of version 0.2.0 serves only kFormerUndoPath, and reports no span. Such a
+// member does not check a plan for safety, and would mistake an order to take back an undo for an order to undo. It
+// does not know kUndoPath, so it cannot run an order that is sent there.
 inline constexpr char kUndoPath[] = "/archive/checked-undo";
 inline constexpr char kFormerUndoPath[] = "/archive/undo";
 inline constexpr size_t kUndoPrefixBytesMax = 4096;
@@ -59,7 +62,8 @@ struct UndoOrder {
   bool is_forced = false;
   // --take-back: instead of creating keys, delete those that an earlier undo has created within this span.
   UndoSpan taken_back = {};
-  // Set when the command continues a job that was lost with its member: the span in which that job has written.
+  // Set when the command continues an earlier job that the answering member does not know, for example after a restart
+  // of the member: the span in which that job has written.
   UndoSpan resumed = {};
   // --skip-restart-check: do not check that kube-controller-manager has restarted (controller_restart.h).
   bool skips_restart_check = false;

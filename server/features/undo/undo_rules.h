@@ -16,10 +16,10 @@
 //   3. PersistentVolumes.
 //   4. All other keys, in the order of their original creation, but after their owners.
 //
-// The first stages come early because controllers would otherwise create such objects anew. But the garbage collector
-// deletes an object whose owner is absent. So if an early object's owner would come later, the two form a "family",
-// which one transaction writes. Every other key gets a revision of its own, because a watcher that resumes in the
-// middle of a revision misses the rest of that revision.
+// The objects of stages 1 to 3 come first, because controllers would otherwise create new ones in their place. But the
+// garbage collector deletes an object whose owner is absent. So if an object's owner belongs to a later stage, the two
+// form a "family", which one transaction writes. Every other key gets a revision of its own, because a watcher that
+// resumes in the middle of a revision misses the rest of that revision.
 //
 // The rules keep about 200 bytes for each absent Kubernetes object, and nothing for other keys.
 #pragma once
@@ -73,7 +73,7 @@ enum class UndoFate : uint8_t {
   kTaken,         // another object has its cluster IP, its node port or its disk
   kWithoutClaim,  // it is a volume whose claim is absent, so Kubernetes may delete its data
   kWithoutOwner,  // its owners are absent, so the garbage collector would delete it
-  kWaiting,       // its namespace is absent, or a claim in that namespace is skipped as unreadable
+  kWaiting,       // its namespace is unavailable, or has an unreadable claim that would be replaced by an empty one
 };
 
 // A key's position in the order of writing. Keys are sorted by these fields, from the first to the last.
@@ -96,7 +96,8 @@ struct UndoDecision {
 class UndoRules {
  public:
   // With `is_forced`, even objects that the cluster probably cannot read are created. `resumed` has the revisions at
-  // which an interrupted run of the same undo has written; keys that were created there count as absent.
+  // which an interrupted run of the same undo has written; keys that were created at these revisions count as absent,
+  // as they did for that run.
   UndoRules(PresentKeys& present, bool is_forced, UndoSpan resumed = {})
       : present_(present), is_forced_(is_forced), resumed_(resumed) {}
 
@@ -107,7 +108,8 @@ class UndoRules {
   // The second pass: returns the final decision for a key for which Evaluate has returned kCreate.
   absl::StatusOr<UndoDecision> Conclude(const UndoKey& archived);
   // After Finish: whether the undo brings back any object with a Kubernetes UID, and whether `key` is such an object.
-  // An encrypted object counts as having a UID.
+  // An encrypted object counts as having a UID. Such objects require a restart of kube-controller-manager
+  // (controller_restart.h).
   bool ReturnsUids() const;
   bool ReturnsUid(std::string_view key) const;
 

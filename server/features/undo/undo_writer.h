@@ -52,9 +52,10 @@ class UndoWriter {
 
   // Writes the queued keys. Skips a key that exists by now or is too large, and stops at any other failure.
   absl::Status Create();
-  // Waits 30 s, and checks that the created keys still exist; a cancellation skips this wait and this check. Fails if a
-  // key was too large. Also fails if a client or a controller has created a key first or deleted it again, unless
-  // controllers are expected to replace that key. REQUIRES: Create has succeeded.
+  // Waits 30 s, and checks that the created keys still exist; a cancellation skips this wait and this check. Fails if
+  // Create has skipped a key as too large. Also fails if someone else has created a key before Create could, or has
+  // deleted a key since. These two cases are no failure for a key that controllers are expected to replace, such as a
+  // pod. REQUIRES: Create has succeeded.
   absl::Status Check();
 
  private:
