@@ -5,9 +5,10 @@
 //   plan = PlanRestore({bucket, key}, *catalog, {.revision = 7});
 //   ImportArchive({bucket, key}, *plan, {files, path}, engine, {});
 //
-// The store gets the live keys, their leases and the users, but no history. Clients may remember newer revisions than
-// the restored one, so the store's revision is raised ("bumped") above all that they may have seen, and the store is
-// compacted there. The same archive objects give the same store on every member.
+// The store gets the live keys, their leases and the users, but no history. Clients may have cached data from revisions
+// after the restored one, and would not notice that this data is gone. So the store's revision is raised ("bumped")
+// above all revisions that they may have seen, and the store is compacted there. Their watches then fail as compacted,
+// which makes them read the keys again. The same archive objects give the same store on every member.
 //
 // The whole import counts as the Raft log entry kImportedIndex (storage/state/detached_store.h). After an error, the
 // store is useless.
@@ -30,7 +31,7 @@ inline constexpr int64_t kLostLeaseSeconds = 60;
 struct ArchiveImportOptions {
   int64_t bump_revision = kArchiveRevisionBump;  // added to RestorePlan::highest_revision
   // Raises the revision further, to the next multiple of kArchiveRevisionBump. Members that restore one after the other
-  // then get the same revision, although the archive has grown between their restores.
+  // then get the same revision even if the archive has grown in between, unless that growth crosses such a multiple.
   bool rounds_revision = false;
   std::string version;  // the version of this program, which the store records with its command format
 };

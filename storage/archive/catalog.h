@@ -54,8 +54,9 @@ struct Catalog {
   RestorePoint highest;                   // the restore point with the highest revision; of several, the latest
   uint64_t bytes = 0;                     // the total size of the objects
   size_t foreign_timelines = 0;           // the number of timelines with other keys
-  // If names have the same restore point ID but differ in its other fields, some objects were renamed. `histories` uses
-  // one of the variants, and the series of the other variants are listed here.
+  // Evidence that someone has renamed objects: names that have the same restore point ID, but disagree on its number,
+  // revision, time or predecessor. `histories` uses the most complete of these variants, and the series of the other
+  // variants are listed here.
   std::vector<Series> misnamed;
 };
 
@@ -80,7 +81,8 @@ std::string RestorePointText(const RestorePoint& restore_point);
 std::string MissingPartText(const Series& series);
 // Says that the history has no complete base, and names a missing object. REQUIRES: the history has no span.
 std::string MissingBaseText(const ArchiveHistory& history);
-// Says that an element of Catalog::misnamed, or another variant of its name, was renamed.
+// Says that the objects of `series`, or others with the same restore point ID, were renamed. `series` is an element of
+// Catalog::misnamed.
 std::string MisnamedText(const Series& series);
 // Names what is missing from the log between restore_points[index - 1] and restore_points[index]; nullopt: nothing.
 std::optional<std::string> MissingLogText(const ArchiveHistory& history, size_t index);

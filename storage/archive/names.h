@@ -5,7 +5,8 @@
 //
 // TIMELINE identifies everything that was written since one start of the archive. NUMBER to ID are the fields of a
 // restore point, which is a revision up to which the cluster has agreed to archive (storage/cluster/archive_rows.h).
-// PART counts from 0 and has 8 hexadecimal digits; all other numbers have 16.
+// They are its sequence number, its revision, its Unix time, the ID of the previous restore point, and its own ID. PART
+// counts from 0 and has 8 hexadecimal digits; all other numbers have 16.
 //
 // The objects ("parts") of one restore point and kind form a series, whose last part has "-end". The kinds are:
 //   * A base has all keys that are live at the restore point.
@@ -14,8 +15,9 @@
 //
 // Readers skip all other names, such as those of the probe objects that test a bucket.
 //
-// Equal names mean equal changes, so two members may write the same object, and need no lock. Two restore points with
-// the same number in one timeline mean that the history has forked, for example because the cluster was cloned.
+// Objects with the same name always contain the same changes, so two members may write the same object without a lock.
+// Two restore points with the same number in one timeline mean that the history has forked, for example because the
+// cluster was cloned.
 #pragma once
 
 #include <cstdint>
@@ -73,8 +75,8 @@ inline constexpr size_t kListedNamesMax = 10'000'000;
 // Lists the series whose names begin with `prefix`, in the order of their names. ResourceExhausted: there are more than
 // kListedNamesMax objects.
 absl::StatusOr<std::vector<Series>> ListSeries(Bucket& bucket, const std::string& prefix);
-// Lists the series of one timeline and kind whose restore point numbers are from `first` to `last`, inclusive. The
-// order and the limit are the same as above.
+// Lists the series of one timeline and kind whose restore point numbers are from `first` to `last`, inclusive. They
+// come in the order of their names. ResourceExhausted: there are more than kListedNamesMax objects.
 absl::StatusOr<std::vector<Series>> ListSeries(Bucket& bucket, uint64_t timeline, SeriesKind kind, uint64_t first,
                                                uint64_t last = UINT64_MAX);
 // Returns the first name of this timeline and kind whose restore point number is at least `first`; nullopt if there is

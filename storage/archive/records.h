@@ -25,8 +25,7 @@
 //   * The parts of a base have puts in the order of their keys, and leases. The last part is the index: it has no
 //     changes, but the users, the first keys and the totals (record 8).
 //
-// A part ends with the change that brings the size of its changes to kPartBytes, so all members split a series of parts
-// at the same places.
+// A part ends as soon as its changes take at least kPartBytes, so all members split a base or a log at the same places.
 //
 // Example: revision 5 deletes "a":  01 05 00 01 61 00.
 #pragma once

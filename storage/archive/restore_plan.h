@@ -5,14 +5,17 @@
 // which is a full copy of the keys at a restore point, and applies the logs of the later restore points. A log has the
 // changes since the previous restore point, and time notes that give the revision at each second.
 //
-//   target      restored state
-//   none        the newest restore point. Refused if an object is missing and a later upload has finished
-//   a revision  that revision, with the users of the last restore point that does not exceed it
-//   a time      the time note or restore point with the latest time up to that second; of several, the last one
+// The target selects the restored state:
+//   * No target: the newest restore point that can be restored. If the bucket has the last object of a newer base or
+//     log, then objects were lost and not merely still being uploaded, and the plan fails with DataLoss.
+//   * A revision: the keys at that revision. Users and roles are archived only at restore points, so they come from the
+//     last restore point at or before that revision.
+//   * A time: the last known revision at or before that second, according to the time notes and the restore points. If
+//     several of these have the same time, the last one in the archive counts.
 //
-// An archive may hold several histories: each start of the archive begins a timeline, and a timeline can fork into
-// branches (catalog.h). A timeline that had ended before another began is skipped, with a warning. If several histories
-// remain and differ at the target, the operator must choose one with --timeline.
+// An archive may hold several histories: each start of the archive begins a timeline (a separate set of objects), and a
+// timeline can fork into branches (catalog.h). A timeline that had ended before another began is skipped, with a
+// warning. If several histories remain and differ at the target, the operator must choose one with --timeline.
 #pragma once
 
 #include <cstdint>
@@ -44,7 +47,8 @@ struct RestorePlan {
   std::vector<ArchivedRestorePoint> restore_points;
   // Whether the state is that of the last restore point. Otherwise the state lies within the last log.
   bool reaches_last_restore_point = true;
-  // Whether the target was a revision. If so, damage in a final log that changes no key is only a warning.
+  // Whether the target was a revision. If so, and if the keys have reached that revision before a damaged log, the
+  // restore only warns, because that log can only have changed users and roles.
   bool is_by_revision = false;
   int64_t highest_revision = 0;       // the highest revision in the whole archive
   std::vector<std::string> warnings;  // for the operator
@@ -55,7 +59,7 @@ struct RestorePlan {
   uint64_t DownloadBytes() const;
 };
 
-// Downloads objects only if the target is a time.
+// Returns the plan for restoring `target`. Downloads objects only if the target is a time, to read their time notes.
 //
 // OutOfRange: the target is outside the archive, or in a hole (a period that cannot be restored); the message names the
 // nearest restorable states. FailedPrecondition: --timeline is needed or unknown; the message says how to choose it.

@@ -43,8 +43,9 @@ class SeriesWriter {
   // Returns a writer for the base or the log of the restore point `number`. `stores` are ordered oldest first. Only
   // tests choose `part_bytes`.
   //
-  // nullopt: the stores lack the restore point or a revision that the series needs, or, for a base, the users and roles
-  // have changed since the restore point. In that last case, a log is still written, with the later users.
+  // Returns nullopt if the stores lack the restore point, or a revision that the series needs. The users and roles come
+  // from the oldest store that has the restore point, and may have changed between the restore point and that snapshot.
+  // In that case, a base gets nullopt too, whereas a log is written with the changed users and roles.
   static std::optional<SeriesWriter> Open(const std::vector<FrozenStore>& stores, uint64_t timeline, SeriesKind kind,
                                           uint64_t number, size_t part_bytes = kPartBytes);
 

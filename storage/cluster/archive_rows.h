@@ -1,6 +1,6 @@
 // The replicated state of the archive, which is the cluster's continuous backup to a bucket. Raft replicates this state
 // so that any new leader can continue the uploads. This file defines the state, its rows in the store, and the commands
-// that change it. They exist from command format 7 on.
+// that change it. The commands require version 7 or later of the cluster's format for Raft commands.
 //
 //   site file      the bucket's address, its credentials and the encryption key
 //   timeline       everything that is uploaded since one start of the archive; it has a random ID
@@ -10,14 +10,16 @@
 //
 // The command is an api::ArchiveRequest, with the fields `kind`, `timeline`, `number` and `data`:
 //
-//   kStart     Stores the site file `data`. Without a running archive, `timeline` begins. With one, `number` must be
-//              the current timeline, unless the site file is unchanged.
+//   kStart     Stores the site file `data`. If no archive runs, begins the timeline `timeline`. If an archive runs, a
+//              different site file is accepted only if `number` is the current timeline. So of two operators who start
+//              an archive at once, the second does not replace the first one's site file.
 //   kStop      Removes all rows.
 //   kMark      Adds a restore point. `data` is a RestorePointRow with the number, revision, time and notes; the state
 //              machine fills in the rest. `number` is a random input for the restore point's ID.
 //   kProgress  Stores the ArchiveProgress `data`.
 //   kIncident  Stores the incident `data`, a text for operators. An empty text ends the incident.
-//   kFork      Begins the new timeline `number`, with the incident `data`.
+//   kFork      Begins the new timeline `number`, with the incident `data`. The leader proposes it when another
+//              cluster, such as a clone, writes to the current timeline.
 //
 // All kinds but kStart are refused unless `timeline` is the current timeline. A restore point is refused unless it has
 // the next number. The rows are:
