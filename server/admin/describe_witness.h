@@ -21,10 +21,12 @@ std::vector<std::string> WitnessWarnings(const ClusterStatus& status);
 // What the operator should do if both members run and are in sync, but the cluster is not highly available. Empty if
 // there is nothing to do, because the cluster will be highly available in a moment.
 std::string WitnessAdvice(const ClusterStatus& status);
-// Whether this member, one of two voters, may lack its quorum only because it cannot use the bucket.
+// Whether repairing the access to the bucket might let this member continue alone. True if the member is one of two
+// voters, has no quorum, has trouble with the bucket, and is not known to have lost the tie-break or to lack applied
+// entries.
 bool CouldContinueWithBucket(const ClusterStatus& status);
-// How to bring back `name`, the other of two machines, which does not respond. This member cannot tell whether that
-// machine has stopped or is only unreachable, so the advice covers both.
+// Returns advice on how to bring back `name`, the other of two machines, which does not respond. This member cannot
+// tell whether that machine has stopped or is only unreachable, so the advice covers both.
 std::string ReturnAdvice(const ClusterStatus& status, const std::string& name);
 // Why this member, which has no quorum, does not continue alone: a sentence with its full stop, or empty.
 std::string WhyNotAlone(const ClusterStatus& status);

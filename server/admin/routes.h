@@ -21,8 +21,8 @@ class Routes {
   enum class Asker : uint8_t { kOperator, kReader };
   struct Row {
     std::string_view methods;  // as in the HTTP header Allow, such as "GET, POST"; a string constant
-    // A string constant. With a final slash, as in "/move/", it matches all paths below. "/" matches only itself, and
-    // for an operator only if the request comes from a browser.
+    // A string constant. With a final slash, as in "/move/", it matches all paths below. The path "/" is an exception
+    // and matches only itself. A kOperator row for "/" also requires that the request comes from a browser.
     std::string_view path;
     HttpHandler handler;
     Loop* loop = nullptr;            // runs the handler; null: the handler does not block, and runs within Handle

@@ -4,16 +4,22 @@
 //
 // POST /witness/start?timeout=60s
 //   The body is a *place*: the address and the credentials of a bucket (server/base/bucket/place_bytes.h). The member
-//   tests the bucket from all running members, stores the place in the cluster's settings, and waits until two
-//   machines are highly available. If the place has no address (`to`), the command uses the current witness if that is
-//   not in the archive's bucket, and otherwise the archive's place. Credentials in the body replace the stored ones.
+//   tests the bucket from all running members, and stores the place in the cluster's settings. In a cluster of two
+//   machines, it then waits until either machine may fail.
+//   A place without an address (`to`) selects a default. If the cluster has a witness in a bucket of its own, that
+//   witness stays. Otherwise, the witness shares the bucket of the archive, the cluster's continuous backup. In both
+//   cases, credentials in the body replace the stored credentials.
 // POST /witness/stop?timeout=60s
-//   Removes the witness, and waits until Raft's configuration has no *pact*, the number under which the two voters
-//   compete at the witness.
+//   Removes the witness, and waits until the voters no longer rely on it, that is, until Raft's configuration has no
+//   *pact*. A pact is a random number that names the race which two voters run at the witness when they lose contact,
+//   so that each race has at most one winner.
 //
-// A machine that is reset to an old disk image could still win at a former witness. So a command that stops or replaces
-// a witness writes a last check-in to it (server/healing/witness/witness_control.h), and warns if that fails. No
-// response and no log line contains a secret of the place.
+// A machine that is reset to an old backup of its disk would still use a former witness, and could win there and
+// continue alone with stale data. So a command that stops or replaces a witness writes the position of the newest
+// applied log entry to the former bucket (server/healing/witness/witness_control.h), from which such a machine learns
+// that it is stale. The command warns if that write fails.
+//
+// No response and no log line contains a secret of the place.
 //
 // Threads: any.
 #pragma once
