@@ -1,6 +1,9 @@
-// Detects a split brain in a self-healing cluster. If several voters return from old disk images, they can form a
-// quorum without knowing that the cluster has continued without them. So each member asks the nodes that it does not
-// hear from which history they have seen. Question and answer are each a *testimony*, a node's statement of its history
+// Detects a split brain in a self-healing cluster. If several voters are reset to old backups of their disks, they can
+// form a quorum without knowing that the cluster has continued without them. There are then two *histories*, two
+// diverging sequences of committed entries.
+//
+// To find that out, each member questions the nodes from which it receives no messages. Question and answer are each a
+// *testimony*, in which a node states the latest change of the members that it has seen
 // (server/transport/peer/testimony.h). This class only exchanges the testimonies;
 // server/healing/history/other_histories.h evaluates them.
 //
@@ -44,8 +47,8 @@ class HistoryInquiry {
   // Answers another node's question, for TransportEvents::on_testimony. `key` identifies the sender's public key.
   // Returns the encoded testimony, or an empty string if `payload` is malformed. From any thread.
   std::string Answer(std::string_view payload, const std::string& key);
-  // The latest history that this node knows. Until the node is ready, the member file may know a later one than the
-  // store, as on a former spare that is still copying the data. From any thread.
+  // The latest history that this node knows. Until the node is ready, the result may come from the member file, which
+  // can be ahead of the store, as on a former spare that is still copying the data. From any thread.
   KnownHistory history() const;
   // The spares with their addresses, for the member file.
   const std::vector<api::Member>& spares() const { return spares_; }

@@ -1,8 +1,9 @@
 // Protects the segment files of a running member's Raft log from cleanup jobs, which may mistake them for text logs and
 // delete or truncate them. The keeper does two things.
 //
-// First, it renames the segments from *.log to *.seg, as soon as no member can be downgraded to a version that needs
-// the old suffix (storage/log/log_folder.h).
+// First, it renames the segments from *.log to *.seg, so that such jobs no longer match them. Older versions of Regent
+// need the old suffix (storage/log/log_folder.h). So the keeper waits until the cluster's *command format*, the version
+// number of its log entries, rules out a downgrade to those versions.
 //
 // Second, it looks once a second for segments that were deleted or truncated. The log's writer would never notice the
 // loss, and the next start would fail, perhaps on all machines at once. But the running member still has every entry in
@@ -27,7 +28,7 @@ class LogKeeper {
   struct Parts {
     NodeStorage& storage;
     Loop &log_loop, &apply_loop, &background;
-    std::function<uint8_t()> command_format;               // returns the cluster's format number, which never falls
+    std::function<uint8_t()> command_format;               // returns the command format, which never falls
     std::function<void(const std::string& why)> on_fatal;  // the log has failed, and the process must end
     NodeMutants mutants;                                   // deliberate bugs, for tests
   };

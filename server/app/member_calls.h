@@ -1,8 +1,8 @@
 // Assembles the chain of handlers through which an API call reaches a member, either directly from a client or
 // forwarded by another node. The real server and the deterministic simulation both run this chain.
 //
-//   client ─▶ detour ─▶ guard ─▶ services ─▶ move ─▶ node
-//   node   ─▶ relay  ─▶ guard ─▶ …
+//   client     ─▶ detour ─▶ guard ─▶ services ─▶ move ─▶ this member's Node (Raft and the store)
+//   other node ─▶ relay  ─▶ guard ─▶ …
 //
 //   detour    forwards calls to another member while this member has no data yet or a slow disk
 //   relay     accepts the calls that other nodes forward, and checks that the sender belongs to the cluster
@@ -42,13 +42,14 @@ class MemberCalls {
     const Routes& routes;
   };
 
-  // Whether the member accepts and forwards calls before it is ready. It does so if it has just been a spare, because
-  // its clients may have no other endpoint.
+  // Whether the member accepts and forwards calls before it is ready. It does so if the node has just been a spare (a
+  // proxy without data), because the clients that used the spare may have no other endpoint.
   static bool ForwardsAtFirst(const NodeStorage& storage);
 
   explicit MemberCalls(Parts parts);
 
-  // The API's methods for the client port, and for the calls that other nodes forward. This object must outlive them.
+  // ForClients returns the API's methods for the client port, and ForNodes those for the calls that other nodes
+  // forward. This object must outlive the methods.
   std::vector<api::Method> ForClients();
   std::vector<api::Method> ForNodes() { return relay_.Methods(services_.Methods()); }
   const Relay& relay() const { return relay_; }

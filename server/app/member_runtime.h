@@ -1,7 +1,8 @@
 // Assembles and runs a member, a node that holds the data, from the moment its storage is open until its process ends.
 // The runtime owns the Node (Raft and the state machine), the network to the other members, and the optional features.
-// It keeps the member file current, with which the node can rejoin after losing its data. It also reports each event
-// that may end the process to Lifetime, which chooses the exit reason (server/startup/start/ending.h).
+// It updates the *member file*, which holds the node's key and its peers' addresses, so that the node can rejoin after
+// losing its data. It also reports each event that may end the process to Lifetime, which chooses the exit reason
+// (server/startup/start/ending.h).
 //
 // The clients' side is in member_calls.h. The real server and the deterministic simulation both run this class.
 //
@@ -71,7 +72,8 @@ class MemberRuntime {
   // Replaces log segments that another program has just deleted (log_keeper.h). Call it after an orderly stop, when all
   // loops have ended.
   void FinishLog();
-  // Stops the remaining work of the features and the witness. Call it after the raft loop has ended.
+  // Stops the remaining work of the features, and the requests to the witness (the bucket that breaks a tie between two
+  // voters). Call it after the raft loop has ended.
   void OnLoopsStopped();
 
  private:

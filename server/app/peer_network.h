@@ -3,7 +3,8 @@
 // cluster (server/transport/peer/gatekeeper.h).
 //
 // The network also follows the members' addresses when they change (server/transport/peer/address_keeper.h), and asks
-// other nodes for their history in order to detect a split brain (history_inquiry.h).
+// other nodes whether the cluster has continued without this member, in order to detect a split brain
+// (history_inquiry.h).
 //
 // Owner: the raft loop, unless a comment says otherwise.
 #pragma once
@@ -72,8 +73,10 @@ class PeerNetwork {
   // If the cluster has continued without this member: its members, as another node has named them. Otherwise empty.
   const std::vector<api::Member>& later_members() const { return later_members_; }
   // The next three functions supply the member file, with which a node rejoins after losing its data
-  // (server/startup/start/member_file.h). They return the network interfaces through which other members have reached
-  // this member, the nodes without data, and the latest known history. REQUIRES: RepairsItself(settings).
+  // (server/startup/start/member_file.h). interfaces() returns the network interfaces through which other members have
+  // reached this member. spares() returns the cluster's nodes without data. history() describes the latest change of
+  // the members that this node has seen. REQUIRES: RepairsItself(settings), which means that the node keeps a member
+  // file.
   const std::set<std::string>& interfaces() const { return addresses_->interfaces(); }
   const std::vector<api::Member>& spares() const { return inquiry_->spares(); }
   KnownHistory history() const { return inquiry_->history(); }  // from any thread

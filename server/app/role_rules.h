@@ -1,6 +1,6 @@
 // Pure functions that decide what a spare does after a member has answered it. A *spare* is a node without data, which
-// forwards its clients' calls to a member. The cluster may at any time *call* the spare, which means that it is to
-// become a member with a copy of the data, or remove it.
+// forwards its clients' calls to a member. At any time, the cluster may remove the spare, or *call* it. A called spare
+// must become a member, with a copy of the data.
 //
 // The spare has two ways to learn its role. The answers to its periodic reports are cheap, but may be stale. The answer
 // to a join request goes through Raft's log, and is authoritative.
@@ -18,7 +18,8 @@ namespace regent::server {
 struct AnswerSteps {
   // The member can serve clients. If it cannot, the spare ignores the answer.
   bool serves = false;
-  // The answer lists this node as a member. The spare sends a join request instead of believing the rest.
+  // The answer lists this node as a member. That may be stale, so the spare ignores the rest of the answer, and sends a
+  // join request to learn its role.
   bool asks_for_role = false;
   // The cluster has enough copies, so the spare deletes the data that it kept from its time as a member.
   bool deletes_former_data = false;

@@ -1,10 +1,11 @@
 // The listener on the peer port of a *spare*, a node that holds no data and takes no part in Raft. The port still has
 // two tasks:
 //
-//   * It tells other nodes which history of the cluster the spare has seen (server/transport/peer/testimony.h). Members
-//     that have returned with old data thus learn that the cluster has continued without them.
-//   * It refers a node that joins with a token to a member, because the spare may have issued that token while it was
-//     a member itself.
+//   * It tells other nodes the latest change of the members that the spare has seen
+//     (server/transport/peer/testimony.h). Members that have returned with old data thus learn that the cluster has
+//     continued without them.
+//   * It redirects a new node that presents a join token to a member. A token leads to the node that issued it, and
+//     the spare may have issued tokens while it was a member itself.
 //
 // The port refuses everything else.
 #pragma once

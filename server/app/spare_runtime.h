@@ -29,7 +29,8 @@
 
 namespace regent::server {
 
-// The options for the connections to the members, for a spare or for a new member that is still copying the data.
+// Returns the options for the connections over which a node forwards calls to the members. A spare needs them, and so
+// does a new member that is still copying the data.
 // `process` is a random number that identifies this process. `measure` returns the machine's memory and load. `storage`
 // must outlive the result. REQUIRES: `storage` has a member file.
 MemberLinks::Options MakeLinkOptions(const Settings& settings, const NodeStorage& storage, uint64_t process,

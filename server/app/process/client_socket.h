@@ -1,6 +1,6 @@
 // Creates the unix socket through which clients on this machine, such as kube-apiserver, reach the server. The socket's
-// file permissions control the access: only the server's own user may connect, and the user and the group that
-// --client-socket-user and --client-socket-group name.
+// file permissions control the access: a client must run as the server's own user, as the user in --client-socket-user,
+// or in the group in --client-socket-group.
 #pragma once
 
 #include <memory>

@@ -10,7 +10,8 @@ namespace regent::server {
 // Sets the metrics for the versions and the feature gates. For every node, also for a spare, which has no data.
 void PublishVersions(const Settings& settings, Metrics& metrics);
 
-// Sets the metrics for the member's ID, and for the number and the last time of the repairs of its data.
+// Sets the metrics for the member's ID and for its repairs, in which it has replaced its damaged data from other
+// members: how many there were, and when the last one was.
 void PublishMember(const NodeStorage& storage, Metrics& metrics);
 
 }  // namespace regent::server

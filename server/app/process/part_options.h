@@ -16,8 +16,8 @@ namespace regent::server {
 // Returns the store's quota (--quota-backend-bytes or its default), negative for none, and logs it.
 int64_t QuotaBytes(const Settings& settings);
 
-// The memory budget for caches and queues. It follows --memory-bytes, or else the machine's memory and the limit that
-// the cgroup had at the first call.
+// The memory budget for caches and queues. It is derived from --memory-bytes. Without that flag, it is derived from the
+// machine's memory and the cgroup's memory limit, which is read only at the first call.
 MemoryPlan PlanMemory(const Settings& settings);
 // The memory budget for the clients' connections, calls, streams, watchers and leases.
 size_t ClientMemoryBytes(const Settings& settings);

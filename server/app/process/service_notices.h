@@ -1,8 +1,9 @@
 // Reports the progress of the start to systemd, with the sd_notify protocol (READY=1, STATUS=…, STOPPING=1). Does
 // nothing if the environment has no NOTIFY_SOCKET.
 //
-// systemd lets the boot and package upgrades wait until the service is ready. But a node may wait for other members
-// that never return. So a start that waits counts as ready after a timeout, and its status text says what it waits for.
+// The machine's boot and package upgrades block until the service reports that it is ready. But a node may wait for
+// other members that never return. So a start that waits counts as ready after a timeout, and its status text says what
+// it waits for.
 //
 // Thread-safe.
 #pragma once
@@ -18,7 +19,8 @@ namespace regent::server {
 
 class ServiceNotices {
  public:
-  // `is_member`: the node has belonged to a cluster before. The timeout is then 5 s, and otherwise 35 s.
+  // `is_member`: the node has belonged to a cluster before. The timeout is then 5 s. A new node gets 35 s, so that a
+  // refused join can still fail the start, which is how `regent join` learns of the refusal.
   ServiceNotices(const std::map<std::string, std::string>& environment, bool is_member);
 
   // Shows `why` as the status, and reports readiness once the timeout has passed. Call it repeatedly while the start
