@@ -1,6 +1,6 @@
 // Parses the command-line options of a point-in-time restore from the archive, the cluster's continuous backup in a
-// bucket. --time or --revision chooses the moment. --timeline chooses among the archive's *timelines*, each of which
-// holds everything since one start of the archive. All functions are pure.
+// bucket. --time or --revision chooses the moment. Each time that archiving is started anew, the bucket gets a new
+// *timeline*, a separate series of backups. --timeline chooses the timeline to restore from. All functions are pure.
 #pragma once
 
 #include <cstdint>

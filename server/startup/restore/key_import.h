@@ -35,8 +35,9 @@ class KeyImport {
   // or its TTL are impossible. ResourceExhausted: the disk would become full. REQUIRES: each key is added only once.
   absl::Status Add(const ImportedKey& key);
 
-  // Completes the store, and returns its revision: the highest of `newest` and the keys' revisions, plus `bump` but at
-  // least plus 1. `newest` is the last revision of the source database.
+  // Completes the store, and returns its revision, which is max(`newest`, all keys' revisions) + max(`bump`, 1).
+  // `newest` is the last revision of the source database. `bump` lifts the store above revisions that clients may have
+  // seen after the backup was taken.
   absl::StatusOr<int64_t> Finish(int64_t newest, int64_t bump);
 
   uint64_t keys() const { return keys_; }  // the number of keys added

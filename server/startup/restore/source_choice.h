@@ -1,10 +1,10 @@
 // Chooses what `regent restore` restores from a *container*: a directory or an archive file (container.h). A container,
 // such as a copy of a server's whole directory, may hold several databases or backups, which are the *candidates*.
 //
-// These pure functions never guess which of two candidates is newer. One candidate outranks another only in the layouts
-// that a Kubernetes distribution defines:
+// These pure functions never guess which of two candidates is newer. A candidate *outranks* another, and is chosen
+// instead, only if a Kubernetes distribution's layout shows which of them counts:
 //
-//   k3s, RKE2   etcd/member/ outranks state.db*, snapshots/ and etcd-*/ beside it: the server uses etcd if it has data
+//   k3s, RKE2   etcd/member/ outranks state.db*, snapshots/ and etcd-*/ beside it, as the server prefers etcd's data
 //   k0s         etcd-snapshot.db and kine-state-backup.db outrank the archives in images/, manifests/ and helmhome/
 #pragma once
 

@@ -33,7 +33,8 @@ struct ImportedStore {
 };
 
 // Copies one of Regent's own backups, and checks all its rows. A `bump_revision` above 0 raises the revision by that
-// much and compacts the history, so that clients which have seen newer revisions notice the restore.
+// much and compacts the history. Clients may have seen revisions from after the backup. Their watches then fail as
+// compacted, so the clients list again instead of keeping stale caches.
 absl::StatusOr<ImportedStore> ImportBackup(const storage::FoundBackup& found, int64_t bump_revision,
                                            const ImportTarget& target);
 

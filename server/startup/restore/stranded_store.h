@@ -1,8 +1,8 @@
 // Finds usable data in a data directory with which no server can start. A member's store, its RocksDB database, is
-// *stranded* if the store itself is intact, but Raft's log or the identity file is lost, or a damage record
-// (server/startup/start/repair.h) forbids the member to run. If that happens on all machines, a stranded store is the
-// best data that is left. So `regent recover` and `regent restore` accept it, and tell the operator which writes it may
-// lack.
+// *stranded* if it is intact, but the member still cannot start. There are three causes: Raft's log is lost; the
+// identity file with the member's IDs is lost; or an earlier process has left a damage record, a file that forbids the
+// member to run (server/startup/start/repair.h). If that happens on all machines, a stranded store is the best data
+// that is left. So `regent recover` and `regent restore` accept it, and tell the operator which writes it may lack.
 #pragma once
 
 #include <cstdint>
@@ -26,7 +26,7 @@ struct StrandedStore {
   std::string sound_log;      // the log's directory, if the log is intact and continues the store; otherwise empty
   raft::LogEnd end;           // the last entry of that log, or else the last entry that the store has applied
   int64_t revision = 0;       // the store's revision
-  raft::LogEnd known;         // how far the cluster had come (NewestKnownEntry)
+  raft::LogEnd known;         // the newest entry that any member is known to have applied
 };
 
 // A ReadRows function visits all rows of the store in the directory `store`, without changing it. It returns an error
@@ -41,8 +41,8 @@ absl::StatusOr<std::optional<StrandedStore>> FindStrandedStore(storage::Files& f
                                                                const ReadRows& read_rows);
 
 // Checks that `log` continues a store whose last applied entry is `applied`. DataLoss if the log ends before that
-// entry, begins after it, or ends in an earlier term. The last case is a log from before a `regent recover` that the
-// store has seen, as on a disk that was mounted late.
+// entry, begins after it, or ends in an earlier term. In the last case, the store has gone through a `regent recover`,
+// and the log dates from before that recovery. This happens if the log's disk was mounted late.
 absl::Status CheckLogFitsStore(raft::LogEnd applied, const storage::RecoveredLog& log);
 
 // The newest entry that any member is known to have applied (storage/disk/applied_file.h).

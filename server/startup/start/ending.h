@@ -1,6 +1,7 @@
-// Decides and prepares the end of a node's process, in one place. A node makes large changes, such as a repair or a
-// change between member and spare, by ending its process and leaving a message on disk that tells the next start what
-// to do. This is the only code with which a running node writes such a message.
+// Decides and prepares the end of a node's process, in one place. Some changes need a restart, such as replacing
+// damaged data, or turning a member into a spare (a node without data). The node then ends its process, and leaves a
+// message on disk that tells the next start what to do. This is the only code with which a running node writes such a
+// message.
 //
 // The parts of the node report events to Lifetime. The rules in ending_rules.h turn each event into an Ending: the exit
 // reason, with the way to exit and the message for the next start.
@@ -20,11 +21,12 @@ namespace regent::server {
 
 // The node's latest view of its cluster, which some messages for the next start include.
 struct LastKnowledge {
-  MemberFile member_file;                // the member file as it should be now
+  MemberFile member_file;                // the up-to-date contents for the file with which the node rejoins
   std::vector<std::string> member_keys;  // the keys that identify the cluster's members
 };
 
-// Writes the message of `ending` to disk, durably. `last` is called only if the message is a new role or a removal.
+// Writes the message of `ending` to disk, durably. `last` is called only if the message announces the node's new role
+// or its removal from the cluster.
 absl::Status Record(storage::Files& files, const Settings& settings, const Ending& ending,
                     const std::function<LastKnowledge()>& last, const NodeMutants& mutants = {});
 
@@ -44,7 +46,7 @@ class Lifetime {
   Lifetime(const Settings& settings, storage::Files& files, OnEnd on_end, const NodeMutants& mutants = {})
       : settings_(settings), files_(files), on_end_(std::move(on_end)), mutants_(mutants) {}
 
-  // Call it before the node reports an event. The only event that may come earlier is a failed read of the store.
+  // Call it before the node reports any event, except a failed read of the store, which may be reported without a role.
   void SetRole(Role role);
   // How far this node can recover without an operator, according to its settings and its member file.
   SelfHelp self_help() const;

@@ -3,7 +3,7 @@
 // is the exit reason: whether the process continues, restarts or exits, and which message it leaves on disk for the
 // next start (plan.h). ending.h writes that message.
 //
-// OnEvent is pure, so a test follows every combination of event and facts into the next start.
+// OnEvent is pure, so a test can try every combination of Event and ProcessFacts, and check what the next start does.
 //
 // A *member* holds the data, a *standby* is a member without a vote, and a *spare* is a node without data.
 #pragma once
@@ -59,15 +59,17 @@ struct SocketLost {
   std::string path;
 };
 
+// The events that are not defined above are in server/core/replica/node_event.h.
 using Event = std::variant<Damaged, Refused, Removed, BecameSpare, Called, AskedToReturn, RecoveryRequested, Forgot,
                            Failed, Displaced, SocketLost>;
 
-// How far a node can recover without an operator. Each level includes the earlier ones.
+// How far a node can recover without an operator. Each level includes the earlier ones. kRepairs requires the cluster's
+// setting healing=on.
 enum class SelfHelp : uint8_t {
   kNone,
   kReturns,       // it can join again, because the members know it by its key
   kChangesRoles,  // it can change between member and spare, because it runs with --self-healing
-  kRepairs,       // it can replace its data: its member file names other members, which requires healing to be on
+  kRepairs,       // it can replace its data, because its member file (member_file.h) lists members to ask
 };
 
 // What the rules need to know about the process.
@@ -85,9 +87,9 @@ struct RemovalRecord {};
 struct Ending {
   enum class Kind : uint8_t {
     kGoOn,     // the process keeps running
-    kRestart,  // the process stops in order, and replaces itself
-    kAbandon,  // it replaces itself at once, and writes nothing more
-    kLeave,    // it stops in order, and exits with success
+    kRestart,  // the process shuts down gracefully, and executes itself again
+    kAbandon,  // it executes itself again at once, and writes nothing more
+    kLeave,    // it shuts down gracefully, and exits with success
     kFail,     // it exits at once with an error. Only a supervisor starts the next one
   };
   using Message =
@@ -96,10 +98,11 @@ struct Ending {
   Kind kind = Kind::kGoOn;
   std::string reason;  // for the log
   Message message;     // for the next start
-  Duration delay{0};   // lets the answer to a command reach its client
+  Duration delay{0};   // the wait before the end, so that the answer to a command reaches its client
 };
 
-// If the process is already ending, the result is kGoOn unless the event demands kFail.
+// Returns how the process must react to `event`. If the process is already ending, the result is kGoOn unless the event
+// demands kFail.
 Ending OnEvent(const ProcessFacts& facts, const Event& event);
 
 // Returns the Ending to use instead if the message of `ending` cannot be written, as on a full disk.

@@ -1,6 +1,6 @@
-// The client side of joining a cluster: asks a member to admit this node. A new node authenticates with a join token. A
-// node that has belonged to the cluster before authenticates with its key pair, which the cluster still knows. The
-// answer gives the node its ID and its role: member, or spare without data.
+// The joining node's side of joining a cluster: asks a member to admit this node. A new node authenticates with a join
+// token. A node that has belonged to the cluster before authenticates with its key pair, which the cluster still knows.
+// The answer gives the node its ID and its role: member, or spare without data.
 //
 // Every request is idempotent: a repetition gets the same answer. The client writes nothing to disk except this node's
 // key. Errors have texts for the operator, never contain the token, and have the codes of JoinCluster
@@ -35,7 +35,7 @@ class JoinClient {
   };
   enum class Retries : uint8_t {
     kOnce,   // a single attempt, for a member that is running
-    kBrief,  // a few seconds for an unreachable cluster, if the node has another way to join
+    kBrief,  // retries an unreachable cluster for a few seconds; for a node that has another way to join
     kFull,   // retries an unreachable cluster for a minute
   };
 
@@ -46,9 +46,9 @@ class JoinClient {
   // Asks the member `target`. If the target has no token secret, the cluster must know this node's key.
   void AskMember(JoinTarget target, Retries retries, JoinDone done);
 
-  // Asks the members that this node's member file lists, in turn and once each, until one agrees. If none agrees, a
-  // refusal by the cluster takes precedence over the error of an unreachable member. `why` describes the damage to this
-  // node's data, if there is any.
+  // For a node that rejoins: asks the members that it remembers in `file` (member_file.h), in turn and once each, until
+  // one agrees. If none agrees, `done` gets the cluster's refusal if there was one, and otherwise the error of an
+  // unreachable member. `why` describes the damage to this node's data, if there is any.
   void AskEachPeer(MemberFile file, const std::string& why, JoinDone done);
   // Repeats AskEachPeer until a member agrees. Errors:
   //   Unavailable  no member has agreed for 10 election timeouts

@@ -1,4 +1,5 @@
-// The steps of a node's start (plan.h) that create a cluster or join one, for a node whose Raft log has no entries yet.
+// The new node's side of joining a cluster, or of creating one. These are the steps of the start (plan.h) for a node
+// whose Raft log has no entries yet.
 // Each public step carries out the StartStep of the same name. Only starter.h uses this class.
 //
 // The *member file* (member_file.h) survives the loss of a node's data, and lists the members that the node can ask.
@@ -24,15 +25,17 @@ class JoinSteps {
   void JoinNamed(StepDone done);
   // Joins with the token in --join.
   void JoinWithToken(StepDone done);
-  // Tries a new token in --join briefly, and falls back to JoinAsSuccessor.
+  // For a node that has a member file, but whose --join has changed since it last ran. Tries the new token for a few
+  // seconds, and falls back to JoinAsSuccessor.
   void JoinEither(StepDone done);
   // Asks the members in the member file to admit this node again, after it has lost its data or was a spare.
   void JoinAsSuccessor(StepDone done);
   // Joins again after the cluster has continued without this member (returning.h).
   void Return(StepDone done);
 
-  // AskCluster asks the members in the member file for a new ID; repair_steps.h uses it, too. `why` says what is wrong
-  // with the data. `done` gets nullopt if the members have not agreed yet.
+  // AskCluster asks the members in the member file for a new member ID, under which this node can receive the data
+  // again; repair_steps.h uses it, too. `why` says what is wrong with the old data. `done` gets nullopt if the members
+  // have not agreed yet.
   using Agreed = absl::AnyInvocable<void(absl::StatusOr<std::optional<JoinAnswer>>)>;
   void AskCluster(const std::string& why, Agreed done);
   // Records in the member file that the cluster has made this node a spare, a node without data.

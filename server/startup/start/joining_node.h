@@ -1,5 +1,6 @@
-// Reads and checks the settings with which a node joins a cluster, and builds its join request. join_client.h sends the
-// request. The flag --join holds a member's address and a join token, or names a file that holds them.
+// The new node's side of joining a cluster: reads and checks the node's settings, and builds its join request.
+// join_client.h sends the request. The flag --join holds a member's address and a join token, or names a file that
+// holds them.
 #pragma once
 
 #include "absl/status/statusor.h"

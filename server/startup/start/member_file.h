@@ -6,7 +6,7 @@
 // out of the data directory.
 //
 //   file := "regent member 1\n" line* checksum       see storage/disk/checked_file.h
-//         | "regent member 2\n" line* checksum       of a spare; the number `called` is 1 for Role::kCalled
+//         | "regent member 2\n" line* checksum       a spare's file; its line `called` is 1 for Role::kCalled
 //   line := name " " 16 hex digits "\n"              cluster, origin, node, incarnation, separate-log, repairs,
 //                                                    repaired-at
 //         | name " " bytes in hex "\n"               private-key, token, history; interface (any number)
@@ -37,7 +37,8 @@ struct MemberFile {
     kCalled,  // a spare that the cluster wants as a member
   };
   Role role = Role::kMember;
-  // `origin` tells apart restored clusters with the same IDs. `incarnation` is the data directory's random number.
+  // A restored cluster may have the same IDs as the original, so `origin` identifies the restored data (0: none).
+  // `incarnation` is a random number that identifies the data directory, so that peers notice when it was replaced.
   uint64_t cluster_id = 0, origin = 0, node_id = 0, incarnation = 0;
   uint64_t separate_log = 0;         // 1: the log is outside the data directory
   uint64_t repairs = 0;              // the number of repairs in a row, each within a day of the one before
@@ -47,7 +48,7 @@ struct MemberFile {
   std::set<std::string> interfaces;  // the network interfaces through which members have reached this node
   std::vector<api::Member> peers;    // the other members, with only id, key and peer_urls
   std::vector<api::Member> spares;   // the spares, with the same fields; only in a member's file
-  KnownHistory history;              // the latest history of the cluster that this node has seen
+  KnownHistory history;              // the latest change of the members seen here, to detect a split brain
   bool operator==(const MemberFile&) const = default;
 };
 
@@ -67,7 +68,8 @@ std::string TokenDigest(const Settings& settings);
 
 // Returns the first intact copy. nullopt: no copy exists. An error: the copies that exist cannot be used.
 absl::StatusOr<std::optional<MemberFile>> ReadMemberFile(storage::Files& files, const Settings& settings);
-// These two write or remove each copy that needs it, and go on if one copy fails. The change is durable on return.
+// These two write or remove both copies, but skip a copy that is already as it should be. If one copy fails, they still
+// try the other, and return the error. The change is durable on return.
 absl::Status WriteMemberFile(storage::Files& files, const Settings& settings, const MemberFile& file);
 absl::Status RemoveMemberFile(storage::Files& files, const Settings& settings);
 // Like WriteMemberFile, but also succeeds if only one copy was written, provided that the next start reads that copy.

@@ -1,6 +1,7 @@
 // Keeps the member file (member_file.h) of a running member up to date, so that the node can find its cluster again if
 // it loses its data. The keeper also rewrites the member file and the node's key file if they are damaged. While the
-// cluster's healing is off, the keeper removes the member file instead.
+// operator has turned automatic repairs off (healing=off), the keeper removes the member file instead, so that the node
+// does not repair itself.
 //
 // Thread-safe. All functions may block on the disk.
 #pragma once

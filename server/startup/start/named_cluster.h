@@ -1,6 +1,7 @@
-// Static bootstrapping with etcd's flags. A member with an empty data directory either creates or joins the *named
-// cluster*, whose members --initial-cluster lists. These functions find the member's IDs, and check them against the
-// answers of the members that already run. The caller sends the requests (join_steps.h).
+// The new member's side of creating or joining a cluster with etcd's flags (static bootstrapping). A member with an
+// empty data directory either creates or joins the *named cluster*, whose members --initial-cluster lists. These
+// functions find the member's IDs, and check them against the answers of the members that already run. The caller sends
+// the requests (join_steps.h).
 #pragma once
 
 #include <string>
@@ -28,8 +29,9 @@ struct Enrolment {
 absl::StatusOr<Enrolment> NewCluster(const Settings& settings, uint64_t incarnation);
 
 // Decides whether this member may create the cluster. `own` comes from NewCluster, and `lists` are the other members'
-// answers. Returns an error if one of them knows that this member has run before, because a member that has lost its
-// data has forgotten its votes.
+// answers. Returns kNoObjection if it may, and kRestored if it must instead join the restored cluster that the others
+// run. Returns an error if one of them knows that this member has run before: the member has then lost its data, and
+// could vote twice in one term.
 absl::StatusOr<NamedPeers> EvaluateNamedPeers(const storage::NodeFacts& own, const MemberLists& lists);
 
 // The running cluster that this member is to join.

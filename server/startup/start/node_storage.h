@@ -45,7 +45,8 @@ struct NodeStorage {
   std::optional<MemberFile> member_file;  // as the start has found or left it
   // The node runs as a spare, without data. Only `folder` is open, and holds the lock.
   bool is_spare = false;
-  // The node is a member, but was a spare until this start, or has joined at an earlier start and received no data yet.
+  // The node is a member that has no data yet, for one of two reasons: it was a spare until this start, or it joined at
+  // an earlier start and has received nothing since.
   bool was_spare = false;
 };
 
@@ -61,9 +62,10 @@ struct StorageParts {
   std::shared_ptr<Host> host = nullptr;  // null: this machine
   // Called when this process has locked the data directory.
   std::function<void()> on_locked = [] {};
-  // Creates the check of the files of a store in a given directory.
+  // Returns an object that checks the files of the store in a given directory for damage. May be null.
   CheckStore check_store = nullptr;
-  // The same object as `files`, if that detects a replaced data directory (watched_files.h). Otherwise null.
+  // If `files` is a WatchedFiles, which detects a replaced data directory (watched_files.h): that object. Otherwise
+  // null.
   std::shared_ptr<WatchedFiles> watched = nullptr;
   // The bound peer sockets, over which a repair copies another member's store. The start leaves them open.
   std::vector<PeerUrl> peer_addresses = {};

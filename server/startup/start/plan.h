@@ -5,6 +5,7 @@
 //
 //   spare        a node without data, which forwards its clients' calls
 //   member file  a small file with the node's key and the members' addresses, which survives the loss of the data
+//   identity     the file in the data directory that holds the IDs of the member and its cluster
 //   take-over    the conversion of etcd's data directory into Regent's
 //   repair       the node replaces its damaged data from other members; no acknowledged write is lost
 //   recovery     this member continues the cluster alone, after the quorum is lost; writes can be lost
@@ -48,7 +49,8 @@ enum class Remembered : uint8_t {
 // repair is possible now. kAgreed: the old data may be moved aside.
 enum class Repair : uint8_t { kNotAsked, kNeeded, kPostponed, kAgreed };
 
-// How far this process has come: through the steps kLock and kPrepare to an open log, without or with entries.
+// How far this start has come. kLocked follows the step kLock, and kPrepared the step kPrepare. In the last two stages,
+// the log is open.
 enum class Stage : uint8_t { kBegun, kLocked, kPrepared, kLogIsEmpty, kLogHasEntries };
 
 // What the other members in --initial-cluster have answered.
@@ -68,7 +70,8 @@ struct StartFacts {
   Returning returning = Returning::kNo;
   RecoveryWish recovery = RecoveryWish::kNone;
   Remembered remembered = Remembered::kNothing;
-  bool is_suspect = false;     // there is a damage record; unless its kind is kSuspect, `contents` is kDamaged
+  // An earlier process has left a damage record (repair.h). Unless its kind is kSuspect, `contents` is kDamaged.
+  bool is_suspect = false;
   bool has_sound_log = false;  // the log and the identity seem intact, so any damage is in the store
   // From the settings:
   bool has_token = false;        // --join
@@ -86,7 +89,7 @@ struct StartFacts {
 
 enum class StartStep : uint8_t {
   kRefuse,                 // fail, and tell the operator what is wrong
-  kTakeOver,               // convert etcd's data; this step and the next hold etcd's lock and the new directory's
+  kTakeOver,               // convert etcd's data; this step and the next lock both etcd's and the new directory
   kFinishTakeOver,         // complete an interrupted take-over
   kLock,                   // lock the data directory, waiting for another process if necessary
   kMoveAside,              // move the old data aside, release the lock, and begin again
@@ -107,14 +110,15 @@ enum class StartStep : uint8_t {
   kEndReturn,              // delete that request, because the new log has entries
   kAskVoters,              // before a recovery, find out how many voters respond
   kRecover,                // carry out `regent recover`
-  kDropRecovery,           // delete its request, because that is old or most voters respond
+  kDropRecovery,           // delete the request of `regent recover`, because it is old or most voters respond
   kContinueAlone,          // carry out --force-new-cluster
-  kSalvage,                // carry out either of the two for a member that cannot start with its data
+  kSalvage,                // like kRecover or kContinueAlone, for a member that cannot start with its data
   kGiveUpData,             // mark the data of a node that has become a spare as replaced
   kServeAsSpare,           // end the start, and run as a spare
   kRun,                    // end the start, and run as a member
 };
 
+// Returns the step that the node must carry out next.
 StartStep NextStep(const StartFacts& facts);
 
 }  // namespace regent::server

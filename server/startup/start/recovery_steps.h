@@ -28,12 +28,15 @@ class RecoverySteps {
   absl::Status ContinueAlone();
 
   // Carries out `regent recover` or --force-new-cluster for a member that cannot start although its store is intact. A
-  // log that does not open is replaced, so the writes that were only in the log are lost. Revisions therefore jump as
-  // after `regent recover`, even with --force-new-cluster.
+  // log that does not open is replaced, so the writes that were only in the log are lost. Clients may have seen the
+  // revisions of those writes, and new writes must not reuse them. So this step always skips ahead to a much higher
+  // revision and compacts the earlier ones, which makes clients list again. On an intact member, --force-new-cluster
+  // does not skip revisions.
   //
-  // After the new log is created and before it has the entries that remove the other members, this member would look
-  // like a healthy voter, but would have forgotten its votes and acknowledged entries. A damage record (repair.h)
-  // covers that time: after a crash, the member runs only if the operator's request or flag is still there.
+  // A crash could come after the new log is created, but before it has the entries that remove the other members. This
+  // member would then look like a healthy voter, but would have forgotten its votes and acknowledged entries. So the
+  // step writes a damage record (repair.h), a file that forbids a normal start, before it replaces the log, and deletes
+  // the record at the end. After a crash, the member runs only if the operator's request or flag is still there.
   void Salvage(StepDone done);
 
  private:

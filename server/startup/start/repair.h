@@ -5,8 +5,8 @@
 //   1. The start finds the damage, or a *damage record* that the last process has left.
 //   2. The node asks the members in its member file (member_file.h) for a new ID (join_client.h,
 //      server/core/membership/join_rules.h). That needs a quorum without this node.
-//   3. When the cluster has agreed, the node moves its data aside, asks again, gets the same answer, and joins as a
-//      standby, a member without a vote.
+//   3. When the cluster has agreed, the node moves its data aside, and begins its start again without data. That start
+//      repeats the request, gets the same ID, and joins as a standby, a member without a vote.
 //   4. When the node is in sync, it deletes the old data. It does so earlier only if both copies may not fit on the
 //      disk: if the free space is at most twice the size of the old data.
 //
@@ -49,9 +49,10 @@ std::chrono::seconds RepairDelay(const MemberFile& file, int64_t unix_seconds);
 // Notes a repair in `file`. The count begins again if the last repair was a day or more ago.
 void CountRepair(int64_t unix_seconds, MemberFile& file);
 
-// DeleteReplacedData is step 4. It deletes only data that was moved aside with a record of the kind kReplaced. `terms`
-// are the Raft terms of the new store's entries, if that store is in sync. Old data whose last applied entry conflicts
-// with these terms has writes that the cluster has lost, and is kept.
+// DeleteReplacedData is step 4. It deletes only data that was moved aside with a record of the kind kReplaced. With
+// kSpaceIsShort, it does so only if the free space is at most twice the size of that data. `terms` are the Raft terms
+// of the new store's entries, if that store is in sync. Old data whose last applied entry conflicts with these terms
+// has writes that the cluster has lost, and is kept.
 enum class DeleteWhen : uint8_t { kAlways, kSpaceIsShort };
 absl::Status DeleteReplacedData(storage::Files& files, const Settings& settings, DeleteWhen when,
                                 const std::vector<raft::TermRun>& terms = {});

@@ -7,9 +7,9 @@
 
 namespace regent::server {
 
-// Rewrites the identity, the pointer to the current store, and the record of --self-healing, if they are missing or
-// damaged. DataLoss: RocksDB's CURRENT or MANIFEST file is damaged, which this function cannot repair. Call it on the
-// apply loop.
+// Rewrites three files if they are missing or damaged: the file with the member's IDs, the file that names the current
+// store, and the file which records that the node runs with --self-healing. DataLoss: RocksDB's CURRENT or MANIFEST
+// file is damaged, which this function cannot repair. Call it on the apply loop.
 absl::Status RepairFiles(const NodeStorage& storage);
 
 }  // namespace regent::server

@@ -20,10 +20,10 @@ class RepairSteps {
   // an error: the node asks for a new ID next.
   void CopyStore(StepDone done);
   // Asks the cluster for a new ID, under which the node will receive all data again. Postpones the repair if the
-  // cluster has not agreed yet, or if the node was repaired too often lately.
+  // cluster has not agreed yet, or while the back-off between repairs lasts (RepairDelay in repair.h).
   void AskForRepair(StepDone done);
   // For a member that has become a spare, a node without data: marks its data as replaced, so that the data is moved
-  // aside now and deleted later. Data that contradicts the cluster's is moved aside, too, but stays.
+  // aside now and deleted later. Data that contradicts the cluster's is moved aside, too, but is never deleted.
   absl::Status GiveUpData();
   // Renames the folder with the old data, and releases the lock, so that the start begins again without data.
   absl::Status MoveAside();

@@ -16,8 +16,8 @@ enum class StartedBy : uint8_t {
 
 // Updates `flags`, and only reads the disk. Unless the flags say otherwise, a node that has run with --self-healing
 // keeps that mode and its name. Returns whether the node has belonged to a cluster before. Fails if the first node of a
-// cluster must choose between several addresses (SetHealingDefaults), or if a new node has an invalid --zone. `mutants`
-// are deliberate bugs, for tests.
+// cluster has several addresses and the operator must choose one (SetHealingDefaults). Also fails if a new node has an
+// invalid --zone. `mutants` are deliberate bugs, for tests.
 absl::StatusOr<bool> CompleteSettings(storage::Files& files, Machine machine, StartedBy started_by, ParsedFlags& flags,
                                       const NodeMutants& mutants = {});
 

@@ -35,8 +35,8 @@ struct StartState {
   JoinClient join_client{{settings, files, host, loop, [this](const std::string& why) { obstacle = why + Advice(); }}};
 
   // The *incarnation* is a random number that identifies a data directory, so that peers notice when a member has lost
-  // its data. Returns the stored number. A new directory gets new_incarnation(), and so does an intact directory from a
-  // version without incarnations.
+  // its data. incarnation() returns the stored number. If the directory is new, or an older version of Regent has
+  // stored no number, it returns new_incarnation(), the number that this start would assign.
   uint64_t incarnation() const;
   uint64_t new_incarnation() const;
   int64_t unix_seconds() const { return static_cast<int64_t>(host.UnixSeconds()); }

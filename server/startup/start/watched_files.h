@@ -1,6 +1,6 @@
 // A wrapper around the file system that protects the data on a disk which is mounted late, while the process already
-// runs. From that moment, the paths of the data directory lead to files that the process has never read, while its open
-// files and sockets are hidden:
+// runs. After the mount, the paths of the data directory lead to files that the process has never read, and the mount
+// hides the process's open files and sockets. Without the wrapper, this could happen:
 //
 //   1. A machine boots without its data disk. The node finds an empty directory, and waits for a repair or gets one.
 //   2. The disk is mounted.
