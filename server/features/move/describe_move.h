@@ -16,11 +16,12 @@
 
 namespace regent::server {
 
-// A *fence* is the alarm with which Regent stops etcd's writes. The finding of this name says that a fence is still
-// raised, or may be, although the move does not need it.
+// A *fence* is the alarm with which Regent stops etcd's writes. This constant is the name of the finding which says
+// that a fence is still raised, or may be, although the move does not need it.
 inline constexpr char kRemainingFence[] = "fence";
 
-// Whether a text may name keys. The cluster's status needs no login, so it hides them.
+// Whether a text may show the names of the clients' keys. Anyone can read the cluster's status without a login, so the
+// status hides those names.
 enum class KeyNames : uint8_t { kHidden, kShown };
 
 // The move's section of the cluster's status. `move` is null if there is no move.

@@ -5,8 +5,9 @@
 // etcd does not report renewals; it shows only a lease's remaining TTL. So the leader *samples* that TTL, and Regent's
 // members *report* the renewals that they have forwarded. If the TTL has grown between two samples, and no member
 // reports a renewal within kGrace, the lease is *direct*. During kGrace, it is *undecided*. A lease stays direct until
-// a member forwards a renewal of it, or until it expires. A crash can lose a report, so a single unreported renewal
-// counts only for kMemory. An election in etcd renews all leases, so samples of different terms are not compared.
+// a member forwards a renewal of it, or until it expires. A member that crashes can lose a report, which makes a
+// forwarded renewal look direct. So a lease with only one unreported renewal stops being direct after kMemory. An
+// election in etcd renews all leases, so samples of different terms are not compared.
 //
 // The class reads no clock. Threads: one at a time.
 #pragma once
@@ -38,7 +39,9 @@ class DirectRenewals {
 
   // Whether the caller must sample all leases next, because no round has been completed in etcd's current term.
   bool needs_round() const { return !since_.has_value(); }
-  // Whether the last round would have detected every lease that was renewed within `duration` before that round.
+  // Whether the leases have been observed for long enough to detect every renewal in a period of `duration`: at least
+  // that much time lies between the first and the last round of etcd's current term. Without leases, one round
+  // suffices.
   bool Covers(Duration duration) const;
   // Whether a renewal that was detected at or before `time` still waits for a member's report.
   bool IsUndecided(MonotonicTime time) const;

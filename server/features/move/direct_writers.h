@@ -44,7 +44,8 @@ class DirectWriters {
   void OnPut(int64_t revision, std::string_view key, MonotonicTime now);
   // Records a member's report that it has forwarded the put of this revision. May come before or after OnPut.
   void OnForwarded(int64_t revision);
-  // Returns the last direct put of up to five keys, newest first.
+  // Counts the puts that have stayed unreported for kGrace as direct. Returns the last direct put of up to five keys,
+  // newest first. With more keys, those that identify a Kubernetes API server are kept in preference.
   const std::vector<Put>& Evaluate(MonotonicTime now);
 
  private:

@@ -3,8 +3,8 @@
 //
 //   * The revisions of the puts, and the renewed leases. The leader needs them to detect clients that bypass Regent and
 //     use the source directly (direct_writers.h, direct_renewals.h).
-//   * The results of shadow reads: the member repeats one range in a hundred on its own copy of the data, and compares
-//     the two answers.
+//   * The results of shadow reads: the member repeats one in a hundred Range requests on its own copy of the data,
+//     and compares its answer with the source's.
 //
 // Threads: any.
 #pragma once

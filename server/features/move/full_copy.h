@@ -11,16 +11,18 @@ namespace regent::server {
 
 struct FullCopy {
   SourceMember member;          // the member of the source to copy from
-  int64_t newest = 0;           // the revision of `member`, read linearizably and after the store's revision
+  int64_t newest = 0;           // the revision of `member`. Read the store's revision first, then this linearizably
   storage::MoveState state;     // the state of the move when the copy begins
   bool has_keys = false;        // false: only the users and roles are copied
   storage::SendRevisions send;  // proposes one batch of revisions, and waits until it is applied
 };
 
 // Makes the copy, and blocks until it is done. The store's keys stay untouched until the source's data has arrived and
-// has turned out to continue the store's history. After a copy of the keys, the move is in the phase kFollowing. If the
-// data contradicts the store, the move enters kDiffers and the result is Aborted; if the store is already incomplete,
-// the phase stays and the result is DataLoss.
+// has turned out to continue the store's history. After a copy of the keys, the move is in the phase kFollowing.
+//
+// If the source's data contradicts the store, the move enters the phase kDiffers, which ends the copying for good, and
+// the result is Aborted. But if `copy.state` says that a full copy is unfinished (MoveState::IsIncomplete), a
+// contradiction leaves the phase as it is, and the result is DataLoss.
 absl::Status MakeFullCopy(MoveJob& job, MoveLead& lead, const FullCopy& copy);
 
 }  // namespace regent::server

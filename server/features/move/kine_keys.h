@@ -3,8 +3,9 @@
 // revisions are missing, keys have no version, and the ID of a lease is its TTL. These pure functions decide which keys
 // Regent copies, and compare the copy with kine in spite of the differences.
 //
-// The copy has the *data*: the keys below "/", except kine's own health key. It also has kCompactionKey, by which API
-// servers take turns at compacting, because they crash if that key disappears.
+// Regent copies the *data*: the keys that begin with "/", except kine's own health key. Regent also copies
+// kCompactionKey, the key through which Kubernetes' API servers take turns at compacting. They would crash if that key
+// disappeared.
 //
 // `rest` means the encoded fields of a KeyValue other than the key (api/contract/wire.h).
 #pragma once
@@ -22,7 +23,8 @@ namespace regent::server {
 inline constexpr char kKineKeys[] = "/", kKineKeysEnd[] = "0";  // the range of the keys below "/"
 inline constexpr char kKineHealthKey[] = "/registry/health";    // always exists in kine
 inline constexpr char kCompactionKey[] = "compact_rev_key";
-// The end of the watched range. It also covers kine's other keys, so that the copy reaches their revisions.
+// The end of the range that Regent watches on kine. The range includes keys that are not copied, because their changes
+// also raise kine's revision, and the copy must reach that revision.
 inline constexpr char kKineWatchEnd[] = "\x7f";
 
 bool IsDataOfKine(std::string_view key);  // false for kCompactionKey
@@ -32,7 +34,7 @@ std::optional<storage::SourceChange> CopyOfKineChange(storage::SourceChange chan
 
 // A hash of one key and its fields, except for the version. The hash of a set of keys is the sum of their digests.
 uint64_t DigestOfKineKey(std::string_view key, std::string_view rest);
-// Whether the copy has all keys of the range, so that its answer can be compared with kine's.
+// Whether the range covers only keys that Regent copies, so that the copy's answer can be compared with kine's.
 bool IsRangeOfKineData(const api::RangeRequest& range);
 // A hash of the answer to a range, which is equal for kine and for a correct copy.
 uint64_t DigestOfKineRange(const api::RangeRequest& range, const api::RangeResult& result);

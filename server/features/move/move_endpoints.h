@@ -10,24 +10,30 @@
 //   POST /move/start      starts a move, or replaces its URLs and credentials. The body is a storage::MoveSource
 //   GET  /move/following  succeeds when the cluster follows the source, and the source accepts writes
 //   POST /move/check      ?quiet=SECONDS   asks the leader whether the cluster may switch, and returns the number of
-//                                          this check. No client may have bypassed Regent for SECONDS
+//                                          this check. The check passes only if no client has used the source directly,
+//                                          bypassing Regent, in the last SECONDS
 //   GET  /move/verdict    ?check=NUMBER    the result of that check: what the switch will do, or why it is refused
 //   POST /move/switch     ?check=NUMBER    switches after a check that has passed
-//                         ?source-is-gone  switches without the source, perhaps with &ignore-other-members
+//                         ?source-is-gone  switches although the source no longer answers. If the move's URLs do not
+//                                          cover all members of etcd, &ignore-other-members must confirm that the
+//                                          other members are gone too
 //   POST /move/way-back   ?free=BYTES      checks the way back, and says how to restore the file that the body names.
 //                                          BYTES is the free disk space for that file
 //   POST /move/back       ?name=WORD       stops the cluster's writes, and begins a snapshot with this name. With
-//                                          &again, the writes must already have been stopped
+//                                          &again, it only restarts the snapshot; the way back must have begun
 //   POST /move/piece      ?name=WORD&offset=BYTES   the next bytes of that snapshot; the last piece has the status 200
 //   POST /move/cancel     cancels the way back
 //   POST /move/finish     ends the move after the switch, and deletes the source's credentials
 //
-// After the status 503 for a piece, the client must begin the snapshot again. Each member has a snapshot of its own,
-// and a spare (a node without data, which forwards requests) may have turned to another member.
+// After the status 503 for a piece, the client must begin the snapshot again. Only the member that began a snapshot can
+// continue it, and a piece's request may reach another member if the client talks to a spare (a node without data,
+// which forwards requests).
 //
-// If the copy has answered a sampled read differently from the source, /move/verdict and /move/switch need
-// &ignore-different-reads. Nothing can stop (*fence*) kine's writes, so with kine, a check needs &no-fence or &dry-run,
-// and its switch needs &no-fence.
+// Members repeat a sample of the forwarded reads on their own copy. If any answer has differed from the source's,
+// /move/verdict and /move/switch need &ignore-different-reads.
+//
+// The switch stops etcd's writes with an alarm (the *fence*), but nothing can stop kine's writes. With kine, the
+// operator must accept that: /move/check needs either &no-fence or &dry-run, and the switch after it needs &no-fence.
 //
 // Owner: one worker.
 #pragma once

@@ -24,7 +24,8 @@ class MoveJob {
  public:
   static constexpr Duration kTimeout = std::chrono::seconds(5);
   static constexpr Duration kLongTimeout = std::chrono::hours(1);  // for calls that read a whole store
-  // The timeout for a call to the source. It is short in kHolding, because all clients wait during the switch.
+  // The timeout for a call to the source. It is short in kHolding, the phase in which Regent takes over from the
+  // source, because all clients wait during that phase.
   static Duration TimeoutIn(storage::MovePhase phase) {
     return phase == storage::MovePhase::kHolding ? Duration(std::chrono::seconds(1)) : kTimeout;
   }
@@ -82,8 +83,9 @@ class MoveJob {
 
   // The member of the source that should get new calls. Retries for half a second, because a new link needs a moment.
   absl::StatusOr<SourceMember> ChooseMember();
-  // Opens a separate link to `member` for a long call, and reads linearizably through it. That link sends no health
-  // probes, which would conclude that the busy member hangs, and abort the call.
+  // Returns `member` with a separate link, which a linearizable read has tested. Use it for a long call, such as a
+  // snapshot. The shared link's health probes would conclude that the busy member hangs, and abort the call; the
+  // separate link sends no probes.
   absl::StatusOr<SourceMember> ConnectApart(const SourceMember& member);
   // Sends a request to a member of the source, and waits for the answer. An error message begins with the member's URL.
   template <typename Result>

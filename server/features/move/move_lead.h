@@ -31,16 +31,18 @@ struct MoveNotes {
   std::array<std::string, 3> problems;  // the current error of each duty, indexed by MoveDuty; empty: none
   DirectWriters writers;                // detects puts that bypass Regent
   DirectRenewals renewals;              // detects lease renewals that bypass Regent
-  // Only a snapshot contains the source's users. A duty requests a snapshot by increasing `copies_wanted`. When the
-  // copy is done, the copier sets `copies_done` to the value that `copies_wanted` had when the snapshot began.
+  // A watch does not show changes of the source's users, so the copier must take them from a snapshot. A duty requests
+  // such a copy by increasing `copies_wanted`. When the copy is done, the copier sets `copies_done` to the value that
+  // `copies_wanted` had when the snapshot began.
   uint64_t copies_wanted = 0, copies_done = 0;
-  bool wants_hash = false;  // asks the verifier to compare the hashes before that is due
-  // Results of the last complete survey: the value of MoveRecord::check when it began, and whether the source and the
-  // store had the same users.
+  bool wants_hash = false;  // asks the verifier to compare the hashes now, ahead of its regular interval
+  // Results of the last complete survey: the number of the operator's latest check for a switch (MoveRecord::check)
+  // when the survey began, and whether the source and the store had the same users.
   int64_t surveyed_check = 0;
   bool has_same_users = false;
-  // For the way back to etcd: the verifier has found that all members of etcd were restored from the snapshot that
-  // contains the fence (the alarm that stops writes) with this number; 0: not yet. `restored` describes that etcd.
+  // To undo a switch, the operator restores etcd from a snapshot of Regent. The snapshot contains a *fence*, a numbered
+  // alarm that stops etcd's writes. The verifier sets `restored_fence` to that number once it has found that all
+  // members of etcd were restored; 0: not yet. `restored` describes that etcd.
   uint32_t restored_fence = 0;
   storage::MoveSource restored;
 };

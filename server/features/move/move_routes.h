@@ -4,20 +4,22 @@
 //
 // A member's state may be outdated: the member may lag, have restarted, or have been replaced while it was cut off.
 // That is harmless for writes, because the wrong side refuses a write without effect, so the write can be routed again.
-// (At the switch, Regent *fences* etcd: it raises an alarm that stops etcd's writes.) But a fenced etcd still answers
-// reads and lease renewals, with old data. So each of those calls needs an *arbiter*, which is asked after the call has
-// begun and confirms that the side was right. The arbiter is either
+// (At the switch, Regent *fences* etcd: it raises a numbered alarm that stops etcd's writes.) But a fenced etcd still
+// answers reads and lease renewals, with old data. So each of those calls needs an *arbiter*, which is asked after the
+// call has begun and confirms that the side was right. The arbiter is either
 //
 //   * this cluster, through a linearizable read of the move's state (MayAnswer), or
-//   * etcd, through the list of its alarms (MayReadFromSource). So etcd stays usable while this cluster has no quorum.
+//   * etcd, through the list of its alarms (MayReadFromSource). This choice works even if this cluster has no quorum.
 //
 // kine cannot be fenced: after the switch, it goes on accepting writes and expiring keys, at revisions that the cluster
 // uses again. So the cluster is the arbiter of every call, and is asked after kine has answered (EvaluateKineAnswer).
-// If the switch has not begun by then, a later switch will read kine's revision after that answer, and copy everything
-// that the answer shows. Watches use the store, which has no revision that a switch drops.
+// If the switch has not begun by then, the answer is safe: any future switch first copies kine up to its current
+// revision, which includes everything that the answer shows. Watches use the store even before the switch, because kine
+// could send them events that the switch does not copy.
 //
-// For a write to kine, the cluster is also asked beforehand. kine reports success, with its last revision, for the
-// delete of a key that only the cluster has. So kine's answer cannot show that the call began after the switch.
+// For a write to kine, the cluster is also asked beforehand. Otherwise, a member that has missed the switch could send
+// kine the delete of a key that only the cluster has. kine would report success with its last revision, and the delete
+// would look like a write that the switch has copied.
 #pragma once
 
 #include <cstdint>
@@ -31,6 +33,7 @@ namespace regent::server {
 // kWait: the switch is in progress, so route the call again later. kUnavailable: refuse the call.
 enum class MoveRoute : uint8_t { kStore, kSource, kWait, kUnavailable };
 
+// Each function returns the side to which a new call of that kind goes.
 MoveRoute RouteOfRead(const storage::MoveState& state);
 MoveRoute RouteOfWrite(const storage::MoveState& state);
 MoveRoute RouteOfWatch(const storage::MoveRecord& record, const MoveMutants& mutants = {});
@@ -46,7 +49,7 @@ bool MayReadFromSource(const std::set<uint32_t>& fences, const MoveMutants& muta
 
 // What to do with kine's answer. kValid: pass it to the client. kUndecided: the switch is in progress, so evaluate it
 // again later. kVoid: the cluster has switched without the call's effect, so route the call again. kUnknown: the move
-// is finished, and its record no longer tells whether the write was copied.
+// is finished, and its record no longer tells whether the write was copied, so fail the call.
 enum class KineAnswer : uint8_t { kValid, kUndecided, kVoid, kUnknown };
 
 // `written`: the revision at which the call has changed a key in kine, or 0. `confirmed`: the move's record, read

@@ -6,13 +6,15 @@
 //
 // The phases are *following* (etcd answers the calls), *holding* (calls wait for the switch), *serving* (this cluster
 // answers) and *leaving* (the way back: the operator restores etcd from a snapshot that contains a fence). Below, "the
-// fence" is the one with the number in the current state, and an *obstacle* is a problem that blocks the next phase.
+// fence" is the one with the number in the current state, and an *obstacle* is a problem that blocks the next phase. To
+// *lift* a fence is to disarm its alarm. To *renew* the fences is to lift them and raise one again, which is needed if
+// they have lost their effect (see `takes_writes`). Holding has a time limit of 3 seconds.
 //
 //   phase       the survey shows                                     step
 //   holding     the fence, and the same contents as the store        propose serving
 //               an obstacle, or anything else after the time limit   propose following
 //               that the fence is missing                            raise it. Writes that it refuses are routed again
-//               the fence, and different users                       propose following: only a snapshot has passwords
+//               the fence, and different users                       propose following: copying users needs a snapshot
 //               the fence, the store's revision, different leases    copy the leases
 //   serving     that the fence is missing, as after a disarm         raise it
 //               fences that do not stop writes                       renew them
@@ -20,15 +22,17 @@
 //               that no fence stops writes                           raise or renew one: the current fence if etcd was
 //                                                                    restored, otherwise the previous fence
 //               the fence, and the alarm NOSPACE                     disarm NOSPACE; the survey's quota test raises it
-//   all others  a fence up to the current one, and no missing write  lift that fence
+//   all others  the fence or an older one, and that the source has   lift that fence
+//               all writes (see `may_lack_writes`)
 //
 // At most one side accepts writes, even if the state and the survey are outdated, a former leader still acts, and steps
 // take effect late or twice. Two facts ensure that: a fence is lifted only after a transition in Raft's log has given
 // it up, and the cluster serves only behind a fence that the log has not given up. So a new leader simply continues.
 //
-// The source can also be kine, which has no fence, and whose leases need no copy. The only step then ends the phase
-// holding: with serving once the store has reached the revision of a survey that began in this state, or with following
-// after an obstacle or the time limit. move_routes.h explains why that is enough.
+// The source can also be kine, which has no fence, and whose leases need no copy. With kine, there are steps only in
+// the phase holding. The leader proposes serving once the store has reached kine's revision, as read by a survey that
+// began during this holding. It proposes following after an obstacle or the time limit. move_routes.h explains why that
+// is enough.
 //
 // No rule can stop an operator from starting etcd with older data: a backup, or the file of an earlier way back.
 #pragma once
@@ -85,7 +89,8 @@ struct MoveStep {
   bool operator==(const MoveStep&) const = default;
 };
 
-// The caller must propose the commands for kCopyLeases and kPropose so that they take effect only in `facts.state`.
+// Returns the step that the leader should take now. The caller must propose the commands for kCopyLeases and kPropose
+// so that they take effect only in `facts.state`.
 MoveStep NextMoveStep(const MoveFacts& facts, const MoveMutants& mutants = {});
 
 }  // namespace regent::server

@@ -4,8 +4,9 @@
 // concern this cluster and go to the node.
 //
 // The source sees only the move's credentials, which have the role root. So Regent checks the clients' permissions: the
-// services check reads, watches and renewals as always, and this class checks forwarded writes in place of the state
-// machine. Login tokens and the IDs in response headers are therefore this cluster's, before and after the switch.
+// services check reads, watches and renewals as always. Writes are normally checked by the state machine, which a
+// forwarded write does not reach, so this class checks them. Clients see this cluster's login tokens, and its IDs in
+// response headers, both before and after the switch.
 //
 // Only an empty store can start a move. Once the store has keys and no move, the backend is *settled*: it passes all
 // calls directly to the node, for good.

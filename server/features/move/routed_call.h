@@ -34,7 +34,8 @@ class RoutedCall : public std::enable_shared_from_this<RoutedCall> {
   virtual void AskSource(const SourceMember& member, api::StatusDone done) = 0;
   // Answers the client, once: with the kept result if `status` is OK, otherwise with `status`.
   virtual void Finish(const absl::Status& status) = 0;
-  // For kine: the revision at which the kept result has changed a key; 0 if it has changed none.
+  // Only for kine: returns the revision at which the call has changed a key, according to the kept result; 0 if it has
+  // changed none. That revision tells whether the switch has copied the write.
   virtual int64_t WrittenRevision() const = 0;
 
   MonotonicTime deadline() const { return deadline_; }

@@ -2,9 +2,10 @@
 // Until the switch to Regent, the source serves the watches; afterwards, the local store does.
 //
 // A stream stays on the side where it began, also while other calls wait for the switch. When the other side takes
-// over, the stream gets a last progress notification and ends with Unavailable. etcd's clients then reconnect, and
-// resume at a revision that is not compacted, so they need not list their keys again. With kine, the store serves the
-// stream from the start (move_routes.h).
+// over, the stream gets a last progress notification and ends with Unavailable. etcd's clients then reconnect. The
+// notification lets them resume at a recent revision, which is not compacted, so they need not list their keys again.
+// (It is left out if etcd's version could send it ahead of earlier events.) With kine, the store serves the stream from
+// the start (move_routes.h).
 //
 // Threads: any.
 #pragma once

@@ -14,9 +14,9 @@ struct IdentifiedSource {
   int64_t used_bytes = 0;      // the largest database size in use among the members
 };
 
-// Asks every URL of `link` what it is. Either all URLs must lead to kine, or all must lead to voters of one etcd
-// cluster. That cluster must have a supported version, must grant the credentials root's rights, and must not be this
-// Regent cluster itself.
+// Finds out which server answers at the URLs of `link`, and returns its description, or an error if it cannot be a
+// source. Either all URLs must lead to kine, or all must lead to voters of one etcd cluster. That cluster must have a
+// supported version, must grant the credentials root's rights, and must not be this Regent cluster itself.
 absl::StatusOr<IdentifiedSource> IdentifySource(MoveJob& job, const std::shared_ptr<SourceLink>& link);
 
 // All checks for `regent move start`. Returns `given`, completed by IdentifySource. For a new move, etcd must have no

@@ -47,7 +47,7 @@ struct SurveyedMember {
   std::string url;
   std::vector<api::AlarmMember> alarms;
   bool takes_writes = false;  // a test write was not refused. Tested only while etcd should be fenced
-  // The leases and the users are left out where no step needs them.
+  // The member's revision, and digests of its leases and users. The digests are left out where no step needs them.
   StoreContents contents;
 };
 
@@ -58,7 +58,7 @@ struct DirectLease {
 };
 
 struct SourceSurvey {
-  int64_t source_digest = 0;    // storage::DigestOfSource of the surveyed source; 0: it has just changed
+  int64_t source_digest = 0;    // a hash of the source's URLs and certificates; 0: they have just been replaced
   int64_t copied_revision = 0;  // the local store's revision before the source was asked
   std::vector<SurveyedUrl> urls;
   std::optional<SurveyedMember> member;
@@ -79,8 +79,8 @@ struct SourceEvaluation {
   std::optional<SourceFacts> facts;  // for NextMoveStep, without `is_unanimous`; nullopt: no member has answered
 };
 
-// `now`: Unix seconds. `reports_renewals`: all members of Regent are new enough to report the renewals that they
-// forward.
+// Returns the findings of `survey` for the move in `record`, and the facts from which the next step is chosen. `now`:
+// Unix seconds. `reports_renewals`: all members of Regent are new enough to report the renewals that they forward.
 SourceEvaluation EvaluateSource(const SourceSurvey& survey, const storage::MoveRecord& record, int64_t now,
                                 bool reports_renewals = true, const MoveMutants& mutants = {});
 

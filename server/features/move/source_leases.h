@@ -25,22 +25,25 @@ class SourceLeases {
   // leases.
   void Begin(const storage::MoveRecord& record, MonotonicTime until);
 
-  // Lists etcd's leases, asks for the TTLs of new leases, and samples other leases for MoveNotes::renewals: all of them
-  // while the operator waits for the check before a switch. Returns the digest of etcd's leases.
+  // Lists etcd's leases, asks for the TTLs of the new ones, and returns their DigestOfLeases. Also samples the
+  // remaining TTLs of some known leases, for the detector in MoveNotes::renewals. While the operator waits for the
+  // check before a switch to Regent, it samples all leases.
   absl::StatusOr<uint64_t> Read(const SourceMember& member);
   // Up to ten leases that clients renew directly on etcd.
   std::vector<DirectLease> Direct();
 
-  // The local store's leases, for the comparison with etcd's. etcd can have keys whose lease is missing. The store has
-  // a lease for such keys, which the result leaves out, except on the way back to etcd.
+  // Returns the local store's leases, for the comparison with etcd's. etcd can have keys whose lease is missing, and
+  // the store creates a lease when it copies such a key. The result leaves those leases out, because they would make
+  // the comparison fail. On the way back (see below), it includes them, because etcd is restored with all leases.
   storage::LeaseTtls Own(const storage::View& view) const;
   // Proposes the changes that turn `own`, the result of Own, into the leases that Read has last seen.
   absl::Status Copy(const storage::LeaseTtls& own);
 
-  // For the end of the way back, on which the operator restores etcd from Regent's snapshot. Regent has acknowledged
-  // renewals until then, so this function renews the leases on etcd. Call it before lifting the *fence*, the alarm that
-  // stops etcd's writes and expiries. A lease that has run out on etcd cannot be renewed there, so the fence must
-  // preserve that lease for its TTL. Unavailable: the fence must stay.
+  // Renews the store's leases on etcd at the end of the *way back*, on which the operator restores etcd from Regent's
+  // snapshot. Until then, clients have renewed their leases on Regent, and etcd must not expire them earlier than
+  // Regent has promised. Call it before lifting the *fence*, the alarm that stops etcd's writes and expiries.
+  // Unavailable: a lease could not be renewed, as when it has already run out on etcd. The fence must then stay, to
+  // preserve that lease until its TTL has passed.
   absl::Status HonourRenewals(const SourceMember& member);
 
  private:

@@ -31,9 +31,10 @@ class SourceLink : public std::enable_shared_from_this<SourceLink> {
     std::function<bool()> is_full = [] { return false; };
   };
 
-  // If `source.cluster_id` is 0, the link accepts any cluster. `clock` must outlive the calls. `preferred` is any
-  // number, and selects the preferred member, so that Regent's nodes spread their calls. The last of several members is
-  // never preferred, because it is asked for hashes, which stall it.
+  // If `source.cluster_id` is 0, the link accepts any cluster. `clock` must outlive the calls. `preferred` may be any
+  // number, and selects the member that gets the calls while it works. Regent's nodes pass different numbers to spread
+  // their calls. The last of several members is never preferred, because the leader asks that member to hash its data
+  // for comparison with the copy, which stalls the member.
   SourceLink(storage::MoveSource source, const MoveOptions& options, const Loop& clock, uint64_t preferred = 0);
 
   const storage::MoveSource& source() const { return source_; }
@@ -56,7 +57,7 @@ class SourceLink : public std::enable_shared_from_this<SourceLink> {
   // (server/transport/forward/upstream.h).
   struct OfClient {
     const api::Call* call = nullptr;  // lives until `done` has run; may be null
-    uint64_t shape = 0;  // from ShapeOf (server/transport/forward/attempt_rules.h); 0: the response is small
+    uint64_t shape = 0;  // predicts the response's size: ShapeOf in server/transport/forward/attempt_rules.h; 0: small
     bool writes = false;
   };
   // Sends a unary request, after a login if necessary, and passes the decoded response to `done`.

@@ -4,8 +4,9 @@
 // source_evaluation.h defines the survey and draws the conclusions.
 //
 // A survey changes no key, grants or revokes no lease, and neither raises nor lifts a *fence*, the alarm with which
-// Regent stops etcd's writes. Only on the way back to etcd does a survey have effects: it renews the leases there, and
-// its test of the quota makes a full etcd raise the alarm NOSPACE.
+// Regent stops etcd's writes. A survey has effects only on the *way back*, when the operator restores etcd from
+// Regent's snapshot to undo the migration. The survey then renews the leases on etcd, and tests whether etcd has room
+// for a put. That test makes a full etcd raise the alarm NOSPACE.
 //
 // The functions block. Owner: the cutover driver of move_lead.h.
 #pragma once

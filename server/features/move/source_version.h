@@ -1,7 +1,7 @@
 // A live move (an online migration) copies from a running etcd, the *source*, and must work around the bugs and gaps of
 // older releases. SourceVersion parses etcd's version, and tells which behaviour that version has.
 //
-// Several questions concern the *fence*: the alarm CORRUPT with which Regent stops etcd's writes at the switch.
+// Several functions concern the *fence*: the alarm CORRUPT with which Regent stops etcd's writes when it takes over.
 #pragma once
 
 #include <algorithm>
@@ -24,17 +24,19 @@ struct SourceVersion {
     return version;
   }
 
-  // Whether a live move supports this version. In earlier versions, an alarm can keep a member from restarting.
+  // Whether a live move supports this version: 3.4 from 3.4.23, or from 3.5.5 up to any 3.7. In older releases, an
+  // alarm can keep a member from restarting.
   bool CanBeFenced() const { return HasFix(23, 5) && numbers < std::array{3, 8, 0}; }
-  // In earlier versions, a watch's progress notification can overtake events.
+  // Whether a watch's progress notification always follows the events that it covers. If not, it can overtake them.
   bool HasOrderedProgress() const { return HasFix(31, 13); }
-  // Earlier versions drop the deletes at the compacted revision, without telling a watch that starts there.
+  // Whether a watch that starts at the compacted revision gets the deletes of that revision. If not, etcd drops them
+  // silently.
   bool KeepsCompactedDeletes() const { return HasFix(34, 16); }
-  // In earlier versions, a new alarm switches off the permission checks for writes and for changes of users, until the
-  // member restarts.
+  // Whether etcd keeps checking permissions after an alarm. If not, a new alarm switches off the permission checks for
+  // writes and for changes of users, until the member restarts.
   bool ChecksPermissionsWhenFenced() const { return numbers > std::array{3, 5, 33}; }
-  // In earlier versions, the first alarm NOSPACE replaces the fence, and the end of the last such alarm removes the
-  // fence.
+  // Whether the fence survives the alarm NOSPACE. If not, the first alarm NOSPACE replaces the fence, and the end of
+  // the last such alarm removes the fence.
   bool KeepsFenceWhenFull() const { return numbers >= std::array{3, 6, 0}; }
   // Whether etcd has the method AuthStatus, which reveals changes of users and roles.
   bool HasAuthStatus() const { return numbers >= std::array{3, 5, 0}; }

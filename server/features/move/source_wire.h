@@ -66,7 +66,8 @@ SourceRequest<bool> HasRolesOnSource();
 
 // The cluster ID in the header of any encoded response; 0 if the response has no header.
 uint64_t ClusterIdIn(std::string_view response);
-// Converts the result of a range. Each key's position is its mod revision, with the sub-revision 0.
+// Converts each key in the result of a range into a put at the key's mod revision. The sub-revision, which orders the
+// changes within one revision, is 0.
 std::vector<storage::SourceChange> KeysIn(const api::KeyValueList& list);
 
 std::string EncodeWatchRequest(const api::WatchRequest& request);

@@ -3,8 +3,9 @@
 // fragment of one. This class reassembles the responses into whole revisions, and detects gaps. Call Add for each
 // response, and Take while the result is not empty.
 //
-// Events of the revision that the store already has are dropped. The watch starts at that revision, and not after it,
-// if etcd's version could otherwise lose deletes (SourceVersion::KeepsCompactedDeletes).
+// Some versions of etcd silently lose deletes if a watch starts at the compacted revision
+// (SourceVersion::KeepsCompactedDeletes). With those, the caller starts the watch one revision early, at the newest
+// revision that the store already has. This class drops the events of that revision.
 //
 // Threads: one at a time.
 #pragma once
