@@ -11,9 +11,11 @@
 //   row 'm' 'v' 'e'  -> MoveEvidence
 //
 // A struct is encoded as its fields in order. `v`, and any number in a struct, is a varint. `t`, and any text, is its
-// length and its bytes. A list begins with its length. Times are Unix seconds by the leader's clock. The fields about
-// kine belong to command format 9, and the fields marked "Format 10" to that format. Each of these groups is left out
-// while its first field is 0 or empty.
+// length and its bytes. A list begins with its length. Times are Unix seconds by the leader's clock.
+//
+// Two groups of fields need a newer command format: the fields about kine need format 9, and the fields labelled
+// "Format 10" need format 10. In each row or struct, such a group is encoded only if its first field is neither 0 nor
+// empty, so that older members can read the rest.
 //
 // All functions are pure.
 #pragma once
@@ -90,7 +92,7 @@ struct MoveEvidence {
   std::vector<SourceFinding> findings;
   std::vector<EtcdMember> voters;  // as etcd has last shown them, because it may be stopped on the way back
   int64_t quota_bytes = 0;         // the smallest quota among etcd's members; 0: unknown
-  int64_t evaluated_source = 0;    // DigestOfSource of the inspected source; 0: it changed meanwhile
+  int64_t evaluated_source = 0;    // DigestOfSource of the inspected source; 0: it was being replaced
   bool operator==(const MoveEvidence&) const = default;
 };
 
@@ -107,21 +109,24 @@ struct MoveRecord {
   MoveState state;
   uint32_t salt = 0;            // random and not 0, so that two clusters that follow one source never share a fence
   uint32_t returned_fence = 0;  // the fence of the last completed way back to etcd
-  // A recovery from a lost quorum skips revisions, but cannot do so while the source assigns them. The switch skips
-  // this many instead.
+  // A recovery from a lost quorum normally jumps to a higher revision, so that it does not reuse revisions that the
+  // lost members may have handed out. While the store copies the source, it must keep the source's revisions. So the
+  // jump is postponed: the switch skips this many revisions.
   int64_t owed_revisions = 0;
   // The number of the operator's last request to check whether the cluster may switch, and the time without direct
   // writes that this request demands.
   int64_t check = 0, quiet_seconds = 0;
   int64_t compared = 0, different = 0;  // the sums of all reports
   std::string different_key;            // the key of the last read that differed
-  // Only with kine. The last full copy has no history up to `copied_revision`. The switch has taken over kine's writes
-  // up to `switched_revision`.
+  // Only with kine. A full copy lists kine's live keys without their history, so the store has no events up to
+  // `copied_revision`, where the last such copy ended. The switch has taken over kine's writes up to
+  // `switched_revision`.
   int64_t copied_revision = 0, switched_revision = 0;
   MoveSource source;
   MoveEvidence evidence;
 
-  // An alarm of etcd names a member. This is the ID of the invented member for the alarm of a fence.
+  // etcd identifies an alarm by its type and a member ID. To give each fence an alarm of its own, Regent invents a
+  // member ID from the salt and the fence's number. FenceId returns that ID, and IsFenceId recognizes this move's IDs.
   uint64_t FenceId(uint32_t fence) const { return uint64_t{salt} << 32 | fence; }
   bool IsFenceId(uint64_t member) const { return member == FenceId(static_cast<uint32_t>(member)); }
 };

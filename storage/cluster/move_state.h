@@ -3,9 +3,9 @@
 // it returns the data to etcd. The state is replicated, and changes only by the transitions in this file.
 //
 // To keep both sides from accepting writes at once, the switch *fences* etcd: it raises the alarm CORRUPT, which stops
-// all changes of keys and leases there. Fences are numbered, and each number has its own alarm. A delayed request to
-// lift a fence may arrive at any later time, so a number is never used again. kine cannot be fenced; with kine, the
-// numbers only count the attempts to switch.
+// all changes of keys and leases there. Fences are numbered, and each number has its own alarm. A number is never used
+// again, because a delayed request to lift (disarm) an old fence could otherwise lift a new one. kine cannot be fenced;
+// with kine, the numbers only count the attempts to switch.
 #pragma once
 
 #include <array>
@@ -40,8 +40,9 @@ struct MoveState {
   bool operator==(const MoveState&) const = default;
 };
 
-// A proposed change of the phase. A proposal may be applied long after it was made, so it names the state that its
-// proposer saw.
+// A proposed change of the phase. `from` is the state in which the change is valid. A proposal may be applied long
+// after it was made, so its command in Raft's log names the state that the proposer saw. MovingStore::Execute
+// (storage/state/moving_store.h) refuses the command in any other state, before it calls AfterTransition.
 struct MoveTransition {
   MoveState from;
   MovePhase to = MovePhase::kNone;
@@ -71,7 +72,7 @@ inline constexpr auto kMoveRules = std::to_array<MoveRule>({
     {MovePhase::kServing, MovePhase::kNone},  // the operator finishes the move
 });
 
-// The state after the transition. nullopt: the transition was proposed in another state, or no rule allows it.
+// The state after the transition. nullopt: `transition.from` is not `state`, or no rule allows it.
 inline std::optional<MoveState> AfterTransition(const MoveState& state, const MoveTransition& transition) {
   if (transition.from != state) return std::nullopt;
   for (const MoveRule& rule : kMoveRules) {

@@ -24,8 +24,9 @@ struct EtcdVersion {
   std::string_view rest;  // the encoded KeyValue without its key, as Regent's store keeps it; empty: a delete
 };
 
-// The revisions of the last rows in the file's history. A restore that raises the revision leaves an *empty row*, which
-// belongs to no key, but affects etcd's hash (HashKvRequest::empty_row).
+// The revisions of the last rows in the file's history. An operator can restore etcd with --bump-revision, so that it
+// does not reuse revisions that clients have seen. That leaves an *empty row* at the new revision. The row belongs to
+// no key, but Regent needs its revision to compute the same hash as etcd (HashKvRequest::empty_row).
 struct EtcdLastRows {
   int64_t any = 0;    // of the last row of any kind, so it may be above the revision of the last version
   int64_t empty = 0;  // of the last empty row; 0: there is none

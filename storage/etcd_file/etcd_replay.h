@@ -2,11 +2,12 @@
 // write that is only in etcd's write-ahead log. This file decides whether the database contains the effects of the last
 // entries of that log.
 //
-// The database's consistent index, the last log entry that it records as applied, does not tell. etcd 3.4 saves that
-// index only with a change of keys or users. So even after an orderly stop, the log may continue with health checks and
-// failed requests, and with leases, alarms and compactions that the database does contain. When etcd starts, it applies
-// all these entries again. This file does the same with the imported store: the database is complete if the store ends
-// up as it was.
+// The database has a *consistent index*, the last log entry that it records as applied. But entries after that index do
+// not prove that a write is missing, because etcd 3.4 saves that index only with a change of keys or users. Even after
+// an orderly stop, two harmless kinds of entries may follow the index. Some have no effect, such as health checks and
+// failed requests. Others are changes of leases, alarms and compactions that the database already contains. When etcd
+// starts, it applies all these entries again. This file applies them to the imported store: the database is complete if
+// the store ends up as it was.
 #pragma once
 
 #include <memory>
@@ -19,9 +20,9 @@
 namespace regent::storage {
 
 // Replays `tail`, the log entries after the consistent index, on `imported`, a store that ImportEtcdFile has filled.
-// Returns false if the normal entries change keys, leases, alarms, users, roles, authentication or the compacted
-// revision, or if an entry is unknown. The store is then useless: delete it. The caller must check the entries that
-// change members.
+// Returns true if the store ends up unchanged. Returns false if the entries change keys, leases, alarms, users, roles,
+// authentication or the compacted revision, or if an entry is unknown. After false, the store is useless: delete it.
+// Entries that change the membership are skipped, and the caller must check them.
 absl::StatusOr<bool> ReplayChangesNothing(std::span<const EtcdEntry> tail, const std::shared_ptr<Engine>& imported);
 
 }  // namespace regent::storage

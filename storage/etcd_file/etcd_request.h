@@ -1,6 +1,7 @@
 // Before Regent takes over etcd's data directory, it replays the end of etcd's write-ahead log, to check that the
-// database file lacks no write (etcd_replay.h). This file translates the data of a normal entry of that log
-// (etcd_log.h) into a request for Regent's state machine. It decodes only what decides the entry's effect.
+// database file lacks no write (etcd_replay.h). This file translates the data of a normal entry of that log, one that
+// is not a membership change (etcd_log.h), into a request for Regent's state machine. It decodes only what decides the
+// entry's effect.
 //
 // The data is a protobuf message, written here as {field number: content}:
 //
@@ -21,15 +22,16 @@ namespace regent::storage {
 
 // A request of etcd that has no counterpart in Regent's state machine.
 enum class EtcdOnlyRequest : uint8_t {
-  // Reads, and changes of what an import leaves out: logins, versions, client URLs, the remaining time of leases.
+  // The request is a read, or it changes only something that an import leaves out: logins, versions, client URLs, or
+  // the remaining time of leases.
   kIrrelevant,
   kUnknown,  // the effect is unknown: an unknown request, malformed data, or a client's write to the API v2
 };
 
 using EtcdRequest = std::variant<EtcdOnlyRequest, api::WriteRequest>;
 
-// A returned WriteRequest is valid (api/contract/validate.h). It has the same effect as the original, but may have a
-// different response, and it contains no password.
+// Translates an entry's `data`. A returned WriteRequest is valid (api/contract/validate.h). It has the same effect as
+// the original, but may have a different response, and it contains no password.
 EtcdRequest DecodeEtcdRequest(std::string_view data);
 
 // The user who made the request, from the entry's header: {2: user, 3: revision of users and roles}.

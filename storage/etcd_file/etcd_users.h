@@ -1,4 +1,5 @@
-// Reads the users, the roles and the switch for authentication from etcd's database file (etcd_rows.h).
+// When Regent takes over etcd's data, clients must keep their logins and permissions. This file reads the users, the
+// roles, and whether authentication is enabled from etcd's database file. etcd_rows.h describes the rows.
 #pragma once
 
 #include "absl/status/statusor.h"

@@ -3,10 +3,10 @@
 // database file, or a list of kine's live keys. They serve the first copy, the resumption of an interrupted copy, and a
 // store that has fallen behind a compaction of the source. They only read the store; the caller applies the revisions.
 //
-// A compaction also removes tombstones, so the snapshot may not show that a key was deleted. Therefore, each live key
-// of the store that has no row in the snapshot up to the compacted revision is deleted, at an invented position before
-// that revision. Until the store has reached the compacted revision, it passes through states that the source never
-// had.
+// A compaction also removes tombstones, so the snapshot may not show that a key was deleted. The copy infers such a
+// delete: a key is live in the store, but the snapshot has no version of it at or below the compacted revision. The
+// true revision of the delete is unknown, so the copy invents one, no later than the compacted revision. Until the
+// store has reached the compacted revision, it therefore passes through states that the source never had.
 //
 // Memory: one batch, and the memory of `scratch`. Threads: one at a time.
 #pragma once
@@ -42,9 +42,9 @@ struct CopiedSnapshot {
 // FailedPrecondition: the file is older than the store.
 absl::StatusOr<CopiedSnapshot> CopySnapshot(BoltReader& file, const SnapshotCopy& copy, SendRevisions send);
 
-// Call it before a copy. Describes how the file contradicts the store, as it does after the source was restored from
-// older data. A copy would then mix two histories. Empty: no contradiction was found. `is_complete`: the store is not
-// in the middle of a copy.
+// Returns a text that says how etcd's `file` contradicts the store, or an empty text if no contradiction was found.
+// Call it before CopySnapshot: if the source was restored from older data, a copy would mix two histories.
+// `is_complete`: the store is not in the middle of a copy.
 absl::StatusOr<std::string> FindOtherHistory(BoltReader& file, const SnapshotCopy& copy, bool is_complete);
 
 // For kine: adds a live key to `list`. No two keys may have the same revision. Call list.Finish() after the last key.

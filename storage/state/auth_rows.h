@@ -25,8 +25,9 @@ struct StoredAuth {
 };
 std::optional<StoredAuth> ParseAuthRow(std::string_view value);  // nullopt: malformed
 
-// Reads all three kinds of rows. A malformed row ends the process. The rows do not say when a password has changed, so
-// a simple login token (etcd's alternative to a JWT) stays valid only if it was issued at the loaded revision.
+// Reads all three kinds of rows. A malformed row ends the process. A new password must invalidate the user's simple
+// login tokens (etcd's alternative to a JWT), but the rows do not say when a password has changed. So the result treats
+// all such tokens from before the loaded revision as invalid.
 api::AuthState LoadAuth(const Engine& engine);
 
 // Writes the row 'm' 'x', and the users and roles that differ between `before` and `after`, as part of the log entry

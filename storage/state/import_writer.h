@@ -1,7 +1,7 @@
 // An import or a restore fills a store directly, without Raft's log. But Mvcc, the store's write path, expects every
 // write to belong to a log entry, and every entry to a *turn*, a group of entries whose rows are written together.
-// ImportWriter opens and closes these for the caller. All data counts as the one entry kImportedIndex
-// (detached_store.h).
+// ImportWriter opens and closes the entries and turns for the caller. The store records all imported data as a single
+// log entry, with the index kImportedIndex (detached_store.h).
 //
 // Write through mvcc(), call NextTurn from time to time so that the memory stays bounded, and call Finish at the end.
 #pragma once

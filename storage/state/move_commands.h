@@ -3,7 +3,8 @@
 // parses those commands; moving_store.h executes them.
 //
 // A command may be applied long after it was proposed. So it names the state of the move that its proposer saw
-// (`seen`), and fails with Aborted in any other state. Only revisions, reports and evidence are exempt from that rule.
+// (`seen`), and fails with Aborted in any other state. Only the kinds revisions, report and evidence are exempt from
+// that rule. The table shows what `number` and `data` hold for each kind of command:
 //
 //   kind        number              data                                        effect
 //   source      MoveRecord::salt    MoveSource                                  starts a move, or replaces its URLs and
@@ -20,8 +21,10 @@
 //   check       seconds in which no client may have bypassed Regent             asks the leader whether the cluster may
 //                                                                               switch
 //
-// `:v` is a varint, `:t` a text after its length, and `:1` one byte. storage/cluster/move_rows.h defines the structs,
-// and storage/cluster/move_state.h the phases. All functions are pure.
+// `:v` is a varint, `:t` a text after its length, and `:1` one byte. A revisions command has the changes above the
+// revision `after`, up to and including `through`. In each change, `sub` is its order within the revision, and `rest`
+// is the encoded KeyValue without the key. storage/cluster/move_rows.h defines the structs, and
+// storage/cluster/move_state.h the phases. All functions are pure.
 #pragma once
 
 #include <cstdint>
@@ -39,8 +42,8 @@ namespace regent::storage {
 using MoveKind = api::MoveRequest::Kind;
 using LeaseTtls = std::map<int64_t, int64_t>;  // TTLs in seconds, by lease ID
 
-// The error for a cluster that has an archive (a continuous backup), which cannot run while the cluster copies a
-// source.
+// The error that refuses a move because the cluster has an archive (a continuous backup). An archive cannot run while
+// the cluster copies a source.
 absl::Status ErrArchiveInMove();
 // Whether a cluster that has switched may return to its source. FailedPrecondition for kine, and with an archive.
 absl::Status CheckWayBack(const MoveSource& source, bool has_archive);
@@ -52,8 +55,8 @@ api::MoveRequest RevisionsCommand(const SourceRevisions& revisions);
 api::MoveRequest LeasesCommand(const MoveState& seen, const LeaseTtls& changes);
 api::MoveRequest UsersCommand(const MoveState& seen, const api::AuthState& users);
 
-// The command format (storage/disk/formats.h) that all members need for this command. Once kine is the source, all
-// later commands of that move can rely on kKineFormat.
+// Returns the command format (storage/disk/formats.h) that all members need for this command. The command that makes
+// kine the source needs kKineFormat, so the cluster already has that format for the rest of that move.
 uint8_t FormatOfMove(const api::MoveRequest& command);
 
 // Each function parses the data of one kind of command. nullopt: the data is malformed.

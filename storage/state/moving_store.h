@@ -27,14 +27,17 @@ class MovingStore {
 
   void Load(const Engine& engine);  // reads the move's record from the store. A malformed row ends the process
 
-  // Executes a command of the move. Returns the number of revisions that the caller must now skip, which only a switch
-  // makes greater than 0. Aborted: the command is outdated.
+  // Executes a command of the move. Returns the number of revisions that the caller must now skip, so that the cluster
+  // does not reuse revisions that clients may have seen. That number is 0, except at a switch that follows a postponed
+  // skip (see Owe) or happens because the source is gone. Aborted: the command is outdated.
   absl::StatusOr<int64_t> Execute(const api::MoveRequest& command, const Entry& entry);
-  // Refuses changes of users and roles, and commands of the archive, while the store takes no writes of clients. The
-  // caller itself refuses changes of keys and leases, by state().TakesWrites().
+  // Returns FailedPrecondition for a change of users or roles, or for a command of the archive, if the move's phase
+  // forbids clients' writes to the store. Otherwise, returns OK. The caller itself refuses changes of keys and leases,
+  // by state().TakesWrites().
   absl::Status Admit(const api::WriteRequest& request) const;
-  // Call it before skipping revisions, as a recovery from a lost quorum does. While the source assigns the revisions,
-  // none can be skipped. The function then records them for the switch to skip, and returns true.
+  // Call it before skipping revisions, as a recovery from a lost quorum does to avoid reusing those of the lost
+  // members. While the store copies the source, it must keep the source's revisions. The function then postpones the
+  // skip until the switch, and returns true. False: the caller must skip the revisions now.
   bool Owe(int64_t revisions, const Entry& entry);
 
   const MoveState& state() const { return record_.state; }
