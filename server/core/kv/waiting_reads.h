@@ -1,9 +1,9 @@
 // Admission control for large reads, whose responses could exhaust the memory if too many were built at once.
 //
-// The reads run in the order of their arrival, away from the thread of their connection, and wait in this queue while
-// memory for responses is scarce (server/base/runtime/response_memory.h). After such a wait, and until the queue is
-// empty, the newest read runs first (adaptive LIFO): under overload, the old reads mostly belong to the clients that
-// cause the overload, or to clients that have given up.
+// The reads run away from the thread of their connection, normally in the order of their arrival. While memory for
+// responses is scarce (server/base/runtime/response_memory.h), they wait in this queue. From such a wait until the
+// queue is empty, the newest read runs first (adaptive LIFO): under overload, the old reads mostly belong to the
+// clients that cause the overload, or to clients that have given up.
 //
 // Threads: any. The reads run on `loop`: up to kAtOnceMax at once while memory is ample, otherwise one at a time.
 #pragma once

@@ -2,12 +2,13 @@
 // through states that the cluster left long ago: with deleted secrets, or without users. An applied entry of the
 // leader's term does not prove that the replay is over, because a term can last for years.
 //
-// This class decides when to set two flags. A follower
-//   * is *ready* for clients (Replica::ready) when it has applied an entry of the leader's term, and the entry that
-//     admitted it to the cluster;
-//   * *shows its state* (Replica::shows_state), that is, answers from its store without asking a leader, when it has
-//     applied the entry in which its data directory introduced itself to the cluster (Directory::Publish), and
-//     everything that clients may have seen before the restart (server/core/replica/settling.h).
+// This class decides when to set two flags:
+//   * Replica::ready says that the member is ready for clients. A follower sets it when it has applied both an entry of
+//     the leader's term and its *admission*, the entry that made it a member.
+//   * Replica::shows_state lets the member answer from its store without asking a leader, as for a serializable read. A
+//     follower sets it when it has applied its *introduction*, the entry with which it announced its data directory to
+//     the cluster (Directory::Publish). It must also have applied everything that clients may have seen before the
+//     restart (server/core/replica/settling.h).
 // The store records both the admission and the introduction, so the rules also hold after a restart in the middle of
 // catching up. A leader sets both flags once it has applied an entry of its term, because it then has the newest state.
 //

@@ -1,7 +1,8 @@
 // Adaptive group commit: decides how long a leader gathers writes before it proposes them as one batch.
 //
-// A batch costs syncs, messages and wake-ups on every member, several times as much CPU as one write in it. But waiting
-// adds latency. So a batch waits for as many writes as were in flight at once before the last batch, at most 16:
+// Each batch has a fixed cost in syncs, messages and wake-ups on every member, which takes several times the CPU of one
+// write. But waiting adds latency. So the leader waits only for the writes that it can expect: as many as were in
+// flight at once (gathered or uncommitted) before the last batch, at most 16. As a result:
 //   * A lone client never waits.
 //   * A few clients that each await their answer become synchronized, and their batch begins when the last of them has
 //     sent its next write.

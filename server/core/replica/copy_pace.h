@@ -1,10 +1,10 @@
 // An adaptive rate limit for the snapshots ("copies") that a leader sends. A transfer competes with client writes for
 // the disk and the network, so it runs as fast as the hardware allows only until those writes suffer.
 //
-// While no transfer runs, the class learns the usual 99th percentile of the commit latency. During a transfer, each
-// commit that takes much longer than that lowers the rate, and every other commit raises the rate a little. The rate
-// thus settles where one commit in a hundred is slow. The rate has a lower bound, because the cluster may not be highly
-// available until the transfer is complete.
+// While no transfer runs, the class learns the usual 99th percentile of the commit latency. During a transfer, a commit
+// is *slow* if it takes more than 1.5 times that percentile plus 0.5 ms. Each slow commit lowers the rate by a fifth,
+// and each normal commit raises it a little. The rate thus settles where one commit in a hundred is slow. The rate has
+// a lower bound, because the cluster may not be highly available until the transfer is complete.
 #pragma once
 
 #include <cstdint>

@@ -23,8 +23,9 @@ struct StoreSizes {
   int64_t freed_bytes = 0;         // logical bytes that compactions have freed since the last defragmentation
 };
 
-// Whether to defragment automatically. A defragmentation may rewrite all live data, so it must free much more than the
-// size of that data. If disk space is short, an eighth of that size is enough.
+// Whether to defragment automatically. A defragmentation may rewrite all live data, so it must free at least four times
+// `logical_bytes`, plus 256 MiB. With less than 256 MiB of free disk space, it is enough to free an eighth of
+// `logical_bytes`, but at least 8 MiB.
 bool IsWorthDefragmenting(const StoreSizes& sizes);
 
 class Defragmenter {

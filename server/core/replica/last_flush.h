@@ -10,8 +10,8 @@
 
 namespace regent::server {
 
-// Flushes the store to disk if a log segment is lost. Call it on the log loop, before the process exits. The second
-// flush covers the entries that were applied during the first one.
+// Flushes the store to disk if a log segment is lost. Call it on the log loop, before the process exits. It flushes
+// twice, because further entries may be applied during the first flush.
 inline void FlushIfLogIsLost(storage::LogStore& log, storage::StateMachine& store) {
   if (!log.FindLostSegment().empty() && store.Flush().ok()) store.Flush().IgnoreError();
 }

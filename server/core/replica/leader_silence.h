@@ -2,12 +2,13 @@
 // failover slow. This class learns how long the leader is usually silent, and lets a follower *suspect* a failure long
 // before E if the network is steady. leader_watch.h acts on the suspicion.
 //
-// The *limit* for a silence is twice the longest gap between two messages of a leader in the last hour. The limit is at
-// most E, and otherwise at least three heartbeat intervals, 0.3 E and 300 ms. For the first 10 E in which this process
-// follows leaders, the limit is E.
+// A follower suspects its leader when the leader's silence exceeds a *limit*: twice the longest gap between two
+// messages of a leader in the last hour. The limit is raised to the largest of three heartbeat intervals, 0.3 E and
+// 300 ms, and is then capped at E. Until this process has observed leaders for 10 E, the limit is E.
 //
 // If a suspected leader sends a message after a silence of less than 2 E, the alarm was false. That silence then counts
-// as a gap, which at least doubles the limit. A longer silence is a failure, and says nothing about the network.
+// as a gap, which at least doubles the limit. A silence of 2 E or more is a real failure, and does not change the
+// limit.
 //
 // Owner: the raft loop. `now` never falls and does not include the time when this process slept.
 #pragma once

@@ -2,9 +2,9 @@
 // closed, or when the leader has been silent for unusually long (leader_silence.h).
 //
 // All followers notice the loss at the same moment, but only one should campaign. So each follower is willing to vote
-// for a candidate at once, but campaigns only after a random part of a heartbeat interval. A false alarm of a minority
-// changes nothing, because the other members ignore its pre-vote. The correctness of reads and leases does not depend
-// on time, so even a needless election is safe.
+// for a candidate at once, but campaigns only after a random delay within one heartbeat interval. If only a minority
+// suspects the leader, nothing changes, because the other members ignore its pre-votes. The correctness of reads and
+// leases does not depend on time, so even a needless election is safe.
 //
 // Owner: the raft loop.
 #pragma once

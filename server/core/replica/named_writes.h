@@ -4,9 +4,9 @@
 //
 //   1. The forwarding node names the write (api::WriteName) with a random ID and with `born`, a log index that was
 //      applied before the write was sent. The node sends each name only once, and the name goes into the log.
-//   2. If the answer is lost, the node asks any member. That member raises the *write fence*, a log index, above
-//      `born`, through the log. The state machine refuses all writes that were born before the fence, so the write now
-//      either has been applied, or never will be.
+//   2. If the answer is lost, the node asks any member for the outcome. That member first commits a log entry that
+//      raises the *write fence*, a log index, above `born`. The state machine refuses every write whose `born` is below
+//      the fence, so the write now either has been applied, or never will be.
 //   3. The member looks the name up with Find. If the write has not run, the forwarding node sends it again under a new
 //      name.
 //

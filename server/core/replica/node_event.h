@@ -39,8 +39,8 @@ struct WasLeftBehind {
   bool by_recovery = true;  // false: the cluster has continued with unknown voters
 };
 
-// The cluster knows this member with another data directory, which was lost. The new directory lacks the votes and the
-// entries that the member had acknowledged.
+// This member has lost its data directory, and has started with a new one under its old ID. It has thus forgotten its
+// votes and the entries that it had acknowledged.
 struct Forgot {};
 
 using NodeEvent = std::variant<Damaged, Removed, BecameSpare, WasLeftBehind, Forgot>;

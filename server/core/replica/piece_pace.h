@@ -5,8 +5,10 @@
 // slow link would carry little but duplicates. So retransmissions follow an exponential back-off.
 //
 // Heartbeats and writes may wait behind a piece, so a piece should occupy the link for only about 100 ms, or for two
-// round trips if those are longer. The fastest delivery shows the round-trip time. Pieces begin small, and double in
-// size while their delivery takes little longer than that.
+// round trips if those are longer. A piece's *delivery time* lasts until the request for the next piece. The fastest
+// delivery serves as the round-trip time, and any time beyond it counts as occupying the link. Pieces begin at 4 KiB.
+// The size doubles if that extra time is below one round trip (clamped to between 50 and 400 ms), and halves if it
+// exceeds three times that threshold. A retransmission also halves the size.
 #pragma once
 
 #include <algorithm>

@@ -1,9 +1,9 @@
 // Detects that a disk or a loop has turned slow, much earlier than a median of its latencies would. The caller reports
 // how long each operation has waited, and SlowWaits finds a *series*: a run of slow waits.
 //
-// A slow disk may be fast now and then, so a few fast waits do not end a series. A series ends after more than two fast
-// waits in a row, once they have gone on for longer than the last slow wait took. It also ends after 10 seconds without
-// a slow wait.
+// A slow disk may be fast now and then, so a few fast waits do not end a series. A series ends in two cases:
+//   * Three or more fast waits have followed the last slow wait, and more time has passed since that wait than it took.
+//   * There has been no slow wait for 10 seconds.
 //
 // Owner: any single loop.
 #pragma once
@@ -45,9 +45,10 @@ class SlowWaits {
 
   // The latest series. Check its `ended`, because only Add discards a series that is over.
   const std::optional<SlowSeries>& series() const { return series_; }
-  // The wait to report to other members, which compare their own series with it: the shortest wait of the series.
-  // Returns 0 unless the series has several slow waits, and either had one within the last two seconds or would be
-  // continued by the next one. So the value lasts for as long as an equally slow member continues its own series.
+  // Returns the shortest wait of the series, for the health report: other members compare their own series with it.
+  // Returns 0 if the series has only one slow wait, or if it has ended and its last slow wait is at least two seconds
+  // old. The value thus lasts for as long as the series of an equally slow member, which would otherwise seem to be the
+  // only slow one.
   Duration Usual(MonotonicTime now) const {
     const bool counts = series_.has_value() && series_->steps > 1 &&
                         now - series_->ended < std::max<Duration>(std::chrono::seconds(2), PauseMax());

@@ -5,9 +5,9 @@
 //
 //   1. StoreCopy asks the other members in turn for a checkpoint that is new enough: it must include the entry after
 //      which this member's log begins.
-//   2. The checkpoint is transferred like a Raft snapshot, and is verified. Only its sender can resume a transfer that
-//      has stalled or that a restart has interrupted. So StoreCopy asks only that sender for 20 s, counting only the
-//      time in which any member is connected.
+//   2. The checkpoint is transferred like a Raft snapshot, and is verified. If the transfer stalls or a restart
+//      interrupts it, only the same sender can resume it. So StoreCopy waits 20 s for that sender before it asks the
+//      others. Time without a connection to any member does not count.
 //   3. FitLogToCopy makes the log continue from the checkpoint.
 //   4. The caller switches to the new store. After a crash before that, the store is still damaged, and the repair
 //      begins again.
