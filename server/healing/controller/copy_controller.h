@@ -7,8 +7,9 @@
 //
 //   1. Self-healing is on, the versions of all members support spares, the cluster has a quorum and a stable leader,
 //      and no other change of the members is in progress.
-//   2. A copy is missing, or this leader has made fewer than 5 copies in the last 10 minutes. This rate limit keeps a
-//      flapping machine from making the cluster copy all the time: a surplus copy stays for a while.
+//   2. This leader has added fewer than 5 copies in the last 10 minutes. This rate limit keeps a flapping machine from
+//      making the cluster copy all the time; a surplus copy then stays for a while. The limit does not apply while a
+//      copy is missing.
 //
 // Owner: the raft loop.
 #pragma once

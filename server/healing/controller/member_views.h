@@ -43,10 +43,12 @@ class MemberViews {
 
   // How many more voters may fail. Negative: the quorum is lost.
   int ToleranceOf(VotersView view) const;
-  // The tolerance to show to operators, as clients would notice it. Unlike ToleranceOf, it does not count overloaded
-  // voters, and is 0 if a network link is broken that would be needed after a failure. Full disks do not make it
-  // negative, because their members still answer reads and accept deletions. It is 1 if a witness (an external
-  // tie-breaker) lets either of two voters continue.
+  // The tolerance to show to operators, as clients would notice it. It differs from ToleranceOf in these cases:
+  //   * An overloaded voter counts as failed, but does not make the result negative.
+  //   * A voter with a full disk does not make it negative either, because it still answers reads and accepts
+  //     deletions.
+  //   * The result is 0 if a network link is broken that would be needed after a failure.
+  //   * The result is 1 if a witness (an external tie-breaker) lets either of two voters continue.
   int ShownTolerance(VotersView view) const;
   // Whether the quorum remains if the member `id` fails. With `since`, only members that have answered after that time
   // count.
@@ -59,7 +61,8 @@ class MemberViews {
   // For a join into a full cluster: the removal of the standby, or else of the spare, that has been silent longest and
   // for which IsGone holds. nullopt: no node can be retired.
   std::optional<api::MemberRemoveRequest> MakeRoom(const ClusterView& cluster) const;
-  // The request that removes the member `id`. If possible, the request retires the member.
+  // The request that removes the member `id`. The request retires the member if that member has a key pair of its own,
+  // and the cluster's command format supports retirement.
   api::MemberRemoveRequest RetirementOf(const ClusterView& cluster, uint64_t id) const;
 
  private:

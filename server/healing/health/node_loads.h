@@ -5,9 +5,9 @@
 // *strained* if it was busy for five minutes without a break, within the last day. Only strain moves a vote or a copy.
 // A strained node that has given up its copy is *relieved*.
 //
-// A node's load may come from its role, and end when the role moves away. Remembering the strain for a day keeps such a
-// role from moving in a circle. The leader stores the strain in the replicated settings strained/ID, so that it
-// survives restarts and changes of the members.
+// A node's load may come from its vote or its copy, and end when that role moves away. The node would then look idle
+// and get the role back, so the strain is remembered for a day. The leader stores it in the replicated setting
+// strained/ID, where ID is the node's, so that it survives restarts and changes of the members.
 //
 // Owner: the raft loop.
 #pragma once

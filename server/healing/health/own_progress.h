@@ -1,16 +1,17 @@
-// Reacts to gray failures of this member: a slow disk or a broken network link, despite which heartbeats continue, so
-// that Raft alone would change nothing. This class gathers the facts, lets progress_rules.h diagnose an *ailment* (such
-// as slow, or stalled: hanging for long), and moves the leadership and the clients' calls away. E is the election
-// timeout.
+// Reacts to gray failures of this member: a slow disk or a broken network link. Heartbeats continue despite such a
+// failure, so Raft alone would change nothing. This class gathers the facts, and lets progress_rules.h diagnose an
+// *ailment*, such as *slow* (much slower than the other voters) or *stalled* (hanging while they work). It then moves
+// the leadership and the clients' calls away. E is the election timeout.
 //
-//   * A leader that is slow or stalled transfers its leadership ("hands over"). With self-healing on, so does a leader
-//     with a link that has been broken for 3 E.
-//   * The clients of a follower that has lost the leader cannot wait that long. So a voter that hears both of them
-//     offers to lead, and the leader accepts if it has just lost its connection to a voter. A link that is merely slow
-//     keeps its connection, and causes no hand-over.
-//   * A member is in a *triangle* if it reaches two others that reach each other (IsInTriangle). With three voters, a
-//     leader that is in no triangle hands over to a voter that is in one. No hand-over for a broken link goes the other
-//     way. Other causes can bring the leadership back, so the leader tries again, with an exponential back-off.
+//   * A leader that is slow or stalled transfers its leadership ("hands over"). With self-healing on, a leader also
+//     hands over when one of its links has been broken for 3 E.
+//   * If a voter has lost its connection to the leader, its clients should not have to wait for 3 E. So a third voter
+//     that hears both of them offers to lead. The leader accepts if it has just lost its connection to a voter. A link
+//     that is merely slow keeps its connection, and causes no hand-over.
+//   * A member is in a *triangle* if it reaches two others that reach each other (IsInTriangle). Three voters can
+//     survive a failure only under such a leader. So with three voters, a leader outside any triangle hands over to a
+//     voter inside one, and a broken link never moves the leadership from inside to outside. Other causes, such as an
+//     election, can move it back, so this hand-over is repeated, with an exponential back-off.
 //   * A slow or stalled member *holds up clients*, so their calls should be forwarded to other members. That lasts
 //     until the member has been neither slow nor stalled for 30 seconds, and is healthy ("able" in member_reports.h).
 //
@@ -45,7 +46,8 @@ class OwnProgress {
   ReportProgress Describe() const;
   // The latest diagnosis; also kStalled while the raft loop itself has not ticked for 3 E. From any thread.
   Ailment ailment() const;
-  // This member's clients suffer from such a link, whichever end is to blame. From any thread.
+  // Whether the link between this member and its leader has been broken for 1.5 s. This member's clients then suffer,
+  // whichever end is to blame. From any thread.
   bool has_broken_link_to_leader() const { return has_broken_link_to_leader_.load(); }
 
  private:

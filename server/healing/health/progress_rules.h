@@ -3,19 +3,22 @@
 // of calls, leadership transfers, the choice of voters, /readyz and the status all follow the result. All functions are
 // pure. E is the election timeout.
 //
-// A member has two kinds of work: the writes to its *log*, and everything that its *store* does for clients. The member
-// is *slow* if a quorum of the others is known to be at least four times as fast, and
-//   * its oldest work of one kind has waited for a second, or
-//   * that kind of work has been slow for 3 seconds, and at least 3 times (server/core/replica/slow_waits.h).
-// So members that are all slow together cause no change. When the oldest work has waited for 3 E, the member is
-// *stalled* if the others are that much faster, and *overloaded* if they are not. The same holds for a member whose
-// raft loop keeps pausing for half an E or more, because it cannot take part in an election.
+// A member has two kinds of work: the writes to its *log*, and everything that its *store* does for clients. A member
+// is *outpaced* if a quorum of the others is known to do the same kind of work at least four times as fast. So members
+// whose disks all degrade together are not outpaced, and cause no change. The diagnoses are:
+//   * *Slow*: the member is outpaced, and its work shows one of two delays. Either its oldest unfinished work has
+//     waited for a second. Or a run of long waits (server/core/replica/slow_waits.h) has lasted for 3 seconds and has
+//     at least 3 waits. A wait is long from 100 ms for the log, and from 500 ms for the store.
+//   * *Stalled*: the member is outpaced, and it hangs. It *hangs* if its oldest work has waited for 3 E, or if its raft
+//     loop keeps pausing for half an E or more, which keeps it from taking part in an election.
+//   * *Overloaded*: the member hangs, but is not outpaced.
 //
 // The *link* between two members is broken if one of them cannot connect to the other, or keeps losing its connection,
 // while a third member has no such trouble. Silence does not count, because health reports can wait behind data on a
-// slow link. A broken link does not tell which end is to blame. So a leader with a broken link transfers its
-// leadership, and a member counts as *cut off* only once it has had more broken links than each member at their other
-// ends. The choice of voters needs no blame: it avoids the link (server/healing/placement/choose.h).
+// slow link. One broken link does not tell which end is to blame, so a leader with a broken link transfers its
+// leadership as a test. A member is *to blame* once it has had more broken links in the last ten minutes than each
+// member at their other ends. It is *cut off* if it also has a broken link now, and reaches no leader. The choice of
+// voters needs no blame: it avoids the link (server/healing/placement/choose.h).
 #pragma once
 
 #include <map>
@@ -78,8 +81,9 @@ std::set<MemberLink> FindBrokenLinks(const std::map<raft::NodeId, Hearing>& memb
 // the other ends of its links are to blame.
 raft::NodeId FindBetterConnected(const BrokenLinks& links, raft::NodeId leader, const std::vector<raft::NodeId>& fit);
 
-// Whether `member` reaches two other members that reach each other. A leader makes only those members voters that it
-// reaches, so three voters can be highly available only under such a leader.
+// Whether `member` is in a *triangle*: it reaches two other members, and those two reach each other. Use it to choose a
+// leader. Three voters survive the failure of any one only if all three links between them work. A leader gives votes
+// only to members that it reaches, so it can form such a set only if it is in a triangle.
 bool IsInTriangle(const std::set<MemberLink>& broken, const std::map<raft::NodeId, Hearing>& hearings,
                   const raft::Configuration& configuration, raft::NodeId member);
 

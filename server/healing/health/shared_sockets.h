@@ -22,9 +22,10 @@
 namespace regent::server {
 
 // Passes `members` to `done`, with the URLs changed as described above. If a socket is shared, it first waits for the
-// next reports, at most for two seconds and for half of the time until `deadline`. If the list `is_linearizable`, the
-// leader has just answered, so the leader keeps its URL. A client that synchronizes its endpoints thus always gets a
-// voter's URL that works. May be called from any thread.
+// next reports. That wait ends after two seconds or half of the time until `deadline`, whichever is shorter.
+// `is_linearizable` says that the leader has just confirmed the list, so the leader keeps its URL without a report. A
+// client that takes its endpoints from the list thus always gets a voter's URL that works. May be called from any
+// thread.
 void CheckSharedSockets(Replica& replica, const MemberReports& reports, std::vector<api::Member> members,
                         bool is_linearizable, MonotonicTime deadline, api::Done<std::vector<api::Member>> done);
 

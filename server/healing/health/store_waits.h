@@ -21,16 +21,18 @@ class StoreWaits {
  public:
   explicit StoreWaits(Replica& replica);
 
-  // Call it at every heartbeat interval. `is_own_fault`: the other members were much faster at the last tick, so
-  // Reported need not remember the wait. Ends the process if one disk read exceeds NodeOptions::disk_stall_max.
+  // Call it at every heartbeat interval. Set `is_own_fault` if this member was slow or stalled at the last tick. The
+  // others then do not share its wait, so Reported forgets the earlier waits. Ends the process if one disk read takes
+  // NodeOptions::disk_stall_max.
   void Tick(bool is_own_fault);
 
   // The age of the oldest waiting work, and the latest run of slow probes of the apply loop.
   ProgressFacts::Waits waits() const { return {oldest_, applies_.series()}; }
   // The latest run of long pauses of the raft loop.
   const std::optional<SlowSeries>& pauses() const { return pauses_.series(); }
-  // The wait to report to the other members, which compare their own waits with it. A long wait is remembered for three
-  // times its length, because the others may still be doing the same work.
+  // Returns the store's recent wait, for the health report: the other members compare their own waits with it. A long
+  // wait is still reported for three times its length. The others may still be doing the same work, and would otherwise
+  // seem slower than this member.
   Duration Reported() const;
 
  private:

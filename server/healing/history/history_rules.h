@@ -16,14 +16,15 @@
 
 namespace regent::server {
 
-// HistoryGuard saves the newest applied entry of each member under the member's ID. These pseudo IDs label an entry of
-// a later configuration that another node has shown, and such an entry that has proved a split brain. Earlier versions
-// skip both, like any ID that belongs to no member.
+// HistoryGuard saves the newest applied entry of each member under the member's ID. It saves two other entries under
+// pseudo IDs. kShownEntry labels a later configuration entry that another node has shown, and that this member lacks.
+// kOvertakingEntry labels that entry once it has proved a split brain. Earlier versions of Regent skip both, like any
+// ID that belongs to no member.
 inline constexpr uint64_t kShownEntry = 0, kOvertakingEntry = UINT64_MAX;
 
-// Whether no log can contain both `entry` and the entries that a store has applied, up to the index `applied`. `terms`
-// has the first index of each of the store's newest terms (storage/cluster/healing_records.h), and may reach beyond
-// `applied`. False if the terms cannot tell.
+// Whether `entry` belongs to another history than a store's own entries, so that no log can contain both. The store has
+// applied the entries up to the index `applied`. `terms` has the first index of each of the store's newest terms
+// (storage/cluster/healing_records.h), and may reach beyond `applied`. False if the terms cannot tell.
 bool Conflicts(const std::vector<raft::TermRun>& terms, raft::Index applied, raft::LogEnd entry);
 // Whether another member's fingerprint of a term contradicts this member's fingerprints. Fingerprints are checksums of
 // commands, so they also differ where two histories have used the same terms and indices.
@@ -52,8 +53,8 @@ struct TestimonyFacts {
   bool is_ready = false;         // this member (not the node) has finished catching up after its start
 };
 
-// What a testimony says about the other node. With kLagsOr..., one of the two nodes may only be catching up, so the
-// result counts only if it lasts.
+// What a testimony says about the other node. "Later" and "earlier" compare that node's last change of the members with
+// this member's. With kLagsOr..., one of the two nodes may only be catching up, so the result counts only if it lasts.
 enum class TestimonyResult : uint8_t {
   kNothing,       // no sign of a second history
   kOtherRestore,  // the node has a leader, and comes from another restore of a backup
@@ -63,7 +64,7 @@ enum class TestimonyResult : uint8_t {
   // knows this member's key, but is not a member here.
   kLaterWithOwnLog,
   kOlder,                  // the node is in an older history, which this member's history has superseded
-  kLagsOrOlder,            // the node has a leader, and earlier voters or an earlier recovery
+  kLagsOrOlder,            // the node has a leader, but lacks this member's last voters or recovery
   kLagsOrLaterOfStranger,  // as kLater, but an unknown key proves nothing, so the node is only reported
   kOtherRecovery,          // both sides have a leader, and the node has a recovery that this member lacks
   kLagsOrOtherRecovery     // as kOtherRecovery, but the node is a member here

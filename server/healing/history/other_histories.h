@@ -9,13 +9,15 @@
 //
 //   The other node                                          This member
 //   has a later history with other voters                   tells history_guard.h, which may stop this member
-//   has such a history, with all of this member's entries   joins that history, if no leader appears for 10 E
-//   knows that a recovery left this member behind           tells left_behind.h
+//   has a later history with all of this member's entries   joins that history, if no leader appears for 10 E
+//   knows that a recovery removed this member               tells left_behind.h, which may let it join again
 //   comes from another restore                              only reports the node: an operator has to choose
-//   has stopped, or was left behind and has a leader        only reports the node
-//   has a leader, and has had other recoveries              only reports the node, if this member has a leader, too
-//   is such a node, but also a member here                  does the same, if the difference lasts for 10 E
-//   has a leader and earlier voters                         does the same, if the difference lasts for 10 E
+//   has stopped because its history is outdated             only reports the node
+//   was removed by a recovery, but has a leader             only reports the node
+//   has a leader, and other recoveries than this member     only reports the node, if this member has a leader, too;
+//                                                           if the node is a member here, only after 10 E
+//   has a leader, and an earlier set of voters              only reports the node, if this member has a leader, too,
+//                                                           and only after 10 E
 //
 // Only a node with a known public key can change what this member does. The status reports a node for 30 E after its
 // last testimony, or until the node works with this member again.
@@ -58,8 +60,8 @@ class OtherHistories {
   std::vector<KnownNode> Nodes() const;
   // Whether this member has stopped taking part in Raft, because it has learned of a later history. From any thread.
   bool has_stopped() const { return parts_.guard.is_overtaken(); }
-  // The last entries of this member's log, which a later history must contain before this member may join it.
-  // HistoryGuard has the conditions.
+  // Returns the last entries of this member's log, for its testimony. This member may join a later history only if that
+  // history contains them. nullopt: this member must not join one (see HistoryGuard::FindSharedLogEnd).
   std::optional<TermSpan> FindSharedLogEnd() const { return parts_.guard.FindSharedLogEnd(); }
   // Sets whether the first round of questions after the start is still running, for which elections wait.
   void SetAwaitsTestimonies(bool awaits) { parts_.guard.SetAwaitsTestimonies(awaits); }
@@ -67,7 +69,8 @@ class OtherHistories {
   // Acts on `other`, the testimony of the node that this member knows under `id`. `own` is this member's testimony.
   // Returns whether this member may have to join the cluster again, through `other.members`.
   bool Hear(const Testimony& own, const Testimony& other, uint64_t id, bool has_known_key);
-  // Treats the epoch in a spare's periodic report as a short testimony.
+  // Call it for each periodic report of the spare `id`. `epoch` is the last change of the members that the spare has
+  // seen, and counts as a short testimony.
   void OnSpareReport(uint64_t id, const ConfigurationEpoch& epoch);
   // Call it when `member` has refused this member's connection, because the two come from different restores.
   void OnOtherRestore(raft::NodeId member);

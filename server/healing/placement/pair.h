@@ -1,18 +1,21 @@
 // Chooses the voters of a cluster that has too few members for three voters, but has a *witness*: a bucket that breaks
-// the tie when two voters lose each other (server/healing/witness/witness.h). The two voters share a *pact*, a random
-// number in Raft's configuration. At most one of them can *win* the pact at the witness, and is then a quorum by
-// itself. A pact is *spent* when a member may have tried to win it, or when its witness has been stopped. All functions
-// are pure.
+// the tie when two voters lose each other (server/healing/witness/witness.h). All functions are pure.
 //
-// From most to least *fit*, a member is: healthy; slow; drained by an operator or in need of a repair; failing or about
-// to stop. Two members vote, with a pact, while they are equally fit and both can use the witness. Otherwise, the
-// fitter member votes alone, or the leader if they are equally fit.
+// A *pact* is a random number in the Raft configuration of two voters. It names the race that they run at the witness
+// when they lose each other, so that each race has at most one winner. The member that *wins the pact* is a quorum by
+// itself. A pact is *spent*, and no longer protects both voters, when a member may have begun its race, or when an
+// operator has stopped its witness.
 //
-// A pact ends when the leader has won it, when it is spent, and when one voter is less fit than the other. A pact
-// outlasts an outage of the witness. A member that is only silent keeps its vote, because no change could be committed
-// without a win. A standby (a member without a vote) gets no vote while it is drained or needs a repair. Any other
-// standby gets a vote only once it has reported that it has the last change of the voters, so a winner does not return
-// to a partner that has just failed.
+// Members are ranked by *fitness*, from best to worst: (1) healthy, (2) slow, (3) drained by an operator or in need of
+// a repair, (4) failing or about to stop. Two members vote, with a pact, while they are equally fit and both can use
+// the witness. Otherwise, the fitter member votes alone, or the leader if they are equally fit.
+//
+// A pact ends in three cases: the leader has won it, it is spent, or one voter is less fit than the other. An outage of
+// the witness does not end it. A silent voter keeps its vote until the leader has won, because the leader could not
+// commit the change alone.
+//
+// A standby (a member without a vote) gets no vote while it is drained or needs a repair. It must also have reported
+// that it has the last change of the voters. So a winner does not give the vote back to a partner that has just failed.
 #pragma once
 
 #include <functional>

@@ -8,24 +8,25 @@
 //
 // The first rule that applies decides:
 //
-//   1. A copy is missing: the best spare gets a copy. Copies in progress count as present. So do members that are lost
-//      but not gone, as during a reboot, unless the cluster needs a new voter.
+//   1. A copy is missing: the best spare gets a copy. A copy in progress counts as present. The copy of a member that
+//      is lost but not gone, as during a reboot, also counts, unless the cluster needs a new voter.
 //   2. The voters are about to change, or will change when a busy standby calms down: no step.
-//   3. Because of a broken network link, the voters may not survive a failure, and no standby can change that, even
-//      when its copy is complete: the best spare gets a copy. The links of a spare are unknown, so several spares may
-//      be tried, up to three copies beyond the wanted number.
+//   3. A broken network link between voters means that they may not survive a failure, and no standby could replace one
+//      of them, even with a complete copy: the best spare gets a copy. The links of a spare are unknown, so several
+//      spares may be tried, up to three copies beyond the wanted number.
 //   4. There are too many copies: the worst standby gives up its copy, if the wanted number of copies is ready without
-//      it. A standby with a broken link neither counts nor leaves: as a spare, it would look healthy, and get the copy
-//      back by rule 3 or 5.
-//   5. All copies are ready, and a spare would replace one of them by rules 2 and 4, which spreads the copies better
-//      over the zones or *relieves* a strained node of its copy: that spare gets a copy. No node is relieved while
-//      three spares have been calm since they were relieved: their load came from the copy, and would move with it.
+//      it. A standby with a broken link does not count as ready, but keeps its copy: as a spare, it would look healthy,
+//      and get the copy back by rule 3 or 5.
+//   5. All copies are ready, but moving one to a spare would spread them better over the zones (failure domains), or
+//      would *relieve* a strained node of its copy: that spare gets a copy. Rules 2 and 4 then drop the old copy. No
+//      further node is relieved while three relieved spares are calm: their load evidently came from the copy, and
+//      would only move with it.
 //
-// To get a copy, a spare must be ready, have enough disk space and not be drained. The best spare has the fewest copies
-// in its zone; then it counts whether the spare is strained or busy, and then its shortage of resources. The worst
-// standby is found by the same order.
+// To get a copy, a spare must be ready, have enough disk space and not be drained. Among those spares, the best has the
+// fewest copies in its zone. Ties go to a spare that is not strained, then to one that is not busy, and then to the one
+// with the smallest shortage of resources. The worst standby is the last in the same order.
 //
-// The steps converge: each round of rules 5, 2 and 4 lowers the sum of the squared numbers of copies in each zone, or
+// Copies cannot move for ever: each move by rule 5 lowers the sum of the squared numbers of copies in each zone, or
 // else the number of strained copies.
 #pragma once
 

@@ -5,10 +5,11 @@
 // The first scrub runs 5 to 10 minutes after the start, because power failures cause damage. Later scrubs follow
 // NodeOptions::scrub_interval. A scrub also runs after another member has refused a snapshot from this node.
 //
-// A repair takes the node out of service, and a node with damage still works. So the node waits until self-healing is
-// on and the cluster can do without it, and only then requests the repair through NodeOptions::on_event. Meanwhile, it
-// reports the damage and does not serve as the source for another member's repair. A damaged leader transfers its
-// leadership, because it waits for the other members to catch up, which its damaged snapshots would prevent.
+// A repair takes the node out of service, whereas a node with damage still works. So the node waits until self-healing
+// is on and the cluster can do without it, and only then requests the repair through NodeOptions::on_event. Meanwhile,
+// it reports the damage and does not serve as the source for another member's repair. A damaged leader transfers its
+// leadership. Otherwise, it could wait for ever: the cluster can do without it only when the other members have caught
+// up, and they cannot catch up from its damaged snapshots.
 //
 // Owner: the raft loop. The reading runs on the background pool.
 #pragma once
@@ -52,7 +53,7 @@ class Scrub {
   Replica& replica_;
   const NodeSeams& seams_;
   const Cluster cluster_;
-  const MonotonicTime repairable_at_;  // a restart before this time would not repair anything
+  const MonotonicTime repairable_at_;  // until then, a restarted process would only postpone the repair
   MonotonicTime hand_over_at_;
   MonotonicTime next_;  // the start of the next scrub; MonotonicTime::max() while a scrub runs
   std::optional<MonotonicTime> finished_;

@@ -32,8 +32,8 @@ struct MemberSpace {
 
 // Whether NOSPACE may be cleared for a store of `data_bytes` (the first rule above). A pure function.
 bool MayEndAlarm(const std::vector<MemberSpace>& members, int64_t data_bytes);
-// The new quota (the third rule above), if it is clearly higher than both `quota_bytes`, the current one, and the
-// default. nullopt: the quota stays. A pure function.
+// Returns the new quota (the third rule above), if it is more than 25% above both `quota_bytes`, the current quota, and
+// the default quota. nullopt: the quota stays. A pure function.
 std::optional<int64_t> ChooseQuota(const std::vector<MemberSpace>& members, int64_t quota_bytes);
 
 class SpaceKeeper {

@@ -1,15 +1,16 @@
-// A member's periodic visit to the *witness*, the bucket that breaks the tie between two voters (witness.h). A
-// *check-in* is an object in that bucket with the newest log entry that its member knows to be applied (objects.h). In
-// one visit, a member reads check-ins, looks whether it has already tried to win the tie-break (its first *bid*,
-// race.h), and writes its own check-in.
+// Lets each of two machines learn how far the cluster had got, even while the other machine is off. Both use a
+// *witness*, the bucket that breaks the tie between two voters (witness.h). Each member keeps a *check-in* there: an
+// object with the position of the newest log entry that the member knows to be applied (objects.h). In one periodic
+// *visit*, a member reads the check-ins and writes its own. It also looks for its own first *bid* (race.h), which would
+// show that it has already tried to win the current tie-break.
 //
 // The check-ins show that both members can use the bucket. They also keep a member from leading if its log ends below
-// one of them (server/healing/history/history_guard.h). That stops a member that was reset to an old disk image, and
-// the loser of a tie-break if the bucket has lost the bids.
+// one of them (server/healing/history/history_guard.h). That stops a member whose disk was reset to an earlier state
+// (an *old image*). It also stops the loser of a tie-break from winning it later, if the bucket has lost the bids.
 //
-// An old image may know none of the member IDs that check in today. The check-ins of the former IDs stop it, unless the
-// bucket has lost them. So a member that finds no check-in at its start *searches* for the check-ins of any ID, and
-// writes the newest entry as its own check-in.
+// Members get new IDs when they are replaced, so an old image may know none of the IDs that check in today. Normally,
+// the check-ins under the former IDs still stop it, but the bucket may have lost those. So a member that finds no
+// check-in at its start *searches* for the check-ins of any ID, and writes the newest entry as its own check-in.
 #pragma once
 
 #include <cstdint>

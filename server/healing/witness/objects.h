@@ -1,7 +1,10 @@
 // The names and the contents of the objects in a *witness*, the bucket that breaks the tie between two voters
-// (witness.h). A *check-in* records the newest log entry that a member knows to be applied (check_in.h). A *bid* is a
-// member's attempt, in round N, to win the tie-break with the number PACT (race.h). A test object shows whether the
-// bucket is consistent (bucket_trial.h).
+// (witness.h). There are three kinds of objects:
+//   * A *check-in* records the newest log entry that a member knows to be applied, so that a member whose disk went
+//     back in time notices what it lacks (check_in.h).
+//   * A *bid* is a member's attempt, in round N, to win a tie-break (race.h). PACT is a random number from the
+//     configuration of the two voters, which keeps the bids of different tie-breaks apart.
+//   * A test object shows whether the bucket is consistent (bucket_trial.h).
 //
 //   name                       bytes
 //   witness/ID/MEMBER          "regent check-in 1\n" TERM " " INDEX "\n"   a check-in

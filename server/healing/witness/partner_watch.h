@@ -2,11 +2,14 @@
 // and should ask the witness (an external tie-breaker, witness.h) for the right to continue alone. E is the election
 // timeout.
 //
-// A leader has lost its partner after E without an answer, or after E without progress while the partner lacks entries.
-// A follower has lost its partner after E without a message from that leader. If the connection has closed, a silence
-// of two heartbeat intervals suffices. A member that did not lead waits 0.4 E longer, so that a leader that has only
-// lost the network link wins without a contest. Until the two members have had contact since this process started, the
-// timeout is 10 E: after a power failure, both machines usually return.
+//   * A leader has lost its partner after E without an answer, or after E without progress while the partner lacks
+//     entries.
+//   * A follower has lost its partner after E without a message from the partner as its leader.
+//   * If the connection has closed, a silence of two heartbeat intervals suffices instead of E.
+//   * A follower waits 0.4 E longer than a leader. So if only the network link has failed, the leader asks the witness
+//     first, and continues without a contest.
+//   * Until the two members have had contact since this process started, the timeout is 10 E: after a power failure,
+//     both machines usually return.
 //
 // Owner: the raft loop. `now` never falls and does not include the time when this process slept.
 #pragma once
@@ -26,8 +29,8 @@ class PartnerWatch {
   // Call it when the partner has answered this member as its leader (`leads` is true), or has sent it a message as the
   // leader (`leads` is false).
   void OnContact(bool leads, MonotonicTime now);
-  // Call it at every heartbeat interval. `awaited` is the last entry that the partner has acknowledged. Set it only
-  // while this member leads and has later entries on its disk.
+  // Call it at every heartbeat interval. If this member leads and has entries on its disk that the partner has not
+  // acknowledged, `awaited` is the last entry that the partner has acknowledged. Otherwise, pass nullopt.
   void Tick(bool has_partner, std::optional<raft::Index> awaited, MonotonicTime now);
 
   // Whether the partner is lost by the rules above. `is_connected`: the connection to the partner is open.

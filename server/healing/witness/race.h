@@ -1,10 +1,10 @@
 // The tie-break between two voters that have lost each other: a consensus protocol for two parties over a plain object
 // store. Both members put *bids*, small numbered objects, into the same bucket, and at most one member wins the *race*
-// and may continue alone. Each configuration with two voters has its own set of bids, named by its *pact* (witness.h).
-// Each member runs this loop:
+// and may continue alone. The names of the bids contain the *pact*, a random number in the configuration of the two
+// voters, so that each such configuration has a race of its own (witness.h). Each member runs this loop:
 //
 //   for n = 1, 2, …:
-//     if the other's bid n exists, and then the own bid n does not: lost
+//     if the other's bid n exists: get the own bid n; if that is absent: lost
 //     put the own bid n, and wait for success
 //     if n > 1 and the other's bid n-1 is absent: won
 //     if n > 1: pause for a random time

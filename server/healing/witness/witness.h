@@ -2,9 +2,10 @@
 // continue without the other. The *witness* is an S3 bucket that breaks the tie, and this class is one member's side of
 // the protocol.
 //
-// Both members vote and sync every write. Their configuration contains a *pact*, a random number (raft/types.h). When
-// the two *partners* lose each other, they *race* for the pact in the bucket, and at most one wins. The winner is a
-// quorum by itself, and makes itself the only voter. When there are two voters again, they have a new pact.
+// Both members vote and sync every write. When these two *partners* lose each other, they run a *race* in the bucket,
+// which at most one of them wins. The winner is a quorum by itself, and makes itself the only voter. A *pact* is a
+// random number in the configuration of two voters (raft/types.h) that names their race. When there are two voters
+// again, they get a new pact, so that the old win no longer counts.
 //
 //   partner_watch.h   decides when to race
 //   race.h            decides who wins
@@ -15,9 +16,10 @@
 // server/healing/placement/pair.h chooses the voters, from the facts that this class adds to the member's health
 // reports.
 //
-// A member uses the witness's setting only once its store has flushed the setting to disk, because a start without a
-// quorum must find it. A member does not race while it is stopping, while its disk does not work, while self-healing is
-// off, if a check-in is missing, or if it could not lead after a win.
+// The witness's *setting* is the replicated record with the bucket's location and credentials. A member uses it only
+// once its store has flushed it to disk, because a start without a quorum must find it. A member does not race in any
+// of these cases: it is stopping, its disk does not work, self-healing is off, the bucket lacks the check-in of either
+// partner (and so may have lost bids, too), or the member could not lead after a win.
 //
 // While the cluster has no witness, this class has no thread and no timer.
 //

@@ -26,9 +26,10 @@ class WitnessControl {
   // new ID. `done` runs on a loop of the member and must not block.
   virtual void Prepare(storage::WitnessRecord record, std::vector<uint64_t> others,
                        absl::AnyInvocable<void(absl::StatusOr<storage::WitnessRecord>)> done) = 0;
-  // Call it after the cluster has stopped using the witness `former`. Writes this member's newest applied entry to that
-  // bucket once more (check_in.h). A member that is reset to an old disk image still uses that witness, and would win
-  // the tie-break there unless it finds this newer entry. `done` runs on a loop of the member and must not block.
+  // Call it after the cluster has stopped using the witness `former`. Writes the position of this member's newest
+  // applied entry to that bucket once more (check_in.h). If a member's disk is later reset to an earlier state, that
+  // member uses `former` again. The newer position then shows that it is outdated, and keeps it from continuing alone.
+  // `done` runs on a loop of the member and must not block.
   virtual void CheckOut(storage::WitnessRecord former, absl::AnyInvocable<void(absl::Status)> done) = 0;
 };
 

@@ -11,9 +11,9 @@ namespace regent::server {
 
 enum class Ailment : uint8_t {
   kNone = 0,
-  kOverloaded = 1,  // its work has waited for long, but the others are no faster, so no vote or leadership moves
-  kSlow = 2,        // its work waits much longer than that of the other members
-  kStalled = 3,     // it is much slower than the others, and its work has hung for long or its process keeps pausing
+  kOverloaded = 1,  // as kStalled, but the other voters are not much faster, so no vote or leadership moves
+  kSlow = 2,        // its work is delayed, and the other voters are much (at least four times) faster
+  kStalled = 3,     // its work hangs for 3 election timeouts or its process keeps pausing; the others are much faster
   kCutOff = 4,      // its network links to several members are broken, while those between the others work
 };
 

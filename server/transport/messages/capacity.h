@@ -25,9 +25,10 @@ inline bool HasRoom(const Capacity& capacity, uint64_t data_bytes) {
   return capacity.disk_bytes == 0 || capacity.disk_bytes >= DiskBytesNeeded(data_bytes);
 }
 
-// A node is *busy* if a pressure has reached 50% and has not fallen below 25% since, if it has less than 100 MiB of
-// memory, or if it has less than three quarters of the disk space that a new copy needs. `was_busy` is the previous
-// result for this node.
+// Whether the node is *busy*, that is, short of a resource now. Any one of these conditions suffices:
+//   * One of its pressures is at least 50%, or at least 25% if `was_busy`, the previous result for this node.
+//   * It has less than 100 MiB of memory.
+//   * It has less than three quarters of the disk space that a new copy needs.
 bool IsBusy(const Capacity& capacity, uint64_t data_bytes, bool was_busy);
 
 // A score that breaks ties between nodes that are otherwise equal. Less is better. Pressure counts more than a lack of

@@ -12,7 +12,7 @@ struct CopyProgress {
   uint64_t bytes = 0;  // transferred so far. At `total_bytes`, the receiver verifies and installs the copy
   uint64_t total_bytes = 0;
   uint64_t bytes_per_second = 0;  // the recent rate; 0: the transfer has just begun, or has stalled
-  bool is_repair = false;         // the receiver has sent a CopyRequest; it does not run Raft and sends no reports
+  bool is_repair = false;         // the receiver repairs its store; meanwhile it runs no Raft and sends no reports
   bool operator==(const CopyProgress&) const = default;
 };
 

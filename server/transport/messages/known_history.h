@@ -22,11 +22,12 @@
 
 namespace regent::server {
 
-// A position in a history, given by the last change of the members. It consists of committed facts, so it never goes
-// back within one history.
+// An *epoch* says how far a history has got, by its last change of the members. Nodes compare their epochs to notice
+// that the cluster has continued with other voters. An epoch consists of committed facts, so it never goes back within
+// one history.
 struct ConfigurationEpoch {
   raft::LogEnd entry;        // the last applied configuration entry; zero: unknown
-  uint64_t voters = 0;       // a digest of the voters and of raft::Configuration::pact in that entry
+  uint64_t voters = 0;       // a digest of that entry's voters, and of the ID of their tie-break (its `pact`)
   raft::Term recovered_in;   // the term of the entry from which the last `regent recover` continued; zero: none
   uint64_t left_behind = 0;  // a digest of KnownHistory::left_behind, which differs for each recovery
   bool operator==(const ConfigurationEpoch&) const = default;
@@ -69,8 +70,8 @@ struct Testimony {
   bool has_leader = false;
   bool has_stopped = false;  // the node no longer takes part in Raft, because it has learned of a later history
   ConfigurationEpoch epoch;
-  // In a question: the last entries of the asking node's log, which that node would give up to join again. The answer
-  // repeats the value if the answering node's history has these entries.
+  // In a question: the last entries of the asking node's log. The answer repeats the value if the answering node's
+  // history has these entries. The asking node can then give up its data and join again without losing a write.
   std::optional<TermSpan> log_end;
   // Only in an answer:
   std::optional<raft::LogEnd> continued_without;  // `regent recover` removed the asking node at this entry

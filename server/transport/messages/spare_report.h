@@ -47,17 +47,18 @@ struct SpareAnswer {
   std::string zone;        // the spare's zone, by the cluster's settings
   bool serves = false;     // the answering member is healthy and has a leader, so it can take forwarded calls
   std::vector<ListedMember> members;
-  // The first index of each recent term. Set only for a spare with former data, and only while as many members are in
-  // sync as there should be voters. The spare may then delete its data, unless these terms contradict that data.
+  // The first index of each recent term. It tells a spare with former data (has_former_data) that it may delete that
+  // data, unless these terms contradict the data. Empty for other spares, and while the cluster has fewer members in
+  // sync than it wants voters.
   std::vector<raft::TermRun> terms;
   // For health checks and metrics:
   uint64_t failure_tolerance = 0;
   bool healing = false;
   bool has_auth = false;
-  bool is_downgraded = false;
+  bool is_downgraded = false;  // the cluster reports an earlier etcd version
   std::vector<api::AlarmMember> alarms;
   KnownHistory history;   // to detect a split brain; unknown if the member runs an earlier version
-  bool recovers = false;  // the member would serve, but its disk was slow a short while ago
+  bool recovers = false;  // `serves` is false only because the member's disk was slow a short while ago
   // The member's applied index, for the idempotency keys of forwarded writes (api::WriteName::born); 0: writes get no
   // such keys.
   uint64_t applied = 0;
