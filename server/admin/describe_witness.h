@@ -22,8 +22,8 @@ std::vector<std::string> WitnessWarnings(const ClusterStatus& status);
 // there is nothing to do, because the cluster will be highly available in a moment.
 std::string WitnessAdvice(const ClusterStatus& status);
 // Whether repairing the access to the bucket might let this member continue alone. True if the member is one of two
-// voters, has no quorum, has trouble with the bucket, and is not known to have lost the tie-break or to lack applied
-// entries.
+// voters, has no quorum, and has trouble with the bucket. False if the member knows that the other voter has won the
+// tie-break, or has applied entries that this member lacks.
 bool CouldContinueWithBucket(const ClusterStatus& status);
 // Returns advice on how to bring back `name`, the other of two machines, which does not respond. This member cannot
 // tell whether that machine has stopped or is only unreachable, so the advice covers both.

@@ -19,8 +19,8 @@
 
 namespace regent::storage {
 
-// The size limits of one object, before and after sealing. They are far above the usual size, because an object always
-// ends with a whole value, and one object holds all users.
+// The size limits of one object, before and after sealing. They are far above the usual size, because a value is
+// never split across objects, and one object holds all users.
 inline constexpr size_t kRecordsBytesMax = 128 << 20;
 inline constexpr size_t kObjectBytesMax = kRecordsBytesMax + (1 << 20);
 

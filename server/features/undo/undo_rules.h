@@ -73,7 +73,9 @@ enum class UndoFate : uint8_t {
   kTaken,         // another object has its cluster IP, its node port or its disk
   kWithoutClaim,  // it is a volume whose claim is absent, so Kubernetes may delete its data
   kWithoutOwner,  // its owners are absent, so the garbage collector would delete it
-  kWaiting,       // its namespace is unavailable, or has an unreadable claim that would be replaced by an empty one
+  // Its namespace is absent, skipped or terminating. Or the namespace has an unreadable volume claim, which a
+  // controller of Kubernetes would replace with an empty one.
+  kWaiting,
 };
 
 // A key's position in the order of writing. Keys are sorted by these fields, from the first to the last.

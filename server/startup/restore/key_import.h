@@ -31,8 +31,9 @@ class KeyImport {
   // `engine` is the new, empty store. `free_bytes` is the free space on its disk.
   KeyImport(storage::Engine& engine, uint64_t free_bytes) : writer_(engine), free_bytes_(free_bytes) {}
 
-  // Add the keys in ascending order of mod_revision. DataLoss: the order is wrong, the key is empty, or its revisions
-  // or its TTL are impossible. ResourceExhausted: the disk would become full. REQUIRES: each key is added only once.
+  // Add the keys in strictly ascending order of mod_revision, from 2 on. DataLoss: the order is wrong, the key is
+  // empty, or its revisions or its TTL are impossible. ResourceExhausted: the disk would become full.
+  // REQUIRES: each key is added only once.
   absl::Status Add(const ImportedKey& key);
 
   // Completes the store, and returns its revision, which is max(`newest`, all keys' revisions) + max(`bump`, 1).

@@ -70,7 +70,8 @@ struct StartFacts {
   Returning returning = Returning::kNo;
   RecoveryWish recovery = RecoveryWish::kNone;
   Remembered remembered = Remembered::kNothing;
-  // An earlier process has left a damage record (repair.h). Unless its kind is kSuspect, `contents` is kDamaged.
+  // The data directory has a damage record of any kind: a file in which an earlier process has noted that the data is
+  // damaged, or may be (repair.h). If the record says that the damage is certain, `contents` is kDamaged, too.
   bool is_suspect = false;
   bool has_sound_log = false;  // the log and the identity seem intact, so any damage is in the store
   // From the settings:
@@ -89,15 +90,15 @@ struct StartFacts {
 
 enum class StartStep : uint8_t {
   kRefuse,                 // fail, and tell the operator what is wrong
-  kTakeOver,               // convert etcd's data; this step and the next lock both etcd's and the new directory
-  kFinishTakeOver,         // complete an interrupted take-over
+  kTakeOver,               // convert etcd's data, while holding the locks of etcd's and of the new directory
+  kFinishTakeOver,         // complete an interrupted take-over, under the same two locks
   kLock,                   // lock the data directory, waiting for another process if necessary
   kMoveAside,              // move the old data aside, release the lock, and begin again
   kDiscardMemberFile,      // delete a member file that does not apply to the data
   kCopyStore,              // replace a damaged store with a copy from another member, keeping the ID
   kAskForRepair,           // ask the cluster for a new ID, in order to replace all data
   kDropSuspicion,          // no repair is possible now: delete the damage record, and run with the data
-  kPrepare,                // read the directory, ensure the node's key, and remember --self-healing
+  kPrepare,                // read the directory, create a missing key, and record --self-healing for later starts
   kOpen,                   // open the log and the store
   kRemoveTakeOverRemains,  // delete the working directory of a finished take-over
   kAskPeers,               // ask the members in --initial-cluster whether they run already

@@ -39,8 +39,8 @@ class HttpConnection {
   // kIdle is like kReceiving, before the first byte of a request.
   enum class Phase { kIdle, kReceiving, kAnswering, kSending, kStreaming, kClosing, kClosed };
 
-  // `refusals` must outlive the connection. `certificate_name`: see Call::certificate_name. `wake` runs on any
-  // thread, and must lead to a later call of Advance.
+  // `refusals` must outlive the connection. `certificate_name` names the client (api/service/call.h). `wake` runs on
+  // any thread, and must lead to a later call of Advance.
   HttpConnection(ByteStream stream, std::string certificate_name, const HttpLimits& limits, ClientRefusals& refusals,
                  std::shared_ptr<RequestMemory> memory, std::function<void()> wake)
       : stream_(std::move(stream)),
@@ -56,7 +56,8 @@ class HttpConnection {
 
   const HttpRequest& request() const { return request_; }
 
-  // Gives request() its channel. Call Advance when the channel has output.
+  // Gives request() the channel for streamed input and output. Call it before the request goes to its handler, and
+  // call Advance when the channel has output.
   void Attach(std::shared_ptr<HttpChannel> channel);
   // Frees the body of request(). Call it when the handler has copied what it needs.
   void ForgetBody();
