@@ -11,12 +11,19 @@ from pathlib import Path
 import plan
 from model import ALONE, COMPUTES, RELEASE, ROOT
 
-# Generous deadlines against hangs, in seconds. Tier full has tests of several hours.
-DEADLINE, DEADLINE_OF_FIXTURE, DEADLINE_WHEN_FULL = 2400, 4800, 86400
+# Generous deadlines against hangs, in seconds. Fixtures build, and the tests that compute get only the CPU time that the others leave.
+# Tier full has tests of several hours.
+DEADLINE, LONG_DEADLINE, DEADLINE_WHEN_FULL = 2400, 4800, 86400
 
 
 def quote(text):
     return f"[==[{text}]==]"
+
+
+def deadline_of(test, selection, is_fixture):
+    if selection.tier == "full" or test.weight == ALONE:
+        return DEADLINE_WHEN_FULL
+    return LONG_DEADLINE if is_fixture or test.weight == COMPUTES else DEADLINE
 
 
 def declare(test, selection):
@@ -30,7 +37,7 @@ def declare(test, selection):
         "RUN_SERIAL": "ON" if test.weight == ALONE else "",
         # Fixtures and heavy tests start first, so that the light ones fill the gaps and the end.
         "COST": 1000 * is_fixture + test.weight,
-        "TIMEOUT": DEADLINE_WHEN_FULL if selection.tier == "full" or test.weight == ALONE else DEADLINE_OF_FIXTURE if is_fixture else DEADLINE,
+        "TIMEOUT": deadline_of(test, selection, is_fixture),
         "REQUIRED_FILES": ";".join(str(ROOT / selection.build / program) for program in test.programs),
         "FIXTURES_SETUP": test.name if is_fixture else "",
         "FIXTURES_REQUIRED": ";".join(fixture.name for fixture in test.fixtures),

@@ -13,8 +13,8 @@ sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
 
 import plan
 from catalog import SUITES
-from ctest_file import declare
-from model import ROOT, Selection, Test
+from ctest_file import DEADLINE, declare
+from model import COMPUTES, ROOT, WAITS, Selection, Test
 from regent_test import Failed, runner
 from report import Report
 
@@ -65,6 +65,12 @@ def faults_are_found():
     return f"{len(faults)} planted faults"
 
 
+def starved_tests_get_more_time():
+    def deadline(weight):
+        return int(re.search(r"TIMEOUT \[==\[(\d+)", declare(Test("suite/case", ("true",), weight), Selection(tier="ci")))[1])
+    require(deadline(WAITS) == DEADLINE < deadline(COMPUTES), (deadline(WAITS), deadline(COMPUTES)))
+
+
 def wrong_arguments_are_named():
     for arguments, words in {"clutser": "'clutser'", "--slot 9": "no slot '9'", "distro --tier quick": "no tier quick", "--seed": "--seed",
                              "unit sim --only x": "needs one suite", "tidy --only x": "as a whole"}.items():
@@ -82,5 +88,6 @@ def help_names_all_suites():
 
 
 if __name__ == "__main__":
-    cases = [runner.Case(case.__name__, case) for case in (counts_are_added, faults_are_found, wrong_arguments_are_named, help_names_all_suites)]
+    cases = [runner.Case(case.__name__, case) for case in (counts_are_added, faults_are_found, starved_tests_get_more_time, wrong_arguments_are_named,
+                                                           help_names_all_suites)]
     sys.exit(runner.run(cases, runner.parser("schedule", __doc__).parse_args()))
