@@ -7,9 +7,6 @@ regent_library(regent_rpc FOLDERS http grpc json EXCLUDE ${gateway_sources} http
 # Boost.Beast compiles slowly, so its only user is in no group of files.
 regent_library(regent_web_socket SOURCES http/web_socket.cc DEPS regent_external_beast absl::statusor)
 set_target_properties(regent_web_socket PROPERTIES UNITY_BUILD OFF)
-if(REGENT_SANITIZE STREQUAL thread)  # it cannot follow the fences of Asio, which a connection with one thread does not need
-  target_compile_options(regent_web_socket PRIVATE -Wno-tsan)
-endif()
 # Only the gateway needs the generated messages; the handlers behind it decode by hand.
 add_library(regent_json_gateway STATIC ${gateway_sources})
 target_link_libraries(regent_json_gateway PUBLIC regent_http PRIVATE regent_message_json regent_proto)
