@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/base/config.h"
 #include "absl/base/dynamic_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "api/contract/errors.h"
@@ -20,7 +21,7 @@
 #include "server/base/runtime/clock.h"
 #include "server/base/runtime/thread_priority.h"
 
-#ifdef __SANITIZE_THREAD__
+#ifdef ABSL_HAVE_THREAD_SANITIZER
 #include <sanitizer/tsan_interface.h>
 #endif
 
@@ -32,13 +33,13 @@ using Completion = absl::AnyInvocable<void(bool ok)>;
 // ThreadSanitizer does not see that gRPC's queue orders these two.
 void* ToTag(Completion completion) {
   void* const tag = new Completion(std::move(completion));
-#ifdef __SANITIZE_THREAD__
+#ifdef ABSL_HAVE_THREAD_SANITIZER
   __tsan_release(tag);
 #endif
   return tag;
 }
 std::unique_ptr<Completion> FromTag(void* tag) {
-#ifdef __SANITIZE_THREAD__
+#ifdef ABSL_HAVE_THREAD_SANITIZER
   __tsan_acquire(tag);
 #endif
   return std::unique_ptr<Completion>(static_cast<Completion*>(tag));
