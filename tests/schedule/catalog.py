@@ -17,7 +17,7 @@ from model import ALONE, COMPUTES, HOSTS, LOADS, RELEASE, ROOT, WAITS, Selection
 PROGRAM = "server/regent"
 # The other programs of unit tests have one thread.
 WITH_THREADS = ("runtime_tests", "metrics_tests", "logging_tests", "store_tests", "node_tests", "http_tests", "h2_tests", "json_gateway_tests",
-                "peer_tests", "front_tests", "forwarding_thread_tests")
+                "peer_tests", "front_tests", "forwarding_thread_tests", "directory_backups_tests")
 # These take over five seconds each, so tier quick leaves them out.
 SLOW_UNIT_TESTS = ("FuzzUndoInput.MutantsAreReadOrRefused", "LogDamage.NoFlippedByteOfAMarkedLogIsSilent",
                    "StartPlan.NoCombinationDeletesDataOrCreatesAClusterOverIt", "OldImages.NoNodeThatKnowsOfALaterTermAcknowledgesADeposedLeader",
