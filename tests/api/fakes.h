@@ -25,7 +25,14 @@ class FakeCall : public Call {
   std::vector<WireMessage> pieces;  // each message in its pieces
   std::optional<absl::Status> finished;
   size_t unsent = 0;
+  bool may_encode_later = false;
+  size_t sent_later = 0;
 
+  void SendLater(size_t, absl::AnyInvocable<WireMessage()> encode) override {
+    ++sent_later;
+    Send(encode());
+  }
+  bool encodes_later() const override { return may_encode_later; }
   std::optional<std::string_view> Metadata(std::string_view key) const override {
     const auto found = metadata.find(key);
     if (found == metadata.end()) return std::nullopt;

@@ -180,6 +180,19 @@ TEST_F(WatchServiceTest, AMarkedMessageIsSplitAtTheLimitOfRequestsAndItsSlack) {
   EXPECT_EQ(call_->sent.size(), 3u);
 }
 
+TEST_F(WatchServiceTest, OnlySmallMessagesAreLeftToTheThreadOfTheConnection) {
+  call_->may_encode_later = true;
+  const std::string rest = EncodeKeyValueRest({1}, {1}, 1, std::string(600'000, 'v'), {0});
+  const auto event = std::make_shared<const std::string>(EncodeWatchEvent(EventType::kPut, "k", rest, std::nullopt));
+  backend_.watches->sink->Send({.watch_id = 1, .revision = {20}, .events = {event}});
+  EXPECT_EQ(call_->sent_later, 1u);
+  backend_.watches->sink->Send({.watch_id = 1, .revision = {21}, .events = {event, event}});
+  backend_.watches->sink->Send({.watch_id = 1, .revision = {22}, .fragment = true, .events = {event}});
+  EXPECT_EQ(call_->sent_later, 1u);
+  ASSERT_EQ(call_->sent.size(), 3u);
+  EXPECT_EQ(Parse<pb::WatchResponse>(call_->sent[1]).events_size(), 2);
+}
+
 TEST_F(WatchServiceTest, TheHubSeesHowMuchIsUnsentAndMayEndTheStream) {
   call_->unsent = 123;
   EXPECT_EQ(backend_.watches->sink->unsent_bytes(), 123u);

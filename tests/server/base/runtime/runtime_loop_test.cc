@@ -87,6 +87,17 @@ std::thread::id ThreadOf(ThreadLoop& loop) {
   return id;
 }
 
+std::thread::id ThreadOfTask(Loop& loop, void (Loop::*post)(Loop::Task)) {
+  std::thread::id id;
+  Latch latch;
+  (loop.*post)([&] {
+    id = std::this_thread::get_id();
+    latch.Arrive();
+  });
+  latch.WaitFor(1);
+  return id;
+}
+
 // Posts until a task has run on the wanted thread, because the scheduler decides when the loop falls asleep.
 template <typename RunOnce>
 void ExpectRunsOn(std::thread::id wanted, RunOnce run_once) {
@@ -99,30 +110,12 @@ void ExpectRunsOn(std::thread::id wanted, RunOnce run_once) {
 
 TEST(ThreadLoop, ASleepingLoopIsHelpedByWhoeverPosts) {
   ThreadLoop loop({.name = "test", .any_thread_helps = true});
-  ExpectRunsOn(std::this_thread::get_id(), [&] {
-    std::thread::id ran;
-    Latch latch;
-    loop.Post([&] {
-      ran = std::this_thread::get_id();
-      latch.Arrive();
-    });
-    latch.WaitFor(1);
-    return ran;
-  });
+  ExpectRunsOn(std::this_thread::get_id(), [&] { return ThreadOfTask(loop, &Loop::Post); });
 }
 
 TEST(ThreadLoop, ABriefTaskRunsOnThePostingThreadIfTheLoopSleeps) {
   ThreadLoop loop({.name = "test"});
-  ExpectRunsOn(std::this_thread::get_id(), [&] {
-    std::thread::id ran;
-    Latch latch;
-    loop.PostBrief([&] {
-      ran = std::this_thread::get_id();
-      latch.Arrive();
-    });
-    latch.WaitFor(1);
-    return ran;
-  });
+  ExpectRunsOn(std::this_thread::get_id(), [&] { return ThreadOfTask(loop, &Loop::PostBrief); });
 }
 
 TEST(ThreadLoop, BriefTasksKeepTheOrderAndRunOneAtATime) {

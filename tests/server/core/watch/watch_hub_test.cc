@@ -406,5 +406,39 @@ TEST_F(WatchHubTest, ClosingAStreamAndFinishingTheHubBringTheGaugesBackToZero) {
   EXPECT_EQ(metrics.debugging_mvcc_watch_stream_total.value(), 0);
 }
 
+// A brief task may run on the apply loop, where it delays the next write.
+TEST_F(WatchHubTest, OnlyFewAndSmallEventsForFewWatchersAreDeliveredAsABriefTask) {
+  struct CountingLoop final : Loop {
+    explicit CountingLoop(Loop& wrapped) : inner(wrapped) {}
+    void Post(Task task) override { inner.Post(std::move(task)); }
+    void PostBrief(Task task) override { ++brief, inner.Post(std::move(task)); }
+    TimerId PostAfter(Duration delay, Task task) override { return inner.PostAfter(delay, std::move(task)); }
+    void Cancel(TimerId timer) override { inner.Cancel(timer); }
+    MonotonicTime Now() const override { return inner.Now(); }
+    Loop& inner;
+    int brief = 0;
+  };
+  Start({});
+  scheduler->RunReady();
+  CountingLoop counting(*loop);
+  const std::unique_ptr<WatchHub> unused =
+      std::exchange(hub, std::make_unique<WatchHub>(counting, *pool, WatchOptions(), 1, metrics, WatchMutants()));
+  hub->Start(store.view());
+  hub->Serve();
+  Open();
+  Create({.key = "a", .range_end = "z"});
+  const auto is_brief = [&](const std::vector<FakeStore::Change>& changes) {
+    Publish(changes);
+    EXPECT_EQ(Run().size(), 1u);
+    return std::exchange(counting.brief, 0) == 1;
+  };
+  EXPECT_TRUE(is_brief({{.key = "a"}, {.key = "b"}, {.key = "c"}, {.key = "d"}}));
+  EXPECT_FALSE(is_brief({{.key = "a"}, {.key = "b"}, {.key = "c"}, {.key = "d"}, {.key = "e"}}));
+  EXPECT_FALSE(is_brief({{.key = "f", .value = std::string(33 << 10, 'v')}}));
+  for (int i = 0; i < 500; ++i) Create({.key = "z"});
+  EXPECT_FALSE(is_brief({{.key = "a"}}));
+  TearDown();  // while `counting` exists
+}
+
 }  // namespace
 }  // namespace regent::server

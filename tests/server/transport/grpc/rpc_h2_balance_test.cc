@@ -32,6 +32,10 @@ TEST(ChooseMoves, MovesNothingWithoutAGain) {
   EXPECT_THAT(ChooseMoves({1, 0}, 0, {}), IsEmpty());
 }
 
+TEST(ChooseMoves, MovesOnlySomeOfManyConnectionsInOneTurn) {
+  EXPECT_EQ(ChooseMoves({1, 0}, 0, std::vector<ConnectionWork>(10'000, {.work = 1})).size(), 256U);
+}
+
 TEST(ChooseMoves, ASteadyLoadComesToRestAndIsSpread) {
   for (uint64_t seed = 1; seed <= 200; ++seed) {
     std::mt19937_64 random(seed);
