@@ -89,4 +89,17 @@ def zone_that_is_no_label(options):
     return "a new node refuses it, and an existing one starts"
 
 
-SCENARIOS = [without_hard_links, without_a_size, first_start_without_inodes, damage_below_the_cache, zone_that_is_no_label]
+def too_few_threads(options):
+    """Large stacks leave room for only 20 threads. A limit on processes would not apply to root."""
+    folder = Path(fresh_folder(options, "too_few_threads"))
+    folder.mkdir(parents=True, exist_ok=True)
+    command = ["prlimit", "--stack=1000000000", "--as=20000000000", options.binary, "--self-healing", f"--data-dir={folder}",
+               "--listen-peer-urls=https://127.0.0.1:0", "--listen-metrics-urls=http://127.0.0.1:0"]
+    done = subprocess.run([*command, "--cpus=16"], capture_output=True, text=True, timeout=60, check=False)
+    require(done.returncode == 1 and "lower --cpus" in done.stderr, f"the server exits with {done.returncode}: {done.stderr[-500:]}")
+    done = subprocess.run([*command, "--cpus=500m"], capture_output=True, text=True, timeout=60, check=False)
+    require("must be a whole number" in done.stderr, f"the server says: {done.stderr}")
+    return "the server has named the cause"
+
+
+SCENARIOS = [without_hard_links, without_a_size, first_start_without_inodes, damage_below_the_cache, zone_that_is_no_label, too_few_threads]

@@ -30,7 +30,8 @@ archive:
 settings:
   watch-progress-notify-interval: 5s
 
-# Of the server. It sizes its caches and queues for the memory limit or, without one, for the request.
+# Of the server. It sizes its caches and queues for the memory limit or, without one, for the request. It sizes its
+# threads for the CPU limit or, without one, for the machine, but starts only one thread for connections per 32 MiB.
 resources:
   requests:
     cpu: 100m

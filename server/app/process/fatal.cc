@@ -1,7 +1,9 @@
 #include "server/app/process/fatal.h"
 
 #include <cstdlib>
+#include <exception>
 #include <string_view>
+#include <system_error>
 #include <utility>
 
 #include "server/base/runtime/json_log.h"
@@ -20,6 +22,20 @@ std::function<void(const std::string&)>& OnTableAssertion() {
 void EndProcess(const std::string& why) {
   LOG(ERROR) << "fatal error, the process ends" << Field("error", why);
   std::quick_exit(EXIT_FAILURE);
+}
+
+void ExitIfThreadsRunOut() {
+  static const std::terminate_handler crash = std::set_terminate([] {
+    try {
+      if (std::current_exception() != nullptr) std::rethrow_exception(std::current_exception());
+    } catch (const std::system_error& error) {
+      if (error.code() == std::errc::resource_unavailable_try_again)
+        EndProcess("cannot start a thread: raise the limit on tasks or on the address space, or lower --cpus");
+    } catch (...) {
+      crash();
+    }
+    crash();
+  });
 }
 
 void WatchAssertions(std::function<void(const std::string& what)> on_damage) {

@@ -9,6 +9,10 @@ namespace regent::server {
 // Logs `why`, and exits with an error without running destructors. From any thread.
 [[noreturn]] void EndProcess(const std::string& why);
 
+// Any part of the server may start a thread, and none can do without it. From this call on, a thread that the system
+// refuses ends the process with advice instead of a crash. Call it after the log is open.
+void ExitIfThreadsRunOut();
+
 // Debian's RocksDB is built with assertions, and some damage to a table file fails an assertion instead of returning an
 // error. Unless the damage is recorded for a repair, the node would crash in the same way after every start. So this
 // function registers `on_damage`, which runs just before such an assertion aborts the process. Null removes the

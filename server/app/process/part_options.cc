@@ -41,8 +41,7 @@ MemoryPlan PlanMemory(const Settings& settings) {
 ThreadPlan PlanThreads(const Settings& settings, Metrics& metrics) {
   const uint32_t cpus = settings.cpus != 0 ? settings.cpus : ReadUsableCpus();
   const ThreadPlan plan = PlanThreads(cpus, PlanMemory(settings));
-  LOG_IF(INFO, plan.has_many_cpus()) << "sized the threads" << Field("cpus", cpus)
-                                     << Field("connection-threads", plan.connections);
+  LOG(INFO) << "sized the threads" << Field("cpus", cpus) << Field("connection-threads", plan.connections);
   metrics.regent_cpus.Set(cpus);
   return plan;
 }

@@ -226,6 +226,7 @@ Ending Process::ending() {
 }  // namespace
 
 absl::StatusOr<Ending> RunServer(const Settings& settings, const ServerEvents& events) {
+  ExitIfThreadsRunOut();
   auto process = std::make_unique<Process>(settings, events);
   REGENT_RETURN_IF_ERROR(process->Start());
   process->AwaitEnding();

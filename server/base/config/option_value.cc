@@ -142,6 +142,7 @@ struct Setter {
   }
   absl::Status operator()(uint32_t Settings::*member) const {
     const UnsignedNumber number = ReadUnsigned(text);
+    if (number.error && option.name == "cpus") return BadValue("it must be a whole number, such as 2");
     const std::string shown = "strconv.ParseUint: parsing \"" + std::string(text) + "\": ";
     if (number.error == NumberError::kSyntax) return BadValue(shown + "invalid syntax");
     if (number.error || number.value > UINT32_MAX) return BadValue(shown + "value out of range");

@@ -36,7 +36,7 @@ H2Worker::H2Worker(const RpcEngine::Options& options, MethodTable& methods)
       request_memory_(options.request_memory),
       epoll_(epoll_create1(EPOLL_CLOEXEC)),
       wake_(eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)) {
-  PCHECK(epoll_.get() >= 0 && wake_.get() >= 0);
+  PCHECK(epoll_.get() >= 0 && wake_.get() >= 0) << "raise the limit on open files, or lower --cpus";
   epoll_event event{.events = EPOLLIN, .data = {.u64 = kWakeUp}};
   PCHECK(epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, wake_.get(), &event) == 0);
 }
