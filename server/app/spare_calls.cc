@@ -87,6 +87,9 @@ void SpareCalls::RefreshMetrics() {
   metrics_.regent_highly_available.Set(answer.serves && answer.failure_tolerance > 0 && answer.alarms.empty() ? 1 : 0);
   metrics_.regent_failure_tolerance.Set(static_cast<double>(answer.failure_tolerance));
   metrics_.regent_healing.Set(answer.healing ? 1 : 0);
+  std::map<std::vector<std::string>, double> names;
+  if (!answer.cluster_name.empty()) names[{answer.cluster_name}] = 1;
+  metrics_.regent_cluster_info.SetAll(names);
 }
 
 }  // namespace regent::server

@@ -44,6 +44,7 @@ SpareAnswer SpareAnswers::Answer(const ClusterView& cluster, uint64_t id, const 
                      .is_downgraded = cluster.settings.is_downgraded,
                      .alarms = cluster.alarms,
                      .history = cluster.history};
+  answer.cluster_name = cluster.settings.name;
   answer.recovers = is_able && !answer.serves;
   // A write that may go to the source of a move leaves no trace in the log. Only an empty store can begin one.
   const storage::StateMachine& store = parts_.replica.seams.state_machine;

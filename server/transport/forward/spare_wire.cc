@@ -120,6 +120,7 @@ std::string EncodeSpareAnswer(const SpareAnswer& answer) {
   message.set_history(EncodeKnownHistory(answer.history));
   message.set_recovers(answer.recovers);
   message.set_applied(answer.applied);
+  message.set_cluster_name(answer.cluster_name);
   for (const api::AlarmMember& alarm : answer.alarms) {
     regentpb::ReportAnswer::Alarm& added = *message.add_alarms();
     added.set_member_id(alarm.member_id);
@@ -141,6 +142,7 @@ std::optional<SpareAnswer> DecodeSpareAnswer(std::string_view bytes) {
   answer.history = DecodeKnownHistory(message->history());
   answer.recovers = message->recovers();
   answer.applied = message->applied();
+  answer.cluster_name = message->cluster_name();
   for (const auto& member : message->members()) {
     answer.members.push_back({member.id(),
                               member.name(),

@@ -62,6 +62,7 @@ struct SpareAnswer {
   // The member's applied index, for the idempotency keys of forwarded writes (api::WriteName::born); 0: writes get no
   // such keys.
   uint64_t applied = 0;
+  std::string cluster_name;  // for metrics; empty: there is none
 };
 
 // Receives the answer to a report.
