@@ -61,6 +61,8 @@ inline constexpr char kDowngradeSetting[] = "downgrade";
 inline constexpr char kWitnessSetting[] = "witness";
 // The values of the settings whose names begin like this are secret, too (storage/cluster/cluster_settings.h).
 inline constexpr char kSecretSettings[] = "secret/";
+// With its value, a machine could pose as a member towards machines that have the cluster file.
+inline constexpr char kClusterFileSetting[] = "text/cluster-file";
 
 // The names of users and roles are keys in etcd's database file, which has this limit.
 inline constexpr size_t kAuthNameBytesMax = 32768;

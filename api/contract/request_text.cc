@@ -262,7 +262,8 @@ std::string ProposalText(const WriteRequest& request, uint64_t id) {
 }
 
 std::string ShownValue(const SettingRequest& setting) {
-  const bool is_secret = setting.name == kWitnessSetting || setting.name.starts_with(kSecretSettings);
+  const bool is_secret = setting.name == kWitnessSetting || setting.name == kClusterFileSetting ||
+                         setting.name.starts_with(kSecretSettings);
   return is_secret && !setting.value.empty() ? "(hidden)" : setting.value;
 }
 

@@ -244,6 +244,9 @@ void ControlEndpoints::AddCommands(Routes& routes) {
   add("/token", [this](const HttpRequest& request, Duration, Done done) { Token(request, std::move(done)); });
   add("/token/revoke",
       [this](const HttpRequest&, Duration, Done done) { RevokeTokens(control_, loop_, std::move(done)); });
+  add("/token/accept", [this](const HttpRequest& request, Duration, Done done) {
+    AcceptClusterFile(control_, loop_, request.body, std::move(done));
+  });
   add("/confirm", [this](const HttpRequest&, Duration, Done done) { commands_.Confirm(std::move(done)); });
   add("/recover", [this](const HttpRequest& request, Duration, Done done) {
     BeginRecovery(ConfirmationIn(request), std::move(done));

@@ -58,19 +58,26 @@ HttpResponse ListingEndpoints::ListSettings(const HttpRequest& request, const Cl
 
 HttpResponse ListingEndpoints::ListTokens(const HttpRequest& request, const ClusterStatus& status) const {
   constexpr size_t kIdBytes = 4;  // of the secret's hash
-  std::vector<api::Admission> tokens = view_()->admissions;
+  const std::shared_ptr<const ClusterView> view = view_();
+  const storage::KnownClusterFile& file = view->settings.cluster_file;
+  std::vector<api::Admission> tokens = view->admissions;
   std::erase_if(tokens, [now = static_cast<int64_t>(unix_seconds_())](const api::Admission& one) {
     return !IsTokenWithUsesLeft(one) || one.expires <= now;
   });
   std::ranges::stable_sort(tokens, {}, &api::Admission::expires);
-  std::string text = tokens.empty() ? "There is no valid join token. regent token creates one.\n"
-                                    : "ID        EXPIRES               USES LEFT\n";
+  std::string text = tokens.empty() && !file.is_valid() ? "There is no valid join token. regent token creates one.\n"
+                                                        : "ID        EXPIRES               USES LEFT\n";
   std::vector<std::string> objects;
   for (const api::Admission& token : tokens) {
     const std::string id = absl::BytesToHexString(token.hash.substr(0, kIdBytes));
     const uint64_t uses = token.uses == api::kAnyNumberOfUses ? 0 : token.uses;
     absl::StrAppend(&text, id, "  ", TimeText(token.expires), "  ", uses == 0 ? "any" : std::to_string(uses), "\n");
     objects.push_back(JsonObject().Text("id", id).Number("expires", token.expires).Number("uses", uses).Take());
+  }
+  if (file.is_valid()) {
+    const std::string id = absl::BytesToHexString(file.hash.substr(0, kIdBytes));
+    absl::StrAppend(&text, id, "  never (cluster file)  any\n");
+    objects.push_back(JsonObject().Text("id", id).Number("expires", 0).Number("uses", 0).Take());
   }
   return AnswerWith(request, status, {.text = text, .json = "[" + absl::StrJoin(objects, ",") + "]"});
 }

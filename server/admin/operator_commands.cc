@@ -339,11 +339,7 @@ void OperatorCommands::Set(std::string name, std::string value, Done done) {
 }
 
 void OperatorCommands::SetName(std::string name, Done done) {
-  if (!name.empty() && !storage::IsClusterName(name)) {
-    return done(
-        {kExitNoAnswer,
-         "a name has at most 63 letters, digits, '-' and '.', with a letter or digit at both ends, as in shop-17"});
-  }
+  if (!name.empty() && !storage::IsClusterName(name)) return done({kExitNoAnswer, storage::kClusterNameRule});
   AwaitQuorum(control_, loop_, std::move(done), [this, name = std::move(name)](const ClusterStatus&, Done answer) {
     Change(storage::kNameSetting, name, std::move(answer), [name](Done finish) {
       finish({kExitDone, name.empty() ? "The cluster has no name any more." : "name is now " + name + "."});

@@ -6,6 +6,8 @@
 #include "server/admin/describe.h"
 #include "server/base/runtime/json_object.h"
 #include "server/transport/peer/join_token.h"
+#include "storage/cluster/admissions.h"
+#include "storage/cluster/cluster_settings.h"
 
 namespace regent::server {
 namespace {
@@ -59,9 +61,26 @@ void RevokeTokens(ClusterControl& control, Loop& loop, OperatorCommands::Done do
   AwaitQuorum(control, loop, std::move(done), [&control](const ClusterStatus&, OperatorCommands::Done answer) {
     control.RevokeTokens([answer = std::move(answer)](const absl::Status& revoked) mutable {
       if (!revoked.ok()) return answer({kExitNot, "cannot revoke the join tokens: " + std::string(revoked.message())});
-      answer({kExitDone, "All join tokens are revoked. Machines that have joined stay members."});
+      answer({kExitDone,
+              "All join tokens are revoked. Machines that have joined stay members.\nIf the cluster had a cluster "
+              "file, that is revoked, too."});
     });
   });
+}
+
+void AcceptClusterFile(ClusterControl& control, Loop& loop, const std::string& file_hash, OperatorCommands::Done done) {
+  if (file_hash.size() != storage::kHashBytes)
+    return done({kExitNoAnswer, "the request has no cluster file: use regent token accept FILE"});
+  AwaitQuorum(
+      control, loop, std::move(done), [&control, file_hash](const ClusterStatus&, OperatorCommands::Done answer) {
+        control.ChangeSetting(
+            storage::ClusterFileSetting({.hash = file_hash}),
+            [answer = std::move(answer)](const absl::Status& stored) mutable {
+              if (!stored.ok())
+                return answer({kExitNot, "cannot accept the cluster file: " + std::string(stored.message())});
+              answer({kExitDone, "Machines can now join with this cluster file, and no longer with an earlier one."});
+            });
+      });
 }
 
 }  // namespace regent::server

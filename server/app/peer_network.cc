@@ -163,6 +163,7 @@ TransportEvents PeerNetwork::MakeEvents() {
           [this](std::string_view payload, const std::string& key) {
             return inquiry_.has_value() ? inquiry_->Answer(payload, key) : "";
           },
+      .on_roll_call = [this] { return AnswerRollCall(); },
       .on_unknown_peer = [this] { introductions_.OnUnknownPeer(); },
       .on_reached =
           [this](raft::NodeId peer, const std::string& host) {
@@ -181,6 +182,19 @@ std::optional<Refusal> PeerNetwork::Judge(const Hello& hello, KeyMatch key) {
   if (refusal.has_value()) return refusal;
   was_reached_.store(true);
   return std::nullopt;
+}
+
+// A member that is new or has just created its cluster learns of the cluster file in a moment. Until then, an answer
+// would tell the operator of another machine that the file is wrong.
+std::string PeerNetwork::AnswerRollCall() const {
+  const std::shared_ptr<const ClusterView> view = node_->directory().view();
+  const storage::KnownClusterFile& file = view->settings.cluster_file;
+  if (file.hash.empty()) {
+    const bool may_learn = !settings_.join.empty() && view->members.size() <= 1;
+    return may_learn ? "" : EncodeRefusal({.text = "this cluster has no cluster file"});
+  }
+  return EncodeRollAnswer({.state = file.is_revoked ? RollAnswer::State::kRevoked : RollAnswer::State::kMember}, key_,
+                          file.hash);
 }
 
 bool PeerNetwork::ListensTo(raft::NodeId peer) const {

@@ -88,6 +88,7 @@ class PeerNetwork {
   TransportEvents MakeEvents();
   // On the transport's thread:
   std::optional<Refusal> Judge(const Hello& hello, KeyMatch key);
+  std::string AnswerRollCall() const;
   bool ListensTo(raft::NodeId peer) const;
   void OnRefused(raft::NodeId peer, const Refusal& refusal);
 

@@ -25,14 +25,21 @@ std::string AnswerAsSpare(Testimony own, MemberLinks& links, std::string_view pa
   return EncodeTestimony(AnswerQuestion(std::move(own), links.history(), std::move(members), *question, key, is_known));
 }
 
+// The member that serves this spare, with only its key and its peer URLs.
+std::optional<api::Member> ServingMember(MemberLinks& links) {
+  const std::vector<api::Member> members = ToPeers(links.members());
+  const auto chosen = std::ranges::find(members, links.Choose().member, &api::Member::id);
+  if (chosen == members.end()) return std::nullopt;
+  return api::Member{.peer_urls = chosen->peer_urls, .key = chosen->key};
+}
+
 // A node without a token asks each member that it knows.
 absl::Status RefuseJoinAsSpare(const JoinRequest& request, MemberLinks& links) {
   if (request.secret.empty()) return absl::UnavailableError(kIsSpareText);
   const absl::Status refusal = absl::UnavailableError(
       "the node that issued this token is now a spare. If this lasts, run `regent token` for a new join command");
-  const std::vector<api::Member> members = ToPeers(links.members());
-  const auto chosen = std::ranges::find(members, links.Choose().member, &api::Member::id);
-  return chosen == members.end() ? refusal : WithReferral(refusal, *chosen);
+  const std::optional<api::Member> member = ServingMember(links);
+  return member.has_value() ? WithReferral(refusal, *member) : refusal;
 }
 
 }  // namespace
@@ -55,6 +62,10 @@ absl::StatusOr<std::unique_ptr<SparePort>> SparePort::Open(const Settings& setti
   events.on_join = [&links](const JoinRequest& request, JoinDone done) { done(RefuseJoinAsSpare(request, links)); };
   events.on_testimony = [own, &links](std::string_view payload, const std::string& key) {
     return AnswerAsSpare(own, links, payload, key);
+  };
+  events.on_roll_call = [&links] {
+    const std::optional<api::Member> member = ServingMember(links);
+    return member.has_value() ? EncodeKeyedMembers({.members = {*member}}) : "";
   };
   port->transport_->Start(std::move(events));
   return port;

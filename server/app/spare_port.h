@@ -5,7 +5,8 @@
 //     (server/transport/peer/testimony.h). Members that have returned with old data thus learn that the cluster has
 //     continued without them.
 //   * It redirects a new node that presents a join token to a member. A token leads to the node that issued it, and
-//     the spare may have issued tokens while it was a member itself.
+//     the spare may have issued tokens while it was a member itself. It also redirects a roll call
+//     (server/transport/peer/roll_call.h).
 //
 // The port refuses everything else.
 #pragma once

@@ -21,6 +21,7 @@
 #include "server/cli/inspect_arguments.h"
 #include "server/cli/kubeadm_config.h"
 #include "server/cli/move.h"
+#include "server/cli/prepare.h"
 #include "server/cli/report.h"
 #include "server/cli/setup.h"
 #include "server/cli/suggestion.h"
@@ -50,7 +51,7 @@ Usage: regent COMMAND [ARGUMENT...]
 
 Set up   demo             Try a cluster of five nodes on this machine
          init, join       Start a cluster, also with Kubernetes, or join one
-         token            Print the command that adds a machine
+         token, prepare   Print a join command, or a file for all machines
          witness          Keep two machines highly available, with a bucket
          kubeadm          Print a configuration for kubeadm init
          move             Migrate from etcd or kine while clients keep running
@@ -172,6 +173,7 @@ std::vector<OwnCommand> MakeCommands() {
     const auto run = [name = command.name](const Words& words, const Environment&) { return RunSetup(name, words); };
     commands.push_back({std::move(command), run});
   }
+  commands.push_back({PrepareCommand(), [](const Words& words, const Environment&) { return RunPrepare(words); }});
   for (SubCommand& command : ControlCommands()) {
     const auto run = [name = command.name](const Words& words, const Environment& environment) {
       return RunControl(name, words, environment);

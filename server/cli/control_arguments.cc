@@ -13,6 +13,7 @@
 #include "server/cli/archive_start.h"
 #include "server/cli/command_line.h"
 #include "server/features/fleet/fleet_reporter.h"
+#include "server/startup/start/cluster_file.h"
 
 namespace regent::server {
 namespace {
@@ -134,18 +135,20 @@ std::vector<Command> CommandsOnRecords() {
        .flags = {"--to=", "--list", "--json"},
        .words = {}},
       {.name = "token",
-       .arguments = "[list | revoke]",
+       .arguments = "[list | revoke | accept FILE]",
        .summary = "Print a command that adds a machine to the cluster.",
-       .details = "Run the printed command on the new machine. It contains a secret, with which any machine can join.\n"
-                  "regent token list shows the valid tokens without their secrets. regent token revoke invalidates "
-                  "them all.\n",
+       .details =
+           "Run the printed command on the new machine. It contains a secret, with which any machine can join.\n"
+           "regent token list shows the valid tokens without their secrets. regent token revoke invalidates "
+           "them all,\nand the cluster file. regent token accept lets machines join with a file from regent prepare.\n",
        .examples = "  regent token\n"
                    "  regent token --ttl=30d --uses=2\n"
                    "  regent token --kubernetes\n"
                    "  regent token list\n"
-                   "  regent token revoke\n",
+                   "  regent token revoke\n"
+                   "  regent token accept shop-17.cluster\n",
        .flags = {"--ttl=", "--uses=", "--kubernetes", "--json"},
-       .words = {"list", "revoke"}}};
+       .words = {"list", "revoke", "accept"}}};
 }
 
 const std::vector<Command>& Commands() {
@@ -205,8 +208,10 @@ std::string CheckWords(const Command& command, const std::vector<std::string>& w
   }
   if (command.name == "remove" && words.empty()) return "name the node to remove";
   if (command.arguments.empty() && !words.empty()) return "unexpected argument \"" + words[0] + "\"";
+  if (command.name == "token" && !words.empty() && words[0] == "accept")
+    return words.size() == 2 ? "" : "accept takes one cluster file, which regent prepare prints";
   if (command.name == "token" && !words.empty() && words[0] != "list" && words[0] != "revoke") {
-    return "unexpected argument \"" + words[0] + "\"; only list and revoke are possible";
+    return "unexpected argument \"" + words[0] + "\"; only list, revoke and accept are possible";
   }
   return words.size() > 1 ? "unexpected argument \"" + words[1] + "\"" : "";
 }
@@ -233,7 +238,7 @@ std::string CheckTokenFlags(const SplitArguments& parsed) {
   if (parsed.words.empty()) return "";
   const bool has_terms = HasFlag(parsed, "ttl") || HasFlag(parsed, "uses") || HasFlag(parsed, "kubernetes");
   if (parsed.words[0] == "list") return has_terms ? "list takes only --json" : "";
-  return has_terms || HasFlag(parsed, "json") ? "revoke takes no flags" : "";
+  return has_terms || HasFlag(parsed, "json") ? parsed.words[0] + " takes no flags" : "";
 }
 
 // kubeadm deletes the certificates that it has uploaded for a join after two hours.
@@ -253,6 +258,15 @@ std::string SetKubernetesTtl(const SplitArguments& parsed, ControlRequest& reque
 std::vector<FlagText> ControlFlagTexts() { return WithPlaceFlags({kFlagTexts.begin(), kFlagTexts.end()}); }
 
 // The request has the place in its body, because the place may have credentials.
+// The server needs only the file's hash.
+ParsedControl WithClusterFile(const std::string& path, ControlRequest request) {
+  const absl::StatusOr<std::optional<ClusterFile>> file = ReadClusterFile(path.starts_with('@') ? path : "@" + path);
+  if (!file.ok()) return {.error = std::string(file.status().message())};
+  if (!file->has_value()) return {.error = path + " has a join token instead of a cluster file"};
+  request.body = (*file)->Hash();
+  return {.request = std::move(request)};
+}
+
 ParsedControl ParseSetFleet(const SplitArguments& parsed) {
   ControlRequest request{.method = "POST", .target = kSetFleetPath, .timeout = std::chrono::minutes(5)};
   PlaceFlags flags;
@@ -306,6 +320,7 @@ ParsedControl ParseControl(std::string_view name, const std::vector<std::string>
   }
   if (std::string error = HasFlag(parsed, "kubernetes") ? SetKubernetesTtl(parsed, request) : ""; !error.empty())
     return {.error = std::move(error)};
+  if (name == "token" && parsed.words.size() == 2) return WithClusterFile(parsed.words[1], std::move(request));
   if (name == "token") return {.request = std::move(request)};
   for (const std::string& word : parsed.words) {
     const size_t equals = word.find('=');

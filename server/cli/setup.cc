@@ -14,6 +14,7 @@
 #include <system_error>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "api/contract/hexadecimal.h"
 #include "api/contract/status_macros.h"
 #include "server/admin/control_socket.h"
@@ -35,6 +36,7 @@
 #include "server/cli/setup_restore.h"
 #include "server/cli/start_deadline.h"
 #include "server/startup/restore/archive_target.h"
+#include "server/startup/start/founding.h"
 #include "server/startup/start/survey.h"
 #include "server/transport/peer/join_token.h"
 #include "storage/disk/data_folder.h"
@@ -78,14 +80,18 @@ const std::array<Command, 2>& SetupTable() {
         .words = {},
         .asks_server = false},
        {.name = "join",
-        .arguments = "ADDRESS/TOKEN",
+        .arguments = "ADDRESS/TOKEN | @FILE",
         .summary = "Add this machine to a cluster.",
-        .details = "regent token prints the command on a machine of the cluster. With - instead of ADDRESS/TOKEN, the\n"
-                   "command reads it from standard input; with @FILE, from a file.\n",
+        .details =
+            "regent token prints the command on a machine of the cluster. With - instead of ADDRESS/TOKEN, the\n"
+            "command reads it from standard input; with @FILE, from a file. FILE may also be a cluster file from\n"
+            "regent prepare. The machine then joins that cluster, or creates it with the others that the file lists.\n",
         .examples = "  regent join 10.0.0.1:2380/TOKEN\n"
                     "  regent join 10.0.0.1:2380/TOKEN --kubernetes\n"
-                    "  regent join @/root/token --zone=b\n",
-        .flags = {"--name=", "--zone=", "--address=", "--kubernetes", "--kubeadm-config=", "--move-data-aside"},
+                    "  regent join @/root/token --zone=b\n"
+                    "  regent join @shop-17.cluster --no-wait\n",
+        .flags = {"--name=", "--zone=", "--address=", "--kubernetes", "--kubeadm-config=", "--move-data-aside",
+                  "--no-wait"},
         .words = {},
         .asks_server = false}}};
   return kCommands;
@@ -113,6 +119,7 @@ constexpr auto kSetupFlags = std::to_array<FlagText>({
     {"--cacert=", "  --cacert=FILE       likewise\n"},
     {"--proxy=", "  --proxy=URL         likewise\n"},
     {"--move-data-aside", "  --move-data-aside   keep the data of this machine's former cluster beside the new data\n"},
+    {"--no-wait", "  --no-wait           with a cluster file: also succeed if the node waits for other machines\n"},
 });
 
 const Command& FindSetup(std::string_view name) {
@@ -166,6 +173,7 @@ class Setup {
   Settings Directories() const;
   SettingChanges Changes() const;
   absl::Status Write(const SettingChanges& changes);
+  absl::Status ReadTarget(const Surveyed& found);
   bool IsIssuedByPeer(const Surveyed& found) const;
   bool IsRepeated(const Surveyed& found) const;
   bool GuessesAddress() const;
@@ -179,11 +187,14 @@ class Setup {
   absl::Status RefuseOtherHistory() const;
   absl::Status MoveDataAside(std::string_view why);
   std::optional<std::string> DescribeCopy() const;
+  bool WaitsForMachines();
   absl::Status AwaitStart();
 
   SetupPlan plan_;
   EnvironmentFile settings_;
-  bool is_repeated_ = false;  // the node runs as the command wants it
+  std::optional<ClusterFile> cluster_file_;  // in the target
+  std::string waits_for_;                    // with --no-wait: why the node has no role yet
+  bool is_repeated_ = false;                 // the node runs as the command wants it
   bool has_new_settings_ = false;
   std::string moved_to_;                     // the old data; empty: there was none
   std::optional<MemberFile> former_member_;  // of a node without data that joins
@@ -267,8 +278,12 @@ bool Setup::IsInSync(const std::string& node, std::chrono::milliseconds patience
 }
 
 // Whether the token comes from another member that is in sync with this node. The key alone proves nothing, because a
-// recovered or restored node keeps its key.
+// recovered or restored node keeps its key. For a cluster file: whether this node's cluster accepts it.
 bool Setup::IsIssuedByPeer(const Surveyed& found) const {
+  if (cluster_file_.has_value()) {
+    const std::string tokens = Ask("GET", "/token/list", kSyncPatience).value_or(ControlResponse()).body;
+    return tokens.find("\n" + absl::BytesToHexString(cluster_file_->Hash().substr(0, 4)) + " ") != std::string::npos;
+  }
   const std::vector<api::Member> members = found.member_file.value_or(std::nullopt).value_or(MemberFile()).peers;
   return std::ranges::any_of(members, [this](const api::Member& member) {
     return IsFromThatCluster({member.key}, plan_.target) && IsInSync(Hexadecimal(member.id), kSyncPatience);
@@ -308,16 +323,30 @@ absl::Status Setup::CheckOwnAddress(const Surveyed& found) const {
   return absl::IsNotFound(guessed) ? absl::OkStatus() : guessed;
 }
 
+// The service cannot read the operator's files, so the target becomes the content of its file. That may be a pipe, which
+// can be read only once.
+absl::Status Setup::ReadTarget(const Surveyed& found) {
+  const std::string given = plan_.target;
+  REGENT_ASSIGN_OR_RETURN(plan_.target, ReadJoinAddress(given));
+  REGENT_ASSIGN_OR_RETURN(cluster_file_, ClusterFileIn(plan_.target, given));
+  if (cluster_file_.has_value()) {
+    plan_.target = PackClusterFile(FormatClusterFile(*cluster_file_));
+    if (!plan_.kubernetes.has_value()) return absl::OkStatus();
+    return absl::InvalidArgumentError(
+        "--kubernetes needs the command that regent token --kubernetes prints, because a cluster file has no "
+        "certificates of Kubernetes. Leave the flag out, and start Kubernetes yourself");
+  }
+  if (!plan_.waits) return absl::InvalidArgumentError("--no-wait needs a cluster file instead of a token");
+  REGENT_ASSIGN_OR_RETURN(const JoinTarget target, ParseJoinTarget(plan_.target));
+  const bool is_new = !found.owner.has_value() && !found.member_file.value_or(std::nullopt).has_value();
+  return is_new || plan_.moves_data_aside ? CheckTargetIsElsewhere(target, settings_, CardAddresses())
+                                          : absl::OkStatus();
+}
+
 // Changes nothing.
 absl::Status Setup::CheckPlan() {
   const Surveyed found = Look();
-  if (joins()) {
-    REGENT_ASSIGN_OR_RETURN(plan_.target, ReadJoinAddress(plan_.target));
-    REGENT_ASSIGN_OR_RETURN(const JoinTarget target, ParseJoinTarget(plan_.target));
-    const bool is_new = !found.owner.has_value() && !found.member_file.value_or(std::nullopt).has_value();
-    if (is_new || plan_.moves_data_aside)
-      REGENT_RETURN_IF_ERROR(CheckTargetIsElsewhere(target, settings_, CardAddresses()));
-  }
+  if (joins()) REGENT_RETURN_IF_ERROR(ReadTarget(found));
   REGENT_RETURN_IF_ERROR(CheckOwnAddress(found));
   is_repeated_ = IsRepeated(found);
   return absl::OkStatus();
@@ -356,6 +385,8 @@ absl::Status Setup::CheckData() {
   }
   REGENT_RETURN_IF_ERROR(CheckDiskIsMounted(found, data_dir()));
   if (!found.has_member_folder || found.contents == Contents::kNothing || found.contents == Contents::kUnfinished) {
+    // Without its member file, the machine would tell the others that it has no cluster, and they might create one.
+    if (cluster_file_.has_value() && !plan_.moves_data_aside) return absl::OkStatus();
     if (joins()) former_member_ = found.member_file.value_or(std::nullopt);
     REGENT_RETURN_IF_ERROR(ForgetMember());
     if (!joins()) return ForgetKey(found);
@@ -511,6 +542,12 @@ std::optional<std::string> Setup::DescribeCopy() const {
   return response->exit_code == kExitDone ? "the node has the cluster's data" : WhatIsMissing(response->body);
 }
 
+bool Setup::WaitsForMachines() {
+  const std::string status = StatusOfService();
+  if (status.starts_with(kWaitsForMachines)) waits_for_ = status;
+  return !waits_for_.empty();
+}
+
 absl::Status Setup::AwaitStart() {
   const TerminalLine progress;
   StartDeadline deadline(SteadyNow());
@@ -533,6 +570,7 @@ absl::Status Setup::AwaitStart() {
       started = start.Result();
       if (!started) poll(nullptr, 0, kPollMilliseconds);
       if (const std::string status = started ? "" : StatusOfService(); !status.empty()) missing = status;
+      if (!started && !plan_.waits && WaitsForMachines()) return absl::OkStatus();
       continue;
     }
     if (!started->ok()) {
@@ -542,16 +580,24 @@ absl::Status Setup::AwaitStart() {
     const absl::StatusOr<ControlResponse> response =
         Ask("GET", "/status?wait=settled&timeout=1s", std::chrono::seconds(1));
     if (response.ok() && response->exit_code == kExitDone) return absl::OkStatus();
+    if (!plan_.waits && WaitsForMachines()) return absl::OkStatus();
     if (!response.ok()) poll(nullptr, 0, kPollMilliseconds);
     missing = WhatIsMissing(response.ok() ? response->body : std::string(response.status().message()));
   }
   const bool may_be_cut_off = joins() && !IsInSync("", std::chrono::milliseconds(1));
+  const std::string goes_on =
+      "the service runs, but " + missing + ". It goes on by itself; regent status --wait=settled waits for it.";
+  if (cluster_file_.has_value()) {
+    return absl::DeadlineExceededError(
+        goes_on +
+        "\nAll machines of the cluster file must run regent join with it, and reach each other on their peer ports.");
+  }
   return absl::DeadlineExceededError(
-      "the service runs, but " + missing + ". It goes on by itself; regent status --wait=settled waits for it." +
-      (may_be_cut_off ? "\nThe machines must reach each other on their peer ports, in both directions. Check the "
-                        "firewalls. If the machines share another network, put the member's address in that network "
-                        "before the token, or name this machine's card with --address."
-                      : ""));
+      goes_on + (may_be_cut_off
+                     ? "\nThe machines must reach each other on their peer ports, in both directions. Check the "
+                       "firewalls. If the machines share another network, put the member's address in that network "
+                       "before the token, or name this machine's card with --address."
+                     : ""));
 }
 
 absl::Status Setup::SetUpKubernetes() {
@@ -575,6 +621,11 @@ absl::Status Setup::SetUpKubernetes() {
 }
 
 void Setup::PrintResult() {
+  if (!waits_for_.empty()) {
+    std::cout << (has_new_settings_ ? "" : "Nothing has changed. ") << "The service runs, and " << Printable(waits_for_)
+              << ".\n";
+    return;
+  }
   const std::string socket = "unix://" + ClientSocketOf(settings_);
   const std::string command = joins() || kubernetes_.has_value()
                                   ? invitation_
@@ -619,6 +670,7 @@ SetupPlan PlanSetup(std::string_view name, const std::vector<std::string>& argum
   SetupPlan plan{.help = split.help, .error = split.error};
   for (const auto& [flag, value] : split.flags) {
     if (flag == "move-data-aside") plan.moves_data_aside = true;
+    if (flag == "no-wait") plan.waits = false;
     if (flag == "name") plan.name = value;
     if (flag == "zone") plan.zone = value;
     if (flag == "address") plan.address = value;
@@ -641,6 +693,8 @@ SetupPlan PlanSetup(std::string_view name, const std::vector<std::string>& argum
 }
 
 bool HaveSameIssuer(const std::string& one, const std::string& other) {
+  if (const std::optional<ClusterFile> file = ReadClusterFile(one).value_or(std::nullopt))
+    return file->secret == ReadClusterFile(other).value_or(std::nullopt).value_or(ClusterFile()).secret;
   const absl::StatusOr<JoinTarget> first = ParseJoinTarget(one), second = ParseJoinTarget(other);
   return first.ok() && second.ok() && first->token.issuer_key == second->token.issuer_key;
 }
@@ -673,17 +727,18 @@ int RunSetup(std::string_view name, const std::vector<std::string>& arguments) {
                 "this machine has no systemd. Start the server with a flag instead, which does the same:\n  regent " +
                     std::string(name == "init" ? "--self-healing" : "--join=@FILE") + " --data-dir=" + kDataDirectory +
                     (plan.address.empty() ? "" : " --address=" + Printable(plan.address)) +
-                    (name == "init" ? "" : "\nFILE contains ADDRESS/TOKEN."));
+                    (name == "init" ? "" : "\nFILE contains ADDRESS/TOKEN, or is a cluster file."));
   }
   if (geteuid() != 0) return Fail(name, "run the command as root: it changes a system service");
   if (plan.target == "-") {
     const bool is_typed = isatty(STDIN_FILENO) == 1;
     if (is_typed) std::cerr << "ADDRESS/TOKEN: " << std::flush;
     plan.target.clear();
-    // A program may keep the input open after the line with the address.
+    // A program may keep the input open after the line with the address. A cluster file is read to its end.
     for (std::string line; std::ssize(plan.target) < kTokenFileBytesMax && std::getline(std::cin, line);) {
       plan.target += line;
-      if (is_typed || ReadJoinAddress(plan.target).ok()) break;
+      const absl::StatusOr<std::string> address = ReadJoinAddress(plan.target);
+      if ((is_typed || address.ok()) && !UnpackClusterFile(address.value_or("")).has_value()) break;
       plan.target += '\n';
     }
     if (plan.target.find_first_not_of(" \t\r\n") == std::string::npos)

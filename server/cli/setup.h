@@ -30,12 +30,14 @@ struct SetupPlan {
   std::string target;  // to join: ADDRESS/TOKEN, "-" or @FILE; empty: a new cluster
   std::string name, zone, address;
   bool moves_data_aside = false;
+  bool waits = true;  // false: the command also succeeds if the node still waits for other machines
   std::map<std::string, std::string> restore;  // RestoreFlags of setup_restore.h
   std::optional<KubernetesPlan> kubernetes;
 };
 SetupPlan PlanSetup(std::string_view name, const std::vector<std::string>& arguments);
 
-// True if both texts, of the form ADDRESS/TOKEN, have tokens from the same member.
+// True if both texts, of the form ADDRESS/TOKEN, have tokens from the same member, or if both are packed cluster files
+// with the same secret.
 bool HaveSameIssuer(const std::string& one, const std::string& other);
 // True if the token comes from a member of the cluster that removed this machine's node. `keys`: Surveyed::removed_by.
 bool IsFromThatCluster(const std::vector<std::string>& keys, const std::string& target);

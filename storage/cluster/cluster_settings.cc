@@ -20,6 +20,7 @@ constexpr size_t kShownBytesMax = 100;
 constexpr size_t kRateMin = 1000;
 constexpr uint8_t kFirstSettingFormat = 2;
 constexpr size_t kTextNameBytesMax = 63;
+constexpr std::string_view kRevokedMark = "revoked ";
 constexpr size_t kTextBytesMax = 4 << 10;
 constexpr size_t kSecretBytesMax = 1 << 20;
 
@@ -183,6 +184,11 @@ bool IsTextSetting(std::string_view name) {
 
 void DecodeTextSetting(std::string_view name, std::string_view value, ClusterSettings& settings) {
   if (name == kNameSetting && IsClusterName(value)) settings.name = value;
+  if (name == api::kClusterFileSetting) {
+    const bool is_revoked = value.starts_with(kRevokedMark);
+    settings.cluster_file = {.hash = BytesFromHex(value.substr(is_revoked ? kRevokedMark.size() : 0)).value_or(""),
+                             .is_revoked = is_revoked};
+  }
   if (name == kFleetAccessSetting) settings.fleet.access = value;
   if (name != kFleetSetting) return;
   settings.fleet.has_own_access = value.starts_with(kOwnAccessMark);
@@ -244,6 +250,11 @@ ClusterSettings DecodeSettings(const SettingMap& rows) {
 bool IsHealingOn(const SettingMap& rows) {
   const auto found = rows.find(std::string(kHealingSetting));
   return found != rows.end() && found->second == "on";
+}
+
+api::SettingRequest ClusterFileSetting(const KnownClusterFile& file) {
+  return {.name = api::kClusterFileSetting,
+          .value = std::string(file.is_revoked ? kRevokedMark : "") + absl::BytesToHexString(file.hash)};
 }
 
 bool IsClusterName(std::string_view text) {

@@ -39,6 +39,8 @@
 //   secret/NAME   up to 1 MiB. These settings are neither shown nor archived
 //
 //   text/name     the cluster's name (IsClusterName)
+//   text/cluster-file  the hash of the cluster file with which machines may join, in hexadecimal; after "revoked " if
+//                 they no longer may (server/startup/start/cluster_file.h)
 //   text/fleet    s3://BUCKET/PREFIX, where the cluster reports its status; after "own " if secret/fleet applies
 //   secret/fleet  the same place with its own credentials (server/base/bucket/place_bytes.h)
 //
@@ -76,6 +78,8 @@ inline constexpr char kFleetSetting[] = "text/fleet";
 inline constexpr char kFleetAccessSetting[] = "secret/fleet";
 inline constexpr std::string_view kOwnAccessMark = "own ";
 inline constexpr size_t kClusterNameBytesMax = 63;
+inline constexpr char kClusterNameRule[] =
+    "a name has at most 63 letters, digits, '-' and '.', with a letter or digit at both ends, as in shop-17";
 inline constexpr char kRelieved[] = "relieved";  // the strained member has become a spare
 inline constexpr size_t kVotersDefault = 3;
 
@@ -107,6 +111,13 @@ struct FleetSettings {
   std::string access;           // a secret; a restore loses it
 };
 
+struct KnownClusterFile {
+  std::string hash;  // 32 bytes; empty: the cluster knows no cluster file
+  bool is_revoked = false;
+
+  bool is_valid() const { return !hash.empty() && !is_revoked; }
+};
+
 // All settings, decoded. A field is nullopt if its setting is not set.
 struct ClusterSettings {
   size_t voters = kVotersDefault;
@@ -118,6 +129,7 @@ struct ClusterSettings {
   ArchiveSettings archive;
   std::string name;  // of the cluster; empty: it has none
   FleetSettings fleet;
+  KnownClusterFile cluster_file;
   std::map<uint64_t, NodeSettings> nodes;  // only those that have a setting
 
   NodeSettings Of(uint64_t node) const;  // the defaults for an unknown node
@@ -130,6 +142,8 @@ bool IsHealingOn(const SettingMap& rows);
 
 // Whether the text has 1 to 63 letters, digits, '-' and '.', with a letter or digit at both ends.
 bool IsClusterName(std::string_view text);
+// The change that stores `file`.
+api::SettingRequest ClusterFileSetting(const KnownClusterFile& file);
 // A checksum of the settings whose names begin with kTextSettings; 0 if there are none.
 uint32_t ChecksumOfTexts(const SettingMap& rows);
 

@@ -76,7 +76,8 @@ inline constexpr uint8_t kCommandFormatNewest = 18;
 inline constexpr std::string_view kBackupFormat = "format 1\n";  // storage/backup/backup_folder.h
 
 inline constexpr std::string_view kArchiveMagic = "RGA1";  // storage/archive/: seal.h, names.h and records.h
-inline constexpr std::string_view kSiteFileFormat = "regent archive 1";  // server/base/bucket/site_file.h
+inline constexpr std::string_view kSiteFileFormat = "regent archive 1";     // server/base/bucket/site_file.h
+inline constexpr std::string_view kClusterFileFormat = "regent cluster 1";  // server/startup/start/cluster_file.h
 
 // The witness: its record in the store, and its objects in the bucket. A check-in notes the newest entry that a member
 // knows to be applied, and a bid is a member's attempt to win a tie-break.

@@ -140,7 +140,7 @@ class Host:
         self.path(inside).parent.mkdir(parents=True, exist_ok=True)
         self.path(inside).write_text(text)
 
-    def boot(self):
+    def boot(self, waits=True):
         for group in self.groups:
             group.mkdir(exist_ok=True)
             for name in ("cpuset.cpus", "cpuset.mems"):
@@ -156,7 +156,8 @@ class Host:
              "--resolv-conf=off", "--link-journal=no", "--console=read-only", f"--bind-ro={SHARE}:/mnt", "--system-call-filter=@keyring",
              *(f"--bind-ro=+{folder}:{folder}" for folder in self.read_only)], self.log)
         self.init = eventually(lambda: execute("pgrep", "--parent", self.nspawn.pid, "--exact", "systemd"), f"systemd of {self.name}", 60).strip()
-        eventually(lambda: self.run(f"systemctl is-active basic.target && ip -{self.lan.version} route | grep default"), f"the boot of {self.name}")
+        if waits:
+            eventually(lambda: self.run(f"systemctl is-active basic.target && ip -{self.lan.version} route | grep default"), f"the boot of {self.name}")
 
     def run(self, script, patience=900):
         """Runs shell commands as root, and returns their output."""

@@ -131,6 +131,11 @@ constexpr Canary kOfRepairs[] = {
      1, "a copy of a running member gets a new ID"},
 };
 
+constexpr Canary kOfFounding[] = {
+    {"founds_without_silent", [](Mutants& m) { m.node.founds_without_silent = true; },
+     10, "* starts in a second cluster beside that of"},
+};
+
 constexpr Canary kOfUntidy[] = {
     {"ignores_late_mount", [](Mutants& m) { m.node.ignores_late_mount = true; },
      1, "a process goes on although its data directory was replaced"},
@@ -293,6 +298,7 @@ constexpr std::pair<std::string_view, std::span<const Canary>> kCanariesByMode[]
                                                                                     {"disasters", kOfDisasters},
                                                                                     {"repairs", kOfRepairs},
                                                                                     {"untidy", kOfUntidy},
+                                                                                    {"founding", kOfFounding},
                                                                                     {"spares", kOfSpares},
                                                                                     {"forwarding", kOfForwarding},
                                                                                     {"half-broken", kOfHalfBroken},

@@ -8,6 +8,7 @@
 #include "tests/sim/counters.h"
 #include "tests/sim/disaster_run.h"
 #include "tests/sim/forwarding_run.h"
+#include "tests/sim/founding_run.h"
 #include "tests/sim/half_broken_run.h"
 #include "tests/sim/move_run.h"
 #include "tests/sim/pair_run.h"
@@ -127,6 +128,19 @@ Outcome UntidyOutcome(const Trial& trial) {
                         {"recoveries", c.recoveries},
                         {"recoveries-without-log", c.recoveries_without_log},
                         {"interrupted-recoveries", c.interrupted_recoveries},
+                        {"writes", c.writes}};
+  return {broken, hash, all, c.writes == 0 ? "no writes" : ""};
+}
+
+Outcome FoundingOutcome(const Trial& trial) {
+  const auto [broken, hash, c] = RunFounding(trial.seed, trial.mutants);
+  const Counters all = {{"rounds", 1},
+                        {"clusters", c.clusters},
+                        {"further-clusters", c.further_clusters},
+                        {"power-losses", c.power_losses},
+                        {"late-mounts", c.late_mounts},
+                        {"reinstalls", c.reinstalls},
+                        {"stuck-sites", c.stuck_sites},
                         {"writes", c.writes}};
   return {broken, hash, all, c.writes == 0 ? "no writes" : ""};
 }
@@ -292,6 +306,7 @@ std::vector<Mode> ClusterModes() {
       {.name = "disasters", .run = DisasterOutcome},
       {.name = "repairs", .run = RepairOutcome, .excuses = {{"losses", 10}}},
       {.name = "untidy", .run = UntidyOutcome, .excuses = {{"excused-rounds", 25}}},
+      {.name = "founding", .run = FoundingOutcome, .excuses = {{"stuck-sites", 30}}},
       {.name = "spares", .run = SpareOutcome},
       {.name = "forwarding", .run = ForwardingOutcome},
       {.name = "half-broken", .run = HalfBrokenOutcome},

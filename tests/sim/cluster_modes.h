@@ -3,6 +3,7 @@
 //   --disasters    restores and forced clusters (disaster_run.h)
 //   --repairs      faults that a cluster heals by itself (repair_run.h)
 //   --untidy       late mounts, lost segments, and an operator who follows advice (untidy_run.h)
+//   --founding     machines that boot from one cluster file, and are reinstalled (founding_run.h)
 //   --spares       more machines than copies (spare_run.h)
 //   --forwarding   clients on every node, while one machine after the other fails (forwarding_run.h)
 //   --half-broken  slow and hung loops, and links that lose large messages (half_broken_run.h)

@@ -187,6 +187,22 @@ void SimulatedHost::AskForHistory(api::Member node, server::Testimony question, 
   AskInOrder<server::HeardTestimony>(std::move(node.peer_urls), timeout_each, serve, OnLoop(loop, std::move(done)));
 }
 
+void SimulatedHost::AskForRoll(server::JoinTarget target, std::chrono::milliseconds timeout, Loop& loop,
+                               RollDone done) {
+  const auto serve = [](PeerPort& port) -> std::optional<server::RollReply> {
+    const std::string frames = port.events().on_roll_call ? port.events().on_roll_call() : "";
+    std::string_view rest = frames;
+    const absl::StatusOr<server::Frame> frame = TakeFrame(rest);
+    if (!frame.ok()) return std::nullopt;
+    return server::RollReply{frame->kind, std::string(frame->payload), port.key()};
+  };
+  AskInOrder<server::RollReply>({"https://" + target.host + ":" + std::to_string(target.port)}, timeout, serve,
+                                [done = OnLoop(loop, std::move(done))](std::optional<server::RollReply> reply) {
+                                  reply.has_value() ? done(*std::move(reply))
+                                                    : done(absl::UnavailableError("no answer"));
+                                });
+}
+
 void SimulatedHost::AskToJoin(server::JoinTarget target, server::JoinRequest request, std::chrono::milliseconds timeout,
                               Loop& loop, server::JoinDone done) {
   const auto answer = OnLoop(loop, std::move(done));

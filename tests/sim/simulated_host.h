@@ -62,6 +62,7 @@ class SimulatedHost final : public server::Host, private server::OwnKey, private
                  server::JoinDone done) override;
   void AskForHistory(api::Member node, server::Testimony question, std::chrono::milliseconds timeout_each, Loop& loop,
                      TestimonyDone done) override;
+  void AskForRoll(server::JoinTarget target, std::chrono::milliseconds timeout, Loop& loop, RollDone done) override;
   void Drain() override {}
 
   // Returns a function that passes its argument to `done` on `loop`, unless the process has ended.

@@ -1,8 +1,5 @@
 #include "server/base/bucket/signature.h"
 
-#include <openssl/evp.h>
-#include <openssl/hmac.h>
-
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
@@ -25,14 +22,6 @@ std::string EncodePercents(std::string_view text, std::string_view kept = "-._~"
     }
   }
   return encoded;
-}
-
-std::string HmacSha256(const std::string& key, const std::string& text) {
-  std::string code(SHA256_DIGEST_LENGTH, '\0');
-  CHECK(HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()),
-             reinterpret_cast<const unsigned char*>(text.data()), text.size(),
-             reinterpret_cast<unsigned char*>(code.data()), nullptr) != nullptr);
-  return code;
 }
 
 }  // namespace

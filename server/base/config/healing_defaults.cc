@@ -13,7 +13,6 @@
 namespace regent::server {
 namespace {
 
-constexpr uint32_t kPeerPort = 2380;
 constexpr uint32_t kStatusPort = 2381;
 
 Url TcpUrl(std::string_view scheme, const std::string& host, uint32_t port) {
@@ -41,7 +40,7 @@ absl::Status SetPeerDefaults(const Machine& machine, ParsedFlags& flags) {
   const absl::StatusOr<std::string> own = wanted.empty() ? machine.address : wanted;
   if (!listens) {
     const bool only_ipv6 = own.ok() && IsIpv6(*own);
-    settings.listen_peer_urls = {TcpUrl("https", only_ipv6 ? "::" : "0.0.0.0", kPeerPort)};
+    settings.listen_peer_urls = {TcpUrl("https", only_ipv6 ? "::" : "0.0.0.0", kDefaultPeerPort)};
   }
   if (advertises) return absl::OkStatus();
   // A machine without a network can be a cluster of one.

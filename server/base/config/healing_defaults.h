@@ -21,6 +21,8 @@
 
 namespace regent::server {
 
+inline constexpr uint16_t kDefaultPeerPort = 2380;
+
 // What the defaults depend on.
 struct Machine {
   std::string host_name;

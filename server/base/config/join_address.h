@@ -5,8 +5,12 @@
 //   token   := 64 characters, a secret
 //
 // Example: 10.0.0.1:2380/mV3n…Qw
+//
+// The file may also be a cluster file (server/startup/start/cluster_file.h). The settings of a service have one line
+// for each value, so a cluster file also has a *packed* form: "cluster/", then its text in base64url.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -19,8 +23,12 @@ inline constexpr int kTokenFileBytesMax = 16 << 10;  // the rest is not read
 // Replaces the token for logs and other places that people may read: "10.0.0.1:2380/...". The name of a file stays.
 std::string HideJoinToken(std::string_view value);
 
-// Returns the text of the form ADDRESS/TOKEN, and reads the file if the value names one. Call it only when the member
+// Returns the text of the form ADDRESS/TOKEN or a packed cluster file, and reads the file if the value names one. Call it only when the member
 // joins: later, the file may be gone. Errors never contain the token.
 absl::StatusOr<std::string> ReadJoinAddress(const std::string& value);
+
+std::string PackClusterFile(const std::string& text);
+// nullopt: `address`, a result of ReadJoinAddress, has a token instead.
+std::optional<std::string> UnpackClusterFile(const std::string& address);
 
 }  // namespace regent::server

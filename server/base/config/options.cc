@@ -181,7 +181,8 @@ constexpr auto kTable = std::to_array<Option>({
      "client/client.sock in the data directory, and http://127.0.0.1:2381 serves metrics and the status page. "
      "The data directory remembers this flag until it is given as false."},
     {"join", kHealing, kActive, &Settings::join,
-     "Join the cluster of ADDRESS/TOKEN; \"regent token\" prints it. @FILE reads it from a file. Ignored once the "
+     "Join the cluster of ADDRESS/TOKEN; \"regent token\" prints it. @FILE reads it from a file, or names a cluster "
+     "file from \"regent prepare\". Ignored once the "
      "member has data. Implies --self-healing."},
     {"zone", kHealing, kActive, &Settings::zone,
      "Failure domain of this machine; for example, a data center. By default, the zone of the Kubernetes node with the "

@@ -90,6 +90,7 @@ struct NodeMutants {
   bool counts_overloaded = false;       // voters whose work hangs count for high availability
   bool renews_past_checkpoint = false;  // a renewal leaves the lease's checkpoint as it is
   bool makes_no_checkpoint = false;
+  bool founds_without_silent = false;  // the first machine of a cluster file does not wait for those that are off
   bool ignores_check_ins = false;
   bool follows_term_below_check_in = false;
   RaceMutants race;

@@ -2,10 +2,14 @@
 #pragma once
 
 #include <openssl/crypto.h>
+#include <openssl/evp.h>
+#include <openssl/hmac.h>
 #include <openssl/sha.h>
 
 #include <string>
 #include <string_view>
+
+#include "glog/logging.h"
 
 namespace regent::server {
 
@@ -15,6 +19,15 @@ inline std::string HashSecret(std::string_view secret) {
   SHA256(reinterpret_cast<const unsigned char*>(secret.data()), secret.size(),
          reinterpret_cast<unsigned char*>(hash.data()));
   return hash;
+}
+
+// Returns the 32 raw bytes of the message authentication code.
+inline std::string HmacSha256(const std::string& key, const std::string& text) {
+  std::string code(SHA256_DIGEST_LENGTH, '\0');
+  CHECK(HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()),
+             reinterpret_cast<const unsigned char*>(text.data()), text.size(),
+             reinterpret_cast<unsigned char*>(code.data()), nullptr) != nullptr);
+  return code;
 }
 
 // Compares in constant time, so that the duration does not reveal where the two differ.

@@ -17,6 +17,9 @@ namespace {
 
 absl::Status CheckToken(const JoinFacts& facts, const api::MemberJoinRequest& join, const NodeMutants& mutants) {
   const bool has_token = !join.secret_hash.empty();
+  if (has_token && join.secret_hash == facts.cluster_file.hash)
+    return facts.cluster_file.is_revoked ? absl::PermissionDeniedError("the cluster file was revoked")
+                                         : absl::OkStatus();
   const auto found = std::find_if(facts.admissions.begin(), facts.admissions.end(), [&](const api::Admission& one) {
     return has_token ? one.kind == api::AdmissionKind::kToken && one.hash == join.secret_hash
                      : one.kind == api::AdmissionKind::kKey && one.hash == join.key;

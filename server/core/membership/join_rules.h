@@ -1,6 +1,7 @@
 // The rules for a node that wants to join the cluster. Pure functions.
 //
-//   1. The node has a valid token, or its key is admitted (storage/cluster/admissions.h).
+//   1. The node has a valid token, or its key is admitted (storage/cluster/admissions.h). The secret of the cluster
+//      file counts as a token that never expires.
 //   2. No member has its key, except if it belongs to the node's own, unfinished join (FindUnfinishedJoin). Otherwise a
 //      copied machine could act as the original.
 //   3. No other member has its name. A machine that was reinstalled takes the name of its old entry, when the old member is
@@ -31,6 +32,7 @@
 #include "absl/status/status.h"
 #include "api/contract/requests.h"
 #include "server/base/planted/mutants.h"
+#include "storage/cluster/cluster_settings.h"
 #include "storage/cluster/healing_records.h"
 
 namespace regent::server {
@@ -43,6 +45,7 @@ struct JoinFacts {
   std::vector<storage::NodeRecord> retired = {};
   std::vector<storage::NodeRecord> spares = {};
   uint64_t promoted = 0;  // the new ID of the spare that this leader has chosen as a standby
+  storage::KnownClusterFile cluster_file = {};
 };
 
 // Whether the admission is a join token that is neither revoked nor used up. It may have expired.

@@ -213,7 +213,7 @@ absl::Status MembershipChanges::Check(const Known& known, const api::MemberJoinR
   if (known.cluster->WasRemoved(join.id)) return absl::AbortedError("the ID belonged to a removed member");
   const ClusterView& cluster = *known.cluster;
   return CheckJoin({cluster.members, cluster.admissions, known.is_gone, cluster.healing, cluster.retired,
-                    cluster.spares, known.promoted},
+                    cluster.spares, known.promoted, cluster.settings.cluster_file},
                    join, options_.mutants);
 }
 

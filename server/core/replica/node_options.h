@@ -67,6 +67,8 @@ struct NodeOptions {
   std::string standbys_at_start;  // the setting `standbys` of a cluster that begins to heal itself; empty: none
   // Such a cluster also gets the setting event-guard=on.
   bool event_guard_at_start = false;
+  // From the cluster file in --join, if there is one (server/startup/start/cluster_file.h).
+  std::vector<api::SettingRequest> first_settings;
   // The members of the cluster that this member joins, as the others reported them. Empty if log and store know the
   // members, or if this member is alone.
   std::vector<api::Member> joining;

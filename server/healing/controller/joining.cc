@@ -202,7 +202,14 @@ void Joining::EndExpiredToken() {
 void Joining::RevokeTokens(absl::AnyInvocable<void(absl::Status)> done) {
   replica_.seams.raft_loop.Post([this, done = std::move(done)]() mutable {
     if (replica_.stopping.load()) return done(api::ErrStopped());
-    proposer_.ProposeOwn(api::TokensRevokeRequest(), 0, std::move(done));
+    // Only after its own command does this member know of every cluster file that was accepted before.
+    proposer_.ProposeOwn(api::TokensRevokeRequest(), 0,
+                         [this, done = std::move(done)](const absl::Status& status) mutable {
+                           const storage::KnownClusterFile file = directory_.view()->settings.cluster_file;
+                           if (!status.ok() || !file.is_valid()) return done(status);
+                           proposer_.ProposeOwn(storage::ClusterFileSetting({.hash = file.hash, .is_revoked = true}), 0,
+                                                std::move(done));
+                         });
   });
 }
 

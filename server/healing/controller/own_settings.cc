@@ -32,7 +32,13 @@ void OwnSettings::Tick() {
   if (proposals_ > 0 || now < next_ || replica_.stopping.load() || !replica_.ready.load()) return;
   if (replica_.applier.command_format() < kSettingsFormat) return;
   std::optional<api::SettingRequest> missing = FindMissing();
-  if (!missing.has_value()) return;
+  if (!missing.has_value()) {
+    if (replica_.options.first_settings.empty() || !leadership_.leads()) return;
+    const std::shared_ptr<const ClusterView> cluster = directory_.view();
+    const bool is_new = cluster->members.size() == 1 && cluster->settings.cluster_file.hash.empty();
+    if (is_new && replica_.applier.command_format() >= storage::kTextSettingsFormat) ProposeFirstSettings(0);
+    return;
+  }
   next_ = now + kSettingRetry;
   const std::string name = missing->name;
   Propose(*std::move(missing), [this, name](const absl::Status& status) {
@@ -40,6 +46,15 @@ void OwnSettings::Tick() {
     if (!status.ok() || (name != storage::kStandbysSetting && name != storage::kEventGuardSetting)) return;
     next_ = {};  // healing follows at once, so that a new cluster does not report it as off
     Tick();
+  });
+}
+
+void OwnSettings::ProposeFirstSettings(size_t from) {
+  if (from == replica_.options.first_settings.size()) return;
+  next_ = replica_.seams.raft_loop.Now() + kSettingRetry;
+  Propose(replica_.options.first_settings[from], [this, from](const absl::Status& status) {
+    LOG_IF(WARNING, !status.ok()) << "failed to store the settings of the cluster file, retrying: " << status;
+    if (status.ok()) ProposeFirstSettings(from + 1);
   });
 }
 

@@ -184,7 +184,7 @@ class ClusterControl {
   // Creates a token with which nodes can join. Unimplemented: the members do not know each other by their keys, so none
   // can. FailedPrecondition: the cluster's command format is still too old, which passes after a start or an upgrade.
   virtual void IssueToken(TokenTerms terms, absl::AnyInvocable<void(absl::StatusOr<IssuedToken>)> done) = 0;
-  // Revokes all tokens. Nodes that have joined stay members.
+  // Revokes all tokens, and the cluster file. Nodes that have joined stay members.
   virtual void RevokeTokens(absl::AnyInvocable<void(absl::Status)> done) = 0;
 };
 

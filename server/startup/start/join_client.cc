@@ -9,6 +9,7 @@
 #include "api/contract/status_macros.h"
 #include "server/base/runtime/json_log.h"
 #include "server/startup/start/joining_node.h"
+#include "server/startup/start/roll_caller.h"
 #include "server/transport/peer/join_requests.h"
 #include "server/transport/peer/peer_urls.h"
 
@@ -87,8 +88,17 @@ struct JoinClient::Attempts {
 };
 
 void JoinClient::AskWithToken(Retries retries, JoinDone done) {
-  absl::StatusOr<JoinTarget> target = ReadJoinTarget(settings_);
-  target.ok() ? AskMember(*std::move(target), retries, std::move(done)) : done(target.status());
+  const std::optional<ClusterFile> file = ReadClusterFile(settings_.join).value_or(std::nullopt);
+  if (!file.has_value()) {
+    absl::StatusOr<JoinTarget> target = ReadJoinTarget(settings_);
+    return target.ok() ? AskMember(*std::move(target), retries, std::move(done)) : done(target.status());
+  }
+  CallRoll(*file, settings_, environment_.host.questions(), loop_,
+           [this, file = *file, retries, done = std::move(done)](const RollCall& roll) mutable {
+             const FoundingDecision decision = DecideOnRollCall(file, 0, {}, roll);
+             if (decision.members.empty()) return done(absl::UnavailableError(decision.why));
+             AskMember(decision.members[0], retries, std::move(done));
+           });
 }
 
 void JoinClient::AskMember(JoinTarget target, Retries retries, JoinDone done) {

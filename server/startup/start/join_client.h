@@ -41,7 +41,8 @@ class JoinClient {
 
   explicit JoinClient(Environment environment) : environment_(std::move(environment)) {}
 
-  // Asks the member whose address is in --join, with the token in that flag.
+  // Asks the member whose address is in --join, with the token in that flag. With a cluster file, asks a
+  // member that answers a roll call.
   void AskWithToken(Retries retries, JoinDone done);
   // Asks the member `target`. If the target has no token secret, the cluster must know this node's key.
   void AskMember(JoinTarget target, Retries retries, JoinDone done);

@@ -1,11 +1,13 @@
 #include "server/startup/start/join_steps.h"
 
+#include <chrono>
 #include <utility>
 #include <vector>
 
 #include "api/contract/hexadecimal.h"
 #include "api/contract/status_macros.h"
 #include "server/base/runtime/json_log.h"
+#include "server/base/runtime/random.h"
 #include "server/core/membership/find_member.h"
 #include "server/transport/peer/peer_urls.h"
 
@@ -45,6 +47,10 @@ void JoinSteps::JoinNamed(StepDone done) {
 // ---- with a token or a key -----------------------------------------------------------------------------------------
 
 void JoinSteps::JoinWithToken(StepDone done) {
+  const absl::StatusOr<std::optional<ClusterFile>> file = ReadClusterFile(settings_.join);
+  if (!file.ok()) return done(file.status());
+  if (file->has_value()) return JoinWithFile(**file, std::move(done));
+  StopWaiting();
   state_.join_client.AskWithToken(
       JoinClient::Retries::kFull,
       [this, done = std::move(done)](absl::StatusOr<JoinAnswer> answer) mutable { done(JoinAnew(std::move(answer))); });
@@ -102,6 +108,68 @@ absl::Status JoinSteps::StayOutAsClone() {
   REGENT_RETURN_IF_ERROR(WriteDamageRecord(files_, layout::MemberFolder(state_.data_dir), clone));
   REGENT_RETURN_IF_ERROR(RemoveMemberFile(files_, settings_));
   return absl::FailedPreconditionError(clone.what);
+}
+
+// ---- with a cluster file -------------------------------------------------------------------------------------------
+
+// A member file shows that this machine has had data, which may be on a disk that is not mounted.
+void JoinSteps::JoinWithFile(const ClusterFile& file, StepDone done) {
+  const bool has_no_cluster = facts_.remembered == Remembered::kNothing && facts_.contents != Contents::kMember;
+  ++rolls_;
+  if (!has_no_cluster || (waiting_ != nullptr && waiting_->file_hash() != file.Hash())) StopWaiting();
+  if (has_no_cluster && waiting_ == nullptr) {
+    absl::StatusOr<std::unique_ptr<WaitingPort>> port = WaitingPort::Open(
+        settings_, state_.parts, state_.metrics, file.Hash(), Random(state_.seed + rolls_).Next() | 1);
+    if (!port.ok()) return done(port.status());
+    waiting_ = *std::move(port);
+  }
+  state_.obstacle = waits_for_;
+  CallRoll(file, settings_, state_.host.questions(), state_.loop,
+           [this, file, done = std::move(done)](RollCall roll) mutable {
+             OnRollCall(file, std::move(roll), std::move(done));
+           });
+}
+
+void JoinSteps::OnRollCall(const ClusterFile& file, RollCall roll, StepDone done) {
+  const FoundingDecision decision =
+      DecideOnRollCall(file, waiting_ == nullptr ? 0 : waiting_->process(), last_roll_, roll, state_.parts.mutants);
+  last_roll_ = std::move(roll);
+  if (decision.kind == FoundingDecision::Kind::kWait) {
+    if (waiting_ != nullptr) waiting_->SetFirst(WaitingProcess(last_roll_[0]));
+    return Pause(decision.why, std::move(done));
+  }
+  StopWaiting();
+  if (decision.kind == FoundingDecision::Kind::kRefuse) return done(absl::FailedPreconditionError(decision.why));
+  if (decision.kind == FoundingDecision::Kind::kCreate) {
+    LOG(INFO) << "no machine of the cluster file has a cluster: creating it" << Field("cluster-name", file.name);
+    return done(CreateAlone());
+  }
+  // Nobody may be there to start this machine again, so it also waits after a refusal. The name of a reinstalled machine,
+  // for example, is free only after some seconds.
+  state_.join_client.AskMember(decision.members[rolls_ % decision.members.size()], JoinClient::Retries::kBrief,
+                               [this, done = std::move(done)](absl::StatusOr<JoinAnswer> answer) mutable {
+                                 if (answer.ok()) return done(JoinAnew(std::move(answer)));
+                                 Pause(std::string(answer.status().message()), std::move(done));
+                               });
+}
+
+void JoinSteps::Pause(const std::string& why, StepDone done) {
+  constexpr std::chrono::milliseconds kBetweenRollCalls{500};
+  LOG_IF(WARNING, why != waits_for_) << "waiting for the machines of the cluster file" << Field("reason", why);
+  state_.obstacle = waits_for_ = why;
+  state_.loop.PostAfter(kBetweenRollCalls, [done = std::move(done)]() mutable { done(absl::OkStatus()); });
+}
+
+// Many sites have the same addresses, so the IDs are random. An interrupted attempt has stored its IDs already.
+absl::Status JoinSteps::CreateAlone() {
+  Random random(state_.seed ^ 0x666f756e64);
+  storage::NodeFacts facts{.identity = {.cluster_id = random.Next() | 1, .node_id = random.Next() | 1},
+                           .name = settings_.name};
+  if (found_.owner.has_value()) facts.identity = found_.owner->identity;
+  facts_.has_enrolled = true;
+  return state_.OpenData(facts, {{.id = facts.identity.node_id,
+                                  .name = settings_.name,
+                                  .peer_urls = UrlTexts(settings_.initial_advertise_peer_urls)}});
 }
 
 // ---- what follows from an answer -----------------------------------------------------------------------------------

@@ -5,10 +5,12 @@
 // The *member file* (member_file.h) survives the loss of a node's data, and lists the members that the node can ask.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 
 #include "server/startup/start/named_cluster.h"
+#include "server/startup/start/roll_caller.h"
 #include "server/startup/start/start_state.h"
 
 namespace regent::server {
@@ -23,8 +25,10 @@ class JoinSteps {
   absl::Status Create();
   // Joins the running cluster that --initial-cluster names, as etcd does.
   void JoinNamed(StepDone done);
-  // Joins with the token in --join.
+  // Joins with the token in --join. With a cluster file, makes one roll call, and then joins, creates the cluster or
+  // pauses. In the last case, the node goes on to answer that it has no cluster, until StopWaiting is called.
   void JoinWithToken(StepDone done);
+  void StopWaiting() { waiting_ = nullptr; }
   // For a node that has a member file, but whose --join has changed since it last ran. Tries the new token for a few
   // seconds, and falls back to JoinAsSuccessor.
   void JoinEither(StepDone done);
@@ -42,6 +46,10 @@ class JoinSteps {
   absl::Status RememberSpare(const JoinAnswer& answer);
 
  private:
+  void JoinWithFile(const ClusterFile& file, StepDone done);
+  void OnRollCall(const ClusterFile& file, RollCall roll, StepDone done);
+  void Pause(const std::string& why, StepDone done);
+  absl::Status CreateAlone();
   absl::Status JoinAnew(absl::StatusOr<JoinAnswer> answer);
   absl::Status Succeed(JoinAnswer answer);
   absl::Status Join(absl::StatusOr<JoinAnswer> answer);
@@ -57,6 +65,11 @@ class JoinSteps {
   StartFacts& facts_ = state_.facts;
   NodeStorage& opened_ = state_.opened;
   bool was_answered_ = false;  // the cluster of the member file has agreed to the last request
+  // For a cluster file:
+  std::unique_ptr<WaitingPort> waiting_;  // null: this node does not answer roll calls
+  RollCall last_roll_;
+  uint64_t rolls_ = 0;
+  std::string waits_for_;  // the obstacle after the last roll call
 };
 
 }  // namespace regent::server

@@ -7,6 +7,7 @@
 #include "api/contract/status_macros.h"
 #include "server/base/config/join_address.h"
 #include "server/base/runtime/json_log.h"
+#include "server/startup/start/cluster_file.h"
 #include "server/startup/start/member_file.h"
 #include "server/transport/peer/peer_urls.h"
 
@@ -45,7 +46,8 @@ absl::Status CheckJoinTarget(const Settings& settings, storage::Files& files) {
   }
   if (ReadMemberFile(files, settings).value_or(std::nullopt).has_value()) return absl::OkStatus();
   REGENT_RETURN_IF_ERROR(CheckJoinKey(settings));
-  return ReadJoinTarget(settings).status();
+  REGENT_ASSIGN_OR_RETURN(const std::optional<ClusterFile> file, ReadClusterFile(settings.join));
+  return file.has_value() ? absl::OkStatus() : ReadJoinTarget(settings).status();
 }
 
 }  // namespace regent::server

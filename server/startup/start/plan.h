@@ -104,7 +104,7 @@ enum class StartStep : uint8_t {
   kAskPeers,               // ask the members in --initial-cluster whether they run already
   kCreate,                 // create a new cluster
   kJoinNamed,              // join the members in --initial-cluster
-  kJoinWithToken,          // join with the token in --join
+  kJoinWithToken,          // join with the token in --join; with a cluster file, one roll call (founding.h)
   kJoinAsSuccessor,        // join the members in the member file, which know this node's key
   kJoinEither,             // join the cluster of the new token, or else that of the member file
   kReturn,                 // join again, as the request in the data directory says (see Returning)

@@ -71,6 +71,7 @@ void Starter::TakeStep() {
       facts_.remembered == Remembered::kPeersAndNewToken)
     facts_.remembered = Remembered::kAnotherMember;
   step_ = NextStep(facts_);
+  if (step_ != StartStep::kJoinWithToken) joins_.StopWaiting();
   Begin(step_, [this](const absl::Status& status) {
     state_.obstacle.clear();
     if (!status.ok()) return Fail(status);
@@ -80,6 +81,7 @@ void Starter::TakeStep() {
 }
 
 void Starter::Fail(const absl::Status& why) {
+  joins_.StopWaiting();
   if (facts_.stage < Stage::kPrepared) return done_(WithAdvice(why));
   const absl::Status removed = RemoveFailedStart();
   LOG_IF(WARNING, !removed.ok()) << "the failed start leaves files in the data directory: " << removed;

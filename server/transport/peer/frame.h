@@ -37,6 +37,7 @@ enum class FrameKind : uint8_t {
   kRestoredMembers = 9,  // hello.h
   kSpare = 10,           // join_requests.h
   kTestimony = 11,       // testimony.h
+  kRollCall = 12,        // roll_call.h
 };
 
 inline constexpr size_t kFrameHeaderBytes = 8;

@@ -104,6 +104,11 @@ void Incoming::OnFrame(const Frame& frame) {
       state_ = State::kDropped;
       return;
     }
+    if (frame.kind == FrameKind::kRollCall && !key_.empty()) {
+      if (environment_.events.on_roll_call) stream_.Write(environment_.events.on_roll_call());
+      state_ = State::kDropped;
+      return;
+    }
     if (frame.kind != FrameKind::kHello) return Drop("the first frame is not a hello");
     return OnHello(frame.payload);
   }

@@ -1,6 +1,7 @@
 #include "server/transport/peer/join_token.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
@@ -53,9 +54,17 @@ absl::StatusOr<JoinTarget> ParseJoinTarget(std::string_view text) {
   if (slash == std::string_view::npos) {
     return absl::InvalidArgumentError("expected ADDRESS/TOKEN, but there is no slash" + std::string(kCopyAgain));
   }
-  const std::string_view address = text.substr(0, slash);
-  JoinTarget target;
-  REGENT_ASSIGN_OR_RETURN(target.token, ParseJoinToken(text.substr(slash + 1)));
+  REGENT_ASSIGN_OR_RETURN(JoinToken token, ParseJoinToken(text.substr(slash + 1)));
+  std::optional<JoinTarget> target = ParsePeerAddress(text.substr(0, slash));
+  if (!target.has_value()) {
+    return absl::InvalidArgumentError(
+        "the address before the join token must be HOST:PORT, such as 10.0.0.1:2380 or [fd00::1]:2380");
+  }
+  target->token = std::move(token);
+  return *std::move(target);
+}
+
+std::optional<JoinTarget> ParsePeerAddress(std::string_view address) {
   const size_t colon = address.rfind(':');
   const bool bracketed =
       address.starts_with("[") && colon != std::string_view::npos && colon > 1 && address[colon - 1] == ']';
@@ -65,13 +74,8 @@ absl::StatusOr<JoinTarget> ParseJoinTarget(std::string_view text) {
                         std::all_of(address.begin() + static_cast<ptrdiff_t>(colon) + 1, address.end(),
                                     [](char one) { return absl::ascii_isdigit(static_cast<unsigned char>(one)); }) &&
                         absl::SimpleAtoi(std::string(address.substr(colon + 1)), &port);
-  if (!has_port || port == 0 || port > UINT16_MAX || !IsHost(host, bracketed)) {
-    return absl::InvalidArgumentError(
-        "the address before the join token must be HOST:PORT, such as 10.0.0.1:2380 or [fd00::1]:2380");
-  }
-  target.host = std::string(host);
-  target.port = static_cast<uint16_t>(port);
-  return target;
+  if (!has_port || port == 0 || port > UINT16_MAX || !IsHost(host, bracketed)) return std::nullopt;
+  return JoinTarget{.host = std::string(host), .port = static_cast<uint16_t>(port)};
 }
 
 std::string HideJoinTokens(std::string text) {

@@ -12,6 +12,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -42,6 +43,8 @@ std::string FormatJoinToken(const JoinToken& token);
 // Errors: InvalidArgument, with a text for the operator.
 absl::StatusOr<JoinToken> ParseJoinToken(std::string_view text);
 absl::StatusOr<JoinTarget> ParseJoinTarget(std::string_view text);
+// Parses only the address of a target. nullopt: it is malformed.
+std::optional<JoinTarget> ParsePeerAddress(std::string_view address);
 
 // Replaces every token that follows a slash by "...": "--join=10.0.0.1:2380/..." can be shown.
 std::string HideJoinTokens(std::string text);

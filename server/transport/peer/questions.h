@@ -16,6 +16,7 @@
 #include "server/transport/messages/join_request.h"
 #include "server/transport/peer/hello.h"
 #include "server/transport/peer/join_token.h"
+#include "server/transport/peer/roll_call.h"
 #include "server/transport/peer/testimony.h"
 
 namespace regent::server {
@@ -23,6 +24,7 @@ namespace regent::server {
 class Questions {
  public:
   using MembersDone = absl::AnyInvocable<void(absl::StatusOr<ClusterMembers>)>;
+  using RollDone = absl::AnyInvocable<void(absl::StatusOr<RollReply>)>;
   using TestimonyDone = absl::AnyInvocable<void(std::optional<HeardTestimony>)>;
 
   virtual ~Questions() = default;
@@ -38,6 +40,8 @@ class Questions {
   // `node` and `timeout_each` are used as in AskForMembers. `done` gets nullopt if there is no answer.
   virtual void AskForHistory(api::Member node, Testimony question, std::chrono::milliseconds timeout_each, Loop& loop,
                              TestimonyDone done) = 0;
+  // Asks the machine at the target's address whether it has a cluster, like ExchangeRollCall (roll_call.h).
+  virtual void AskForRoll(JoinTarget target, std::chrono::milliseconds timeout, Loop& loop, RollDone done) = 0;
 
   // Waits until the questions in progress have ended. Stop their loops first, or new questions may follow.
   virtual void Drain() = 0;

@@ -53,6 +53,10 @@ class SocketQuestions final : public Questions {
     Ask([=, this] { return AskForTestimony(node, question, tls_.value_or(TlsOptions()), timeout_each); }, std::nullopt,
         loop, std::move(done));
   }
+  void AskForRoll(JoinTarget target, std::chrono::milliseconds timeout, Loop& loop, RollDone done) override {
+    Ask([=, this] { return ExchangeRollCall(target, tls_.value_or(TlsOptions()), timeout); }, NoThread(), loop,
+        std::move(done));
+  }
 
   void Drain() override {
     std::list<std::future<void>> running;  // its destructor waits

@@ -189,7 +189,7 @@ TEST(ControlArgumentsTest, ErrorsNameTheInput) {
   EXPECT_EQ(error("drain", {"--yes"}), "unknown flag --yes");
   EXPECT_EQ(error("remove", {}), "name the node to remove");
   EXPECT_EQ(error("backup", {"/backups"}), "unexpected argument \"/backups\"");
-  EXPECT_EQ(error("token", {"n2"}), "unexpected argument \"n2\"; only list and revoke are possible");
+  EXPECT_EQ(error("token", {"n2"}), "unexpected argument \"n2\"; only list, revoke and accept are possible");
   EXPECT_EQ(error("token", {"revoke", "--uses=1"}), "revoke takes no flags");
   EXPECT_EQ(error("token", {"list", "--ttl=1h"}), "list takes only --json");
   EXPECT_EQ(error("backup", {"--to="}), "--to needs a directory");

@@ -6,5 +6,5 @@ regent_test(archive_restore_tests
   DEPS regent_archive_objects regent_new_node regent_memory_engine regent_test_support)
 regent_test(snapshot_install_tests
   SOURCES start/snapshot_install_test.cc start/recovery_request_test.cc start/new_member_test.cc start/start_plan_test.cc
-          start/survey_test.cc
+          start/survey_test.cc start/founding_test.cc
   DEPS regent_rocks_disk regent_memory_engine regent_node regent_start)

@@ -1,0 +1,74 @@
+#include "server/startup/start/founding.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "raft/planted_bug.h"
+
+namespace regent::server {
+namespace {
+
+bool HasState(const absl::StatusOr<RollAnswer>& answer, RollAnswer::State state) {
+  return answer.ok() && answer->state == state;
+}
+
+// "10.0.0.2 (no answer), 10.0.0.3 (another cluster or cluster file)"; empty if all machines wait.
+std::string AbsentMachines(const ClusterFile& file, const RollCall& roll) {
+  std::vector<std::string> absent;
+  for (size_t i = 0; i < roll.size(); ++i) {
+    if (WaitingProcess(roll[i]) != 0) continue;
+    const bool is_silent = absl::IsUnavailable(roll[i].status());
+    absent.push_back(NodeText(file.nodes[i]) + (is_silent ? " (no answer)" : " (another cluster or cluster file)"));
+  }
+  return absl::StrJoin(absent, ", ");
+}
+
+std::string WhyFoundingWaits(const ClusterFile& file, uint64_t process, const RollCall& roll) {
+  const std::string absent = AbsentMachines(file, roll);
+  if (process == 0) {
+    return "this node has belonged to a cluster, and finds no member of " + file.name +
+           ". It does not help to begin a new cluster: mount its disk, or run regent join with --move-data-aside";
+  }
+  const std::string waits = kWaitsForMachines;
+  if (!absent.empty()) return waits + absent + ", to join or create the cluster " + file.name;
+  const std::string first = NodeText(file.nodes[0]);
+  const uint64_t creator = WaitingProcess(roll[0]);
+  const auto deaf = std::ranges::find_if(roll, [creator](const auto& answer) { return answer->first != creator; });
+  if (deaf == roll.end())
+    return absl::StrCat(waits, first, " to create the cluster ", file.name, "; it must reach all listed machines");
+  return absl::StrCat(waits, NodeText(deaf->value().sender), " to reach ", first, ", which creates the cluster ",
+                      file.name);
+}
+
+}  // namespace
+
+uint64_t WaitingProcess(const absl::StatusOr<RollAnswer>& answer) {
+  return HasState(answer, RollAnswer::State::kWaiting) ? answer->process : 0;
+}
+
+FoundingDecision DecideOnRollCall(const ClusterFile& file, uint64_t process, const RollCall& before,
+                                  const RollCall& now, const NodeMutants& mutants) {
+  FoundingDecision decision{.kind = FoundingDecision::Kind::kJoin};
+  for (const absl::StatusOr<RollAnswer>& answer : now) {
+    if (HasState(answer, RollAnswer::State::kMember))
+      decision.members.emplace_back(answer->sender).token.secret = file.secret;
+  }
+  if (!decision.members.empty()) return decision;
+  if (std::ranges::any_of(now, [](const auto& answer) { return HasState(answer, RollAnswer::State::kRevoked); })) {
+    return {.kind = FoundingDecision::Kind::kRefuse,
+            .why = "the cluster " + file.name +
+                   " has revoked this cluster file: join with a newer file, or with the command that regent token "
+                   "prints on a member"};
+  }
+  bool creates = process != 0 && before.size() == now.size() && WaitingProcess(now[0]) == process;
+  for (size_t i = 0; creates && i < now.size(); ++i) {
+    if (PLANTED(mutants.founds_without_silent) && !now[i].ok()) continue;
+    const uint64_t waiting = WaitingProcess(now[i]);
+    creates = waiting != 0 && waiting == WaitingProcess(before[i]) && now[i]->first == process;
+  }
+  if (creates) return {.kind = FoundingDecision::Kind::kCreate};
+  return {.why = WhyFoundingWaits(file, process, now)};
+}
+
+}  // namespace regent::server

@@ -1,0 +1,99 @@
+"""Machines that start from one cluster file. tests/distro has the boot orders and power failures, with the real systemd."""
+import json
+from pathlib import Path
+
+from playbooks import await_role, repeat
+from regent_test.healing_nodes import until
+from unvisited import log_of, metric_of, require, unvisited
+
+
+def prepare(site, listed, *settings):
+    """Returns the path of a new cluster file."""
+    path = site.folder / f"{len(list(site.folder.glob('*.cluster')))}.cluster"
+    nodes = ",".join(site.network.address(machine.name) for machine in listed)
+    code, said = listed[0].run("sh", "-c", f"umask 022; regent prepare shop-17 --nodes {nodes} {' '.join(settings)} >{path}")
+    require(code == 0 and path.stat().st_mode & 0o077 == 0, f"regent prepare has not written a private file: {said}")
+    return path
+
+
+def found(site, listed, path):
+    for machine in listed[1:]:
+        said = machine.regent("join", f"@{path}", "--no-wait")
+        require(f"waits for {site.network.address(listed[0].name)} (no answer)" in said, f"regent join says: {said}")
+    listed[0].regent("join", "-", standard_input=path.read_text(encoding="ascii"))
+    site.members = list(listed)
+    site.await_whole()
+
+
+def reinstall(machine):
+    machine.kill()
+    machine.set_up()
+
+
+def life_of_a_cluster_file(options):
+    """The file creates a cluster, admits a further machine, is revoked, and is replaced by another one."""
+    with unvisited(options, "life_of_a_cluster_file", 4) as site:
+        *listed, further = site.machines
+        path = prepare(site, listed, "archive-keep=168h", "fleet=s3://backups/fleet/")
+        found(site, listed, path)
+        for line in "name=shop-17\n", "archive-keep=7d\n", "fleet=s3://backups/fleet":
+            require(line in listed[1].regent("get"), f"the cluster lacks {line}")
+        for machine in listed:
+            repeat(machine, "join", f"@{path}")
+        further.regent("join", f"@{path}")
+        secret = path.read_text(encoding="ascii").split("secret = ")[1].split("-")
+        require(json.loads(further.regent("token", "list", "--json")) == [{"id": secret[4].strip(), "expires": 0, "uses": 0}], "the file is not listed")
+        packed = Path(further.folder, "default/regent").read_text(encoding="ascii").split("cluster/")[1][-40:].strip()
+        require(not any(text in log_of(machine) for machine in site.machines for text in (secret[0], packed)), "a log shows the file")
+
+        further.regent("token", "revoke")
+        reinstall(further)
+        further.refused(path.read_text(encoding="ascii"), "has revoked this cluster file")
+        newer = prepare(site, listed)
+        said = further.regent("join", f"@{newer}", "--no-wait")
+        require(said.count("another cluster or cluster file") == 3, f"regent join says: {said}")
+        listed[2].regent("token", "accept", str(newer))
+        further.regent("status", "--wait=settled")
+        repeat(listed[1], "join", f"@{newer}")
+        return "the file has admitted 4 machines, and none after its revocation"
+
+
+def listed_spare(options):
+    """The only listed machine has become a spare, and leads a new machine to the members."""
+    with unvisited(options, "listed_spare", 5) as site:
+        listed, *others, late = site.machines
+        path = prepare(site, [listed], "standbys=1")
+        for machine in listed, *others:
+            machine.regent("join", f"@{path}")
+        others[0].regent("drain", listed.name)
+        await_role(others[0], listed, "standby")
+        others[0].regent("undrain", listed.name)
+        others[0].regent("set", "standbys=0")
+        await_role(others[0], listed, "spare")
+        until(lambda: "is a spare" in listed.run("regent", "recover")[1], "its restart as a spare")
+        late.regent("join", f"@{path}")
+        until(lambda: metric_of(listed, 'regent_cluster_info{name="shop-17"}') == 1, "the cluster's name in the spare's metrics")
+        repeat(listed, "join", f"@{path}")
+        return "a spare has referred the roll call to a member"
+
+
+def restored_site(options):
+    """All machines are lost. One restores the archive, and the others come back with the old file."""
+    with unvisited(options, "restored_site", 3) as site:
+        first, second, third = site.machines
+        path = prepare(site, site.machines)
+        found(site, site.machines, path)
+        archive = site.folder / "site.archive"
+        (site.folder / "bucket").mkdir()
+        first.regent("archive", "start", str(archive), f"--to={site.folder}/bucket")
+        for machine in site.machines:
+            reinstall(machine)
+        first.regent("join", f"@{path}", "--no-wait")
+        second.regent("init", "--restore", str(archive))
+        third.regent("join", f"@{path}")
+        site.await_whole()
+        repeat(second, "join", f"@{path}")
+        return site.result()
+
+
+SCENARIOS = [life_of_a_cluster_file, listed_spare, restored_site]
