@@ -179,6 +179,8 @@ class Setup {
   bool GuessesAddress() const;
   absl::Status CheckOwnAddress(const Surveyed& found) const;
   absl::Status ForgetMember() const;
+  // Once its data and its member file are gone, the machine would say in a roll call that it has no cluster.
+  absl::Status ForbidFounding() { return Write({{kClusterState, "existing"}}); }
   absl::Status KeepFormerMember(absl::Status failure) const;
   Surveyed Look() const;
   absl::Status CheckJoin(const Surveyed& found);
@@ -385,8 +387,10 @@ absl::Status Setup::CheckData() {
   }
   REGENT_RETURN_IF_ERROR(CheckDiskIsMounted(found, data_dir()));
   if (!found.has_member_folder || found.contents == Contents::kNothing || found.contents == Contents::kUnfinished) {
-    // Without its member file, the machine would tell the others that it has no cluster, and they might create one.
-    if (cluster_file_.has_value() && !plan_.moves_data_aside) return absl::OkStatus();
+    if (cluster_file_.has_value() && !plan_.moves_data_aside && found.member_file.value_or(std::nullopt).has_value()) {
+      if (!found.is_spare && HaveSameIssuer(plan_.target, SettingIn(settings_, "ETCD_JOIN"))) return absl::OkStatus();
+      REGENT_RETURN_IF_ERROR(ForbidFounding());
+    }
     if (joins()) former_member_ = found.member_file.value_or(std::nullopt);
     REGENT_RETURN_IF_ERROR(ForgetMember());
     if (!joins()) return ForgetKey(found);
@@ -424,6 +428,7 @@ absl::Status Setup::CheckJoin(const Surveyed& found) {
   const bool removed = found.removed_by.has_value();
   const bool knows_issuer = HaveSameIssuer(plan_.target, SettingIn(settings_, "ETCD_JOIN"));
   if (removed && (knows_issuer || IsFromThatCluster(*found.removed_by, plan_.target))) {
+    if (cluster_file_.has_value()) REGENT_RETURN_IF_ERROR(ForbidFounding());
     return MoveDataAside("The cluster had removed this node, which joins again as a new one. ");
   }
   if (!found.problem.ok() && found.contents != Contents::kMemberWithoutLog) {
@@ -431,6 +436,13 @@ absl::Status Setup::CheckJoin(const Surveyed& found) {
                                          ". To join without this data, add --move-data-aside, which keeps it.");
   }
   if (!removed && (knows_issuer || IsIssuedByPeer(found))) return RefuseOtherHistory();
+  if (!removed && cluster_file_.has_value()) {
+    return absl::FailedPreconditionError(
+        "this machine belongs to a cluster that does not accept this cluster file. To give the file to that cluster, "
+        "run "
+        "regent token accept FILE. To leave the cluster for another one, add --move-data-aside, which keeps the old "
+        "data.");
+  }
   return absl::FailedPreconditionError(
       data_dir() +
       (!removed ? " has the data of a node already: regent status shows its cluster. If the command is from that "
@@ -483,6 +495,7 @@ SettingChanges Setup::Changes() const {
   if (!plan_.zone.empty()) changes.emplace_back("ETCD_ZONE", plan_.zone);
   if (!plan_.address.empty()) changes.emplace_back(kAddressVariable, plan_.address);
   if (plan_.kubernetes.has_value()) changes.emplace_back(kProxyPortVariable, ProxyPortIn(settings_));
+  if (cluster_file_.has_value() && !plan_.moves_data_aside) return changes;
   if (joins() || IsWithoutMember(Look())) changes.emplace_back(kClusterState, "");
   return changes;
 }
@@ -498,6 +511,12 @@ absl::Status Setup::Configure() {
   const auto before = settings_.variables;
   if (!is_repeated_) REGENT_RETURN_IF_ERROR(Write(Changes()));
   has_new_settings_ = settings_.variables != before;
+  // The node needs the newest file only after it has lost its data, so it does not restart for that.
+  if (const std::string former = SettingIn(settings_, "ETCD_JOIN");
+      cluster_file_.has_value() && !former.empty() && former != plan_.target) {
+    REGENT_RETURN_IF_ERROR(Write({{"ETCD_JOIN", plan_.target}}));
+    is_repeated_ = false;
+  }
   REGENT_ASSIGN_OR_RETURN(const std::string program, InstallService());
   if (!program.empty()) std::cerr << "The program is installed as " << program << ".\n";
   return absl::OkStatus();
@@ -727,7 +746,9 @@ int RunSetup(std::string_view name, const std::vector<std::string>& arguments) {
                 "this machine has no systemd. Start the server with a flag instead, which does the same:\n  regent " +
                     std::string(name == "init" ? "--self-healing" : "--join=@FILE") + " --data-dir=" + kDataDirectory +
                     (plan.address.empty() ? "" : " --address=" + Printable(plan.address)) +
-                    (name == "init" ? "" : "\nFILE contains ADDRESS/TOKEN, or is a cluster file."));
+                    (name == "init" ? ""
+                                    : "\nFILE contains ADDRESS/TOKEN, or is a cluster file. Add --member-file-dir with "
+                                      "a directory on another disk."));
   }
   if (geteuid() != 0) return Fail(name, "run the command as root: it changes a system service");
   if (plan.target == "-") {

@@ -54,6 +54,8 @@ def life_of_a_cluster_file(options):
         require(said.count("another cluster or cluster file") == 3, f"regent join says: {said}")
         listed[2].regent("token", "accept", str(newer))
         further.regent("status", "--wait=settled")
+        before = listed[1].pid()
+        require("Nothing has changed" not in listed[1].regent("join", f"@{newer}") and listed[1].pid() == before, "the member ignores the new file, or restarts")
         repeat(listed[1], "join", f"@{newer}")
         return "the file has admitted 4 machines, and none after its revocation"
 
@@ -77,6 +79,24 @@ def listed_spare(options):
         return "a spare has referred the roll call to a member"
 
 
+def removed_machines(options):
+    """A playbook repeats its command on removed machines. The only listed one must not begin another cluster."""
+    with unvisited(options, "removed_machines", 5) as site:
+        listed, *others, spare = site.machines
+        path = prepare(site, [listed], "standbys=1")
+        for machine in site.machines:
+            machine.regent("join", f"@{path}")
+        for machine in spare, listed:
+            others[0].regent("remove", machine.name, "--yes")
+            until(lambda machine=machine: not machine.runs(), f"the end of {machine.name}")
+            if machine is spare:
+                require("as a spare" in spare.regent("join", f"@{path}"), "the removed spare does not return")
+        code, said = listed.run("regent", "join", f"@{path}")
+        require(code == 1 and "has belonged to a cluster" in said, f"regent join exits with {code}: {said}")
+        listed.join(others[0].token())
+        return "the spare has returned with the file, and the listed machine with a token"
+
+
 def restored_site(options):
     """All machines are lost. One restores the archive, and the others come back with the old file."""
     with unvisited(options, "restored_site", 3) as site:
@@ -96,4 +116,4 @@ def restored_site(options):
         return site.result()
 
 
-SCENARIOS = [life_of_a_cluster_file, listed_spare, restored_site]
+SCENARIOS = [life_of_a_cluster_file, listed_spare, removed_machines, restored_site]

@@ -74,7 +74,7 @@ def boot_orders(variant):
         for host in first, second:
             await_advice(host, f"waits for {third.address} (no answer), to")
         third.boot()
-        await_advice(third, "regent recover")
+        await_advice(first, "run regent recover there")
         third.run("regent recover --yes")
         await_whole(hosts)
 

@@ -45,6 +45,12 @@ absl::Status ParseSecret(const std::string& text, ClusterFile& file) {
   return absl::InvalidArgumentError("the secret is incomplete or mistyped: copy the cluster file again");
 }
 
+// Loopback addresses with other ports remain possible, for a trial on one machine.
+bool IsOnEveryMachine(const JoinTarget& node) {
+  const bool is_loopback = node.host == "localhost" || node.host == "::1" || node.host.starts_with("127.");
+  return node.host == "0.0.0.0" || node.host == "::" || (is_loopback && node.port == kDefaultPeerPort);
+}
+
 absl::StatusOr<JoinTarget> ParseListedNode(const std::string& text) {
   const std::string port = absl::StrCat(":", kDefaultPeerPort);
   std::optional<JoinTarget> node = ParsePeerAddress(text);
@@ -52,6 +58,10 @@ absl::StatusOr<JoinTarget> ParseListedNode(const std::string& text) {
     node = ParsePeerAddress(IsIpAddress(text) && IsIpv6(text) ? "[" + text + "]" + port : text + port);
   const bool is_numeric =
       node.has_value() && (IsIpv6(node->host) || node->host.find_first_not_of("0123456789.-") == std::string::npos);
+  if (node.has_value() && IsOnEveryMachine(*node)) {
+    return absl::InvalidArgumentError("every machine would take " + Printable(text) +
+                                      " for itself: list the addresses at which the machines reach each other");
+  }
   if (node.has_value() && (!is_numeric || IsIpAddress(node->host))) return *std::move(node);
   return absl::InvalidArgumentError(
       "\"" + Printable(text.substr(0, 100)) +
@@ -92,6 +102,14 @@ absl::StatusOr<std::string> ParseClusterSetting(const std::string& name, const s
   return setting.value;
 }
 
+// Whether the line has a whole group of a secret between two dashes. Errors that quote such a line would reveal it.
+bool HasPartOfSecret(const std::string& line) {
+  const std::vector<std::string> parts = absl::StrSplit(line, '-');
+  return std::ranges::any_of(parts, [](const std::string& part) {
+    return part.size() == 2 * kSecretGroupBytes && std::ranges::all_of(part, absl::ascii_isxdigit);
+  });
+}
+
 absl::Status ParseClusterFileLine(const std::string& line, std::set<std::string>& seen, ClusterFile& file) {
   const size_t separator = line.find_first_of("=:");
   if (separator == std::string::npos)
@@ -100,7 +118,11 @@ absl::Status ParseClusterFileLine(const std::string& line, std::set<std::string>
   const std::string value = BareValue(line.substr(separator + 1));
   if (!seen.insert(name).second)
     return absl::InvalidArgumentError("an earlier line has the same name: remove one of them");
-  return name == "secret" ? ParseSecret(value, file) : SetInClusterFile(name, value, file);
+  if (name == "secret") return ParseSecret(value, file);
+  const absl::Status set = SetInClusterFile(name, value, file);
+  return !set.ok() && HasPartOfSecret(line)
+             ? absl::InvalidArgumentError("the secret needs a line of its own, as secret = VALUE")
+             : set;
 }
 
 }  // namespace

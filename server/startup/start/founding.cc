@@ -13,6 +13,10 @@ bool HasState(const absl::StatusOr<RollAnswer>& answer, RollAnswer::State state)
   return answer.ok() && answer->state == state;
 }
 
+ptrdiff_t AnswersOf(uint64_t process, const RollCall& roll) {
+  return std::ranges::count(roll, process, WaitingProcess);
+}
+
 // "10.0.0.2 (no answer), 10.0.0.3 (another cluster or cluster file)"; empty if all machines wait.
 std::string AbsentMachines(const ClusterFile& file, const RollCall& roll) {
   std::vector<std::string> absent;
@@ -28,17 +32,28 @@ std::string WhyFoundingWaits(const ClusterFile& file, uint64_t process, const Ro
   const std::string absent = AbsentMachines(file, roll);
   if (process == 0) {
     return "this node has belonged to a cluster, and finds no member of " + file.name +
-           ". It does not help to begin a new cluster: mount its disk, or run regent join with --move-data-aside";
+           " at the listed addresses. Start a member, mount this node's disk, or join with a token. Only to begin a "
+           "new cluster, run regent join with --move-data-aside";
   }
   const std::string waits = kWaitsForMachines;
-  if (!absent.empty()) return waits + absent + ", to join or create the cluster " + file.name;
+  if (!absent.empty()) {
+    return waits + absent + ", to join or create the cluster " + file.name +
+           (AnswersOf(process, roll) == 0 ? "; this machine itself answers at none of the listed addresses and ports"
+                                          : "");
+  }
+  for (const absl::StatusOr<RollAnswer>& answer : roll) {
+    if (AnswersOf(answer->process, roll) > 1)
+      return NodeText(answer->sender) +
+             " leads to the same machine as another listed address: correct the addresses, or /etc/hosts";
+  }
   const std::string first = NodeText(file.nodes[0]);
   const uint64_t creator = WaitingProcess(roll[0]);
   const auto deaf = std::ranges::find_if(roll, [creator](const auto& answer) { return answer->first != creator; });
   if (deaf == roll.end())
     return absl::StrCat(waits, first, " to create the cluster ", file.name, "; it must reach all listed machines");
-  return absl::StrCat(waits, NodeText(deaf->value().sender), " to reach ", first, ", which creates the cluster ",
-                      file.name);
+  return absl::StrCat(
+      waits, NodeText(deaf->value().sender), " to reach ", first, ", which creates the cluster ", file.name,
+      deaf->value().first == 0 ? "" : "; if this lasts, check that all files list the same nodes in the same order");
 }
 
 }  // namespace
@@ -65,7 +80,8 @@ FoundingDecision DecideOnRollCall(const ClusterFile& file, uint64_t process, con
   for (size_t i = 0; creates && i < now.size(); ++i) {
     if (PLANTED(mutants.founds_without_silent) && !now[i].ok()) continue;
     const uint64_t waiting = WaitingProcess(now[i]);
-    creates = waiting != 0 && waiting == WaitingProcess(before[i]) && now[i]->first == process;
+    creates = waiting != 0 && waiting == WaitingProcess(before[i]) && now[i]->first == process &&
+              AnswersOf(waiting, now) == 1;
   }
   if (creates) return {.kind = FoundingDecision::Kind::kCreate};
   return {.why = WhyFoundingWaits(file, process, now)};

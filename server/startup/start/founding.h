@@ -8,7 +8,8 @@
 //     process. So at one moment between the two roll calls, no listed machine had a cluster or was about to get one,
 //     and from then on there was no member to join through.
 //  3. Every listed machine must also have heard the creator at the first address. This keeps two machines from both
-//     taking themselves for the first, because of a duplicate address or of files with another order.
+//     taking themselves for the first, because of a duplicate address or of files with another order. No
+//     process may answer for two addresses, as it would if /etc/hosts led both names to the same machine.
 //  4. Otherwise, the machine waits.
 //
 // Machines that the file does not list are not asked. If all listed machines lose their disks, they create a new

@@ -93,7 +93,7 @@ void JoinClient::AskWithToken(Retries retries, JoinDone done) {
     absl::StatusOr<JoinTarget> target = ReadJoinTarget(settings_);
     return target.ok() ? AskMember(*std::move(target), retries, std::move(done)) : done(target.status());
   }
-  CallRoll(*file, settings_, environment_.host.questions(), loop_,
+  CallRoll(*file, RollTimeout(settings_, rolls_++), environment_.host.questions(), loop_,
            [this, file = *file, retries, done = std::move(done)](const RollCall& roll) mutable {
              const FoundingDecision decision = DecideOnRollCall(file, 0, {}, roll);
              if (decision.members.empty()) return done(absl::UnavailableError(decision.why));

@@ -35,6 +35,7 @@ class JoinClient {
   };
   enum class Retries : uint8_t {
     kOnce,   // a single attempt, for a member that is running
+    kNew,    // a single attempt, for a new node that repeats it by itself
     kBrief,  // retries an unreachable cluster for a few seconds; for a node that has another way to join
     kFull,   // retries an unreachable cluster for a minute
   };
@@ -79,6 +80,7 @@ class JoinClient {
   const Environment environment_;
   const Settings& settings_ = environment_.settings;
   Loop& loop_ = environment_.loop;
+  uint64_t rolls_ = 0;
 };
 
 }  // namespace regent::server

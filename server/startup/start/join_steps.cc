@@ -12,6 +12,17 @@
 #include "server/transport/peer/peer_urls.h"
 
 namespace regent::server {
+namespace {
+
+std::string RollErrors(const RollCall& roll) {
+  std::string errors;
+  for (const absl::StatusOr<RollAnswer>& answer : roll) {
+    if (!answer.ok()) errors.append(errors.empty() ? "" : "; ").append(std::string(answer.status().message()));
+  }
+  return errors;
+}
+
+}  // namespace
 
 // ---- the cluster of --initial-cluster ------------------------------------------------------------------------------
 
@@ -114,8 +125,12 @@ absl::Status JoinSteps::StayOutAsClone() {
 
 // A member file shows that this machine has had data, which may be on a disk that is not mounted.
 void JoinSteps::JoinWithFile(const ClusterFile& file, StepDone done) {
-  const bool has_no_cluster = facts_.remembered == Remembered::kNothing && facts_.contents != Contents::kMember;
+  const bool has_no_cluster =
+      facts_.remembered == Remembered::kNothing && facts_.contents != Contents::kMember && !facts_.expects_cluster;
   ++rolls_;
+  LOG_IF(WARNING, rolls_ == 1 && settings_.member_file_dir.empty())
+      << "without --member-file-dir on another disk, the machines create an empty cluster if they all start before "
+         "their data disks are mounted";
   if (!has_no_cluster || (waiting_ != nullptr && waiting_->file_hash() != file.Hash())) StopWaiting();
   if (has_no_cluster && waiting_ == nullptr) {
     absl::StatusOr<std::unique_ptr<WaitingPort>> port = WaitingPort::Open(
@@ -124,7 +139,7 @@ void JoinSteps::JoinWithFile(const ClusterFile& file, StepDone done) {
     waiting_ = *std::move(port);
   }
   state_.obstacle = waits_for_;
-  CallRoll(file, settings_, state_.host.questions(), state_.loop,
+  CallRoll(file, RollTimeout(settings_, rolls_), state_.host.questions(), state_.loop,
            [this, file, done = std::move(done)](RollCall roll) mutable {
              OnRollCall(file, std::move(roll), std::move(done));
            });
@@ -146,16 +161,23 @@ void JoinSteps::OnRollCall(const ClusterFile& file, RollCall roll, StepDone done
   }
   // Nobody may be there to start this machine again, so it also waits after a refusal. The name of a reinstalled machine,
   // for example, is free only after some seconds.
-  state_.join_client.AskMember(decision.members[rolls_ % decision.members.size()], JoinClient::Retries::kBrief,
-                               [this, done = std::move(done)](absl::StatusOr<JoinAnswer> answer) mutable {
-                                 if (answer.ok()) return done(JoinAnew(std::move(answer)));
-                                 Pause(std::string(answer.status().message()), std::move(done));
-                               });
+  const JoinTarget& member = decision.members[rolls_ % decision.members.size()];
+  state_.join_client.AskMember(
+      member, JoinClient::Retries::kNew,
+      [this, address = NodeText(member), done = std::move(done)](absl::StatusOr<JoinAnswer> answer) mutable {
+        if (answer.ok()) return done(JoinAnew(std::move(answer)));
+        const std::string advice =
+            ". If regent status on " + address +
+            " shows no quorum, and the other voters were reinstalled or lost, run regent recover there";
+        Pause(std::string(answer.status().message()) + (absl::IsUnavailable(answer.status()) ? advice : ""),
+              std::move(done));
+      });
 }
 
 void JoinSteps::Pause(const std::string& why, StepDone done) {
   constexpr std::chrono::milliseconds kBetweenRollCalls{500};
-  LOG_IF(WARNING, why != waits_for_) << "waiting for the machines of the cluster file" << Field("reason", why);
+  LOG_IF(WARNING, why != waits_for_) << "waiting for the machines of the cluster file" << Field("reason", why)
+                                     << Field("error", RollErrors(last_roll_));
   state_.obstacle = waits_for_ = why;
   state_.loop.PostAfter(kBetweenRollCalls, [done = std::move(done)]() mutable { done(absl::OkStatus()); });
 }

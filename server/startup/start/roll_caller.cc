@@ -1,6 +1,6 @@
 #include "server/startup/start/roll_caller.h"
 
-#include <chrono>
+#include <algorithm>
 #include <vector>
 
 #include "api/contract/status_macros.h"
@@ -11,10 +11,10 @@ namespace {
 
 class Roll : public std::enable_shared_from_this<Roll> {
  public:
-  Roll(const ClusterFile& file, const Settings& settings, Questions& questions, Loop& loop,
+  Roll(const ClusterFile& file, std::chrono::milliseconds timeout, Questions& questions, Loop& loop,
        absl::AnyInvocable<void(RollCall)> done)
       : file_hash_(file.Hash()),
-        timeout_(6 * PatienceForMemberList(settings)),
+        timeout_(timeout),
         questions_(questions),
         loop_(loop),
         answers_(file.nodes.size()),
@@ -68,9 +68,13 @@ class Roll : public std::enable_shared_from_this<Roll> {
 
 }  // namespace
 
-void CallRoll(const ClusterFile& file, const Settings& settings, Questions& questions, Loop& loop,
+std::chrono::milliseconds RollTimeout(const Settings& settings, uint64_t rolls) {
+  return 6 * PatienceForMemberList(settings) * std::min<uint64_t>(1 + rolls / 3, 5);
+}
+
+void CallRoll(const ClusterFile& file, std::chrono::milliseconds timeout, Questions& questions, Loop& loop,
               absl::AnyInvocable<void(RollCall)> done) {
-  const auto roll = std::make_shared<Roll>(file, settings, questions, loop, std::move(done));
+  const auto roll = std::make_shared<Roll>(file, timeout, questions, loop, std::move(done));
   for (size_t i = 0; i < file.nodes.size(); ++i) roll->Ask(i, file.nodes[i]);
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -15,9 +16,13 @@
 
 namespace regent::server {
 
+// The time for each answer, after this many earlier roll calls. It grows, because a slow link or a silent first name
+// server may delay the answers, but must not prevent them.
+std::chrono::milliseconds RollTimeout(const Settings& settings, uint64_t rolls);
+
 // Asks all listed machines in parallel. For a spare, the answer is that of the member to which the spare refers. `done`
 // runs on `loop`, which must run one task at a time.
-void CallRoll(const ClusterFile& file, const Settings& settings, Questions& questions, Loop& loop,
+void CallRoll(const ClusterFile& file, std::chrono::milliseconds timeout, Questions& questions, Loop& loop,
               absl::AnyInvocable<void(RollCall)> done);
 
 // Listens on the peer port until it is destroyed, and tells every roll call that this machine has no cluster.

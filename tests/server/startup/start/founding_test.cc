@@ -72,6 +72,10 @@ TEST(ClusterFile, ErrorsNameTheLineAndTheCause) {
   EXPECT_THAT(ErrorAfter("s3://", "/"), HasSubstr("line 6: expected fleet=s3://"));
   EXPECT_THAT(ErrorAfter("0607", "0617"), HasSubstr("line 7: the secret is incomplete or mistyped"));
   EXPECT_THAT(ErrorAfter("0607", "0617"), Not(HasSubstr("00010203")));
+  EXPECT_EQ(ErrorAfter("\nfleet = s3://backups/fleet\n", " "),
+            "line 5: the secret needs a line of its own, as secret = VALUE");
+  for (const char* own : {"localhost", "127.0.1.1", "0.0.0.0:2390", "::1"})
+    EXPECT_THAT(ErrorAfter("10.0.0.1", own), HasSubstr("every machine would take"));
 }
 
 TEST(ClusterFile, NoLogShowsItsSecretOrItsHash) {
@@ -150,11 +154,18 @@ TEST(Founding, WaitsAndSaysForWhom) {
               HasSubstr("waits for n2.example to reach 10.0.0.1"));
 }
 
+TEST(Founding, OneMachineDoesNotAnswerForAnother) {
+  const RollCall roll = AllWaitingBut(1, AllWaiting()[0]);
+  const FoundingDecision decision = DecideOnRollCall(ShopFile(), 1, roll, roll);
+  EXPECT_EQ(decision.kind, FoundingKind::kWait);
+  EXPECT_THAT(decision.why, HasSubstr("10.0.0.1 leads to the same machine"));
+}
+
 TEST(Founding, AMachineWithTracesOfAClusterOnlyJoins) {
   const RollCall roll = AllWaitingBut(0, absl::UnavailableError(""));
   const FoundingDecision decision = DecideOnRollCall(ShopFile(), 0, roll, roll);
   EXPECT_EQ(decision.kind, FoundingKind::kWait);
-  EXPECT_THAT(decision.why, HasSubstr("mount its disk"));
+  EXPECT_THAT(decision.why, HasSubstr("mount this node's disk"));
 }
 
 TEST(Founding, OneMemberIsEnoughToJoin) {
