@@ -68,18 +68,23 @@ void RevokeTokens(ClusterControl& control, Loop& loop, OperatorCommands::Done do
   });
 }
 
-void AcceptClusterFile(ClusterControl& control, Loop& loop, const std::string& file_hash, OperatorCommands::Done done) {
-  if (file_hash.size() != storage::kHashBytes)
+void AcceptClusterFile(ClusterControl& control, Loop& loop, const std::string& file, OperatorCommands::Done done) {
+  const std::string hash = file.substr(0, storage::kHashBytes), name = file.substr(hash.size());
+  if (!storage::IsClusterName(name))
     return done({kExitNoAnswer, "the request has no cluster file: use regent token accept FILE"});
   AwaitQuorum(
-      control, loop, std::move(done), [&control, file_hash](const ClusterStatus&, OperatorCommands::Done answer) {
-        control.ChangeSetting(
-            storage::ClusterFileSetting({.hash = file_hash}),
-            [answer = std::move(answer)](const absl::Status& stored) mutable {
-              if (!stored.ok())
-                return answer({kExitNot, "cannot accept the cluster file: " + std::string(stored.message())});
-              answer({kExitDone, "Machines can now join with this cluster file, and no longer with an earlier one."});
-            });
+      control, loop, std::move(done),
+      [&control, hash, name](const ClusterStatus& status, OperatorCommands::Done answer) {
+        if (!status.name.empty() && status.name != name) {
+          return answer({kExitNot, "the file is for " + name + ", but this cluster is " + status.name +
+                                       ". To rename the cluster, first run regent set name=" + name});
+        }
+        control.ChangeSetting(storage::ClusterFileSetting({.hash = hash}), [answer = std::move(answer)](
+                                                                               const absl::Status& stored) mutable {
+          if (!stored.ok())
+            return answer({kExitNot, "cannot accept the cluster file: " + std::string(stored.message())});
+          answer({kExitDone, "Machines can now join with this cluster file, and no longer with an earlier one."});
+        });
       });
 }
 

@@ -15,7 +15,7 @@ enum class TokenForm : uint8_t { kText, kJson };
 void IssueToken(ClusterControl& control, Loop& loop, TokenTerms terms, TokenForm form, OperatorCommands::Done done);
 
 void RevokeTokens(ClusterControl& control, Loop& loop, OperatorCommands::Done done);
-// Lets machines join with the cluster file that has this hash (server/startup/start/cluster_file.h).
-void AcceptClusterFile(ClusterControl& control, Loop& loop, const std::string& file_hash, OperatorCommands::Done done);
+// Lets machines join with a cluster file (server/startup/start/cluster_file.h). `file` is its hash, followed by its name.
+void AcceptClusterFile(ClusterControl& control, Loop& loop, const std::string& file, OperatorCommands::Done done);
 
 }  // namespace regent::server

@@ -5,6 +5,7 @@
 #include <iterator>
 #include <utility>
 
+#include "absl/strings/str_replace.h"
 #include "server/admin/control_endpoints.h"
 #include "server/base/bucket/place.h"
 #include "server/base/bucket/place_bytes.h"
@@ -258,12 +259,13 @@ std::string SetKubernetesTtl(const SplitArguments& parsed, ControlRequest& reque
 std::vector<FlagText> ControlFlagTexts() { return WithPlaceFlags({kFlagTexts.begin(), kFlagTexts.end()}); }
 
 // The request has the place in its body, because the place may have credentials.
-// The server needs only the file's hash.
+// The server needs only the file's hash and its name.
 ParsedControl WithClusterFile(const std::string& path, ControlRequest request) {
   const absl::StatusOr<std::optional<ClusterFile>> file = ReadClusterFile(path.starts_with('@') ? path : "@" + path);
-  if (!file.ok()) return {.error = std::string(file.status().message())};
+  if (!file.ok())
+    return {.error = absl::StrReplaceAll(std::string(file.status().message()), {{"the file of --join, ", ""}})};
   if (!file->has_value()) return {.error = path + " has a join token instead of a cluster file"};
-  request.body = (*file)->Hash();
+  request.body = (*file)->Hash() + (*file)->name;
   return {.request = std::move(request)};
 }
 

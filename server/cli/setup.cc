@@ -198,6 +198,7 @@ class Setup {
   std::string waits_for_;                    // with --no-wait: why the node has no role yet
   bool is_repeated_ = false;                 // the node runs as the command wants it
   bool has_new_settings_ = false;
+  bool was_running_ = false;                 // with --no-wait: the server ran with these settings before the command
   std::string moved_to_;                     // the old data; empty: there was none
   std::optional<MemberFile> former_member_;  // of a node without data that joins
   std::optional<SiteFile> site_;             // of --restore
@@ -571,6 +572,7 @@ absl::Status Setup::AwaitStart() {
   const TerminalLine progress;
   StartDeadline deadline(SteadyNow());
   std::string missing = "the server is starting";
+  was_running_ = !plan_.waits && !has_new_settings_ && Ask("GET", "/status", kSyncPatience).ok();
   ServiceStart start(has_new_settings_);
   std::optional<absl::Status> started;
   const std::string log = wal_dir().empty() ? layout::DefaultLogFolder(data_dir()) : wal_dir();
@@ -607,6 +609,7 @@ absl::Status Setup::AwaitStart() {
   const std::string goes_on =
       "the service runs, but " + missing + ". It goes on by itself; regent status --wait=settled waits for it.";
   if (cluster_file_.has_value()) {
+    if (!missing.starts_with(kWaitsForMachines)) return absl::DeadlineExceededError(goes_on);
     return absl::DeadlineExceededError(
         goes_on +
         "\nAll machines of the cluster file must run regent join with it, and reach each other on their peer ports.");
@@ -641,7 +644,7 @@ absl::Status Setup::SetUpKubernetes() {
 
 void Setup::PrintResult() {
   if (!waits_for_.empty()) {
-    std::cout << (has_new_settings_ ? "" : "Nothing has changed. ") << "The service runs, and " << Printable(waits_for_)
+    std::cout << (was_running_ ? "Nothing has changed. " : "") << "The service runs, and " << Printable(waits_for_)
               << ".\n";
     return;
   }

@@ -20,6 +20,9 @@ def found(site, listed, path):
     for machine in listed[1:]:
         said = machine.regent("join", f"@{path}", "--no-wait")
         require(f"waits for {site.network.address(listed[0].name)} (no answer)" in said, f"regent join says: {said}")
+    require("Nothing has changed" in listed[1].regent("join", f"@{path}", "--no-wait"), "a repetition reports a change")
+    listed[1].kill()
+    require("Nothing has changed" not in listed[1].regent("join", f"@{path}", "--no-wait"), "the start of the service is no change")
     listed[0].regent("join", "-", standard_input=path.read_text(encoding="ascii"))
     site.members = list(listed)
     site.await_whole()
@@ -52,6 +55,10 @@ def life_of_a_cluster_file(options):
         newer = prepare(site, listed)
         said = further.regent("join", f"@{newer}", "--no-wait")
         require(said.count("another cluster or cluster file") == 3, f"regent join says: {said}")
+        other = site.folder / "other"
+        other.write_text(newer.read_text(encoding="ascii").replace("shop-17", "shop-18"), encoding="ascii")
+        require("the file is for shop-18" in listed[2].run("regent", "token", "accept", str(other))[1], "another site's file is accepted")
+        require("regent token accept" in listed[2].run("regent", "join", f"@{newer}")[1], "a member does not say how to accept the file")
         listed[2].regent("token", "accept", str(newer))
         further.regent("status", "--wait=settled")
         before = listed[1].pid()

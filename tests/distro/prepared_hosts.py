@@ -23,7 +23,7 @@ STEPS = [(0, "/etc/default/regent"), (0, "/var/lib/regent/fixtures/peer/key.pem"
 def make_images(hosts):
     """Leaves the hosts switched off."""
     user_data = blocks("deploy/sites.md", "cloud-init")[0]
-    path, command = re.search(r"path: (\S+)", user_data)[1], re.search(r"- (regent join .*)", user_data)[1]
+    path, command = re.search(r"path: (\S+)", user_data)[1], re.search(r"(regent join \S+ --no-wait)", user_data)[1]
     for host in hosts:
         host.run(INSTALL.format("regent"))
     text = hosts[0].run("regent prepare shop-17 --nodes " + ",".join(host.address for host in hosts))
@@ -73,6 +73,7 @@ def boot_orders(variant):
             host.boot()
         for host in first, second:
             await_advice(host, f"waits for {third.address} (no answer), to")
+        eventually(lambda: first.run("systemctl is-active multi-user.target"), "the end of a boot while the node waits")
         third.boot()
         await_advice(first, "run regent recover there")
         third.run("regent recover --yes")

@@ -51,7 +51,8 @@ std::vector<std::string> NotesOf(const FleetSite& site) {
 std::string FleetHeadline(const Fleet& fleet) {
   const size_t count = CountNeedingPerson(fleet);
   return absl::StrCat(CountText(count), " of ", CountText(fleet.sites.size()),
-                      fleet.sites.size() == 1 ? " site" : " sites", count == 1 ? " needs" : " need", " attention");
+                      fleet.sites.size() == 1 ? " site" : " sites",
+                      count == 1 || fleet.sites.size() == 1 ? " needs" : " need", " attention");
 }
 
 html::Level LevelOfSite(SiteHealth health) {

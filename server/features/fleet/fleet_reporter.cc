@@ -142,7 +142,8 @@ absl::StatusOr<BucketPlace> FleetReporter::FindPlace(const storage::FleetSetting
     return absl::FailedPreconditionError(
         std::string(settings.has_own_access ? "a restore has dropped their credentials"
                                             : "the cluster has no archive in S3 whose credentials could be used") +
-        ": run regent set fleet=s3://BUCKET/PREFIX with --credentials");
+        ": run regent set fleet=s3://BUCKET/PREFIX with --credentials" +
+        (settings.has_own_access ? "" : ", or start the archive"));
   }
   if (!settings.has_own_access) place.to = settings.to;
   return CompletePlace(std::move(place));

@@ -98,6 +98,11 @@ absl::StatusOr<std::string> ParseClusterSetting(const std::string& name, const s
   const api::SettingRequest setting{.name = name, .value = StoredSettingValue(name, text)};
   if (name.find('/') != std::string::npos)
     return absl::InvalidArgumentError("a cluster file has no settings of single nodes: use regent join --zone");
+  if (!storage::CheckOperatorSetting({.name = name, .value = ""}).ok()) {
+    return absl::InvalidArgumentError(
+        "\"" + Printable(name.substr(0, 100)) +
+        "\" is neither name, nodes nor secret, and no setting that regent help set lists");
+  }
   REGENT_RETURN_IF_ERROR(storage::CheckOperatorSetting(setting));
   return setting.value;
 }

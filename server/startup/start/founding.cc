@@ -48,7 +48,8 @@ std::string WhyFoundingWaits(const ClusterFile& file, uint64_t process, const Ro
   }
   const std::string first = NodeText(file.nodes[0]);
   const uint64_t creator = WaitingProcess(roll[0]);
-  const auto deaf = std::ranges::find_if(roll, [creator](const auto& answer) { return answer->first != creator; });
+  const auto deaf =
+      std::find_if(roll.begin() + 1, roll.end(), [creator](const auto& answer) { return answer->first != creator; });
   if (deaf == roll.end())
     return absl::StrCat(waits, first, " to create the cluster ", file.name, "; it must reach all listed machines");
   return absl::StrCat(
