@@ -296,6 +296,7 @@ void ControlEndpoints::Set(const HttpRequest& request, OperatorCommands::Done do
   }
   if (request.query.size() != 1) return done({kExitNoAnswer, "expected one setting, such as /set?voters=5"});
   if (request.HasQuery("name")) return commands_.SetName(request.query[0].second, std::move(done));
+  if (request.HasQuery("upgrade")) return commands_.SetUpgrade(request.query[0].second, std::move(done));
   commands_.Set(request.query[0].first, request.query[0].second, std::move(done));
 }
 

@@ -16,7 +16,7 @@
 //   POST /token      ?ttl=1h&uses=3&format=json   creates a join token; without uses, any number of nodes can use it
 //   POST /token/revoke   revokes all join tokens
 //   POST /confirm    removes the records of all incidents
-//   POST /set        ?voters=5, ?healing=on, ?name=shop-17, or ?node=NAME&zone=b
+//   POST /set        ?voters=5, ?healing=on, ?name=shop-17, ?upgrade=hold, or ?node=NAME&zone=b
 //   GET  /metrics    those of the node that is asked, also on a spare
 //   GET  /get, /token/list   see listing_endpoints.h
 //   /witness/...     see witness_endpoints.h

@@ -11,6 +11,7 @@
 #include "server/admin/describe.h"
 #include "server/admin/setting_values.h"
 #include "server/admin/status_part.h"
+#include "server/admin/upgrade_text.h"
 #include "server/base/runtime/json_object.h"
 #include "server/base/runtime/printable.h"
 #include "server/base/runtime/time_text.h"
@@ -31,7 +32,11 @@ HttpResponse ListingEndpoints::ListSettings(const HttpRequest& request, const Cl
   std::string text;
   JsonObject json;
   std::vector<std::string> names;
-  for (const auto& [name, value] : SettingsInEffect(view->settings, view->healing)) {
+  std::vector<std::pair<std::string, std::string>> settings = SettingsInEffect(view->settings, view->healing);
+  const storage::UpgradeChoice::Kind upgrade = view->upgrade.choice.AppliedTo(view->format.number + 1);
+  if (upgrade != storage::UpgradeChoice::Kind::kWait || wanted == "upgrade")
+    settings.emplace_back("upgrade", UpgradeChoiceName(upgrade));
+  for (const auto& [name, value] : settings) {
     if (name == wanted)
       return AnswerWith(request, status,
                         {.text = Printable(value) + "\n", .json = JsonObject().Text(name, value).Take()});

@@ -11,6 +11,7 @@
 #include "server/admin/describe.h"
 #include "server/admin/removal.h"
 #include "server/admin/setting_values.h"
+#include "server/admin/upgrade_text.h"
 #include "server/base/runtime/printable.h"
 #include "storage/cluster/cluster_settings.h"
 
@@ -82,6 +83,15 @@ CommandAnswer DescribeDrained(const ClusterStatus& status, uint64_t id, const st
 // Nothing can take over the vote, however long the command waits.
 bool IsStuck(const ClusterStatus& status, uint64_t id) {
   return !HasMoved(status, id) && (!status.healing || status.members.size() == 1);
+}
+
+std::string DescribeUpgradeChoice(const ClusterStatus& status, storage::UpgradeChoice::Kind choice) {
+  if (status.upgrade.has_value())
+    return "upgrade is now " + UpgradeChoiceName(choice) + ". " + RollbackText(status) + ".";
+  if (choice == storage::UpgradeChoice::Kind::kFinish)
+    return "The cluster has the formats of this version. No node can go back to a release that lacks them.";
+  return "upgrade is now " + UpgradeChoiceName(choice) +
+         ". That applies to the next upgrade, because the cluster already has the formats of this version.";
 }
 
 }  // namespace
@@ -344,6 +354,27 @@ void OperatorCommands::SetName(std::string name, Done done) {
     Change(storage::kNameSetting, name, std::move(answer), [name](Done finish) {
       finish({kExitDone, name.empty() ? "The cluster has no name any more." : "name is now " + name + "."});
     });
+  });
+}
+
+void OperatorCommands::SetUpgrade(const std::string& value, Done done) {
+  using enum storage::UpgradeChoice::Kind;
+  const storage::UpgradeChoice::Kind choice = value == "hold" ? kHold : value == "finish" ? kFinish : kWait;
+  if (!value.empty() && value != UpgradeChoiceName(choice))
+    return done({kExitNoAnswer, "the setting upgrade must be wait, hold or finish"});
+  const auto has_effect = [choice](const ClusterStatus& status) {
+    return choice != kFinish || !status.upgrade.has_value();
+  };
+  AwaitQuorum(control_, loop_, std::move(done), [this, choice, has_effect](const ClusterStatus&, Done answer) {
+    control_.ChooseUpgrade(
+        choice, [this, choice, has_effect, answer = std::move(answer)](const absl::Status& stored) mutable {
+          if (!stored.ok())
+            return answer(Failed("cannot change the setting upgrade: " + std::string(stored.message())));
+          AwaitStatus(control_, loop_, kStartPatience, has_effect,
+                      [choice, answer = std::move(answer)](const ClusterStatus& status, bool) mutable {
+                        answer({kExitDone, DescribeUpgradeChoice(status, choice)});
+                      });
+        });
   });
 }
 

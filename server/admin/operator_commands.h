@@ -66,6 +66,8 @@ class OperatorCommands {
   void Set(std::string name, std::string value, Done done);
   // Changes the cluster's name. An empty name removes it.
   void SetName(std::string name, Done done);
+  // Chooses when the cluster adopts the formats of a new version: "wait" (also if empty), "hold" or "finish".
+  void SetUpgrade(const std::string& value, Done done);
   // Changes the node's zone. An empty zone removes the setting.
   void SetZone(std::string node, std::string zone, Done done);
 

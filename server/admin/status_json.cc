@@ -6,6 +6,7 @@
 #include "api/contract/request_text.h"
 #include "server/admin/describe.h"
 #include "server/admin/describe_witness.h"
+#include "server/admin/upgrade_text.h"
 #include "server/base/runtime/json_log.h"
 #include "server/base/runtime/json_object.h"
 #include "server/base/runtime/metrics_registry.h"
@@ -120,6 +121,17 @@ std::string ZonesJson(const std::vector<ZoneStatus>& zones) {
   return "{" + fields + "}";
 }
 
+std::string UpgradeJson(const UpgradeStatus& upgrade) {
+  JsonObject object;
+  object.Text("from_version", upgrade.from_version)
+      .Number("from_format", int{upgrade.from_format})
+      .Text("to_version", upgrade.to_version)
+      .Number("to_format", int{upgrade.to_format})
+      .Text("setting", UpgradeChoiceName(upgrade.choice));
+  if (upgrade.ends.has_value()) object.Number("ends", *upgrade.ends);
+  return object.Take();
+}
+
 }  // namespace
 
 std::string_view StateName(MemberState state) {
@@ -212,6 +224,7 @@ std::string StatusJson(const ClusterStatus& status, std::span<const StatusSectio
   object.Texts("warnings", warnings);
   object.Json("event_guard", EventGuardJson(status.event_guard));
   if (!status.name.empty()) object.Text("cluster_name", status.name);
+  if (status.upgrade.has_value()) object.Json("upgrade", UpgradeJson(*status.upgrade));
   if (status.witness.has_value()) object.Json("witness", WitnessJson(status));
   if (status.standbys_max.has_value()) object.Number("standbys", *status.standbys_max);
   if (!status.other_histories.empty()) object.Json("other_histories", Array(status.other_histories, OtherHistoryJson));

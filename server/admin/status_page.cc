@@ -7,6 +7,7 @@
 #include "server/admin/describe.h"
 #include "server/admin/describe_witness.h"
 #include "server/admin/status_html.h"
+#include "server/admin/upgrade_text.h"
 #include "server/base/runtime/json_log.h"
 #include "server/base/runtime/time_text.h"
 
@@ -191,6 +192,12 @@ std::string WitnessSection(const ClusterStatus& status) {
   return html::SectionOfFacts("Witness", level, WitnessStateText(status), {{"Place", status.witness->to}});
 }
 
+std::string UpgradeSection(const ClusterStatus& status) {
+  if (!status.upgrade.has_value()) return "";
+  return html::SectionOfFacts("Upgrade", Level::kNeutral, RollbackText(status),
+                              {{"Versions", UpgradeVersionsText(*status.upgrade)}});
+}
+
 std::string_view TitleOf(const ClusterStatus& status) {
   if (!status.quorum) return "No quorum";
   return IsHighlyAvailable(status) ? "Highly available" : "Not highly available";
@@ -215,9 +222,9 @@ std::string StatusPage(const ClusterStatus& status, std::span<const StatusSectio
          "<div class=columns><div>" +
          Members(status, MemberRole::kVoter, "Voters", "A majority of them must confirm each write.") +
          Members(status, MemberRole::kStandby, "Standbys", "They hold all data and can replace a lost voter.") +
-         Spares(status) + "</div><div>" + Failures(status) + WitnessSection(status) + Backup(status) + narrow +
-         Changes(status) + "</div><div>" + wide + "</div></div><footer>Cluster " + Hexadecimal(status.cluster_id) +
-         ", as seen by " + Escape(NameOf(status, status.member_id)) +
+         Spares(status) + "</div><div>" + Failures(status) + UpgradeSection(status) + WitnessSection(status) +
+         Backup(status) + narrow + Changes(status) + "</div><div>" + wide + "</div></div><footer>Cluster " +
+         Hexadecimal(status.cluster_id) + ", as seen by " + Escape(NameOf(status, status.member_id)) +
          ". <a href=\"/status?format=json\">JSON</a> <a href=\"/metrics\">Metrics</a></footer></main><script>" +
          std::string(StatusPageScript()) + "</script></body></html>\n";
 }

@@ -10,6 +10,7 @@
 #include "api/contract/hexadecimal.h"
 #include "server/admin/describe.h"
 #include "server/admin/describe_witness.h"
+#include "server/admin/upgrade_text.h"
 #include "server/base/runtime/json_log.h"
 #include "server/base/runtime/printable.h"
 
@@ -143,6 +144,8 @@ std::string StatusText(const ClusterStatus& status, int64_t now, std::span<const
   if (!status.healing && !status.lacks_data)
     text += "Healing: off (regent set healing=on lets the cluster replace lost voters)\n";
   if (!status.name.empty()) text += "Cluster name: " + status.name + "\n";
+  if (status.upgrade.has_value())
+    text += "Upgrade: " + UpgradeVersionsText(*status.upgrade) + ". " + RollbackText(status) + "\n";
   text += "Next change: " + NextChangeText(status) + "\n";
   if (status.witness.has_value()) text += WitnessLine(status);
   for (const StatusSection& section : sections) text += section.text;

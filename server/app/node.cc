@@ -23,6 +23,11 @@ absl::Status StatusOf(const OwnProgress& progress) {
                                               : absl::OkStatus();
 }
 
+CommandFormat::Cluster FactsForFormat(const Membership& membership) {
+  const std::shared_ptr<const ClusterView> cluster = membership.directory.view();
+  return {cluster->upgrade, cluster->terms, membership.spare_reports.ReadableByEach(cluster->spares)};
+}
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Node>> Node::Open(NodeSeams seams, NodeOptions options,
@@ -69,10 +74,13 @@ Node::Node(NodeSeams seams, NodeOptions options, NodeStart start)
       quorum_watch_(
           {options_.member_id}, options_.election_timeout, seams_.raft_loop, seams_.transport, replica_.driver,
           [this] { return membership_.directory.ForJoiners(); }, [this] { OnWaitingForQuorum(); }),
-      format_({.id = {options_.member_id}, .readable = options_.command_format_max, .version = options_.version},
+      format_({.id = {options_.member_id},
+               .readable = options_.command_format_max,
+               .version = options_.version,
+               .rollback_period = options_.rollback_period},
               seams_.transport, replica_.driver, replica_.applier, options_.mutants,
-              [this](api::FormatRaiseRequest raise, auto done) {
-                proposer_.ProposeOwn(std::move(raise), replica_.driver.term(), std::move(done));
+              [this](api::WriteRequest command, auto done) {
+                proposer_.ProposeOwn(std::move(command), replica_.driver.term(), std::move(done));
               }),
       witness_(replica_, membership_, ~seams.seed) {
   leadership_.Add({.start = [this](raft::Term term) { leases_.keeper().Lead(term); },
@@ -147,7 +155,7 @@ void Node::OnTick() {
   zones_.Tick();
   snapshots_.Tick();
   quorum_watch_.Tick();
-  format_.Tick([this] { return membership_.spare_reports.ReadableByAll(directory().view()->spares); });
+  format_.Tick(seams_.raft_loop.Now(), [this] { return FactsForFormat(membership_); });
   DecideLocal();  // the directory announces changes a moment before the applied index covers them
 }
 

@@ -32,6 +32,7 @@ constexpr char kSetDetails[] =
     "  healing=on   the cluster replaces lost voters by itself\n"
     "  event-guard=on  with healing on, Kubernetes events are refused from 80% of the quota\n"
     "  expect-backups=off  ends the warning that no node makes backups any more\n"
+    "  upgrade=wait  after an upgrade, nodes can go back for seven days; hold extends that time, and finish ends it\n"
     "  NODE zone=b  the node's failure domain; zone= removes the setting\n"
     "  archive-interval=60s  how often the archive stores changes, from 1s to 1h\n"
     "  archive-keep=30d      how far back the archive can be restored, up to 3650d\n"
@@ -110,7 +111,7 @@ std::vector<Command> CommandsOnRecords() {
        .examples = "  regent get\n  regent get voters\n  regent get --json\n",
        .flags = {"--json"},
        .words = {"voters", "standbys", "healing", "event-guard", "expect-backups", "archive-interval", "archive-keep",
-                 "archive-rate", "archive-metered", "archive-proxy", "name", "fleet"}},
+                 "archive-rate", "archive-metered", "archive-proxy", "name", "fleet", "upgrade"}},
       {.name = "set",
        .arguments = "SETTING=VALUE | NODE zone=NAME",
        .summary = "Change a setting of the cluster.",
@@ -122,7 +123,8 @@ std::vector<Command> CommandsOnRecords() {
        .flags = {"--endpoint=", "--region=", "--credentials=", "--cacert=", "--proxy="},
        .words = {"voters=3", "voters=5", "standbys=3", "healing=on", "healing=off", "event-guard=on", "event-guard=off",
                  "expect-backups=off", "archive-interval=", "archive-keep=", "archive-rate=", "archive-metered=on",
-                 "archive-metered=off", "archive-proxy=", "name=", "fleet="}},
+                 "archive-metered=off", "archive-proxy=", "name=", "fleet=", "upgrade=wait", "upgrade=hold",
+                 "upgrade=finish"}},
       {.name = "backup",
        .arguments = "",
        .summary = "Back up the store of this node now.",
@@ -200,12 +202,13 @@ std::string CheckWords(const Command& command, const std::vector<std::string>& w
         (words.size() == 1 &&
          (words[0].starts_with("voters=") || words[0].starts_with("standbys=") || words[0].starts_with("healing=") ||
           words[0].starts_with("expect-backups=") || words[0].starts_with("event-guard=") ||
-          words[0].starts_with("name=") || words[0].starts_with("fleet=") ||
+          words[0].starts_with("name=") || words[0].starts_with("fleet=") || words[0].starts_with("upgrade=") ||
           (words[0].starts_with("archive-") && words[0].find('=') != std::string::npos))) ||
         (words.size() == 2 && words[1].starts_with("zone="));
     return valid ? ""
                  : "expected voters=NUMBER, standbys=NUMBER, healing=on, healing=off, expect-backups=off, "
-                   "event-guard=on, event-guard=off, archive-NAME=VALUE, name=NAME, fleet=PLACE, or NODE zone=NAME";
+                   "event-guard=on, event-guard=off, archive-NAME=VALUE, name=NAME, fleet=PLACE, upgrade=hold, "
+                   "upgrade=finish, or NODE zone=NAME";
   }
   if (command.name == "remove" && words.empty()) return "name the node to remove";
   if (command.arguments.empty() && !words.empty()) return "unexpected argument \"" + words[0] + "\"";

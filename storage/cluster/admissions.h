@@ -7,7 +7,7 @@
 //     revoked  the byte 01 after the admission was revoked
 //
 // The secret itself is never stored. An admission that is used up, revoked or expired stays for a day, so that a node that
-// presents it learns the reason.
+// presents it learns the reason. Two rows of this form admit no node, but describe an upgrade (upgrade_record.h).
 //
 // Example: a token for two nodes until second 3, with a hash of 32 bytes "h":
 //   6D 74 01 68…68 -> 00 00 00 00 00 00 00 03  00 00 00 00 00 00 00 02

@@ -72,6 +72,9 @@ inline constexpr uint8_t kSegmentNamesFormat = 16;
 inline constexpr uint8_t kNumberedCheckInsFormat = 17;
 inline constexpr uint8_t kTextSettingsFormat = 18;
 inline constexpr uint8_t kCommandFormatNewest = 18;
+// An upgraded cluster keeps this format or a later one for a while, so that its nodes can go back. A new store has a
+// lower one: 1, or kAuthFormat if users were imported.
+inline constexpr uint8_t kOldestKeptFormat = 5;
 
 inline constexpr std::string_view kBackupFormat = "format 1\n";  // storage/backup/backup_folder.h
 

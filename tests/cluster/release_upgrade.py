@@ -12,6 +12,7 @@ from joining import etcdctl
 from load import Load
 from machines import SOCKET, SocketClient
 from regent_test import programs
+from regent_test.clients import Connection
 from repairs import await_repair
 from space import KUBERNETES_KEY, QUOTA, write_until_refused
 from spares import copies_of, join_all, rows_of
@@ -27,7 +28,7 @@ ARCHIVE_FORMAT = 7  # kArchiveFormat
 LOGIN = "--user=root:secret"
 
 
-class RootClient(SocketClient):
+class LogsInAsRoot(Connection):
     """Logs in when the node asks for it."""
 
     token = ""
@@ -41,6 +42,10 @@ class RootClient(SocketClient):
             return status, answer
         self.token = json.loads(answer)["token"]
         return super().request(method, path, body, {"Authorization": self.token})
+
+
+class RootClient(LogsInAsRoot, SocketClient):
+    pass
 
 
 def load_of_root(machines):
@@ -105,8 +110,8 @@ def upgrade_from_second_release(options):
 
 
 def upgrade_five_nodes(options, scenario, commit, load_on):
-    """After each node's upgrade, every node takes a user's write and refuses a stranger. A newer command format comes only after
-    the last one, and so does the archive if the release lacks it. At the end, a spare replaces a voter."""
+    """After each node's upgrade, every node takes a user's write and refuses a stranger. A newer command format comes only when
+    the upgrade is finished, and so does the archive if the release lacks it. At the end, a spare replaces a voter."""
     release = argparse.Namespace(**vars(options) | {"binary": build_older(commit)})
     format_rises, lacks_archive = newest_format(commit) < newest_format(), newest_format(commit) < ARCHIVE_FORMAT
     with unvisited(release, scenario, 5) as site:
@@ -145,6 +150,9 @@ def upgrade_five_nodes(options, scenario, commit, load_on):
                     require(code == 1 and "upgrade" in said.lower(), f"beside an older node, regent archive start exits with {code}: {said}")
                     require(not status_of(second)["archive"] and not (site.folder / "site.archive").exists(), "a refused start has had an effect")
             if format_rises:
+                site.wait(lambda: "ends" in status_of(first).get("upgrade", {}), "the rollback period")
+                require(count_raises(site) == raises, "the command format has risen without a rollback period")
+                first.regent("set", "upgrade=finish")
                 site.wait(lambda: count_raises(site) > raises, "the new command format")
         site.wait(lambda: start_archive()[0] == 0, "the start of the archive")
         lost = next(machine for machine in site.machines if machine.name in copies_of(first) and machine is not first)

@@ -30,6 +30,7 @@ void UseSmallLimits(server::NodeOptions& options) {
 void UseSmallMemberLimits(server::NodeOptions& options) {
   options.flush.log_entries_kept = 20;
   options.snapshots.piece_bytes = 8 << 10;
+  options.rollback_period = std::chrono::seconds(3);
   options.raft.memory_tail_bytes_max = 16 << 10;
 }
 

@@ -1,7 +1,7 @@
 """The steps of docs/operate/upgrade.md for an upgrade from the last release, on self-healing nodes."""
 import signal
 
-from regent_test.healing_nodes import PATIENCE_SECONDS, until
+from regent_test.healing_nodes import PATIENCE_SECONDS, HealingNode, until
 from release_upgrade import LAST_RELEASE
 from stage import leader_of
 from unvisited import require
@@ -21,14 +21,21 @@ def await_synced(node):
 
 def in_turn(nodes, program, chance):
     """Yields each node, whose program the caller replaces. The leader is the second, and the rest of the order is random.
-    At the end, a newer command format must be in force, if the program has one."""
+    At the end, it finishes the upgrade, if the program has a newer command format."""
     raises, order = count_raises(nodes), chance.sample(nodes, len(nodes))
     for turn in range(len(nodes)):
         require(count_raises(nodes) == raises, "the command format has risen before the last node was upgraded")
         leader, old = leader_of(nodes), [node for node in order if node.program != program]
         yield leader if turn > 0 and leader in old else next((node for node in old if node is not leader), leader)
     if newest_format() > newest_format(LAST_RELEASE):
-        until(lambda: count_raises(nodes) > raises, "the new command format")
+        require(count_raises(nodes) == raises, "the command format has risen without a rollback period")
+        finish_upgrade(nodes)
+
+
+def finish_upgrade(nodes: list[HealingNode]) -> None:
+    raises = count_raises(nodes)
+    until(lambda: nodes[0].run("set", "upgrade=finish")[0] == 0, "regent set upgrade=finish")
+    until(lambda: count_raises(nodes) > raises, "the new command format")
 
 
 def count_raises(nodes):

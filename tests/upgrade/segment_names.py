@@ -5,7 +5,7 @@ from late_disks import await_whole, id_of, write_keys
 from lost_logs import segments
 from regent_test.healing_nodes import HealingNode, form_cluster, until
 from release_upgrade import FOURTH_RELEASE
-from rolling import await_synced, replace_program
+from rolling import await_synced, finish_upgrade, replace_program
 from spares import FAST_FLAGS
 from stage import Stage
 from unvisited import require
@@ -27,8 +27,9 @@ def way_back_to_former_suffix(options):
             for node in nodes[:2]:
                 move(node, program)
                 write_keys(node)
-        require({path.suffix for node in nodes for path in segments(node.data)} == {".log"}, "a segment was renamed beside an older node")
         move(nodes[2], options.binary)
+        require({path.suffix for node in nodes for path in segments(node.data)} == {".log"}, "a segment was renamed while a node could go back")
+        finish_upgrade(nodes)
         until(lambda: {path.suffix for node in nodes for path in segments(node.data)} == {".seg"}, "the new suffix")
         identity = Path(nodes[0].data, "member/identity").read_bytes()
         replace_program(nodes[0], older)

@@ -1,7 +1,7 @@
 """Upgrades of two machines that get a witness, or have one."""
 from mock_bucket import MockBucket, Refusal
 from release_upgrade import FOURTH_RELEASE, THIRD_RELEASE
-from rolling import await_synced, replace_program
+from rolling import await_synced, finish_upgrade, replace_program
 from stage import PREFIX, Stage, refused
 from two_machines import await_pair, begin_pair
 from unvisited import require
@@ -22,6 +22,8 @@ def upgrade_to_a_witness(options):
         require(code == 3 and "the server runs an older version" in said, f"the command exits with {code}: {said}")
         replace_program(old, options.binary)
         await_synced(old)
+        refused(new.run("witness", "start", *store.flags(PREFIX)), "regent set upgrade=finish")
+        finish_upgrade([new, old])
         new.regent("witness", "start", *store.flags(PREFIX))
         new.stop()
         require(old.state().kvs == state.kvs, f"{old.name} alone has other keys")
@@ -51,6 +53,8 @@ def upgrade_with_a_witness(options):
         fail_each("halfway")
         store.before = refuse_versions
         replace_program(nodes[1], options.binary)
+        await_synced(nodes[1])
+        finish_upgrade(nodes)
         fail_each("afterwards")
 
 

@@ -15,12 +15,14 @@ ClusterView ReadClusterView(const storage::StateMachine& store) {
                    .healing = storage::IsHealingOn(rows),
                    .quota_bytes = storage::NumberIn(rows, storage::kQuotaRecord),
                    .witness = storage::WitnessIn(rows),
+                   .format = store.command_format(),
                    .alarms = store.Alarms(),
                    .has_automatic_alarm = rows.contains(storage::kAutomaticAlarmRecord),
                    .incidents = storage::IncidentsIn(rows),
                    .voter_changes = store.VoterChanges(),
                    .terms = storage::TermsIn(rows),
                    .fingerprints = storage::FingerprintsIn(rows)};
+  view.upgrade = storage::UpgradeIn(view.admissions);
   view.history = MakeKnownHistory(store.configuration(), store.LeftBehind(), view.admissions);
   for (const storage::NodeRecord& spare : view.spares) view.owners.emplace(spare.key, spare.id);
   for (const api::Member& member : view.members) view.owners.emplace(member.key, member.id);

@@ -23,7 +23,9 @@
 #include "raft/types.h"
 #include "server/transport/messages/known_history.h"
 #include "storage/cluster/cluster_settings.h"
+#include "storage/cluster/format_row.h"
 #include "storage/cluster/healing_records.h"
+#include "storage/cluster/upgrade_record.h"
 #include "storage/cluster/witness_record.h"
 #include "storage/state/state_machine.h"
 
@@ -43,6 +45,8 @@ struct ClusterView {
   bool healing = false;     // whether the leader replaces failed members: settings.healing, with its default
   int64_t quota_bytes = 0;  // as the leader has set it; 0: not set. Directory::quota_bytes is the one in effect
   std::optional<storage::WitnessRecord> witness;  // the bucket that breaks the tie between two voters
+  storage::ClusterFormat format;                  // of the commands in the log
+  storage::UpgradeRecord upgrade;                 // when that format may rise
 
   // What has happened:
   std::vector<api::AlarmMember> alarms;                // the active ones, ascending

@@ -11,7 +11,8 @@
 //  4. The leader raises the cluster's format when all members of the configuration have announced the new one on a
 //     connection that is open now: voters, learners, and members that are being added. A member that is not connected
 //     holds the format back. So does a spare with an older program, unless it is lost: it could not replace a member
-//     any more. The raise is itself a command of the new format.
+//     any more. After an upgrade, the leader also waits for the rollback period (upgrade_rules.h). The raise is itself
+//     a command of the new format.
 //  5. From then on, a member refuses connections with peers that cannot read the format, in both directions. Both sides
 //     log the reason.
 //  6. The format never falls. An older program that finds a newer format in its data directory does not start.
@@ -26,6 +27,7 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/functional/function_ref.h"
@@ -33,6 +35,7 @@
 #include "server/base/planted/mutants.h"
 #include "server/core/replica/applier.h"
 #include "server/core/replica/raft_driver.h"
+#include "server/core/replica/upgrade_rules.h"
 #include "server/transport/messages/transport.h"
 
 namespace regent::server {
@@ -43,26 +46,45 @@ absl::Status CheckCommandFormat(std::string_view command, uint8_t cluster_format
 class CommandFormat {
  public:
   // Proposes the command, and calls `done` on this loop.
-  using Propose = std::function<void(api::FormatRaiseRequest, absl::AnyInvocable<void(absl::Status)> done)>;
+  using Propose = std::function<void(api::WriteRequest, absl::AnyInvocable<void(absl::Status)> done)>;
 
   struct Self {
     raft::NodeId id;
     uint8_t readable = 0;  // the newest format that this member can read
     std::string version;   // of this program, for texts that tell others to upgrade
+    Duration rollback_period{0};
+  };
+
+  // The facts that higher layers own.
+  struct Cluster {
+    storage::UpgradeRecord record;
+    std::vector<raft::TermRun> terms;         // the recent ones, ascending
+    std::vector<uint8_t> readable_by_spares;  // as UpgradeFacts::readable
   };
 
   CommandFormat(Self self, Transport& transport, const RaftDriver& driver, const Applier& applier,
                 const NodeMutants& mutants, Propose propose);
 
-  // Raises the cluster's format if this member leads and all members are ready.
-  void Tick(absl::FunctionRef<uint8_t()> readable_by_spares);
+  // If this member leads, counts the rollback period, and raises the cluster's format when that is due. `now` is the
+  // loop's time.
+  void Tick(MonotonicTime now, absl::FunctionRef<Cluster()> read_cluster);
 
   // Whether a peer that reads formats up to `readable` may connect. FailedPrecondition, with a text for the operator.
   // From any thread.
   absl::Status CheckPeer(raft::NodeId peer, uint8_t readable) const;
 
  private:
-  uint8_t ReadableByAll() const;  // 0: a member is not connected
+  // The part of the rollback period that this leader has not saved yet.
+  struct Count {
+    raft::Term term;
+    uint8_t format = 0;  // that all nodes could read
+    Duration unsaved{0};
+  };
+
+  UpgradeFacts Observe(Cluster cluster) const;
+  void CountTime(const UpgradeFacts& facts, Duration passed);
+  void Raise(uint8_t format);
+  void Save(const storage::UpgradeProgress& progress);
 
   const Self self_;
   Transport& transport_;
@@ -70,7 +92,10 @@ class CommandFormat {
   const Applier& applier_;
   const NodeMutants mutants_;
   const Propose propose_;
-  bool raising_ = false;
+  bool proposing_ = false;
+  Count count_;
+  MonotonicTime ticked_at_;
+  MonotonicTime save_again_at_;  // after a failure
 };
 
 }  // namespace regent::server

@@ -55,6 +55,7 @@ struct NodeOptions {
   std::vector<std::string> client_urls;
   std::string version;  // of this program, for texts that tell others to upgrade
   uint8_t command_format_max = storage::NewestCommandFormat();  // that this member can read; tests play other versions
+  Duration rollback_period = std::chrono::days(7);              // see upgrade_rules.h
   uint64_t incarnation = 0;  // of the data directory, published to the other members; 0: none
   // SHA-256 of this member's public key (32 bytes), published to the other members. Empty: the members do not know each
   // other by their keys, so no node can join with a token.

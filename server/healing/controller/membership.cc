@@ -316,6 +316,11 @@ void Membership::ChangeSetting(api::SettingRequest setting, absl::AnyInvocable<v
   own_settings.Change(std::move(setting), std::move(done));
 }
 
+void Membership::ChooseUpgrade(storage::UpgradeChoice::Kind choice, absl::AnyInvocable<void(absl::Status)> done) {
+  Propose(storage::CommandToStore(storage::UpgradeChoice{choice, replica_.options.command_format_max}),
+          std::move(done));
+}
+
 void Membership::RemoveMember(uint64_t id, absl::AnyInvocable<void(absl::Status)> done) {
   Propose(api::MemberRemoveRequest{.id = id}, std::move(done));
 }

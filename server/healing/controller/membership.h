@@ -63,6 +63,7 @@ class Membership final : public ClusterControl {
 
   void ReadStatus(absl::AnyInvocable<void(ClusterStatus)> done) override;
   void ChangeSetting(api::SettingRequest setting, absl::AnyInvocable<void(absl::Status)> done) override;
+  void ChooseUpgrade(storage::UpgradeChoice::Kind choice, absl::AnyInvocable<void(absl::Status)> done) override;
   void RemoveMember(uint64_t id, absl::AnyInvocable<void(absl::Status)> done) override;
   void IssueToken(TokenTerms terms, absl::AnyInvocable<void(absl::StatusOr<IssuedToken>)> done) override;
   void RevokeTokens(absl::AnyInvocable<void(absl::Status)> done) override;

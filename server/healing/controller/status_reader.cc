@@ -11,10 +11,12 @@
 #include "raft/quorum.h"
 #include "server/base/kubernetes/event_guard.h"
 #include "server/core/membership/find_member.h"
+#include "server/core/replica/upgrade_rules.h"
 #include "server/healing/placement/availability.h"
 #include "server/healing/placement/choose.h"
 #include "server/healing/placement/pair.h"
 #include "storage/cluster/move_rows.h"
+#include "storage/disk/formats.h"
 
 namespace regent::server {
 namespace {
@@ -92,6 +94,25 @@ WitnessStatus ReadWitness(const storage::WitnessRecord& record, const MemberRepo
   return witness;
 }
 
+std::optional<UpgradeStatus> ReadUpgrade(const ClusterView& cluster, const NodeOptions& options,
+                                         bool are_all_upgraded) {
+  using enum storage::UpgradeChoice::Kind;
+  const storage::UpgradeChoice& choice = cluster.upgrade.choice;
+  const uint8_t newest = options.command_format_max;
+  if (cluster.format.number >= newest) return std::nullopt;
+  if (cluster.format.number < storage::kOldestKeptFormat && choice.kind != kHold) return std::nullopt;
+  UpgradeStatus upgrade{.from_version = cluster.format.version,
+                        .from_format = cluster.format.number,
+                        .to_version = options.version,
+                        .to_format = newest,
+                        .choice = choice.AppliedTo(newest)};
+  if (are_all_upgraded && upgrade.choice != kHold) {
+    const Duration left = PeriodLeft(cluster.upgrade, newest, options.rollback_period);
+    upgrade.ends = options.UnixSeconds() + std::chrono::floor<std::chrono::seconds>(left).count();
+  }
+  return upgrade;
+}
+
 }  // namespace
 
 ClusterStatus StatusReader::Read() const {
@@ -142,6 +163,7 @@ ClusterStatus StatusReader::Read() const {
     status.witness->knows_more = status.lacks_writes && parts_.history.lacks_checked_in();
   }
   status.name = cluster->settings.name;
+  status.upgrade = ReadUpgrade(*cluster, parts_.replica.options, status.format_held_by.empty());
   status.has_pact = view.pact != Pact::kNone;
   status.event_guard = ReadEventGuard(parts_.replica, cluster->settings, status.quota_bytes);
   if (const auto record = parts_.replica.seams.state_machine.move_record())

@@ -20,6 +20,7 @@
 #include "server/transport/messages/ailment.h"
 #include "server/transport/messages/capacity.h"
 #include "server/transport/messages/copy_progress.h"
+#include "storage/cluster/upgrade_record.h"
 
 namespace regent::server {
 
@@ -114,6 +115,18 @@ struct WitnessStatus {
   bool knows_more = false;      // a check-in is newer than the logs of all voters that respond
 };
 
+// The member that answers can read a newer command format than the cluster has (server/core/replica/upgrade_rules.h).
+struct UpgradeStatus {
+  std::string from_version;  // that has given the cluster its format
+  uint8_t from_format = 0;
+  std::string to_version;  // of the member that answers
+  uint8_t to_format = 0;
+  storage::UpgradeChoice::Kind choice = storage::UpgradeChoice::Kind::kWait;
+  // When the rollback period is expected to end, in Unix seconds by the clock of the member that answers. nullopt: an
+  // operator holds the format, or the nodes of ClusterStatus::format_held_by do.
+  std::optional<int64_t> ends;
+};
+
 struct ClusterStatus {
   uint64_t cluster_id = 0;
   uint64_t member_id = 0;  // that answers
@@ -156,6 +169,7 @@ struct ClusterStatus {
       false;  // the member that answers has just joined, and knows only the members' addresses and reports
   bool was_removed = false;  // the member that answers, for good; its process is about to end
   std::string name;          // of the cluster; empty: it has none
+  std::optional<UpgradeStatus> upgrade;
 };
 
 struct TokenTerms {
@@ -179,6 +193,8 @@ class ClusterControl {
   virtual void ReadStatus(absl::AnyInvocable<void(ClusterStatus)> done) = 0;
   // Changes a replicated setting. An empty value removes it. Errors: as for a write.
   virtual void ChangeSetting(api::SettingRequest setting, absl::AnyInvocable<void(absl::Status)> done) = 0;
+  // Stores the operator's choice for upgrades. kFinish applies to this member's version. Errors: as for a write.
+  virtual void ChooseUpgrade(storage::UpgradeChoice::Kind choice, absl::AnyInvocable<void(absl::Status)> done) = 0;
   // Removes a member or a spare from the cluster for good. Its vote must have been moved before (`drained/ID`), unless it is dead.
   virtual void RemoveMember(uint64_t id, absl::AnyInvocable<void(absl::Status)> done) = 0;
   // Creates a token with which nodes can join. Unimplemented: the members do not know each other by their keys, so none

@@ -47,9 +47,10 @@ uint8_t SpareReports::Readable(uint64_t id) const {
   return judgement.lost ? UINT8_MAX : 0;
 }
 
-uint8_t SpareReports::ReadableByAll(const std::vector<storage::NodeRecord>& spares) const {
-  uint8_t readable = UINT8_MAX;
-  for (const storage::NodeRecord& spare : spares) readable = std::min(readable, Readable(spare.id));
+std::vector<uint8_t> SpareReports::ReadableByEach(const std::vector<storage::NodeRecord>& spares) const {
+  std::vector<uint8_t> readable;
+  readable.reserve(spares.size());
+  for (const storage::NodeRecord& spare : spares) readable.push_back(Readable(spare.id));
   return readable;
 }
 

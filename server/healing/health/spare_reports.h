@@ -44,10 +44,10 @@ class SpareReports {
   // The evaluation of the spare as of the last tick. For an unknown ID, returns a spare that does not respond.
   const Judgement& Judge(uint64_t id) const;
   // During a rolling upgrade, the format of the log's commands may rise only as far as all nodes can read it
-  // (server/core/replica/command_format.h). These functions return the newest format that one spare, or all spares,
-  // allow. A silent spare allows none (0) until it is lost, and any format afterwards.
+  // (server/core/replica/command_format.h). These functions return the newest format that one spare, or each spare,
+  // allows. A silent spare allows none (0) until it is lost, and any format afterwards.
   uint8_t Readable(uint64_t id) const;
-  uint8_t ReadableByAll(const std::vector<storage::NodeRecord>& spares) const;
+  std::vector<uint8_t> ReadableByEach(const std::vector<storage::NodeRecord>& spares) const;
 
  private:
   struct Known {

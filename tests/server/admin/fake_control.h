@@ -31,6 +31,9 @@ class FakeControl final : public ClusterControl {
   void ChangeSetting(api::SettingRequest setting, absl::AnyInvocable<void(absl::Status)> done) override {
     Record(setting.name + "=" + setting.value, std::move(done));
   }
+  void ChooseUpgrade(storage::UpgradeChoice::Kind choice, absl::AnyInvocable<void(absl::Status)> done) override {
+    Record("upgrade " + std::to_string(static_cast<int>(choice)), std::move(done));
+  }
   void RemoveMember(uint64_t id, absl::AnyInvocable<void(absl::Status)> done) override {
     Record("remove " + std::to_string(id - 0x1000), std::move(done));
   }

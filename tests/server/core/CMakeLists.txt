@@ -15,3 +15,6 @@ regent_test(cluster_tests
 regent_test(pace_tests
   SOURCES replica/batch_pace_test.cc replica/copy_pace_test.cc replica/copy_progress_test.cc
   DEPS regent_node regent_memory_engine regent_test_support regent_network)
+regent_test(rollback_tests
+  SOURCES replica/upgrade_rules_test.cc replica/rollback_period_test.cc
+  DEPS regent_node regent_memory_engine regent_test_support regent_network)
