@@ -39,7 +39,7 @@ class CompactedStoreWriter {
     return absl::OkStatus();
   }
 
-  absl::Status Finish(const api::AuthState& users, const SettingMap& texts, const std::string& version) {
+  absl::Status Finish(const api::AuthState& users, const SettingMap& settings, const std::string& version) {
     REGENT_RETURN_IF_ERROR(CheckSpace());
     writer_.NextTurn();
     for (const auto& [lease, archived_ttl] : ttls_) {
@@ -51,12 +51,12 @@ class CompactedStoreWriter {
       WriteAuth({}, users, mvcc_);
       mvcc_.batch().Put(kFormatRow, EncodeFormatRow({.number = kAuthFormat, .version = version}));
     }
-    for (const auto& [name, value] : texts) {
+    for (const auto& [name, value] : settings) {
       mvcc_.batch().Put(std::string(kSettingRows) + name, value);
       mvcc_.Digest(static_cast<uint64_t>(DigestKind::kSetting), name, name.size());
       mvcc_.Digest(static_cast<uint64_t>(DigestKind::kSetting), value, value.size());
     }
-    if (!texts.empty())
+    if (!settings.empty())
       mvcc_.batch().Put(kFormatRow, EncodeFormatRow({.number = kTextSettingsFormat, .version = version}));
     REGENT_RETURN_IF_ERROR(RaiseRevision(0, mvcc_));
     writer_.Finish();
@@ -128,7 +128,7 @@ absl::StatusOr<ImportedArchive> ImportArchive(const ArchiveSource& source, const
   const ReplayOptions replay{.sort = {.free_bytes_min = kFreeAfterImport}};
   REGENT_ASSIGN_OR_RETURN(ReplayedState state, ReplayArchive(source, plan, scratch, replay, add));
   REGENT_RETURN_IF_ERROR(CheckDistinctPositions(positions, plan.restore_points[plan.Bases().front()].base.id));
-  REGENT_RETURN_IF_ERROR(store.Finish(state.users, state.texts, options.version));
+  REGENT_RETURN_IF_ERROR(store.Finish(state.users, state.settings, options.version));
   return ImportedArchive{.revision = revision, .keys = state.totals.keys, .warnings = std::move(state.warnings)};
 }
 

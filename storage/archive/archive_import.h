@@ -5,7 +5,7 @@
 //   plan = PlanRestore({bucket, key}, *catalog, {.revision = 7});
 //   ImportArchive({bucket, key}, *plan, {files, path}, engine, {});
 //
-// The store gets the live keys, their leases, the users and the text settings, but no history. Clients may have cached
+// The store gets the live keys, their leases, the users and the settings, but no history. Clients may have cached
 // data from revisions after the restored one, and would not notice that this data is gone. So the store's revision is
 // raised ("bumped") above all revisions that they may have seen, and the store is compacted there. Their watches then
 // fail as compacted, which makes them read the keys again. The same archive objects give the same store on every member.

@@ -69,11 +69,15 @@ class PartRules {
     end_.users->PutUser(std::string(record.name), *std::move(user));
     return "";
   }
+  Broken operator()(const TextSettingRecord& text) {
+    return (*this)(SettingRecord{std::string(kTextSettings).append(text.name), text.value});
+  }
   Broken operator()(const SettingRecord& record) {
-    const api::SettingRequest setting{std::string(kTextSettings).append(record.name), std::string(record.value)};
-    if (!end_.users.has_value() || setting.value.empty() || !CheckSetting(setting).ok())
+    const api::SettingRequest setting{std::string(record.name), std::string(record.value)};
+    if (!end_.users.has_value() || setting.value.empty() || !IsArchivedSetting(setting.name) ||
+        !CheckSetting(setting).ok())
       return "a setting is malformed";
-    return end_.texts.emplace(setting.name, setting.value).second ? "" : "a setting comes twice";
+    return end_.settings.emplace(setting.name, setting.value).second ? "" : "a setting comes twice";
   }
   Broken operator()(const FirstKeyRecord& first) {
     if (!is_index() || first.key.empty() || first.key.size() > kFirstKeyBytes) return "a first key is malformed";

@@ -50,7 +50,7 @@ using VisitChange = absl::FunctionRef<absl::Status(const ArchivedChange&)>;
 struct SeriesEnd {
   std::vector<TimeNote> notes;          // only in a log: the store's revision at each second
   std::optional<api::AuthState> users;  // in a base, and in a log during which users or roles changed
-  SettingMap texts;                     // the text settings; valid if `users` is
+  SettingMap settings;                  // the ArchivedSettings; valid if `users` is
   std::vector<std::string> first_keys;  // only in a base: the beginning of the first key of each part
   TotalsRecord totals;                  // only in a base: the number of its keys, and their checksum
 };

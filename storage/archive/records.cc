@@ -36,6 +36,7 @@ struct RecordWriter {
   void operator()(const RoleRecord& role) const { Texts(role.name, role.encoded); }
   void operator()(const FirstKeyRecord& first) const { AppendText(out, first.key); }
   void operator()(const TotalsRecord& totals) const { Numbers(totals.keys, totals.sum); }
+  void operator()(const TextSettingRecord& setting) const { Texts(setting.name, setting.value); }
   void operator()(const SettingRecord& setting) const { Texts(setting.name, setting.value); }
 };
 
@@ -62,6 +63,8 @@ std::optional<ArchiveRecord> TakeRecord(RowReader& reader) {
     case 8:
       return TotalsRecord{reader.Varint(), reader.Varint()};
     case 9:
+      return TextSettingRecord{reader.Text(), reader.Text()};
+    case 10:
       return SettingRecord{reader.Text(), reader.Text()};
     default:
       return std::nullopt;

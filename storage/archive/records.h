@@ -17,15 +17,16 @@
 //           | 8 keys:v sum:v                the number of a base's changes, and the sum of their hashes modulo 2^64
 //           | 9 name value                  a text setting, such as the cluster's name. These follow record 4, too,
 //                                           and replace the earlier ones. Only from command format 18 on
+//           | 10 name value                 likewise, another of the ArchivedSettings, such as "voters"
 //
 // :1 is one byte, :v a varint, and :s a zigzag varint. These and the strings are encoded as in
 // storage/state/command.cc. `sub` orders the changes within a revision. The hash of a change is the ShortHash (seal.h)
 // of its record.
 //
 //   * The parts of a log have changes in the order of revision and `sub`, and leases. A revision may span parts. The
-//     last part also has the time notes, and the users and text settings if any of them have changed.
+//     last part also has the time notes, and the users and settings if any of them have changed.
 //   * The parts of a base have puts in the order of their keys, and leases. The last part is the index: it has no
-//     changes, but the users, the text settings, the first keys and the totals (record 8).
+//     changes, but the users, the settings, the first keys and the totals (record 8).
 //
 // A part ends as soon as its changes take at least kPartBytes, so all members split a base or a log at the same places.
 //
@@ -77,14 +78,18 @@ struct TotalsRecord {
   uint64_t sum = 0;
   bool operator==(const TotalsRecord&) const = default;
 };
-struct SettingRecord {
+struct TextSettingRecord {
   std::string_view name;  // without kTextSettings (storage/cluster/cluster_settings.h)
+  std::string_view value;
+};
+struct SettingRecord {
+  std::string_view name;
   std::string_view value;
 };
 
 // The alternatives are in the order of the record numbers 1 to 9.
 using ArchiveRecord = std::variant<ChangeRecord, LeaseRecord, TimeNote, AuthRecord, UserRecord, RoleRecord,
-                                   FirstKeyRecord, TotalsRecord, SettingRecord>;
+                                   FirstKeyRecord, TotalsRecord, TextSettingRecord, SettingRecord>;
 
 // Encodes `record`, and appends it to `records`.
 void AppendRecord(std::string& records, const ArchiveRecord& record);

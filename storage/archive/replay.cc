@@ -108,12 +108,12 @@ class BaseReplay {
       }
       REGENT_RETURN_IF_ERROR(end.status());
       const bool is_reached = plan_.reaches_last_restore_point || index + 1 < plan_.restore_points.size();
-      if (is_reached && end->users.has_value()) users_ = *std::move(end);
+      if (is_reached && end->users.has_value()) newest_end_ = *std::move(end);
     }
     return log_.Finish();
   }
 
-  // Returns the end of the series that has the newest users and text settings.
+  // Returns the end of the series that has the newest users and settings.
   absl::StatusOr<SeriesEnd> MergeWithBase(VisitChange visit) {
     const auto merge = [&](const ArchivedChange& in_base) {
       while (!log_.is_at_end() && log_.current().key < in_base.key) REGENT_RETURN_IF_ERROR(ReplayKey({}, visit));
@@ -121,7 +121,7 @@ class BaseReplay {
     };
     REGENT_ASSIGN_OR_RETURN(const SeriesEnd index, ReadBase(source_, plan_.restore_points[base_].base, range_, merge));
     while (!log_.is_at_end()) REGENT_RETURN_IF_ERROR(ReplayKey({}, visit));
-    return users_.value_or(index);
+    return newest_end_.value_or(index);
   }
 
  private:
@@ -161,7 +161,7 @@ class BaseReplay {
   const size_t base_;
   const ArchiveRange& range_;
   SortedChanges log_;
-  std::optional<SeriesEnd> users_;  // the end of the newest log that has users
+  std::optional<SeriesEnd> newest_end_;  // of the newest log that has users and settings
   std::string rest_;
 };
 
@@ -180,22 +180,22 @@ absl::StatusOr<ReplayedState> ReplayArchive(const ArchiveSource& source, const R
     }
     REGENT_RETURN_IF_ERROR(sorted);
     TotalsRecord found;
-    absl::StatusOr<SeriesEnd> users = replay.MergeWithBase([&](const ArchivedChange& live) {
+    absl::StatusOr<SeriesEnd> end = replay.MergeWithBase([&](const ArchivedChange& live) {
       found = {found.keys + 1, found.sum + live.hash};
       if (found.keys < state.totals.keys) return absl::OkStatus();
       if (found.keys == state.totals.keys) return found == state.totals ? absl::OkStatus() : damage;
       state.totals = found;
       return visit(live);
     });
-    if (users.ok()) {
+    if (end.ok()) {
       if (found != state.totals) break;
-      state.users = std::move(users->users).value_or(api::AuthState());
-      state.texts = std::move(users->texts);
+      state.users = std::move(end->users).value_or(api::AuthState());
+      state.settings = std::move(end->settings);
       return state;
     }
-    if (!absl::IsDataLoss(users.status()) || users.status() == damage) return users.status();
-    damage.Update(users.status());
-    state.warnings.push_back(std::string(users.status().message()) + ". An older base was used instead");
+    if (!absl::IsDataLoss(end.status()) || end.status() == damage) return end.status();
+    damage.Update(end.status());
+    state.warnings.push_back(std::string(end.status().message()) + ". An older base was used instead");
   }
   return damage;
 }

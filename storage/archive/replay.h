@@ -34,7 +34,7 @@ struct ReplayOptions {
 
 struct ReplayedState {
   api::AuthState users;               // the users and roles of the state
-  SettingMap texts;                   // its text settings
+  SettingMap settings;                // the ArchivedSettings
   TotalsRecord totals;                // the number and the checksum of the visited keys
   std::vector<std::string> warnings;  // for the operator, such as that an older base was used
 };

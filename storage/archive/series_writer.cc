@@ -8,6 +8,7 @@
 #include "glog/logging.h"
 #include "storage/archive/seal.h"
 #include "storage/cluster/cluster_settings.h"
+#include "storage/cluster/format_row.h"
 #include "storage/mvcc/compaction.h"
 #include "storage/mvcc/versions.h"
 #include "storage/state/auth_rows.h"
@@ -26,13 +27,14 @@ StoredAuth ReadAuthRow(const Rows& rows) {
   return rows.Get(kAuthRow, &value) ? WellFormed(ParseAuthRow(value)) : StoredAuth();
 }
 
-SettingMap ReadTextSettings(const Rows& rows) {
-  const std::string prefix = std::string(kSettingRows).append(kTextSettings);
-  const std::unique_ptr<RowIterator> row = rows.Iterate(api::PrefixEnd(prefix), Scope::kAll);
-  SettingMap texts;
-  for (row->Seek(prefix); row->Valid(); row->Next())
-    texts.emplace(row->row().substr(kSettingRows.size()), row->value());
-  return texts;
+SettingMap ReadArchivedSettings(const Rows& rows) {
+  std::string value;
+  const ClusterFormat format = rows.Get(kFormatRow, &value) ? WellFormed(ParseFormatRow(value)) : ClusterFormat();
+  const std::unique_ptr<RowIterator> row = rows.Iterate(api::PrefixEnd(kSettingRows), Scope::kAll);
+  SettingMap settings;
+  for (row->Seek(kSettingRows); row->Valid(); row->Next())
+    settings.emplace(row->row().substr(kSettingRows.size()), row->value());
+  return ArchivedSettings(std::move(settings), format.number);
 }
 
 template <typename Record>
@@ -65,8 +67,8 @@ std::optional<SeriesWriter> SeriesWriter::Open(const std::vector<FrozenStore>& s
   if (writer.at_restore_point_ == nullptr) return std::nullopt;
   if (kind == SeriesKind::kBase) {
     const StoredAuth auth = ReadAuthRow(*writer.at_restore_point_);
-    const uint32_t texts = ChecksumOfTexts(ReadTextSettings(*writer.at_restore_point_));
-    if (UsersAndTextsVersion({.enabled = auth.enabled, .revision = auth.revision}, texts) !=
+    const uint32_t settings = ChecksumOfSettings(ReadArchivedSettings(*writer.at_restore_point_));
+    if (UsersAndSettingsVersion({.enabled = auth.enabled, .revision = auth.revision}, settings) !=
         writer.restore_point_.users)
       return std::nullopt;
   }
@@ -161,7 +163,13 @@ void SeriesWriter::AddUsers() {
   AppendRecord(records_, AuthRecord{auth.enabled, auth.revision});
   AppendNamedRows<RoleRecord>(*at_restore_point_, kRoleRows, records_);
   AppendNamedRows<UserRecord>(*at_restore_point_, kUserRows, records_);
-  AppendNamedRows<SettingRecord>(*at_restore_point_, std::string(kSettingRows).append(kTextSettings), records_);
+  for (const auto& [name, value] : ReadArchivedSettings(*at_restore_point_)) {
+    if (name.starts_with(kTextSettings)) {
+      AppendRecord(records_, TextSettingRecord{std::string_view(name).substr(kTextSettings.size()), value});
+    } else {
+      AppendRecord(records_, SettingRecord{name, value});
+    }
+  }
 }
 
 }  // namespace regent::storage

@@ -83,8 +83,8 @@ struct TimeNote {
 struct RestorePointRow {
   RestorePoint restore_point;
   int64_t from = 0;             // the revision of the previous restore point
-  uint64_t users = 0;           // the UsersAndTextsVersion at this restore point
-  bool users_changed = false;   // the users or the text settings, since the previous restore point
+  uint64_t users = 0;           // the UsersAndSettingsVersion at this restore point
+  bool users_changed = false;   // the users or the archived settings, since the previous restore point
   std::vector<TimeNote> notes;  // with ascending revisions above `from`, up to that of the restore point
   bool operator==(const RestorePointRow&) const = default;
 };
@@ -126,9 +126,9 @@ struct ArchiveState {
 // A number that changes whenever a user or a role changes, or authentication is switched on or off.
 inline uint64_t UsersVersion(const api::AuthState& auth) { return 2 * auth.revision + (auth.enabled ? 1 : 0); }
 
-// The archive stores the text settings together with the users. `texts` is their ChecksumOfTexts (cluster_settings.h).
-inline uint64_t UsersAndTextsVersion(const api::AuthState& auth, uint32_t texts) {
-  return UsersVersion(auth) + (uint64_t{texts} << 32);
+// The archive stores the ArchivedSettings (cluster_settings.h) together with the users. `settings` is their checksum.
+inline uint64_t UsersAndSettingsVersion(const api::AuthState& auth, uint32_t settings) {
+  return UsersVersion(auth) + (uint64_t{settings} << 32);
 }
 
 // These two encode the `data` of the commands kMark and kProgress.
@@ -145,7 +145,7 @@ std::optional<RestorePointRow> LoadRestorePoint(const Rows& rows, uint64_t numbe
 std::string_view ArchiveRowName(std::string_view row, std::string_view value);
 
 // Applies a command: changes `state`, and adds the changed rows to the log entry that `mvcc` is applying. `users` is
-// the current UsersAndTextsVersion. After an error, nothing has changed.
+// the current UsersAndSettingsVersion. After an error, nothing has changed.
 absl::Status ApplyArchiveRequest(const api::ArchiveRequest& request, uint64_t users, ArchiveState& state, Mvcc& mvcc);
 
 }  // namespace regent::storage

@@ -129,6 +129,10 @@ constexpr std::array<SettingRule, 17> kSettingRules = {{
      kAuthFormat, [](const SettingTarget& to) { to.cluster.is_downgraded = true; }},
 }};
 
+constexpr std::array<std::string_view, 7> kArchivedSettings = {kVotersSetting,     kStandbysSetting, kEventGuardSetting,
+                                                               "archive-interval", "archive-keep",   "archive-rate",
+                                                               "archive-metered"};
+
 bool IsLetterOrDigit(char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
 
 bool IsLabelValue(std::string_view value) {
@@ -261,10 +265,19 @@ bool IsClusterName(std::string_view text) {
   return text.size() <= kClusterNameBytesMax && IsLabelValue(text) && text.find('_') == std::string_view::npos;
 }
 
-uint32_t ChecksumOfTexts(const SettingMap& rows) {
+bool IsArchivedSetting(std::string_view name) {
+  return name.starts_with(kTextSettings) || std::ranges::count(kArchivedSettings, name) > 0;
+}
+
+SettingMap ArchivedSettings(SettingMap rows, uint8_t format) {
+  if (format < kTextSettingsFormat) return {};
+  std::erase_if(rows, [](const auto& row) { return !IsArchivedSetting(row.first); });
+  return rows;
+}
+
+uint32_t ChecksumOfSettings(const SettingMap& rows) {
   std::string bytes;
   for (const auto& [name, value] : rows) {
-    if (!name.starts_with(kTextSettings)) continue;
     AppendText(bytes, name);
     AppendText(bytes, value);
   }

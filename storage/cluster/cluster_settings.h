@@ -144,8 +144,16 @@ bool IsHealingOn(const SettingMap& rows);
 bool IsClusterName(std::string_view text);
 // The change that stores `file`.
 api::SettingRequest ClusterFileSetting(const KnownClusterFile& file);
-// A checksum of the settings whose names begin with kTextSettings; 0 if there are none.
-uint32_t ChecksumOfTexts(const SettingMap& rows);
+
+// Whether the setting survives a restore from the archive: text/NAME, voters, standbys, event-guard, and the archive's
+// settings except its proxy. The others describe nodes or a network that the restored cluster may not have, or follow
+// the flags of its nodes, as healing and expect-backups do.
+bool IsArchivedSetting(std::string_view name);
+// Those of `rows` that the archive stores in a cluster with this command format. There are none below
+// kTextSettingsFormat, so that older versions can restore the archive.
+SettingMap ArchivedSettings(SettingMap rows, uint8_t format);
+// 0 if there are none. The state machine stores the result, so it is a part of the command format.
+uint32_t ChecksumOfSettings(const SettingMap& rows);
 
 // The name of a member's setting, such as "zone/ID". `kind` is one of the constants above that end with a slash.
 std::string MemberSetting(std::string_view kind, uint64_t member);

@@ -50,7 +50,7 @@ inline constexpr uint8_t kRowFormat = 1;                 // storage/engine/keys.
 // 15: the fingerprints of terms (checksums that reveal a split brain), in the store and in reports.
 // 16: every member can read a data directory of format 3.
 // 17: every member can read the witness's check-ins of format 2.
-// 18: text settings, such as the cluster's name (storage/cluster/cluster_settings.h), and their records in the archive.
+// 18: text settings, such as the cluster's name (storage/cluster/cluster_settings.h); settings in the archive.
 inline constexpr uint8_t kRepairsFormat = 3;
 inline constexpr uint8_t kAuthFormat = 4;
 inline constexpr uint8_t kSparesFormat = 5;

@@ -55,7 +55,7 @@ class Machine final : public StateMachine {
   std::shared_ptr<const View> view() const override { return view_.Load(); }
   std::shared_ptr<const api::AuthState> auth() const override { return users_.published(); }
   std::shared_ptr<const MoveRecord> move_record() const override { return move_.published(); }
-  uint32_t texts_checksum() const override { return texts_checksum_.load(); }
+  uint32_t settings_checksum() const override { return settings_checksum_.load(); }
 
   std::vector<LeaseInfo> Leases() const override;
   std::optional<LeaseInfo> FindLease(api::LeaseId id) const override;
@@ -119,7 +119,7 @@ class Machine final : public StateMachine {
     return users_.Execute(request, *mvcc_, outcome.logins);
   }
   Result Execute(const api::ArchiveRequest& request, ApplyOutcome& outcome) {
-    const uint64_t users = UsersAndTextsVersion(users_.state(), texts_checksum());
+    const uint64_t users = UsersAndSettingsVersion(users_.state(), settings_checksum());
     REGENT_RETURN_IF_ERROR(ApplyArchiveRequest(request, users, archive_, *mvcc_));
     outcome.archive_changed = true;
     return api::MembersResult{.revision = {mvcc_->revision()}};
@@ -161,7 +161,7 @@ class Machine final : public StateMachine {
   MovingStore move_;
   int64_t quota_bytes_ = 0;
   uint64_t write_fence_ = 0;
-  std::atomic<uint32_t> texts_checksum_ = 0;
+  std::atomic<uint32_t> settings_checksum_ = 0;
   raft::Term fingerprinted_term_;  // the newest one
   raft::Term term_;                // of the entry that is being applied
   std::shared_ptr<SharedState> shared_;
@@ -213,7 +213,7 @@ void Machine::ApplyEntry(const raft::Entry& entry, ApplyOutcome& outcome) {
 void Machine::AdoptSettings() {
   quota_bytes_ = QuotaOf(options_.quota_bytes, options_.quota_is_default, cluster_->settings());
   write_fence_ = static_cast<uint64_t>(NumberIn(cluster_->settings(), kWriteFenceRecord));
-  texts_checksum_ = ChecksumOfTexts(cluster_->settings());
+  settings_checksum_ = ChecksumOfSettings(ArchivedSettings(cluster_->settings(), format_.number));
 }
 
 // A fence ahead of the log would stop all named writes.

@@ -134,7 +134,7 @@ def leader_without_bucket(stage):
 
 def orderly_stop(stage):
     _, *nodes = archiving(stage, 3)
-    nodes[0].regent("set", "archive-interval=1h")
+    nodes[0].archive_hourly()
     nodes[0].stop(signal.SIGTERM)
     state = nodes[1].change("last")
     for node in nodes[1:]:
@@ -163,7 +163,7 @@ def stop_after_an_outage(stage):
 
 def second_before_a_crash(stage):
     _, node = archiving(stage)
-    node.regent("set", "archive-interval=1h")
+    node.archive_hourly()
     before, state = node.state(), node.change("unmarked")
     time.sleep(3)
     second = int(time.time())
@@ -194,6 +194,7 @@ def forgotten_rehearsal(stage):
     time.sleep(1)
     with stage.restored() as rehearsal:
         rehearsal.state()
+        rehearsal.regent("set", "archive-interval=")
         rehearsal.regent("archive", "start", stage.site)
         rehearsal.regent("set", "archive-interval=1s")  # which must also bring the next look forward
         other = rehearsal.archive()["timeline"]

@@ -111,6 +111,12 @@ class Node(HealingNode):
         self.archive(lambda seen: seen["restorable_revision"] >= state.revision, f"revision {state.revision} in the archive")
         return state
 
+    def archive_hourly(self) -> None:
+        """Returns when the setting itself is archived, so that its restore point covers no later write."""
+        before = self.archive(lambda seen: seen["age_seconds"] == 0, "all changes in the archive")["newest_mark"]
+        self.regent("set", "archive-interval=1h")
+        self.archive(lambda seen: seen["restorable_mark"] > before, "the setting in the archive")
+
     def outgrow_base(self):
         """Writes so much log, beside the compared keys, that a new base follows."""
         for _ in range(18):

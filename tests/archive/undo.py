@@ -62,7 +62,7 @@ def archiving(stage, size=1):
     nodes = stage.cluster(size)
     refused(nodes[-1].run("archive", "undo", "--prefix=k/"), "no archive")
     stage.begin(nodes[0], stage.directory())
-    nodes[0].regent("set", "archive-interval=1h")
+    nodes[0].archive_hourly()
     return nodes
 
 

@@ -211,6 +211,7 @@ class Life::Machine final : public storage::StateMachine {
   void RunPurge(const storage::PurgePlan& plan) override { machine_->RunPurge(plan); }
 
   const storage::ClusterFormat& command_format() const override { return machine_->command_format(); }
+  uint32_t settings_checksum() const override { return machine_->settings_checksum(); }
   std::optional<raft::Entry> configuration() const override { return machine_->configuration(); }
   absl::StatusOr<raft::Index> Flush() override {
     const raft::Index before = machine_->applied();

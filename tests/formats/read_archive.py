@@ -20,8 +20,9 @@ from typing import Any, NamedTuple
 import zstandard
 from nacl import bindings, exceptions
 
-CHANGE, LEASE, NOTE, AUTH, USER, ROLE, FIRST_KEY, TOTALS, SETTING = range(1, 10)
-FIELDS = {CHANGE: "vvtt", LEASE: "ss", NOTE: "vv", AUTH: "vv", USER: "tt", ROLE: "tt", FIRST_KEY: "t", TOTALS: "vv", SETTING: "tt"}
+CHANGE, LEASE, NOTE, AUTH, USER, ROLE, FIRST_KEY, TOTALS, TEXT_SETTING, SETTING = range(1, 11)
+FIELDS = {CHANGE: "vvtt", LEASE: "ss", NOTE: "vv", AUTH: "vv", USER: "tt", ROLE: "tt", FIRST_KEY: "t", TOTALS: "vv",
+          TEXT_SETTING: "tt", SETTING: "tt"}
 KEY_VALUE_FIELDS = {2: "create_revision", 3: "mod_revision", 4: "version", 5: "value", 6: "lease"}
 
 

@@ -115,6 +115,7 @@ class SpoiledStateMachine final : public storage::StateMachine {
   }
   void RunPurge(const storage::PurgePlan& plan) override { machine_->RunPurge(plan); }
   const storage::ClusterFormat& command_format() const override { return machine_->command_format(); }
+  uint32_t settings_checksum() const override { return machine_->settings_checksum(); }
   std::optional<raft::Entry> configuration() const override { return machine_->configuration(); }
   absl::StatusOr<raft::Index> Flush() override { return machine_->Flush(); }
   absl::StatusOr<raft::Index> PersistedApplied() const override { return machine_->PersistedApplied(); }

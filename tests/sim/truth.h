@@ -123,6 +123,7 @@ class WrappedStateMachine : public storage::StateMachine {
   }
   void RunPurge(const storage::PurgePlan& plan) override { real_->RunPurge(plan); }
   const storage::ClusterFormat& command_format() const override { return real_->command_format(); }
+  uint32_t settings_checksum() const override { return real_->settings_checksum(); }
   std::optional<raft::Entry> configuration() const override { return real_->configuration(); }
   absl::StatusOr<raft::Index> Flush() override { return real_->Flush(); }
   absl::StatusOr<raft::Index> PersistedApplied() const override { return real_->PersistedApplied(); }

@@ -155,8 +155,8 @@ TEST(SettingRules, TextSettingsOfAnyNameHaveFrozenLimits) {
   EXPECT_EQ(api::ShownValue({kFleetAccessSetting, "key"}), "(hidden)");
   EXPECT_EQ(DecodeSettings({{kNameSetting, "shop-17"}}).name, "shop-17");
   EXPECT_EQ(DecodeSettings({{kNameSetting, "<b>"}}).name, "");
-  EXPECT_EQ(ChecksumOfTexts({{"voters", "5"}, {kFleetAccessSetting, "key"}}), 0u);
-  EXPECT_EQ(ChecksumOfTexts({{"text/a", "b"}}), Crc32c("\6text/a\1b"));
+  EXPECT_EQ(ChecksumOfSettings(ArchivedSettings({{"healing", "on"}, {kFleetAccessSetting, "key"}}, 18)), 0u);
+  EXPECT_EQ(ChecksumOfSettings(ArchivedSettings({{"text/a", "b"}}, 18)), Crc32c("\6text/a\1b"));
 }
 
 TEST(SettingRules, TheSettingsOfTheArchiveHaveFrozenLimits) {

@@ -136,6 +136,11 @@ def way_back_with_users_spares_and_an_archive(options: argparse.Namespace) -> st
             first.regent("set", "upgrade=finish")
             until(lambda: "upgrade" not in first.status(), "the new command format")
             first.regent("set", "name=shop-17")
+        archive_all()
+        stage.program = options.binary
+        with stage.restored() as restored:
+            as_root(restored, "keys", "load/")
+            require(restored.regent("get", "archive-keep") == "90d\n", "the setting has not survived the restore")
         return f"{load}; then {again}"
 
 

@@ -10,8 +10,8 @@ namespace {
 constexpr size_t kNotesMax = 4000;  // more than the longest interval has
 constexpr double kNoteAt = 0.95;    // of each second, so that a late timer still meets it
 
-uint64_t UsersAndTextsOf(const storage::StateMachine& store) {
-  return storage::UsersAndTextsVersion(*store.auth(), store.texts_checksum());
+uint64_t UsersAndSettingsOf(const storage::StateMachine& store) {
+  return storage::UsersAndSettingsVersion(*store.auth(), store.settings_checksum());
 }
 
 }  // namespace
@@ -35,13 +35,13 @@ Duration RestorePointMaker::Note(const storage::ArchiveState& state, uint64_t le
 
 bool RestorePointMaker::HasChanges(const storage::ArchiveState& state) const {
   return store_.view()->revision().value > state.newest.restore_point.revision ||
-         UsersAndTextsOf(store_) != state.newest.users;
+         UsersAndSettingsOf(store_) != state.newest.users;
 }
 
 bool RestorePointMaker::IsDue(const storage::ArchiveState& state, int64_t interval_seconds, int64_t bytes_max) const {
   if (state.newest.restore_point.number == 0 || !HasChanges(state)) return false;
   return !proposed_at_.has_value() || std::llround(InSeconds(loop_.Now() - *proposed_at_)) >= interval_seconds ||
-         grown_bytes_ >= bytes_max || UsersAndTextsOf(store_) != state.newest.users ||
+         grown_bytes_ >= bytes_max || UsersAndSettingsOf(store_) != state.newest.users ||
          store_.view()->compacted().value > state.newest.restore_point.revision;
 }
 

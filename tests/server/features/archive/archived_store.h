@@ -22,9 +22,10 @@ inline constexpr ArchiveKey kTestKey{{1, 2, 3}};
 
 class ArchivedStore : public Store {
  public:
-  explicit ArchivedStore(MapBucket& bucket, uint64_t random = 1, size_t part_bytes = 30)
+  explicit ArchivedStore(MapBucket& bucket, uint64_t random = 1, size_t part_bytes = 30,
+                         uint8_t format = NewestCommandFormat())
       : timeline(kTestKey.NewTimeline(random)), bucket_(bucket), part_bytes_(part_bytes) {
-    CHECK(Apply(api::FormatRaiseRequest{.format = NewestCommandFormat(), .version = "test"}).ok());
+    CHECK(Apply(api::FormatRaiseRequest{.format = format, .version = "test"}).ok());
     CHECK(Apply(api::ArchiveRequest{.timeline = timeline, .data = "site"}).ok());
   }
 

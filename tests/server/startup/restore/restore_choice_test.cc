@@ -1,5 +1,6 @@
 // Which state a restore chooses, and when it refuses.
 #include "server/startup/restore/archive_target.h"
+#include "storage/disk/formats.h"
 #include "storage/disk/hex.h"
 #include "tests/server/features/archive/archived_store.h"
 
@@ -31,6 +32,43 @@ TEST_F(ArchiveReading, ARestoreHasTheTextSettingsOfItsTimeButNoSecret) {
     EXPECT_EQ(settings.fleet.access, "");
     EXPECT_EQ(restored.machine().command_format().number, names[i].empty() ? 1 : 18);
   }
+}
+
+TEST_F(ArchiveReading, ARestoreHasTheSettingsOfItsTimeThatFitAnyMachine) {
+  const SettingMap kept = {
+      {"voters", "5"},         {"standbys", "0"},        {"event-guard", "off"},   {"archive-interval", "5m"},
+      {"archive-keep", "90d"}, {"archive-rate", "1000"}, {"archive-metered", "on"}};
+  const SettingMap dropped = {{"healing", "off"}, {"expect-backups", "on"}, {"archive-proxy", "http://proxy:1"},
+                              {"zone/1", "a"},    {"drained/1", "on"},      {"quota", "1000000"}};
+  ArchivedStore store(bucket);
+  ASSERT_TRUE(store.Apply(api::MemberBootstrapRequest{.members = {{.id = 1}}}).ok());
+  for (const SettingMap& settings : {kept, dropped}) {
+    for (const auto& [name, value] : settings) ASSERT_TRUE(store.Apply(api::SettingRequest{name, value}).ok()) << name;
+  }
+  store.PutWithRestorePoint("in the base", 10);
+  ASSERT_TRUE(store.Apply(api::SettingRequest{"voters", ""}).ok());
+  store.PutWithRestorePoint("in a log", 20);
+  Store first, second;
+  ASSERT_TRUE(Restore({.revision = 2}, first).ok());
+  EXPECT_EQ(first.machine().Settings(), kept);
+  ASSERT_TRUE(Restore({}, second).ok());
+  SettingMap later = kept;
+  later.erase("voters");
+  EXPECT_EQ(second.machine().Settings(), later);
+}
+
+TEST_F(ArchiveReading, TheArchiveHasNoSettingsWhileOlderVersionsMayReadIt) {
+  ArchivedStore store(bucket, 1, 30, kTextSettingsFormat - 1);
+  ASSERT_TRUE(store.Apply(api::SettingRequest{"voters", "5"}).ok());
+  store.PutWithRestorePoint("before", 10);
+  EXPECT_EQ(store.machine().settings_checksum(), 0u);
+  ASSERT_TRUE(store.Apply(api::FormatRaiseRequest{.format = kTextSettingsFormat, .version = "test"}).ok());
+  store.PutWithRestorePoint("after", 20);
+  Store before, after;
+  ASSERT_TRUE(Restore({.revision = 2}, before).ok());
+  EXPECT_EQ(before.machine().Settings(), SettingMap());
+  ASSERT_TRUE(Restore({}, after).ok());
+  EXPECT_EQ(after.machine().Settings(), (SettingMap{{"voters", "5"}}));
 }
 
 TEST_F(ArchiveReading, TargetsOutsideTheSpansGetTheNearestStates) {

@@ -165,7 +165,8 @@ TEST_F(DamagedArchive, AnAuthenticButWrongRecordIsAnError) {
                             AuthRecord{false, 0},
                             UserRecord{"name", ""},
                             RoleRecord{"name", ""},
-                            SettingRecord{"name", "a"},
+                            TextSettingRecord{"name", "a"},
+                            SettingRecord{"voters", "5"},
                             FirstKeyRecord{"a"},
                             TotalsRecord{}};
   for (const ArchiveRecord& record : wrong) {
