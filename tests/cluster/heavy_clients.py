@@ -89,7 +89,8 @@ class SmallMachines:
         for node in nodes:
             node.stop()
         for node in nodes:
-            start_with(node, self.groups[node].launcher(node.program, Path(node.data).parent), "--cpus=8", *PATIENT, *flags)
+            cpus = [] if "ETCD_CPUS" in os.environ else ["--cpus=8"]  # the server refuses a flag beside its variable
+            start_with(node, self.groups[node].launcher(node.program, Path(node.data).parent), *cpus, *PATIENT, *flags)
         for node in nodes:
             until(lambda node=node: node.client().put("ready", "yes"), f"{node.name} to serve")
 

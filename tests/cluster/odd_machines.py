@@ -95,9 +95,9 @@ def too_few_threads(options):
     folder.mkdir(parents=True, exist_ok=True)
     command = ["prlimit", "--stack=1000000000", "--as=20000000000", options.binary, "--self-healing", f"--data-dir={folder}",
                "--listen-peer-urls=https://127.0.0.1:0", "--listen-metrics-urls=http://127.0.0.1:0"]
-    done = subprocess.run([*command, "--cpus=16"], capture_output=True, text=True, timeout=60, check=False)
+    done = subprocess.run([*command, "--cpus=16"], env={}, capture_output=True, text=True, timeout=60, check=False)
     require(done.returncode == 1 and "lower --cpus" in done.stderr, f"the server exits with {done.returncode}: {done.stderr[-500:]}")
-    done = subprocess.run([*command, "--cpus=500m"], capture_output=True, text=True, timeout=60, check=False)
+    done = subprocess.run([*command, "--cpus=500m"], env={}, capture_output=True, text=True, timeout=60, check=False)
     require("must be a whole number" in done.stderr, f"the server says: {done.stderr}")
     return "the server has named the cause"
 
