@@ -177,4 +177,27 @@ def way_back_with_a_witness(options: argparse.Namespace) -> str:
         return str(load)
 
 
-SCENARIOS = [way_back_with_users_spares_and_an_archive, way_back_with_a_witness]
+def way_back_after_a_recovery(options: argparse.Namespace) -> str:
+    """A bad release may cost the quorum, and the way back is then needed most."""
+    with Stage("way_back_after_a_recovery", options.seed, suite="upgrade") as stage:
+        stage.program = older = build_older(LAST_RELEASE)
+        survivor, *others = nodes = stage.cluster(3)
+        with load_on(nodes) as load:
+            install(nodes, options.binary, load)
+        for node in others:
+            node.stop()
+        until(lambda: not survivor.status()["quorum"], "the loss of the quorum")
+        survivor.regent("recover", "--yes")
+        as_root(survivor, "put", "recovered", "")
+        require("upgrade" in survivor.status(), "the recovery has ended the rollback period")
+        for node in others:
+            node.start()
+        until(lambda: survivor.status()["highly_available"], "the return of the others")
+        with load_on(nodes) as load:
+            install(nodes, older, load)
+        await_equal_stores(nodes)
+        require(as_root(others[0], "keys", "recovered") == {"recovered"}, "a write is lost")
+        return str(load)
+
+
+SCENARIOS = [way_back_with_users_spares_and_an_archive, way_back_with_a_witness, way_back_after_a_recovery]

@@ -173,7 +173,8 @@ absl::StatusOr<std::vector<uint64_t>> ForceNewCluster(storage::LogStore& log, co
   const uint64_t terms = recovery.has_value() || storage::IsHealingOn(store.Settings()) ? kTermsSkipped : 1;
   const raft::HardState hard_state{.term = {recovered->hard_state.term.value + terms}, .vote = {self.id}};
   EntryBatch batch(recovered->last_index, hard_state.term, alone);
-  if (recovery.has_value() && store.command_format().number < storage::kCommandFormatNewest) {
+  // From this format on, the cluster has all guards against a split brain. It then keeps its way back to the previous release.
+  if (recovery.has_value() && store.command_format().number < storage::kFingerprintsFormat) {
     batch.AddCommand(api::FormatRaiseRequest{.format = storage::kCommandFormatNewest, .version = recovery->version});
   }
   for (const api::WriteRequest& change : changes) batch.AddConfiguration(storage::EncodeCommand({.body = change}));
