@@ -35,8 +35,10 @@ def as_root(node: Node, method: str, *arguments: Any) -> Any:
         return until(lambda: getattr(client, method)(*arguments), f"{method} on {node.name}")
 
 
-def id_of(node: Node) -> str:
-    return str(as_root(node, "status")["header"]["member_id"])
+def ids_by_name(nodes: list[Node]) -> dict[str, str]:
+    """The header of a response would not do, because a spare passes on that of a member."""
+    status = until(lambda: (seen := nodes[0].status()).get("quorum") and seen, "a quorum")
+    return {node["name"]: node["id"] for node in status["members"] + status["spares"]}
 
 
 def load_on(nodes: list[Node]) -> Load:
@@ -73,9 +75,9 @@ def require_period(node: Node) -> None:
 
 def go_back(nodes: list[Node], older: str, load: Load) -> None:
     """No node may need a repair for it, and the release must find nothing to warn of."""
-    ids = [id_of(node) for node in nodes]
+    ids = ids_by_name(nodes)
     install(nodes, older, load)
-    require([id_of(node) for node in nodes] == ids, "a node has needed a repair")
+    require((found := ids_by_name(nodes)) == ids, f"a node has needed a repair: the IDs were {ids}, and are {found}")
     until(lambda: (seen := nodes[0].run("status"))[0] == 0 and "Warning" not in seen[1], "a status without warnings")
 
 
