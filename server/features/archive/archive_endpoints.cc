@@ -11,6 +11,7 @@
 #include "server/base/config/duration.h"
 #include "server/base/runtime/printable.h"
 #include "server/features/archive/describe_archive.h"
+#include "storage/disk/formats.h"
 
 namespace regent::server {
 namespace {
@@ -34,10 +35,14 @@ absl::Status CheckClusterForArchive(const ClusterStatus& status, const ArchiveCo
   const MemberStatus* const own = FindId(status, status.member_id);
   if (own != nullptr && own->state == MemberState::kCatchingUp)  // it may not know of a running archive
     return absl::UnavailableError(NameOf(status, own->id) + " is catching up: wait, or use another node");
-  if (archive.status() != nullptr || status.format_held_by.empty()) return absl::OkStatus();
+  // During a rollback period, every member that is down holds the newest format back. The archive does not need that one.
+  const bool has_format = status.upgrade.has_value() && status.upgrade->from_format >= storage::kArchiveFormat;
   std::vector<std::string> names;
-  names.reserve(status.format_held_by.size());
-  for (const uint64_t id : status.format_held_by) names.push_back(NameOf(status, id));
+  for (const uint64_t id : status.format_held_by) {
+    const MemberStatus* const node = FindId(status, id);
+    if (!has_format || node == nullptr || Responds(*node)) names.push_back(NameOf(status, id));
+  }
+  if (archive.status() != nullptr || names.empty()) return absl::OkStatus();
   return absl::FailedPreconditionError("no node may run an older version: upgrade, start or remove " +
                                        ListText(names, "and"));
 }

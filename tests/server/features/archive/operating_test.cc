@@ -124,6 +124,14 @@ TEST_F(ArchiveCommandsTest, ABucketThatFailsLeavesNoFile) {
   EXPECT_FALSE(fs::exists(file_) || archive_.running.has_value());
 }
 
+TEST_F(ArchiveCommandsTest, AMemberThatIsDownDuringARollbackPeriodIsNoObstacle) {
+  control_.status.upgrade = {.from_format = 15};
+  control_.status.format_held_by = {control_.status.members[2].id};
+  EXPECT_THAT(Start(), HasSubstr("older version"));
+  control_.status.members[2].state = MemberState::kUnreachable;
+  EXPECT_THAT(Start(), StartsWith("0 "));
+}
+
 TEST_F(ArchiveCommandsTest, OlderMembersAndSparesAreNamed) {
   control_.status.format_held_by = {0x1003, 0x1008};
   EXPECT_THAT(Start(), AllOf(StartsWith("1 "), HasSubstr("older version: upgrade, start or remove n3 and n8")));
