@@ -53,6 +53,7 @@ class EventGuardTest : public ::testing::Test {
       options.self_healing = options.event_guard_at_start = true;
       options.quota_bytes = kGuardedQuota;
       options.command_format_max = format_;
+      options.rollback_period = Duration::zero();
     });
     cluster_->AwaitLeader();
     cluster_->RunFor(std::chrono::seconds(3));
