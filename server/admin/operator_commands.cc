@@ -166,13 +166,17 @@ void OperatorCommands::ChangeSetting(api::SettingRequest setting, MonotonicTime 
 }
 
 void OperatorCommands::Change(std::string name, std::string value, Done done, absl::AnyInvocable<void(Done)> changed) {
-  ChangeSetting({.name = name, .value = std::move(value)}, loop_.Now() + kStartPatience,
-                [name, done = std::move(done), changed = std::move(changed)](const absl::Status& status) mutable {
-                  if (status.ok()) return changed(std::move(done));
-                  const std::string why(status.message());
-                  if (absl::IsInvalidArgument(status)) return done({kExitNoAnswer, why});  // it names the setting
-                  done(Failed("cannot change the setting " + Printable(name + ": " + why)));
-                });
+  ChangeSetting(
+      {.name = name, .value = std::move(value)}, loop_.Now() + kStartPatience,
+      [name, done = std::move(done), changed = std::move(changed)](const absl::Status& status) mutable {
+        if (status.ok()) return changed(std::move(done));
+        const std::string why(status.message());
+        if (absl::IsInvalidArgument(status)) return done({kExitNoAnswer, why});  // it names the setting
+        done(
+            Failed("cannot change the setting " +
+                   Printable(name.substr(name.starts_with(storage::kTextSettings) ? storage::kTextSettings.size() : 0) +
+                             ": " + why)));
+      });
 }
 
 // Calls `done` when the member has lost its vote and its leadership, or when it is clear that it keeps them.

@@ -77,6 +77,7 @@ def name_survives_a_restore(stage: Stage) -> None:
     node.archive(lambda seen: seen["age_seconds"] == 0, "the settings in the archive")  # although no key has changed
     node.stop()
     succeeded(stage.verify())
+    bucket.modified |= {name: bucket.modified[name] - 3600 for name in bucket.objects(PREFIX)}  # the site was lost an hour ago
     before = dict(bucket.modified)
     with stage.restored() as restored:
         restored.state()

@@ -50,6 +50,11 @@ std::optional<uint32_t> BackupAge(const ClusterStatus& status, std::optional<int
   return age.has_value() ? std::optional<uint32_t>(std::clamp<int64_t>(*age, 0, UINT32_MAX)) : std::nullopt;
 }
 
+bool IsReportOf(uint64_t cluster_id, storage::Bucket& bucket, const std::string& object) {
+  const absl::StatusOr<SiteReport> report = ParseSiteReport(bucket.Get(object, kSiteReportBytesMax).value_or(""));
+  return report.ok() && report->cluster_id == cluster_id;
+}
+
 std::string FleetWarning(const std::string& failure) { return "The reports to the fleet fail: " + failure; }
 
 // Stores the settings in their order.
@@ -162,6 +167,8 @@ void FleetReporter::Look() {
 
 void FleetReporter::Review(const ClusterStatus& status) {
   quorum_lost_at_ = status.quorum ? std::nullopt : std::optional(quorum_lost_at_.value_or(loop_->Now()));
+  if (std::string former = std::exchange(site_, status.name); !former.empty()) former_sites_.insert(std::move(former));
+  former_sites_.erase(site_);
   const storage::FleetSettings settings = parts_.settings();
   const absl::StatusOr<BucketPlace> place = FindPlace(settings, status.name);
   if (settings.to.empty() || !place.ok() || !HasToReport(status)) {
@@ -179,7 +186,7 @@ void FleetReporter::Review(const ClusterStatus& status) {
   if (absl::IsCancelled(written)) return;
   ShowFailure(written);
   if (!written.ok()) retry_at_ = loop_->Now() + kRetryInterval;
-  if (written.ok() && status.quorum && !std::exchange(has_deleted_, true)) DeleteOlderReports();
+  if (written.ok() && status.quorum) DeleteOutdatedReports(status.cluster_id);
 }
 
 bool FleetReporter::IsDue(const Condition& condition) {
@@ -243,22 +250,35 @@ absl::Status FleetReporter::Write(const BucketPlace& place, const std::string& s
   return written;
 }
 
-// A report of the same second stays, so that two writers cannot delete each other's last reports.
-void FleetReporter::DeleteOlderReports() {
+void FleetReporter::DeleteOutdatedReports(uint64_t cluster_id) {
+  if (!has_deleted_) has_deleted_ = DeleteReportsOf(site_, cluster_id);
+  std::erase_if(former_sites_, [&](const std::string& site) { return DeleteReportsOf(site, cluster_id); });
+}
+
+// A report of the same second stays, so that two writers cannot delete each other's last reports. Another cluster's report
+// stays while it is recent: that cluster may be a namesake in trouble, instead of the one from which this was restored.
+bool FleetReporter::DeleteReportsOf(const std::string& site, uint64_t cluster_id) {
   constexpr size_t kListedMax = 1000;
+  constexpr int64_t kRecentSeconds = int64_t{15} * 60;
   const std::shared_ptr<storage::Bucket> bucket = Connect(place_);
-  if (bucket == nullptr) return;
-  const absl::StatusOr<storage::ListedPage> page =
-      bucket->List(SiteReportPrefix(SiteOfObject(object_)), "", kListedMax);
+  if (bucket == nullptr) return false;
+  const absl::StatusOr<storage::ListedPage> page = bucket->List(SiteReportPrefix(site), "", kListedMax);
   absl::Status status = page.status();
   const std::vector<storage::ListedObject> objects = page.value_or(storage::ListedPage()).objects;
   const auto own = std::ranges::find(objects, object_, &storage::ListedObject::name);
+  const int64_t written_at = own == objects.end() ? 0 : own->modified;
+  bool is_complete = true;
   for (const storage::ListedObject& object : objects) {
-    if (status.ok() && own != objects.end() && object.modified < own->modified && IsSiteReportName(object.name))
+    if (!status.ok() || !IsSiteReportName(object.name) || (site == site_ && object.modified >= written_at)) continue;
+    if (object.modified < written_at - kRecentSeconds || IsReportOf(cluster_id, *bucket, object.name)) {
       status = bucket->Delete(object.name);
+    } else if (site == site_) {
+      is_complete = false;
+    }
   }
   LOG_IF(WARNING, !status.ok() && !absl::IsCancelled(status))
       << "cannot delete this cluster's older reports to the fleet: " << status.message();
+  return is_complete && !absl::IsCancelled(status);
 }
 
 // Returns null while the reporter is paused. The bucket is kept, because it resumes its TLS session.

@@ -14,6 +14,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "server/admin/feature.h"
@@ -81,7 +82,9 @@ class FleetReporter final : public Feature {
   bool IsDue(const Condition& condition);
   SiteReport MakeReport(ClusterStatus status) const;
   absl::Status Write(const BucketPlace& place, const std::string& site, const SiteReport& report);
-  void DeleteOlderReports();
+  void DeleteOutdatedReports(uint64_t cluster_id);
+  // Returns whether nothing is left to do for this name.
+  bool DeleteReportsOf(const std::string& site, uint64_t cluster_id);
   std::shared_ptr<storage::Bucket> Connect(const BucketPlace& place);
   void ShowFailure(const absl::Status& status);
   void Set(const BucketPlace& given, const ClusterStatus& status, OperatorCommands::Done done);
@@ -106,8 +109,10 @@ class FleetReporter final : public Feature {
   Random random_{parts_.seed};
   BucketPlace place_;
   std::string object_;
-  int writes_ = 0;            // of `object_`
-  bool has_deleted_ = false;  // the older reports, since `object_` changed or this member began to lead
+  int writes_ = 0;                      // of `object_`
+  bool has_deleted_ = false;            // the older reports, since `object_` changed or this member began to lead
+  std::string site_;                    // the cluster's name at the last look
+  std::set<std::string> former_sites_;  // earlier names, under which this cluster may still have reports
 };
 
 }  // namespace regent::server

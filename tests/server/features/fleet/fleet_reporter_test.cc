@@ -52,7 +52,7 @@ class FleetReporting : public ::testing::Test {
   // Returns the number of puts in that time.
   int Run(ClusterStatus status, Duration time) {
     control_.status = std::move(status);
-    control_.status.name = "shop-17";
+    control_.status.name = name_;
     features_.OnApplied({.cluster_changed = true});
     scheduler_.RunFor(time);
     return std::exchange(puts_, 0);
@@ -68,6 +68,7 @@ class FleetReporting : public ::testing::Test {
   DatedObjects bucket_;
   absl::Status outcome_;
   int puts_ = 0;
+  std::string name_ = "shop-17";
   std::optional<BackupStatus> backup_;
   storage::FleetSettings settings_{.to = "s3://b/fleet"};
   FeatureList features_;
@@ -99,6 +100,28 @@ TEST_F(FleetReporting, EachChangeOfTheHealthIsReportedWithinSeconds) {
     EXPECT_EQ(Run(status, seconds(12)), 1);
     EXPECT_EQ(Site().health, health);
   }
+}
+
+TEST_F(FleetReporting, TheReportOfANamesakeStaysWhileItIsRecent) {
+  const SiteReport other{.cluster_id = ThreeNodes().cluster_id + 1, .health = SiteHealth::kNoQuorum};
+  ASSERT_TRUE(Open()->Put(SiteReportName(name_, 1), EncodeSiteReport(other)).ok());
+  Run(ThreeNodes(), std::chrono::minutes(12));
+  EXPECT_THAT(Site().warnings, ::testing::Contains("Several clusters report under this name"));
+  Run(ThreeNodes(), std::chrono::minutes(12));
+  EXPECT_EQ(bucket_.objects.size(), 1u);
+}
+
+TEST_F(FleetReporting, AFormerNameDisappearsAlthoughAnotherProcessHasUsedIt) {
+  const SiteReport own{.cluster_id = ThreeNodes().cluster_id, .health = SiteHealth::kHealthy};
+  ASSERT_TRUE(Open()->Put(SiteReportName(name_, 1), EncodeSiteReport(own)).ok());
+  outcome_ = absl::PermissionDeniedError("403");
+  Run(ThreeNodes(), seconds(30));
+  name_ = "shop-18";
+  Run(ThreeNodes(), seconds(30));
+  outcome_ = absl::OkStatus();
+  Run(ThreeNodes(), hours(1));
+  EXPECT_EQ(bucket_.objects.size(), 1u);
+  EXPECT_EQ(Site().name, "shop-18");
 }
 
 TEST_F(FleetReporting, AnElectionIsNoLostQuorum) {
