@@ -19,7 +19,7 @@ Command PrepareDefinition() {
   return {
       .name = "prepare",
       .arguments = "NAME [SETTING=VALUE...]",
-      .summary = "Print a cluster file, from which all machines of a new cluster start.",
+      .summary = "Print the file from which a new cluster starts.",
       .details =
           "The command runs on any machine, and needs no network. Copy the file to each machine of the site, and run\n"
           "regent join @FILE there, in any order. The cluster is created when all listed machines run. The settings\n"
