@@ -87,12 +87,10 @@ bool H2Connection::OnReadable(MonotonicTime now) {
   turn_header_bytes_ = 0;
   if (paused_ && !Feed(std::exchange(paused_input_, {}), now)) return paused_;
   for (size_t size_bytes = 0; size_bytes < kReadBytesPerTurn && !dead_ && !close_after_flush_;) {
-    const ByteStream::Moved got = stream_.Read(buffer);
+    const ByteStream::Moved got = input_.Read(stream_, buffer);
     if (got.progress == ByteStream::Progress::kWait) return false;
-    if (got.progress != ByteStream::Progress::kDone) {
-      dead_ = true;
-      return false;
-    }
+    dead_ = got.progress != ByteStream::Progress::kDone;
+    if (dead_) return false;
     size_bytes += got.bytes;
     last_received_ = now;
     ping_out_ = false;

@@ -30,6 +30,7 @@
 #include "server/base/net/byte_stream.h"
 #include "server/base/runtime/loop.h"
 #include "server/transport/grpc/h2_answer_budget.h"
+#include "server/transport/grpc/h2_idle_resets.h"
 #include "server/transport/grpc/h2_relay_turns.h"
 #include "server/transport/grpc/h2_stream.h"
 #include "server/transport/grpc/rpc_engine.h"
@@ -161,6 +162,7 @@ class H2Connection {
 
   const uint64_t id_;
   ByteStream stream_;
+  IdleResetFilter input_;
   const std::shared_ptr<const H2Client> client_;
   const bool serves_rpc_;
   const std::shared_ptr<const HttpService> http_;  // null: none

@@ -7,7 +7,6 @@
 namespace regent::server {
 namespace {
 
-constexpr size_t kFrameHeaderBytes = 9;
 constexpr size_t kHeaderOverheadBytes = 32;  // per header, as HTTP/2 defines the size of a header list
 
 std::string_view Text(const uint8_t* bytes, size_t size) { return {reinterpret_cast<const char*>(bytes), size}; }

@@ -228,8 +228,11 @@ func TestFramesThatBreakTheProtocol(t *testing.T) {
 			_ = p.framer.WriteHeaders(http2.HeadersFrameParam{StreamID: 1, BlockFragment: encode(callTo(rangePath))[:4]})
 			_ = p.framer.WriteData(1, false, []byte("x"))
 		}, "goaway PROTOCOL_ERROR", "closed"),
-		frames("RST_STREAM of nothing", func(p *peer) { _ = p.framer.WriteRSTStream(7, http2.ErrCodeCancel) },
-			"goaway PROTOCOL_ERROR", notAsked),
+		// gRPC's C core sends this frame for a call that is cancelled at once.
+		frames("RST_STREAM of nothing", func(p *peer) {
+			_ = p.framer.WriteRSTStream(7, http2.ErrCodeCancel)
+			_ = p.framer.WritePing(false, lastPing)
+		}, "taken"),
 		frames("PING of a wrong length", func(p *peer) { _ = p.framer.WriteRawFrame(http2.FramePing, 0, 0, []byte("1234")) },
 			"goaway FRAME_SIZE_ERROR", "closed"),
 		frames("a frame of 17 KiB", func(p *peer) { open(p); _ = p.framer.WriteRawFrame(http2.FrameData, 0, 1, make([]byte, 17<<10)) },

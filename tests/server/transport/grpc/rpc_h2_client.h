@@ -114,6 +114,11 @@ class H2TestClient {
     nghttp2_session_resume_data(session_, id);
   }
   void Reset(int32_t id) { nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, id, NGHTTP2_CANCEL); }
+  // Bypasses the session. Call it only when the session has sent all its frames.
+  void SendRaw(std::string_view bytes) {
+    unsent_ += bytes;
+    Pump({});
+  }
   void StopReading() { reads_ = false; }
   void StartReading() { reads_ = true; }
   // The client sends nothing more, but reads until the server closes.

@@ -1,6 +1,8 @@
 // Which headers and messages of a call are accepted: the same as by grpc-go, which serves etcd's clients.
 #include <gtest/gtest.h>
 
+#include <thread>
+
 #include "server/base/runtime/gzip.h"
 #include "tests/server/transport/grpc/rpc_h2_fixture.h"
 
@@ -126,6 +128,27 @@ TEST_F(H2HeadersTest, CompressedMessagesAreDecompressedUpToTheirLimit) {
   client.HalfClose(id);
   ASSERT_TRUE(client.AwaitClosed(id));
   EXPECT_EQ(client.stream(id).in, GrpcMessage("echo one") + GrpcMessage("echo two") + GrpcMessage("goodbye"));
+}
+
+TEST_F(H2EngineTest, TheResetOfAStreamThatWasNeverOpenedHarmsNoOtherCall) {
+  Start();
+  H2TestClient client(Connect());
+  const int32_t held = client.Call("/test.Echo/Hold", "held");
+  ASSERT_TRUE(client.AwaitClosed(client.Call("/test.Echo/Unary", "before")));
+  const std::string reset = Frame(NGHTTP2_RST_STREAM, 0, 1001, std::string_view("\0\0\0\10", 4));
+  for (size_t first = 0; first < reset.size(); ++first) {
+    client.SendRaw(reset.substr(0, first));
+    std::this_thread::sleep_for(
+        std::chrono::milliseconds(2));  // so that the server is likely to read the two parts separately
+    client.SendRaw(reset.substr(first));
+    const int32_t id = client.Call("/test.Echo/Unary", reset);
+    ASSERT_TRUE(client.AwaitClosed(id)) << first;
+    EXPECT_EQ(client.stream(id).in, GrpcMessage(reset));
+  }
+  service_.AwaitHeld("held")->Finish(absl::AbortedError("still open"));
+  ASSERT_TRUE(client.AwaitClosed(held));
+  EXPECT_EQ(client.stream(held).status(), "10");
+  EXPECT_EQ(client.goaway(), std::nullopt);
 }
 
 }  // namespace
