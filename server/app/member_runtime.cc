@@ -194,7 +194,8 @@ void MemberRuntime::UpdateMemberFile() {
   parts_.loops.safety.Post([this, interfaces = network_->interfaces(), spares = network_->spares()] {
     member_file_->Update([&] {
       const std::shared_ptr<const ClusterView> view = node_->directory().view();
-      return MemberFileKeeper::Seen{view->members, view->healing, interfaces, view->terms, spares, network_->history()};
+      return MemberFileKeeper::Seen{view->members, view->settings.healing, interfaces, view->terms,
+                                    spares,        network_->history()};
     });
   });
 }

@@ -33,15 +33,25 @@ class Founding {
     Found();
     if (!site_.verdict().broken()) ReinstallOne();
     if (!site_.verdict().broken()) ReinstallAllButOne();
-    counters_.clusters = clusters_.size();
-    counters_.further_clusters = clusters_.empty() ? 0 : clusters_.size() - 1;
-    counters_.writes = site_.clients().counters().writes;
-    return {.broken = site_.verdict().what(), .trace_hash = site_.trace_hash(), .counters = counters_};
+    return Result();
+  }
+
+  FoundingResult RunWithLateFounder(uint64_t calls) {
+    MakeFounderLate(calls);
+    AwaitCluster("the late disk of the first machine");
+    return Result();
   }
 
  private:
   using Seconds = std::chrono::seconds;
   using Milliseconds = std::chrono::milliseconds;
+
+  FoundingResult Result() {
+    counters_.clusters = clusters_.size();
+    counters_.further_clusters = clusters_.empty() ? 0 : clusters_.size() - 1;
+    counters_.writes = site_.clients().counters().writes;
+    return {.broken = site_.verdict().what(), .trace_hash = site_.trace_hash(), .counters = counters_};
+  }
 
   void OnStarted(Installation& machine, const server::NodeStorage& storage) {
     const uint64_t cluster = storage.is_spare ? storage.member_file.value_or(server::MemberFile()).cluster_id
@@ -58,6 +68,7 @@ class Founding {
   void Found() {
     site_.clients().SetPaused(reinstalls_early_);
     if (reinstalls_early_) site_.ExpectHistories();
+    if (!reinstalls_early_ && site_.OneIn(2)) MakeFounderLate(1 + site_.Draw(kCallsOfFounding));
     for (uint64_t step = 0; step < 40 && !site_.verdict().broken(); ++step) {
       site_.BeginStep(step);
       InjectFault();
@@ -76,6 +87,22 @@ class Founding {
     }
     site_.clients().SetPaused(false);
     AwaitCluster("the founding");
+  }
+
+  // The first machine loses its power at that call to a disk, and mounts its data disk late when the power returns.
+  void MakeFounderLate(uint64_t calls) {
+    Installation& founder = *machines_[0];
+    founder.FailPowerAfter(calls, Seconds(1));
+    for (Installation* machine : machines_) machine->SwitchOn();
+    for (int waited = 0; founder.is_on() && waited < 100; ++waited) site_.RunFor(Milliseconds(200));
+    ++counters_.power_losses;
+    counters_.late_founders_that_ran += cluster_of_.count(founder.name());
+    Unmount(founder);
+    founder.SwitchOn();
+    site_.RunFor(Seconds(10));
+    // It may have created the cluster on the disk below the mount point. The mount must not hide the only voter's data.
+    if (founder.node() != nullptr) AwaitCluster("the founding without a data disk");
+    Mount(founder);
   }
 
   // Whether some machine belongs to a cluster that has no quorum. Only an operator can help then.
@@ -105,10 +132,8 @@ class Founding {
     } else if (fault < 9 && reinstalls_early_) {
       Reinstall(machine);
     } else if (fault == 9 && cluster_of_.size() == 1 && cluster_of_.contains(machine.name()) &&
-               machine.node() != nullptr && machine.node()->ready() && unmounted_.insert(machine.name()).second) {
-      ++counters_.late_mounts;
-      machine.UnmountData();
-      site_.lives().OnChanged(machine);
+               machine.node() != nullptr && machine.node()->ready()) {
+      Unmount(machine);
     } else if (fault == 10) {
       Mount(machine);
     }
@@ -165,6 +190,12 @@ class Founding {
     cluster_of_.erase(machine.name());
   }
 
+  void Unmount(Installation& machine) {
+    if (!unmounted_.insert(machine.name()).second) return;
+    ++counters_.late_mounts;
+    machine.UnmountData();
+    site_.lives().OnChanged(machine);
+  }
   void Mount(Installation& machine) {
     if (unmounted_.erase(machine.name()) > 0) machine.MountData();
   }
@@ -183,5 +214,6 @@ class Founding {
 }  // namespace
 
 FoundingResult RunFounding(uint64_t seed, const Mutants& mutants) { return Founding(seed, mutants).Run(); }
+FoundingResult RunFoundingWithLateDisk(uint64_t calls) { return Founding(1, {}).RunWithLateFounder(calls); }
 
 }  // namespace regent::sim

@@ -15,7 +15,7 @@ namespace regent::sim {
 
 struct FoundingCounters {
   uint64_t clusters = 0, further_clusters = 0, power_losses = 0, late_mounts = 0, reinstalls = 0, stuck_sites = 0,
-           writes = 0;
+           writes = 0, late_founders_that_ran = 0;
 };
 
 struct FoundingResult {
@@ -25,5 +25,10 @@ struct FoundingResult {
 };
 
 FoundingResult RunFounding(uint64_t seed, const Mutants& mutants);
+
+// The first machine loses its power at this call to a disk, and its data disk is then mounted late. No other fault occurs.
+// After kCallsOfFounding calls, the machine has started in its new cluster.
+inline constexpr uint64_t kCallsOfFounding = 115;
+FoundingResult RunFoundingWithLateDisk(uint64_t calls);
 
 }  // namespace regent::sim

@@ -52,7 +52,7 @@ class Broadcasts final : public server::BroadcastSocket {
 // Takes the first frame off `bytes`.
 absl::StatusOr<server::Frame> TakeFrame(std::string_view& bytes) {
   if (bytes.size() <= server::kFrameHeaderBytes) return absl::UnavailableError("the connection has closed");
-  const std::string_view body = bytes.substr(server::kFrameHeaderBytes, storage::GetU32(bytes.data()));
+  const std::string_view body = bytes.substr(server::kFrameHeaderBytes, storage::GetU32(&bytes.front()));
   bytes.remove_prefix(server::kFrameHeaderBytes + body.size());
   return server::Frame{static_cast<server::FrameKind>(body[0]), body.substr(1)};
 }
@@ -143,8 +143,8 @@ std::function<void(Answer)> SimulatedHost::OnLoop(Loop& loop, absl::AnyInvocable
 
 template <typename Answer>
 void SimulatedHost::AskInOrder(std::vector<std::string> urls, Duration timeout_each,
-                               std::function<std::optional<Answer>(PeerPort&)> serve,
-                               std::function<void(std::optional<Answer>)> done) {
+                               const std::function<std::optional<Answer>(PeerPort&)>& serve,
+                               const std::function<void(std::optional<Answer>)>& done) {
   const std::vector<server::PeerUrl> parsed = server::ParsePeerUrls(urls);
   if (parsed.empty() || running_ == nullptr) return done(std::nullopt);
   urls.erase(urls.begin());

@@ -71,8 +71,8 @@ class SimulatedHost final : public server::Host, private server::OwnKey, private
   // Tries the URLs in order, until `serve` returns an answer at one of them.
   template <typename Answer>
   void AskInOrder(std::vector<std::string> urls, Duration timeout_each,
-                  std::function<std::optional<Answer>(PeerPort&)> serve,
-                  std::function<void(std::optional<Answer>)> done);
+                  const std::function<std::optional<Answer>(PeerPort&)>& serve,
+                  const std::function<void(std::optional<Answer>)>& done);
 
   const Parts parts_;
   std::mt19937_64 random_;

@@ -123,10 +123,11 @@ absl::Status JoinSteps::StayOutAsClone() {
 
 // ---- with a cluster file -------------------------------------------------------------------------------------------
 
-// A member file shows that this machine has had data, which may be on a disk that is not mounted.
+// A member file shows that this machine has had data, which may be on a disk that is not mounted. But if the file belongs
+// to unfinished data, CreateAlone was interrupted, and the cluster has never run.
 void JoinSteps::JoinWithFile(const ClusterFile& file, StepDone done) {
-  const bool has_no_cluster =
-      facts_.remembered == Remembered::kNothing && facts_.contents != Contents::kMember && !facts_.expects_cluster;
+  const bool is_untouched = facts_.remembered == Remembered::kNothing && facts_.contents == Contents::kNothing;
+  const bool has_no_cluster = (is_untouched || facts_.contents == Contents::kUnfinished) && !facts_.expects_cluster;
   ++rolls_;
   LOG_IF(WARNING, rolls_ == 1 && settings_.member_file_dir.empty())
       << "without --member-file-dir on another disk, the machines create an empty cluster if they all start before "
@@ -159,6 +160,11 @@ void JoinSteps::OnRollCall(const ClusterFile& file, RollCall roll, StepDone done
     LOG(INFO) << "no machine of the cluster file has a cluster: creating it" << Field("cluster-name", file.name);
     return done(CreateAlone());
   }
+  // This machine has begun a cluster on its data disk, and has created another one while that disk was not mounted.
+  if (facts_.contents == Contents::kUnfinished) {
+    facts_.repair = Repair::kAgreed;
+    return done(absl::OkStatus());
+  }
   // Nobody may be there to start this machine again, so it also waits after a refusal. The name of a reinstalled machine,
   // for example, is free only after some seconds.
   const JoinTarget& member = decision.members[rolls_ % decision.members.size()];
@@ -183,11 +189,16 @@ void JoinSteps::Pause(const std::string& why, StepDone done) {
 }
 
 // Many sites have the same addresses, so the IDs are random. An interrupted attempt has stored its IDs already.
+// The member file comes before the data is complete, so that a machine with a late data disk never overlooks its cluster.
+// It comes after the IDs, because a member file without any data would make the next start wait for that data.
 absl::Status JoinSteps::CreateAlone() {
   Random random(state_.seed ^ 0x666f756e64);
   storage::NodeFacts facts{.identity = {.cluster_id = random.Next() | 1, .node_id = random.Next() | 1},
                            .name = settings_.name};
   if (found_.owner.has_value()) facts.identity = found_.owner->identity;
+  facts.incarnation = state_.incarnation();
+  REGENT_RETURN_IF_ERROR(opened_.folder->Claim(facts));
+  RememberNewMember({.cluster_id = facts.identity.cluster_id, .member_id = facts.identity.node_id});
   facts_.has_enrolled = true;
   return state_.OpenData(facts, {{.id = facts.identity.node_id,
                                   .name = settings_.name,
@@ -231,14 +242,8 @@ absl::Status JoinSteps::Join(absl::StatusOr<JoinAnswer> answer) {
   if (answer->is_spare) return RememberSpare(*answer);
   // From now on, any member can answer this node, not only the one that has issued its token.
   const bool is_new = facts_.remembered == Remembered::kNothing && !found_.returning.has_value();
-  if (is_new && RepairsItself(settings_) &&
-      (!found_.owner.has_value() || found_.owner->identity.node_id == answer->member_id)) {
-    const absl::Status written = Remember({.separate_log = settings_.wal_dir.empty() ? 0u : 1u,
-                                           .private_key = state_.host.key().Read(),
-                                           .token = TokenDigest(settings_)},
-                                          *answer);
-    LOG_IF(WARNING, !written.ok()) << "cannot write the member file: " << written;
-  }
+  if (is_new && (!found_.owner.has_value() || found_.owner->identity.node_id == answer->member_id))
+    RememberNewMember(*answer);
   const storage::LogIdentity identity{.cluster_id = answer->cluster_id, .node_id = answer->member_id};
   return Join(Enrolment{.facts = {.identity = identity, .name = settings_.name, .origin = answer->origin},
                         .members = std::move(answer->members)});
@@ -266,6 +271,15 @@ absl::Status JoinSteps::RefuseAnotherId(const Enrolment& joined) {
   return absl::FailedPreconditionError(
       "the cluster has removed this node before it received any data: run regent join again, or start with an empty "
       "data directory");
+}
+
+void JoinSteps::RememberNewMember(const JoinAnswer& answer) {
+  if (!RepairsItself(settings_)) return;
+  const absl::Status written = Remember({.separate_log = settings_.wal_dir.empty() ? 0u : 1u,
+                                         .private_key = state_.host.key().Read(),
+                                         .token = TokenDigest(settings_)},
+                                        answer);
+  LOG_IF(WARNING, !written.ok()) << "cannot write the member file: " << written;
 }
 
 absl::Status JoinSteps::RememberSpare(const JoinAnswer& answer) {

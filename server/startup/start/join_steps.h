@@ -56,6 +56,7 @@ class JoinSteps {
   absl::Status Join(absl::StatusOr<Enrolment> joined);
   absl::Status RefuseAnotherId(const Enrolment& joined);
   absl::Status StayOutAsClone();
+  void RememberNewMember(const JoinAnswer& answer);
   absl::Status Remember(MemberFile file, const JoinAnswer& answer);
 
   StartState& state_;

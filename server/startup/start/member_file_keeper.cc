@@ -41,7 +41,9 @@ absl::Status MemberFileKeeper::Write(const Seen& seen) {
     const absl::Status deleted = DeleteReplacedData(files_, settings_, DeleteWhen::kAlways, seen.terms);
     LOG_IF(WARNING, !deleted.ok()) << "cannot delete the data that a repair has replaced: " << deleted;
   }
-  if (!seen.healing) return RemoveMemberFile(files_, settings_);
+  // A new cluster turns healing on in a moment, and must keep the file that the start has written.
+  if (!seen.healing.has_value()) return absl::OkStatus();
+  if (!*seen.healing) return RemoveMemberFile(files_, settings_);
   SetPeers(seen.members, file_);
   file_.spares = seen.spares;
   file_.history = seen.history;

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -21,7 +22,7 @@ class MemberFileKeeper {
   // The member's current view of its cluster.
   struct Seen {
     std::vector<api::Member> members;
-    bool healing = false;                   // the cluster's setting
+    std::optional<bool> healing;            // the cluster's setting; nullopt: not set
     std::set<std::string> interfaces;       // the network interfaces through which members have reached this node
     std::vector<raft::TermRun> terms = {};  // the terms of the entries that the store has applied
     std::vector<api::Member> spares = {};

@@ -159,7 +159,10 @@ absl::Status RepairSteps::MoveAside() {
   LOG_IF(INFO, found_.is_spare) << "this spare keeps its former data until enough other copies are in sync"
                                 << Field("moved-to", aside);
   LOG_IF(WARNING, repairs && !found_.is_spare)
-      << "the cluster has agreed to repair this node, which joins as a new member" << Field("moved-to", aside);
+      << (found_.contents == Contents::kUnfinished
+              ? "an interrupted start has left a member without data, so this node joins as a new member"
+              : "the cluster has agreed to repair this node, which joins as a new member")
+      << Field("moved-to", aside);
   LOG_IF(WARNING, !repairs && !found_.is_spare)
       << "the cluster continued without this member, which joins again. Its former data directory is not "
          "needed any more when the node is in sync"

@@ -8,6 +8,8 @@
 #include "absl/strings/str_replace.h"
 #include "api/contract/request_text.h"
 #include "server/base/config/join_address.h"
+#include "server/core/membership/join_rules.h"
+#include "server/startup/start/roll_caller.h"
 #include "storage/cluster/cluster_settings.h"
 
 namespace regent::server {
@@ -55,6 +57,34 @@ TEST(ClusterFile, IsRefusedIfItsEndIsMissing) {
   const std::string text = kShopFile;
   for (size_t size = 0; size + 1 < text.size(); ++size)
     EXPECT_FALSE(ParseClusterFile(text.substr(0, size)).ok()) << size;
+}
+
+TEST(ClusterFile, IsRefusedFromSixteenKibibytesOn) {
+  std::string text = std::string(kShopFile) + "#";
+  text.resize(kTokenFileBytesMax - 1, 'c');
+  EXPECT_EQ(ReadClusterFile(text).value(), ShopFile());
+  EXPECT_THAT(std::string(ReadClusterFile(text + "c").status().message()), HasSubstr("is too long"));
+}
+
+TEST(ClusterFile, TheLeaderRefusesAJoinAfterTheRevocation) {
+  const api::MemberJoinRequest join{.id = 2,
+                                    .name = "n2",
+                                    .peer_urls = {"https://10.0.0.2:2380"},
+                                    .key = std::string(32, 'k'),
+                                    .secret_hash = ShopFile().Hash()};
+  const std::vector<api::Member> members;
+  const std::vector<api::Admission> admissions;
+  JoinFacts facts{.members = members, .admissions = admissions, .cluster_file = {.hash = join.secret_hash}};
+  EXPECT_EQ(CheckJoin(facts, join, {}), absl::OkStatus());
+  facts.cluster_file.is_revoked = true;
+  EXPECT_EQ(CheckJoin(facts, join, {}), absl::PermissionDeniedError("the cluster file was revoked"));
+}
+
+TEST(RollCall, ItsTimeoutGrowsUpToFiveTimes) {
+  const Settings settings;
+  EXPECT_GT(RollTimeout(settings, 0).count(), 0);
+  EXPECT_EQ(RollTimeout(settings, 3), 2 * RollTimeout(settings, 0));
+  EXPECT_EQ(RollTimeout(settings, 1'000'000), 5 * RollTimeout(settings, 0));
 }
 
 TEST(ClusterFile, ErrorsNameTheLineAndTheCause) {
