@@ -7,8 +7,10 @@
 #include "api/contract/hexadecimal.h"
 #include "api/contract/request_text.h"
 #include "server/admin/describe_witness.h"
+#include "server/admin/upgrade_text.h"
 #include "server/base/runtime/printable.h"
 #include "server/base/runtime/time_text.h"
+#include "storage/disk/formats.h"
 #include "storage/disk/hex.h"
 
 namespace regent::server {
@@ -426,11 +428,9 @@ std::vector<std::string> WarningTexts(const ClusterStatus& status) {
   if (status.witness.has_value()) {
     for (std::string& text : WitnessWarnings(status)) texts.push_back(std::move(text));
   }
-  std::vector<std::string> names;
-  for (const uint64_t id : status.format_held_by) names.push_back(NameOf(status, id));
-  if (status.healing && !names.empty())
-    texts.push_back("Some repairs need all nodes to run this version: upgrade, start or remove " +
-                    ListText(names, "and"));
+  // This is the newest format that healing needs.
+  if (const auto names = OutdatedNodes(status, storage::kFingerprintsFormat); status.healing && !names.empty())
+    texts.push_back("The upgrade is incomplete: upgrade, start or remove " + ListText(names, "and"));
   return texts;
 }
 

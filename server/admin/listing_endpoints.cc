@@ -4,7 +4,6 @@
 #include <string>
 #include <vector>
 
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "server/admin/control_endpoints.h"
@@ -16,6 +15,7 @@
 #include "server/base/runtime/printable.h"
 #include "server/base/runtime/time_text.h"
 #include "server/core/membership/join_rules.h"
+#include "storage/cluster/admissions.h"
 
 namespace regent::server {
 
@@ -48,9 +48,13 @@ HttpResponse ListingEndpoints::ListSettings(const HttpRequest& request, const Cl
     return Answer({kExitNot, "standbys is not set, so every node that joins holds the data"});
   if (wanted == "name" || wanted == "fleet")
     return AnswerWith(request, status, {.text = "\n", .json = JsonObject().Text(wanted, "").Take()});
-  if (!wanted.empty())
+  if (!wanted.empty()) {
+    for (const char* unset : {"standbys", "name", "fleet", "upgrade"}) {
+      if (std::ranges::count(names, unset) == 0) names.emplace_back(unset);
+    }
     return Answer(
         {kExitNoAnswer, "there is no setting \"" + wanted + "\"; the settings are " + ListText(names, "and")});
+  }
   std::vector<std::string> zones;
   for (const auto& [id, node] : view->settings.nodes) {
     if (node.operator_zone.empty()) continue;
@@ -62,7 +66,6 @@ HttpResponse ListingEndpoints::ListSettings(const HttpRequest& request, const Cl
 }
 
 HttpResponse ListingEndpoints::ListTokens(const HttpRequest& request, const ClusterStatus& status) const {
-  constexpr size_t kIdBytes = 4;  // of the secret's hash
   const std::shared_ptr<const ClusterView> view = view_();
   const storage::KnownClusterFile& file = view->settings.cluster_file;
   std::vector<api::Admission> tokens = view->admissions;
@@ -74,13 +77,13 @@ HttpResponse ListingEndpoints::ListTokens(const HttpRequest& request, const Clus
                                                         : "ID        EXPIRES               USES LEFT\n";
   std::vector<std::string> objects;
   for (const api::Admission& token : tokens) {
-    const std::string id = absl::BytesToHexString(token.hash.substr(0, kIdBytes));
+    const std::string id = storage::TokenId(token.hash);
     const uint64_t uses = token.uses == api::kAnyNumberOfUses ? 0 : token.uses;
     absl::StrAppend(&text, id, "  ", TimeText(token.expires), "  ", uses == 0 ? "any" : std::to_string(uses), "\n");
     objects.push_back(JsonObject().Text("id", id).Number("expires", token.expires).Number("uses", uses).Take());
   }
   if (file.is_valid()) {
-    const std::string id = absl::BytesToHexString(file.hash.substr(0, kIdBytes));
+    const std::string id = storage::TokenId(file.hash);
     absl::StrAppend(&text, id, "  never (cluster file)  any\n");
     objects.push_back(JsonObject().Text("id", id).Number("expires", 0).Number("uses", 0).Take());
   }

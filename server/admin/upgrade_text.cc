@@ -33,4 +33,14 @@ std::string RollbackText(const ClusterStatus& status) {
   return can + ". The rollback period counts down only when " + runs + ", too";
 }
 
+std::vector<std::string> OutdatedNodes(const ClusterStatus& status, uint8_t format) {
+  const bool has_format = status.upgrade.has_value() && status.upgrade->from_format >= format;
+  std::vector<std::string> names;
+  for (const uint64_t id : status.format_held_by) {
+    const MemberStatus* const node = FindId(status, id);
+    if (!has_format || node == nullptr || Responds(*node)) names.push_back(NameOf(status, id));
+  }
+  return names;
+}
+
 }  // namespace regent::server

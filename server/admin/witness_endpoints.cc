@@ -11,10 +11,12 @@
 #include "server/admin/control_endpoints.h"
 #include "server/admin/describe.h"
 #include "server/admin/describe_witness.h"
+#include "server/admin/upgrade_text.h"
 #include "server/base/bucket/place.h"
 #include "server/base/bucket/place_bytes.h"
 #include "server/base/config/duration.h"
 #include "server/base/runtime/printable.h"
+#include "storage/disk/formats.h"
 
 namespace regent::server {
 namespace {
@@ -29,8 +31,9 @@ std::string FindWitnessObstacle(const ClusterStatus& status) {
   if (!status.quorum) return "the cluster has no quorum: " + AdviceText(status);
   if (!status.healing) return "a witness needs healing: run regent set healing=on first";
   if (status.voters_max == 1) return "the cluster may have only one voter: run regent set voters=3 first";
-  if (status.witness.has_value() || status.format_held_by.empty()) return "";
-  return "no node may run an older version: upgrade, start or remove " + NameOf(status, status.format_held_by.front());
+  const std::vector<std::string> names = OutdatedNodes(status, storage::kWitnessFormat);
+  if (status.witness.has_value() || names.empty()) return "";
+  return "no node may run an older version: upgrade, start or remove " + ListText(names, "and");
 }
 
 bool IsSamePlace(const BucketPlace& one, const BucketPlace& other) {
@@ -67,13 +70,14 @@ void WitnessEndpoints::AddTo(Routes& routes) {
   routes.Add({"GET", "/witness/status", HandleWithStatus(control_, loop_, show)});
   for (const auto& [path, run] :
        {std::pair{"/witness/start", &WitnessEndpoints::Start}, {"/witness/stop", &WitnessEndpoints::Stop}}) {
-    routes.Add({"POST", path, [this, run = run](const HttpRequest& request, HttpDone done) {
+    routes.Add({"POST", path, [this, method = run](const HttpRequest& request, HttpDone done) {
                   absl::StatusOr<std::chrono::nanoseconds> timeout = kWitnessTimeout;
                   if (request.HasQuery("timeout")) timeout = ParseOwnDuration(request.Query("timeout"));
                   if (!timeout.ok())
                     return done(Answer({kExitNoAnswer, Printable(std::string(timeout.status().message()))}));
-                  (this->*run)(request.body, *timeout,
-                               [done = std::move(done)](const CommandAnswer& answer) mutable { done(Answer(answer)); });
+                  (this->*method)(
+                      request.body, *timeout,
+                      [done = std::move(done)](const CommandAnswer& answer) mutable { done(Answer(answer)); });
                 }});
   }
 }

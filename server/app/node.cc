@@ -25,7 +25,8 @@ absl::Status StatusOf(const OwnProgress& progress) {
 
 CommandFormat::Cluster FactsForFormat(const Membership& membership) {
   const std::shared_ptr<const ClusterView> cluster = membership.directory.view();
-  return {cluster->upgrade, cluster->terms, membership.spare_reports.ReadableByEach(cluster->spares)};
+  return {cluster->upgrade, cluster->terms, membership.spare_reports.ReadableByEach(cluster->spares),
+          membership.TimeThatMakesRoom()};
 }
 
 }  // namespace

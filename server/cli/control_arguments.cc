@@ -207,8 +207,8 @@ std::string CheckWords(const Command& command, const std::vector<std::string>& w
         (words.size() == 2 && words[1].starts_with("zone="));
     return valid ? ""
                  : "expected voters=NUMBER, standbys=NUMBER, healing=on, healing=off, expect-backups=off, "
-                   "event-guard=on, event-guard=off, archive-NAME=VALUE, name=NAME, fleet=PLACE, upgrade=hold, "
-                   "upgrade=finish, or NODE zone=NAME";
+                   "event-guard=on, event-guard=off, archive-NAME=VALUE, name=NAME, fleet=PLACE, upgrade=wait, "
+                   "upgrade=hold, upgrade=finish, or NODE zone=NAME";
   }
   if (command.name == "remove" && words.empty()) return "name the node to remove";
   if (command.arguments.empty() && !words.empty()) return "unexpected argument \"" + words[0] + "\"";

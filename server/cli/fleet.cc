@@ -19,7 +19,7 @@ namespace {
 
 struct FleetArguments {
   BucketPlace place;
-  std::chrono::nanoseconds silent_after = std::chrono::minutes(15);
+  std::chrono::nanoseconds silent_after = kSiteSilentAfter;
   std::string (*format)(const Fleet&) = FleetText;
 };
 

@@ -1,12 +1,26 @@
 #include "storage/cluster/admissions.h"
 
+#include <algorithm>
 #include <memory>
 
+#include "absl/strings/escaping.h"
 #include "api/contract/key_range.h"
 #include "glog/logging.h"
 #include "storage/engine/keys.h"
 
 namespace regent::storage {
+
+std::string TokenId(std::string_view hash) { return absl::BytesToHexString(std::string(hash.substr(0, 4))); }
+
+int64_t TimeThatMakesRoom(const std::vector<api::Admission>& admissions, absl::FunctionRef<int64_t()> unix_seconds) {
+  if (admissions.size() < kAdmissionsMax) return 0;
+  const int64_t now = unix_seconds();
+  int64_t first_valid = kNeverExpires;
+  for (const api::Admission& one : admissions) {
+    if (!one.revoked && one.uses > 0 && one.expires > now) first_valid = std::min(first_valid, one.expires);
+  }
+  return first_valid + kEndedAdmissionsKept;
+}
 
 absl::Status CheckAdmission(const api::Admission* admission, int64_t unix_seconds) {
   constexpr std::string_view kNext = ": create another one with 'regent token' on a member of the cluster";

@@ -23,6 +23,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "api/contract/requests.h"
 #include "storage/engine/engine.h"
@@ -33,6 +34,15 @@ inline constexpr size_t kHashBytes = 32;                    // SHA-256
 inline constexpr size_t kAdmissionsMax = 1'000;             // valid or not
 inline constexpr int64_t kEndedAdmissionsKept = 24 * 3600;  // seconds after they expire
 inline constexpr int64_t kTokenSecondsMax = int64_t{365} * 24 * 3600;
+inline constexpr int64_t kNeverExpires = int64_t{1} << 62;  // this or a later value of `expires`
+
+// The short name by which operators know a token or a cluster file: the first four bytes of its hash, in hexadecimal.
+std::string TokenId(std::string_view hash);
+
+// With kAdmissionsMax rows, every release refuses to store another row, and even to replace one. But Admissions::Add first
+// deletes the rows that expired long before the time that it is given. This function returns the latest such time that
+// keeps all valid admissions. If the table has room, the function returns 0, and does not read the clock.
+int64_t TimeThatMakesRoom(const std::vector<api::Admission>& admissions, absl::FunctionRef<int64_t()> unix_seconds);
 
 // Whether a node may join with the admission at that time. PermissionDenied, with the reason as a text for the operator.
 // `admission`: null if there is none.

@@ -262,7 +262,7 @@ api::SettingRequest ClusterFileSetting(const KnownClusterFile& file) {
 }
 
 bool IsClusterName(std::string_view text) {
-  return text.size() <= kClusterNameBytesMax && IsLabelValue(text) && text.find('_') == std::string_view::npos;
+  return text.size() <= kClusterNameBytesMax && IsLabelValue(text) && !text.contains('_');
 }
 
 bool IsArchivedSetting(std::string_view name) {

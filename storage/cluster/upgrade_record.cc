@@ -12,15 +12,15 @@ constexpr std::string_view kUpgradeChoiceHash = "regent upgrade choice..........
 constexpr std::string_view kUpgradeProgressHash = "regent upgrade progress.........";
 static_assert(kUpgradeChoiceHash.size() == kHashBytes && kUpgradeProgressHash.size() == kHashBytes);
 
-constexpr int64_t kNeverExpires = int64_t{1} << 62;
 constexpr int kUpgradeFormatShift = 54;
 constexpr int kUpgradeSecondsShift = 32;
 constexpr int64_t kUpgradeSecondsMax = (int64_t{1} << 22) - 1;
 
-api::TokenCreateRequest UsedUpToken(std::string_view hash, uint8_t format, int64_t rest) {
+api::TokenCreateRequest UsedUpToken(std::string_view hash, uint8_t format, int64_t rest, int64_t unix_seconds) {
   return {.secret_hash = std::string(hash),
           .expires = kNeverExpires | int64_t{format} << kUpgradeFormatShift | rest,
-          .uses = 0};
+          .uses = 0,
+          .unix_seconds = unix_seconds};
 }
 
 }  // namespace
@@ -38,14 +38,15 @@ UpgradeRecord UpgradeIn(const std::vector<api::Admission>& admissions) {
   return record;
 }
 
-api::TokenCreateRequest CommandToStore(const UpgradeChoice& choice) {
-  return UsedUpToken(kUpgradeChoiceHash, choice.format, static_cast<int64_t>(choice.kind));
+api::TokenCreateRequest CommandToStore(const UpgradeChoice& choice, int64_t unix_seconds) {
+  return UsedUpToken(kUpgradeChoiceHash, choice.format, static_cast<int64_t>(choice.kind), unix_seconds);
 }
 
-api::TokenCreateRequest CommandToStore(const UpgradeProgress& progress) {
+api::TokenCreateRequest CommandToStore(const UpgradeProgress& progress, int64_t unix_seconds) {
   const int64_t seconds = progress.waited.count();
   CHECK(seconds >= 0 && seconds <= kUpgradeSecondsMax) << seconds;
-  return UsedUpToken(kUpgradeProgressHash, progress.format, seconds << kUpgradeSecondsShift | progress.term);
+  return UsedUpToken(kUpgradeProgressHash, progress.format, seconds << kUpgradeSecondsShift | progress.term,
+                     unix_seconds);
 }
 
 }  // namespace regent::storage

@@ -52,8 +52,8 @@ struct UpgradeRecord {
 // A part that was never stored has its default value.
 UpgradeRecord UpgradeIn(const std::vector<api::Admission>& admissions);
 
-// The commands that store the parts.
-api::TokenCreateRequest CommandToStore(const UpgradeChoice& choice);
-api::TokenCreateRequest CommandToStore(const UpgradeProgress& progress);
+// The commands that store the parts. `unix_seconds` is the result of TimeThatMakesRoom (admissions.h).
+api::TokenCreateRequest CommandToStore(const UpgradeChoice& choice, int64_t unix_seconds);
+api::TokenCreateRequest CommandToStore(const UpgradeProgress& progress, int64_t unix_seconds);
 
 }  // namespace regent::storage

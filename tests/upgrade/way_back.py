@@ -123,6 +123,7 @@ def way_back_with_users_spares_and_an_archive(options: argparse.Namespace) -> st
                 as_root(first, "put", "ballast", os.urandom(1 << 20))
             first.archive(lambda seen: seen["verified_mark"] > 1, "a base that the new program has written")
             written, revision = set(load.acknowledged), archive_all()
+            refused(first.run("set", "fleet=s3://backups/fleet"), "regent set upgrade=finish")
             first.regent("set", "upgrade=hold")
             go_back(stage.random.sample(nodes, 5), older, load)
         await_equal_stores(nodes)

@@ -45,19 +45,20 @@ void CommandFormat::Tick(MonotonicTime now, absl::FunctionRef<Cluster()> read_cl
   if (driver_.applied().term != raft::Term{driver_.term()}) return;  // an entry of an earlier term may raise it
   // A hold is a configuration entry. This is read before the record, so that the record has every hold in the log.
   const bool knows_choice = driver_.configuration_index() <= applier_.applied();
-  UpgradeFacts facts = Observe(read_cluster());
+  const Cluster cluster = read_cluster();
+  UpgradeFacts facts = Observe(cluster);
   CountTime(facts, passed);
   if (proposing_ || (!knows_choice && facts.format >= storage::kOldestKeptFormat)) return;
   facts.unsaved = count_.unsaved;
   const UpgradeStep step = NextUpgradeStep(facts);
   if (const auto* raise = std::get_if<RaiseFormat>(&step)) Raise(raise->to);
   if (const auto* progress = std::get_if<storage::UpgradeProgress>(&step); progress != nullptr && now >= save_again_at_)
-    Save(*progress);
+    Save(*progress, cluster.time_that_makes_room);
 }
 
-UpgradeFacts CommandFormat::Observe(Cluster cluster) const {
+UpgradeFacts CommandFormat::Observe(const Cluster& cluster) const {
   UpgradeFacts facts{.format = applier_.command_format(),
-                     .readable = std::move(cluster.readable_by_spares),
+                     .readable = cluster.readable_by_spares,
                      .record = cluster.record,
                      .term = {driver_.term()},
                      .previous_term = {},
@@ -95,12 +96,12 @@ void CommandFormat::Raise(uint8_t format) {
 }
 
 // The count begins again even if the command fails, because a command that has timed out may still take effect.
-void CommandFormat::Save(const storage::UpgradeProgress& progress) {
+void CommandFormat::Save(const storage::UpgradeProgress& progress, int64_t time_that_makes_room) {
   proposing_ = true;
   count_.unsaved = Duration::zero();
   LOG_IF(INFO, progress.format == 0)
       << "a node may have gone back to an older version: the rollback period begins again";
-  propose_(storage::CommandToStore(progress), [this](const absl::Status& status) {
+  propose_(storage::CommandToStore(progress, time_that_makes_room), [this](const absl::Status& status) {
     proposing_ = false;
     if (status.ok()) return;
     save_again_at_ = ticked_at_ + kProgressRetry;

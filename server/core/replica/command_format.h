@@ -26,7 +26,6 @@
 
 #include <functional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
@@ -40,7 +39,7 @@
 
 namespace regent::server {
 
-// FailedPrecondition, with a text for the client, if the encoded command is newer than the cluster's format.
+// FailedPrecondition, with a text for the client, if a request needs a newer format than the cluster has.
 absl::Status CheckCommandFormat(std::string_view command, uint8_t cluster_format);
 
 class CommandFormat {
@@ -60,6 +59,7 @@ class CommandFormat {
     storage::UpgradeRecord record;
     std::vector<raft::TermRun> terms;         // the recent ones, ascending
     std::vector<uint8_t> readable_by_spares;  // as UpgradeFacts::readable
+    int64_t time_that_makes_room = 0;         // for the record (storage/cluster/admissions.h)
   };
 
   CommandFormat(Self self, Transport& transport, const RaftDriver& driver, const Applier& applier,
@@ -81,10 +81,10 @@ class CommandFormat {
     Duration unsaved{0};
   };
 
-  UpgradeFacts Observe(Cluster cluster) const;
+  UpgradeFacts Observe(const Cluster& cluster) const;
   void CountTime(const UpgradeFacts& facts, Duration passed);
   void Raise(uint8_t format);
-  void Save(const storage::UpgradeProgress& progress);
+  void Save(const storage::UpgradeProgress& progress, int64_t time_that_makes_room);
 
   const Self self_;
   Transport& transport_;

@@ -7,6 +7,7 @@
 #include "server/admin/await_status.h"
 #include "server/admin/control_endpoints.h"
 #include "server/admin/describe.h"
+#include "server/admin/upgrade_text.h"
 #include "server/base/bucket/retrying_bucket.h"
 #include "server/base/config/duration.h"
 #include "server/base/runtime/printable.h"
@@ -35,13 +36,7 @@ absl::Status CheckClusterForArchive(const ClusterStatus& status, const ArchiveCo
   const MemberStatus* const own = FindId(status, status.member_id);
   if (own != nullptr && own->state == MemberState::kCatchingUp)  // it may not know of a running archive
     return absl::UnavailableError(NameOf(status, own->id) + " is catching up: wait, or use another node");
-  // During a rollback period, every member that is down holds the newest format back. The archive does not need that one.
-  const bool has_format = status.upgrade.has_value() && status.upgrade->from_format >= storage::kArchiveFormat;
-  std::vector<std::string> names;
-  for (const uint64_t id : status.format_held_by) {
-    const MemberStatus* const node = FindId(status, id);
-    if (!has_format || node == nullptr || Responds(*node)) names.push_back(NameOf(status, id));
-  }
+  const std::vector<std::string> names = OutdatedNodes(status, storage::kArchiveFormat);
   if (archive.status() != nullptr || names.empty()) return absl::OkStatus();
   return absl::FailedPreconditionError("no node may run an older version: upgrade, start or remove " +
                                        ListText(names, "and"));

@@ -12,6 +12,7 @@
 #include "server/base/bucket/place_bytes.h"
 #include "server/base/runtime/json_object.h"
 #include "server/base/runtime/printable.h"
+#include "storage/disk/formats.h"
 
 namespace regent::server {
 namespace {
@@ -259,7 +260,6 @@ void FleetReporter::DeleteOutdatedReports(uint64_t cluster_id) {
 // stays while it is recent: that cluster may be a namesake in trouble, instead of the one from which this was restored.
 bool FleetReporter::DeleteReportsOf(const std::string& site, uint64_t cluster_id) {
   constexpr size_t kListedMax = 1000;
-  constexpr int64_t kRecentSeconds = int64_t{15} * 60;
   const std::shared_ptr<storage::Bucket> bucket = Connect(place_);
   if (bucket == nullptr) return false;
   const absl::StatusOr<storage::ListedPage> page = bucket->List(SiteReportPrefix(site), "", kListedMax);
@@ -270,7 +270,7 @@ bool FleetReporter::DeleteReportsOf(const std::string& site, uint64_t cluster_id
   bool is_complete = true;
   for (const storage::ListedObject& object : objects) {
     if (!status.ok() || !IsSiteReportName(object.name) || (site == site_ && object.modified >= written_at)) continue;
-    if (object.modified < written_at - kRecentSeconds || IsReportOf(cluster_id, *bucket, object.name)) {
+    if (object.modified < written_at - kSiteSilentAfter.count() || IsReportOf(cluster_id, *bucket, object.name)) {
       status = bucket->Delete(object.name);
     } else if (site == site_) {
       is_complete = false;
@@ -307,6 +307,13 @@ void FleetReporter::ShowFailure(const absl::Status& status) {
 // The first report tests the place. The credentials are stored before the setting that refers to them, and removed
 // after it.
 void FleetReporter::Set(const BucketPlace& given, const ClusterStatus& status, OperatorCommands::Done done) {
+  // A new cluster begins with a lower format than an upgraded one keeps, and raises it in a moment.
+  const uint8_t format = status.upgrade.has_value() ? status.upgrade->from_format : storage::kCommandFormatNewest;
+  if (format >= storage::kOldestKeptFormat && format < storage::kTextSettingsFormat) {
+    return done({kExitNot,
+                 "the setting fleet needs a newer command format: upgrade all nodes and run regent set upgrade=finish, "
+                 "then try again. After that, no node can go back to the previous release"});
+  }
   const api::SettingRequest no_access{storage::kFleetAccessSetting, ""};
   if (given.to.empty()) {
     return StoreSettings(parts_.control, {{storage::kFleetSetting, ""}, no_access},

@@ -22,6 +22,7 @@
 // printable.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <set>
@@ -35,6 +36,7 @@ namespace regent::server {
 
 inline constexpr char kSiteReportFolder[] = "reports/";
 inline constexpr size_t kSiteReportBytesMax = 8 << 10;  // for readers; EncodeSiteReport needs at most 1.5 KiB
+inline constexpr std::chrono::seconds kSiteSilentAfter = std::chrono::minutes(15);  // without a report, by default
 
 // Worst first. Only a reader concludes kSilent, kUnknown and kWarning.
 enum class SiteHealth : uint8_t {

@@ -11,6 +11,7 @@
 #include "raft/quorum.h"
 #include "server/core/membership/find_member.h"
 #include "server/healing/placement/pair.h"
+#include "storage/cluster/admissions.h"
 #include "storage/disk/formats.h"
 
 namespace regent::server {
@@ -317,8 +318,13 @@ void Membership::ChangeSetting(api::SettingRequest setting, absl::AnyInvocable<v
 }
 
 void Membership::ChooseUpgrade(storage::UpgradeChoice::Kind choice, absl::AnyInvocable<void(absl::Status)> done) {
-  Propose(storage::CommandToStore(storage::UpgradeChoice{choice, replica_.options.command_format_max}),
-          std::move(done));
+  Propose(
+      storage::CommandToStore(storage::UpgradeChoice{choice, replica_.options.command_format_max}, TimeThatMakesRoom()),
+      std::move(done));
+}
+
+int64_t Membership::TimeThatMakesRoom() const {
+  return storage::TimeThatMakesRoom(directory.view()->admissions, [this] { return replica_.options.UnixSeconds(); });
 }
 
 void Membership::RemoveMember(uint64_t id, absl::AnyInvocable<void(absl::Status)> done) {

@@ -60,6 +60,8 @@ class Membership final : public ClusterControl {
   bool CanLeaveForRepair();
   // Another voter that is in sync and reports no damage. kNobody: there is none, or healing is off.
   raft::NodeId FindSoundVoter() const;
+  // For a command that stores the record of an upgrade (storage/cluster/admissions.h). From any thread.
+  int64_t TimeThatMakesRoom() const;
 
   void ReadStatus(absl::AnyInvocable<void(ClusterStatus)> done) override;
   void ChangeSetting(api::SettingRequest setting, absl::AnyInvocable<void(absl::Status)> done) override;

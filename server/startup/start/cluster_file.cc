@@ -20,6 +20,7 @@
 #include "server/base/net/socket.h"
 #include "server/base/runtime/printable.h"
 #include "server/base/runtime/secrets.h"
+#include "storage/cluster/admissions.h"
 #include "storage/cluster/cluster_settings.h"
 #include "storage/disk/formats.h"
 #include "storage/disk/hex.h"
@@ -34,7 +35,7 @@ constexpr const char* kClusterFileAdvice =
     "# On each machine of the site, run: regent join @FILE\n";
 
 std::string SecretText(const std::string& secret) {
-  const std::string digits = absl::BytesToHexString(secret + HashSecret(secret).substr(0, kSecretGroupBytes));
+  const std::string digits = absl::BytesToHexString(secret) + storage::TokenId(HashSecret(secret));
   return absl::StrJoin(absl::StrSplit(digits, absl::ByLength(2 * kSecretGroupBytes)), "-");
 }
 
@@ -96,7 +97,7 @@ absl::StatusOr<std::string> ParseFleetPlace(const std::string& text) {
 absl::StatusOr<std::string> ParseClusterSetting(const std::string& name, const std::string& text) {
   if (name == "fleet") return ParseFleetPlace(text);
   const api::SettingRequest setting{.name = name, .value = StoredSettingValue(name, text)};
-  if (name.find('/') != std::string::npos)
+  if (name.contains('/'))
     return absl::InvalidArgumentError("a cluster file has no settings of single nodes: use regent join --zone");
   if (!storage::CheckOperatorSetting({.name = name, .value = ""}).ok()) {
     return absl::InvalidArgumentError(

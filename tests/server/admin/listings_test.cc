@@ -38,6 +38,7 @@ TEST_F(ListingsTest, TheSettingsHaveTheFormThatSetAccepts) {
   EXPECT_EQ(Get("/get?name=voters"), "0 5\n");
   EXPECT_THAT(Get("/get?format=json"), AllOf(StartsWith(R"(0 {"voters":"5",)"), HasSubstr(R"("zones":{"n2":"b"}})")));
   EXPECT_THAT(Get("/get?name=voter"), StartsWith("3 there is no setting \"voter\"; the settings are voters, "));
+  EXPECT_THAT(Get("/get?name=flet"), ::testing::EndsWith("name, fleet and upgrade\n"));
 }
 
 // A new setting must not be forgotten. The error for an unknown name lists all that operators can set.

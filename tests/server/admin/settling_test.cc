@@ -26,7 +26,7 @@ TEST(SettlingTest, ANewClusterWaitsAMomentForHealing) {
     scheduler.RunFor(std::chrono::seconds(2));
     ASSERT_FALSE(response.headers.empty());
     EXPECT_EQ(response.headers.back().second, "0");
-    EXPECT_EQ(response.body.find("Healing: off") == std::string::npos, heals);
+    EXPECT_NE(response.body.contains("Healing: off"), heals);
   }
 }
 

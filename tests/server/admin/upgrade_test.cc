@@ -52,6 +52,17 @@ TEST_F(UpgradeCommands, TheAnswerSaysUntilWhenNodesCanGoBack) {
   EXPECT_THAT(control_.changes, ElementsAre("upgrade 0", "upgrade 1", "upgrade 2", "upgrade 2", "upgrade 1"));
 }
 
+TEST_F(UpgradeCommands, AMemberThatIsDownIsOutdatedOnlyIfHealingLacksItsFormat) {
+  const std::string warning = "The upgrade is incomplete: upgrade, start or remove n2";
+  control_.status.members = ThreeNodes().members;
+  control_.status.format_held_by = {0x1002};
+  EXPECT_THAT(StatusText(control_.status, kNow), HasSubstr(warning));
+  control_.status.members[1].state = MemberState::kUnreachable;
+  EXPECT_THAT(StatusText(control_.status, kNow), Not(HasSubstr("upgrade, start or remove")));
+  control_.status.upgrade->from_format = 9;
+  EXPECT_THAT(StatusText(control_.status, kNow), HasSubstr(warning));
+}
+
 TEST_F(UpgradeCommands, AWrongValueAndAFailedWriteAreReported) {
   EXPECT_EQ(Post("/set?upgrade=on"), "3 the setting upgrade must be wait, hold or finish\n");
   EXPECT_THAT(control_.changes, ElementsAre());

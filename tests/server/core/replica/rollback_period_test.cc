@@ -5,6 +5,8 @@
 #include <cmath>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
+#include "storage/cluster/admissions.h"
 #include "storage/disk/formats.h"
 #include "tests/server/virtual_cluster.h"
 
@@ -137,6 +139,29 @@ TEST(RollbackPeriod, AnEarlyHoldOutlastsThePeriodAndTheTokens) {
   EXPECT_EQ(upgrade.StatusOn(1).value().choice, kHold);
   upgrade.Choose(2, kWait);
   EXPECT_TRUE(upgrade.cluster.RunUntil([&] { return upgrade.format() == kNew; }, seconds(1)));
+}
+
+TEST(RollbackPeriod, TokensThatAdmitNoNodeMakeRoomForTheRecord) {
+  for (const bool holds : {false, true}) {
+    Upgrade upgrade(1);
+    upgrade.InstallOnAll(kOld);
+    constexpr int64_t kLate = int64_t{1} << 50;
+    const api::TokenCreateRequest valid{.secret_hash = std::string(32, 'v'), .expires = kLate, .uses = 1};
+    ASSERT_TRUE(upgrade.cluster.Propose(1, valid).ok());
+    for (size_t i = 1; i < storage::kAdmissionsMax; ++i) {
+      const api::TokenCreateRequest used_up{
+          .secret_hash = absl::StrCat(absl::Dec(i, absl::kZeroPad16), std::string(16, 'u')),
+          .expires = kLate - 1,
+          .uses = 0};
+      ASSERT_TRUE(upgrade.cluster.Propose(1, used_up).ok());
+    }
+    upgrade.Install(1, kNew);
+    if (holds) upgrade.Choose(1, kHold);
+    upgrade.cluster.RunFor(kPeriod + seconds(15));
+    EXPECT_EQ(upgrade.format(), holds ? kOld : kNew);
+    EXPECT_THAT(upgrade.cluster.store(1).Admissions(),
+                ::testing::Contains(::testing::Field(&api::Admission::hash, valid.secret_hash)));
+  }
 }
 
 TEST(RollbackPeriod, FinishEndsItAtOnce) {

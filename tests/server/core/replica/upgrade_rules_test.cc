@@ -113,7 +113,7 @@ TEST(UpgradeRecord, HasTheFormOfTokensThatAdmitNoNode) {
   const UpgradeChoice choice{kFinish, 255};
   const UpgradeProgress progress{255, days(48), UINT32_MAX};
   std::vector<api::Admission> rows = {{.hash = std::string(storage::kHashBytes, 'h'), .expires = INT64_MAX}};
-  for (const api::TokenCreateRequest& command : {CommandToStore(choice), CommandToStore(progress)}) {
+  for (const api::TokenCreateRequest& command : {CommandToStore(choice, 0), CommandToStore(progress, 0)}) {
     rows.push_back({.hash = command.secret_hash, .expires = command.expires, .uses = command.uses});
     EXPECT_EQ(command.uses, 0u);
     EXPECT_FALSE(storage::CheckAdmission(&rows.back(), command.expires - 1).ok());
@@ -121,9 +121,9 @@ TEST(UpgradeRecord, HasTheFormOfTokensThatAdmitNoNode) {
   EXPECT_EQ(storage::UpgradeIn(rows).choice, choice);
   EXPECT_EQ(storage::UpgradeIn(rows).progress, progress);
   // The format is frozen.
-  EXPECT_EQ(CommandToStore(UpgradeProgress{18, seconds(600), 7}),
+  EXPECT_EQ(CommandToStore(UpgradeProgress{18, seconds(600), 7}, 0),
             (api::TokenCreateRequest{"regent upgrade progress.........", 0x4480025800000007, 0, 0}));
-  EXPECT_EQ(CommandToStore(UpgradeChoice{kHold, 18}),
+  EXPECT_EQ(CommandToStore(UpgradeChoice{kHold, 18}, 0),
             (api::TokenCreateRequest{"regent upgrade choice...........", 0x4480000000000001, 0, 0}));
 }
 
