@@ -2,12 +2,20 @@
 
 #include <algorithm>
 
+#include "server/base/config/suggestion.h"
+
 namespace regent::server {
 namespace {
 
 bool Has(const Command& command, std::string_view flag) {
   if (flag == "--data-dir=" || flag == "--control-socket=") return command.asks_server;
   return std::find(command.flags.begin(), command.flags.end(), flag) != command.flags.end();
+}
+
+std::string FlagsText(const Command& command) {
+  std::string text = command.asks_server ? "--help --data-dir --control-socket" : "--help";
+  for (const std::string_view flag : command.flags) text.append(" ").append(flag);
+  return text;
 }
 
 }  // namespace
@@ -25,7 +33,8 @@ SplitArguments Split(const Command& command, const std::vector<std::string>& arg
     const std::string name = flag.substr(0, equals);
     const auto knows = [&command](const std::string& searched) { return Has(command, "--" + searched); };
     if (name == "help" || name == "h") return {.help = true};
-    if (!knows(name) && !knows(name + "=")) return {.error = "unknown flag " + argument};
+    if (!knows(name) && !knows(name + "="))
+      return {.error = "unknown flag " + argument + SuggestFlag(name, FlagsText(command))};
     if (knows(name) && equals != flag.size()) return {.error = "--" + name + " takes no value"};
     if (knows(name + "=") && equals == flag.size() && i + 1 == arguments.size()) {
       return {.error = "--" + name + " needs a value"};

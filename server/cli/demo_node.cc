@@ -83,7 +83,7 @@ std::optional<std::string> DemoNode::LargestBlob() const {
 
 // A compaction may replace a table before anything has read the damage. Blob files stay.
 absl::StatusOr<std::string> DemoNode::Damage() const {
-  const std::string largest = LargestBlob().value_or("");
+  std::string largest = LargestBlob().value_or("");
   if (largest.empty()) return absl::NotFoundError(name_ + " has no file with values yet: try again in a few seconds");
   const OwnedFd file(open(largest.c_str(), O_WRONLY | O_CLOEXEC));
   if (file.get() < 0 || lseek(file.get(), lseek(file.get(), 0, SEEK_END) / 2, SEEK_SET) < 0 ||

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "server/base/config/suggestion.h"
 #include "server/cli/usage.h"
 
 namespace regent::server {
@@ -46,7 +47,7 @@ ParsedInspect ParseInspect(const std::vector<std::string>& words) {
       if (!joined && i + 1 == words.size()) return Refuse("--wal-dir needs a directory");
       arguments.wal_dir = joined ? std::string(flag.substr(name.size() + 1)) : words[++i];
     } else {
-      return Refuse("unknown flag " + words[i]);
+      return Refuse("unknown flag " + words[i] + SuggestFlag(name, InspectHelp()));
     }
   }
   if (places.empty() || (places[0] != "log" && places[0] != "store" && places[0] != "usage")) {

@@ -40,7 +40,7 @@ bool IsEndpoint(const std::string& text) {
            std::string_view(".-:[]").find(c) != std::string_view::npos;
   };
   // Without a port, kubeadm uses that of the API server.
-  const absl::StatusOr<Url> url = ParseUrl("https://" + text + (text.find(':') == std::string::npos ? ":6443" : ""));
+  const absl::StatusOr<Url> url = ParseUrl("https://" + text + (text.contains(':') ? "" : ":6443"));
   return std::ranges::all_of(text, is_plain) && url.ok() && !url->host.empty() && url->port > 0 &&
          url->port <= UINT16_MAX;
 }

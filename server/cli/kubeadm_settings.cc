@@ -1,15 +1,21 @@
 #include "server/cli/kubeadm_settings.h"
 
 #include <algorithm>
+#include <array>
 #include <filesystem>
 #include <map>
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "api/contract/status_macros.h"
+#include "server/base/config/saved_text.h"
 #include "server/base/config/yaml_document.h"
 
 namespace regent::server {
@@ -22,6 +28,8 @@ constexpr char kKubeadmGroup[] = "kubeadm.k8s.io/";
 constexpr char kKubeadmApi[] = "kubeadm.k8s.io/v1beta4";
 constexpr char kInitKind[] = "InitConfiguration", kJoinKind[] = "JoinConfiguration";
 constexpr char kClusterKind[] = "ClusterConfiguration";
+constexpr std::array<const char*, 5> kKubeadmKinds = {kInitKind, kClusterKind, kJoinKind, "ResetConfiguration",
+                                                      "UpgradeConfiguration"};
 
 // Aliases can make a small file endless, so `budget` limits the number of nodes.
 Tree ToTree(const YamlNode& node, int& budget) {
@@ -39,6 +47,7 @@ Tree ToTree(const YamlNode& node, int& budget) {
 
 absl::StatusOr<Tree> ReadTree(const std::string& yaml) {
   REGENT_ASSIGN_OR_RETURN(const YamlDocument document, ReadYamlDocument(yaml));
+  if (!document.warnings.empty()) return absl::InvalidArgumentError(document.warnings[0]);
   int budget = 10'000;
   Tree tree = document.nodes.empty() ? Tree() : ToTree(*document.nodes[0], budget);
   if (budget < 0) return absl::InvalidArgumentError("a document has more than 10,000 values");
@@ -63,9 +72,10 @@ std::string Dumped(const Tree& tree) { return tree.dump(2, ' ', false, Tree::err
 
 // Returns kubeadm's own documents, and appends the others to `rest`.
 absl::StatusOr<Trees> ReadOwnDocuments(const std::string& own, std::string& rest) {
+  const std::string utf8 = AsUtf8(own);
   std::vector<std::string> texts(1);
   size_t line_count = 0;
-  for (const std::string& line : std::vector<std::string>(absl::StrSplit(own, '\n'))) {
+  for (const std::string& line : std::vector<std::string>(absl::StrSplit(absl::StripPrefix(utf8, "\ufeff"), '\n'))) {
     ++line_count;
     if (line.starts_with("---")) texts.emplace_back(line_count, '\n');  // errors name the line of the file
     if (!line.starts_with("---")) texts.back() += line + "\n";
@@ -81,6 +91,9 @@ absl::StatusOr<Trees> ReadOwnDocuments(const std::string& own, std::string& rest
     } else if (api != kKubeadmApi) {
       return absl::InvalidArgumentError(absl::StrCat(kind, " has the apiVersion ", api, " instead of ", kKubeadmApi,
                                                      "; kubeadm config migrate converts older versions"));
+    } else if (std::ranges::count(kKubeadmKinds, kind) == 0) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("kubeadm has no kind ", kind, "; its kinds are ", absl::StrJoin(kKubeadmKinds, ", ")));
     } else if (!trees.emplace(kind, std::move(tree)).second) {
       return absl::InvalidArgumentError("two documents have the kind " + kind);
     }
@@ -111,6 +124,8 @@ Tree NodeRegistration(const KubeadmFacts& facts) {
     for (const int port : {facts.api_port, 10250, 10257, 10259}) ignored.push_back("Port-" + std::to_string(port));
   }
   Tree node = {{"taints", Tree::array()}, {"ignorePreflightErrors", ignored}};
+  if (!facts.node_name.empty())
+    node["name"] = absl::StrReplaceAll(absl::AsciiStrToLower(facts.node_name), {{"_", "-"}});
   if (!facts.address.empty() && facts.address != facts.default_address)
     node["kubeletExtraArgs"] = Tree::array({{{"name", "node-ip"}, {"value", facts.address}}});
   return node;
@@ -125,7 +140,7 @@ Tree ClusterDocument(const KubeadmFacts& facts) {
   cluster["apiServer"]["extraVolumes"] =
       Tree::array({{{"name", "regent"}, {"hostPath", folder}, {"mountPath", folder}, {"pathType", "Directory"}}});
   cluster["networking"]["podSubnet"] = kFlannelSubnet;
-  if (facts.address.find(':') != std::string::npos)
+  if (facts.address.contains(':'))
     cluster["networking"] = {{"podSubnet", "fd00:10:244::/56"}, {"serviceSubnet", "fd00:10:96::/112"}};
   if (facts.has_ten_year_certificates) cluster["certificateValidityPeriod"] = "87600h";
   return cluster;
@@ -183,6 +198,11 @@ absl::StatusOr<KubeadmSettings> MakeKubeadmSettings(const KubeadmFacts& facts, c
   KubeadmFacts chosen = facts;
   chosen.address =
       TextAt(joins ? ValueAt(node, "controlPlane") : node, "localAPIEndpoint.advertiseAddress", facts.address);
+  if (chosen.address != facts.address && !facts.local_addresses.contains(absl::AsciiStrToLower(chosen.address))) {
+    return absl::InvalidArgumentError(
+        "advertiseAddress " + chosen.address +
+        " is not an address of this machine: correct it, or remove it to use Regent's address");
+  }
   KubeadmSettings settings{.cri_socket = TextAt(node, "nodeRegistration.criSocket"),
                            .certificates_dir = CertificatesDirOf(trees[kClusterKind])};
   for (const auto& [kind, ours] : RegentsDocuments(chosen)) {

@@ -6,6 +6,7 @@
 // machines, because each command leaves out the documents of the other one. All functions are pure.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -32,8 +33,10 @@ struct KubeadmFacts {
   std::string socket;   // Regent's socket for clients
   std::string version;  // of kubeadm, such as v1.34.3
   int proxy_port = 0, api_port = 0;
-  std::string address;          // of the Regent node; empty: kubeadm chooses one
-  std::string default_address;  // the one that the kubelet would choose
+  std::string address;                                 // of the Regent node; empty: kubeadm chooses one
+  std::string default_address;                         // the one that the kubelet would choose
+  std::map<std::string, std::string> local_addresses;  // as from LocalAddresses()
+  std::string node_name;  // of the Regent node; empty: that is the host name, which kubeadm uses, too
   bool has_ten_year_certificates = false;
   bool resumes = false;             // an earlier attempt has left its files and processes
   bool has_kubelet_joined = false;  // in that attempt

@@ -47,7 +47,7 @@ absl::StatusOr<std::string> UploadCertificates(const std::string& kubeconfig) {
   const std::string path = CertificatesDirIn(cluster) + "/ca.key", authority = ReadSmallFile(path);
   if (authority.empty())
     return absl::NotFoundError("cannot read " + path + ", which a new control-plane machine needs");
-  const std::string key = absl::BytesToHexString(HashSecret("kubeadm-certs" + authority));
+  std::string key = absl::BytesToHexString(HashSecret("kubeadm-certs" + authority));
   const std::string config =
       "apiVersion: kubeadm.k8s.io/v1beta4\nkind: InitConfiguration\ncertificateKey: \"" + key + "\"\n---\n" + cluster;
   REGENT_RETURN_IF_ERROR(

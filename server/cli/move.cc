@@ -105,7 +105,7 @@ std::vector<FlagText> MoveFlagTexts() {
        {"--source-is-gone",
         "  --source-is-gone       etcd is lost for good: serve the copy, which may lack its last writes\n"},
        {"--ignore-other-members",
-        "  --ignore-other-members with it: the members that --from does not name are lost, too\n"},
+        "  --ignore-other-members with --source-is-gone: the members that --from omits are lost, too\n"},
        {"--wait", "  --wait                 wait until the restored etcd accepts writes\n"},
        {"--cancel", "  --cancel               accept writes in this cluster again\n"},
        {"--timeout=", "  --timeout=TIME         how long the command waits (default 1h)\n"}});

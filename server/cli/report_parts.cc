@@ -73,7 +73,7 @@ ReportText JournalPart() {
        .output = OwnedFd(ends[1]).get()});
   REGENT_RETURN_IF_ERROR(journalctl.status());
   REGENT_ASSIGN_OR_RETURN(std::string lines, LogTail(output.get()));
-  if (lines.find("\"caller\"") != std::string::npos) return lines;
+  if (lines.contains("\"caller\"")) return lines;
   return absl::NotFoundError("journalctl is missing or shows no lines: run the command as root, or use --log");
 }
 

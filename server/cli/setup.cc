@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <filesystem>
 #include <iostream>
@@ -14,7 +13,7 @@
 #include <system_error>
 #include <utility>
 
-#include "absl/strings/escaping.h"
+#include "absl/strings/str_replace.h"
 #include "api/contract/hexadecimal.h"
 #include "api/contract/status_macros.h"
 #include "server/admin/control_socket.h"
@@ -35,10 +34,10 @@
 #include "server/cli/setup_address.h"
 #include "server/cli/setup_restore.h"
 #include "server/cli/start_deadline.h"
-#include "server/startup/restore/archive_target.h"
 #include "server/startup/start/founding.h"
 #include "server/startup/start/survey.h"
 #include "server/transport/peer/join_token.h"
+#include "storage/cluster/admissions.h"
 #include "storage/disk/data_folder.h"
 #include "storage/disk/posix_files.h"
 
@@ -59,79 +58,6 @@ absl::Status CheckDiskIsMounted(const Surveyed& found, const std::string& data_d
   return absl::FailedPreconditionError(
       "this machine belongs to a cluster, but the disk for " + point +
       " is not mounted. Mount it. If the disk is gone for good, remove it from /etc/fstab");
-}
-
-const std::array<Command, 2>& SetupTable() {
-  static const std::array<Command, 2> kCommands = {
-      {{.name = "init",
-        .arguments = "",
-        .summary = "Start a new cluster on this machine.",
-        .details =
-            "Writes the settings to /etc/default/regent, starts the system service, and prints the command that\n"
-            "adds another machine. With --kubernetes, the machine needs kubeadm, kubectl, the kubelet and a running\n"
-            "container runtime. After a failure, correct the cause and run the command again.\n",
-        .examples = "  regent init\n"
-                    "  regent init --kubernetes\n"
-                    "  regent init --name=n1 --zone=a --address=eth1\n"
-                    "  regent init --restore site.archive --time \"10m ago\"\n",
-        .flags = {"--name=", "--zone=", "--address=", "--kubernetes", "--kubeadm-config=", "--ten-year-certificates",
-                  "--restore=", "--time=", "--revision=", "--timeline=", "--rehearsal",
-                  "--credentials=", "--endpoint=", "--region=", "--cacert=", "--proxy="},
-        .words = {},
-        .asks_server = false},
-       {.name = "join",
-        .arguments = "ADDRESS/TOKEN | @FILE",
-        .summary = "Add this machine to a cluster.",
-        .details =
-            "regent token prints the command on a machine of the cluster. With - instead of ADDRESS/TOKEN, the\n"
-            "command reads it from standard input; with @FILE, from a file. FILE may also be a cluster file from\n"
-            "regent prepare. The machine then joins that cluster, or creates it with the others that the file lists.\n",
-        .examples = "  regent join 10.0.0.1:2380/TOKEN\n"
-                    "  regent join 10.0.0.1:2380/TOKEN --kubernetes\n"
-                    "  regent join @/root/token --zone=b\n"
-                    "  regent join @shop-17.cluster --no-wait\n",
-        .flags = {"--name=", "--zone=", "--address=", "--kubernetes", "--kubeadm-config=", "--move-data-aside",
-                  "--no-wait"},
-        .words = {},
-        .asks_server = false}}};
-  return kCommands;
-}
-
-constexpr auto kSetupFlags = std::to_array<FlagText>({
-    {"--name=", "  --name=NAME         the name of the node; by default, that of the last call, else the host name\n"},
-    {"--zone=", "  --zone=ZONE         the failure domain of this machine, such as a data center\n"},
-    {"--address=",
-     "  --address=IP|CARD   where the other machines reach this one; by default, the node finds that out\n"},
-    {"--kubernetes", "  --kubernetes        also run kubeadm, which makes this machine an API server and a worker\n"},
-    {"--kubeadm-config=",
-     "  --kubeadm-config=FILE\n                      your own configuration for kubeadm; Regent adds its settings\n"},
-    {"--ten-year-certificates",
-     "  --ten-year-certificates\n                      Kubernetes' certificates are valid for ten years instead of "
-     "one\n"},
-    {"--restore=", "  --restore=FILE      begin with the data in the archive of this site file, and archive again\n"},
-    {"--time=", "  --time=TIME         restore this second, such as 2026-01-02T03:04:05Z or \"10m ago\"\n"},
-    {"--revision=", "  --revision=N        restore this revision; by default, the newest one\n"},
-    {"--timeline=", "  --timeline=ID       restore from this timeline; regent archive list shows them\n"},
-    {"--rehearsal", "  --rehearsal         only try the restore: write nothing to the archive, and do not archive\n"},
-    {"--credentials=", "  --credentials=FILE  instead of those in the site file\n"},
-    {"--endpoint=", "  --endpoint=URL      instead of that in the site file\n"},
-    {"--region=", "  --region=NAME       likewise\n"},
-    {"--cacert=", "  --cacert=FILE       likewise\n"},
-    {"--proxy=", "  --proxy=URL         likewise\n"},
-    {"--move-data-aside", "  --move-data-aside   keep the data of this machine's former cluster beside the new data\n"},
-    {"--no-wait", "  --no-wait           with a cluster file: also succeed if the node waits for other machines\n"},
-});
-
-const Command& FindSetup(std::string_view name) {
-  return name == SetupTable()[0].name ? SetupTable()[0] : SetupTable()[1];
-}
-
-// Names and zones stand in a file that systemd parses.
-bool IsPlain(std::string_view text) {
-  return std::all_of(text.begin(), text.end(), [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '.' ||
-           c == '_';
-  });
 }
 
 bool IsWithoutMember(const Surveyed& found) { return found.problem.ok() && !found.owner.has_value(); }
@@ -177,6 +103,7 @@ class Setup {
   bool IsIssuedByPeer(const Surveyed& found) const;
   bool IsRepeated(const Surveyed& found) const;
   bool GuessesAddress() const;
+  bool GetsOtherData(const Surveyed& found) const;
   absl::Status CheckOwnAddress(const Surveyed& found) const;
   absl::Status ForgetMember() const;
   // Once its data and its member file are gone, the machine would say in a roll call that it has no cluster.
@@ -284,8 +211,8 @@ bool Setup::IsInSync(const std::string& node, std::chrono::milliseconds patience
 // recovered or restored node keeps its key. For a cluster file: whether this node's cluster accepts it.
 bool Setup::IsIssuedByPeer(const Surveyed& found) const {
   if (cluster_file_.has_value()) {
-    const std::string tokens = Ask("GET", "/token/list", kSyncPatience).value_or(ControlResponse()).body;
-    return tokens.find("\n" + absl::BytesToHexString(cluster_file_->Hash().substr(0, 4)) + " ") != std::string::npos;
+    const std::string tokens = Ask("GET", "/token/list?format=json", kSyncPatience).value_or(ControlResponse()).body;
+    return tokens.find(R"("id":")" + storage::TokenId(cluster_file_->Hash())) != std::string::npos;
   }
   const std::vector<api::Member> members = found.member_file.value_or(std::nullopt).value_or(MemberFile()).peers;
   return std::ranges::any_of(members, [this](const api::Member& member) {
@@ -355,10 +282,23 @@ absl::Status Setup::CheckPlan() {
   return absl::OkStatus();
 }
 
+// Whether the node may end up in another cluster than before. A restore continues the former one.
+bool Setup::GetsOtherData(const Surveyed& found) const {
+  if (is_repeated_ || !plan_.restore.empty()) return false;
+  if (plan_.moves_data_aside) return true;
+  if (found.contents != Contents::kNothing && found.contents != Contents::kUnfinished) return false;
+  if (!joins()) return !found.is_spare;
+  const MemberFile file = found.member_file.value_or(std::nullopt).value_or(MemberFile());
+  return !IsFromThatCluster(KeysOf(file.peers), plan_.target) &&
+         !IsFromThatCluster(found.removed_by.value_or(std::vector<std::string>()), plan_.target) &&
+         !HaveSameIssuer(plan_.target, SettingIn(settings_, "ETCD_JOIN"));
+}
+
 // Changes nothing.
 absl::Status Setup::CheckKubernetes() {
   if (!plan_.kubernetes.has_value()) return absl::OkStatus();
   REGENT_ASSIGN_OR_RETURN(kubernetes_, KubernetesSetup::Check(*plan_.kubernetes, settings_, plan_.target));
+  if (GetsOtherData(Look())) REGENT_RETURN_IF_ERROR(kubernetes_->CheckOtherData());
   return GuessesAddress() && !kubernetes_->is_done() ? CheckOnlyAddress(CardAddresses()) : absl::OkStatus();
 }
 
@@ -628,7 +568,8 @@ absl::Status Setup::SetUpKubernetes() {
     is_repeated_ = false;
     REGENT_ASSIGN_OR_RETURN(const ControlResponse node,
                             Ask("GET", "/status?format=json&node=" + EscapeQueryValue(name()), kPatience));
-    const absl::Status ran = kubernetes_->Run(AddressInNodeStatus(node.body, LocalAddresses()));
+    const absl::Status ran = kubernetes_->Run(AddressInNodeStatus(node.body, LocalAddresses()),
+                                              name() == DefaultName(ThisMachine().host_name) ? "" : name());
     const char* const restored = plan_.restore.empty() ? "" : "\nThe restore is complete, so leave out its flags.";
     if (!ran.ok()) return {ran.code(), std::string(ran.message()) + restored};
   }
@@ -681,39 +622,6 @@ int Fail(std::string_view command, std::string_view why) {
 
 }  // namespace
 
-std::vector<SubCommand> SetupCommands() {
-  std::vector<SubCommand> commands;
-  for (const Command& command : SetupTable()) commands.push_back(DescribeCommand(command, kSetupFlags));
-  return commands;
-}
-
-SetupPlan PlanSetup(std::string_view name, const std::vector<std::string>& arguments) {
-  const SplitArguments split = Split(FindSetup(name), arguments);
-  SetupPlan plan{.help = split.help, .error = split.error};
-  for (const auto& [flag, value] : split.flags) {
-    if (flag == "move-data-aside") plan.moves_data_aside = true;
-    if (flag == "no-wait") plan.waits = false;
-    if (flag == "name") plan.name = value;
-    if (flag == "zone") plan.zone = value;
-    if (flag == "address") plan.address = value;
-    if (flag == "address" && value.empty()) plan.error = "--address needs an IP address or the name of a network card";
-    if (flag == "restore" || flag == "rehearsal" || IsTargetOption(flag) || IsPlaceFlag(flag))
-      plan.restore[flag] = value;
-    const bool is_valid = (flag != "name" && flag != "zone") || (!value.empty() && IsPlain(value));
-    if (!is_valid) plan.error = "--" + flag + " must consist of letters, digits, \".\", \"_\" and \"-\"";
-  }
-  if (std::string error = PlanKubernetes(split, plan.kubernetes); !error.empty()) plan.error = std::move(error);
-  if (const auto target = TargetOfInit(plan.restore); !target.ok()) plan.error = std::string(target.status().message());
-  const size_t expected = name == "join" ? 1 : 0;
-  if (split.words.size() > expected) plan.error = "too many arguments";
-  const bool lacks_target = split.words.size() < expected || (expected == 1 && split.words[0].empty());
-  if (plan.error.empty() && lacks_target) {
-    plan.error = "the address and the token are missing; regent token prints them on a machine of the cluster";
-  }
-  if (plan.error.empty() && !plan.help && expected == 1) plan.target = split.words[0];
-  return plan;
-}
-
 bool HaveSameIssuer(const std::string& one, const std::string& other) {
   if (const std::optional<ClusterFile> file = ReadClusterFile(one).value_or(std::nullopt))
     return file->secret == ReadClusterFile(other).value_or(std::nullopt).value_or(ClusterFile()).secret;
@@ -729,7 +637,7 @@ bool IsFromThatCluster(const std::vector<std::string>& keys, const std::string& 
 int RunSetup(std::string_view name, const std::vector<std::string>& arguments) {
   SetupPlan plan = PlanSetup(name, arguments);
   if (plan.help) {
-    std::cout << HelpText(FindSetup(name), kSetupFlags);
+    std::cout << SetupHelp(name);
     return kExitDone;
   }
   if (!plan.error.empty()) {
@@ -772,7 +680,11 @@ int RunSetup(std::string_view name, const std::vector<std::string>& arguments) {
   for (const auto step :
        {&Setup::ReadSettings, &Setup::CheckPlan, &Setup::CheckKubernetes, &Setup::CheckData, &Setup::Configure,
         &Setup::Start, &Setup::KeepCluster, &Setup::Archive, &Setup::SetUpKubernetes}) {
-    if (const absl::Status done = (setup.*step)(); !done.ok()) return Fail(name, std::string(done.message()));
+    if (const absl::Status done = (setup.*step)(); !done.ok()) {
+      // The server's advice does not know that this machine needs a token for Kubernetes.
+      const char* const token = plan.kubernetes.has_value() ? "'regent token --kubernetes'" : "'regent token'";
+      return Fail(name, absl::StrReplaceAll(done.message(), {{"'regent token'", token}}));
+    }
   }
   setup.PrintResult();
   return kExitDone;

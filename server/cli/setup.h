@@ -6,35 +6,17 @@
 // then run kubeadm (setup_kubernetes.h).
 #pragma once
 
-#include <map>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "server/cli/command_line.h"
-#include "server/cli/setup_kubernetes.h"
+#include "server/cli/setup_arguments.h"
 
 namespace regent::server {
 
 // Runs the command with the arguments after its name and returns the exit code: 0 if the node serves and is in sync, 1 if
 // not, with the reason, 3 if the arguments are wrong. REQUIRES: SetupCommands() has the name.
 int RunSetup(std::string_view name, const std::vector<std::string>& arguments);
-
-std::vector<SubCommand> SetupCommands();
-
-// What the arguments ask for. Separate from RunSetup for tests.
-struct SetupPlan {
-  bool help = false;
-  std::string error;   // set if the arguments are wrong
-  std::string target;  // to join: ADDRESS/TOKEN, "-" or @FILE; empty: a new cluster
-  std::string name, zone, address;
-  bool moves_data_aside = false;
-  bool waits = true;  // false: the command also succeeds if the node still waits for other machines
-  std::map<std::string, std::string> restore;  // RestoreFlags of setup_restore.h
-  std::optional<KubernetesPlan> kubernetes;
-};
-SetupPlan PlanSetup(std::string_view name, const std::vector<std::string>& arguments);
 
 // True if both texts, of the form ADDRESS/TOKEN, have tokens from the same member, or if both are packed cluster files
 // with the same secret.

@@ -13,6 +13,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "api/contract/status_macros.h"
@@ -39,6 +40,8 @@ constexpr char kKubeletCertificate[] = "/var/lib/kubelet/pki/kubelet-client-curr
 constexpr char kRootKubeconfig[] = "/root/.kube/config";
 constexpr char kFlannelUrl[] = "https://github.com/flannel-io/flannel/releases/latest/download/kube-flannel.yml";
 constexpr char kReconfigureUrl[] = "https://kubernetes.io/docs/tasks/administer-cluster/kubeadm/kubeadm-reconfigure/";
+constexpr char kStartOver[] =
+    "\n  kubeadm reset --force\n  systemctl disable --now regent\n  systemctl clean --what=state regent";
 constexpr int kKubeadmMinorMin = 31;  // the first one with the configuration v1beta4
 
 bool IsPresent(const std::string& path) { return access(path.c_str(), F_OK) == 0; }
@@ -119,7 +122,7 @@ std::string DescribePodNetwork(const std::string& pod_subnet) {
   if (pod_subnet.empty()) return "";
   const std::string text = "Pods need a pod network. If the cluster has none yet, install one, such as Flannel";
   if (pod_subnet == kFlannelSubnet) return text + ":\n  kubectl apply --filename " + kFlannelUrl + "\n";
-  const bool has_ipv6 = pod_subnet.find(':') != std::string::npos;
+  const bool has_ipv6 = pod_subnet.contains(':');
   return text + ".\nDownload its manifest, change " + (has_ipv6 ? "net-conf.json" : "\"Network\"") + " in it from " +
          kFlannelSubnet + " to " + Printable(pod_subnet) + ", and apply the file:\n  " + kFlannelUrl + "\n";
 }
@@ -132,6 +135,7 @@ absl::StatusOr<KubernetesSetup> KubernetesSetup::Check(const KubernetesPlan& pla
   setup.plan_ = plan;
   KubeadmFacts& facts = setup.facts_;
   facts.socket = ClientSocketOf(settings);
+  facts.local_addresses = LocalAddresses();
   facts.has_ten_year_certificates = plan.has_ten_year_certificates;
   if (!target.empty()) facts.join.emplace();
   REGENT_ASSIGN_OR_RETURN(facts.proxy_port, PortIn(kProxyPortVariable, ProxyPortIn(settings)));
@@ -208,19 +212,30 @@ absl::Status KubernetesSetup::CheckPrograms(const std::string& cri_socket) {
 
 // kubeadm init would create a second certificate authority, which the cluster's other machines do not trust.
 absl::Status KubernetesSetup::CheckAuthority(const std::string& certificates_dir) const {
-  if (IsPresent(certificates_dir + "/ca.crt") || ReadSmallFile(kUnfinishedMarker) == "init") return absl::OkStatus();
+  if (IsPresent(certificates_dir + "/ca.crt")) return absl::OkStatus();
   REGENT_ASSIGN_OR_RETURN(const std::optional<std::string> system,
                           ReadStoreKey(facts_.socket, NamespaceKey("kube-system")));
   if (!system.has_value()) return absl::OkStatus();
   return absl::FailedPreconditionError(
       "the store holds a Kubernetes cluster already, but " + certificates_dir +
       " lacks its certificate authority.\nIf another machine has an API server, run regent token --kubernetes there, "
-      "and "
-      "the printed command here.\nOtherwise, restore that directory, or create a new authority with kubeadm init phase "
-      "certs ca, and repeat this command.");
+      "and the printed command here.\nOtherwise, restore that directory, or create a new authority with kubeadm init "
+      "phase certs ca, and repeat this command.\nTo delete that cluster with all its data instead, first run:" +
+      kStartOver);
 }
 
-absl::Status KubernetesSetup::Run(const std::string& address) {
+std::string KubernetesSetup::AdviceAfterFailure() const {
+  const std::string advice =
+      "Regent keeps running. Correct the cause, and repeat this command.\nIf that does not help, or if you change the "
+      "address or kubeadm's configuration, first ";
+  if (target_.empty()) return advice + "start over. This deletes all data in Regent:" + kStartOver;
+  return absl::StrCat(advice, "run kubeadm reset.\nIf kubeadm gets no answer from ", facts_.join->endpoint,
+                      ", check that no firewall blocks port ", facts_.api_port,
+                      " of the API servers that regent status lists.");
+}
+
+absl::Status KubernetesSetup::Run(const std::string& address, const std::string& node_name) {
+  facts_.node_name = node_name;
   facts_.address = address;
   facts_.default_address = AddressOfDefaultRoute();
   if (!target_.empty()) {
@@ -245,15 +260,21 @@ absl::Status KubernetesSetup::Run(const std::string& address) {
   if (target_.empty()) words.emplace_back("--skip-token-print");
   if (const absl::Status ran = RunTool(words, ToolOutput::kShown, made.text).status(); !ran.ok()) {
     std::cerr << bridge_warning_;  // a resumed attempt cannot tell whose bridge it is
-    return {ran.code(), std::string(ran.message()) +
-                            ", and its output above says why. Regent keeps running. Correct the cause, and repeat this "
-                            "command.\nIf you change the address or kubeadm's configuration, first run kubeadm reset."};
+    return {ran.code(), std::string(ran.message()) + ", and its output above says why. " + AdviceAfterFailure()};
   }
   LinkRootKubeconfig();
   // kubeadm syncs none of its files.
   if (syncfs(OwnedFd(open(kKubernetesFolder, O_RDONLY | O_CLOEXEC)).get()) == 0 && unlink(kUnfinishedMarker) == 0)
     return absl::OkStatus();
   return absl::UnavailableError(std::string("cannot write to ") + kKubernetesFolder + ": " + SystemError(errno));
+}
+
+absl::Status KubernetesSetup::CheckOtherData() const {
+  if (!is_done_ && !facts_.resumes) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "this machine still has the API server of its former Kubernetes cluster, which would then serve other data. Run "
+      "kubeadm reset, reboot, and repeat this command. If the Kubernetes cluster stays the same, leave out "
+      "--kubernetes instead. Nothing was changed");
 }
 
 std::string KubernetesSetup::ResultText() const {

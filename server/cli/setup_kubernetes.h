@@ -46,9 +46,11 @@ class KubernetesSetup {
 
   // Whether the machine had an API server on Regent before this command.
   bool is_done() const { return is_done_; }
-  // Runs kubeadm, and shows its output. `address` is that of the Regent node; empty: unknown. REQUIRES: !is_done(), and
-  // the node serves.
-  absl::Status Run(const std::string& address);
+  // For a command that gives the node empty data, or that of another cluster. Fails if the machine has an API server,
+  // because that one has the certificates of the former cluster.
+  absl::Status CheckOtherData() const;
+  // Runs kubeadm, and shows its output. The arguments are those of KubeadmFacts. REQUIRES: !is_done(), and the node serves.
+  absl::Status Run(const std::string& address, const std::string& node_name);
   // Whole lines for the operator.
   std::string ResultText() const;
 
@@ -57,6 +59,7 @@ class KubernetesSetup {
   absl::Status CheckPrograms(const std::string& cri_socket);
   absl::Status CheckAuthority(const std::string& certificates_dir) const;
   absl::StatusOr<KubeadmSettings> MakeSettings() const;
+  std::string AdviceAfterFailure() const;
   std::string command() const { return target_.empty() ? "init" : "join"; }
 
   KubernetesPlan plan_;

@@ -41,7 +41,7 @@ const char* ColourOfLine(std::string_view line) {
     if (line.starts_with(beginning)) return colour;
   }
   // Three spaces precede a node's notes, which begin with its state.
-  const auto has_state = [line](std::string_view state) { return line.find(state) != std::string_view::npos; };
+  const auto has_state = [line](std::string_view state) { return line.contains(state); };
   constexpr auto kTroubles = std::to_array<std::string_view>(
       {"   unreachable for ", "   never started", "   disk full", "   no free inodes", "   waits for a repair"});
   return std::ranges::any_of(kTroubles, has_state) ? kYellow : nullptr;

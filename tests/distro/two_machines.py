@@ -2,12 +2,14 @@
 import shutil
 
 from hosts import PLAIN, WORK, booted, eventually, require
-from package import status
+from kubelets import blocks
+from package import ETCDCTL, status
 from plain_hosts import install_tools
 from regent_test.object_stores import MinIO
 from three_machines import Page, await_pods_everywhere, await_whole, lose, restart_regent, stop_api_server
 
 UNFINISHED = "/etc/kubernetes/regent-unfinished"
+RESET = "kubeadm reset --force --skip-phases=remove-etcd-member"  # that phase waits for a minute in vain
 
 
 def refused(host, script, words):
@@ -20,12 +22,26 @@ def interrupt(host, script, condition):
     require(host.path(UNFINISHED).exists(), f"the command on {host.name} was complete before the interruption")
 
 
+def init_by_mistake(page, host, join):
+    """The machine's API server must get no other data, and a second attempt must not build on the objects of the first."""
+    interrupt(host, "regent init --kubernetes", ETCDCTL + "get /registry/namespaces/kube-system | grep -q .")
+    host.run(f"mv {UNFINISHED} /root/")  # as after a complete command
+    refused(host, page.script(join) + " --move-data-aside", "still has the API server of its former")
+    host.run(f"mv /root/regent-unfinished {UNFINISHED}; {RESET}")
+    refused(host, "regent init --kubernetes", "To delete that cluster")
+    host.run(blocks("deploy/kubernetes.md", "Start over")[0].replace("kubeadm reset --force", RESET))
+    expired = page.hosts["n1"].run("regent token --ttl=1s; sleep 2").split("regent join ")[1].split()[0]
+    refused(host, f"regent join {expired} --kubernetes", "with 'regent token --kubernetes'")
+
+
 def set_up(page):
     for host, command in page.lines("Set up three machines"):
         if command.startswith("regent"):
             refused(host, page.script(command), "lacks kubeadm, kubectl, kubelet and a running container runtime")
             require(not host.path("/etc/default/regent").exists(), "the refused command has written its settings")
             install_tools(host)
+            if "join" in command:
+                init_by_mistake(page, host, command)
             interrupt(host, page.script(command), "[ -e /var/lib/kubelet/pki/kubelet-client-current.pem ]" if "join" in command else "pgrep -x kube-apiserver")
         page.run(host, command)
         if command.startswith("regent"):
@@ -39,7 +55,7 @@ def set_up(page):
 
 def reinstall_kubernetes(page, first, second):
     """The first machine must not begin a second cluster. It joins with the line of the other one."""
-    first.run("kubeadm reset --force --skip-phases=remove-etcd-member")
+    first.run(RESET)
     refused(first, "regent init --kubernetes", "holds a Kubernetes cluster already")
     second.run(f"kubectl delete node {first.name}")
     page.run(second, "regent token")

@@ -9,6 +9,7 @@
 #include "server/base/config/join_address.h"
 #include "server/base/config/option_value.h"
 #include "server/base/config/options.h"
+#include "server/base/config/suggestion.h"
 
 namespace regent::server {
 namespace {
@@ -57,6 +58,12 @@ std::optional<UsageError> SetFromWord(const Option& option, const std::string& t
   return Usage("invalid value \"" + value + "\" for flag -" + name + ": " + why);
 }
 
+UsageError UnknownFlag(const std::string& name) {
+  std::string flags;
+  for (const Option& option : Options()) flags.append(" --").append(option.name);
+  return Usage("flag provided but not defined: -" + name + SuggestFlag(name, flags));
+}
+
 std::optional<UsageError> ParseArguments(const std::vector<std::string>& arguments, ParsedFlags& flags,
                                          std::vector<FormerValue>& former_values) {
   for (size_t i = 0; i < arguments.size(); ++i) {
@@ -77,7 +84,7 @@ std::optional<UsageError> ParseArguments(const std::vector<std::string>& argumen
     }
     const Option* option = FindOption(word->name);
     const FormerOption* former = FindFormerOption(word->name);
-    if (option == nullptr && former == nullptr) return Usage("flag provided but not defined: -" + word->name);
+    if (option == nullptr && former == nullptr) return UnknownFlag(word->name);
     const bool is_switch = option != nullptr ? IsSwitch(*option) : former->is_switch;
     if (!word->value && !is_switch && i + 1 == arguments.size()) {
       return Usage("flag needs an argument: -" + word->name);

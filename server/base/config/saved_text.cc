@@ -20,6 +20,13 @@ void AppendCodePoint(uint32_t code, std::string& text) {
   while (more-- > 0) text += static_cast<char>(0x80 | (code >> (6 * more) & 0x3f));
 }
 
+bool IsComment(std::string_view rest) {
+  rest = TrimBlanks(rest);
+  return rest.empty() || rest[0] == '#' || rest[0] == ';';
+}
+
+}  // namespace
+
 // Not by iconv, whose modules the static program cannot load.
 std::string AsUtf8(std::string_view bytes) {
   if (bytes.size() < 2) return std::string(bytes);
@@ -39,13 +46,6 @@ std::string AsUtf8(std::string_view bytes) {
   }
   return text;
 }
-
-bool IsComment(std::string_view rest) {
-  rest = TrimBlanks(rest);
-  return rest.empty() || rest[0] == '#' || rest[0] == ';';
-}
-
-}  // namespace
 
 std::vector<std::string> SavedLines(std::string_view bytes) {
   const std::string text = absl::StrReplaceAll(AsUtf8(bytes), {{"\r\n", "\n"}, {"\r", "\n"}});

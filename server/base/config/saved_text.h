@@ -10,6 +10,9 @@
 
 namespace regent::server {
 
+// Converts a text in UTF-16 to UTF-8, and returns any other text unchanged. A byte order mark stays.
+std::string AsUtf8(std::string_view bytes);
+
 // Splits a text in UTF-8 or UTF-16, with any kind of line ending, into trimmed lines in UTF-8. Returns at least one
 // line.
 std::vector<std::string> SavedLines(std::string_view bytes);

@@ -10,6 +10,7 @@
 
 #include "server/base/config/flags.h"
 #include "server/base/config/healing_defaults.h"
+#include "server/base/config/suggestion.h"
 #include "server/startup/restore/archive_target.h"
 
 namespace regent::server {
@@ -90,7 +91,7 @@ ParsedRestore ParseRestore(const std::vector<std::string>& words) {
     }
     if (!IsIn(kServerFlags, name) && !IsIn(kNumbers, name) && !IsTargetOption(name) && !IsPlaceFlag(name) &&
         name != kSourceLogFlag)
-      return RefuseRestore("unknown flag " + words[i]);
+      return RefuseRestore("unknown flag " + words[i] + SuggestFlag(name, RestoreHelp()));
     if (!joined && i + 1 == words.size()) return RefuseRestore("--" + std::string(name) + " needs a value");
     if (!joined) value = words[++i];
     if (IsIn(kServerFlags, name)) {

@@ -264,7 +264,7 @@ func TestWordsThatCannotBeUnderstood(t *testing.T) {
 		says  string
 	}{
 		{"", 2, "log or store"}, {"snapshot /x", 2, `cannot inspect "snapshot"`}, {"log", 2, "the data directory is missing"},
-		{"log /x /y", 2, `unexpected argument "/y"`}, {"log /x --fast", 2, "unknown flag --fast"}, {"log /x --wal-dir", 2, "--wal-dir needs a directory"},
+		{"log /x /y", 2, `unexpected argument "/y"`}, {"log /x --sumary", 2, "unknown flag --sumary; did you mean --summary?"}, {"log /x --wal-dir", 2, "--wal-dir needs a directory"},
 		{"log /no/such", 1, "/no/such is not a Regent data directory"}, {"store " + etcds, 1, "holds the data of an etcd server"},
 	} {
 		if got := inspect(t, strings.Fields(row.words)...); got.code != row.code || got.out != "" || !strings.Contains(got.errors, row.says) {

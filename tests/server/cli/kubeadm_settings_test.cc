@@ -25,7 +25,8 @@ KubeadmFacts FirstMachine() {
           .proxy_port = 7445,
           .api_port = 6443,
           .address = "10.0.0.1",
-          .default_address = "10.0.0.1"};
+          .default_address = "10.0.0.1",
+          .local_addresses = {{"10.0.0.1", "eth0"}, {"10.8.0.1", "wg0"}}};
 }
 
 KubeadmFacts SecondMachine() {
@@ -69,6 +70,12 @@ TEST(KubeadmSettingsTest, TheKubeletFollowsAnAddressOnASecondCard) {
       KubeadmDocument("JoinConfiguration", "controlPlane: {localAPIEndpoint: {advertiseAddress: 10.8.0.1}}");
   EXPECT_EQ(KubeadmSetting(SecondMachine(), own, "/JoinConfiguration/nodeRegistration/kubeletExtraArgs/0/value"),
             R"("10.8.0.1")");
+}
+
+TEST(KubeadmSettingsTest, AChosenNameAlsoNamesTheNodeOfKubernetes) {
+  KubeadmFacts facts = SecondMachine();
+  facts.node_name = "Shop_4";
+  EXPECT_EQ(KubeadmSetting(facts, "", "/JoinConfiguration/nodeRegistration/name"), R"("shop-4")");
 }
 
 TEST(KubeadmSettingsTest, TheOperatorsSettingsStay) {
@@ -117,6 +124,19 @@ TEST(KubeadmSettingsTest, ErrorsNameTheSetting) {
   EXPECT_THAT(error(KubeadmDocument("InitConfiguration", "") + KubeadmDocument("InitConfiguration", "")),
               HasSubstr("two documents"));
   EXPECT_THAT(error(KubeadmDocument("InitConfiguration", "") + "---\na: b: c"), HasSubstr("line 6: "));
+  EXPECT_THAT(error(KubeadmDocument("ClusterConfig", "")), HasSubstr("kubeadm has no kind ClusterConfig;"));
+  EXPECT_THAT(error(KubeadmDocument("ClusterConfiguration", "networking: {}\nnetworking: {}")),
+              HasSubstr("networking is replaced by the same key"));
+  EXPECT_THAT(error(KubeadmDocument("InitConfiguration", "localAPIEndpoint: {advertiseAddress: 1.2.3.4}")),
+              HasSubstr("1.2.3.4 is not an address of this machine"));
+}
+
+TEST(KubeadmSettingsTest, AllDocumentsOfAFileInUtf16AreRead) {
+  std::string saved = "\xff\xfe";
+  for (const char c :
+       KubeadmDocument("InitConfiguration", "") + KubeadmDocument("ClusterConfiguration", "clusterName: shop"))
+    saved += c == '\n' ? std::string("\r\0\n\0", 4) : std::string{c, '\0'};
+  EXPECT_EQ(KubeadmSetting(FirstMachine(), saved, "/ClusterConfiguration/clusterName"), R"("shop")");
 }
 
 TEST(KubeadmSettingsTest, OnlyARepeatedAttemptIgnoresItsOwnTraces) {

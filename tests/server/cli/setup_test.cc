@@ -35,7 +35,7 @@ TEST(SetupArgumentsTest, BecomeAPlan) {
 TEST(SetupArgumentsTest, ErrorsSayWhatIsWrong) {
   EXPECT_THAT(PlanSetup("join", {}).error, HasSubstr("regent token prints them"));
   EXPECT_THAT(PlanSetup("join", {""}).error, HasSubstr("regent token prints them"));  // an unset variable in a script
-  EXPECT_EQ(PlanSetup("join", {"--nmae=n1"}).error, "unknown flag --nmae=n1");
+  EXPECT_EQ(PlanSetup("join", {"--nmae=n1"}).error, "unknown flag --nmae=n1; did you mean --name?");
   EXPECT_EQ(PlanSetup("init", {"n1"}).error, "too many arguments");
   EXPECT_EQ(PlanSetup("init", {"--move-data-aside"}).error, "unknown flag --move-data-aside");
   EXPECT_THAT(PlanSetup("init", {"--zone=a b"}).error, HasSubstr("--zone must consist of"));

@@ -78,6 +78,11 @@ INSTANTIATE_TEST_SUITE_P(
     All, BadWordsTest,
     testing::Values(
         BadWords{{"--no-such=1"}, 2, "flag provided but not defined: -no-such"},
+        BadWords{{"--datadir=/x"}, 2, "flag provided but not defined: -datadir; did you mean --data-dir?"},
+        BadWords{{"--peer-skip-client-san-verifications"},
+                 2,
+                 "flag provided but not defined: -peer-skip-client-san-verifications; did you mean "
+                 "--peer-skip-client-san-verification?"},
         BadWords{{"--experimental-no-such"}, 2, "flag provided but not defined: -experimental-no-such"},
         BadWords{{"server"}, 1, "\"server\" is not a valid flag"}, BadWords{{"-"}, 1, "\"-\" is not a valid flag"},
         BadWords{{"--", "x"}, 1, "\"x\" is not a valid flag"}, BadWords{{"---name=a"}, 2, "bad flag syntax: ---name=a"},

@@ -1,6 +1,7 @@
-// Finds the command that a user has probably meant, for "Did you mean …?".
+// Finds the command or the flag that a user has probably meant, for "Did you mean …?".
 #pragma once
 
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -12,5 +13,9 @@ namespace regent::server {
 // or differs by up to two added, missing, wrong or swapped letters (one in a short word). The last word of a command
 // such as "archive undo" counts, too, if it differs by at most one letter. Case is ignored.
 std::string_view SuggestCommand(std::string_view word, const std::vector<SubCommand>& commands);
+
+// "; did you mean --NAME?" for the closest of the flags that `help` names, by the same rule; empty if none is close.
+// `name` has no dashes in front, and no value.
+std::string SuggestFlag(std::string_view name, std::string_view help);
 
 }  // namespace regent::server
