@@ -1,6 +1,8 @@
 """The faults of year.py. Each is a method of Year that causes the fault, and then removes its cause."""
 import contextlib
+import os
 import random
+import re
 import shutil
 import time
 from pathlib import Path
@@ -9,16 +11,45 @@ from absence import depart, install, meet_namesake, narrow_link
 from addresses import add_modem, lan
 from any_file import CHANGES, KINDS, await_sound, damage_kind
 from back_in_time import copy_disk, frozen, outlast_older_disk, turn_back
+from cards import rename_card
 from copies import STORE, lose_stores
-from damage import TABLES, delete
+from damage import TABLES, delete, empty
 from half_broken import LARGE, send_single_packets
+from lost_logs import lose_segments
 from network import NOBODY, ip
 from power import disk_of
 from space import boot_with_full_disk, full, write_until_refused
-from unvisited import FAST, data_of, status_of
+from unvisited import data_of, log_of, require, status_of
 from year_site import NODES
 
 WITH_DATA = ("leader", "voter", "standby")
+
+
+def sync_folder(path):
+    folder = os.open(path, os.O_RDONLY)
+    os.fsync(folder)
+    os.close(folder)
+
+
+def remove_durably(folder):
+    shutil.rmtree(folder)
+    sync_folder(folder.parent)
+
+
+def take_data_disk(machine):
+    data = data_of(machine)
+    data.rename(data.with_name("late"))
+    data.mkdir()
+
+
+def mount_data_disk(machine):
+    """Exchanges the directories while the server stands still, because a mount would not reach the machine's namespace."""
+    data = data_of(machine)
+    with frozen(machine.pid()):
+        hidden = data.rename(data.with_name("hidden"))
+        data.with_name("late").rename(data)
+        sync_folder(data.parent)
+    return hidden
 
 
 class Year:
@@ -30,7 +61,7 @@ class Year:
         send_single_packets(site)
         for machine, address in zip(site.machines, lan(*range(1, NODES + 2)), strict=True):
             self.site.move(machine, address)  # also deletes the permanent neighbour entries
-        Path(self.nodes[0].folder, "default/regent").write_text(FAST + self.site.settings + "ETCD_SELF_HEALING=true\n", encoding="ascii")
+        site.configure(self.nodes[0], "ETCD_SELF_HEALING=true\n")
 
     def choose_node(self, roles=(*WITH_DATA, "spare")):
         """Each role has the same probability."""
@@ -126,11 +157,27 @@ class Year:
         self.serve_beside(machine)
         ip("link", "set", "to-" + machine.name, "mtu", "1500")
 
+    @contextlib.contextmanager
+    def lost_packets(self, sender, receiver):
+        ip("neigh", "replace", self.site.addresses[receiver], "lladdr", NOBODY, "dev", "eth0", "nud", "permanent", namespace=sender.name)
+        yield
+        ip("neigh", "delete", self.site.addresses[receiver], "dev", "eth0", namespace=sender.name)
+
     def deaf_to_the_leader(self):
-        machine, leader = self.choose_node(("voter", "standby", "spare")), self.site.with_role("leader")
-        ip("neigh", "replace", self.site.addresses[machine], "lladdr", NOBODY, "dev", "eth0", "nud", "permanent", namespace=leader.name)
-        self.serve_beside(machine)
-        ip("neigh", "delete", self.site.addresses[machine], "dev", "eth0", namespace=leader.name)
+        machine = self.choose_node(("voter", "standby", "spare"))
+        with self.lost_packets(self.site.with_role("leader"), machine):
+            self.serve_beside(machine)
+
+    def broken_link_between_followers(self):
+        """A standby takes the vote of one end."""
+        leader, ends, _ = self.site.roles()
+        names = {end.name for end in ends}
+
+        def is_worked_around():
+            seen = status_of(leader)
+            return seen.get("highly_available") and not names <= {row["name"] for row in seen["members"] if row["role"] == "voter"}
+        with self.lost_packets(*self.chance.sample(ends, 2)):
+            self.site.wait(is_worked_around, "high availability beside the broken link")
 
     def bucket_away(self):
         away = self.site.bucket.rename(self.site.bucket.with_name("away"))
@@ -164,6 +211,60 @@ class Year:
 
     def wiped_first_node(self):
         self.wipe(self.nodes[0])
+
+    def reinstalled_machine(self):
+        """It has only the cluster file, whose list has today's addresses. The issuers of the tokens keep their keys."""
+        machine, path = self.chance.choice(self.nodes[2:]), self.site.folder / "today"
+        listed = ",".join(self.site.addresses[one] for one in self.nodes[:3])
+        path.write_text(re.sub("nodes = .*", f"nodes = {listed}", self.site.cluster_file), encoding="ascii")
+        if (row := self.site.row(machine))["name"] != machine.name:  # after a namesake; the new node cannot take that place
+            self.site.departed.add(row["id"])
+        with self.without_power(machine):
+            for folder in data_of(machine).parent.glob("regent*"):
+                shutil.rmtree(folder)
+                folder.mkdir()
+            self.site.configure(machine, f"ETCD_JOIN=@{path}\n")
+
+    def mount_late(self, machines, await_start):
+        with self.without_power(*machines):
+            for machine in machines:
+                take_data_disk(machine)
+        await_start()
+        hidden = [mount_data_disk(machine) for machine in machines]
+        self.site.await_whole()
+        for folder in hidden:
+            remove_durably(folder)
+
+    def one_disk_late(self):
+        """Meanwhile, the node repairs itself onto the root disk. It keeps the older copy for an operator, so the test deletes that."""
+        machine = self.choose_node(WITH_DATA)
+        older = data_of(machine) / f"member-{self.site.row(machine)['id']:0>16}"
+        self.mount_late([machine], self.site.await_whole)
+        require(older.exists(), f"{machine.name} has not kept {older}")
+        remove_durably(older)
+
+    def watch_members(self, pattern, what):
+        """Returns the members, and a function that waits until each of them has logged the pattern from now on."""
+        leader, voters, standbys = self.site.roles()
+        logged = {machine: len(log_of(machine)) for machine in (leader, *voters, *standbys)}
+        return list(logged), lambda: self.site.wait(lambda: all(re.search(pattern, log_of(one)[size:]) for one, size in logged.items()), what)
+
+    def all_disks_late(self):
+        self.mount_late(*self.watch_members("waiting for a repair", "nodes that wait for their disks"))
+
+    def cleanup_script(self):
+        """It truncates or deletes the log's segments on all running members. A scrub may notice that first, and ask for a repair."""
+        members, await_logs = self.watch_members("the log is complete again|restarting: ", "new logs")
+        for machine in members:
+            lose_segments(data_of(machine), self.chance.choice([empty, delete]))
+        await_logs()
+        self.site.await_whole()
+        self.power_failure()
+
+    def deleted_socket(self):
+        socket = Path(self.choose_node().client_socket)
+        socket.unlink()
+        self.site.wait(socket.exists, "a new socket")
 
     def older_copy(self):
         machine = self.choose_node()
@@ -208,10 +309,23 @@ class Year:
         for machine in self.nodes:
             ip("link", "delete", "cni0", namespace=machine.name)
 
+    def draw_addresses(self):
+        for machine, address in zip(self.nodes, lan(*self.chance.sample(range(10, 250), NODES)), strict=True):
+            self.site.move(machine, address)
+
     def all_addresses_change(self):
         with self.without_power(*self.nodes):
-            for machine, address in zip(self.nodes, lan(*self.chance.sample(range(10, 250), NODES)), strict=True):
-                self.site.move(machine, address)
+            self.draw_addresses()
+
+    def renamed_cards(self):
+        """As after a change of the hypervisor, the cards also have new addresses. They get their names back while the nodes run."""
+        with self.without_power(*self.nodes):
+            self.draw_addresses()
+            for machine in self.nodes:
+                rename_card(machine, "eth0", "ens3")
+        self.site.await_whole()
+        for machine in self.nodes:
+            rename_card(machine, "ens3", "eth0")
 
     def swapped_addresses(self):
         pair = self.chance.sample(self.nodes, 2)
@@ -236,9 +350,10 @@ EVENTS = [Year.power_failure, Year.power_failure, Year.flickering_power, Year.de
           Year.wiped_disk, Year.wiped_first_node, Year.older_copy, Year.older_disk_after_power_failure, Year.full_disk_at_boot,
           Year.all_disks_full, Year.quota_reached, Year.boot_with_modem, Year.boot_with_second_address, Year.all_addresses_change,
           Year.swapped_addresses, Year.short_lived_nodes, Year.namesake, Year.long_absence, Year.stuttering_disk, Year.hung_disk,
-          Year.link_without_large_packets, Year.deaf_to_the_leader, Year.bucket_away]
+          Year.link_without_large_packets, Year.deaf_to_the_leader, Year.bucket_away, Year.broken_link_between_followers,
+          Year.reinstalled_machine, Year.one_disk_late, Year.all_disks_late, Year.cleanup_script, Year.deleted_socket, Year.renamed_cards]
 RESTARTS_OF_ALL = {Year.power_failure, Year.flickering_power, Year.older_disk_after_power_failure, Year.boot_with_modem,
-                   Year.boot_with_second_address, Year.all_addresses_change}
+                   Year.boot_with_second_address, Year.all_addresses_change, Year.all_disks_late, Year.cleanup_script, Year.renamed_cards}
 
 
 def choose_events(seed, count):

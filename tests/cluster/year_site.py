@@ -9,6 +9,7 @@ from addresses import move
 from damage import MEMBER_FILES
 from machines import SOCKET
 from power import PoweredSite
+from prepared import prepare
 from regent_test.clients import text
 from regent_test.mounts import mounted
 from scrub import content_of
@@ -43,7 +44,7 @@ class YearSite(PoweredSite):
         super().__init__(network)
         self.addresses = {machine: network.address(machine.name) for machine in self.machines}
         self.secrets, self.bucket, self.site_file = self.folder / "secrets", self.folder / "bucket", self.folder / "site.archive"
-        self.app_login = ""
+        self.app_login = self.cluster_file = ""
         certificates.make_authority(self.secrets, days=365)
         for name in "node", "kube-apiserver", "watcher":
             certificates.issue(self.secrets, name, hosts=[TLS_SOCKET], days=365)
@@ -54,7 +55,12 @@ class YearSite(PoweredSite):
             "CERT_FILE": self.secrets / "node.crt", "KEY_FILE": self.secrets / "node.key", "TRUSTED_CA_FILE": self.secrets / "ca.crt",
             "AUTH_TOKEN": f"jwt,sign-method=HS256,priv-key={self.secrets}/jwt,ttl=24h"}.items())
         for machine in self.machines:
-            Path(machine.folder, "default/regent").write_text(FAST + self.settings, encoding="ascii")
+            self.configure(machine)
+
+    def configure(self, machine, lines=""):
+        """Every second machine has the threads of a large one."""
+        cpus = "ETCD_CPUS=8\n" if self.machines.index(machine) % 2 else ""
+        Path(machine.folder, "default/regent").write_text(FAST + self.settings + cpus + lines, encoding="ascii")
 
     def install(self):
         """The only commands of an operator."""
@@ -64,6 +70,9 @@ class YearSite(PoweredSite):
             machine.join(first.token())
             self.members.append(machine)
             self.starts[machine] = None
+        path = prepare(self, [first])
+        first.regent("token", "accept", path)
+        self.cluster_file = path.read_text(encoding="ascii")
         self.add_users(first)
         self.bucket.mkdir()
         first.regent("set", "archive-interval=2s")

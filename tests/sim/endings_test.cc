@@ -175,7 +175,7 @@ TEST_F(Endings, WithHealingOffNoneLeavesARecordOfDamage) {
   site_.RunFor(seconds(12));
   ASSERT_FALSE(member.Look().member_file.value().has_value());
   for (const std::string& arrow : FollowAll(member, EventsOfMember(member.id())))
-    EXPECT_TRUE(arrow.find("--> copy") == std::string::npos) << arrow;
+    EXPECT_FALSE(arrow.contains("--> copy")) << arrow;
 }
 
 // The next process would meet the same event, and restart without a pause.

@@ -14,6 +14,7 @@
 #include "server/features/move/source_wire.h"
 #include "tests/sim/client_call.h"
 #include "tests/sim/found_faults.h"
+#include "tests/sim/founding_run.h"
 
 namespace regent::sim {
 namespace {
@@ -443,6 +444,15 @@ TEST_F(LeaderWithoutTriangle, HandsOverAgainIfTheLeadershipReturns) {
   }
   site_.RunFor(seconds(100));
   ExpectHighAvailability();
+}
+
+TEST(ClusterFromAFile, IsCreatedOnceIfTheFirstMachineLosesPowerAndItsDiskIsLate) {
+  FoundingResult result;
+  for (uint64_t calls = 1; calls <= kCallsOfFounding; ++calls) {
+    result = RunFoundingWithLateDisk(calls);
+    EXPECT_EQ(result.broken, "") << calls;
+  }
+  EXPECT_EQ(result.counters.late_founders_that_ran, 1u);
 }
 
 }  // namespace

@@ -26,7 +26,7 @@ class MoveClients final : public PacedClients {
   void AddRole();
 
   // The first wrong answer, or else a contradiction in the history of the writes; empty: none.
-  const std::string& violation() const {
+  const std::string& violation() const override {
     return PacedClients::violation().empty() ? ledger_.contradiction() : PacedClients::violation();
   }
   // What the side that takes writes lacks; empty: nothing. REQUIRES: it has applied all that is acknowledged.

@@ -76,8 +76,8 @@ void Network::FalseAlarm(uint64_t id) {
   ++counters_.false_alarms;
   for (const auto& [other, place] : places_) {
     if (other == id || IsCut(id, other)) continue;
-    loop_->PostAfter(Delay(), [this, id, other = other] {
-      if (IsUp(other)) places_.at(other).node->PeerGone({id});
+    loop_->PostAfter(Delay(), [this, id, peer = other] {
+      if (IsUp(peer)) places_.at(peer).node->PeerGone({id});
     });
   }
 }

@@ -24,7 +24,7 @@ class PacedClients {
     Step();
   }
 
-  const std::string& violation() const { return violation_; }  // the first wrong answer; empty: none
+  virtual const std::string& violation() const { return violation_; }  // the first wrong answer; empty: none
   const MoveClientCounters& counters() const { return counters_; }
 
  protected:

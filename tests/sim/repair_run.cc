@@ -79,7 +79,7 @@ class Repairs {
 
   void OnExit(Installation& machine, const server::Ending& ending) {
     const auto* const damage = std::get_if<server::DamageRecord>(&ending.message);
-    if (&machine == namesake_ && ending.reason.find("has a member with the name") != std::string::npos) return;
+    if (&machine == namesake_ && ending.reason.contains("has a member with the name")) return;
     if (damage == nullptr) return Broken(machine.name() + " ends, and does not return: " + ending.reason);
     if (damage->kind != server::DamageRecord::Kind::kUnique) return;
     if (!may_give_up_.contains(&machine)) Broken(machine.name() + " gives up sound data");

@@ -92,6 +92,27 @@ TEST_F(RepeatedTerm, ALeaderThatContradictsCommittedEntriesIsReplaced) {
   ReturnAndExpectLosses(1);
 }
 
+TEST_F(RepeatedTerm, WithHealingOffAContradictedMemberEndsAndSaysWhy) {
+  site_.ExpectHistories();
+  Build(0);
+  ASSERT_TRUE(site_.Command(site_.leader(), "/set?healing=off", seconds(5)).has_value());
+  site_.RunFor(seconds(5));
+  images_ = TakeImagesOfMembers();
+  present_ = images_.back().first;
+  images_.pop_back();
+  site_.RunFor(seconds(5));
+  present_->SwitchOff();
+  RollBack(images_);
+  site_.RunFor(seconds(8));
+  std::string reason;
+  const auto before =
+      std::exchange(present_->on_exit, [&reason](const server::Ending& ending) { reason = ending.reason; });
+  present_->SwitchOn();
+  site_.RunFor(seconds(10));
+  present_->on_exit = before;
+  EXPECT_THAT(reason, ::testing::HasSubstr("the leader has other entries than this member has committed"));
+}
+
 TEST_F(RepeatedTerm, NothingIsLostIfTheImagesHaveWrittenNothing) {
   RunFirstHistory(seconds(60));
   site_.clients().SetPaused(true);

@@ -154,8 +154,13 @@ class SimulatedBucket::Remote final : public storage::Bucket {
     return absl::PermissionDeniedError(why);
   }
 
+  // A transfer that is under way speeds up when the link is mended.
   absl::Status Travel(size_t bytes) {
-    const uint64_t rate = store_.faults_.bytes_per_second;
+    uint64_t rate = store_.faults_.bytes_per_second;
+    for (; rate != 0 && bytes > rate; rate = store_.faults_.bytes_per_second) {
+      REGENT_RETURN_IF_ERROR(Wait(std::chrono::seconds(1)));
+      bytes -= rate;
+    }
     return Wait(store_.faults_.delay +
                 std::chrono::milliseconds(1 + store_.random_() % 20 + (rate == 0 ? 0 : 1000 * bytes / rate)));
   }

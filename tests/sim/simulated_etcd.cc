@@ -226,6 +226,7 @@ SimulatedEtcd::SimulatedEtcd(Site& site, SourceKind kind)
   machine_.SwitchOn();
 }
 
+// NOLINTNEXTLINE(bugprone-exception-escape): an exception would be a bug, and may end the simulation.
 SimulatedEtcd::~SimulatedEtcd() {
   SwitchOff();
   if (twin_ != nullptr) twin_->SwitchOff();

@@ -281,6 +281,8 @@ void SiteFaults::TakeImages() {
   images_.clear();
   images_at_ = site_.now();
   breaks_at_images_ = person_.breaks();
+  voters_at_images_ = site_.followers();
+  voters_at_images_.push_back(&site_.leader());
   for (Installation* machine : site_.all()) images_.emplace_back(machine, machine->disks().OnlySynced());
 }
 
@@ -292,9 +294,12 @@ void SiteFaults::RollBack() {
     for (Installation* machine : chosen) Return(*machine);
   }
   const std::optional<Disks::Which> only = site_.OneIn(3) ? std::optional(kData) : std::nullopt;
+  // An image relies on the voters of its time, and does not trust those that have replaced them.
+  const bool lacks_former_voter = std::ranges::find_first_of(absent_, voters_at_images_) != absent_.end();
   for (const auto& [machine, image] : images_) {
     if (std::ranges::count(chosen, machine) == 0) continue;
     ++harm_.old_images;
+    harm_.had_outage |= lacks_former_voter;
     person_.ExpectRemovals();
     harm_.undoes_order |= breaks_at_images_ != person_.breaks();
     NoteLoss(harm_.without_log, *machine);

@@ -116,6 +116,7 @@ class SiteFaults {
   std::vector<std::pair<Installation*, std::shared_ptr<Disks>>> images_;  // of one moment
   MonotonicTime images_at_;
   uint64_t breaks_at_images_ = 0;
+  Site::Machines voters_at_images_;
   Site::Machines dead_;
   uint64_t breaks_at_first_death_ = 0;
   Site::Machines absent_;

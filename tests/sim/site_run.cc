@@ -204,6 +204,19 @@ class BadDays {
     return known;
   }
 
+  // Some member has a leader, but no chain of known keys leads from this machine to such a member.
+  bool KnowsOnlyStrays(Installation& machine) {
+    Site::Machines known = {&machine};
+    for (size_t i = 0; i < known.size(); ++i) {
+      for (Installation* other : site_.all()) {
+        if (other->node() != nullptr && std::ranges::count(known, other) == 0 && KnowsKey(*known[i], *other))
+          known.push_back(other);
+      }
+    }
+    const auto has_leader = [](const Installation* one) { return one->node() != nullptr && one->node()->HasLeader(); };
+    return std::ranges::any_of(site_.all(), has_leader) && std::ranges::none_of(known, has_leader);
+  }
+
   // A node trusts only the members that it knew. Nobody calls one that is no member, so it also needs their addresses.
   bool HasStrandedNode() {
     return std::ranges::any_of(site_.all(), [this](Installation* machine) {
@@ -216,7 +229,8 @@ class BadDays {
         return other != machine && other->node() != nullptr && !other->plug().accepts_no_connections &&
                KnowsKey(*machine, *other);
       };
-      if (machine->node() != nullptr && std::ranges::none_of(site_.all(), is_known)) return true;
+      if (machine->node() != nullptr && (std::ranges::none_of(site_.all(), is_known) || KnowsOnlyStrays(*machine)))
+        return true;
       return std::ranges::none_of(site_.all(), lists_it) &&
              std::ranges::none_of(KnownTo(*machine, /*with_spares=*/false), is_member);
     });

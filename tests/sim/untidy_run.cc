@@ -169,8 +169,9 @@ class Untidy {
       return own == status->members.end() ? std::nullopt : std::optional(own->log);
     }
     const std::string text = Recover(machine, /*is_confirmed=*/false).text;
-    if (text.find("regent recover --yes") == std::string::npos) return std::nullopt;
+    if (!text.contains("regent recover --yes")) return std::nullopt;
     raft::LogEnd end;
+    // NOLINTNEXTLINE(bugprone-unchecked-string-to-number-conversion): the server has printed these numbers.
     CHECK_EQ(std::sscanf(&text[text.find("ends at term")], "ends at term %" SCNu64 ", index %" SCNu64, &end.term.value,
                          &end.index.value),
              2);

@@ -51,12 +51,12 @@ bool Flusher::Handle(const absl::StatusOr<raft::Index>& persisted) {
         << "the disk has no space to flush the store, the log keeps its entries: " << persisted.status();
     return true;
   }
-  waits_for_space_ = false;
   if (!persisted.ok()) {
     on_fatal_("the store cannot be flushed: " + persisted.status().ToString());
     return false;
   }
   if (*persisted <= persisted_) return true;
+  waits_for_space_ = false;
   persisted_ = *persisted;
   persisted_since_ = loop_.Now();
   const bool alone = state_machine_.Members().size() <= 1;

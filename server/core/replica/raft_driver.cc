@@ -278,9 +278,8 @@ bool RaftDriver::ReadIndex(raft::ReadId id) {
 
 void RaftDriver::OnPersisted(raft::StepId step) {
   step_out_ = false;
+  step_times_.Add(loop_.Now(), StepAge());  // a wait for space says nothing about the disk's speed
   step_since_.reset();
-  const MonotonicTime now = loop_.Now();
-  step_times_.Add(now, now - step_begun_);
   Send(std::exchange(after_persist_, {}));
   core_.Persisted(step);
   Turn();

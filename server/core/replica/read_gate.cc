@@ -120,8 +120,8 @@ void ReadGate::Finish(std::vector<Waiting> reads, const absl::Status& status) {
     thread->second.push_back(std::move(read.ready));
   }
   for (auto& [thread, ready] : threads) {
-    Loop::Task task = [ready = std::move(ready), status]() mutable {
-      for (Ready& one : ready) one(status);
+    Loop::Task task = [all = std::move(ready), status]() mutable {
+      for (Ready& one : all) one(status);
     };
     if (thread != nullptr) {
       thread->Resume(std::move(task));

@@ -150,9 +150,19 @@ bool HistoryGuard::Admits(const raft::Message& message) {
   if (peer != peers_.end() && peer->second.conflict.has_value()) return false;
   if (replica_.driver.Contradicts(message)) {
     if (peer != peers_.end()) peer->second.contradicted_in = message.term;
-    return !active();
+    if (!active()) Contradicted();
+    return false;
   }
   return !std::holds_alternative<raft::AppendRejected>(message.body) || MayOverwrite(message.from);
+}
+
+// Nothing would replace this member, and it must not serve the data of another history.
+void HistoryGuard::Contradicted() {
+  replica_.driver.SetSilent(true);
+  replica_.options.on_fatal(
+      "the leader has other entries than this member has committed: the disks of other members went back in time, or "
+      "the members began with different data. Keep this data directory, which may hold writes that the cluster lacks. "
+      "To continue without them, remove this member, and add it again with an empty data directory");
 }
 
 bool HistoryGuard::MayOverwrite(raft::NodeId member) const {

@@ -109,6 +109,7 @@ class HistoryGuard {
   bool IsOutdated() const;
   raft::LogEnd CheckedIn() const;
   void FindConflict(Peer& peer, const ReportDetails& details) const;
+  void Contradicted();
   void EnterTermOf(raft::LogEnd applied);
   void Forget();
   void CheckShown();

@@ -50,16 +50,17 @@ std::optional<uint64_t> FindOutvotedMember(const HashAnswers& answers, const std
                                            const NewestRevisions& newest, const NodeMutants& mutants) {
   HashAnswers done = answers;
   std::erase_if(done, [](const auto& one) { return one.second.outcome != HashAnswer::Outcome::kDone; });
-  for (const auto& [suspect, own] : done) {
+  for (const auto& entry : done) {
+    const uint64_t suspect = entry.first;
+    const HashAnswer& own = entry.second;
     HashAnswers rest = done;
     rest.erase(suspect);
     if (!FindDifferentMembers(rest, rest.size(), newest, mutants).empty()) continue;
-    const auto against =
-        static_cast<size_t>(std::count_if(voters.begin(), voters.end(), [&, &own = own](raft::NodeId voter) {
-          const auto other = rest.find(voter.value);
-          return other != rest.end() && other->second.compacted == own.compacted && other->second.hash != own.hash &&
-                 other->second.hash != HashAnswer::kLackingHash;
-        }));
+    const auto against = static_cast<size_t>(std::count_if(voters.begin(), voters.end(), [&](raft::NodeId voter) {
+      const auto other = rest.find(voter.value);
+      return other != rest.end() && other->second.compacted == own.compacted && other->second.hash != own.hash &&
+             other->second.hash != HashAnswer::kLackingHash;
+    }));
     if (against >= 2 && against > voters.size() / 2) return suspect;
     if (against > 0 && PLANTED(mutants.replace_without_majority)) return suspect;
   }

@@ -312,16 +312,19 @@ void Witness::OnMessage(const raft::Message& message) {
 }
 
 void Witness::WatchPartner(MonotonicTime now) {
+  using Partner = PartnerWatch::Partner;
   RaftDriver& driver = replica_.driver;
   const raft::NodeId partner = raft::PartnerOf(driver.configuration(), self_);
-  if (partner == raft::kNobody) return watch_.Tick(/*has_partner=*/false, std::nullopt, now);
+  if (partner == raft::kNobody) return watch_.Tick(Partner::kNone, std::nullopt, now);
   const raft::Index persisted = driver.persisted().index;
   std::optional<raft::Index> acknowledged;  // by the partner, if this member leads
   for (const raft::PeerStatus& peer : driver.peers()) {
     if (peer.id == partner) acknowledged = peer.match;
   }
   const raft::Index reached = acknowledged.value_or(driver.committed().index);
-  watch_.Tick(/*has_partner=*/true, reached < persisted ? std::optional(reached) : std::nullopt, now);
+  const bool is_connected = replica_.seams.transport.ConnectedSince(partner).has_value();
+  watch_.Tick(is_connected ? Partner::kConnected : Partner::kDisconnected,
+              reached < persisted ? std::optional(reached) : std::nullopt, now);
   if (!IsInForce(driver.configuration().pact)) return;
   known_.tried.insert(partner);
   // Other leaders wait twice as long, but here a race follows.
@@ -331,16 +334,11 @@ void Witness::WatchPartner(MonotonicTime now) {
   }
 }
 
-bool Witness::IsPartnerLost(MonotonicTime now, Duration put_time) const {
-  const raft::NodeId partner = raft::PartnerOf(replica_.driver.configuration(), self_);
-  return watch_.IsLost(replica_.seams.transport.ConnectedSince(partner).has_value(), put_time, now);
-}
-
 // Both machines share the uplink, so it does not matter which of them races.
 void Witness::WatchTakeover(MonotonicTime now) {
   const RaftDriver& driver = replica_.driver;
   const bool is_due = IsInForce(driver.configuration().pact) && !driver.has_won() &&
-                      (IsPartnerLost(now, {}) || driver.StepAge() >= replica_.options.election_timeout);
+                      (watch_.IsLost({}, now) || driver.StepAge() >= replica_.options.election_timeout);
   takeover_due_at_ = is_due ? std::optional(takeover_due_at_.value_or(now)) : std::nullopt;
   const bool needs_uplink = is_due && now - *takeover_due_at_ < kUplinkReservedMax;
   if (std::exchange(needs_uplink_, needs_uplink) != needs_uplink && replica_.options.on_takeover)
@@ -364,7 +362,7 @@ bool Witness::MayRace() const {
 // Whether a race is due, or will be after a follower's wait for a slow bucket. Check-ins then give way, but only to the
 // first attempt, because a race may fail for want of a check-in.
 bool Witness::ExpectsRace(MonotonicTime now) const {
-  return known_.has_checked_in && known_.races.pause == Duration::zero() && MayRace() && IsPartnerLost(now, {});
+  return known_.has_checked_in && known_.races.pause == Duration::zero() && MayRace() && watch_.IsLost({}, now);
 }
 
 void Witness::ConsiderRace(MonotonicTime now) {
@@ -445,7 +443,7 @@ void Witness::EndRace(uint64_t pact, Race::Outcome outcome, const absl::Status& 
   LOG(WARNING) << "the witness has chosen this member: it continues alone";
   // The win counts only once this member has given up its leader, which may otherwise take two election timeouts.
   const raft::NodeId partner = raft::PartnerOf(replica_.driver.configuration(), self_);
-  if (replica_.driver.leader() == partner.value && IsPartnerLost(Now(), {})) replica_.driver.PeerGone(partner);
+  if (replica_.driver.leader() == partner.value && watch_.IsLost({}, Now())) replica_.driver.PeerGone(partner);
   replica_.driver.Win(pact);
 }
 

@@ -98,7 +98,6 @@ class Witness final : public WitnessControl {
   }
   void Adopt(const std::optional<storage::WitnessRecord>& applied);
   void WatchPartner(MonotonicTime now);
-  bool IsPartnerLost(MonotonicTime now, Duration put_time) const;
   void WatchTakeover(MonotonicTime now);
   CheckInPlan PlanVisit(std::vector<raft::NodeId> read) const;
   std::vector<raft::NodeId> Others(bool only_checked_in) const;
@@ -110,7 +109,7 @@ class Witness final : public WitnessControl {
   void TryPartner(MonotonicTime now);
   bool IsInForce(uint64_t pact) const;
   bool MayRace() const;
-  bool WantsRace(MonotonicTime now) const { return MayRace() && IsPartnerLost(now, line_.put_time()); }
+  bool WantsRace(MonotonicTime now) const { return MayRace() && watch_.IsLost(line_.put_time(), now); }
   bool ExpectsRace(MonotonicTime now) const;
   void ConsiderRace(MonotonicTime now);
   void PrepareRace();

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "api/contract/errors.h"
+#include "server/core/replica/step_times.h"
 #include "storage/disk/reserve_file.h"
 #include "tests/server/virtual_node.h"
 
@@ -63,6 +64,14 @@ class NodeOnSmallDisk {
     disk_.set_capacity(bytes);
     node_->RunFor(5s);
   }
+  void RunFor(Duration time) { node_->RunFor(time); }
+  // The time for a write that the status shows, and by which the cluster judges the disk.
+  Duration ReportedStep() {
+    Duration step = Duration::max();
+    node_->node().control().ReadStatus([&step](const ClusterStatus& status) { step = status.members.at(0).step; });
+    node_->RunFor(1s);
+    return step;
+  }
 
  private:
   testing::MemoryDisk disk_;
@@ -114,6 +123,17 @@ TEST(NodeDiskFull, RK59_WhatWaitsForSpaceGetsInWhenThereIsSomeAndMoreIsRefused) 
   EXPECT_EQ(node.Put(201), api::ErrNoSpace()) << "another one does not wait as well";
   node.set_capacity(64 << 20);
   EXPECT_TRUE(node.Put(202).ok());
+}
+
+TEST(NodeDiskFull, ADiskThatWasFullIsNotTakenForASlowDisk) {
+  NodeOnSmallDisk node(NodeOnSmallDisk::Reserve::kUnwatched);
+  for (const uint64_t capacity : {kRoomBytes + (128 << 10), 64 * kRoomBytes}) {
+    ASSERT_EQ(node.FillUp().message(), "no answer");
+    node.RunFor(60s);
+    node.set_capacity(capacity);
+  }
+  for (int number = 0; number < 5; ++number) EXPECT_TRUE(node.Put(number).ok());
+  EXPECT_LT(node.ReportedStep(), StepTimes::kSlowStep);
 }
 
 TEST(NodeDiskFull, RK59_ThePlantedBugIsFound) {

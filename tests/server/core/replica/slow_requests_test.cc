@@ -2,26 +2,15 @@
 // etcd's in tests/conformance/sidebyside.
 #include "server/core/replica/slow_requests.h"
 
-#include <glog/logging.h>
 #include <gtest/gtest.h>
 
 #include "storage/state/command.h"
+#include "tests/support/log_lines.h"
 
 namespace regent::server {
 namespace {
 
 using namespace std::chrono_literals;
-
-class Lines final : public google::LogSink {
- public:
-  Lines() { google::AddLogSink(this); }
-  ~Lines() override { google::RemoveLogSink(this); }
-  void send(google::LogSeverity, const char*, const char*, int, const google::LogMessageTime&, const char* message,
-            size_t size) override {
-    texts.emplace_back(message, size);
-  }
-  std::vector<std::string> texts;
-};
 
 class SlowRequestsTest : public ::testing::Test {
  protected:
@@ -44,7 +33,7 @@ class SlowRequestsTest : public ::testing::Test {
   SlowRequests slow_{10ms, metrics_};
   std::vector<raft::Entry> turn_;
   std::vector<storage::Answer> answers_;
-  Lines lines_;
+  regent::testing::LogLines lines_;
 };
 
 TEST_F(SlowRequestsTest, AQuickTurnSaysNothing) {

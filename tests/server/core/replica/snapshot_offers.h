@@ -29,9 +29,8 @@ class SnapshotOffers final : public Transport {
     const auto store = *storage::StateMachine::Open(
         std::make_shared<storage::MemoryEngine>(std::make_shared<storage::MemoryDisk>(), 1, &files_), {});
     for (uint64_t index = 1; index <= last; ++index) {
-      const api::WriteRequest request =
-          index == 1 ? api::WriteRequest(api::MemberBootstrapRequest{.members = {{.id = 1, .name = "m1"}}})
-                     : api::WriteRequest(api::PutRequest{.key = "key", .value = std::to_string(index)});
+      api::WriteRequest request = api::PutRequest{.key = "key", .value = std::to_string(index)};
+      if (index == 1) request = api::MemberBootstrapRequest{.members = {{.id = 1, .name = "m1"}}};
       const std::string command = storage::EncodeCommand({.request = {.node = 1, .sequence = index}, .body = request});
       raft::Entry entry{.index = {index}, .term = {1}, .type = raft::EntryType::kNormal, .data = command};
       if (index == 1) {
