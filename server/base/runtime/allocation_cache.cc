@@ -1,6 +1,8 @@
 #include "server/base/runtime/allocation_cache.h"
 
 #include <cstddef>
+#include <ctime>
+#include <utility>
 
 #include "glog/logging.h"
 
@@ -13,6 +15,13 @@ void CacheAllocationsOfThisThread() {
   if (mallctl == nullptr) return;
   bool is_enabled = true;
   CHECK_EQ(mallctl("thread.tcache.enabled", nullptr, nullptr, &is_enabled, sizeof(is_enabled)), 0);
+}
+
+void TrimAllocationCache() {
+  thread_local time_t trimmed_at = 0;
+  timespec now{};
+  if (mallctl == nullptr || clock_gettime(CLOCK_MONOTONIC_COARSE, &now) != 0) return;
+  if (std::exchange(trimmed_at, now.tv_sec) != now.tv_sec) mallctl("thread.tcache.flush", nullptr, nullptr, nullptr, 0);
 }
 
 void UseOwnArena() {

@@ -88,6 +88,7 @@ void Pool::Run(int niceness) {
     const TaskScope scope;
     (*task)();
     task.reset();
+    TrimAllocationCache();
   }
 }
 

@@ -143,6 +143,7 @@ void ThreadLoop::Run() {
     Lend();
     RunDueTimers();
     Lend();
+    TrimAllocationCache();
   }
 }
 
@@ -314,6 +315,7 @@ void ThreadLoop::RunDeputy() {
     for (Task& task : batch) Execute(task);
     batch.clear();
     RunDueTimers();
+    TrimAllocationCache();
   }
 }
 

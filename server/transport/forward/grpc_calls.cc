@@ -365,7 +365,10 @@ void GrpcCalls::Run() {
   CacheAllocationsOfThisThread();
   void* tag = nullptr;
   bool ok = false;
-  while (AwaitTag(*queue_, &tag, &ok)) (*FromTag(tag))(ok);
+  while (AwaitTag(*queue_, &tag, &ok)) {
+    (*FromTag(tag))(ok);
+    TrimAllocationCache();
+  }
 }
 
 }  // namespace regent::server

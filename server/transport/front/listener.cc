@@ -239,6 +239,7 @@ void EpollListener::Run() {
       const epoll_event& event = events[static_cast<size_t>(i)];
       OnEvent(event.data.u64, event.events);
     }
+    TrimAllocationCache();
   }
 }
 

@@ -47,6 +47,7 @@ void H2Worker::Balance(MonotonicTime now) {
   }
   if (phase_ != Phase::kServing) return;
   std::vector<double> loads;
+  loads.reserve(team_.size());
   for (const H2Worker* worker : team_) loads.push_back(worker->Load(now));
   const auto own = static_cast<size_t>(std::ranges::find(team_, this) - team_.begin());
   for (const ConnectionMove& move : ChooseMoves(loads, own, std::move(works))) {

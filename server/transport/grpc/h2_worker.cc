@@ -152,6 +152,7 @@ void H2Worker::Run() {
       Flush();
     }
     RunEvents();
+    TrimAllocationCache();
     const MutexLock lock(turn_);
     if (phase_ == Phase::kEnded && events_.empty()) break;
     Balance(now);

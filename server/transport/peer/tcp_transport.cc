@@ -223,6 +223,7 @@ void EpollTransport::Run() {
     const MonotonicTime now = SteadyNow();
     for (int i = 0; i < count; ++i) OnEvent(ready[static_cast<size_t>(i)], now);
     incoming_.ReadRest();
+    TrimAllocationCache();
     if (now < next_tick) continue;
     next_tick = now + kTick;
     Tick(now);
