@@ -1,4 +1,5 @@
 """Two kube-apiservers under load move from three members of etcd, with TLS and users, go back, and move again."""
+import collections
 import contextlib
 import itertools
 import json
@@ -63,15 +64,18 @@ def api_server(site, side, number, *flags):
 
 
 def count_lists(servers):
-    """How often the watch caches have listed a resource."""
-    pages = [server.client().call("GET", "/metrics")[1] for server in servers]
-    counts = [re.findall(r"^apiserver_watch_cache_initializations_total\S* (\d+)$", page, re.MULTILINE) for page in pages]
-    require(all(counts), "an API server reports no watch caches")
-    return sum(map(int, itertools.chain(*counts)))
+    """How often the watch caches have listed each resource."""
+    lists = collections.Counter()
+    for server in servers:
+        page = server.client().call("GET", "/metrics")[1]
+        counts = re.findall(r"^apiserver_watch_cache_initializations_total(\S*) (\d+)$", page, re.MULTILINE)
+        require(counts, "an API server reports no watch caches")
+        lists.update({resource: int(count) for resource, count in counts})
+    return lists
 
 
 def switch_under_load(etcd, regent, servers):
-    """Returns the loads and the number of new lists. The compaction passes the last event of most watches."""
+    """Returns the loads and the new lists. The compaction passes the last event of most watches."""
     with contextlib.ExitStack() as stack:
         loads = [stack.enter_context(Requests(server)) for server in servers]
         loads[0].await_more()
@@ -102,7 +106,7 @@ def move_control_plane(site, version):
     regent.go_back(etcd, first[0].check)
     second, later_lists = switch_under_load(etcd, regent, servers)
     # The watches of 3.4.23 get no last progress notification, which shows that the count notices a list.
-    require((lists + later_lists > 0) == (version == "3.4"), f"the switches have caused {lists} and {later_lists} lists")
+    require(bool(lists + later_lists) == (version == "3.4"), f"the switches have caused the lists {dict(lists)} and {dict(later_lists)}")
     seen = regent.evidence()
     require(seen["compared_reads"] and not seen["different_reads"] and not seen["difference"], f"the evidence is {json.dumps(seen)}")
     succeeded(regent.move("finish"))
@@ -111,7 +115,7 @@ def move_control_plane(site, version):
         last.acknowledged.update(*(load.acknowledged for load in (early, *first, *second)))
         last.await_more()
     durations = [duration for load in first + second for duration in load.durations]
-    return f"etcd {seen['version']}: {len(durations)} requests, the longest took {max(durations):.2f} s; {lists} and {later_lists} new lists"
+    return f"etcd {seen['version']}: {len(durations)} requests, the longest took {max(durations):.2f} s; {lists.total()} and {later_lists.total()} new lists"
 
 
 def kubernetes_on(version):

@@ -8,6 +8,7 @@ from regent_test.clients import text
 from regent_test.healing_nodes import until
 from sides import ALL_KEYS, Etcd, Regent
 from unvisited import require
+from valve import Valve
 
 OF_THE_SERVER = ("cluster_id", "member_id", "raft_term")
 LEASES = (1, 2, 3)
@@ -129,6 +130,23 @@ def same_answers(site):
     return f"{results.count(True)} results and {results.count(False)} errors are equal; {said}"
 
 
+def last_progress_of_a_busy_etcd(site):
+    """Without a last progress notification, the client of a quiet watch resumes at a revision that may be compacted."""
+    etcd, regent = Etcd(site), Regent(site)
+    valve = Valve(etcd.urls)
+    valve.delays[b"\x10" + b"\xff" * 9 + b"\x01"] = 0.5  # the watch ID -1
+    regent.follow(site.enter_context(valve))
+    with contextlib.closing(regent.first.client().connect()) as connection:
+        connection.request("POST", "/v3/watch", json.dumps({"create_request": {"key": text("quiet")}}))
+        responses = connection.getresponse()
+        require(parsed(responses.readline())["result"]["created"], "the watch has not begun")
+        etcd.do("put other 1")
+        regent.switch()
+        last = parsed(responses.readline())
+    require(int(last.get("result", {}).get("header", {}).get("revision", 0)) >= 2, f"the watch ends with {last}")
+    return f"a notification at revision {last['result']['header']['revision']}"
+
+
 def locks_and_leases(site):
     """A lock excludes others during the trial and after the switch. Leases expire on both sides."""
     etcd, regent = Etcd(site), Regent(site)
@@ -156,4 +174,4 @@ def locks_and_leases(site):
     return "the lock was passed on twice"
 
 
-SCENARIOS = [same_answers, locks_and_leases]
+SCENARIOS = [same_answers, last_progress_of_a_busy_etcd, locks_and_leases]

@@ -10,7 +10,7 @@ constexpr size_t kDirectKeysMax = 5;
 constexpr size_t kOpenRevisionsMax = 200'000;
 
 // Each kube-apiserver renews a key with its address, which tells the most.
-bool NamesApiServer(const DirectWriters::Put& put) { return put.key.find("/masterleases/") != std::string::npos; }
+bool NamesApiServer(const DirectWriters::Put& put) { return put.key.contains("/masterleases/"); }
 
 }  // namespace
 

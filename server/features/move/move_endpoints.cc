@@ -195,7 +195,7 @@ MoveEndpoints::Result MoveEndpoints::Following() {
 // A member that does not respond would keep its watchers on the wrong side, and a recovery from it would lose the step.
 absl::StatusOr<ClusterStatus> MoveEndpoints::CheckCluster(MovePhase phase) {
   REGENT_RETURN_IF_ERROR(Require(phase));
-  REGENT_ASSIGN_OR_RETURN(const ClusterStatus cluster, job_.ReadClusterStatus());
+  REGENT_ASSIGN_OR_RETURN(ClusterStatus cluster, job_.ReadClusterStatus());
   // A cluster that is full may still go back.
   const auto stops = [phase](const api::AlarmMember& one) {
     return phase != MovePhase::kServing || one.alarm != api::AlarmType::kNoSpace;

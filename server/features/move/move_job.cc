@@ -81,7 +81,8 @@ SourceResponses::SourceResponses(MoveJob& job, const SourceMember& member, const
   constexpr size_t kInboxBytesMax = 4 << 20;
   const auto on_message = [inbox = inbox_, worker = job.worker()](std::string message) {
     const MutexLock lock(inbox->mutex);
-    if ((inbox->bytes += message.size()) > kInboxBytesMax) inbox->was_full = true;
+    inbox->bytes += message.size();
+    if (inbox->bytes > kInboxBytesMax) inbox->was_full = true;
     inbox->messages.push_back(std::move(message));
     worker->Wake();
   };

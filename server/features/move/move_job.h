@@ -65,7 +65,7 @@ class MoveJob {
               if (++results->arrived == count) worker->Wake();
             }));
     }
-    const absl::Status waited = WaitUntil([&] { return results->arrived == count; }, kLongTimeout);
+    absl::Status waited = WaitUntil([&] { return results->arrived == count; }, kLongTimeout);
     if (!waited.ok()) return waited;
     return std::move(results->all);
   }

@@ -12,7 +12,9 @@ namespace {
 constexpr int64_t kNoWatchId = -1;
 constexpr size_t kWatchRequestsMax = 10'000;  // without a response
 constexpr size_t kUnsentEventBytesMax = 256 << 10;
-constexpr Duration kProgressTimeout = std::chrono::milliseconds(400);  // a side with watchers that lag does not answer
+// A side with watchers that lag never answers a progress request. A busy machine needs some tenths of a second for the
+// requests of all streams, and kube-apiserver waits three seconds for its watches to catch up.
+constexpr Duration kProgressTimeout = std::chrono::milliseconds(1500);
 
 // The client's permissions are checked here, so such a refusal is about this member's token.
 bool RefusesOurLogin(const api::WatchMessage& message) {

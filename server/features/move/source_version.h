@@ -19,7 +19,7 @@ struct SourceVersion {
     SourceVersion version;
     for (int& number : version.numbers) {
       std::from_chars(text.data(), text.data() + text.size(), number);
-      text.remove_prefix(text.find('.') == std::string_view::npos ? text.size() : text.find('.') + 1);
+      text.remove_prefix(text.contains('.') ? text.find('.') + 1 : text.size());
     }
     return version;
   }

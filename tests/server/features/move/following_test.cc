@@ -74,7 +74,7 @@ TEST(MoveStatus, KeysAreShownOnlyOnTheControlSocket) {
                                  .evidence = {.direct_writes = {{"private\x1b", 1}}}};
   for (const KeyNames names : {KeyNames::kHidden, KeyNames::kShown}) {
     for (const std::string& text : {MoveLines(move, names), MoveJson(move, names), MoveWarnings(move, names).at(0)}) {
-      EXPECT_EQ(text.find("private") != std::string::npos, names == KeyNames::kShown) << text;
+      EXPECT_EQ(text.contains("private"), names == KeyNames::kShown) << text;
       EXPECT_EQ(text.find('\x1b'), std::string::npos);
     }
   }

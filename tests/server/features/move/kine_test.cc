@@ -26,6 +26,7 @@ TEST(KineWatch, GapsAndOwnRowsOnlyAdvanceTheRevision) {
   const storage::SourceRevisions taken = watched.Take();
   EXPECT_EQ(taken.through, 12);
   std::vector<int64_t> versions;
+  versions.reserve(taken.changes.size());
   for (const storage::SourceChange& change : taken.changes)
     versions.push_back(api::DecodeKeyValueRest(change.rest)->version);
   EXPECT_THAT(versions, testing::ElementsAre(1, 2, 7));
