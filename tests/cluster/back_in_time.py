@@ -3,16 +3,16 @@ import contextlib
 import os
 import shutil
 import signal
+import struct
 import subprocess
 import time
 
 from canaries import must_fail
 from damage import aside
-from unvisited import alarms_of, id_of, log_of, metric_of, require, status_of, unvisited
+from unvisited import alarms_of, data_of, id_of, log_of, metric_of, require, status_of, unvisited
 from watches import Watcher
 
 DEFAULT_TIMEOUTS = "ETCD_ELECTION_TIMEOUT=1000\nETCD_HEARTBEAT_INTERVAL=100\n"
-RECORDED_SECONDS = 3  # a node records every 2 s what the members have applied
 REVISION_JUMP = 1_000_000_000
 
 
@@ -45,6 +45,17 @@ def write_for(site, machine, seconds):
     while time.monotonic() < end:
         site.write(machine)
         time.sleep(0.15)
+
+
+def await_record(site, machine):
+    """Waits until the node has recorded on its disk that its newest entry is applied. applied_file.h has the format."""
+    newest = int(site.call(machine, "maintenance/status")["raftAppliedIndex"])
+
+    def is_recorded():
+        content = b"".join(path.read_bytes() for path in data_of(machine).glob("member/applied"))
+        entries = content[8:8 + 24 * int.from_bytes(content[4:8], "little")]
+        return any(index >= newest for _, _, index in struct.iter_unpack("<3Q", entries))
+    site.wait(is_recorded, f"the record of entry {newest} on {machine.name}")
 
 
 def serves_no_older_state(site, machine):
@@ -89,7 +100,7 @@ def only_standby_knows(options):
         for machine in older:
             copy_disk(machine)
         write_for(site, standby, 1)
-        time.sleep(RECORDED_SECONDS)
+        await_record(site, standby)
         site.switch_off(*site.members)
         for machine in older:
             turn_back(machine)
@@ -120,7 +131,7 @@ def lost_writes(options):
         for machine in older:
             copy_disk(machine)
         site.put(leader, "lost", "value")
-        time.sleep(RECORDED_SECONDS)
+        await_record(site, leader)
         site.switch_off(*site.members)
         for machine in older:
             turn_back(machine)

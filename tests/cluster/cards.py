@@ -55,7 +55,8 @@ def finish(site, target):
 def check_advice(machine, command, said):
     """Every flag that a message names is one of its command. Only the hints at other commands may have their own."""
     accepted = set(re.findall(r"--[a-z-]+", machine.regent(command, "--help")))
-    named = set(re.findall(r"--[a-z-]+", re.sub(r"(regent status|kube-apiserver|journalctl) \S+", "", said)))
+    flag = r"(?<![\w/-])--[a-z-]+"  # a join token may contain two hyphens
+    named = set(re.findall(flag, re.sub(r"(regent status|kube-apiserver|journalctl) \S+", "", said)))
     require(named <= accepted, f"regent {command} does not accept {named - accepted}, but says: {said}")
 
 

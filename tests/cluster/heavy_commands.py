@@ -5,7 +5,6 @@ import http
 import json
 import os
 import shutil
-import subprocess
 import time
 from pathlib import Path
 
@@ -272,33 +271,4 @@ def long_apply(options):
     return "the log and the leader went on"
 
 
-def cpu_ticks(member):
-    fields = Path(f"/proc/{member.process.pid}/stat").read_text(encoding="ascii").rpartition(")")[2].split()
-    return int(fields[11]) + int(fields[12])
-
-
-def wrong_web_tokens(options):
-    """RS256 and PS256 do the same work with the same key, so the CPU time of one is the measure for the other."""
-    folder, tokens, ticks = folder_of(options, "wrong_web_tokens"), 1500, {}
-    os.makedirs(folder, exist_ok=True)
-    subprocess.run(["openssl", "genrsa", "-out", f"{folder}/key.pem", "2048"], check=True, capture_output=True)
-    for method in "RS256", "PS256":
-        flags = (*FLAGS, f"--auth-token=jwt,sign-method={method},priv-key={folder}/key.pem")
-        with Cluster(options.binary, f"{folder}/{method}", 1, flags) as cluster:
-            await_newest_format(cluster)
-            member = cluster.members[0]
-            token = log_in_without_root(member)
-            require(count_keys(member, token) == 0, f"a valid {method} token is refused")
-            header, claims, signature = token.split(".")
-            before = cpu_ticks(member)
-            with contextlib.closing(member.client(PATIENCE)) as client:
-                for number in range(tokens):
-                    wrong = f"{header}.{claims}{number}.{signature}"
-                    body = client.request("POST", "/v3/kv/range", json.dumps(KEYS), {"Authorization": wrong})[1]
-                    require(b"invalid auth token" in body, f"a wrong {method} token gets {body}")
-            ticks[method] = cpu_ticks(member) - before
-    require(ticks["RS256"] < 2 * ticks["PS256"], f"{tokens} wrong tokens take these ticks of CPU time: {ticks}")
-    return f"ticks of CPU time for {tokens} wrong tokens: {ticks}"
-
-
-SCENARIOS = [large_revoke, large_deletes, large_expiry, many_small_results, too_much_work, long_apply, wrong_web_tokens]
+SCENARIOS = [large_revoke, large_deletes, large_expiry, many_small_results, too_much_work, long_apply]

@@ -16,7 +16,7 @@ from spares import copies_of, join_all, rows_of
 from unvisited import data_of, id_of, metric_of, require, status_of, unvisited
 
 ELECTION_SECONDS = 4  # enough for several elections
-REMEMBERED_SECONDS = 3  # a node writes its files within two seconds
+REMEMBERED_SECONDS = 6  # a node writes its files every two seconds, and the disk may be slow
 
 
 def acknowledges(machine, key="stray"):

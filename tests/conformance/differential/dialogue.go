@@ -24,9 +24,9 @@ type dialogue struct {
 	// letExpire means that short leases may expire instead of being revoked at once. Nothing may be written while one
 	// expires.
 	letExpire bool
-	// hashes are the latest HashKV answers that were equal. Both servers remember them across a compaction, until a
-	// restart.
-	hashes []*pb.HashKVResponse
+	// hashes are the latest HashKV answers that were equal. If a compaction follows at the revision of one of them, both
+	// servers remember that hash for as many compactions, or until a restart. ofCompactions has nil for the others.
+	hashes, ofCompactions []*pb.HashKVResponse
 }
 
 const hashesRemembered = 10
@@ -106,13 +106,17 @@ func (d *dialogue) earlierHash(r request, a answer) *pb.HashKVResponse {
 		return nil
 	}
 	now := a.messages[0].(*pb.HashKVResponse)
-	found := slices.IndexFunc(d.hashes, func(before *pb.HashKVResponse) bool {
-		return before.HashRevision == now.HashRevision && before.CompactRevision == now.CompactRevision && now.HashRevision > 0
-	})
-	if found < 0 {
-		return nil
+	return findHash(slices.Concat(d.hashes, d.ofCompactions), now.HashRevision, now.CompactRevision)
+}
+
+// findHash returns nil if there is none. Before the first compaction, the compacted revision is either -1 or 0.
+func findHash(hashes []*pb.HashKVResponse, revision, compacted int64) *pb.HashKVResponse {
+	for _, one := range hashes {
+		if one != nil && one.HashRevision == revision && max(one.CompactRevision, 0) == max(compacted, 0) && revision > 0 {
+			return one
+		}
 	}
-	return d.hashes[found]
+	return nil
 }
 
 // repeats reports whether the tested server keeps to the earlier hash, which etcd has replaced with that of its compaction.
@@ -179,6 +183,8 @@ func (d *dialogue) learn(r request, a answer) error {
 	}
 	switch asked := r.messages[0].(type) {
 	case *pb.CompactionRequest:
+		d.ofCompactions = append(d.ofCompactions, findHash(d.hashes, asked.Revision, d.compacted))
+		d.ofCompactions = d.ofCompactions[max(0, len(d.ofCompactions)-hashesRemembered):]
 		d.compacted = asked.Revision
 		counters.Add("compactions", 1)
 		if !asked.Physical {

@@ -161,7 +161,7 @@ func (r *run) restartAndResume(crash bool) error {
 		}
 	}
 	r.pair.restart(r.t, crash)
-	r.hashes = nil
+	r.hashes, r.ofCompactions = nil, nil
 	for _, s := range r.streams {
 		if err := s.resume(r.connections); err != nil {
 			return err

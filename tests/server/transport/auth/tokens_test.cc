@@ -1,4 +1,8 @@
 // The lifetime of tokens in virtual time, and passwords at the limits of bcrypt.
+#include <openssl/core_names.h>
+#include <openssl/pem.h>
+#include <openssl/rsa.h>
+
 #include <chrono>
 #include <fstream>
 #include <future>
@@ -10,6 +14,7 @@
 #include "api/contract/errors.h"
 #include "api/contract/limits.h"
 #include "gtest/gtest.h"
+#include "server/base/net/openssl_handles.h"
 #include "server/base/runtime/pool.h"
 #include "server/base/runtime/secrets.h"
 #include "server/transport/auth/logins.h"
@@ -106,6 +111,38 @@ TEST(WebTokens, TheLongestNameFitsAndOutlastsAFullCache) {
   }
   const api::Identity too_long{std::string(WebTokens::kTokenBytesMax, 'n'), 1};
   EXPECT_EQ(tokens.Identify(tokens.Make(too_long, 0).value(), 0), std::nullopt);
+}
+
+// A copy of the RSA key whose public half is intact, and whose signatures are wrong.
+KeyHandle WithWrongPrivateHalf(const KeyHandle& key) {
+  OSSL_PARAM* numbers = nullptr;
+  EVP_PKEY_todata(key.get(), EVP_PKEY_KEYPAIR, &numbers);
+  for (const char* name : {OSSL_PKEY_PARAM_RSA_D, OSSL_PKEY_PARAM_RSA_EXPONENT1})
+    static_cast<uint8_t*>(OSSL_PARAM_locate(numbers, name)->data)[16] ^= 1U;
+  EVP_PKEY_CTX* context = EVP_PKEY_CTX_new_from_pkey(nullptr, key.get(), nullptr);
+  EVP_PKEY* copy = nullptr;
+  EVP_PKEY_fromdata_init(context);
+  EVP_PKEY_fromdata(context, &copy, EVP_PKEY_KEYPAIR, numbers);
+  EVP_PKEY_CTX_free(context);
+  OSSL_PARAM_free(numbers);
+  return KeyHandle(copy);
+}
+
+std::unique_ptr<const SigningKey> LoadForRs256(const KeyHandle& key) {
+  const JwtOptions options{.method = "RS256", .private_key_file = testing::TempDir() + "jwt-rsa-key"};
+  PEM_write_bio_PrivateKey(BioHandle(BIO_new_file(options.private_key_file.c_str(), "w")).get(), key.get(), nullptr,
+                           nullptr, 0, nullptr, nullptr);
+  return SigningKey::Load(options).value();
+}
+
+// Anybody can send wrong tokens. To check each one by signing it again would cost about thirty times as much.
+TEST(SigningKey, VerifiesWithThePublicHalfAlone) {
+  const KeyHandle key(EVP_RSA_gen(2048));
+  const std::string signature = LoadForRs256(key)->Sign("text").value();
+  const std::unique_ptr<const SigningKey> cannot_sign = LoadForRs256(WithWrongPrivateHalf(key));
+  ASSERT_NE(cannot_sign->Sign("text").value_or(""), signature);
+  EXPECT_TRUE(cannot_sign->Verifies("text", signature));
+  EXPECT_FALSE(cannot_sign->Verifies("other text", signature));
 }
 
 TEST(Logins, PasswordsBeyondTheLimitAreRefusedAtOnce) {

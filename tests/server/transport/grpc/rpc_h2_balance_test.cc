@@ -98,12 +98,16 @@ class H2BalanceTest : public H2EngineTest {
 TEST_F(H2BalanceTest, TwoBusyConnectionsDoNotStayOnOneThread) {
   options_.threads = 2;
   Start();
-  H2TestClient first(Connect()), idle(Connect()), third(Connect());
-  std::vector<std::string> threads = Work({&first, &third});
-  EXPECT_EQ(threads[0], threads[1]);
-  for (const MonotonicTime begun = SteadyNow(); threads[0] == threads[1] && !IsOver(begun);)
-    threads = Work({&first, &third});
-  EXPECT_NE(threads[0], threads[1]);
+  // On a busy machine, a connection may move even before its first call. The test then begins with new connections.
+  for (const MonotonicTime begun = SteadyNow(); !IsOver(begun);) {
+    H2TestClient first(Connect()), idle(Connect()), third(Connect());
+    std::vector<std::string> threads = Work({&first, &third});
+    if (threads[0] != threads[1]) continue;
+    while (threads[0] == threads[1] && !IsOver(begun)) threads = Work({&first, &third});
+    EXPECT_NE(threads[0], threads[1]);
+    return;
+  }
+  FAIL() << "the first and the third connection never begin on one thread";
 }
 
 // Another thread writes to a stream of each connection all the time, while the load wanders between the connections.
