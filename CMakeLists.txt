@@ -1,5 +1,12 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(regent LANGUAGES CXX)
+
+set(oldest_GNU 16)
+set(oldest_Clang 22)
+if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS "${oldest_${CMAKE_CXX_COMPILER_ID}}")
+  message(FATAL_ERROR "Regent needs GCC ${oldest_GNU} or clang ${oldest_Clang}, but ${CMAKE_CXX_COMPILER} has the version "
+                      "${CMAKE_CXX_COMPILER_VERSION}. Put a newer g++ first on the PATH, and delete ${CMAKE_BINARY_DIR}.")
+endif()
 
 # Options that CMakePresets.json sets.
 option(REGENT_FUZZ "Build the fuzz targets (clang)" OFF)
@@ -7,9 +14,10 @@ option(REGENT_PLANTED_BUGS "Keep the bugs that tests switch on (raft/planted_bug
 option(REGENT_UNITY "Compile the files of a target as one group: a full build is three times as fast, a rebuild after a change slower" OFF)
 option(REGENT_STRICT "Treat warnings as errors. deploy/quickstart turns this off, because users may have newer compilers with new warnings" ON)
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # Regent has no modules, and the scan would preprocess each file twice
 # Not CMAKE_POSITION_INDEPENDENT_CODE: it gives programs another flag than libraries, and both share a precompiled header.
 add_compile_options($<IF:$<STREQUAL:$<TARGET_PROPERTY:TYPE>,SHARED_LIBRARY>,-fPIC,-fPIE> -pthread)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
@@ -43,19 +51,22 @@ if(MOLD AND NOT REGENT_SANITIZE)
   add_link_options(-fuse-ld=mold)
 endif()
 
+# A GCC that was itself built for a glibc before 2.30 measures the timeouts of condition variables and locks by the wall clock.
+# If that clock were set back, the threads would sleep until it had caught up. These macros select the monotonic clock.
+add_compile_definitions(_GLIBCXX_USE_PTHREAD_COND_CLOCKWAIT=1 _GLIBCXX_USE_PTHREAD_MUTEX_CLOCKLOCK=1 _GLIBCXX_USE_PTHREAD_RWLOCK_CLOCKLOCK=1)
+
 add_library(regent_flags INTERFACE)
 target_include_directories(regent_flags INTERFACE ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR})  # the second has generated headers
 target_compile_options(regent_flags INTERFACE -Wall -Wextra -Werror -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual
                                               -Wimplicit-fallthrough -Wno-missing-field-initializers)
+target_compile_options(regent_flags INTERFACE -Wno-cpp)  # Debian's abseil includes <ciso646>, which answers with a #warning
 if(CMAKE_CXX_COMPILER_ID MATCHES Clang)
   target_compile_options(regent_flags INTERFACE -Wthread-safety)
-  if(CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 18)
-    # Debian compiles its libraries with g++, and newer versions of clang would give some of abseil's templates other symbols.
-    target_compile_options(regent_flags INTERFACE -fclang-abi-compat=17)
-  endif()
+  # Debian compiles its libraries with an older g++, and clang would give some of abseil's templates other symbols.
+  target_compile_options(regent_flags INTERFACE -fclang-abi-compat=17)
 else()
-  # g++ 12 reports the first two in the standard library's own code under -O2, and the third in unity builds.
-  target_compile_options(regent_flags INTERFACE -Wno-restrict -Wno-maybe-uninitialized -Wno-subobject-linkage)
+  # GCC reports the first in the standard library's own code under -O2, and the second in unity builds.
+  target_compile_options(regent_flags INTERFACE -Wno-maybe-uninitialized -Wno-subobject-linkage)
   if(REGENT_UNITY)
     # GCC stops inlining in files that are too large. Allow a group as much as its files have separately: up to 40 × 10,000.
     target_compile_options(regent_flags INTERFACE --param=large-unit-insns=400000)

@@ -18,7 +18,10 @@ import uuid
 from pathlib import Path
 from urllib.parse import quote
 
-Entry = dict[str, object]
+type Entry = dict[str, object]
+
+# The packages that third_party/CMakeLists.txt and deploy/cross/sysroot download, with their source packages.
+FROM_DEBIAN_13 = {"libssl-dev": "openssl", "libstdc++-14-dev": "gcc-14", "libgcc-14-dev": "gcc-14"}
 
 
 def package_url(name: str, version: str) -> str:
@@ -27,10 +30,13 @@ def package_url(name: str, version: str) -> str:
         return f"pkg:golang/stdlib@{version.removeprefix('go')}"
     if "/" in name or version.startswith("v"):
         return f"pkg:golang/{name}@{quote(version)}"
-    source = subprocess.check_output(["dpkg-query", "--show", "--showformat", "${source:Package}\n", name], text=True).split()[0]
-    debian = platform.freedesktop_os_release()["VERSION_ID"]
-    if name == "libssl-dev":  # see third_party/CMakeLists.txt
-        debian = max(debian, "13")
+    if name == "gcc":  # see deploy/notices
+        return f"pkg:generic/gcc@{quote(version)}"
+    if name in FROM_DEBIAN_13:
+        source, debian = FROM_DEBIAN_13[name], "13"
+    else:
+        source = subprocess.check_output(["dpkg-query", "--show", "--showformat", "${source:Package}\n", name], text=True).split()[0]
+        debian = platform.freedesktop_os_release()["VERSION_ID"]
     return f"pkg:deb/debian/{quote(name)}@{quote(version)}?distro=debian-{debian}&upstream={quote(source)}"
 
 

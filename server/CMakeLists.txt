@@ -21,6 +21,7 @@ function(regent_program name)
                       -Wl,--wrap=_ZN7rocksdb6crc32c6ExtendEjPKcm -Wl,--wrap=arc4random -Wl,--wrap=arc4random_buf)
   set_target_properties(${name} PROPERTIES RULE_LAUNCH_LINK ${CMAKE_CURRENT_SOURCE_DIR}/base/linking/link-static
                                            LINK_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/base/linking/link-static)
+  set_target_properties(${name} PROPERTIES SKIP_BUILD_RPATH ON)  # with a search path, a static program crashes at its start
 endfunction()
 
 file(GLOB sources CONFIGURE_DEPENDS main.cc app/process/*.cc)

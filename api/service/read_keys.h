@@ -65,7 +65,7 @@ void WhenPermitted(ServiceContext& context, std::shared_ptr<Call> call, Request 
 
 // Reads a range or a read-only transaction with both checks, and calls `then(call, result)`. `then` must be copyable.
 template <typename Request, typename Then>
-void ReadKeys(ServiceContext& context, std::shared_ptr<Call> call, Request request, Then then) {
+void ReadKeys(ServiceContext& context, std::shared_ptr<Call> call, Request request, const Then& then) {
   constexpr bool kIsRange = std::is_same_v<Request, RangeRequest>;
   using Result = absl::StatusOr<std::conditional_t<kIsRange, RangeResult, TxnResult>>;
   auto read = [&context, then](std::shared_ptr<Call> of, Request what, ReadPermit<Request> permit) {

@@ -1,8 +1,10 @@
-# Compiles for arm64 with Debian's compiler and the libraries that deploy/cross/sysroot has unpacked.
+# Compiles for arm64 with clang and the libraries that deploy/cross/sysroot has unpacked, because Debian has no cross compiler of GCC 16.
 set(CMAKE_SYSTEM_NAME Linux)
 set(CMAKE_SYSTEM_PROCESSOR aarch64)
-set(CMAKE_CXX_COMPILER aarch64-linux-gnu-g++)
-get_filename_component(CMAKE_SYSROOT ${CMAKE_CURRENT_LIST_DIR}/../../build/sysroot-arm64 ABSOLUTE)
+set(CMAKE_CXX_COMPILER_TARGET aarch64-linux-gnu)
+set(CMAKE_LIBRARY_ARCHITECTURE aarch64-linux-gnu)
+cmake_path(SET CMAKE_SYSROOT NORMALIZE ${CMAKE_CURRENT_LIST_DIR}/../../build/sysroot-arm64)
+set(CMAKE_CXX_FLAGS_INIT --gcc-install-dir=${CMAKE_SYSROOT}-runtime/usr/lib/gcc/aarch64-linux-gnu/14)
 
 # Programs such as protoc run on this machine. Everything else comes from the other architecture.
 set(CMAKE_FIND_ROOT_PATH_MODE_PROGRAM NEVER)
@@ -16,6 +18,5 @@ set(ENV{PKG_CONFIG_LIBDIR} ${CMAKE_SYSROOT}/usr/lib/aarch64-linux-gnu/pkgconfig:
 # beyond them. mold does not work around erratum 843419 of the Cortex-A53, which many boards have. So lld links,
 # and glibc-first tells it the order.
 set(MOLD OFF CACHE INTERNAL "")
-file(REAL_PATH /usr/bin/ld.lld lld)
-cmake_path(GET lld PARENT_PATH lld_folder)
-set(CMAKE_EXE_LINKER_FLAGS_INIT "-B${lld_folder} -fuse-ld=lld -Wl,--fix-cortex-a53-843419")
+set(CMAKE_EXE_LINKER_FLAGS_INIT "-fuse-ld=lld -Wl,--fix-cortex-a53-843419")
+set(CMAKE_TRY_COMPILE_TARGET_TYPE STATIC_LIBRARY)  # a program needs the flags of link-static

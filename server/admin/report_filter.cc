@@ -32,11 +32,11 @@ constexpr std::string_view kPublicFields =
 
 bool IsInList(std::string_view list, std::string name) {
   std::ranges::replace(name, ' ', '-');
-  return list.find(" " + name + " ") != std::string_view::npos;
+  return list.contains(" " + name + " ");
 }
 
 // Users sometimes give a key where its path is expected.
-bool HasPem(const std::string& text) { return text.find("-----BEGIN") != std::string::npos; }
+bool HasPem(const std::string& text) { return text.contains("-----BEGIN"); }
 
 std::string PublicValue(const Option& option, const std::string& value) {
   if (option.name == "auth-token" && value.starts_with("jwt,")) return std::string("jwt,") + kHiddenText;
@@ -51,8 +51,7 @@ std::string PublicValue(const Option& option, const std::string& value) {
 std::string PublicMessage(std::string text) {
   if (HasPem(text)) return kHiddenText;
   // A failed comparison prints its operands.
-  if (text.starts_with("Check failed: ") && text.find(" vs. ") != std::string::npos)
-    text = text.substr(0, text.find(" ("));
+  if (text.starts_with("Check failed: ") && text.contains(" vs. ")) text = text.substr(0, text.find(" ("));
   if (const size_t first = text.find('"'), last = text.rfind('"'); first != std::string::npos)
     text.replace(first, first == last ? std::string::npos : last - first + 1, kHiddenText);
   return HideCredentials(std::move(text));

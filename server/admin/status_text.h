@@ -2,11 +2,11 @@
 //
 //   Highly available: yes (can lose any 1 of 3 voters, or zone a, b or c)
 //     NAME  ADDRESS   VERSION  ZONE  ROLE      NOTES
-//     n1    10.0.0.1  0.3.0    a     leader
-//     n3    10.0.0.3  0.3.0    b     voter
-//     n4    10.0.0.4  0.3.0    c     voter     replaced n2 at 12:01:54 UTC
-//     n5    10.0.0.5  0.3.0    a     standby   ready
-//     n2    10.0.0.2  0.3.0    c     standby   unreachable for 3m
+//     n1    10.0.0.1  0.4.0    a     leader
+//     n3    10.0.0.3  0.4.0    b     voter
+//     n4    10.0.0.4  0.4.0    c     voter     replaced n2 at 12:01:54 UTC
+//     n5    10.0.0.5  0.4.0    a     standby   ready
+//     n2    10.0.0.2  0.4.0    c     standby   unreachable for 3m
 //   Next change: none
 //   Last backup: 25m ago
 //

@@ -5,4 +5,4 @@ regent_library(regent_config FOLDERS config DEPS regent_net OpenSSL::Crypto PkgC
 regent_library(regent_bucket FOLDERS bucket DEPS regent_archive_objects regent_config regent_external_beast regent_external_expat absl::time)
 # Boost.Beast compiles slowly, so its user is in no group of files.
 set_source_files_properties(bucket/response_parser.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-regent_library(regent_kubernetes FOLDERS kubernetes DEPS regent_runtime regent_storage regent_external_jwt)
+regent_library(regent_kubernetes FOLDERS kubernetes DEPS regent_runtime regent_storage regent_external_json)

@@ -15,9 +15,7 @@ set(front_sources front/client_tls.cc front/front.cc)
 regent_library(regent_http FOLDERS front EXCLUDE ${front_sources} DEPS regent_rpc)
 regent_library(regent_front SOURCES ${front_sources} DEPS regent_http regent_json_gateway regent_config)
 
-regent_library(regent_auth FOLDERS auth DEPS regent_service regent_config regent_external_crypt regent_external_jwt absl::flat_hash_map)
-# cpp-jwt calls functions that OpenSSL 3 has deprecated.
-target_compile_definitions(regent_auth PRIVATE OPENSSL_SUPPRESS_DEPRECATED)
+regent_library(regent_auth FOLDERS auth DEPS regent_service regent_config regent_external_crypt regent_external_json absl::flat_hash_map)
 
 # Only the files grpc_* include grpcpp/.
 set(grpc_sources forward/entrance.cc forward/grpc_calls.cc forward/grpc_client.cc)

@@ -170,9 +170,8 @@ absl::Status VerifyBase(Bucket& bucket, const ArchiveKey& key, uint64_t timeline
                         const RestorePoint& newer, const ScratchFile& scratch) {
   const ArchiveSource source{bucket, key};
   REGENT_ASSIGN_OR_RETURN(const Series base, FindBase(bucket, timeline, newer));
-  std::vector<std::string> first_parts;
-  for (uint32_t part = 0; part < std::min(base.parts, kPagedPartsMax); ++part)
-    first_parts.push_back(base.Part(part).Text());
+  std::vector<std::string> first_parts(std::min(base.parts, kPagedPartsMax));
+  for (uint32_t part = 0; part < first_parts.size(); ++part) first_parts[part] = base.Part(part).Text();
   REGENT_RETURN_IF_ERROR(CheckPaging(bucket, NumberPrefix(timeline, SeriesKind::kBase, newer.number), first_parts));
   REGENT_RETURN_IF_ERROR(ReadBase(source, base, {}, IgnoreChange).status());
   if (older.number == 0) return absl::OkStatus();

@@ -88,7 +88,7 @@ absl::Status AddStoreFile(Files& files, const std::string& data_dir) {
   if (exists && !names.ok()) {
     // A real store of etcd stays, and so does a file that root has left unreadable.
     const absl::StatusOr<std::string> begin = ReadBegin(files, store);
-    if (!begin.ok() || *begin == kTextBegin || begin->find(kBoltMagic) != std::string::npos) return absl::OkStatus();
+    if (!begin.ok() || *begin == kTextBegin || begin->contains(kBoltMagic)) return absl::OkStatus();
   }
   if (names.ok() && !std::ranges::all_of(*names, layout::IsNoteForEtcd))
     return absl::PermissionDeniedError("cannot replace " + store + " by a file: it has files that are not Regent's");
@@ -139,7 +139,7 @@ absl::StatusOr<std::string> KeepEtcdOut(Files& files, const DataPlaces& places) 
   };
   std::string lacking;
   for (const std::function<absl::Status()>& step : steps) {
-    const absl::Status added = step();
+    absl::Status added = step();
     if (added.ok()) continue;
     if (!absl::IsResourceExhausted(added) && !absl::IsPermissionDenied(added)) return added;
     lacking += (lacking.empty() ? "" : "; ") + std::string(added.message());

@@ -142,7 +142,7 @@ void RocksSpace::ShapeLevels() {
 void RocksSpace::SetOptions(const std::unordered_map<std::string, std::string>& values) {
   const rocksdb::Status set = db_.SetOptions(values);
   // Nothing reads the OPTIONS file. Any other error concerns the MANIFEST.
-  CHECK(set.ok() || guard_.stopped() || set.ToString().find("persist options") != std::string::npos)
+  CHECK(set.ok() || guard_.stopped() || set.ToString().contains("persist options"))
       << "the store cannot be written: " << set.ToString();
 }
 

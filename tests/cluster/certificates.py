@@ -9,8 +9,8 @@ def make_authority(folder, days=2):
     """Creates ca.crt and ca.key."""
     os.makedirs(folder, exist_ok=True)
     path = os.path.join(folder, "ca")
-    subprocess.run([*NEW[:-1], str(days), "-subj", "/CN=the test's authority", "-keyout", path + ".key", "-out", path + ".crt"], check=True,
-                   capture_output=True)
+    subprocess.run([*NEW[:-1], str(days), "-subj", "/CN=the test's authority", "-keyout", path + ".key", "-out", path + ".crt",
+                    "-addext", "keyUsage=critical,keyCertSign,cRLSign"], check=True, capture_output=True)
 
 
 def issue(folder, name, addresses=(), hosts=(), days=2):

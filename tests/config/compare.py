@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Gives generated configuration files to Regent's reader and to etcd's, and compares all settings. Needs Go and the target
 read_config.
 

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from contents import ALL_KEYS, add_user, describe, differences, put, write_round
 from nodes import PATIENCE_SECONDS, Node, execute
-from regent_test import Failed
+from regent_test import Failed, pypi
 
 READER = Path(__file__).with_name("read_archive.py")
 PLACE = "/bucket"  # in the site file of a fixture
@@ -77,7 +77,7 @@ def check_archive(program, folder, states):
     require([(span["from_revision"], span["to_revision"]) for span in timeline["spans"]] == [(revisions[0], revisions[-1])], timeline)
     require(json.loads(execute(program, "archive", "verify", site, "--json"))["ok"], "the verification fails")
     for revision, expected in states.items():
-        read = json.loads(execute(READER, site, folder / "bucket", revision))
+        read = json.loads(execute(pypi.install("pynacl") / "python", READER, site, folder / "bucket", revision))
         wrong = differences(expected, facts_of(read["kvs"], read["ttls"].get, read))
         require(not wrong, f"{READER.name} at revision {revision}: {wrong}")
         second = max(int(second) for second, reached in read["seconds"].items() if reached == int(revision))
@@ -96,7 +96,7 @@ def check_damage(program, folder, states):
         intact = path.read_bytes()
         path.write_bytes(intact[:-1] + bytes([intact[-1] ^ 1]))
         for done in (
-            attempt(READER, site, folder / "bucket", max(states, key=int)),
+            attempt(pypi.install("pynacl") / "python", READER, site, folder / "bucket", max(states, key=int)),
             attempt(program, "archive", "verify", site),
             attempt(program, "restore", site, f"--data-dir={folder}/new/data"),
         ):

@@ -1,9 +1,9 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Prints one state of an archive in a directory as JSON. It follows the grammars in storage/archive/*.h, and shares no code with Regent.
 
     tests/formats/read_archive.py SITE_FILE DIRECTORY REVISION
 
-It needs python3-nacl and python3-zstandard, and an archive with one timeline and no hole.
+It needs Python 3.15 with PyNaCl, and an archive with one timeline and no hole.
 """
 
 import base64
@@ -13,11 +13,11 @@ import json
 import re
 import sys
 from collections.abc import Iterator
+from compression import zstd
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, NamedTuple
 
-import zstandard
 from nacl import bindings, exceptions
 
 CHANGE, LEASE, NOTE, AUTH, USER, ROLE, FIRST_KEY, TOTALS, TEXT_SETTING, SETTING = range(1, 11)
@@ -59,7 +59,7 @@ def unseal(key: bytes, name: str, sealed: bytes) -> bytes:
         frame = bindings.crypto_aead_xchacha20poly1305_ietf_decrypt(sealed[28:], name.encode(), sealed[4:28], key)
     except exceptions.CryptoError:
         sys.exit(f"{name} is not authentic")
-    return bytes(zstandard.ZstdDecompressor().decompress(frame))
+    return zstd.decompress(frame)
 
 
 def records_in(plain: bytes) -> Iterator[Record]:

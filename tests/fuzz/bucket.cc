@@ -60,7 +60,7 @@ void CheckBucketInput(const std::string& text) {
   for (const storage::ListedObject& object : listing.objects) CHECK(!object.name.empty());
   const absl::Status refusal = ExplainS3Refusal(response, valid, "");
   CheckPrintable(refusal);
-  CHECK(!refusal.ok() && refusal.ToString().find("hush") == std::string::npos) << refusal;
+  CHECK(!refusal.ok() && !refusal.ToString().contains("hush")) << refusal;
 }
 
 }  // namespace

@@ -17,10 +17,9 @@ void ReadAsResponse(std::string_view input) {
   decode(server::TxnOnSource({}), server::NoKeyOnSource(), server::LeasesOnSource(), server::AlarmOnSource({}),
          server::TimeToLiveOnSource({}, true), server::StatusOnSource(), server::HashOnSource(),
          server::MembersOnSource(), server::LeaseOnSource({}));
-  if (const auto piece = server::DecodeSnapshotResponse(input);
-      piece.ok() && input.find(piece->bytes) == std::string_view::npos)
+  if (const auto piece = server::DecodeSnapshotResponse(input); piece.ok() && !input.contains(piece->bytes))
     std::abort();
-  if (server::SourceVersion::Of(input).CanBeFenced() && input.find('3') == std::string_view::npos) std::abort();
+  if (server::SourceVersion::Of(input).CanBeFenced() && !input.contains('3')) std::abort();
   if (const auto range = server::NoKeyOnSource().decode(input);
       range.ok() && std::ssize(server::KeysIn(range->kvs)) != range->kvs.count())
     std::abort();

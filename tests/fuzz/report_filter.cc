@@ -24,6 +24,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
                                           .Text("error", "invalid \"" + text + secret + "\"")
                                           .Text("request", text + secret)
                                           .Take());
-  if (text.find(secret) == std::string::npos && shown.find(secret) != std::string::npos) std::abort();
+  if (!text.contains(secret) && shown.contains(secret)) std::abort();
   return 0;
 }

@@ -166,7 +166,7 @@ size_t ReadBackupList(std::string_view changes) {
   const std::string lines = storage::ReadCheckedFile(disk, "/b", "backup-000001").value().value();
   CHECK(storage::ReplaceCheckedFile(disk, "/b", "changed", Changed(lines, changes)).ok());
   const storage::Backup backup = storage::ReadBackup(disk, "/b/changed").value_or(storage::Backup());
-  for (const storage::StoredFile& file : backup.files) CHECK(file.name.find('/') == std::string::npos);
+  for (const storage::StoredFile& file : backup.files) CHECK(!file.name.contains('/'));
   return backup.files.size();
 }
 

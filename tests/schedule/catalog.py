@@ -74,10 +74,6 @@ def lint(selection):
                programs=("api/contract/libregent_proto.a",))
 
 
-def warnings(_selection):
-    yield Test("gcc", ("deploy/build", "warnings", "regent"), LOADS)
-
-
 def unit(selection):
     for program in unit_programs(selection):
         skipped = SLOW_UNIT_TESTS if selection.tier == "quick" and not selection.only else ()
@@ -213,6 +209,7 @@ def deploy(selection):
     fixtures = (PACKAGE_BUILD, *ETCD, *(tools("kubernetes", "kubeadm") if selection.tier == "full" else ()))
     yield Test("packages", ("tests/deploy/run", "--tier", selection.tier), HOSTS, fixtures=fixtures, lock="packages")
     yield Test("shipped", ("tests/deploy/shipped",), WAITS, (PROGRAM,), (PACKAGE_BUILD,))
+    yield Test("cross", ("tests/deploy/cross",), WAITS, lock="packages")
 
 
 def static(selection):
@@ -292,7 +289,6 @@ SUITES = {
     "spare": Suite(through_spare, "", 400, has_only=False),
     "kubernetes": Suite(kubernetes),
     "lint": Suite(lint, "", 5),
-    "warnings": Suite(warnings, has_only=False),
     "crash": Suite(functools.partial(on_disks, "tests/crash/run", ("tests/crash/dropfs", "tests/crashpoints/crash_points")), "disk log engine", 10),
     "corrupt": Suite(functools.partial(on_disks, "tests/corrupt/run", ("tests/corrupt/corrupt_matrix",)), "disk log engine start", 5),
     "ioerr": Suite(functools.partial(on_disks, "tests/ioerr/run", ("tests/ioerr/libfailcall.so",)), "disk log engine start", 5),

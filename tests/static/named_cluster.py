@@ -45,7 +45,6 @@ class Node(ServerProcess):
         self.launcher = make_root(work / self.name, program)
         shutil.copytree(work / "pki", self.root / "pki")
         tls = ssl.create_default_context(cafile=work / "pki/ca.crt")
-        tls.verify_flags &= ~ssl.VERIFY_X509_STRICT  # the test's authority names no usage of its key
         tls.load_cert_chain(work / "pki/node.crt", work / "pki/node.key")
         self.client = Client(self.address, 2379, tls=tls)
 

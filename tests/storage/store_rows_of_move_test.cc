@@ -24,7 +24,7 @@ struct FollowingStore : Store {
   MoveState State() { return machine().move_record()->state; }
   bool Enters(MovePhase phase) { return Apply(TransitionCommand(State(), phase)).ok(); }
   bool HasSecret() const {
-    return std::ranges::any_of(Rows(), [](const auto& row) { return row.second.find("secret") != std::string::npos; });
+    return std::ranges::any_of(Rows(), [](const auto& row) { return row.second.contains("secret"); });
   }
 };
 

@@ -16,10 +16,15 @@ import sys
 import tempfile
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
+sys.path.insert(1, str(Path(__file__).resolve().parents[1] / "support"))
+
+from regent_test import ROOT, pypi
+
 EXEMPT = ROOT / "tests/tidy/lint_exempt.txt"
 CACHE = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "regent/lint"
-COMPILER_FLAGS = ["-xc++", "-std=c++20", "-I.", "-Ibuild/release", "-Wno-pragma-once-outside-header"]
+GCC = Path(subprocess.check_output(["g++", "-print-libgcc-file-name"], text=True)).parent  # has the standard library
+COMPILER_FLAGS = ["-xc++", "-std=c++23", f"--gcc-install-dir={GCC}", "-I.", "-Ibuild/release", "-Wno-pragma-once-outside-header", "-Wno-cpp"]
+RUN_BY_MICROK8S = '"deploy/microk8s/**"="py38"'  # the snap has its own Python
 
 
 def output(*command):
@@ -50,32 +55,23 @@ def language(path):
     return interpreter and {b"python": ".py", b"sh": ".sh"}[interpreter[1]]
 
 
-def python_tool(name):
-    requirements = ROOT / "tests/tidy/requirements.txt"
-    home = CACHE / ("python-" + hashlib.sha256(requirements.read_bytes() + sys.version.encode()).hexdigest()[:12])
-    if not (home / "bin" / name).exists():
-        output(sys.executable, "-m", "venv", home)
-        output(home / "bin/pip", "install", "--quiet", "--disable-pip-version-check", "--requirement", requirements)
-    return home / "bin" / name
-
-
 def clang_tidy(paths):
     """Most of the time goes into the headers of libraries, so the files of a folder are first checked as one.
 
     If that fails, which a name that two of them use can cause, too, each is checked alone. A header is checked with its
     source file, or as one. Files that passed with the same input are skipped.
     """
-    setup = output("clang-tidy", "--version") + Path(".clang-tidy").read_text()
+    setup = output("clang-tidy-22", "--version") + Path(".clang-tidy").read_text()
 
     def headers(units):
         return "|".join(re.escape(str(unit.with_suffix(".h"))) for unit in units if unit.with_suffix(".h") in paths) or "^$"
 
     def mark(unit):
-        source = output("clang++", *COMPILER_FLAGS, "-E", "-C", unit)
+        source = output("clang++-22", *COMPILER_FLAGS, "-E", "-C", unit)
         return CACHE / hashlib.sha256((setup + headers([unit]) + source).encode()).hexdigest()
 
     def check(path, units):
-        found = findings("clang-tidy", "--quiet", "--config-file=.clang-tidy", f"--header-filter={headers(units)}", path,
+        found = findings("clang-tidy-22", "--quiet", "--config-file=.clang-tidy", f"--header-filter={headers(units)}", path,
                          "--", *COMPILER_FLAGS)
         for unit in [] if found else units:
             marks[unit].touch()
@@ -99,11 +95,12 @@ def clang_tidy(paths):
 
 
 def ruff(paths):
-    return findings(python_tool("ruff"), "check", "--no-cache", "--select=E4,E7,E9,F,B", *paths)
+    return findings(pypi.install("ruff") / "ruff", "check", "--no-cache", "--select=E4,E7,E9,F,B", "--target-version=py315",
+                    f"--config=per-file-target-version={{{RUN_BY_MICROK8S}}}", *paths)
 
 
 def mypy(paths):
-    return "".join(findings(python_tool("mypy"), "--strict", f"--cache-dir={CACHE}/mypy", path)
+    return "".join(findings(pypi.install("mypy") / "mypy", "--strict", f"--cache-dir={CACHE}/mypy", path)
                    for path in paths if path.parts[0] != "tests")
 
 

@@ -372,7 +372,7 @@ def check_slots(tree):
     for number, line in enumerate(tree.read("tests/slots").splitlines(), 1):
         if line.startswith("#"):
             continue
-        row = re.fullmatch(r"(\d|every|release) +(\w+) +~?(\d+)", line)
+        row = re.fullmatch(r"(\d|every) +(\w+) +~?(\d+)", line)
         if not row or row[2] not in suites:
             yield "tests/slots", number, "slots", "expected a slot, a suite without another row, and minutes"
             continue

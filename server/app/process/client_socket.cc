@@ -15,6 +15,7 @@
 #include <optional>
 #include <string>
 #include <system_error>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -190,7 +191,7 @@ ClientSocketAccess::~ClientSocketAccess() {
   if (follower_ == nullptr) return;
   follower_->is_stopped = true;
   follower_->worker->Wake();
-  if (!follower_->worker->Stop(kLookUpInterval)) static_cast<void>(follower_.release());  // a look-up hangs
+  if (!follower_->worker->Stop(kLookUpInterval)) std::ignore = follower_.release();  // a look-up hangs
 }
 
 }  // namespace regent::server

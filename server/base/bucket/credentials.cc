@@ -118,7 +118,7 @@ std::string ProblemOfValue(std::string_view line, const std::string& value) {
   const bool is_shell = line[separator] == '=' && IsVariableName(name.substr(name.rfind(' ') + 1));
   const std::string_view text = value;
   const bool is_quoted = written.starts_with('\'') || written.starts_with('"');
-  if (is_quoted && written.ends_with(written[0]) && text.find(written[0]) != std::string_view::npos)
+  if (is_quoted && written.ends_with(written[0]) && text.contains(written[0]))
     return "the value has further quotes: write one name and one value in each line, without a comment";
   if (written.starts_with('\'')) return "";
   const bool is_expanded =
@@ -142,7 +142,7 @@ std::string_view BareAssignment(std::string_view line) {
   if (absl::StartsWithIgnoreCase(std::string(line), "$env:")) line.remove_prefix(line.find(':') + 1);
   if (absl::StartsWithIgnoreCase(std::string(line), "set \""))
     return line.substr(0, std::max(line.rfind('"'), equals + 1));
-  const bool is_shell = line.find(" =") == std::string_view::npos || line.ends_with("\";") || line.ends_with("';");
+  const bool is_shell = !line.contains(" =") || line.ends_with("\";") || line.ends_with("';");
   return is_shell && line.ends_with(';') ? line.substr(0, line.size() - 1) : line;
 }
 

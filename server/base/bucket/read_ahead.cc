@@ -86,7 +86,8 @@ class ReadAheadBucket final : public storage::Bucket {
     for (; !is_ended_; changed_.Wait(mutex_)) {
       uint64_t bytes = 0;
       for (const std::shared_ptr<Download>& download : downloads_) {
-        if ((bytes += download->object.bytes) > kAheadBytesMax) break;
+        bytes += download->object.bytes;
+        if (bytes > kAheadBytesMax) break;
         if (download->state != Download::State::kWaiting) continue;
         download->state = Download::State::kRunning;
         return download;
@@ -100,7 +101,7 @@ class ReadAheadBucket final : public storage::Bucket {
     const MutexLock lock(mutex_);
     const auto found = std::ranges::find_if(downloads_, [&name](const auto& one) { return one->object.name == name; });
     if (found == downloads_.end()) return std::nullopt;
-    const std::shared_ptr<Download> download = *found;
+    const std::shared_ptr<Download> download = std::move(*found);
     downloads_.erase(downloads_.begin(), found + 1);
     changed_.NotifyAll();
     while (download->state == Download::State::kRunning) changed_.Wait(mutex_);

@@ -61,7 +61,7 @@ absl::Status ResponseParser::Parse(std::string_view bytes) {
   if (!unparsed_.empty()) bytes = unparsed_.append(bytes);
   while (!bytes.empty() && !is_done_) {
     // Beast 1.74 may overlook the end of a header that it gets in pieces.
-    if (response_.status == 0 && bytes.starts_with('H') && bytes.find("\r\n\r\n") == std::string_view::npos) break;
+    if (response_.status == 0 && bytes.starts_with('H') && !bytes.contains("\r\n\r\n")) break;
     // It aborts when it resumes the last chunk with fewer bytes than this. The rest of a chunked body is never shorter.
     if (beast_->parser.chunked() && bytes.size() < kShortestLastChunk.size()) break;
     boost::beast::error_code error;

@@ -14,9 +14,9 @@ constexpr Duration kFirstAttemptsApart = std::chrono::milliseconds(250);
 constexpr int kPauseDoublingsMax = 7;
 constexpr int kEarlyRetries = 2;
 
-const absl::Status& StatusOfAttempt(const absl::Status& status) { return status; }
+absl::Status StatusOfAttempt(const absl::Status& status) { return status; }
 template <typename Value>
-const absl::Status& StatusOfAttempt(const absl::StatusOr<Value>& result) {
+absl::Status StatusOfAttempt(const absl::StatusOr<Value>& result) {
   return result.status();
 }
 

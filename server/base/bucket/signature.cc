@@ -15,7 +15,7 @@ namespace {
 std::string EncodePercents(std::string_view text, std::string_view kept = "-._~") {
   std::string encoded;
   for (const char character : text) {
-    if (absl::ascii_isalnum(character) || kept.find(character) != std::string_view::npos) {
+    if (absl::ascii_isalnum(character) || kept.contains(character)) {
       encoded += character;
     } else {
       encoded += "%" + absl::AsciiStrToUpper(storage::ToHex(static_cast<uint8_t>(character), 2));

@@ -136,7 +136,7 @@ bool BeginsLikeSiteFile(std::string_view text) {
   const std::vector<std::string> lines = SavedLines(text);
   const auto first = std::ranges::find_if(lines, HasSiteContent);
   // A tar file begins with the name of a file and zeros.
-  if (first == lines.end() || first->find('\0') != std::string::npos) return false;
+  if (first == lines.end() || first->contains('\0')) return false;
   const std::string note = absl::StrJoin(lines, "\n");
   return FoldedName(*first).starts_with("regentarchive") ||
          (!absl::StrContains(note, '\0') && absl::StrContains(note, "regent archive ") &&

@@ -42,7 +42,7 @@ class BucketWaiter {
   template <typename Result>
   absl::StatusOr<Result> RunDetached(std::function<absl::StatusOr<Result>()> call, const absl::Status& stalled) {
     const auto result = std::make_shared<absl::StatusOr<Result>>();
-    const absl::Status ran = RunOnThread([result, call = std::move(call)] { *result = call(); }, stalled);
+    absl::Status ran = RunOnThread([result, call = std::move(call)] { *result = call(); }, stalled);
     if (!ran.ok()) return ran;
     return std::move(*result);
   }

@@ -31,11 +31,11 @@ absl::StatusOr<uint64_t> ParseByteSize(std::string_view text) {
   std::string_view unit = text.substr(digits.size());
   if (unit.starts_with(' ')) unit.remove_prefix(1);
   double number = 0;
-  const char* const last = digits.data() + digits.size();
-  const auto [end, error] = std::from_chars(digits.data(), last, number);
+  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number);
   const std::optional<double> factor = BytesOfUnit(unit);
   constexpr double kBytesMax = 0x1p53;  // a double holds every whole number up to here
-  if (error != std::errc() || end != last || !factor.has_value() || number * *factor > kBytesMax) {
+  if (error != std::errc() || end != std::to_address(digits.end()) || !factor.has_value() ||
+      number * *factor > kBytesMax) {
     return absl::InvalidArgumentError("\"" + std::string(text) + "\" is not a size such as 512MiB, 1.5GB or 134217728");
   }
   // A decimal fraction has no exact binary form, so 1.005 times 1000 is slightly below 1005.

@@ -41,9 +41,7 @@ class EnvironmentReader {
   absl::Status ReadQuoted(std::string& value);
   void ReadUnquoted(std::string& value);
 
-  bool Sees(std::string_view characters) const {
-    return at_ < text_.size() && characters.find(text_[at_]) != std::string_view::npos;
-  }
+  bool Sees(std::string_view characters) const { return at_ < text_.size() && characters.contains(text_[at_]); }
   bool SeesLineEnd() const { return at_ == text_.size() || Sees(kLineEnds); }
   char Take() {
     const char c = text_[at_++];
@@ -112,7 +110,7 @@ absl::Status EnvironmentReader::ReadAssignment(size_t begin) {
   const size_t unquoted = at_ - 1;  // with the character before it
   ReadUnquoted(value);
   const std::string_view written = text_.substr(unquoted, at_ - unquoted);
-  if (written.find(" #") != std::string_view::npos || written.find("\t#") != std::string_view::npos) {
+  if (written.contains(" #") || written.contains("\t#")) {
     file_.warnings.push_back(place + "for systemd, # is a part of the value; give a comment a line of its own");
   }
   SkipLineEnd();
@@ -168,7 +166,7 @@ std::string QuoteForSystemd(const std::string& value) {
   if (value.find_first_of(" \t\r\n'\"\\`$") == std::string::npos) return value;
   std::string quoted = "\"";
   for (const char c : value) {
-    if (kEscapedInQuotes.find(c) != std::string_view::npos) quoted += '\\';
+    if (kEscapedInQuotes.contains(c)) quoted += '\\';
     quoted += c;
   }
   return quoted + "\"";

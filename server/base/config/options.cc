@@ -92,8 +92,8 @@ constexpr auto kTable = std::to_array<Option>({
     {"max-request-bytes", kMember, kActive, &Settings::max_request_bytes,
      "Maximum size of a request in bytes; at most 134217728 (128 MiB)."},
     {"cpus", kMember, kActive, &Settings::cpus,
-     "Number of CPUs to size the threads for; it is no limit. 0 means those that the affinity mask and the quota "
-     "of the cgroup allow."},
+     "Number of CPUs for which the threads are sized; this does not limit the use of CPU time. 0 means the CPUs that "
+     "the affinity mask and the quota of the cgroup allow."},
     {"memory-bytes", kMember, kActive, &Settings::memory_bytes,
      "Memory to stay within, such as 1GiB; at least 128MiB. 0 means the least of 1 GiB, the limit of the cgroup and "
      "half of the machine's memory."},
@@ -101,7 +101,8 @@ constexpr auto kTable = std::to_array<Option>({
      "Memory for unread responses; watch events count, too. At least 16MiB. 0 means an eighth of "
      "--memory-bytes, up to 128 MiB."},
     {"max-concurrent-streams", kMember, kActive, &Settings::max_concurrent_streams,
-     "Maximum streams per connection; each request or watch stream in progress is one. 0 means no limit."},
+     "Maximum streams per connection; each request or watch stream in progress is one. The limit is 32768 if the value "
+     "is 0 or larger than that."},
     {"grpc-keepalive-min-time", kMember, kActive, &Settings::grpc_keepalive_min_time,
      "Minimum interval between a client's pings; the server disconnects a client that pings more often."},
     {"grpc-keepalive-interval", kMember, kActive, &Settings::grpc_keepalive_interval,
@@ -189,7 +190,7 @@ constexpr auto kTable = std::to_array<Option>({
      "member's name. Voters are spread over the zones."},
     {"address", kHealing, kActive, &Settings::address,
      "Address at which the other nodes reach this one; an IP address of this machine, or the name of a network card. "
-     "By default, and while the machine lacks it, the node finds its address out. Ignored if other flags name the "
+     "By default, and while the machine lacks it, the node detects its address. Ignored if other flags name the "
      "addresses of the peer URLs."},
     {"client-socket", kHealing, kActive, &Settings::client_socket,
      "Path of the socket for clients; client/client.sock in the data directory if empty. Ignored with "
@@ -327,9 +328,9 @@ constexpr auto kTable = std::to_array<Option>({
      "Interval of checks for a new compaction; after one, the members compare their data. Requires the feature gate "
      "CompactHashCheck."},
     {"compaction-batch-limit", kFeatures, kActive, &Settings::compaction_batch_limit,
-     "Maximum revisions per step of a compaction; 0 means Regent's default."},
+     "Maximum revisions per step of a compaction; 0 means 256."},
     {"compaction-sleep-interval", kFeatures, kActive, &Settings::compaction_sleep_interval,
-     "Minimum pause between compaction steps; 0 means Regent's default."},
+     "Minimum pause between compaction steps; 0 means 1ms."},
     {"watch-progress-notify-interval", kFeatures, kActive, &Settings::watch_progress_notify_interval,
      "Interval between progress notifications; they are sent on idle watches that requested them. 0 means ten "
      "minutes."},
@@ -352,8 +353,8 @@ constexpr auto kTable = std::to_array<Option>({
     {"unsafe-no-fsync", kUnsafe, kActive, &Settings::unsafe_no_fsync,
      "For tests only: do not wait for the disk; a power failure can lose acknowledged writes."},
     {"config-file", kOther, kActive, &Settings::config_file,
-     "Path of a YAML or JSON configuration file. Its keys are flag names, its durations are in nanoseconds; all other "
-     "flags and environment variables are ignored."},
+     "Path of a YAML or JSON configuration file. Its keys are flag names, and etcd's durations are in nanoseconds; all "
+     "other flags and environment variables are ignored."},
     {"version", kOther, kActive, &Settings::version, "Print the version and exit."},
 });
 

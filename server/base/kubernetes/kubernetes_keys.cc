@@ -40,7 +40,7 @@ std::string_view ResourceOfKey(std::string_view key, std::string_view prefix) {
   size_t end = key.find('/');
   if (end == std::string_view::npos) return {};
   const std::string_view first = key.substr(0, end);
-  if (first == "services" || first.find('.') != std::string_view::npos) end = key.find('/', end + 1);
+  if (first == "services" || first.contains('.')) end = key.find('/', end + 1);
   return end == std::string_view::npos ? std::string_view() : key.substr(0, end);
 }
 

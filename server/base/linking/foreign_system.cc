@@ -7,12 +7,6 @@
 #include <cstdlib>
 #include <initializer_list>
 
-#if !__GLIBC_PREREQ(2, 38)
-// Debian 13's OpenSSL calls the strtol of C23, which differs only in that it accepts the prefix 0b.
-long ReadLongOfC23(const char* text, char** end, int base) asm("__isoc23_strtol");
-long ReadLongOfC23(const char* text, char** end, int base) { return std::strtol(text, end, base); }
-#endif
-
 namespace {
 
 // These sources of names are built into glibc. They replace /etc/nsswitch.conf.

@@ -67,14 +67,15 @@ struct Metrics {
       registry, "regent_lock_wait_seconds_total",
       "The time that threads have waited for the server's own locks, without those of the store and the allocator."};
   Single<Gauge> regent_requests_waiting_for_memory{registry, "regent_requests_waiting_for_memory",
-                                                   "The large requests that are queued for that budget."};
+                                                   "The large requests that wait for the memory budget of requests."};
   Family<Gauge> regent_client_memory_bytes{
       registry,
       "regent_client_memory_bytes",
-      "The memory that connections, calls, streams, watchers and leases count with.",
+      "The memory that is accounted to connections, calls, streams, watchers and leases.",
       {"kind"}};
-  Single<Gauge> regent_client_memory_budget_bytes{registry, "regent_client_memory_budget_bytes",
-                                                  "The budget for all of these. One kind may use three quarters."};
+  Single<Gauge> regent_client_memory_budget_bytes{
+      registry, "regent_client_memory_budget_bytes",
+      "The budget for regent_client_memory_bytes. One kind may use three quarters."};
   Single<Gauge> regent_response_memory_bytes{
       registry, "regent_response_memory_bytes",
       "The part of --response-memory-bytes that unread responses and watch events use."};
@@ -286,7 +287,7 @@ struct Metrics {
       "How long sending the events of one response took.", kFromOneMillisecond};
   Single<Histogram> debugging_server_watch_send_loop_watch_stream_duration_per_event_seconds{
       registry, "etcd_debugging_server_watch_send_loop_watch_stream_duration_per_event_seconds",
-      "The same, divided by the number of events.", kFromOneMillisecond};
+      "How long it took to send the events of one response, per event.", kFromOneMillisecond};
   Single<Histogram> debugging_server_watch_send_loop_control_stream_duration_seconds{
       registry, "etcd_debugging_server_watch_send_loop_control_stream_duration_seconds",
       "How long sending a created or cancelled response took.", kFromOneMillisecond};

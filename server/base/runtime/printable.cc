@@ -52,7 +52,7 @@ PrintableStream::int_type PrintableStream::overflow(int_type character) {
 std::string QuoteForShell(std::string_view bytes) {
   std::string text(bytes);
   if (!text.empty() && std::ranges::all_of(text, NeedsNoQuotes)) return text;
-  if (Printable(text) == text && text.find('\'') == std::string::npos) return "'" + text + "'";
+  if (Printable(text) == text && !text.contains('\'')) return "'" + text + "'";
   return "$'" + absl::CHexEscape(text) + "'";
 }
 
@@ -60,5 +60,7 @@ std::string QuoteKey(std::string_view key) {
   constexpr size_t kShownKeyBytesMax = 512;
   return QuoteForShell(key.substr(0, kShownKeyBytesMax)) + (key.size() > kShownKeyBytesMax ? " (shortened)" : "");
 }
+
+std::string KeyCountText(uint64_t count) { return std::to_string(count) + (count == 1 ? " key" : " keys"); }
 
 }  // namespace regent::server

@@ -46,7 +46,7 @@ absl::StatusOr<BaseAudit::Result> BaseAudit::Step(storage::Bucket& bucket, uint6
 
 absl::StatusOr<BaseAudit::Result> BaseAudit::LookAtLog(storage::Bucket& bucket) {
   if (!first_log_.empty()) {
-    const absl::Status touched = TouchObject(bucket, first_log_);
+    absl::Status touched = TouchObject(bucket, first_log_);
     if (touched.ok()) return Result::kIntact;
     if (!absl::IsNotFound(touched)) return touched;
     first_log_.clear();

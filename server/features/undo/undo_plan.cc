@@ -36,8 +36,6 @@ std::string_view GroupOfKey(std::string_view key, std::string_view prefix) {
 
 }  // namespace
 
-std::string KeyCountText(uint64_t count) { return std::to_string(count) + (count == 1 ? " key" : " keys"); }
-
 void KeySample::Add(std::string_view key, std::string_view detail) {
   constexpr size_t kDetailBytesMax = 400;
   if (++count_ > kShownMax) return;

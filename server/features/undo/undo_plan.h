@@ -16,8 +16,6 @@
 
 namespace regent::server {
 
-std::string KeyCountText(uint64_t count);  // "1 key", "2 keys"
-
 // Counts keys, and remembers the first kShownMax of them as examples for the operator.
 class KeySample {
  public:

@@ -46,8 +46,7 @@ Stage StageOf(std::string_view key, Form form) {
 std::string DefinitionKeyOf(std::string_view resource) {
   const size_t slash = resource.find('/');
   const std::string group(resource.substr(0, slash));
-  if (group.find('.') == std::string::npos || IsOneOf(group, {"apiextensions.k8s.io", "apiregistration.k8s.io"}))
-    return "";
+  if (!group.contains('.') || IsOneOf(group, {"apiextensions.k8s.io", "apiregistration.k8s.io"})) return "";
   return KeyOfObject(kDefinitionResource, "", std::string(resource.substr(slash + 1)) + "." + group);
 }
 
@@ -69,7 +68,7 @@ std::string BuiltInResourceOf(const std::string& kind) {
 
 bool IsBuiltInGroup(std::string_view group) {
   constexpr std::string_view kSuffix = ".k8s.io";
-  if (!group.ends_with(kSuffix)) return group.find('.') == std::string_view::npos;
+  if (!group.ends_with(kSuffix)) return !group.contains('.');
   return IsOneOf(group.substr(0, group.size() - kSuffix.size()),
                  {"admissionregistration", "apiextensions", "apiregistration", "certificates", "coordination",
                   "discovery", "networking", "node", "rbac.authorization", "resource", "scheduling", "storage"});
@@ -171,7 +170,7 @@ absl::StatusOr<std::string> UndoRules::WhyUnreadable(std::string_view resource, 
     REGENT_RETURN_IF_ERROR(present_.Visit(KeyOfObject("serviceaccounts", "", ""), compare));
   std::string why;
   if (!has_alike && object.form == Form::kHidden) {
-    const bool is_encrypted = object.encoding.find(':') != std::string::npos;  // PROVIDER:VERSION:KEY
+    const bool is_encrypted = object.encoding.contains(':');  // PROVIDER:VERSION:KEY
     why = std::string("no present object of its kind is ") + (is_encrypted ? "encrypted" : "stored") + " with " +
           object.encoding;
   } else if (!has_alike && has_any) {

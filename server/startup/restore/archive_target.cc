@@ -60,7 +60,7 @@ std::optional<int64_t> SecondsAgo(std::string_view text) {
 
 std::optional<int64_t> SecondOfDate(std::string text) {
   constexpr size_t kDateBytes = 10;
-  if (text.size() <= kDateBytes || text.find('\0') != std::string::npos) return std::nullopt;
+  if (text.size() <= kDateBytes || text.contains('\0')) return std::nullopt;
   if (text[kDateBytes] == 't') text[kDateBytes] = ' ';
   if (text.ends_with("utc") || text.ends_with("gmt")) text = text.substr(0, text.size() - 3) + "z";
   for (const char* format : {"%E4Y-%m-%d %H:%M:%E*S %Ez", "%E4Y-%m-%d %H:%M %Ez"}) {

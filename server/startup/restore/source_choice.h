@@ -35,7 +35,6 @@ struct SourceCandidate {
   std::string name;  // the path in the container; for a directory, it is empty or ends with a slash
   SourceKind kind = SourceKind::kSnapshot;
 
-  // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 objects to the comparison that the compiler generates.
   auto operator<=>(const SourceCandidate&) const = default;
 };
 

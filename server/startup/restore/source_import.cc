@@ -10,6 +10,7 @@
 #include "api/contract/status_macros.h"
 #include "server/base/config/version.h"
 #include "server/base/runtime/allocation_cache.h"
+#include "server/base/runtime/printable.h"
 #include "server/base/runtime/terminal_line.h"
 #include "server/base/runtime/time_text.h"
 #include "server/startup/restore/kine_file.h"
@@ -123,7 +124,7 @@ absl::StatusOr<ImportedStore> ImportKeys(const RestoreSource& source, int64_t bu
   if (revision.ok()) revision = import.Finish(*revision, bump_revision);
   REGENT_RETURN_IF_ERROR(NameSource(revision.status(), source.path,
                                     is_kine ? "a database of kine" : "an archive of microk8s dbctl backup"));
-  store.summary = "revision " + std::to_string(*revision) + " with " + std::to_string(import.keys()) + " keys";
+  store.summary = "revision " + std::to_string(*revision) + " with " + KeyCountText(import.keys());
   store.has_new_revisions = !is_kine;
   return store;
 }
@@ -289,8 +290,8 @@ absl::StatusOr<ImportedStore> ImportPlannedState(const storage::ArchiveSource& s
       storage::ImportArchive(source, plan, {files, target.scratch + "/sorted"}, *store.engine, options));
   store.summary = "revision " + std::to_string(plan.revision) +
                   (plan.time == 0 ? "" : " of " + storage::SecondText(plan.time)) + " with " +
-                  std::to_string(imported.keys) + " keys from timeline " + storage::ToHex(plan.history) +
-                  " as revision " + std::to_string(imported.revision);
+                  KeyCountText(imported.keys) + " from timeline " + storage::ToHex(plan.history) + " as revision " +
+                  std::to_string(imported.revision);
   store.warnings = plan.warnings;
   store.warnings.insert(store.warnings.end(), imported.warnings.begin(), imported.warnings.end());
   return store;

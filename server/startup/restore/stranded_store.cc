@@ -22,7 +22,7 @@ absl::StatusOr<storage::RecoveredLog> ReadLogEnds(storage::Files& files, const s
   REGENT_ASSIGN_OR_RETURN(const auto log, storage::LogInspection::Open(files, folder.wal_path(), identity));
   const storage::InspectedLog& found = log->findings();
   for (const std::string& damage : found.damage) {
-    if (!found.hard_state.has_value() || damage.find("the other copy is intact") == std::string::npos)
+    if (!found.hard_state.has_value() || !damage.contains("the other copy is intact"))
       return absl::DataLossError(damage);
   }
   if (found.segments.empty()) return absl::DataLossError("the log in " + folder.wal_path() + " is missing");

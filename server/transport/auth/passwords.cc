@@ -30,7 +30,7 @@ absl::StatusOr<std::string> HashPassword(const std::string& password, uint64_t c
 }
 
 bool MatchesHash(const std::string& password, const std::string& hash) {
-  if (!hash.starts_with("$2") || password.find('\0') != std::string::npos) return false;
+  if (!hash.starts_with("$2") || password.contains('\0')) return false;
   return IsSameSecret(Bcrypt(password, hash.c_str()), hash);
 }
 

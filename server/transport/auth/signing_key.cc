@@ -2,13 +2,13 @@
 
 #include <openssl/ec.h>
 #include <openssl/err.h>
+#include <openssl/evp.h>
 #include <openssl/pem.h>
 #include <openssl/rsa.h>
 
 #include <algorithm>
 #include <array>
 #include <fstream>
-#include <jwt/jwt.hpp>
 #include <utility>
 
 #include "api/contract/errors.h"
@@ -23,17 +23,16 @@ constexpr size_t kKeyFileBytesMax = 1 << 20;
 
 struct SignMethod {
   std::string_view name;
-  jwt::sign_func_t sign_with_secret = nullptr;  // null: a key pair
-  int key_type = EVP_PKEY_NONE;
+  int key_type = EVP_PKEY_NONE;  // none: a shared secret
   const char* digest = nullptr;  // null: EdDSA
   bool is_pss = false;
   int curve_bits = 0;  // of ECDSA
 };
 
 constexpr std::array kMethods = {
-    SignMethod{.name = "HS256", .sign_with_secret = &jwt::HMACSign<jwt::algo::HS256>::sign},
-    SignMethod{.name = "HS384", .sign_with_secret = &jwt::HMACSign<jwt::algo::HS384>::sign},
-    SignMethod{.name = "HS512", .sign_with_secret = &jwt::HMACSign<jwt::algo::HS512>::sign},
+    SignMethod{.name = "HS256", .digest = "SHA256"},
+    SignMethod{.name = "HS384", .digest = "SHA384"},
+    SignMethod{.name = "HS512", .digest = "SHA512"},
     SignMethod{.name = "RS256", .key_type = EVP_PKEY_RSA, .digest = "SHA256"},
     SignMethod{.name = "RS384", .key_type = EVP_PKEY_RSA, .digest = "SHA384"},
     SignMethod{.name = "RS512", .key_type = EVP_PKEY_RSA, .digest = "SHA512"},
@@ -132,12 +131,16 @@ class SecretKey final : public SigningKey {
   SecretKey(const SignMethod& method, std::string secret) : method_(method), secret_(std::move(secret)) {}
 
   absl::StatusOr<std::string> Sign(std::string_view text) const override {
-    auto [signature, error] = method_.sign_with_secret(secret_, {text.data(), text.size()});
-    if (error) return SigningFailed();
-    return std::move(signature);
+    std::string signature(EVP_MAX_MD_SIZE, '\0');
+    size_t size = 0;
+    if (EVP_Q_mac(nullptr, "HMAC", nullptr, method_.digest, nullptr, secret_.data(), secret_.size(), Unsigned(text),
+                  text.size(), Writable(signature), signature.size(), &size) == nullptr) {
+      return SigningFailed();
+    }
+    signature.resize(size);
+    return signature;
   }
 
-  // cpp-jwt's own comparison takes a time that depends on the secret.
   bool Verifies(std::string_view text, const std::string& signature) const override {
     const absl::StatusOr<std::string> expected = Sign(text);
     return expected.ok() && IsSameSecret(*expected, signature);

@@ -1,7 +1,5 @@
 // Signs and verifies the JSON Web Tokens of users' logins (web_tokens.h), with the key and the algorithm that
-// --auth-token names. The library cpp-jwt computes the signatures with a shared secret (HMAC). OpenSSL computes the
-// signatures with a key pair, because cpp-jwt would parse the key again for each token, which takes far longer than the
-// verification.
+// --auth-token names. OpenSSL computes the signatures.
 //
 // Threads: any.
 #pragma once

@@ -50,7 +50,7 @@ class KeyVerifier final : public tls::ExternalCertificateVerifier {
 
 std::string TargetOf(const SocketAddress& address) {
   if (address.is_unix) return "unix:" + address.host;
-  const bool is_ipv6 = address.host.find(':') != std::string::npos;
+  const bool is_ipv6 = address.host.contains(':');
   return (!IsIpAddress(address.host) ? "dns:///" : is_ipv6 ? "ipv6:" : "ipv4:") + ToText(address);
 }
 

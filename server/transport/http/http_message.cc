@@ -190,6 +190,8 @@ std::string_view ReasonPhrase(int status) {
   switch (status) {
     case 200:
       return "OK";
+    case 202:
+      return "Accepted";
     case 307:
       return "Temporary Redirect";
     case 400:

@@ -11,7 +11,7 @@ namespace regent::server {
 std::string OtherKeyText(uint64_t member) {
   return "member " + Hexadecimal(member) +
          " has already been bootstrapped with another key: its data directory is gone, or fixtures/peer in it was "
-         "replaced. To join the cluster as a new member, use an empty data directory and `regent join`";
+         "replaced. To join the cluster as a new member, use regent join --move-data-aside";
 }
 
 void MemberKeys::SetMembers(const std::vector<api::Member>& members) {

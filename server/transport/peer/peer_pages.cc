@@ -27,9 +27,7 @@ std::string MembersPage(const std::vector<api::Member>& members) {
 
 }  // namespace
 
-bool IsWholePageRequest(std::string_view received) {
-  return received.find("\n\r\n") != std::string_view::npos || received.find("\n\n") != std::string_view::npos;
-}
+bool IsWholePageRequest(std::string_view received) { return received.contains("\n\r\n") || received.contains("\n\n"); }
 
 std::string PeerPage(std::string_view request, const PeerPageFacts& facts) {
   const std::string_view target = request.substr(request.find(' ') + 1);

@@ -38,7 +38,7 @@ absl::StatusOr<RollReply> ExchangeRollCall(const JoinTarget& target, const TlsOp
 }
 
 absl::StatusOr<RollAnswer> ReadRollAnswer(JoinTarget asked, const RollReply& reply, const std::string& file_hash) {
-  const absl::Status foreign = absl::UnauthenticatedError("the answer does not prove the secret of the cluster file");
+  absl::Status foreign = absl::UnauthenticatedError("the answer does not prove the secret of the cluster file");
   if (reply.kind != FrameKind::kRollCall || reply.payload.size() <= kProofBytes || reply.key.size() != kIssuerKeyBytes)
     return foreign;
   const std::string fields = reply.payload.substr(0, reply.payload.size() - kProofBytes);

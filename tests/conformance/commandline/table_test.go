@@ -172,7 +172,7 @@ func whole() []row {
 		bare("--enable-log-rotation --log-outputs=a --log-rotation-config-json=",
 			"improperly formatted log rotation config: unexpected end of JSON input"),
 		bare(`--enable-log-rotation --log-outputs=a --log-rotation-config-json={"maxsize":"a"}`,
-			"invalid log rotation config: json: cannot unmarshal string into Go struct field logRotationConfig.Logger.maxsize of type int"),
+			"invalid log rotation config: json: cannot unmarshal string into Go struct field logRotationConfig."), // the rest depends on the Go that built etcd
 		bare("--feature-gates=LeaseCheckpointPersist=true",
 			"enabling feature gate LeaseCheckpointPersist requires enabling feature gate LeaseCheckpoint"),
 		bare("--compact-hash-check-time=0", "--compact-hash-check-time must be >0 (set to 0s)"),

@@ -8,7 +8,7 @@ require (
 	k8s.io/client-go v0.38.0-rc.0
 	k8s.io/klog/v2 v2.140.0
 	k8s.io/kubernetes v1.38.0-rc.0
-	sigs.k8s.io/controller-runtime v0.24.1
+	sigs.k8s.io/controller-runtime v0.25.3
 )
 
 require (
@@ -105,7 +105,7 @@ require (
 	gopkg.in/inf.v0 v0.9.1 // indirect
 	gopkg.in/natefinch/lumberjack.v2 v2.2.1 // indirect
 	k8s.io/apiextensions-api v0.38.0-rc.0 // indirect
-	k8s.io/apiextensions-apiserver v0.36.0 // indirect
+	k8s.io/apiextensions-apiserver v0.37.0 // indirect
 	k8s.io/apiserver v0.38.0-rc.0 // indirect
 	k8s.io/cloud-provider v0.38.0-rc.0 // indirect
 	k8s.io/cluster-bootstrap v0.0.0 // indirect

@@ -2,7 +2,7 @@
 
 runner           the command line of a suite, its cases and their results
 programs         where the program under test and the tools are
-conda            programs from conda-forge
+conda, pypi      programs from conda-forge, and Python packages
 server_process   a server with its log; healing_nodes and object_stores build on it
 ports            ports that no other test uses
 mounts           small disks and other mounts

@@ -1,6 +1,8 @@
 """Makes a program with a planted bug from a changed copy of one source file, without another build."""
+import re
 import shlex
 import subprocess
+from pathlib import Path
 
 from regent_test import ROOT
 
@@ -10,7 +12,9 @@ def link_with_source(build, source, folder, flags=()):
     of the new program, which is in `folder`."""
     folder.mkdir(parents=True, exist_ok=True)
     (folder / "planted.cc").write_text(source)
-    subprocess.run(["clang++", "-std=c++20", f"-I{ROOT}", f"-I{build}", *flags, "-c", "planted.cc"], cwd=folder, check=True)
+    cache = dict(re.findall(r"^(\w+):\w+=(.*)", Path(build, "CMakeCache.txt").read_text(), re.MULTILINE))
+    compiler = [cache["CMAKE_CXX_COMPILER"], *shlex.split(cache["CMAKE_CXX_FLAGS"]), "-std=c++23", "-fPIE", "-w"]
+    subprocess.run([*compiler, f"-I{ROOT}", f"-I{build}", *flags, "-c", "planted.cc"], cwd=folder, check=True)
     link = subprocess.check_output(["ninja", "-t", "commands", "-s", "server/regent"], cwd=build, text=True)
     words = [word for word in shlex.split(link) if word not in (":", "&&") and "--dependency-file" not in word]
     output = words.index("-o")

@@ -46,6 +46,7 @@ class FleetReading : public ::testing::Test {
   std::vector<std::string> Rows() {
     const Fleet fleet = Read().value();
     std::vector<std::string> rows;
+    rows.reserve(fleet.sites.size());
     for (const FleetSite& site : fleet.sites)
       rows.push_back(site.name + " " + std::string(SiteHealthName(site.health)));
     return rows;

@@ -129,9 +129,9 @@ TEST_F(ApiProxyTest, MuchDataAndItsEndPassInBothDirections) {
   std::string data;
   for (int i = 0; data.size() < (16 << 20); ++i) data += std::to_string(i);
   for (const auto& [from, to] : {std::pair(&client, &server), std::pair(&server, &client)}) {
-    const std::jthread sender([&data, from = from] {
-      Send(*from, data);
-      shutdown(from->get(), SHUT_WR);
+    const std::jthread sender([&data, source = from] {
+      Send(*source, data);
+      shutdown(source->get(), SHUT_WR);
     });
     EXPECT_TRUE(Receive(*to, data.size() + 1) == data);
   }

@@ -114,7 +114,7 @@ TEST_F(UndoRulesTest, NoOwnerIsLaterThanItsDependent) {
     }
     const std::vector<std::string> plan = Plan();
     const auto place = [&plan](char name) {
-      return std::ranges::find_if(plan, [name](const std::string& one) { return one.find(name) != std::string::npos; });
+      return std::ranges::find_if(plan, [name](const std::string& one) { return one.contains(name); });
     };
     for (const auto& [name, owner] : owners)
       ASSERT_TRUE(place(owner) <= place(name) && place(name) != plan.end()) << round;
