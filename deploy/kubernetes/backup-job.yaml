@@ -18,7 +18,7 @@ spec:
           tolerations: [{key: node-role.kubernetes.io/control-plane, operator: Exists}]
           containers:
             - name: backup
-              image: localhost/regent/etcd:3.7.5-regent.0.3.0
+              image: localhost/regent/etcd:3.7.5-regent.0.4.0
               command: [etcdctl, --endpoints=https://localhost:2379, snapshot, save, /backups/snapshot.db]
               env:
                 - {name: ETCDCTL_CACERT, value: /pki/ca.crt}

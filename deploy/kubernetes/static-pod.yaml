@@ -22,7 +22,7 @@ spec:
       type: RuntimeDefault
   containers:
     - name: regent
-      image: docker.io/library/regent:0.3.0
+      image: docker.io/library/regent:0.4.0
       imagePullPolicy: Never
       command:
         - etcd

@@ -3,7 +3,7 @@ microk8s-addons:
   addons:
     - name: regent
       description: Keeps the cluster's data in Regent instead of dqlite
-      version: "0.3.0"
+      version: "0.4.0"
       check_status: ${SNAP_COMMON}/regent/enabled
       confinement: classic
       supported_architectures: [amd64, arm64]

@@ -3,7 +3,7 @@ from hosts import booted, eventually, require
 from kubelets import NEW, OLD, blocks, import_images, init, install_kubelets, scale, use_version
 
 MANIFEST = "/etc/kubernetes/manifests/etcd.yaml"
-IMAGE = "localhost/regent/etcd:3.7.5-regent.0.3.0"
+IMAGE = "localhost/regent/etcd:3.7.5-regent.0.4.0"
 IN_POD = 'kubectl --namespace kube-system exec "etcd-$(hostname)" -- '
 ETCDCTL = IN_POD + "etcdctl --endpoints=https://localhost:2379 --cacert=$pki/ca.crt --cert=$pki/peer.crt --key=$pki/peer.key ".replace("$pki", "/etc/kubernetes/pki/etcd")
 

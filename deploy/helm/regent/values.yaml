@@ -2,7 +2,7 @@
 replicas: 3
 
 # The image of deploy/image/build.
-image: docker.io/library/regent:0.3.0
+image: docker.io/library/regent:0.4.0
 # Any image with curl and the commands of BusyBox, including flock.
 keeperImage: docker.io/curlimages/curl:8.16.0
 # For a private registry, as in a pod: [{name: registry}].

@@ -7,7 +7,7 @@
 namespace regent::server {
 
 // Regent's own version. Clients decide by the version of the compatible etcd: api/contract/limits.h.
-inline constexpr std::string_view kRegentVersion = "0.3.0";
+inline constexpr std::string_view kRegentVersion = "0.4.0";
 
 // The text of --version. If the program was started under the name etcd, it has etcd's four lines. The third word of
 // the first line is always a version, because tools cut it out.

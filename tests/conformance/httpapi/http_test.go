@@ -139,7 +139,7 @@ func TestVersionIsOnTheClientPortOnly(t *testing.T) {
 	got := get(t, s.Endpoint+"/version")
 	want := `{"etcdserver":"3.7.5","etcdcluster":"3.7.0","storage":"3.7.0"}`
 	if server.IsRegent() {
-		want = strings.Replace(want, "}", `,"regent":"0.3.0"}`, 1)
+		want = strings.Replace(want, "}", `,"regent":"0.4.0"}`, 1)
 	}
 	equal(t, "body", got.body, want)
 	equal(t, "type", got.header.Get("Content-Type"), "application/json")

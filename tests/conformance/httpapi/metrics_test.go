@@ -53,7 +53,7 @@ func TestTheMetricsThatAlertsUseAreThere(t *testing.T) {
 	for name, base := range bases(s) {
 		t.Run(name, func(t *testing.T) {
 			samples := metrics(t, base)
-			if _, named := samples[`regent_build_info{version="0.3.0",etcd_version="3.7.5"}`]; named != server.IsRegent() {
+			if _, named := samples[`regent_build_info{version="0.4.0",etcd_version="3.7.5"}`]; named != server.IsRegent() {
 				t.Errorf("regent_build_info is there: %v", named)
 			}
 			for sample, want := range map[string]float64{
