@@ -13,6 +13,7 @@ from membership import etcdctl, id_of
 from operators import await_status, regent, run, spread, status, voters
 from regent_test import ROOT, Failed
 from regent_test.mounts import tmpfs
+from regent_test.tracing import traced
 from time_limits import allowed
 
 LARGE_VALUES, LARGE_BYTES = 700, 200_000
@@ -122,14 +123,10 @@ def applied(member):
 @contextlib.contextmanager
 def throttled_disk(victim, milliseconds, system_call="fdatasync"):
     """Delays each such call of the member."""
-    inject = f"inject={system_call}:delay_enter={milliseconds * 1000}"
-    with subprocess.Popen(["strace", "-f", "-e", inject, "-o", "/dev/null", "-p", str(victim.process.pid)], stderr=subprocess.DEVNULL) as tracer:
-        try:
-            yield
-            if tracer.poll() is not None:
-                raise Failed(f"strace ended with {tracer.returncode}, so the disk was not throttled")
-        finally:
-            tracer.terminate()
+    with traced([victim.process.pid], "-f", f"--inject={system_call}:delay_enter={milliseconds * 1000}") as tracer:
+        yield
+        if tracer.poll() is not None:
+            raise Failed(f"strace ended with {tracer.returncode}, so the disk was not throttled")
 
 
 def throttled_disk_of_a_voter(cluster, options):

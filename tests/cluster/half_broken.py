@@ -14,6 +14,7 @@ from heavy_clients import fresh_folder, metric
 from network import ip
 from regent_test.clients import fetch, text
 from regent_test.healing_nodes import HealingNode, form_cluster, until
+from regent_test.tracing import traced
 from time_limits import allowed
 from unvisited import id_of, page_of, require, status_of, unvisited
 
@@ -47,14 +48,10 @@ def is_ready(node):
 def delayed(node, thread, injection):
     """Delays system calls of the threads with this name, or of all."""
     tasks = Path(f"/proc/{node.process.pid}/task").iterdir()
-    targets = [f"-p{task.name}" for task in tasks if thread in (None, (task / "comm").read_text().strip())]
+    targets = [task.name for task in tasks if thread in (None, (task / "comm").read_text().strip())]
     require(targets, f"{node.name} has no thread {thread}")
-    with subprocess.Popen(["strace", "-e", "inject=" + injection, "-o", "/dev/null", *targets], stderr=subprocess.DEVNULL) as tracer:
-        try:
-            until(lambda: "TracerPid:\t0" not in Path(f"/proc/{targets[-1][2:]}/status").read_text(encoding="ascii"), "strace")
-            yield
-        finally:
-            tracer.kill()  # it would wait for a thread that it delays
+    with traced(targets, "--inject=" + injection):
+        yield
 
 
 def hung_read(options):

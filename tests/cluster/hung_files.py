@@ -1,12 +1,12 @@
 """Calls that wait for the store's files hold up neither the other calls of their connection nor the guards of the member."""
 import contextlib
 import os
-import subprocess
 from pathlib import Path
 
 from grpc_frames import GrpcConnection, field, framed
 from members import Cluster
 from regent_test import ROOT, Failed
+from regent_test.tracing import traced
 from slow_disks import wait
 from unvisited import require
 
@@ -44,13 +44,8 @@ def hanging(member, system_calls, *files):
     trace = Path(f"{member.log}.trace")
     trace.write_text("", encoding="utf-8")
     paths = [f"--trace-path={path}" for path in files]
-    command = ["strace", "-f", *paths, f"--trace={system_calls}", f"--inject={system_calls}:delay_enter=600s", "-o", trace, "-p", str(member.process.pid)]
-    with subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as tracer:
-        try:
-            require("attached" in tracer.stderr.readline(), "strace cannot attach to the member")
-            yield lambda system_call: system_call in trace.read_text(encoding="utf-8")
-        finally:
-            tracer.terminate()
+    with traced([member.process.pid], "-f", *paths, f"--trace={system_calls}", f"--inject={system_calls}:delay_enter=600s", output=trace):
+        yield lambda system_call: system_call in trace.read_text(encoding="utf-8")
 
 
 def answered(connection, path, request):

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Tests the library regent_test, and the options of tests/run. It needs no built program, and leaves the verdict to unittest, because the runner is under test."""
 import os
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -9,8 +10,10 @@ from pathlib import Path
 from unittest import mock
 
 from regent_test import Failed
+from regent_test.healing_nodes import until
 from regent_test.ports import BLOCK_SIZE, free_ports
 from regent_test.server_process import ServerProcess
+from regent_test.tracing import traced
 
 HERE = Path(__file__).resolve().parent
 SUITE = """
@@ -30,6 +33,14 @@ cases = [Case("pass", lambda: "said", "quick", side_by_side=True), Case("pass_la
          Case("vanish", lambda: os._exit(0), side_by_side=True), Case("excluded", fail, excluded="planted reason"),
          Case("meet_1", barrier.wait, side_by_side=True), Case("meet_2", barrier.wait, side_by_side=True)]
 sys.exit(runner.run(cases, options, prepare=fail if options.unprepared else len, apart=os.environ if options.apart else None))
+"""
+THREADS = """
+import os, sys, threading, time
+for _ in range(20):
+    threading.Thread(target=time.sleep, args=[600], daemon=True).start()
+print(flush=True)
+input()
+threading.Thread(target=os.rmdir, args=[sys.argv[1]]).start()
 """
 
 
@@ -82,6 +93,31 @@ class ServerTest(unittest.TestCase):
             server.spawn(["/usr/bin/env"], env={})
             with self.assertRaisesRegex(Failed, "(?s)has ended with 0.*ASAN_OPTIONS=planted"):
                 server.await_ready(lambda: False)
+
+
+@unittest.skipUnless(os.geteuid() == 0 and shutil.which("strace"), "needs root and strace")
+class TracingTest(unittest.TestCase):
+    def delay_a_call(self, meanwhile):
+        """Returns whether the call has taken effect in the end."""
+        with tempfile.TemporaryDirectory() as folder:
+            removed, trace = Path(folder, "removed"), Path(folder, "trace")
+            removed.mkdir()
+            trace.touch()
+            with subprocess.Popen([sys.executable, "-c", THREADS, removed], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:
+                process.stdout.readline()
+                with traced([process.pid], "-f", "-P", removed, "--inject=all:delay_enter=600s", output=trace):
+                    print(file=process.stdin, flush=True)
+                    until(lambda: "removed" in trace.read_text(), "the call", pause=0.01)
+                    self.assertTrue(removed.exists())
+                    meanwhile(process)
+            return not removed.exists()
+
+    def test_a_delayed_call_goes_on_after_the_block(self):
+        self.assertTrue(self.delay_a_call(lambda _: None))
+
+    def test_the_block_ends_although_the_process_was_just_killed(self):
+        for _ in range(10):
+            self.assertFalse(self.delay_a_call(subprocess.Popen.kill))
 
 
 if __name__ == "__main__":

@@ -6,6 +6,7 @@ conda, pypi      programs from conda-forge, and Python packages
 server_process   a server with its log; healing_nodes and object_stores build on it
 ports            ports that no other test uses
 mounts           small disks and other mounts
+tracing          delays of system calls
 planting         a copy of the program with a planted bug
 clients          HTTP and etcd's JSON API
 threads          clients that work beside a test
