@@ -14,6 +14,8 @@ from model import ALONE, COMPUTES, RELEASE, ROOT
 # Generous deadlines against hangs, in seconds. Fixtures build, and the tests that compute get only the CPU time that the others leave.
 # Tier full has tests of several hours.
 DEADLINE, LONG_DEADLINE, DEADLINE_WHEN_FULL = 2400, 4800, 86400
+# At its deadline, a test gets SIGTERM, so that a scenario ends its servers and prints where it has hung. CTest kills what is left.
+GRACE_SECONDS = 60
 
 
 def quote(text):
@@ -29,7 +31,9 @@ def deadline_of(test, selection, is_fixture):
 def declare(test, selection):
     suite = test.name.partition("/")[0]
     is_fixture = suite == "provide"
-    command = [ROOT / "tests/schedule/run_test", test.log, 19 if test.weight == COMPUTES else 0, "env", *test.variables, *test.command]
+    deadline = deadline_of(test, selection, is_fixture)
+    command = [ROOT / "tests/schedule/run_test", test.log, 19 if test.weight == COMPUTES else 0,
+               "timeout", "--foreground", "--verbose", deadline, "env", *test.variables, *test.command]
     properties = {
         "WORKING_DIRECTORY": ROOT,
         "LABELS": "" if is_fixture else ";".join(dict.fromkeys([suite, selection.tier, *test.folders])),
@@ -37,7 +41,7 @@ def declare(test, selection):
         "RUN_SERIAL": "ON" if test.weight == ALONE else "",
         # Fixtures and heavy tests start first, so that the light ones fill the gaps and the end.
         "COST": 1000 * is_fixture + test.weight,
-        "TIMEOUT": deadline_of(test, selection, is_fixture),
+        "TIMEOUT": deadline + GRACE_SECONDS,
         "REQUIRED_FILES": ";".join(str(ROOT / selection.build / program) for program in test.programs),
         "FIXTURES_SETUP": test.name if is_fixture else "",
         "FIXTURES_REQUIRED": ";".join(fixture.name for fixture in test.fixtures),

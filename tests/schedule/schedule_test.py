@@ -8,6 +8,7 @@ import subprocess
 import sys
 import tempfile
 from pathlib import Path
+from unittest import mock
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
 
@@ -65,9 +66,22 @@ def faults_are_found():
     return f"{len(faults)} planted faults"
 
 
+def a_hang_is_located():
+    script = "import time; from regent_test import runner\ndef planted_hang(): time.sleep(600)\n" \
+             "runner.run([runner.Case('case', planted_hang)], runner.parser('sample', '').parse_args())"
+    hanging = Test("sample/hanging", (sys.executable, "-c", script), WAITS, variables=(f"PYTHONPATH={ROOT}/tests/support",))
+    for seconds in 2, 50:  # on a busy machine, the first deadline may come before the scenario has begun
+        with mock.patch("ctest_file.DEADLINE", seconds):
+            verdict, output = schedule(hanging)
+        require(not verdict, output)
+        if "in planted_hang" in output:
+            return
+    raise Failed(output)
+
+
 def starved_tests_get_more_time():
     def deadline(weight):
-        return int(re.search(r"TIMEOUT \[==\[(\d+)", declare(Test("suite/case", ("true",), weight), Selection(tier="ci")))[1])
+        return int(re.search(r"--verbose\]==\] \[==\[(\d+)", declare(Test("suite/case", ("true",), weight), Selection(tier="ci")))[1])
     require(deadline(WAITS) == DEADLINE < deadline(COMPUTES), (deadline(WAITS), deadline(COMPUTES)))
 
 
@@ -88,6 +102,6 @@ def help_names_all_suites():
 
 
 if __name__ == "__main__":
-    cases = [runner.Case(case.__name__, case) for case in (counts_are_added, faults_are_found, starved_tests_get_more_time, wrong_arguments_are_named,
-                                                           help_names_all_suites)]
+    cases = [runner.Case(case.__name__, case) for case in (counts_are_added, faults_are_found, a_hang_is_located, starved_tests_get_more_time,
+                                                           wrong_arguments_are_named, help_names_all_suites)]
     sys.exit(runner.run(cases, runner.parser("schedule", __doc__).parse_args()))
