@@ -151,7 +151,6 @@ def unusable_renewal(options):
         require("peer.crt expires at" in execute(*status)[1] and alerts(), "the unusable certificate counts as renewed")
         require("peer.key" in json.loads(execute(*status, "--json")[1])["certificates"][0]["problem"], "the JSON lacks the problem")
         caller = ssl.create_default_context(cafile=pki / "ca.crt")
-        caller.verify_flags &= ~ssl.VERIFY_X509_STRICT
         with caller.wrap_socket(socket.create_connection((member.host, member.peer_port), 30), server_hostname="127.0.0.1") as link:
             require(link.getpeercert()["subject"] == ((("commonName", "peer"),),), "the previous certificate is not in use")
         (pki / "next.key").rename(pki / "peer.key")
