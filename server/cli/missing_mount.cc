@@ -6,8 +6,12 @@
 #include <climits>
 #include <cstdio>
 #include <filesystem>
+#include <iostream>
 #include <set>
 #include <system_error>
+
+#include "server/base/runtime/printable.h"
+#include "server/cli/service.h"
 
 namespace regent::server {
 namespace {
@@ -31,8 +35,7 @@ std::set<std::string> MountPoints(const char* table) {
   return points;
 }
 
-}  // namespace
-
+// Returns an empty string if there is none.
 std::string FindMissingMount(const std::string& directory) {
   const std::set<std::string> mounted = MountPoints("/proc/self/mounts");
   const std::string resolved = Resolved(directory), given = directory + "/";
@@ -42,6 +45,23 @@ std::string FindMissingMount(const std::string& directory) {
     if (!mounted.empty() && !mounted.contains(Resolved(point))) return point;
   }
   return "";
+}
+
+}  // namespace
+
+absl::Status MountDiskOf(const std::string& directory) {
+  std::set<std::string> tried;
+  for (std::string point = FindMissingMount(directory); !point.empty(); point = FindMissingMount(directory)) {
+    if (!tried.insert(point).second) {
+      return absl::FailedPreconditionError(
+          "/etc/fstab lists a disk for " + Printable(point) +
+          ", which is not mounted, and systemd cannot mount it. Mount it, and repeat this command. If the disk is gone "
+          "for good, remove it from /etc/fstab");
+    }
+    std::cerr << "Mounting " << Printable(point) << ", which /etc/fstab lists.\n";
+    StartMount(point);
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace regent::server

@@ -158,6 +158,11 @@ std::optional<absl::Status> ServiceStart::Result() {
 
 void StopService() { Run({"systemctl", "stop", "regent"}); }
 
+void StartMount(const std::string& point) {
+  Run({"systemctl", "daemon-reload"});
+  Run({"systemctl", "start", "--", point});
+}
+
 std::string StatusOfService() {
   const std::unique_ptr<FILE, int (*)(FILE*)> output(
       popen("systemctl show --property=StatusText --value regent 2>/dev/null", "r"), &pclose);

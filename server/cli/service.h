@@ -40,6 +40,9 @@ class ServiceStart {
 
 void StopService();
 
+// Starts the unit for this mount point of /etc/fstab, even if the entry is new, and waits until it has succeeded or failed.
+void StartMount(const std::string& point);
+
 // What the server has told systemd last about its start, such as why it cannot reach its cluster. Empty: nothing.
 std::string StatusOfService();
 

@@ -49,17 +49,6 @@ constexpr std::chrono::seconds kSyncPatience{5};
 constexpr int kPollMilliseconds = 200;
 constexpr const char* kClusterState = "ETCD_INITIAL_CLUSTER_STATE";
 
-// A playbook may repeat its command on a member whose disk is late. The command would take the data for lost.
-absl::Status CheckDiskIsMounted(const Surveyed& found, const std::string& data_dir) {
-  if (found.contents != Contents::kNothing || !found.member_file.value_or(std::nullopt).has_value())
-    return absl::OkStatus();
-  const std::string point = FindMissingMount(data_dir);
-  if (point.empty()) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      "this machine belongs to a cluster, but the disk for " + point +
-      " is not mounted. Mount it. If the disk is gone for good, remove it from /etc/fstab");
-}
-
 bool IsWithoutMember(const Surveyed& found) { return found.problem.ok() && !found.owner.has_value(); }
 
 // The time of the last change of a file in the folder.
@@ -77,6 +66,7 @@ class Setup {
   explicit Setup(const SetupPlan& plan) : plan_(plan) {}
 
   absl::Status ReadSettings();
+  absl::Status MountDisks();
   absl::Status CheckPlan();
   absl::Status CheckData();
   absl::Status Configure();
@@ -144,6 +134,14 @@ absl::Status Setup::ReadSettings() {
   REGENT_ASSIGN_OR_RETURN(settings_, ReadServiceSettings(kServiceSettings));
   for (const std::string& warning : settings_.warnings) std::cerr << kServiceSettings << " " << warning << "\n";
   return absl::OkStatus();
+}
+
+// Without its disk, a member looks as if it had lost its data. And the next boot would hide a new or restored cluster below
+// the mount point.
+absl::Status Setup::MountDisks() {
+  if (Look().contents != Contents::kNothing) return absl::OkStatus();
+  REGENT_RETURN_IF_ERROR(MountDiskOf(data_dir()));
+  return wal_dir().empty() ? absl::OkStatus() : MountDiskOf(wal_dir());
 }
 
 Settings Setup::Directories() const {
@@ -326,7 +324,6 @@ absl::Status Setup::CheckData() {
         "a new cluster instead, stop the service and delete " +
         MemberFilePaths(Directories()));
   }
-  REGENT_RETURN_IF_ERROR(CheckDiskIsMounted(found, data_dir()));
   if (!found.has_member_folder || found.contents == Contents::kNothing || found.contents == Contents::kUnfinished) {
     if (cluster_file_.has_value() && !plan_.moves_data_aside && found.member_file.value_or(std::nullopt).has_value()) {
       if (!found.is_spare && HaveSameIssuer(plan_.target, SettingIn(settings_, "ETCD_JOIN"))) return absl::OkStatus();
@@ -678,8 +675,8 @@ int RunSetup(std::string_view name, const std::vector<std::string>& arguments) {
   }
   Setup setup(plan);
   for (const auto step :
-       {&Setup::ReadSettings, &Setup::CheckPlan, &Setup::CheckKubernetes, &Setup::CheckData, &Setup::Configure,
-        &Setup::Start, &Setup::KeepCluster, &Setup::Archive, &Setup::SetUpKubernetes}) {
+       {&Setup::ReadSettings, &Setup::MountDisks, &Setup::CheckPlan, &Setup::CheckKubernetes, &Setup::CheckData,
+        &Setup::Configure, &Setup::Start, &Setup::KeepCluster, &Setup::Archive, &Setup::SetUpKubernetes}) {
     if (const absl::Status done = (setup.*step)(); !done.ok()) {
       // The server's advice does not know that this machine needs a token for Kubernetes.
       const char* const token = plan.kubernetes.has_value() ? "'regent token --kubernetes'" : "'regent token'";

@@ -57,14 +57,18 @@ def repeated_init_without_disk(options):
     """An empty data directory gets a new cluster, unless it only lacks a disk that /etc/fstab lists."""
     with unvisited(options, "repeated_init_without_disk", 1) as site:
         machine, = site.machines
+        fstab = Path(machine.folder, "fstab")
+        fstab.write_text("# the data\nLABEL=data  /var/lib/regent/  ext4  nofail  0 2\n", encoding="ascii")
+
+        def require_refusal():
+            code, said = machine.run("sh", "-c", 'mount --bind "$0" /etc/fstab && regent init', str(fstab))
+            require(code == 1 and "is not mounted" in said and not machine.runs(), f"regent init exits with {code}: {said}")
+        require_refusal()
         machine.regent("init")
         until(lambda: list(Path(machine.folder, "lib").glob("*/membership*")), "the member file")
         machine.kill()
         shutil.rmtree(machine.folder + "/lib/regent/member")
-        fstab = Path(machine.folder, "fstab")
-        fstab.write_text("# the data\nLABEL=data  /var/lib/regent/  ext4  nofail  0 2\n", encoding="ascii")
-        code, said = machine.run("sh", "-c", 'mount --bind "$0" /etc/fstab && regent init', str(fstab))
-        require(code == 1 and "is not mounted" in said and not machine.runs(), f"regent init exits with {code}: {said}")
+        require_refusal()
         change(machine, "init")
         return "only the machine without an entry has begun a new cluster"
 

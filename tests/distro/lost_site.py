@@ -148,13 +148,31 @@ def lost_site(variant):
         check_rebuilt(new, before, token)
 
 
+def install_with_an_archive(host):
+    host.run(INSTALL.format("regent"))
+    execute("tar", "-xf", ROOT / "tests/formats/fixtures/objects1-archive.tar.xz", "-C", host.path("/root"))
+    host.run("mv bucket /var/backups/regent; sed -i s,/bucket,/var/backups/regent, site.archive")
+
+
+def restore_before_the_mount(variant):
+    """/etc/fstab lists the data disk of a new machine, but nobody has mounted it. The next boot must not hide the restored data."""
+    init = "regent init --restore site.archive"
+    with booted("restore_before_the_mount", 1, variant=variant) as [host]:
+        install_with_an_archive(host)
+        host.run("chown -R regent /var/backups/regent; echo 'none /var/lib/regent nosuchfs nofail' >/etc/fstab")
+        require("is not mounted" in (said := host.run(f"! {init} 2>&1")), said)
+        host.run(f"mkdir /srv/disk; echo '/srv/disk /var/lib/regent none bind,nofail' >/etc/fstab; {init}")
+        require(host.path("/srv/disk/member").exists(), "the data is not on the data disk")
+        host.kill()
+        host.boot()
+        eventually(lambda: status(host)["archive"]["restorable_revision"] > 10**9, "the restored data")
+
+
 def repeated_restore(variant):
     """regent init --restore fails before and after the restore, and the same command then completes it."""
     init = "regent init --restore site.archive --revision 22 --name rebuilt"
     with booted("repeated_restore", 1, variant=variant) as [host]:
-        host.run(INSTALL.format("regent"))
-        execute("tar", "-xf", ROOT / "tests/formats/fixtures/objects1-archive.tar.xz", "-C", host.path("/root"))
-        host.run("mv bucket /var/backups/regent; sed -i s,/bucket,/var/backups/regent, site.archive")
+        install_with_an_archive(host)
         for command, words in ((init.replace("22", "2"), "before the oldest"), (init, "not archived yet"), (init.replace("22", "23"), "has a node already")):
             require(words in (said := host.run(f"! {command} 2>&1")), said)
         require("regent join" in (said := host.run(f"chown -R regent /var/backups/regent; {init}")), said)
