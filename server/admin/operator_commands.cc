@@ -24,6 +24,8 @@ constexpr int kReadingsToKeepVote = 10;
 
 // A node that has just started needs a moment to hear from the others, and a new cluster to agree on its command format.
 constexpr std::chrono::seconds kStartPatience{3};
+// The leader removes a voter only when enough voters have been connected for five seconds.
+constexpr std::chrono::seconds kRemovalTimeout{8};
 constexpr std::chrono::milliseconds kRetryInterval{200};
 
 CommandAnswer Failed(std::string text) { return {kExitNot, std::move(text)}; }
@@ -311,17 +313,18 @@ void OperatorCommands::RemoveListed(std::string node, Duration timeout, Confirme
 void OperatorCommands::RemoveNow(const ClusterStatus& status, const Target& target, Done done) {
   const std::string refusal = HasMoved(status, target.id) ? "" : WhyNotRemovable(status, target.id);
   if (!refusal.empty()) return done(Failed(refusal));
-  RemoveMember(target, loop_.Now() + kStartPatience, std::move(done));
+  RemoveMember(target, loop_.Now() + kRemovalTimeout, std::move(done));
 }
 
-// Retries until the deadline while the leader changes: the member may have been removed or not.
+// Retries until the deadline while a voter has only just connected, and while the leader changes. In the second case, the
+// member may have been removed or not.
 void OperatorCommands::RemoveMember(const Target& target, MonotonicTime deadline, Done done) {
   auto answered = [this, target, deadline, done = std::move(done)](const absl::Status& removed) mutable {
     if (removed.ok() || removed == api::ErrMemberNotFound()) {
       return done(
           {kExitDone, target.name + " was removed from the cluster. Its data directory is of no use any more."});
     }
-    if (removed != api::ErrLeaderChanged() || loop_.Now() >= deadline) {
+    if ((removed != api::ErrLeaderChanged() && removed != api::ErrUnhealthy()) || loop_.Now() >= deadline) {
       return done(Failed("cannot remove " + target.name + ": " + std::string(removed.message())));
     }
     loop_.PostAfter(kRetryInterval, [this, target, deadline, done = std::move(done)]() mutable {

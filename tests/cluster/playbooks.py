@@ -113,4 +113,16 @@ def join_of_young_cluster(options):
         return f"joined after {seconds:.0f} s"
 
 
-SCENARIOS = [repeated_init, repeated_init_without_disk, repeated_join, join_of_young_cluster]
+def removal_after_a_reboot(options):
+    """The status says "highly available" before etcd's rule for a change of the voters allows one."""
+    with unvisited(options, "removal_after_a_reboot", 3) as site:
+        site.build()
+        leader, (rebooted, _), _ = site.roles()
+        site.switch_off(rebooted)
+        site.switch_on(rebooted)
+        rebooted.regent("status", "--wait=synced")
+        leader.regent("status", "--wait=ha")
+        return leader.regent("remove", rebooted.name, "--yes").strip()
+
+
+SCENARIOS = [repeated_init, repeated_init_without_disk, repeated_join, removal_after_a_reboot, join_of_young_cluster]
