@@ -53,10 +53,11 @@ absl::Status MountDiskOf(const std::string& directory) {
   std::set<std::string> tried;
   for (std::string point = FindMissingMount(directory); !point.empty(); point = FindMissingMount(directory)) {
     if (!tried.insert(point).second) {
-      return absl::FailedPreconditionError(
-          "/etc/fstab lists a disk for " + Printable(point) +
-          ", which is not mounted, and systemd cannot mount it. Mount it, and repeat this command. If the disk is gone "
-          "for good, remove it from /etc/fstab");
+      return absl::FailedPreconditionError("/etc/fstab lists a disk for " + Printable(point) +
+                                           ", which is not mounted, and systemd cannot mount it. Run mount " +
+                                           QuoteForShell(point) +
+                                           " to see why, correct the cause, and repeat this command. If the disk is "
+                                           "gone for good, remove it from /etc/fstab");
     }
     std::cerr << "Mounting " << Printable(point) << ", which /etc/fstab lists.\n";
     StartMount(point);
