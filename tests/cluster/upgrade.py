@@ -9,6 +9,7 @@ import re
 import signal
 import subprocess
 import time
+from pathlib import Path
 
 from load import Load
 from members import Cluster
@@ -20,7 +21,8 @@ OLDER = "1a4d039817046a1c388faaaf2c1091f6145ea13f"  # the last commit without a 
 PATIENCE = 120  # seconds; the machine may be busy
 RAISING = "all members can read a newer command format"  # in the leader's log
 REFUSING = "reads command formats up to 1, but the cluster has format"  # in the logs of the other members
-UNKNOWN = "the command has an unknown format"  # the older program's reason to stop, as docs/operate/upgrade.md documents it
+UNKNOWN = "the command has an unknown format"  # the older program's reason to stop while it applies the log
+NEWER_DIRECTORY = "has format version 3, this program knows version 1"  # its reason not to start
 PAUSE_SECONDS_MAX = 10  # between acknowledged writes
 
 # The errors of writes while a member stops or the leader changes. "no answer" is an error of the connection. The older
@@ -114,8 +116,7 @@ def refused_before_the_raise_is_flushed(cluster, older):
 
 
 def refused_after_the_raise_is_flushed(cluster, older, newest):
-    """After an orderly stop, the raise is in the store, where the older program does not look for it. It starts, but the
-    other members refuse it."""
+    """After an orderly stop, the raise is in the store, where the older program does not look for it."""
     victim = cluster.followers()[0]
     victim.end("SIGTERM")
     if format_on_disk(victim, victim.binary) != newest:
@@ -125,17 +126,20 @@ def refused_after_the_raise_is_flushed(cluster, older, newest):
 
 def check_refused(victim, older):
     """Starts the older program on the member's data. It must stop because of the command, or be refused by all others and
-    serve no client. Then the member returns to its own program."""
+    serve no client. If the data directory's format has already followed the raise, the program must not even start. Then the member
+    returns to its own program."""
+    is_newer = "format 3" in Path(victim.folder, "data/member/identity").read_text(encoding="ascii").splitlines()
+    reason = NEWER_DIRECTORY if is_newer else UNKNOWN
     others = [member for member in victim.cluster.members if member is not victim]
     since = {member: len(member.logged()) for member in [victim, *others]}
     newer, victim.binary = victim.binary, older
     victim.start()
     end = time.monotonic() + PATIENCE
-    while not all(REFUSING in member.logged()[since[member]:] for member in others):
+    while is_newer or not all(REFUSING in member.logged()[since[member]:] for member in others):
         status = victim.process.poll()
         if status is not None:
-            if status == 0 or UNKNOWN not in victim.logged()[since[victim]:]:
-                raise Failed(f"the older program exits with {status} and without \"{UNKNOWN}\": see {victim.folder}/server.log")
+            if status == 0 or reason not in victim.logged()[since[victim]:]:
+                raise Failed(f"the older program exits with {status} and without \"{reason}\": see {victim.folder}/server.log")
             return return_to(victim, newer)
         if time.monotonic() > end:
             raise Failed(f"the other members accept the older program on data with a newer command format: see {victim.folder}/server.log")
