@@ -28,6 +28,9 @@ constexpr std::chrono::seconds kStartPatience{3};
 constexpr std::chrono::seconds kRemovalTimeout{8};
 constexpr std::chrono::milliseconds kRetryInterval{200};
 
+constexpr const char* kUnsteadyVoters =
+    "too few of the other voters have a steady connection to the leader. Check regent status, and try again.";
+
 CommandAnswer Failed(std::string text) { return {kExitNot, std::move(text)}; }
 
 CommandAnswer NoQuorum(const ClusterStatus& status) {
@@ -325,7 +328,8 @@ void OperatorCommands::RemoveMember(const Target& target, MonotonicTime deadline
           {kExitDone, target.name + " was removed from the cluster. Its data directory is of no use any more."});
     }
     if ((removed != api::ErrLeaderChanged() && removed != api::ErrUnhealthy()) || loop_.Now() >= deadline) {
-      return done(Failed("cannot remove " + target.name + ": " + std::string(removed.message())));
+      const std::string cause = removed == api::ErrUnhealthy() ? kUnsteadyVoters : std::string(removed.message());
+      return done(Failed("cannot remove " + target.name + ": " + cause));
     }
     loop_.PostAfter(kRetryInterval, [this, target, deadline, done = std::move(done)]() mutable {
       RemoveMember(target, deadline, std::move(done));

@@ -222,6 +222,17 @@ TEST_F(ControlEndpointsTest, ARemovalIsRepeatedAfterAChangeOfTheLeader) {
   EXPECT_THAT(Shown(*response_), StartsWith("0 n2 was removed"));
 }
 
+TEST_F(ControlEndpointsTest, ARemovalGivesUpIfTheVotersKeepReconnecting) {
+  control_.status.healing = false;
+  control_.outcome = api::ErrUnhealthy();
+  Ask(Request("POST", "/remove?node=n2"));
+  scheduler_.RunFor(7s);
+  EXPECT_FALSE(response_.has_value());
+  scheduler_.RunFor(2s);
+  ASSERT_TRUE(response_.has_value());
+  EXPECT_THAT(Shown(*response_), StartsWith("1 cannot remove n2: too few of the other voters have a steady"));
+}
+
 TEST_F(ControlEndpointsTest, RemoveAsksBeforeTheClusterLosesItsSafety) {
   control_.status = ThreeNodes();
   control_.on_change = [this] { control_.status.members[2].drained = true; };
