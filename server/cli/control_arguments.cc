@@ -107,6 +107,7 @@ std::vector<Command> CommandsOnRecords() {
        .arguments = "[SETTING]",
        .summary = "Print the settings of the cluster.",
        .details = "Each line has the form that regent set accepts. With SETTING, the command prints only its value.\n"
+                  "The list omits standbys, name, fleet and upgrade while they have their defaults.\n"
                   "The exit code is 1 without a quorum, because the values may then be outdated.\n",
        .examples = "  regent get\n  regent get voters\n  regent get --json\n",
        .flags = {"--json"},
