@@ -63,6 +63,10 @@ def repeated_init_without_disk(options):
         def require_refusal():
             code, said = machine.run("sh", "-c", 'mount --bind "$0" /etc/fstab && regent init', str(fstab))
             require(code == 1 and "is not mounted" in said and not machine.runs(), f"regent init exits with {code}: {said}")
+        settings = Path(machine.folder, "default/regent")
+        settings.write_text("ETCD_DATA_DIR=/var/lib/other\nETCD_WAL_DIR=/var/lib/regent/log\n", encoding="ascii")
+        require_refusal()  # only the log is on the missing disk
+        settings.unlink()
         require_refusal()
         machine.regent("init")
         until(lambda: list(Path(machine.folder, "lib").glob("*/membership*")), "the member file")
