@@ -9,9 +9,10 @@ import tempfile
 from pathlib import Path
 
 from machines import SOCKET
-from pods import eventually, execute
+from pods import execute
 from regent_test import programs
 from regent_test.clients import Client
+from regent_test.healing_nodes import until
 from regent_test.ports import free_ports
 from regent_test.runner import Workspace
 from regent_test.server_process import ServerProcess
@@ -50,7 +51,7 @@ class Controller(ServerProcess):
         if self.inviter and not self.sign.is_file():
             require(self.inviter.running(), f"{self.name} tries to join, but no other controller runs")
             answers = []
-            eventually(lambda: answers.append(self.inviter.call("cluster/member/add", peerURLs=[self.peer_url])) or answers[-1], f"the addition of {self.name}")
+            until(lambda: answers.append(self.inviter.call("cluster/member/add", peerURLs=[self.peer_url])) or answers[-1], f"the addition of {self.name}")
             peers = ",".join(f"{one.get('name', self.name)}={one['peerURLs'][0]}" for one in answers[-1]["members"])
             joining = [f"--initial-cluster={peers}", "--initial-cluster-state=existing"]
         self.spawn([self.program, *self.flags(), *joining])
@@ -154,7 +155,7 @@ def follow_name(options, kind):
 
         def rename(number):
             accounts.name(number)
-            eventually(lambda: admitted() == ([number] if number else []), f"the permission for only the {kind} {number}")
+            until(lambda: admitted() == ([number] if number else []), f"the permission for only the {kind} {number}")
 
         accounts.start()
         accounts.server.await_log(f"there is no {kind}")

@@ -14,18 +14,11 @@ import certificates
 from machines import SocketClient
 from members import Cluster
 from operators import await_status, standbys
-from regent_test import ROOT, Failed, processes, programs
+from regent_test import ROOT, processes, programs
 from regent_test.clients import fetch
+from regent_test.healing_nodes import until
 from regent_test.ports import free_ports
 from unvisited import require
-
-
-def eventually(holds, what):
-    end = time.monotonic() + 60
-    while not holds():
-        if time.monotonic() > end:
-            raise Failed(f"{what} did not come within 60 s")
-        time.sleep(0.1)
 
 
 def execute(*command, **variables):
@@ -37,13 +30,13 @@ def ready_standby(cluster, options):
     """A standby passes /readyz. Without healing, it is a learner like etcd's, and does not."""
     first = cluster.members[0]
     control = [options.binary, "set", f"--data-dir={first.folder}/data"]
-    eventually(lambda: execute(*control, "healing=on")[0] == 0, "healing")
+    until(lambda: execute(*control, "healing=on")[0] == 0, "healing")
     [name] = standbys(await_status(first, lambda seen: len(standbys(seen)) == 1, "a standby", 60))
     [standby] = [member for member in cluster.members if member.name == name]
-    eventually(lambda: standby.client().status().get("isLearner"), "the standby's knowledge of its role")
-    eventually(lambda: fetch(standby.host, standby.client_port, "/readyz", timeout=30)[0] == 200, "a ready standby")
+    until(lambda: standby.client().status().get("isLearner"), "the standby's knowledge of its role")
+    until(lambda: fetch(standby.host, standby.client_port, "/readyz", timeout=30)[0] == 200, "a ready standby")
     require(execute(*control, "healing=off")[0] == 0, "healing stays on")
-    eventually(lambda: "non_learner failed" in fetch(standby.host, standby.client_port, "/readyz", timeout=30)[1], "a learner that is not ready")
+    until(lambda: "non_learner failed" in fetch(standby.host, standby.client_port, "/readyz", timeout=30)[1], "a learner that is not ready")
     return f"{name} was ready as a standby"
 
 
@@ -86,7 +79,7 @@ def socket_for_a_user(options):
         variables = {"ETCD_CONTROL_SOCKET": f"{folder}/log/control.sock"}
         server = processes.start([*command, "--client-socket-user=nobody"], folder + "/log", env=variables)
         try:
-            eventually(lambda: connects("nobody"), "a connection of the user")
+            until(lambda: connects("nobody"), "a connection of the user")
             require(not connects("daemon"), "another user connects")
             require(execute(options.binary, "status", "--wait=synced", f"--data-dir={folder}/data", **variables)[0] == 0, "no control socket")
         finally:
@@ -106,7 +99,7 @@ def both_families(options):
                                   f"--advertise-client-urls=http://[::1]:{client}", f"--listen-peer-urls=http://0.0.0.0:{peer}",
                                   f"--listen-metrics-urls=http://0.0.0.0:{metrics},http://[::1]:{metrics}"], folder + "/log", env={})
         try:
-            eventually(lambda: all(accepts(host, port) for host in ("127.0.0.1", "::1") for port in ports), "connections of both families")
+            until(lambda: all(accepts(host, port) for host in ("127.0.0.1", "::1") for port in ports), "connections of both families")
         finally:
             processes.kill(server)
     return "three ports accept IPv4 and IPv6"
@@ -127,7 +120,7 @@ def expiring_certificate(options):
         member.await_log("peer.crt expires at")
         require(f"Warning: The certificate {pki}/peer.crt expires at" in execute(*status)[1] and days_left() == 2, "there is no warning")
         certificates.issue(pki, "peer", ["127.0.0.1"], days=31)
-        eventually(lambda: "peer.crt" not in execute(*status)[1] and days_left() == 31, "the end of the warning")
+        until(lambda: "peer.crt" not in execute(*status)[1] and days_left() == 31, "the end of the warning")
         require("ca.crt expires at" in execute(*status)[1], "there is no warning about the CA")
         files = [one["file"] for one in json.loads(execute(*status, "--json")[1])["certificates"]]
         require(files == [f"{pki}/peer.crt", f"{pki}/ca.crt"], f"the status lists {files}")
@@ -147,14 +140,14 @@ def unusable_renewal(options):
 
         certificates.issue(pki, "next", ["127.0.0.1"], days=31)
         (pki / "next.crt").rename(pki / "peer.crt")
-        eventually(lambda: f"would fail at its next start, because the key {pki}/peer.key" in execute(*status)[1], "the warning")
+        until(lambda: f"would fail at its next start, because the key {pki}/peer.key" in execute(*status)[1], "the warning")
         require("peer.crt expires at" in execute(*status)[1] and alerts(), "the unusable certificate counts as renewed")
         require("peer.key" in json.loads(execute(*status, "--json")[1])["certificates"][0]["problem"], "the JSON lacks the problem")
         caller = ssl.create_default_context(cafile=pki / "ca.crt")
         with caller.wrap_socket(socket.create_connection((member.host, member.peer_port), 30), server_hostname="127.0.0.1") as link:
             require(link.getpeercert()["subject"] == ((("commonName", "peer"),),), "the previous certificate is not in use")
         (pki / "next.key").rename(pki / "peer.key")
-        eventually(lambda: "peer.crt" not in execute(*status)[1] and not alerts(), "the end of the warning")
+        until(lambda: "peer.crt" not in execute(*status)[1] and not alerts(), "the end of the warning")
     return "the previous certificate stays in use, with a warning"
 
 

@@ -2,11 +2,10 @@
 import contextlib
 import os
 import subprocess
-import time
 from pathlib import Path
 
 from regent_test import Failed
-from regent_test.server_process import PATIENCE_SECONDS
+from regent_test.healing_nodes import until
 
 
 @contextlib.contextmanager
@@ -18,11 +17,9 @@ def traced(pids, *flags, output=os.devnull):
     """
     with subprocess.Popen(["strace", "-qq", *flags, "-o", output, *(f"-p{pid}" for pid in pids)]) as tracer:
         try:
-            end = time.monotonic() + PATIENCE_SECONDS
-            while _untraced_threads(pids, "-f" in flags):
-                if tracer.poll() is not None or time.monotonic() > end:
-                    raise Failed(f"strace cannot attach to {pids}")
-                time.sleep(0.01)
+            until(lambda: tracer.poll() is not None or not _untraced_threads(pids, "-f" in flags), "strace to attach", pause=0.01)
+            if tracer.returncode is not None:
+                raise Failed(f"strace cannot attach to {pids}")
             yield tracer
         finally:
             tracer.kill()
