@@ -73,13 +73,17 @@ func (c *cluster) published() int {
 
 const publishedName = "kube-root-ca.crt"
 
+// After an outage of their API server, the controllers back off twice, for up to a minute each time: before they learn
+// that their watches are too old, and before they list again.
+const controllerPatience = 2*time.Minute + requestPatience
+
 func (c *cluster) awaitPublished(t *testing.T, namespace string) {
 	t.Helper()
 	if !c.controllers {
 		return
 	}
 	path := configMaps(namespace) + "/" + publishedName
-	for deadline := time.Now().Add(requestPatience); ; time.Sleep(50 * time.Millisecond) {
+	for deadline := time.Now().Add(controllerPatience); ; time.Sleep(50 * time.Millisecond) {
 		code, _, err := c.uncached.call(t.Context(), "GET", path, nil)
 		if err == nil && code == http.StatusOK {
 			return
