@@ -48,7 +48,8 @@ if(CCACHE)
 endif()
 find_program(MOLD mold)
 if(MOLD AND NOT REGENT_SANITIZE)
-  add_link_options(-fuse-ld=mold)
+  # GCC adds libatomic through a linker script that the mold of Debian 13 cannot parse. Nothing needs that library.
+  add_link_options(-fuse-ld=mold $<$<CXX_COMPILER_ID:GNU>:-fno-link-libatomic>)
 endif()
 
 # A GCC that was itself built for a glibc before 2.30 measures the timeouts of condition variables and locks by the wall clock.
