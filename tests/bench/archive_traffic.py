@@ -18,6 +18,7 @@ FOLDER = Path(ROOT, "out/bench/data/traffic")
 IDLE_SECONDS = 20
 QUIET_SECONDS = IDLE_SECONDS + 5
 LOGS_A_DAY = 1440
+INTERVALS_BETWEEN_AUDITS = 8
 PADDING = [f"{number:040}.example" for number in range(92)]  # makes the certificate 5 kB long, like a public chain
 
 
@@ -91,20 +92,36 @@ def measure_uploads(server, store, minutes):
     return wire / logs
 
 
+def force_base(server):
+    """Makes the archive prune its objects, and store and verify one base. Returns the status with that base.
+
+    Bases are at least ten intervals apart, and a node that waits for the next base prunes in each interval. A short interval avoids
+    that wait. The short interval also restarts the audits, so every call causes the same number of them.
+    """
+    base = server.archive()["base_mark"]
+    server.regent("set", "archive-interval=1s")
+    server.regent("set", f"archive-keep={IDLE_SECONDS}s")
+    seen = server.archive(lambda seen: seen["base_mark"] > base)
+    server.regent("set", "archive-keep=30d")
+    server.regent("set", f"archive-interval={IDLE_SECONDS}s")
+    server.archive(lambda seen: seen["verified_mark"] > base)
+    time.sleep(INTERVALS_BETWEEN_AUDITS + QUIET_SECONDS)
+    return seen
+
+
 def measure_upkeep(server, store):
-    """Forces bases until the logs have been listed, verified and deleted. Returns the bytes for each log, and for a base."""
+    """Forces bases until the logs have been listed, verified and deleted. Returns the bytes for each log, and for a base.
+
+    The logs are verified in the first round and deleted in a later one. At least one of four rounds therefore has only a base.
+    """
     server.regent("set", "archive-interval=1s")
     server.archive(lambda seen: seen["age_seconds"] == 0)
     server.regent("set", f"archive-interval={IDLE_SECONDS}s")  # audits become rare; the uploads have counted them
     logs, rounds = store.logs(), []
-    time.sleep(QUIET_SECONDS)
-    while len(rounds) < 3 or logs.keys() & store.logs().keys():
-        before, base = store.wire_bytes(), server.archive()["base_mark"]
-        server.regent("set", f"archive-keep={IDLE_SECONDS}s")
-        seen = server.archive(lambda seen, base=base: seen["base_mark"] > base)
-        server.regent("set", "archive-keep=30d")
-        server.archive(lambda seen, base=base: seen["verified_mark"] > base)
-        time.sleep(QUIET_SECONDS)
+    time.sleep(INTERVALS_BETWEEN_AUDITS + QUIET_SECONDS)
+    while len(rounds) < 4 or logs.keys() & store.logs().keys():
+        before = store.wire_bytes()
+        seen = force_base(server)
         rounds.append(store.wire_bytes() - before)
     print(f"bases of {seen['base_bytes']} bytes after {len(logs)} logs: {rounds} bytes on the wire", flush=True)
     return (sum(rounds) - len(rounds) * min(rounds)) / len(logs), min(rounds)
