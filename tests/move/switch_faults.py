@@ -48,6 +48,7 @@ def begin_switch(regent):
         stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True))
     said = command.stdout.readline()
     require("differs" not in said and "has the hash" not in said, said)
+    require("1 seconds" not in said, said)
     return command if "The hashes are equal" in said else None
 
 

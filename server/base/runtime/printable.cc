@@ -63,4 +63,6 @@ std::string QuoteKey(std::string_view key) {
 
 std::string KeyCountText(uint64_t count) { return std::to_string(count) + (count == 1 ? " key" : " keys"); }
 
+std::string SecondCountText(int64_t count) { return std::to_string(count) + (count == 1 ? " second" : " seconds"); }
+
 }  // namespace regent::server

@@ -20,7 +20,8 @@ std::string Printable(std::string_view text);
 std::string QuoteForShell(std::string_view bytes);
 // Like QuoteForShell, but shortens a key of more than 512 bytes.
 std::string QuoteKey(std::string_view key);
-std::string KeyCountText(uint64_t count);  // "1 key", "2 keys"
+std::string KeyCountText(uint64_t count);    // "1 key", "2 keys"
+std::string SecondCountText(int64_t count);  // "1 second", "2 seconds"
 
 // While this object exists, it filters `stream`, which then writes only printable text, newlines and tabs. The filter
 // does not buffer, so each insertion must consist of whole UTF-8 characters. A name within a line still needs

@@ -4,6 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "api/contract/status_macros.h"
 #include "raft/planted_bug.h"
+#include "server/base/runtime/printable.h"
 #include "server/features/move/describe_move.h"
 #include "server/features/move/kine_lists.h"
 #include "server/features/move/move_lead.h"
@@ -232,7 +233,7 @@ class MoveVerifier {
     }
     if (!keys.empty()) {
       return absl::StrCat("a client has written to ", record_->source.name(), " directly within the last ",
-                          record_->quiet_seconds, " seconds: ", keys,
+                          SecondCountText(record_->quiet_seconds), ": ", keys,
                           ". Point it at this cluster, and try again after that time. regent move status shows more");
     }
     if (notes.surveyed_check < record_->check && waited < MoveJob::kTimeout) return "";

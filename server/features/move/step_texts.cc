@@ -31,10 +31,10 @@ std::string ChangesForClients(const storage::MoveRecord& move, const ClusterStat
 }  // namespace
 
 std::string SwitchText(const storage::MoveRecord& move, const ClusterStatus& cluster, bool compacts) {
-  std::string text =
-      absl::StrCat("The hashes are equal at revision ", move.evidence.hashed_revision,
-                   AboutSource(move, ", and no client has written to etcd directly for "), move.quiet_seconds,
-                   " seconds.\n", ChangesForClients(move, cluster, compacts), MoveNoteLines(move));
+  std::string text = absl::StrCat("The hashes are equal at revision ", move.evidence.hashed_revision,
+                                  AboutSource(move, ", and no client has written to etcd directly for "),
+                                  SecondCountText(move.quiet_seconds), ".\n",
+                                  ChangesForClients(move, cluster, compacts), MoveNoteLines(move));
   for (const std::string& warning : MoveWarnings(move, KeyNames::kShown))
     absl::StrAppend(&text, "Warning: ", warning, "\n");
   if (move.evidence.evaluated.phase == storage::MovePhase::kNone)
