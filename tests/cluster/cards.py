@@ -161,6 +161,25 @@ def ipv6_beside_nat(options):
         return site.result()
 
 
+def ipv6_without_router(options):
+    """The printed command works. Docker's IPv4 address does not count, and with two IPv6 networks, the operator must choose."""
+    with unvisited(options, "ipv6_without_router", 3) as site:
+        first, second, other = site.machines
+        for number, machine in enumerate(site.machines, 1):
+            move(machine, "")
+            ip("addr", "add", f"fd77::{number}/64", "dev", "eth0", "nodad", namespace=machine.name)
+            add_card(machine, "docker0", "172.17.0.1")
+        target = target_in(first.regent("init"))
+        require(target.startswith("[fd77::1]:"), f"the join command has the address {target.partition('/')[0]}")
+        second.join(target)
+        site.members = [first, second]
+        site.starts = dict.fromkeys(site.members)
+        await_addresses(site, ["[fd77::1]", "[fd77::2]"])
+        add_card(other, "wg0", "fd78::3")
+        require("fd77::3 (eth0), fd78::3 (wg0)" in (said := refusal(other, "init")), f"regent init says: {said}")
+        return site.result()
+
+
 def renamed_cards(options):
     """All nodes boot with new addresses on cards with new names. The second time, another card has taken the old name."""
     with unvisited(options, "renamed_cards", 3) as site, listen() as listener:
@@ -213,4 +232,5 @@ def running_voter_moves(options):
         return f"highly available after {times[0]:.1f} s for a follower, and {times[1]:.1f} s for the leader"
 
 
-SCENARIOS = [vagrant_cards, same_nat_address, firewalled_default_route, chosen_addresses, ipv6_beside_nat, renamed_cards, running_voter_moves]
+SCENARIOS = [vagrant_cards, same_nat_address, firewalled_default_route, chosen_addresses, ipv6_beside_nat, ipv6_without_router,
+             renamed_cards, running_voter_moves]

@@ -141,8 +141,10 @@ absl::StatusOr<std::string> GuessAddress(const std::string& by_default_route, co
   if (!by_default_route.empty() && by_default_route != kNatOfGuests) return by_default_route;
   std::vector<CardAddress> candidates = Candidates(all);
   if (candidates.empty()) candidates = all;
-  std::erase_if(candidates,
-                [&](const CardAddress& one) { return !IsIpv4(one.address) || one.address == by_default_route; });
+  const bool has_ipv4 = std::ranges::any_of(candidates, IsIpv4, &CardAddress::address);
+  std::erase_if(candidates, [&](const CardAddress& one) {
+    return (has_ipv4 && !IsIpv4(one.address)) || one.address == by_default_route;
+  });
   if (candidates.size() == 1 || (!candidates.empty() && !by_default_route.empty())) return candidates[0].address;
   if (!by_default_route.empty()) return by_default_route;
   if (candidates.empty()) return absl::NotFoundError("this machine has no network address");
@@ -152,8 +154,10 @@ absl::StatusOr<std::string> GuessAddress(const std::string& by_default_route, co
 }
 
 std::string AddressOfDefaultRoute() {
-  const std::string ipv4 = SourceAddress(kFarIpv4);
-  return ipv4.empty() ? SourceAddress(kFarIpv6) : ipv4;
+  for (const char* far : {kFarIpv4, kFarIpv6}) {
+    if (std::string own = SourceAddress(far); CanBePublished(own)) return own;
+  }
+  return "";
 }
 
 absl::StatusOr<std::string> OwnAddress() {

@@ -27,11 +27,12 @@ std::string FindAddress(const std::string& wanted, const std::vector<CardAddress
 // "10.0.0.1 (eth0), 10.8.0.1 (wg0)"
 std::string ListAddresses(const std::vector<CardAddress>& addresses);
 
-// The best guess of a node that has met no other one: the address of the default route, or else the only candidate. Pure.
+// The best guess of a node that has met no other one: the address of the default route, or else the only candidate. An IPv6
+// address is a candidate only if no IPv4 address is. Pure.
 //
 // Errors: NotFound if the machine has no network; FailedPrecondition, with the candidates, if there are several.
 absl::StatusOr<std::string> GuessAddress(const std::string& by_default_route, const std::vector<CardAddress>& all);
-// IPv4 takes precedence. Empty if there is no default route.
+// IPv4 takes precedence. Empty if there is no default route, or if its address cannot be published.
 std::string AddressOfDefaultRoute();
 // GuessAddress for this machine.
 absl::StatusOr<std::string> OwnAddress();

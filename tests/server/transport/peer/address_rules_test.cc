@@ -41,6 +41,16 @@ TEST(OwnAddress, IsNeitherThatOfAContainerNetworkNorThatOfEveryGuest) {
   EXPECT_TRUE(absl::IsNotFound(GuessAddress("", {}).status()));
 }
 
+TEST(OwnAddress, IsAnIpv6AddressOnlyIfNoIpv4AddressLeadsToOtherMachines) {
+  std::vector<CardAddress> all = {{"172.17.0.1", "docker0"}, {"fd00::1", "eth0"}, {"fd00::100", "eth0"}};
+  EXPECT_EQ(GuessAddress("", all).value(), "fd00::1");
+  all.push_back({"fd01::1", "wg0"});
+  EXPECT_THAT(std::string(GuessAddress("", all).status().message()),
+              ::testing::HasSubstr("fd00::1 (eth0), fd01::1 (wg0). Choose"));
+  all.insert(all.begin(), {"10.0.0.1", "eth1"});
+  EXPECT_EQ(GuessAddress("", all).value(), "10.0.0.1");
+}
+
 TEST(OwnAddress, ACardStandsForItsPrimaryAddress) {
   const std::vector<CardAddress> all = {{"10.0.0.7", "eth0"}, {"10.0.0.100", "eth0"}, {"fd00::1", "wg0"}};
   EXPECT_EQ(FindAddress("eth0", all), "10.0.0.7");
