@@ -113,6 +113,17 @@ def kine_refusals(site):
     return "a changed value is found"
 
 
+def kine_with_a_large_value(site):
+    kine, regent = Kine(site), Regent(site, flags=["--max-request-bytes=100000"])
+    kine.fill("/large/", 1, size=200_000)
+    regent.follow(kine)
+    regent.await_refusal("value, /large/1,", NO_FENCE)
+    write(regent.first, "/large/1", int(regent.first.call("kv/range", key=text("/large/1"))["kvs"][0]["mod_revision"]), "small")
+    regent.await_dry_run()
+    regent.switch(NO_FENCE)
+    return require_same_keys(kine, regent)
+
+
 def kine_loses_its_last_writes(site):
     """As after a power failure. It uses their revisions again before Regent is back."""
     kine, regent = Kine(site), Regent(site)
@@ -238,4 +249,4 @@ def kubernetes_on_kine(site):
 
 
 SCENARIOS = [kubernetes_on_kine, kine_keeps_revisions_and_leases, kine_behind_a_late_node, kine_overtakes_its_follower, kine_refusals,
-             kine_loses_its_last_writes, kine_is_cut_off_from_the_leader, kine_faults_under_load]
+             kine_with_a_large_value, kine_loses_its_last_writes, kine_is_cut_off_from_the_leader, kine_faults_under_load]

@@ -8,11 +8,13 @@ import signal
 import subprocess
 import time
 
+from kine_server import change
 from load import Load
 from regent_test import processes, programs
+from regent_test.clients import text
 from regent_test.healing_nodes import until
 from regent_test.ports import free_ports
-from sides import QUIET, Etcd, Regent
+from sides import QUIET, Etcd, Regent, ask_node
 from stage import refused, succeeded
 from unvisited import require
 
@@ -190,29 +192,56 @@ def refused_switches(site):
     return regent.switch_and_compare(etcd)
 
 
+def set_limit(regent, member, limit):
+    member.stop()
+    member.flags = (f"--max-request-bytes={limit}",) if limit else ()
+    regent.start()
+
+
 def values_above_the_limit(site):
-    """Deleted and overwritten values do not count. The limit that the dry run names must suffice."""
-    etcd, regent = Etcd(site), Regent(site, flags=["--max-request-bytes=100000"])
-    for key, size in ("deleted", 400_000), ("shrunk", 400_000), ("shrunk", 1), ("fits", 99_000):
-        etcd.first.put(key, "x" * size)
+    """The switch waits for each member, and the limit that it names suffices. Deleted and overwritten values do not count."""
+    etcd, regent = Etcd(site, flags=[f"--max-request-bytes={4 << 20}"]), Regent(site, 3)
+    key = "largest\x1b" + "k" * 100
+    for name, size in ("deleted", 3_000_000), ("shrunk", 3_000_000), ("shrunk", 1), ("large", 1_600_000), (key, 2_000_000):
+        etcd.first.put(name, "x" * size)
     etcd.do("del deleted")
     regent.follow(etcd)
+    said = regent.await_refusal("--max-request-bytes of r1, r2 and r3.")
+    needed = int(re.search(r"value, largest.*--max-request-bytes=(\d+) or more", said)[1])
+    require(2_000_000 < needed < 2_001_000 and "\x1b" not in said and not etcd.alarms(), f"the switch says: {said}")
+    first, second, third = regent.members
+    for member, limit in (first, needed), (second, needed - 1), (third, needed):
+        set_limit(regent, member, limit)
+    regent.await_refusal("--max-request-bytes of r2.", "--dry-run")
+    set_limit(regent, second, needed)
+    set_limit(regent, first, None)
+    regent.await_refusal("--max-request-bytes of r1.")
+    set_limit(regent, first, needed)
+    regent.await_dry_run()
+    regent.switch()
+    for member in regent.members:
+        revision = member.call("kv/range", key=text(key), keys_only=True)["kvs"][0]["mod_revision"]
+        require(member.call("kv/txn", **change(key, revision, "y" * 2_000_000)).get("succeeded"), f"{member.name} cannot update the value")
+    return f"it needs {needed} bytes"
 
-    def dry_run():
-        return until(lambda: (result := regent.move("switch", QUIET, "--dry-run"))[0] == 0 and result[1], "the dry run", pause=1)
 
-    require("max-request-bytes" not in (said := dry_run()), f"the dry run says: {said}")
-    etcd.first.put("large", "x" * 100_000)
-    etcd.first.put("largest\x1b", "x" * 200_000)
-    said = dry_run()
-    needed = re.search(r"2 values are too large .*--max-request-bytes=100000.*largest.*needs (\d+)", said)
-    require(needed and "\x1b" not in said, f"the dry run says: {said}")
-    regent.kill()
-    regent.first.flags = (f"--max-request-bytes={needed[1]}",)
-    regent.start()
-    require("max-request-bytes" not in (said := dry_run()), f"the dry run says: {said}")
-    regent.first.put("largest\x1b", "y" * 200_000)
-    return f"it needs {needed[1]} bytes"
+def large_value_after_the_check(site):
+    """The switch is given up, and etcd keeps serving. --source-is-gone has no check of its own before it, but refuses, too."""
+    etcd, regent = Etcd(site), Regent(site, flags=["--max-request-bytes=100000"])
+    etcd.first.put("fits", "x" * 99_000)
+    regent.follow(etcd)
+    succeeded(regent.move("switch", QUIET, "--dry-run"))
+    etcd.first.put("late", "x" * 200_000)
+    said = ask_node(regent.first, "POST", "switch?check=1")[1].decode()
+    require("was given up" in said and "value, late," in said, f"the switch says: {said}")
+    until(lambda: not etcd.alarms(), "the end of the fence")
+    regent.first.put("small", "x")
+    regent.await_copy(etcd)
+    etcd.kill()
+    refused(regent.move("switch", "--source-is-gone"), "value, late,")
+    set_limit(regent, regent.first, None)
+    succeeded(regent.move("switch", "--source-is-gone"))
+    return f"the value is updated at revision {regent.first.put('late', 'y' * 200_000)}"
 
 
 def source_is_gone(site):
@@ -255,4 +284,5 @@ def trial_without_quorum(site):
 
 
 SCENARIOS = [whole_move, through_a_spare, interrupted_way_back, refused_starts, equal_cluster_ids, refused_switches, values_above_the_limit,
+             large_value_after_the_check,
              source_is_gone, trial_without_quorum]

@@ -167,6 +167,17 @@ class Regent(Side):
             return not re.search("directly within|until it has caught up|was given up|does not respond", result[1]) and succeeded(result)
         return int(re.search(r"Switched in (\d+) ms", until(attempt, "the switch", pause=1))[1])
 
+    def await_dry_run(self):
+        until(lambda: self.move("switch", QUIET, "--dry-run")[0] == 0, "a dry run that passes", pause=1)
+
+    def await_refusal(self, reason, *flags):
+        """Repeats the switch until it is refused for this reason, and returns what it printed. It must never succeed."""
+        def attempt():
+            code, said = self.move("switch", QUIET, *flags)
+            require(code != 0, f"the switch was not refused: {said}")
+            return reason in said and said
+        return until(attempt, f"the refusal {reason}", pause=1)
+
     def go_back(self, etcd, meanwhile=lambda: None):
         file = self.site.folder / "back.db"
         # A member that has just started counts once its first report has arrived.

@@ -77,7 +77,7 @@ class CutoverDriver {
     const SourceSurvey& survey = surveyor_.Take(record_);
     if (context_.state() != record_->state) return true;
     is_reached_ = survey.member.has_value();
-    const SourceEvaluation evaluation =
+    SourceEvaluation evaluation =
         EvaluateSource(survey, *record_, context_.Seconds(), context_.ReadsFindings(), context_.options.mutants);
     MoveFacts facts{.state = record_->state, .survey = evaluation.facts, .is_kine = record_->source.is_kine};
     const bool is_unanimous = Publish(survey, evaluation, users_before);
@@ -87,6 +87,13 @@ class CutoverDriver {
                                  (Is(MovePhase::kFollowing) || Is(MovePhase::kHolding) || Is(MovePhase::kLeaving));
     const storage::LeaseTtls own = compares_leases ? leases_.Own(*view) : storage::LeaseTtls();
     facts.store = {view->revision().value, DigestOfLeases(own), storage::UsersVersion(*context_.store.auth())};
+    if (Is(MovePhase::kHolding) && facts.survey.has_value()) {
+      // After `view`, so that the search covers the revision with which the cluster would switch.
+      if (const absl::Status fit = CheckLaterValues(); !fit.ok()) {
+        evaluation.findings.push_back({.stops = true, .text = std::string(fit.message())});
+        facts.survey->has_obstacle = true;
+      }
+    }
     facts.is_late = Is(MovePhase::kHolding) && job_.Now() - since_ > kHoldMax;
     const MoveStep step = NextMoveStep(facts, context_.options.mutants);
     if (step.kind == MoveStep::Kind::kPropose) {
@@ -99,6 +106,14 @@ class CutoverDriver {
     if (compares_leases && (step.kind == MoveStep::Kind::kCopyLeases || Is(MovePhase::kFollowing)))
       REGENT_RETURN_IF_ERROR(leases_.Copy(own));
     return step.kind != MoveStep::Kind::kNothing;
+  }
+
+  // Clients may have written a large value since the operator's check.
+  absl::Status CheckLaterValues() {
+    REGENT_ASSIGN_OR_RETURN(const LargestValue largest,
+                            FindLargestValue(job_, lead_.With([](const MoveNotes& notes) { return notes.largest; })));
+    lead_.With([&](MoveNotes& notes) { notes.largest = largest; });
+    return CheckRequestLimits(job_, largest);
   }
 
   // Returns whether the verifier has confirmed the restore. Any obstacle voids that, because the operator must then act.

@@ -15,6 +15,7 @@
 #include "server/features/move/source_evaluation.h"
 #include "server/features/move/source_link.h"
 #include "server/healing/health/cluster_status.h"
+#include "storage/cluster/healing_records.h"
 #include "storage/disk/files.h"
 #include "storage/disk/formats.h"
 #include "storage/mvcc/published.h"
@@ -73,6 +74,8 @@ struct MoveContext : MoveParts {
   const std::shared_ptr<const storage::MoveRecord> none = std::make_shared<storage::MoveRecord>();
   // The connections to the source. Null if there is no move, or if it has just begun.
   storage::Published<SourceLink> link;
+  // The members' limits of requests (large_values.h). Null while this member starts.
+  storage::Published<const storage::SettingMap> limit_settings;
   // How many reports of forwarded calls (storage::MoveReport) this member has applied, from any member.
   std::atomic<uint64_t> reports{0};
   std::atomic<bool> is_stopped{false};  // this member is shutting down

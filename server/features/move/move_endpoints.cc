@@ -5,6 +5,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "api/contract/limits.h"
 #include "api/contract/status_macros.h"
 #include "server/admin/control_endpoints.h"
 #include "server/admin/describe.h"
@@ -232,10 +233,7 @@ MoveEndpoints::Result MoveEndpoints::CheckResult(const HttpRequest& request) {
         ". Compare both sides' answers, and if the difference is harmless, add --ignore-different-reads"));
   }
   REGENT_RETURN_IF_ERROR(CheckFindings());  // the check may be old
-  // The search takes too long for a real switch, which needs a fresh check.
-  const bool is_dry = request.method == "GET" && request.HasQuery("dry-run");
-  REGENT_ASSIGN_OR_RETURN(const std::string large, is_dry ? DescribeLargeValues(job_) : std::string());
-  return MoveDone(large + SwitchText(*record_, cluster, context_.compacts));
+  return MoveDone(SwitchText(*record_, cluster, context_.compacts));
 }
 
 MoveEndpoints::Result MoveEndpoints::Switch(const HttpRequest& request) {
@@ -284,6 +282,10 @@ MoveEndpoints::Result MoveEndpoints::SwitchWithoutSource(const HttpRequest& requ
         "the URLs do not lead to all members of etcd, so some may still serve. Make sure that " +
         ListText(unseen, "and") + " cannot run again, and add --ignore-other-members");
   }
+  // Without the source, no value can be deleted, so the highest limit must always do.
+  REGENT_ASSIGN_OR_RETURN(LargestValue largest, FindLargestValue(job_));
+  largest.request_bytes = std::min<uint64_t>(largest.request_bytes, api::kMaxRequestBytesMax);
+  REGENT_RETURN_IF_ERROR(CheckRequestLimits(job_, largest));
   // Reports take a second to arrive, and the leader surveys the source every two.
   const auto signs_of_life = [this] { return std::pair(context_.record()->evidence.at, context_.reports.load()); };
   job_.Sleep(std::chrono::seconds(2));

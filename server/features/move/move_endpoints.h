@@ -12,8 +12,7 @@
 //   POST /move/check      ?quiet=SECONDS   asks the leader whether the cluster may switch, and returns the number of
 //                                          this check. The check passes only if no client has used the source directly,
 //                                          bypassing Regent, in the last SECONDS
-//   GET  /move/verdict    ?check=NUMBER    the result of that check: what the switch will do, or why it is refused.
-//                                          With &dry-run, it also names values that are too large for this node
+//   GET  /move/verdict    ?check=NUMBER    the result of that check: what the switch will do, or why it is refused
 //   POST /move/switch     ?check=NUMBER    switches after a check that has passed
 //                         ?source-is-gone  switches although the source no longer answers. If the move's URLs do not
 //                                          cover all members of etcd, &ignore-other-members must confirm that the

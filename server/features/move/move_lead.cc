@@ -11,6 +11,8 @@ namespace regent::server {
 MoveLead::MoveLead(uint64_t led_term, const storage::MoveRecord& record)
     : term(led_term), notes_{.evidence = record.evidence} {
   notes_.evidence.copy.clear();
+  // A switch follows a check that has passed, which has searched the values after it has compared the hashes.
+  notes_.largest.revision = record.evidence.hashed_revision;
 }
 
 bool MoveLead::Note(MoveDuty duty, const absl::Status& status) {

@@ -19,6 +19,7 @@
 
 #include "server/features/move/direct_renewals.h"
 #include "server/features/move/direct_writers.h"
+#include "server/features/move/large_values.h"
 #include "server/features/move/move_job.h"
 
 namespace regent::server {
@@ -40,6 +41,7 @@ struct MoveNotes {
   // when the survey began, and whether the source and the store had the same users.
   int64_t surveyed_check = 0;
   bool has_same_users = false;
+  LargestValue largest;  // found by the last check, and kept up to date during the switch
   // To undo a switch, the operator restores etcd from a snapshot of Regent. The snapshot contains a *fence*, a numbered
   // alarm that stops etcd's writes. The verifier sets `restored_fence` to that number once it has found that all
   // members of etcd were restored; 0: not yet. `restored` describes that etcd.

@@ -197,12 +197,21 @@ class MoveVerifier {
              (!notes.renewals.IsUndecided(covered) && notes.renewals.Direct().empty());
     }));
     REGENT_RETURN_IF_ERROR(Compare(ChooseIdleMember(member)));
+    REGENT_RETURN_IF_ERROR(CheckValues());
     if (!member.is_kine() && !SourceVersion::Of(record_->source.version).HasAuthStatus())
       REGENT_RETURN_IF_ERROR(WantUsersOf(member));
     REGENT_RETURN_IF_ERROR(AwaitNotes(
         [](const MoveNotes& notes) { return notes.has_same_users && notes.copies_done == notes.copies_wanted; }));
     REGENT_ASSIGN_OR_RETURN(const int64_t newest, job_.ReadRevision(member));
     return job_.AwaitRevision(newest, std::chrono::milliseconds(kLagMillisecondsMax));
+  }
+
+  // The second search covers the writes during the first, which leaves little for the pause of the switch.
+  absl::Status CheckValues() {
+    REGENT_ASSIGN_OR_RETURN(const LargestValue live, FindLargestValue(job_));
+    REGENT_ASSIGN_OR_RETURN(const LargestValue largest, FindLargestValue(job_, live));
+    lead_.With([&](MoveNotes& notes) { notes.largest = largest; });
+    return CheckRequestLimits(job_, largest);
   }
 
   absl::Status WantUsersOf(const SourceMember& member) {

@@ -3,6 +3,7 @@
 #include "glog/logging.h"
 #include "server/admin/control_endpoints.h"
 #include "server/features/move/describe_move.h"
+#include "server/features/move/large_values.h"
 #include "server/features/move/move_endpoints.h"
 #include "server/features/move/move_lead.h"
 
@@ -24,6 +25,7 @@ StatusSection Mover::Describe(const ClusterStatus& /*status*/, StatusForm form) 
 void Mover::RefreshGauges() { SetMoveGauges(*context_.record(), metrics_); }
 
 void Mover::OnApplied(const AppliedChange& change) {
+  if (change.is_store_replaced || change.cluster_changed) ReadLimitSettings();
   if (change.is_store_replaced || change.move_changed) OnRowsChanged(change.move_reports);
 }
 
@@ -60,6 +62,7 @@ void Mover::Tick() {
   constexpr Duration kTick = std::chrono::milliseconds(250);
   is_ticking_ = state_.phase != storage::MovePhase::kNone && !context_.is_stopped.load();
   context_.raft_loop.Post([this] { context_.loop.Post([this, term = context_.led_term()] { ReviewLead(term); }); });
+  PublishLimit();
   if (!is_ticking_) return;
   context_.loop.PostAfter(kTick, [this] { Tick(); });
   if (const std::shared_ptr<SourceLink> link = context_.link.Load()) link->Probe();
@@ -112,6 +115,19 @@ void Mover::PublishEvidence(MoveLead& lead) {
   if (evidence == context_.record()->evidence || is_publishing_.exchange(true)) return;
   context_.Propose(storage::MoveCommand(storage::MoveKind::kEvidence, {}, 0, storage::EncodeMoveEvidence(evidence)),
                    lead.term, [this](const absl::Status&) { is_publishing_ = false; });
+}
+
+void Mover::ReadLimitSettings() {
+  context_.limit_settings.Store(
+      std::make_shared<const storage::SettingMap>(LimitSettingsIn(context_.store.Settings())));
+}
+
+void Mover::PublishLimit() {
+  std::optional<api::SettingRequest> setting = FindLimitSetting(context_);
+  if (!setting.has_value() || context_.is_stopped.load() || is_publishing_limit_.exchange(true)) return;
+  context_.raft_loop.Post([this, setting = *std::move(setting)] {
+    context_.propose(setting, 0, [this](const absl::Status&) { is_publishing_limit_ = false; });
+  });
 }
 
 void Mover::WakeWorkers() {

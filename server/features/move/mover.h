@@ -34,6 +34,7 @@ class Mover final : public Feature {
 
   void AddRoutes(Routes& routes) override;  // the paths of move_endpoints.h
   void Start() override { OnRowsChanged({}); }
+  void OnReady() override { ReadLimitSettings(); }
   void OnApplied(const AppliedChange& change) override;
   StatusSection Describe(const ClusterStatus& status, StatusForm form) override;
   void RefreshGauges() override;
@@ -52,6 +53,8 @@ class Mover final : public Feature {
   void ReviewLink(const storage::MoveRecord& record);
   void ReviewLead(uint64_t term);
   void PublishEvidence(MoveLead& lead);
+  void ReadLimitSettings();  // on the apply loop
+  void PublishLimit();
   void WakeWorkers();
   std::shared_ptr<MoveLead> lead();
 
@@ -60,7 +63,7 @@ class Mover final : public Feature {
   ForwardingReports reports_{context_};
   MovingBackend backend_{context_, reports_};
   MovingHealth health_{context_};
-  std::atomic<bool> has_moved_{false}, is_publishing_{false};
+  std::atomic<bool> has_moved_{false}, is_publishing_{false}, is_publishing_limit_{false};
 
   Mutex mutex_;
   std::array<std::shared_ptr<Worker>, kDuties + 1> workers_ ABSL_GUARDED_BY(mutex_);  // the last is for `regent move`
