@@ -30,15 +30,11 @@ std::string EncodeProgress(const PurgeProgress& progress) {
   return row;
 }
 
-// The total size of the versions that events at or below `revision` have superseded.
-int64_t DeadThrough(int64_t revision, Mvcc& mvcc) {
-  const RowSource rows = mvcc.rows();
-  const absl::StatusOr<std::unique_ptr<RowIterator>> row =
-      rows.Iterate(EventRow(Position{mvcc.revision() + 1, 0}), Scope::kRange);
-  CHECK(row.ok()) << row.status();
-  (*row)->Seek(EventRow(Position{revision + 1, 0}));
-  if (!(*row)->Valid()) return mvcc.counters().dead;
-  return DecodeEventRecord(PositionOfEventRow((*row)->row()), (*row)->value()).dead_before;
+// The total size of the versions that events at or below `revision` have superseded. `row` ends with the current revision.
+int64_t DeadThrough(int64_t revision, RowIterator& row, const Counters& counters) {
+  row.Seek(EventRow(Position{revision + 1, 0}));
+  if (!row.Valid()) return counters.dead;
+  return DecodeEventRecord(PositionOfEventRow(row.row()), row.value()).dead_before;
 }
 
 void PlanEvent(Position position, const EventRecord& event, PurgePlan& plan) {
@@ -66,13 +62,21 @@ absl::Status Compact(int64_t revision, Mvcc& mvcc) {
   Counters& counters = mvcc.counters();
   if (revision <= counters.compacted) return api::ErrCompacted();
   if (revision > counters.revision) return api::ErrFutureRevision();
-  const int64_t dead = DeadThrough(revision, mvcc);
+  const RowSource rows = mvcc.rows();
+  const int64_t dead = DeadThrough(
+      revision, *rows.Iterate(EventRow(Position{counters.revision + 1, 0}), Scope::kRange).value(), counters);
   CHECK_GE(dead, counters.dead_released) << "compaction to " << revision;
   counters.size -= dead - counters.dead_released;
   counters.dead_released = dead;
   counters.compacted = revision;
   mvcc.AgeHeads();
   return absl::OkStatus();
+}
+
+int64_t FreedByCompaction(int64_t revision, const Rows& rows, const Counters& counters) {
+  if (revision <= counters.compacted) return 0;
+  const std::unique_ptr<RowIterator> row = rows.Iterate(EventRow(Position{counters.revision + 1, 0}), Scope::kRange);
+  return DeadThrough(revision, *row, counters) - counters.dead_released;
 }
 
 absl::Status RaiseRevision(int64_t by, Mvcc& mvcc) {

@@ -43,6 +43,10 @@ std::optional<PurgeProgress> ParsePurgeProgress(std::string_view value);
 // The logical compaction. Errors: ErrCompacted, ErrFutureRevision.
 absl::Status Compact(int64_t revision, Mvcc& mvcc);
 
+// The bytes by which a compaction at `revision` would lower the logical size; 0 if that revision is compacted. Reads one
+// row. REQUIRES: `counters` are those of `rows`, which do not change.
+int64_t FreedByCompaction(int64_t revision, const Rows& rows, const Counters& counters);
+
 // For a restored store: raises the revision by `by`, and compacts everything before. Clients that have seen newer revisions
 // than those of the backup then notice that their state is outdated. InvalidArgument if the revision would be too large.
 // REQUIRES: the current revision has changed nothing.

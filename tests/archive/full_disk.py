@@ -60,7 +60,8 @@ def fill_disk_and_free_ballast(stage, node):
     # The log frees some of its files first.
     until(lambda: "NOSPACE" in node.etcdctl("alarm", "list")[1] or not leave_free(stage, 25 * MIB), "the alarm", pause=1)
     succeeded(node.etcdctl("del", "--prefix", "ballast/"))
-    node.call("kv/compaction", revision=node.state().revision, physical=True)
+    code, said = node.etcdctl("compact", "--physical", str(node.state().revision))
+    require(code == 0 or "has been compacted" in said, f"the compaction has failed: {said}")  # a lasting alarm makes the node compact
     until(lambda: shutil.disk_usage(node.data).free > 100 * MIB, "free space")
     return node.change("after")
 

@@ -14,7 +14,7 @@ from machines import SOCKET, SocketClient
 from regent_test import programs
 from regent_test.clients import Connection
 from repairs import await_repair
-from space import KUBERNETES_KEY, QUOTA, write_until_refused
+from space import QUOTA, fill_quota, free_quota
 from spares import copies_of, join_all, rows_of
 from unvisited import log_of, require, status_of, unvisited
 from upgrade import RAISING, build_older, newest_format
@@ -75,7 +75,6 @@ def upgrade_from_release(options):
     release = argparse.Namespace(**vars(options) | {"binary": build_older(RELEASE)})
     with unvisited(release, "upgrade_from_release", 4, QUOTA) as site:
         first, *_ = site.build()
-        site.put(first, KUBERNETES_KEY, "0")
         with Load(site, pause=0.2) as load:
             raises = count_raises(site)
             for machine in site.members:
@@ -92,7 +91,8 @@ def upgrade_from_release(options):
             damage(leader, LOG, zero)
             site.switch_on(leader)
             await_repair(site, leader, former)
-            write_until_refused(site, first)
+            fill_quota(site, first)
+            free_quota(site, first)
             site.await_whole()
         return f"{site.result()}; {load}"
 

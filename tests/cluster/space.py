@@ -1,16 +1,20 @@
 """Full disks and a reached quota stop the writes only while they must."""
 import contextlib
+import itertools
+import json
 import os
+import time
 
 from disks import fill
-from regent_test.clients import text
+from regent_test.clients import plain, text
 from regent_test.mounts import tmpfs
-from unvisited import alarms_of, require, row_of, status_of, unvisited
+from unvisited import alarms_of, log_of, require, row_of, status_of, unvisited
 
 QUOTA = "ETCD_QUOTA_BACKEND_BYTES=8000000\n"
 DISK_MEGABYTES = 600
-BEYOND_COMPACTION_SECONDS = 18  # the leader compacts for Kubernetes after 30 election timeouts
-KUBERNETES_KEY = "compact_rev_key"
+ROOMY_QUOTA_BYTES = 16_000_000
+VALUE_BYTES = 200_000
+COMPACTED = "compacted the oldest history"
 
 
 @contextlib.contextmanager
@@ -31,13 +35,29 @@ def full(*folders):
         os.remove(folder + "/ballast")
 
 
-def write_until_refused(site, machine):
-    """Overwrites one key, so that a compaction frees the space."""
+def write_until_refused(site, machine, keys=None, after_each=lambda: None):
+    """Overwrites one key, unless `keys` yields others."""
+    keys = keys or itertools.repeat("history")
+
     def is_refused():
         with contextlib.closing(machine.client()) as client:
-            return any(client.put("history", os.urandom(200_000)) is None for _ in range(10)) and "space exceeded" in client.error
+            for key in itertools.islice(keys, 10):
+                if client.put(key, os.urandom(VALUE_BYTES)) is None:
+                    return "space exceeded" in client.error
+                after_each()
+        return False
     site.wait(is_refused, "a refused write")
     site.wait(lambda: "NOSPACE" in alarms_of(machine), "the alarm")
+
+
+def fill_quota(site, machine, after_each=lambda: None):
+    """With live data, which no compaction frees."""
+    write_until_refused(site, machine, (f"history/{number}" for number in itertools.count()), after_each)
+
+
+def free_quota(site, machine):
+    """Deletes the data of fill_quota. With healing on, the leader then compacts it, and ends the alarm."""
+    site.call(machine, "kv/deleterange", key=text("history/"), range_end=text("history0"))
 
 
 def compact(site, machine):
@@ -97,22 +117,81 @@ def most_disks_full(options):
         return site.result()
 
 
+def size_of(site, machine):
+    return int(site.call(machine, "maintenance/status")["dbSize"])
+
+
+def is_compacted(machine, revision):
+    with contextlib.closing(machine.client()) as client:
+        return client.post("/v3/kv/range", {"key": text("history"), "revision": revision, "count_only": True}) is None and "compacted" in client.error
+
+
+def compactions_in_logs(site):
+    return [json.loads(line) for machine in site.members for line in log_of(machine).splitlines() if COMPACTED in line]
+
+
+def overwrite_up_to(site, machine, percent):
+    """Returns the revisions of the writes."""
+    revisions = []
+    while size_of(site, machine) < ROOMY_QUOTA_BYTES * percent // 100:
+        revisions.append(site.put(machine, "history", os.urandom(VALUE_BYTES)))
+    return revisions
+
+
 def quota_reached(options):
-    """The alarm ends once the data is smaller. Only for Kubernetes, the leader compacts the history itself."""
+    """Live data stops the writes until an operator deletes some. With healing off, so does history, as in etcd."""
     with unvisited(options, "quota_reached", 3, QUOTA) as site:
         first, *_ = site.build()
-        write_until_refused(site, first)
+        fill_quota(site, first)
         require(first.run("regent", "status")[0] == 1, "regent status does not exit with 1 during the alarm")
-        site.hold(BEYOND_COMPACTION_SECONDS, lambda: alarms_of(first), "the alarm has ended although the data is as large as before")
-        compact(site, first)
+        site.hold(4, lambda: alarms_of(first), "the alarm has ended although the data is as large as before")
+        require(not compactions_in_logs(site), "the leader has compacted although that frees nothing")
+        free_quota(site, first)
         site.await_whole()
-        before = site.put(first, KUBERNETES_KEY, "0")
+        first.regent("set", "healing=off")
+        before = site.revision(first)
         write_until_refused(site, first)
-        site.await_whole()
-        client = first.client()
-        require(client.post("/v3/kv/range", {"key": text("history"), "revision": before}) is None and "compacted" in client.error,
-                "the history is not compacted")
+        site.hold(4, lambda: alarms_of(first) and not is_compacted(first, before), "the cluster has helped itself although healing is off")
+        first.regent("set", "healing=on")
+        site.wait(lambda: is_compacted(first, before), "the compaction")
         return site.result()
+
+
+def never_compacted(options):
+    """An application writes three times the quota without a failure, also under a new leader. Recent history goes only near the quota."""
+    with unvisited(options, "never_compacted", 3, f"ETCD_QUOTA_BACKEND_BYTES={ROOMY_QUOTA_BYTES}\n") as site:
+        site.build()
+        site.switch_off(leader := site.with_role("leader"))
+        site.switch_on(leader)
+        site.await_whole()
+        machine, begun = site.members[0], time.monotonic()
+        revisions = overwrite_up_to(site, machine, 90)
+        site.hold(4, lambda: not is_compacted(machine, revisions[0]) or time.monotonic() > begun + 300, "recent history is compacted at 90%")
+        while len(revisions) * VALUE_BYTES < 3 * ROOMY_QUOTA_BYTES:
+            revisions.append(site.put(machine, "history", value := os.urandom(VALUE_BYTES // 2).hex()))
+            require(not alarms_of(machine), "history has raised the alarm")
+            site.wait(lambda: size_of(site, machine) < ROOMY_QUOTA_BYTES * 0.95, "a compaction")
+        require(plain(site.call(machine, "kv/range", key=text("history"))["kvs"][0]["value"]) == value, "the last value is lost")
+        last = max(compactions_in_logs(site), key=lambda line: line["compact-revision"])
+        oldest = last["compact-revision"]
+        require(is_compacted(machine, oldest - 1) and not is_compacted(machine, oldest) and last["freed-bytes"] > 0, f"the log says {last}")
+        require((revisions[-1] - oldest) * VALUE_BYTES > ROOMY_QUOTA_BYTES / 2, f"only {revisions[-1] - oldest} revisions are left")
+        return f"{len(revisions)} writes, {len(compactions_in_logs(site))} compactions"
+
+
+def old_history_goes(options):
+    """After five minutes, history goes from 80% of the quota, but only the oldest. A new leader knows its age."""
+    with unvisited(options, "old_history_goes", 3, f"ETCD_QUOTA_BACKEND_BYTES={ROOMY_QUOTA_BYTES}\n") as site:
+        machine, *_ = site.build()
+        old = overwrite_up_to(site, machine, 75)
+        site.hold(320, lambda: not is_compacted(machine, old[0]), "history is compacted below 80% of the quota")
+        site.switch_off(leader := site.with_role("leader"))
+        machine = next(one for one in site.members if one is not leader)
+        for _ in range(ROOMY_QUOTA_BYTES // 10 // VALUE_BYTES):
+            site.put(machine, "history", os.urandom(VALUE_BYTES))
+        site.wait(lambda: compactions_in_logs(site) and size_of(site, machine) < ROOMY_QUOTA_BYTES * 0.8, "the compaction")
+        require(is_compacted(machine, old[0]) and not is_compacted(machine, old[len(old) // 2]), "not just the oldest history is compacted")
+        return f"the log says {compactions_in_logs(site)[0]['msg']}"
 
 
 def alarm_of_a_client(options):
@@ -131,4 +210,4 @@ def alarm_of_a_client(options):
         return site.result()
 
 
-SCENARIOS = [full_disk_at_boot, most_disks_full, quota_reached, alarm_of_a_client]
+SCENARIOS = [full_disk_at_boot, most_disks_full, quota_reached, never_compacted, alarm_of_a_client]

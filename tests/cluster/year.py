@@ -22,7 +22,7 @@ from regent_test import Failed
 from regent_test.clients import text
 from regent_test.healing_nodes import HealingNode, until
 from regent_test.ports import free_ports
-from space import KUBERNETES_KEY, small_disks
+from space import small_disks
 from unvisited import require, status_of, unvisited
 from watches import Watcher, check_events
 from year_events import EVENTS, Year, choose_events
@@ -115,7 +115,7 @@ def year_in_an_hour(options):
         must_fail(lambda: site.check_refusal(nodes[-1], nodes[-1].login, ""), "without the right")
         year = Year(site, options.seed)
         store_values(site)
-        first = site.put(nodes[0], KUBERNETES_KEY, "0")  # as kube-apiserver does after five minutes
+        first = site.put(nodes[0], "compact_rev_key", "0")  # as kube-apiserver does after five minutes
         flags = site.tls_flags("watcher", "cacert", "cert", "key")
         year.watchers = [running.enter_context(Watcher(machine, first, tls_endpoint(machine), flags)) for machine in nodes]
         server = ApiServer(site.folder, ",".join(map(tls_endpoint, nodes)), free_ports(1)[0])

@@ -18,7 +18,7 @@ from half_broken import LARGE, send_single_packets
 from lost_logs import lose_segments
 from network import NOBODY, ip
 from power import disk_of
-from space import boot_with_full_disk, full, write_until_refused
+from space import boot_with_full_disk, fill_quota, free_quota, full, write_until_refused
 from unvisited import data_of, log_of, require, status_of
 from year_site import NODES
 
@@ -288,7 +288,9 @@ class Year:
 
     def quota_reached(self):
         self.await_watches()
-        write_until_refused(self.site, self.choose_node())
+        machine = self.choose_node()
+        fill_quota(self.site, machine, after_each=self.await_watches)  # near the quota, the leader compacts recent history
+        free_quota(self.site, machine)
 
     def boot_with_modem(self):
         with self.without_power(*self.nodes):

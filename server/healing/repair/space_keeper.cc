@@ -12,15 +12,13 @@ namespace regent::server {
 namespace {
 
 constexpr int kSpaceReviewEvery = 2;  // E
-constexpr int kCompactAfter = 30;     // E
-constexpr char kKubernetesCompactionKey[] = "compact_rev_key";
 
 }  // namespace
 
 bool MayEndAlarm(const std::vector<MemberSpace>& members, int64_t data_bytes) {
   size_t voters = 0, with_space = 0;
   for (const MemberSpace& member : members) {
-    if (member.responds && member.quota_bytes > 0 && data_bytes >= member.quota_bytes / 10 * 9) return false;
+    if (member.responds && member.quota_bytes > 0 && data_bytes >= AlarmEndsBelow(member.quota_bytes)) return false;
     voters += member.votes ? 1 : 0;
     with_space += member.votes && member.responds && member.has_space ? 1 : 0;
   }
@@ -38,37 +36,49 @@ std::optional<int64_t> ChooseQuota(const std::vector<MemberSpace>& members, int6
                                                                                        : std::nullopt;
 }
 
+int64_t SmallestQuota(const std::vector<MemberSpace>& members, int64_t own_bytes) {
+  int64_t smallest = std::max<int64_t>(own_bytes, 0);
+  for (const MemberSpace& member : members) {
+    if (member.is_ready && member.quota_bytes > 0 && (smallest == 0 || member.quota_bytes < smallest))
+      smallest = member.quota_bytes;
+  }
+  return smallest;
+}
+
 SpaceKeeper::SpaceKeeper(Replica& replica, Proposer& proposer, const Directory& directory, const MemberReports& reports,
                          const Leadership& leadership)
     : replica_(replica), proposer_(proposer), directory_(directory), reports_(reports), leadership_(leadership) {}
 
 void SpaceKeeper::Tick() {
-  const MonotonicTime now = replica_.seams.raft_loop.Now();
-  if (now < next_ || replica_.stopping.load()) return;
-  next_ = now + kSpaceReviewEvery * replica_.options.election_timeout;
+  if (replica_.stopping.load()) return;
   const std::shared_ptr<const ClusterView> cluster = directory_.view();
-  if (!cluster->has_automatic_alarm) alarm_since_.reset();
-  if (!leadership_.leads() || !reports_.settled() || !cluster->healing ||
+  trimmer_.Observe(cluster->has_automatic_alarm);
+  if (replica_.seams.raft_loop.Now() >= next_) Review(*cluster);
+  // Unlike a review, this cannot wait for seconds, in which clients may fill the rest of the quota.
+  if (leadership_.leads() && cluster->healing && smallest_quota_bytes_.has_value())
+    trimmer_.Trim(*smallest_quota_bytes_);
+}
+
+void SpaceKeeper::Review(const ClusterView& cluster) {
+  next_ = replica_.seams.raft_loop.Now() + kSpaceReviewEvery * replica_.options.election_timeout;
+  smallest_quota_bytes_.reset();
+  if (!cluster.has_automatic_alarm) has_seen_alarm_ = false;
+  if (!leadership_.leads() || !reports_.settled() || !cluster.healing ||
       replica_.applier.command_format() < storage::kRepairsFormat) {
     return;
   }
   const std::vector<MemberSpace> members = Members();
-  if (const std::optional<int64_t> quota = ChooseQuota(members, cluster->quota_bytes)) {
+  if (const std::optional<int64_t> quota = ChooseQuota(members, cluster.quota_bytes)) {
     LOG(INFO) << "raising the quota of members without --quota-backend-bytes" << Field("quota-size-bytes", *quota);
     return Propose(api::SettingRequest{storage::kQuotaRecord, std::to_string(*quota)});
   }
-  if (!cluster->has_automatic_alarm) return;
+  smallest_quota_bytes_ = SmallestQuota(members, directory_.quota_bytes());
   // An alarm lasts at least one review, so that a refused client finds it.
-  if (!alarm_since_.has_value()) {
-    alarm_since_ = now;
-  } else if (MayEndAlarm(members, storage::kEmptyStoreBytes + replica_.applier.logical_bytes())) {
-    LOG(INFO) << "there is space again: ending the alarm NOSPACE";
-    Propose(api::AlarmRequest{
-        .action = api::AlarmAction::kDeactivate, .alarm = api::AlarmType::kNoSpace, .automatic = true});
-  } else if (now - *alarm_since_ >= kCompactAfter * replica_.options.election_timeout) {
-    alarm_since_ = now;
-    CompactForKubernetes();
-  }
+  if (!cluster.has_automatic_alarm || !std::exchange(has_seen_alarm_, true)) return;
+  if (!MayEndAlarm(members, storage::kEmptyStoreBytes + replica_.applier.logical_bytes())) return;
+  LOG(INFO) << "there is space again: ending the alarm NOSPACE";
+  Propose(
+      api::AlarmRequest{.action = api::AlarmAction::kDeactivate, .alarm = api::AlarmType::kNoSpace, .automatic = true});
 }
 
 std::vector<MemberSpace> SpaceKeeper::Members() const {
@@ -80,21 +90,13 @@ std::vector<MemberSpace> SpaceKeeper::Members() const {
       const ReportDetails details = judgement.details.value_or(ReportDetails());
       members.push_back({.votes = part == &configuration.voters,
                          .responds = judgement.state != MemberState::kUnreachable,
+                         .is_ready = judgement.ready,
                          .has_space = !reports_.ReportsFullDisk(id),
                          .quota_bytes = details.quota_bytes,
                          .capacity_bytes = details.data_bytes + details.free_bytes});
     }
   }
   return members;
-}
-
-void SpaceKeeper::CompactForKubernetes() {
-  const std::shared_ptr<const storage::View> view = replica_.seams.state_machine.view();
-  const absl::StatusOr<api::RangeResult> found = view->Range({.key = kKubernetesCompactionKey, .count_only = true});
-  if (!found.ok() || found->count == 0 || view->compacted() >= view->revision()) return;
-  LOG(WARNING) << "the alarm NOSPACE keeps Kubernetes from compacting: compacting the history"
-               << Field("revision", view->revision().value);
-  Propose(api::CompactionRequest{.revision = view->revision()});
 }
 
 // The term keeps a decision from taking effect under another leader.

@@ -77,7 +77,6 @@ class EventGuardTest : public ::testing::Test {
 
 TEST_F(EventGuardTest, ANewClusterRefusesEventsWithoutAnAlarmOrAnEntry) {
   Begin();
-  ASSERT_TRUE(cluster_->Put(1, "compact_rev_key", "0").ok());
   const raft::Index before = cluster_->store(1).applied();
   for (const uint64_t id : {1, 2, 3}) {
     EXPECT_EQ(cluster_->Put(id, kGuardedKey, "value"), api::ErrEventRefused());
@@ -109,10 +108,18 @@ TEST_F(EventGuardTest, ACompactionLetsEventsInAgain) {
   EXPECT_TRUE(PutEvent().ok());
 }
 
+TEST_F(EventGuardTest, OldHistoryRefusesNoEvents) {
+  Begin();
+  ASSERT_TRUE(Write(api::DeleteRangeRequest{.key = "ballast"}).ok());
+  cluster_->RunFor(std::chrono::seconds(295));
+  EXPECT_EQ(PutEvent(), api::ErrEventRefused()) << "recent history is worth more than events";
+  cluster_->RunFor(std::chrono::seconds(15));
+  EXPECT_TRUE(PutEvent().ok());
+}
+
 TEST_F(EventGuardTest, DeletionsThatFillTheRestStopWritesUntilTheLeaderCompacts) {
   Begin();
   const std::string key = kGuardedKey + std::string(100'000, 'k');
-  ASSERT_TRUE(cluster_->Put(1, "compact_rev_key", "0").ok());
   ASSERT_TRUE(Set("event-guard", "off").ok());
   ASSERT_TRUE(cluster_->Put(1, key, "").ok());
   ASSERT_TRUE(Set("event-guard", "on").ok());

@@ -44,6 +44,15 @@ TEST(SpaceKeeperRules, TheQuotaFollowsTheSmallestVoterUpwards) {
   EXPECT_EQ(ChooseQuota({SpaciousVoter(3 * kGibibyte)}, 0), std::nullopt) << "never below etcd's";
 }
 
+TEST(SpaceKeeperRules, OnlyTheQuotasOfReadyMembersCostHistory) {
+  const std::vector<MemberSpace> members = {
+      {.is_ready = true, .quota_bytes = 700}, {.is_ready = true, .quota_bytes = -1}, {.quota_bytes = 100}};
+  EXPECT_EQ(SmallestQuota(members, 1000), 700);
+  EXPECT_EQ(SmallestQuota(members, 500), 500);
+  EXPECT_EQ(SmallestQuota(members, -1), 700);
+  EXPECT_EQ(SmallestQuota({}, -1), 0);
+}
+
 // Returns whether the alarm ends by itself. `automatic`: for each time that it is raised.
 bool AlarmEnds(bool healing, std::initializer_list<bool> automatic) {
   VirtualCluster cluster(3, [healing](NodeOptions& options) { options.self_healing = healing; });
