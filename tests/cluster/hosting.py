@@ -2,17 +2,20 @@
 import contextlib
 import json
 import os
+import re
 import shutil
 import signal
 import subprocess
 import tempfile
+import textwrap
 from pathlib import Path
 
+from heavy_clients import fresh_folder, script
 from machines import SOCKET
 from pods import execute
-from regent_test import programs
+from regent_test import ROOT, programs
 from regent_test.clients import Client
-from regent_test.healing_nodes import until
+from regent_test.healing_nodes import HealingNode, until
 from regent_test.ports import free_ports
 from regent_test.runner import Workspace
 from regent_test.server_process import ServerProcess
@@ -199,4 +202,40 @@ def health_of_all_members(options):
     return "etcdctl names the dead member"
 
 
-SCENARIOS = [hosted_by_k0s, socket_follows_user, socket_follows_group, health_of_all_members]
+def nightly_snapshots(options):
+    """The script of backup-job.yaml, with a calendar that the test controls. tests/distro runs the pods."""
+    folder = fresh_folder(options, "nightly_snapshots")
+    found = re.search(r"- \|\n(.*?)\n +env:", Path(ROOT, "deploy/kubernetes/backup-job.yaml").read_text(encoding="utf-8"), re.S)
+    require(found, "the manifest has no script")
+    backups, tools = folder / "backups", folder / "tools"
+    backups.mkdir()
+    tools.mkdir()
+    (tools / "etcdctl").symlink_to(programs.tool("etcdctl"))
+    script(tools / "date", 'echo "$DAY"')
+    script(tools / "sleep", "exit 99")  # ends the script after one round
+
+    def run_on(day):
+        variables = programs.environment(PATH=f"{tools}:/usr/bin:/bin", DAY=f"2026-01-{day:02}", ETCDCTL_ENDPOINTS=node.client_url)
+        return subprocess.run(["sh", "-ec", textwrap.dedent(found[1])], cwd=backups, env=variables, capture_output=True, timeout=120, check=False).returncode
+
+    def saved():
+        return {path.name: path.read_bytes() for path in backups.iterdir()}
+
+    with HealingNode(options.binary, folder, "n1") as node:
+        node.start()
+        node.settle()
+        for day in range(1, 10):
+            require(node.client().put(f"written-on-day-{day}", "value") and run_on(day) == 99, f"day {day} has failed")
+        week = saved()
+        require(sorted(week) == [f"snapshot-2026-01-0{day}.db" for day in range(3, 10)] + ["snapshot.db"], f"the files are {sorted(week)}")
+        require(week["snapshot.db"] == week["snapshot-2026-01-09.db"], "snapshot.db is not the newest")
+        require(b"written-on-day-3" in week["snapshot-2026-01-03.db"] and b"written-on-day-4" not in week["snapshot-2026-01-03.db"], "an old snapshot has changed")
+        require(node.client().put("later", "value") and run_on(9) == 99 and saved() == week, "a restart replaces the day's snapshot")
+        (backups / "snapshot.db.part").mkdir()  # etcdctl cannot write its temporary file
+        require(run_on(10) not in (0, 99), "the container continues after a failure")
+        shutil.rmtree(backups / "snapshot.db.part", ignore_errors=True)
+        require(saved() == week, "a failure has changed the snapshots")
+    return "seven of nine snapshots are kept, also after a failure"
+
+
+SCENARIOS = [hosted_by_k0s, socket_follows_user, socket_follows_group, health_of_all_members, nightly_snapshots]

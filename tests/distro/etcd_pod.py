@@ -1,5 +1,10 @@
 """docs/deploy/kubernetes.md: Regent in the place of kubeadm's etcd."""
-from hosts import booted, eventually, require
+import re
+import tempfile
+from pathlib import Path
+
+from hosts import ROOT, SHARE, booted, eventually, execute, require
+from images import make_image
 from kubelets import NEW, OLD, blocks, import_images, init, install_kubelets, scale, use_version
 
 MANIFEST = "/etc/kubernetes/manifests/etcd.yaml"
@@ -14,6 +19,24 @@ def members(host):
 
 def serial(host):
     return host.run("sha256sum /etc/kubernetes/pki/etcd/{server,peer}.crt").splitlines()
+
+
+def prepare_busybox():
+    """Debian's static BusyBox stands in for the image in backup-job.yaml."""
+    [tag] = re.findall(r"image: (\S+busybox:\S+)", (ROOT / "deploy/kubernetes/backup-job.yaml").read_text())
+    with tempfile.TemporaryDirectory() as folder:
+        execute("sh", "-ec", "apt-get download busybox-static; dpkg-deb --extract ./*.deb .", cwd=folder)
+        make_image(SHARE / "images/busybox.tar", [tag], {"busybox": next(Path(folder).glob("**/bin/busybox"))}, ["sh", "cp", "which"])
+
+
+def check_nightly_snapshots(hosts):
+    for host in hosts:
+        import_images(host, "busybox")
+    hosts[0].run("kubectl apply --filename deploy/kubernetes/backup-job.yaml; "
+                 "kubectl --namespace kube-system rollout status daemonset/etcd-backup --timeout=300s")
+    for host in hosts:
+        eventually(lambda host=host: host.run("ls /var/backups/etcd/snapshot-????-??-??.db"), f"a snapshot with its date on {host.name}")
+        host.run("install -m 666 /var/backups/etcd/snapshot.db /var/lib/etcd/; " + IN_POD + "etcdutl snapshot status /var/lib/etcd/snapshot.db; rm /var/lib/etcd/snapshot.db")
 
 
 def new_cluster(variant):
@@ -33,11 +56,7 @@ def new_cluster(variant):
         require(members(first) == ["n1", "n2", "n3"], f"the members are {members(first)}")
         require(first.run("find /var/lib/etcd -type s") == "", "the data directory has a socket")
         scale(first, 1)
-        first.run("kubectl apply --filename deploy/kubernetes/backup-job.yaml; kubectl config set-context --current --namespace kube-system; "
-                  "kubectl create job now --from=cronjob/etcd-backup; kubectl wait --for=condition=complete job/now --timeout=300s; "
-                  "kubectl config set-context --current --namespace default")
-        [saved] = [host for host in hosts if host.path("/var/backups/etcd/snapshot.db").exists()]
-        saved.run("install -m 666 /var/backups/etcd/snapshot.db /var/lib/etcd/; " + IN_POD + "etcdutl snapshot status /var/lib/etcd/snapshot.db; rm /var/lib/etcd/snapshot.db")
+        check_nightly_snapshots(hosts)
         before = serial(first)
         use_version(first, NEW)
         first.run(f"kubeadm upgrade apply v{NEW} --yes --ignore-preflight-errors=CoreDNSUnsupportedPlugins,CoreDNSMigration")
