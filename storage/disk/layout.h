@@ -14,6 +14,7 @@
 //   <data-dir>/member/forwarded          clients may have seen more than the log has (server/app/clients_ahead.h)
 //   <data-dir>/member/damage             the damage that an earlier process found (server/startup/start/repair.h)
 //   <data-dir>/member/archive/           backup objects that wait for their upload (server/features/archive/spool.h)
+//   <data-dir>/member/backup-disk        identifies the disk of --backup-dir (server/features/backup/backup_disk.h)
 //   <data-dir>/member-<id>/              data of a member that will never run again; <wal-dir> has one, too
 //   <data-dir>/mode                      whether the node runs with --self-healing (stored_mode.h)
 //   <data-dir>/membership-1, -2          two copies of the member file, with which a node rejoins after losing its data
@@ -68,6 +69,7 @@ inline constexpr char kForwarded[] = "forwarded";
 inline constexpr char kDamage[] = "damage";
 inline constexpr char kRemoval[] = "removed";
 inline constexpr char kArchive[] = "archive";
+inline constexpr char kBackupDisk[] = "backup-disk";
 
 // In member/snap/:
 inline constexpr char kEtcdStore[] = "db";
@@ -118,8 +120,8 @@ inline bool BelongsInDataFolder(std::string_view name) {
 // Whether Regent creates this name in member/.
 inline bool BelongsInMemberFolder(std::string_view name) {
   if (name.ends_with(kReplacementSuffix)) name.remove_suffix(kReplacementSuffix.size());
-  for (const char* own :
-       {kLock, kIdentity, kLog, kSnapshots, kReserve, kRecovery, kApplied, kForwarded, kDamage, kRemoval, kArchive}) {
+  for (const char* own : {kLock, kIdentity, kLog, kSnapshots, kReserve, kRecovery, kApplied, kForwarded, kDamage,
+                          kRemoval, kArchive, kBackupDisk}) {
     if (name == own) return true;
   }
   return name == std::string(kReserve) + kReserveForStartSuffix || name.starts_with(kStorePrefix);

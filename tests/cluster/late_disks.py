@@ -1,18 +1,19 @@
-"""Data disks that are mounted after the node has started. No supervisor runs, so a node that exits fails the scenario."""
+"""Disks that are mounted after the node has started. No supervisor runs, so a node that exits fails the scenario."""
 import contextlib
 import hashlib
 import json
 import os
 import shutil
 import signal
+import subprocess
 from pathlib import Path
 
 from checked_files import read_checked, write_checked
-from heavy_clients import fresh_folder
+from heavy_clients import fresh_folder, metric, script, start_with
 from hung_files import hanging
 from members import Cluster
 from regent_test.healing_nodes import HealingNode, form_cluster, until
-from regent_test.mounts import mounted
+from regent_test.mounts import mounted, tmpfs
 from spares import FAST_FLAGS
 from unvisited import require
 
@@ -270,5 +271,67 @@ def late_disks_with_etcd_flags(options):
     return "the real cluster is back"
 
 
+def require_refused_backup(node, directory, advice):
+    """The scheduled backup and a requested one fail, and nothing is written below the mount point."""
+    before = sorted(directory.rglob("*"))
+    until(lambda: metric(node, "regent_backup_failures_total") or sorted(directory.rglob("*")) != before, "the scheduled backup")
+    require(sorted(directory.rglob("*")) == before, "the node has backed up below the mount point")
+    until(lambda: "Warning: The last backup has failed" in node.run("status")[1], "the warning of the status")
+    for words in ["backup"], ["backup", "--list"]:
+        code, said = node.run(*words)
+        require(code == 1 and advice in said, f"regent {' '.join(words)} exits with {code}: {said}")
+
+
+def backup_disk_late(options):
+    """The mount point has backups from before the first mount. The disk is missing after a boot, returns, and is given up."""
+    folder = fresh_folder(options, "backup_disk_late")
+    directory, record = folder / "backups", folder / "n1/member/backup-disk"
+    directory.mkdir()
+    with tmpfs(folder / "disk", "1g") as disk, HealingNode(options.binary, folder, "n1", [f"--backup-dir={directory}"]) as node:
+        node.start()
+        node.settle()
+        node.regent("backup")
+        shutil.rmtree(directory / "n1")  # on the data's own disk, that needs no confirmation
+        node.regent("backup")
+        with mounted(directory, "--bind", disk):
+            node.regent("backup")
+            node.stop()
+        node.start("--backup-interval=2s")
+        node.settle()
+        require_refused_backup(node, directory, f"mount it. If you have changed the disk or moved the backups on purpose, delete {record}")
+        node.stop()
+        node.start("--backup-interval=0")
+        node.settle()
+        with mounted(directory, "--bind", disk):
+            require("backup-000002" in node.regent("backup") and (disk / "n1/backup-000002").exists(), "the backups do not return to their disk")
+        with tmpfs(directory, "1g"):
+            require(node.run("backup")[0] == 1, "another disk is accepted without the operator")
+            record.unlink()
+            node.regent("backup")
+        require(node.run("backup")[0] == 1, "the new disk is not remembered")
+        record.write_text("damaged", encoding="ascii")
+        require(f"{record} is damaged" in node.run("backup")[1], "a damaged record is not reported")
+        record.unlink()
+        node.regent("backup")
+        require("Warning: The last backup" not in node.run("status")[1], "the warning stays")
+        subprocess.run([options.binary, "restore", disk, f"--data-dir={folder}/restored"], check=True, capture_output=True)  # beside the marker
+    return "backups failed without their disk, until it returned or the operator accepted the change"
+
+
+def backup_disk_never_mounted(options):
+    """Only /etc/fstab knows of the disk."""
+    folder = fresh_folder(options, "backup_disk_never_mounted")
+    directory = folder / "backups"
+    directory.mkdir()
+    (folder / "fstab").write_text(f"LABEL=backups {directory} ext4 nofail 0 2\n", encoding="utf-8")
+    launcher = script(folder / "regent", f"""exec unshare --mount sh -c 'mount --bind "$0" /etc/fstab && exec "$@"' {folder}/fstab {options.binary} "$@" """)
+    with HealingNode(options.binary, folder, "n1") as node:
+        start_with(node, launcher, f"--backup-dir={directory}", "--backup-interval=2s")
+        node.settle()
+        require_refused_backup(node, directory, f"/etc/fstab lists {directory}, but nothing is mounted there")
+    return "the backups have failed, and named the mount"
+
+
 SCENARIOS = [all_disks_late, one_disk_late, data_disk_late_beside_its_log, data_disk_mounted_during_the_repair, restore_with_a_separate_log,
-             overwritten_identity, data_copied_during_the_start, stop_after_a_late_mount, late_disks_with_etcd_flags]
+             overwritten_identity, data_copied_during_the_start, stop_after_a_late_mount, late_disks_with_etcd_flags, backup_disk_late,
+             backup_disk_never_mounted]

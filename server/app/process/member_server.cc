@@ -261,6 +261,7 @@ void MemberServer::OpenBackups() {
   DirectoryBackups::Options options{.directory = settings_.backup_dir,
                                     .source = BackupSourceOf(settings_, storage_, node()),
                                     .links = storage_.snapshots->OutgoingFolder(kLinksOfBackups),
+                                    .member_folder = layout::MemberFolder(DataDirectory(settings_)),
                                     .interval = settings_.backup_interval,
                                     .keep = settings_.backup_keep};
   backups_ = std::make_unique<DirectoryBackups>(std::move(options), *storage_.files, *storage_.state_machine, metrics_);

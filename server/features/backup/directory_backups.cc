@@ -9,6 +9,7 @@
 #include "api/contract/status_macros.h"
 #include "glog/logging.h"
 #include "server/base/runtime/json_log.h"
+#include "server/features/backup/backup_disk.h"
 #include "storage/backup/backup_folder.h"
 #include "storage/backup/backup_writer.h"
 
@@ -141,6 +142,7 @@ absl::StatusOr<MadeBackup> DirectoryBackups::MakeOne() {
   const absl::StatusOr<storage::WrittenBackup> written =
       storage::WriteBackup(files_, options_.links, folder_, facts, {.keep = options_.keep, .own_last = own_last_},
                            [this](size_t bytes) { return Pace(bytes); });
+  if (written.ok()) RememberDisk();
   const bool has_responded = watch_.End();
   DeleteLinks(files_, options_.links);
   if (!has_responded && !written.ok()) return NoResponse();  // OnHang has deleted the links
@@ -156,8 +158,17 @@ absl::StatusOr<MadeBackup> DirectoryBackups::MakeOne() {
 
 absl::Status DirectoryBackups::CheckDirectory() const {
   REGENT_ASSIGN_OR_RETURN(const bool exists, files_.Exists(options_.directory));
-  if (exists) return absl::OkStatus();
+  if (exists) return CheckBackupDisk(files_, {.backups = folder_, .member = options_.member_folder});
   return absl::NotFoundError("the directory " + options_.directory + " does not exist: create it, or mount its disk");
+}
+
+// The backup is complete either way, and the next one tries again.
+void DirectoryBackups::RememberDisk() const {
+  const auto microseconds = static_cast<uint64_t>(options_.source.unix_seconds() * 1e6);
+  const absl::Status remembered =
+      RememberBackupDisk(files_, {.backups = folder_, .member = options_.member_folder}, microseconds);
+  LOG_IF(WARNING, !remembered.ok()) << "cannot remember the disk of the backups"
+                                    << Field("error", MessageOf(remembered));
 }
 
 void DirectoryBackups::ReadExisting() {

@@ -33,9 +33,10 @@ class DirectoryBackups final : public BackupControl {
   struct Options {
     std::string directory;  // must exist; if it does not, its disk may not be mounted
     BackupSource source;
-    std::string links;     // a folder for the hard links, on the disk of the store. It is deleted afterwards
-    Duration interval{0};  // 0: only on request
-    uint64_t keep = 24;    // 0: all
+    std::string links;          // a folder for the hard links, on the disk of the store. It is deleted afterwards
+    std::string member_folder;  // <data-dir>/member, where backup_disk.h remembers the disk of `directory`
+    Duration interval{0};       // 0: only on request
+    uint64_t keep = 24;         // 0: all
     uint64_t bytes_per_second = kBackupBytesPerSecond;
     Duration patience = std::chrono::minutes(10);  // for one disk call
   };
@@ -66,6 +67,7 @@ class DirectoryBackups final : public BackupControl {
   void PlanNext(Duration delay);
   void PlanFirst();
   absl::Status CheckDirectory() const;
+  void RememberDisk() const;
   void ReadExisting();  // into status_; repeats itself until it succeeds
   absl::StatusOr<std::vector<BackupSummary>> ListExisting() const;
   absl::Status Pace(size_t bytes);

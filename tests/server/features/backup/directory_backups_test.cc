@@ -59,7 +59,11 @@ class DirectoryBackupsTest : public ::testing::Test {
   }
 
   DirectoryBackups::Options Options(Duration interval) const {
-    return {.directory = root_ + "/backups", .source = Source(), .links = root_ + "/links", .interval = interval};
+    return {.directory = root_ + "/backups",
+            .source = Source(),
+            .links = root_ + "/links",
+            .member_folder = root_,
+            .interval = interval};
   }
   std::unique_ptr<DirectoryBackups> Make(DirectoryBackups::Options options) {
     return std::make_unique<DirectoryBackups>(std::move(options), files_, *store_, metrics_);
