@@ -339,6 +339,8 @@ void OperatorCommands::RemoveMember(const Target& target, MonotonicTime deadline
 }
 
 void OperatorCommands::Set(std::string name, std::string value, Done done) {
+  if (const absl::Status clear = RefuseAmbiguousUnits({{.name = name, .value = value}}); !clear.ok())
+    return done({kExitNoAnswer, std::string(clear.message())});
   value = StoredSettingValue(name, value);
   if (const absl::Status valid = storage::CheckOperatorSetting({.name = name, .value = value}); !valid.ok())
     return done({kExitNoAnswer, std::string(valid.message())});

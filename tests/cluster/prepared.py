@@ -1,9 +1,13 @@
 """Machines that start from one cluster file. tests/distro has the boot orders and power failures, with the real systemd."""
+import base64
 import json
+import re
+import subprocess
 from pathlib import Path
 
+from heavy_clients import fresh_folder
 from playbooks import await_role, repeat
-from regent_test.healing_nodes import until
+from regent_test.healing_nodes import HealingNode, until
 from unvisited import log_of, metric_of, require, unvisited
 
 
@@ -123,4 +127,33 @@ def restored_site(options):
         return site.result()
 
 
-SCENARIOS = [life_of_a_cluster_file, listed_spare, removed_machines, restored_site]
+def months_or_minutes(options):
+    """archive-keep=3m is refused where an operator gives it, but not in the cluster file that regent join 0.4.0 has stored."""
+    folder, advice = fresh_folder(options, "months_or_minutes"), "write 90d for three months, or 180s"
+    with HealingNode(options.binary, folder, "n1") as node:
+        command = [options.binary, "prepare", "shop-17", f"--nodes=127.0.0.1:{node.peer_port}", "archive-keep=1h30m"]
+        text = subprocess.run(command, capture_output=True, text=True, check=True).stdout
+        old = re.sub("archive-keep = .*", "archive-keep = 3m", text)
+        node.start("--join=cluster/" + base64.urlsafe_b64encode(old.encode()).decode().rstrip("="))
+        node.settle()
+        until(lambda: "name=shop-17" in node.run("get")[1] and node.regent("get", "archive-keep") != "30d\n", "the settings of the stored file")
+        kept = node.regent("get", "archive-keep").strip()
+        for value in "6m", "1.5m", "3m15d", "3M", "3months":
+            code, said = node.run("set", f"archive-keep={value}")
+            require(code == 3 and advice in said, f"regent set archive-keep={value} exits with {code}: {said}")
+        require(kept == "180s" and "archive-keep = 5400s" in text, f"regent get prints {kept}, or regent prepare writes minutes")
+        for setting in "archive-keep=180s", "archive-keep=1h30m", "archive-interval=3m":
+            node.regent("set", setting)
+
+        (folder / "file").write_text(old, encoding="ascii")
+        node.stop()
+        node.start(f"--join=@{folder}/file")
+        node.settle()
+    with HealingNode(options.binary, folder, "new") as node:
+        node.start(f"--join=@{folder}/file")
+        node.await_log(advice)
+        require(node.process.wait(60) != 0, "a new node starts from the file")
+    return "regent set and a new node have refused it, and the stored file still works"
+
+
+SCENARIOS = [life_of_a_cluster_file, listed_spare, removed_machines, restored_site, months_or_minutes]

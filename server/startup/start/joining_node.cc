@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "api/contract/status_macros.h"
+#include "server/admin/setting_values.h"
 #include "server/base/config/join_address.h"
 #include "server/base/runtime/json_log.h"
 #include "server/startup/start/cluster_file.h"
@@ -47,7 +48,10 @@ absl::Status CheckJoinTarget(const Settings& settings, storage::Files& files) {
   if (ReadMemberFile(files, settings).value_or(std::nullopt).has_value()) return absl::OkStatus();
   REGENT_RETURN_IF_ERROR(CheckJoinKey(settings));
   REGENT_ASSIGN_OR_RETURN(const std::optional<ClusterFile> file, ReadClusterFile(settings.join));
-  return file.has_value() ? absl::OkStatus() : ReadJoinTarget(settings).status();
+  if (!file.has_value()) return ReadJoinTarget(settings).status();
+  // An operator cannot edit a packed file, which regent join has stored in the settings of the service.
+  if (!settings.join.starts_with('@')) return absl::OkStatus();
+  return RefuseAmbiguousUnits(file->settings);
 }
 
 }  // namespace regent::server
