@@ -67,8 +67,8 @@ def prepare(host):
     api = str(ipaddress.ip_network(host.lan.services)[1])
     host.run(f"ip address add {api} dev lo; "
              f"systemd-run --socket-property=ListenStream={with_port(api, 443)} /lib/systemd/systemd-socket-proxyd 127.0.0.1:6443")
-    host.write("/root/volumes.yaml", "---\n".join(VOLUME.format(number) for number in range(16)))
-    host.run("install -d -o 65532 -g 65532 /srv/volume{0..15}; kubectl apply --filename volumes.yaml")
+    host.write("/root/volumes.yaml", "---\n".join(VOLUME.format(number) for number in range(24)))
+    host.run("install -d -o 65532 -g 65532 /srv/volume{0..23}; kubectl apply --filename volumes.yaml")
 
 
 def await_members(host, count):
@@ -105,6 +105,34 @@ def stop_and_resume(host):
     require((await_members(host, 3), claims()) == before, "the cluster has resumed with other members or volumes")
 
 
+def uninstall(host):
+    host.run("helm uninstall store --wait; kubectl delete pvc,secret --selector app.kubernetes.io/instance=store")
+
+
+def reinstall_without_restore(host):
+    """Neither way of forgetting archive.restore gives clients an empty store."""
+    said = host.run("! helm install store deploy/helm/regent 2>&1")
+    require("archive.secret=store-archive,archive.restore=true" in said, f"Helm does not advise a restore: {said}")
+    host.run("helm install store deploy/helm/regent --set archive.secret=store-archive")
+    eventually(lambda: host.run("kubectl logs store-0 --container keeper").count("--set archive.restore=true") >= 3, "the keeper's refusals")
+    address = host.run("kubectl get pod store-0 --output='jsonpath={.status.podIP}'")
+    code = host.run(f"curl --silent --insecure --noproxy '*' https://{with_port(address, 2379)}/version || echo $?")
+    require(code == "7\n", f"the empty store does not refuse connections: curl says {code}")
+    pods = host.run("kubectl get pods --no-headers")
+    require(" 2/2 " not in pods, f"a pod of the empty store is ready:\n{pods}")
+    host.run(blocks("deploy/helm.md", "A new release beside an archive")[0])
+    host.run("kubectl rollout status statefulset store --timeout=400s")
+
+
+def install_with_a_new_archive(host):
+    host.run("sed s,s3://backups/store,s3://backups/second, site.archive >second.archive; "
+             "kubectl create secret generic second --from-file=site.archive=second.archive; "
+             "helm install store deploy/helm/regent --set archive.secret=second,replicas=1")
+    await_members(host, 1)
+    require("kvs" not in json.loads(etcdctl(host, "get greeting --write-out=json")), "the new store is not empty")
+    host.run("kubectl exec store-0 -- regent archive start /etc/regent/archive/site.archive")
+
+
 def archive_and_restore(host):
     """A new release gets the data of the archive. It archives by itself, and a pod without data then joins instead of restoring."""
     def archived():
@@ -119,7 +147,7 @@ def archive_and_restore(host):
         host.run("kubectl exec store-0 -- regent set archive-interval=1s")
         etcdctl(host, "put greeting archived")
         timeline = eventually(archived, "the upload of the last change")
-        host.run("helm uninstall store --wait; kubectl delete pvc,secret --selector app.kubernetes.io/instance=store")
+        uninstall(host)
         host.run(restore)
         await_members(host, 3)
         require(etcdctl(host, "get greeting --print-value-only") == "archived\n", "the data is not restored")
@@ -127,6 +155,15 @@ def archive_and_restore(host):
         host.run("kubectl delete pvc data-store-0 --wait=false; kubectl delete pod store-0")
         await_members(host, 3)
         require("restored revision" not in host.run("kubectl logs store-0 --container restore"), "a pod has restored a second cluster")
+
+        etcdctl(host, "put greeting again")
+        eventually(archived, "the upload of the last change")
+        uninstall(host)
+        reinstall_without_restore(host)
+        await_members(host, 3)
+        require(etcdctl(host, "get greeting --print-value-only") == "again\n", "the data is not restored after the refusal")
+        uninstall(host)
+        install_with_a_new_archive(host)
 
 
 def upgrade_under_quota(host):
@@ -149,8 +186,12 @@ def chart(variant):
             host.run(install)
             cluster, _ = await_members(host, 3)
             etcdctl(host, "put greeting hello")
+            host.run("curl --fail --noproxy '*' --cacert ca.crt --cert tls.crt --key tls.key https://store.default:2379/version")
+            authority = r"kubectl get secret store-client --output='jsonpath={.data.ca\.crt}'"
+            generated = host.run(authority)
             host.run(f"{grow}; {status}")
             _, before = await_members(host, 5)
+            require(host.run(authority) == generated, "the upgrade has replaced the CA")
             host.run("kubectl delete pvc data-store-0 --wait=false; kubectl delete pod store-0")
             require(await_members(host, 5)[1]["store-0"] != before["store-0"], "the pod without its volume has its former ID")
             host.run("kubectl delete pods --all")

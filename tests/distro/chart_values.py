@@ -1,10 +1,10 @@
 """The values of the Helm chart, without Kubernetes: `helm template` renders them, and the real server reads the result."""
-import base64
 import json
 import re
 import shutil
 import subprocess
 
+import certificates
 from hosts import ROOT, SHARE, WORK, eventually, execute, require
 from regent_test import Failed, processes
 from release_upgrade import LAST_RELEASE
@@ -27,6 +27,7 @@ REFUSED = {
     "archive.restoreFlags={--revision=5}": ("needs archive.restore=true",),
     "archive.restoreFlags={--name=a}": ("/archive/restoreFlags", "timeline"),
     "imagePullSecrets={registry}": ("/imagePullSecrets", "want object"),
+    "tlsSecret=": ("tlsSecret is needed", "helm template", "new CA"),
     "replicas=16": ("replicas is 16", "from 1 to 15"),
     "settings.scrub-interval=1w": ("scrub-interval", "must be a duration", "7d"),
     "settings.scrub-interval=-1d": ("scrub-interval", "at least 0"),
@@ -130,7 +131,7 @@ TYPED = [
 
 
 def render(*options, values=None, chart=CHART):
-    return execute(SHARE / "bin/helm", "template", "store", chart, "--values=-", *options, input=json.dumps(values or {}))
+    return execute(SHARE / "bin/helm", "template", "store", chart, "--values=-", *options, input=json.dumps({"tlsSecret": "own"} | (values or {})))
 
 
 def renderings(settings, chart=CHART):
@@ -154,9 +155,8 @@ def serve(manifest, more_settings=""):
     """Starts the server as the first pod does. Returns its log."""
     pod = FOLDER / "pod"
     shutil.rmtree(pod, ignore_errors=True)
-    (pod / "tls").mkdir(parents=True)
-    for name, content in re.findall(r"^  (\w+\.(?:crt|key)): (\S+)$", manifest.split("name: store-server\n")[1].split("---")[0], re.M):
-        (pod / "tls" / name).write_bytes(base64.b64decode(content))
+    certificates.make_authority(pod / "tls")
+    certificates.issue(pod / "tls", "tls", hosts=["localhost"])
     (pod / "settings.yaml").write_text(re.sub("/(var/lib|run|etc)/regent", str(pod), file_in(manifest)) + more_settings +
                                        "advertise-client-urls: https://localhost:2379\nself-healing: true\n")
     server = processes.start([PROGRAM, f"--config-file={pod}/settings.yaml"], pod / "log")
@@ -253,7 +253,7 @@ def it_can_be_a_subchart():
     parent = FOLDER / "parent"
     shutil.copytree(CHART, parent / "charts/regent")
     (parent / "Chart.yaml").write_text("{apiVersion: v2, name: parent, version: 1.0.0, dependencies: [{name: regent, version: '*', condition: regent.enabled}]}")
-    require("replicas: 5\n" in render("--set", "global.a=b,own=1,regent.enabled=true,regent.replicas=5", chart=parent), "the subchart ignores its values")
+    require("replicas: 5\n" in render("--set", "global.a=b,own=1,regent.enabled=true,regent.tlsSecret=own,regent.replicas=5", chart=parent), "the subchart ignores its values")
 
 
 def resources_reach_the_containers():
@@ -263,6 +263,10 @@ def resources_reach_the_containers():
         require(settings_in(render(values={"resources": {"requests": {"memory": request}}}))["memory-bytes"] == wanted, f"{request} is not {wanted} bytes")
     for value in ("resources.limits.memory=1Gi", "settings.memory-bytes=0", "resources=null,settings=null"):
         require(settings_in(render("--set", value))["memory-bytes"] == 0, f"the request counts in spite of {value}")
+
+
+def renderings_are_equal():
+    require(render() == render(), "each rendering differs, so a GitOps tool would change the release each time")
 
 
 def pull_secrets_reach_the_pod():
@@ -280,5 +284,6 @@ def chart_values(_variant):
     released_values_work()
     it_can_be_a_subchart()
     resources_reach_the_containers()
+    renderings_are_equal()
     pull_secrets_reach_the_pod()
     shutil.rmtree(FOLDER)

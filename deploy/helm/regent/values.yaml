@@ -14,11 +14,12 @@ storage:
   className: ""
 
 # A Secret with ca.crt, tls.crt and tls.key for the client port. Clients need a certificate from this CA. If it is empty,
-# the chart generates one, and the Secret RELEASE-client for clients. With "helm template", each rendering then has a new CA.
+# the chart generates one, and the Secret RELEASE-client for clients. "helm template" needs this value.
 tlsSecret: ""
 
 archive:
   # A Secret whose key site.archive is the output of "regent archive prepare". The cluster archives to its bucket.
+  # A new cluster serves no client if that archive already has data, unless it restores that data.
   secret: ""
   # A new cluster begins with the data of that archive. It has no effect on a cluster that exists.
   restore: false

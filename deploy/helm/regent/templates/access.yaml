@@ -20,6 +20,9 @@ metadata:
 rules:
   - {apiGroups: [""], resources: [secrets], resourceNames: [{{ .Release.Name }}-join], verbs: [get, patch]}
   - {apiGroups: [apps], resources: [statefulsets/scale], resourceNames: [{{ .Release.Name }}], verbs: [get]}
+  {{- if (.Values.archive).secret }}
+  - {apiGroups: [""], resources: [pods], resourceNames: [{{ .Release.Name }}-0], verbs: [delete]}  # see end_hold in keeper.sh
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

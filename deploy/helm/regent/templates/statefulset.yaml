@@ -13,6 +13,13 @@
 {{- if and $archive.restoreFlags (not $archive.restore) }}
 {{- fail "archive.restoreFlags needs archive.restore=true" }}
 {{- end }}
+{{- /* The manual's Secret outlives the release. Without a token, the pods begin a new cluster. */}}
+{{- $usualSecret := printf "%s-archive" .Release.Name }}
+{{- if and .Release.IsInstall (not $archive.secret) (lookup "v1" "Secret" .Release.Namespace $usualSecret | dig "data" "site.archive" "") }}
+{{- if not (lookup "v1" "Secret" .Release.Namespace (printf "%s-join" .Release.Name) | dig "data" "target" "") }}
+{{- fail (printf "the Secret %[1]s has the site file of an archive, but this release would begin without its data. To restore the archive, add --set archive.secret=%[1]s,archive.restore=true. If the archive is new, set only archive.secret. To begin without an archive, keep a copy of the site file, and delete the Secret" $usualSecret) }}
+{{- end }}
+{{- end }}
 {{- $settings := include "regent.settings" . }}
 apiVersion: v1
 kind: ConfigMap
@@ -62,7 +69,7 @@ spec:
         {{- end }}
       initContainers:
         - name: prepare
-          command: [sh, /etc/regent/chart/keeper.sh, prepare]
+          command: [sh, /etc/regent/chart/keeper.sh, prepare{{ if $archive.restore }}, restore{{ end }}]
           {{- include "regent.keeper" . | nindent 10 }}
         {{- if $archive.restore }}
         # This image has no shell, so the step before decides: it provides the file only if this pod begins the cluster.
