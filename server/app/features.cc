@@ -59,7 +59,8 @@ void Features::AddUndo(const Parts& parts) {
   UndoParts undo{.backend = parts.node,
                  .archive = *archiver_,
                  .scratch = {*parts.storage.files, parts.storage.folder->snap_path() + "/undo"},
-                 .open_bucket = parts.options.undo.open_bucket};
+                 .open_bucket = parts.options.undo.open_bucket,
+                 .request_bytes_max = parts.settings.max_request_bytes};
   all_.Add(std::make_unique<UndoEndpoint>(std::move(undo), parts.options.undo.new_worker()));
 }
 

@@ -15,6 +15,7 @@ from unvisited import require
 SHOP = "/registry/namespaces/shop"
 ACTIVE, TERMINATING = '{"metadata": {}}', '{"metadata": {"deletionTimestamp": "2026-01-02T03:04:05Z"}}'
 REGISTRY = {"key": text("/registry/"), "range_end": text("/registry0")}
+LEASE, ENCRYPTED = "/registry/leases/kube-system/kube-controller-manager", "k8s:enc:aescbc:v1:key:"
 MANY = 6000
 
 
@@ -64,6 +65,12 @@ def archiving(stage, size=1):
     stage.begin(nodes[0], stage.directory())
     nodes[0].archive_hourly()
     return nodes
+
+
+def restart(node, *flags):
+    require(node.stop(signal.SIGTERM) in (0, -signal.SIGTERM), f"the node does not stop in order: see {node.log}")
+    node.start(*flags)
+    node.settle()
 
 
 def undo_namespace(stage):
@@ -127,27 +134,59 @@ def undo_prefix(stage):
 
 def undo_beyond_limits(stage):
     node, = archiving(stage)
-
-    def restart(*flags):
-        require(node.stop(signal.SIGTERM) in (0, -signal.SIGTERM), f"the node does not stop in order: see {node.log}")
-        node.start(*flags)
-        node.settle()
-
     node.put("k/large", bytes(2 << 20))
     node.put("k/small", "x")
     before = by_creation(node, COMPARED)
     node.call("kv/deleterange", **COMPARED)
-    restart(f"--max-request-bytes={1 << 20}")
+    restart(node, f"--max-request-bytes={1 << 20}")
     refused(undo_without_check(stage, node, "--prefix=k/"), "Too large to write (1 key):\n  k/large", "--max-request-bytes", "Created 1 of 2")
-    restart(f"--quota-backend-bytes={3 << 20}")
+    restart(node, f"--quota-backend-bytes={3 << 20}")
     refused(node.run("archive", "undo", "--prefix=k/", "--yes"), "stopped at k/large", "quota", "--revision")
-    restart()
+    restart(node)
     succeeded(node.etcdctl("alarm", "disarm"))
     running = Running(stage, node, "--prefix=k/").reach("Created 1 of 1")
-    restart()
+    restart(node)
     running.end(signal.SIGINT)
     expect(node, COMPARED, before[::-1])
     return "a large value, the quota, and a stop"
+
+
+def encrypting(stage):
+    """Returns a node whose keys look like those of a Kubernetes with encrypted Secrets."""
+    node, = archiving(stage)
+    node.put(SHOP, ACTIVE)
+    node.put("/registry/secrets/default/other", ENCRYPTED)
+    return node
+
+
+def undo_family_without_one(stage):
+    """A client creates one key of a family while the undo waits for a new controller manager. The others still come together."""
+    node = encrypting(stage)
+    keys = [f"/registry/secrets/shop/{name}" for name in "abc"]
+    node.put(LEASE, '{"metadata": {}, "spec": {"holderIdentity": "first"}}')
+    for key in keys:
+        node.put(key, ENCRYPTED + key)
+    shop = {"key": text("/registry/secrets/shop/"), "range_end": text("/registry/secrets/shop0")}
+    node.call("kv/deleterange", **shop)
+    running = Running(stage, node, "--prefix=/registry/secrets/shop/").reach("Waiting up to")
+    node.put(keys[1], ENCRYPTED)
+    node.put(LEASE, '{"metadata": {}, "spec": {"holderIdentity": "second"}}')
+    refused(running.reach("Checking in").end(signal.SIGINT), "Created 2 of 3", "differs from the plan in 1 key")
+    first, _, last = node.call("kv/range", **shop)["kvs"]
+    require(first["create_revision"] == last["create_revision"], "the family was written in parts")
+    require(first["mod_revision"] != last["mod_revision"], "a watcher that resumes after the first key would miss the last one")
+    return "one transaction"
+
+
+def undo_without_proof_of_a_stop(stage):
+    node = encrypting(stage)
+    for name in "ab":
+        node.put(f"/registry/secrets/shop/{name}", ENCRYPTED + "x" * (5 << 20))
+    node.call("kv/deleterange", key=text("/registry/secrets/shop/"), range_end=text("/registry/secrets/shop0"))
+    flags = ["--prefix=/registry/secrets/shop/", "--skip-restart-check"]
+    refused(Running(stage, node, *flags).end(), "has no Lease", "nothing was written", "--force")
+    expect_words(succeeded(undo_without_check(stage, node, *flags, "--force")), "Created 2 of 2")
+    return "the operator confirms the stop"
 
 
 def undo_across_a_crash(stage):
@@ -199,4 +238,5 @@ def take_back_loses_a_race(stage):
     return said.splitlines()[-1]
 
 
-SCENARIOS = [undo_namespace, undo_prefix, undo_beyond_limits, undo_across_a_crash, undo_through_spare, take_back_loses_a_race]
+SCENARIOS = [undo_namespace, undo_prefix, undo_beyond_limits, undo_family_without_one, undo_without_proof_of_a_stop,
+             undo_across_a_crash, undo_through_spare, take_back_loses_a_race]

@@ -15,7 +15,7 @@ from regent_test.clients import text
 from regent_test.healing_nodes import until
 from regent_test.ports import free_ports
 from stage import refused, succeeded
-from undo import Running, archiving, expect_words, undo_without_check, way_back
+from undo import Running, archiving, expect_words, restart, undo_without_check, way_back
 from unvisited import require
 
 RUNS = 20
@@ -24,13 +24,16 @@ TEMPLATE = {"metadata": {"labels": {"app": "db"}}, "spec": {"containers": [{"nam
 WORKLOAD = {"selector": {"matchLabels": {"app": "db"}}, "template": TEMPLATE}
 STORAGE = {"accessModes": ["ReadWriteOnce"], "storageClassName": ""}
 CLAIM = STORAGE | {"resources": {"requests": {"storage": "1Mi"}}}
+REQUEST_LIMIT = f"--max-request-bytes={1536 << 10}"  # the default
+LARGE = "x" * 600_000  # two fit into a request
 GROUPS = {"statefulsets": "apis/apps/v1", "deployments": "apis/apps/v1", "databases": "apis/example.com/v1",
           "customresourcedefinitions": "apis/apiextensions.k8s.io/v1"}
 
 
 class ControlPlane:
-    def __init__(self, stage, *key_names, flags=(), elects=False):
+    def __init__(self, stage, *key_names, flags=(), elects=False, encrypted=("secrets",)):
         self.stage, (self.node,) = stage, archiving(stage)
+        self.encrypted = encrypted
         self.metadata = {}  # of each new object
         self.server = ApiServer(stage.folder, self.node.client_url, free_ports(1)[0])
         self.server.command += ["--service-cluster-ip-range=10.96.0.0/16", *flags]
@@ -54,7 +57,7 @@ class ControlPlane:
 
     def use_keys(self, *names):
         keys = [{"name": name, "secret": text(name.ljust(32))} for name in names]
-        resources = [{"resources": ["secrets"], "providers": [{"aescbc": {"keys": keys}}]}]
+        resources = [{"resources": self.encrypted, "providers": [{"aescbc": {"keys": keys}}]}]
         (self.stage.folder / "encryption.json").write_text(json.dumps({"apiVersion": "apiserver.config.k8s.io/v1", "kind": "EncryptionConfiguration", "resources": resources}))
 
     def restart(self):
@@ -153,8 +156,8 @@ def undo_volume(stage):
     return "bound again"
 
 
-def build_database(cluster, space, policy):
-    """Returns the paths of what must return."""
+def build_database(cluster, space, policy, ballast=0):
+    """Returns the paths of what must return. `ballast` is the number of large objects between the Secret and its owner."""
     cluster.create(f"/namespaces/{space}")
     cluster.create(f"{space}/secrets/password", stringData={"word": "first"})
     cluster.create(f"{space}/statefulsets/db", spec=WORKLOAD | {
@@ -162,6 +165,8 @@ def build_database(cluster, space, policy):
         "persistentVolumeClaimRetentionPolicy": {"whenDeleted": policy}})
     for number in range(200):
         cluster.create(f"{space}/podtemplates/t{number}", template=TEMPLATE)
+    for number in range(ballast):
+        cluster.create(f"{space}/podtemplates/large{number}", template={"spec": {"containers": [{"name": "a", "image": "a", "args": [LARGE]}]}})
     uid = cluster.create(f"{space}/deployments/young", spec=WORKLOAD | {"replicas": 0})["metadata"]["uid"]
     owner = {"apiVersion": "apps/v1", "kind": "Deployment", "name": "young", "uid": uid}
     cluster.update(f"{space}/secrets/password", lambda secret: secret["metadata"].update(ownerReferences=[owner]))
@@ -186,6 +191,89 @@ def undo_before_controllers(stage):
     cluster.create("shop0/secrets/password", stringData={"word": "second"})
     refused(running.end(), "differs from the plan", "/registry/secrets/shop0/password")
     return f"{RUNS} of {RUNS} runs"
+
+
+def encrypting(stage, elects=False):
+    cluster = ControlPlane(stage, "key", elects=elects, encrypted=("secrets", "persistentvolumeclaims"))
+    cluster.create("default/secrets/other")
+    cluster.create("default/persistentvolumeclaims/other", spec=CLAIM)
+    return cluster
+
+
+def create_owned_secret(cluster, space):
+    """A Secret adopts an older one, and owns a ConfigMap. Returns the paths."""
+    paths = [f"{space}/secrets/adopted", f"{space}/secrets/parent", f"{space}/configmaps/copy"]
+    cluster.create(paths[0])
+    owners = [{"apiVersion": "v1", "kind": "Secret", "name": "parent", "uid": cluster.create(paths[1])["metadata"]["uid"]}]
+    cluster.update(paths[0], lambda secret: secret["metadata"].update(ownerReferences=owners))
+    cluster.create(paths[2], metadata={"ownerReferences": owners})
+    return paths
+
+
+def await_garbage_collector(cluster):
+    """It deletes an orphan that is newer than all other Secrets. After a restart of the store, each resource catches up by itself."""
+    body = {"metadata": {"generateName": "orphan", "ownerReferences": [{"apiVersion": "v1", "kind": "Pod", "name": "none", "uid": "none"}]}}
+    made = until(lambda: (answer := cluster.client.call("POST", "/api/v1/namespaces/default/secrets", body))[0] == 201 and answer[1], "an orphan")
+    until(lambda: not cluster.get("default/secrets/" + json.loads(made)["metadata"]["name"]), "the garbage collector")
+
+
+def undo_slowly(stage, ballast, records):
+    """The quota stops the undo at the first large object, until the controllers have acted on all that it has written."""
+    cluster = encrypting(stage)
+    node, paths = cluster.node, build_database(cluster, "shop", "Delete", ballast) + create_owned_secret(cluster, "shop")
+    for number in range(records):
+        paths.append(f"shop/secrets/sh.helm.release.v1.db.v{number}")
+        cluster.create(paths[-1], stringData={"release": LARGE})
+    before = cluster.uids(*paths)
+    cluster.delete("/namespaces/shop")
+    cluster.restart_controllers()
+    await_garbage_collector(cluster)
+    node.call("kv/compaction", revision=node.state().revision, physical=True)  # so that no history can make room
+    used = int(node.call("maintenance/status")["dbSizeInUse"])
+    restart(node, REQUEST_LIMIT, f"--quota-backend-bytes={used + len(LARGE) - 100_000}")
+    said = refused(Running(stage, node, "--namespace=shop", UNCHECKED).end(), "the quota or a disk is full")
+    restart(node, REQUEST_LIMIT)
+    for alarm in node.call("maintenance/alarm", action="GET").get("alarms", []):
+        node.call("maintenance/alarm", action="DEACTIVATE", **alarm)
+    await_garbage_collector(cluster)
+    result = Running(stage, node, "--namespace=shop", UNCHECKED, "--revision=" + re.search(r"as of revision (\d+)", said)[1]).end()
+    lost = [path for path, uid in cluster.uids(*before).items() if uid != before[path]]
+    require(all(before.values()) and not lost, f"controllers have replaced or deleted {lost}")
+    succeeded(result)
+    versions = [one["metadata"]["resourceVersion"] for one in cluster.get("shop/podtemplates")["items"]]
+    require(len(set(versions)) == len(versions) > 200, "objects share a revision, so a watcher that resumes there would miss some")
+    return f"{len(before)} objects have stayed"
+
+
+def slow_undo_of_encrypted_objects(stage):
+    return undo_slowly(stage, ballast=1, records=0)
+
+
+def slow_undo_of_a_large_namespace(stage):
+    return undo_slowly(stage, ballast=3, records=3)
+
+
+def undo_needs_stopped_controllers(stage):
+    cluster = encrypting(stage, elects=True)
+    paths = build_database(cluster, "shop", "Delete")
+    for number in range(3):
+        cluster.create(f"shop/secrets/large{number}", stringData={"word": LARGE})
+    before = cluster.uids(*paths, *create_owned_secret(cluster, "shop"))
+    cluster.delete("/namespaces/shop")
+    require("Stop kube-controller-manager" not in cluster.plan("--namespace=shop"), "the plan demands a stop although all fits")
+    restart(cluster.node, REQUEST_LIMIT)
+    expect_words(cluster.plan("--namespace=shop"), "Stop kube-controller-manager", "--max-request-bytes")
+    until(lambda: cluster.client.call("GET", "/readyz")[0] == 200, "the API server")
+    cluster.restart_controllers()
+    await_garbage_collector(cluster)
+    said = refused(Running(stage, cluster.node, "--namespace=shop", UNCHECKED, "--force").end(), "still renews its Lease, so nothing was written")
+    require(not any(cluster.uids(*before).values()) and "take it back" not in said, f"the refused undo has written: {said}")
+    processes.kill(cluster.controllers)
+    succeeded(undo_without_check(stage, cluster.node, "--namespace=shop"))
+    cluster.restart_controllers()
+    await_garbage_collector(cluster)
+    require(cluster.uids(*before) == before, f"Kubernetes has deleted objects: {cluster.uids(*before)}")
+    return "refused while the controllers run, and no loss after their stop"
 
 
 def define_databases(cluster):
@@ -329,5 +417,6 @@ def undo_emptied_namespace(stage):
     return offer[0]
 
 
-SCENARIOS = [undo_needs_new_controllers, undo_before_controllers, undo_without_lease,
+SCENARIOS = [undo_needs_new_controllers, undo_before_controllers, undo_needs_stopped_controllers,
+             slow_undo_of_encrypted_objects, slow_undo_of_a_large_namespace, undo_without_lease,
              undo_after_rotation, undo_volume, undo_taken_address, undo_emptied_namespace, compressed_objects]

@@ -32,7 +32,7 @@ void PlanAsEachKind(std::string_view value) {
     const UndoKey key{std::string(kRegistryPrefix) + path, std::string(value)};
     if (rules.Evaluate(key).value().fate == UndoFate::kCreate) kept.push_back(key);
   }
-  rules.Finish();
+  rules.Finish(value.size() % 3 == 0 ? 0 : 1 << 20);
   UndoPlan plan({.name = "/"});
   for (const UndoKey& key : kept) plan.Add(key.key, rules.Conclude(key).value());
   if (plan.Text().find('\x1b') != std::string::npos) std::abort();

@@ -52,5 +52,11 @@ absl::StatusOr<ControllerRestart> FindControllerRestart(const storage::ArchiveSo
 
 // The last paragraph of the plan that the operator sees: whether a restart is needed, and how to do it.
 std::string RestartText(ControllerRestart restart, std::string_view holder);
+// Replaces that paragraph if a restart is not enough (UndoRules::NeedsStoppedControllers).
+inline constexpr std::string_view kStopText =
+    "\nStop kube-controller-manager on every node until the undo has ended. The encrypted objects and those that may\n"
+    "own them exceed --max-request-bytes, so they cannot return together, and it could delete or replace them.\n"
+    "  With kubeadm, move /etc/kubernetes/manifests/kube-controller-manager.yaml to another directory.\n"
+    "  Where it is part of a distribution's service, stop that service. The undo needs no API server.\n";
 
 }  // namespace regent::server

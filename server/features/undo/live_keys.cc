@@ -76,6 +76,13 @@ absl::StatusOr<int64_t> LiveKeys::Create(std::span<const UndoKey> keys) {
   return Propose(txn);
 }
 
+absl::Status LiveKeys::Touch(const UndoKey& key, int64_t revision) {
+  api::TxnRequest txn;
+  txn.compare.push_back({.target = api::Compare::Target::kMod, .key = key.key, .number = revision});
+  txn.success.emplace_back(api::PutRequest{.key = key.key, .value = key.value});
+  return Propose(txn).status();
+}
+
 absl::StatusOr<int64_t> LiveKeys::Delete(const UndoKey& key) {
   api::TxnRequest txn;
   txn.compare.push_back({.target = api::Compare::Target::kCreate, .key = key.key, .number = key.create_revision});

@@ -39,6 +39,8 @@ class LiveKeys final : public PresentKeys {
   // Creates all `keys` in one transaction, and returns its revision. Returns 0 and changes nothing if any of the keys
   // exists.
   absl::StatusOr<int64_t> Create(std::span<const UndoKey> keys);
+  // Writes the key's value again if the key has not changed since `revision`, so that watchers get an event for it.
+  absl::Status Touch(const UndoKey& key, int64_t revision);
   // Deletes the key in one transaction, and returns its revision. Returns 0 and changes nothing if the key is absent,
   // or has another create revision than `key`.
   absl::StatusOr<int64_t> Delete(const UndoKey& key);

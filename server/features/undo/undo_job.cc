@@ -25,6 +25,9 @@ constexpr std::chrono::seconds kUploadErrorTimeout{15};  // an error in the stat
 // A new controller manager takes the Lease when that of its predecessor has expired, by default after 15 s.
 constexpr std::chrono::seconds kNewHolderTimeout{30};
 
+// Of --max-request-bytes, this much is left for the parts of a log entry besides the keys.
+constexpr size_t kEntryOverheadBytes = 1024;
+
 // Changes after the last restore point cannot matter for an earlier target.
 bool IsTargetArchived(const UndoOrder& order, const storage::RestorePoint& restorable) {
   return order.revision.value_or(INT64_MAX) <= restorable.revision || order.time.value_or(INT64_MAX) < restorable.time;
@@ -60,6 +63,7 @@ class UndoJob {
   absl::StatusOr<std::string> ReadKeys(const storage::RestorePlan& target,
                                        absl::FunctionRef<absl::Status(const UndoKey&)> visit);
   absl::Status MakePlan(const storage::RestorePlan& target, UndoRules& rules, UndoWriter& writer);
+  absl::Status DemandStop();
   absl::Status DemandRestart(const UndoRules& rules);
   absl::StatusOr<std::optional<std::string>> ReadHolder();
   absl::StatusOr<ControllerRestart> FindRestart(const UndoRules& rules, const std::string& holder);
@@ -71,6 +75,7 @@ class UndoJob {
   const UndoParts& parts_;
   const UndoOrder& order_;
   const UndoScope& scope_ = order_.scope;
+  const size_t transaction_bytes_max_ = std::max(parts_.request_bytes_max, kEntryOverheadBytes) - kEntryOverheadBytes;
   const uint64_t timeline_;
   UndoProgress& progress_;
   const storage::ArchiveSource source_;
@@ -81,17 +86,18 @@ absl::Status UndoJob::Run() {
   if (!order_.takes_back()) REGENT_RETURN_IF_ERROR(RefuseTerminating());
   REGENT_ASSIGN_OR_RETURN(const storage::RestorePlan target, ChooseTarget());
   if (order_.takes_back()) return TakeBack(target);
-  UndoWriter writer(parts_.scratch, live_, progress_);
+  UndoWriter writer(parts_.scratch, transaction_bytes_max_, live_, progress_);
   const int64_t first = order_.resumed.first != 0 ? order_.resumed.first : live_.revision() + 1;
   {
     UndoRules rules(live_, order_.is_forced, order_.resumed);
     REGENT_RETURN_IF_ERROR(MakePlan(target, rules, writer));
     // The command offers to take back a plan that is set, so a refusal must come first.
-    const bool demands_restart = rules.ReturnsUids() && !order_.skips_restart_check;
-    if (writer.count() > 0 && !demands_restart) progress_.SetPlanned(target.revision, {first});
+    const bool demands_stop = rules.NeedsStoppedControllers();
+    const bool may_refuse = demands_stop || (rules.ReturnsUids() && !order_.skips_restart_check);
+    if (writer.count() > 0 && !may_refuse) progress_.SetPlanned(target.revision, {first});
     REGENT_RETURN_IF_ERROR(OfferEarlierTarget(target));
-    if (demands_restart) {
-      REGENT_RETURN_IF_ERROR(DemandRestart(rules));
+    if (may_refuse) {
+      REGENT_RETURN_IF_ERROR(demands_stop ? DemandStop() : DemandRestart(rules));
       progress_.SetPlanned(target.revision, {first});
     }
   }
@@ -216,7 +222,7 @@ absl::Status UndoJob::MakePlan(const storage::RestorePlan& target, UndoRules& ru
     return absl::OkStatus();
   };
   REGENT_ASSIGN_OR_RETURN(const std::string moment, ReadKeys(target, evaluate));
-  rules.Finish();
+  rules.Finish(transaction_bytes_max_);
   REGENT_RETURN_IF_ERROR(candidates.Finish());
   const auto conclude = [&](std::string_view, const UndoKey& key) -> absl::Status {
     REGENT_ASSIGN_OR_RETURN(const UndoDecision decision, rules.Conclude(key));
@@ -227,6 +233,32 @@ absl::Status UndoJob::MakePlan(const storage::RestorePlan& target, UndoRules& ru
   if (plan.empty())
     return absl::NotFoundError(scope_.Text() + " had no keys at " + moment + ". Check the name and the target");
   progress_.Print("Plan for " + scope_.Text() + " as of " + moment + ":\n\n" + plan.Text());
+  return absl::OkStatus();
+}
+
+// A running controller manager renews its Lease every few seconds, which shows even if the Lease is encrypted. A stop
+// also serves as the restart.
+absl::Status UndoJob::DemandStop() {
+  progress_.Print(std::string(kStopText));
+  if (!order_.writes) return absl::OkStatus();
+  REGENT_RETURN_IF_ERROR(live_.CatchUp());
+  REGENT_ASSIGN_OR_RETURN(const std::optional<UndoKey> before, live_.Find(kControllerLeaseKey));
+  if (!before.has_value() && order_.is_forced) return absl::OkStatus();
+  if (!before.has_value()) {
+    return absl::FailedPreconditionError(
+        "kube-controller-manager has no Lease, so Regent cannot check whether it is stopped, and nothing was written. "
+        "Stop it, and add --force");
+  }
+  progress_.Print("Checking for " + std::to_string(kNewHolderTimeout.count()) + " s that none is active.\n");
+  for (const api::MonotonicTime end = progress_.Now() + kNewHolderTimeout; progress_.Now() < end;) {
+    REGENT_RETURN_IF_ERROR(progress_.Pause(std::chrono::seconds(1)));
+    REGENT_RETURN_IF_ERROR(live_.CatchUp());
+    REGENT_ASSIGN_OR_RETURN(const std::optional<UndoKey> lease, live_.Find(kControllerLeaseKey));
+    if (!lease.has_value() || lease->value == before->value) continue;
+    return absl::FailedPreconditionError(
+        "a kube-controller-manager still renews its Lease, so nothing was written. Stop it on every node, and repeat "
+        "the command");
+  }
   return absl::OkStatus();
 }
 

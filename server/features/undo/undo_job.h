@@ -30,6 +30,7 @@ struct UndoParts {
   ArchiveControl& archive;
   storage::ScratchFile scratch;  // the place for temporary files
   std::function<std::unique_ptr<storage::Bucket>(const BucketOptions&)> open_bucket;
+  size_t request_bytes_max = 0;  // --max-request-bytes
 };
 
 // Runs the job that `order` describes, and blocks until it has ended. `progress` receives the output, and can cancel

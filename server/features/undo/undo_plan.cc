@@ -76,8 +76,8 @@ std::string UndoPlan::Text() const {
     text += "\nControllers may replace " + KeyCountText(replaceable_) + " that they have made, such as pods.\n";
   if (hidden_ > 0) {
     text += "\nEncryption hides the owners, addresses and volumes of " + KeyCountText(hidden_) +
-            ", so these are not checked. Except for claims, they return in their former order. Of the keys for the "
-            "encryption, only the names are compared.\n";
+            ", so these are not checked. They return no earlier than any object that may own them. Of the keys for "
+            "the encryption, only the names are compared.\n";
   }
   return text;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <initializer_list>
 #include <numeric>
+#include <ranges>
 #include <tuple>
 #include <utility>
 
@@ -17,7 +18,7 @@ namespace {
 
 using Form = KubernetesObject::Form;
 
-enum Stage : uint8_t { kFrames, kPrerequisites, kOwnersOfPrerequisites, kVolumes, kOthers };
+enum Stage : uint8_t { kFrames, kPrerequisites, kOwnersOfPrerequisites, kVolumes, kOthers, kWithHidden, kHelmRecords };
 constexpr int kOwnerDepthMax = 16;  // also ends a circle of owners
 
 uint64_t IdOf(std::string_view text) { return std::hash<std::string_view>()(text) | 1; }
@@ -34,12 +35,10 @@ bool IsUsuallyGenerated(std::string_view resource) {
   return IsBookkeeping(resource) || IsOneOf(resource, {"pods", "replicasets", "controllerrevisions", "jobs"});
 }
 
-// The owner of a hidden object is probably older, so that keeps its turn. But a claim that comes late gets an empty volume.
-Stage StageOf(std::string_view key, Form form) {
+Stage StageOf(std::string_view key) {
   if (IsFrame(key)) return kFrames;
   if (ResourceOfKey(key) == kVolumeResource) return kVolumes;
-  const bool is_early = IsPrerequisite(key) && (form == Form::kReadable || ResourceOfKey(key) == kClaimResource);
-  return is_early ? kPrerequisites : kOthers;
+  return IsPrerequisite(key) ? kPrerequisites : kOthers;
 }
 
 // Empty: the resource is built in.
@@ -126,15 +125,24 @@ absl::StatusOr<UndoDecision> UndoRules::Evaluate(const UndoKey& archived) {
   const auto index = static_cast<uint32_t>(absent_.size());
   absent_.push_back({decision.fate,
                      object.form == Form::kHidden,
-                     {StageOf(archived.key, object.form), archived.create_revision},
+                     {StageOf(archived.key), archived.create_revision},
                      IdOf(NamespaceOfKey(archived.key)),
                      object.form == Form::kHidden || !object.uid.empty()});
-  if (decision.fate == UndoFate::kUnreadable && ResourceOfKey(archived.key) == kClaimResource)
+  absent_.back().kind = KindOf(archived.key);
+  absent_.back().bytes = static_cast<uint32_t>(BytesInTransaction(archived));
+  if (decision.fate == UndoFate::kUnreadable && absent_.back().kind == Kind::kClaim)
     lacking_claims_.insert(absent_.back().space);
   indexes_[IdOf(archived.key)] = index;
   if (!object.uid.empty()) indexes_[IdOf(object.uid)] = index;
   if (decision.fate == UndoFate::kCreate) REGENT_RETURN_IF_ERROR(AddLinks(archived, object, index));
   return decision;
+}
+
+UndoRules::Kind UndoRules::KindOf(std::string_view key) {
+  if (ResourceOfKey(key) == "namespaces") return Kind::kNamespace;
+  if (ResourceOfKey(key) == kClaimResource) return Kind::kClaim;
+  const bool is_record = key.starts_with(KeyOfObject("secrets", NamespaceOfKey(key), "sh.helm.release.v1."));
+  return is_record ? Kind::kHelmRecord : Kind::kOther;
 }
 
 absl::StatusOr<UndoDecision> UndoRules::FindObstacle(const UndoKey& archived, const KubernetesObject& object) {
@@ -275,14 +283,15 @@ absl::Status UndoRules::AddLink(Link link, const ObjectReference& to, std::strin
 
 // ---- all keys together ---------------------------------------------------------------------------------------------
 
-void UndoRules::Finish() {
+void UndoRules::Finish(size_t transaction_bytes_max) {
   for (Link& link : links_) {
     Resolve(link);
     absent_[link.from].has_unknown_owner |= !link.to.has_value() && link.presence == Presence::kUnknown;
   }
-  // A workload would get a new claim with an empty volume.
+  // A workload would get a new claim with an empty volume, and may be the owner of a hidden object.
   for (Absent& one : absent_) {
-    if (one.fate == UndoFate::kCreate && one.place.stage == kOthers && lacking_claims_.contains(one.space))
+    const bool needs_claims = one.place.stage == kOthers || (one.is_hidden && one.kind != Kind::kNamespace);
+    if (one.fate == UndoFate::kCreate && needs_claims && lacking_claims_.contains(one.space))
       one.fate = UndoFate::kWaiting;
   }
   SkipOrphans();
@@ -292,6 +301,7 @@ void UndoRules::Finish() {
   });
   FormFamilies();
   FollowOwners();
+  PlaceHidden(transaction_bytes_max);
 }
 
 void UndoRules::Resolve(Link& link) const {
@@ -364,6 +374,55 @@ void UndoRules::FollowOwners() {
       ++place.depth;
     }
   }
+}
+
+void UndoRules::PlaceHidden(size_t transaction_bytes_max) {
+  const auto returns = [](const Absent& one) { return one.fate == UndoFate::kCreate; };
+  if (std::ranges::none_of(absent_ | std::views::filter(returns), &Absent::is_hidden)) return;
+  size_t all_bytes = 0;
+  std::set<uint64_t> returning_spaces;
+  for (const Absent& one : absent_ | std::views::filter(returns)) {
+    all_bytes += one.bytes;
+    if (one.kind == Kind::kNamespace) returning_spaces.insert(one.space);
+  }
+  const bool all_fit = all_bytes <= transaction_bytes_max;
+  const std::vector<bool> is_late = all_fit ? std::vector(absent_.size(), true) : FindLateObjects();
+  size_t family_bytes = 0;
+  for (size_t index = 0; index < absent_.size(); ++index) {
+    Absent& one = absent_[index];
+    if (returns(one) && is_late[index]) {
+      one.place.stage = kWithHidden;
+      one.place.family = static_cast<uint32_t>(absent_.size()) + 1;
+      family_bytes += one.bytes;
+      // In a namespace that exists, a StatefulSet would create an empty claim before this one returns.
+      needs_stopped_controllers_ |= !all_fit && one.kind == Kind::kClaim && !returning_spaces.contains(one.space);
+    } else if (one.is_hidden) {
+      one.place = {kHelmRecords, one.place.revision};
+    }
+  }
+  needs_stopped_controllers_ |= family_bytes > transaction_bytes_max;
+}
+
+// Returns, for each object, whether it is in the family of step 2 in the header.
+std::vector<bool> UndoRules::FindLateObjects() const {
+  std::set<uint64_t> spaces;
+  for (const Absent& one : absent_) {
+    if (one.fate == UndoFate::kCreate && one.is_hidden) spaces.insert(one.space);
+  }
+  std::vector<bool> is_late;
+  is_late.reserve(absent_.size());
+  for (const Absent& one : absent_) {
+    is_late.push_back((one.is_hidden && one.kind != Kind::kHelmRecord) || one.has_unknown_owner ||
+                      (one.kind == Kind::kNamespace && spaces.contains(one.space)));
+  }
+  for (int round = 0; round < kOwnerDepthMax; ++round) {
+    for (const Link& link : links_) {
+      if (link.without == UndoFate::kWaiting) continue;  // an object may precede its namespace
+      if (absent_[*link.to].is_hidden) is_late[*link.to] = true;
+      if (is_late[*link.to]) is_late[link.from] = true;
+    }
+  }
+  return is_late;
 }
 
 absl::StatusOr<UndoDecision> UndoRules::Conclude(const UndoKey& archived) {

@@ -18,8 +18,17 @@
 //
 // The objects of stages 1 to 3 come first, because controllers would otherwise create new ones in their place. But the
 // garbage collector deletes an object whose owner is absent. So if an object's owner belongs to a later stage, the two
-// form a "family", which one transaction writes. Every other key gets a revision of its own, because a watcher that
-// resumes in the middle of a revision misses the rest of that revision.
+// form a "family", which one transaction writes.
+//
+// Encryption at rest hides an object's owners, so any other object may be the owner of such a "hidden" object. If the
+// plan has a hidden object, all its objects therefore form one family. If they do not fit into one transaction:
+//
+//   1. The objects that do not depend on a hidden object come first, in the stages above.
+//   2. The hidden objects follow as one family, with their dependents and their namespaces. Until a namespace exists,
+//      the API server lets no controller create anything in it, so the hidden objects are not replaced.
+//   3. Helm's records of releases come last, one by one. They are large Secrets, and own nothing.
+//
+// If that family is still too large, no order is safe while the controllers run (NeedsStoppedControllers).
 //
 // The rules keep about 200 bytes for each absent Kubernetes object, and nothing for other keys.
 #pragma once
@@ -49,6 +58,9 @@ struct UndoKey {
   int64_t version = 0;
   bool has_lease = false;
 };
+
+// An upper bound for the bytes that creating `key` adds to a transaction.
+inline size_t BytesInTransaction(const UndoKey& key) { return 2 * key.key.size() + key.value.size() + 64; }
 
 // Read access to the keys of the running cluster.
 class PresentKeys {
@@ -105,8 +117,9 @@ class UndoRules {
 
   // The first pass: decides on one key by itself. kCreate is provisional, and every other fate is final.
   absl::StatusOr<UndoDecision> Evaluate(const UndoKey& archived);
-  // Resolves the dependencies between the keys. Call it once, after the last Evaluate.
-  void Finish();
+  // Resolves the dependencies between the keys. Call it once, after the last Evaluate. One transaction can create keys
+  // whose BytesInTransaction add up to `transaction_bytes_max`.
+  void Finish(size_t transaction_bytes_max);
   // The second pass: returns the final decision for a key for which Evaluate has returned kCreate.
   absl::StatusOr<UndoDecision> Conclude(const UndoKey& archived);
   // After Finish: whether the undo brings back any object with a Kubernetes UID, and whether `key` is such an object.
@@ -114,6 +127,8 @@ class UndoRules {
   // (controller_restart.h).
   bool ReturnsUids() const;
   bool ReturnsUid(std::string_view key) const;
+  // After Finish: whether kube-controller-manager could delete or replace a hidden object while the keys are written.
+  bool NeedsStoppedControllers() const { return needs_stopped_controllers_; }
 
  private:
   enum class Presence : uint8_t { kUnknown, kPresent, kAbsent };
@@ -126,6 +141,8 @@ class UndoRules {
     uint64_t uid = 0;                            // the hash of the needed object's UID; 0: any
     std::array<uint64_t, 2> keys{};              // the hashes of its possible keys
   };
+  // The kinds of objects that matter for the place of hidden objects.
+  enum class Kind : uint8_t { kNamespace, kClaim, kHelmRecord, kOther };
   // An archived Kubernetes object that the running cluster lacks.
   struct Absent {
     UndoFate fate = UndoFate::kCreate;
@@ -134,8 +151,11 @@ class UndoRules {
     uint64_t space = 0;  // the hash of its namespace
     bool has_uid = false;
     bool has_unknown_owner = false;
+    Kind kind = Kind::kOther;
+    uint32_t bytes = 0;  // BytesInTransaction
   };
 
+  static Kind KindOf(std::string_view key);
   absl::StatusOr<UndoDecision> FindObstacle(const UndoKey& archived, const KubernetesObject& object);
   absl::StatusOr<std::string> WhyUnreadable(std::string_view resource, const KubernetesObject& object);
   absl::StatusOr<std::string> FindHolder(std::string_view key, const KubernetesObject& object);
@@ -148,6 +168,8 @@ class UndoRules {
   void SkipOrphans();
   void FormFamilies();
   void FollowOwners();
+  void PlaceHidden(size_t transaction_bytes_max);
+  std::vector<bool> FindLateObjects() const;
 
   PresentKeys& present_;
   const bool is_forced_;
@@ -160,6 +182,7 @@ class UndoRules {
   std::map<std::string, std::string> holders_;                 // keys, by resource and KubernetesObject::holds
   std::optional<std::map<std::string, std::string>> defined_;  // resources, by "GROUP/KIND"
   std::set<uint64_t> lacking_claims_;                          // hashes of namespaces with an unreadable claim
+  bool needs_stopped_controllers_ = false;
 };
 
 // Whether `present` is the same object as `archived`: it has the same value, or the same Kubernetes UID.

@@ -2,11 +2,14 @@
 
 #include <algorithm>
 #include <functional>
+#include <map>
+#include <numeric>
 #include <utility>
 
 #include "api/contract/errors.h"
 #include "api/contract/status_macros.h"
 #include "glog/logging.h"
+#include "server/base/kubernetes/kubernetes_keys.h"
 #include "server/base/runtime/json_log.h"
 #include "server/base/runtime/printable.h"
 
@@ -14,7 +17,6 @@ namespace regent::server {
 namespace {
 
 constexpr int kObservedSeconds = 30;
-constexpr size_t kFamilyBytesMax = 1 << 20;  // a larger one is written in parts, owners first
 
 //   order = stage:1 revision:8 family:8 depth:1 is_replaceable:1
 constexpr size_t kFamilyOffset = 9;
@@ -86,11 +88,11 @@ absl::Status UndoWriter::Write() {
   size_t bytes = 0;
   const auto add = [&](std::string_view order, UndoKey key) {
     const uint64_t before = std::exchange(family, storage::ReadBigEndian64(order.substr(kFamilyOffset)));
-    if (family == 0 || family != before || bytes + key.value.size() > kFamilyBytesMax) {
+    if (family == 0 || family != before || bytes + BytesInTransaction(key) > transaction_bytes_max_) {
       REGENT_RETURN_IF_ERROR(WriteTogether(std::exchange(together, {})));
       bytes = 0;
     }
-    bytes += 2 * key.key.size() + key.value.size();
+    bytes += BytesInTransaction(key);
     is_replaceable_.push_back(order.back() != 0);
     together.push_back(std::move(key));
     return absl::OkStatus();
@@ -100,26 +102,52 @@ absl::Status UndoWriter::Write() {
 }
 
 absl::Status UndoWriter::WriteTogether(std::span<const UndoKey> keys) {
-  if (keys.empty()) return absl::OkStatus();
-  absl::StatusOr<int64_t> created = live_.Create(keys);
-  if (!created.ok() && created.status() != api::ErrRequestTooLarge())
-    return WhyNotCreated(keys[0].key, created.status());
-  if (created.value_or(0) == 0 && keys.size() > 1) {
-    for (size_t i = 0; i < keys.size(); ++i) REGENT_RETURN_IF_ERROR(WriteTogether(keys.subspan(i, 1)));
-    return absl::OkStatus();
+  const size_t first = created_at_.size();
+  created_at_.resize(first + keys.size());
+  REGENT_RETURN_IF_ERROR(CreateAbsent(keys, first));
+  std::map<std::string_view, int> counts;
+  for (const UndoKey& key : keys) ++counts[ResourceOfKey(key.key)];
+  for (size_t i = 0; i < keys.size(); ++i) {
+    if (created_at_[first + i] == 0 || counts[ResourceOfKey(keys[i].key)] == 1) continue;
+    if (const absl::Status touched = live_.Touch(keys[i], created_at_[first + i]); !touched.ok())
+      return WhyNotCreated(keys[i].key, touched);
   }
-  if (!created.ok()) {
-    too_large_.Add(keys[0].key);
-  } else if (*created == 0) {
-    REGENT_ASSIGN_OR_RETURN(const std::optional<UndoKey> present, live_.Find(keys[0].key));
-    if (present.has_value() && IsSameObject(keys[0], *present)) {
-      created = present->create_revision;  // by a lost job, or by the same one on another member
-    } else {
-      (is_replaceable_[created_at_.size()] ? replaced_ : overtaken_).Add(keys[0].key);
+  return absl::OkStatus();
+}
+
+// If a key exists by now, the others must still appear together. `first` is the index of keys[0] in the sorted order.
+absl::Status UndoWriter::CreateAbsent(std::span<const UndoKey> keys, size_t first) {
+  std::vector<size_t> absent(keys.size());
+  std::iota(absent.begin(), absent.end(), 0);
+  while (!absent.empty()) {
+    std::vector<UndoKey> tried;
+    tried.reserve(absent.size());
+    for (const size_t i : absent) tried.push_back(keys[i]);
+    const absl::StatusOr<int64_t> created = live_.Create(tried);
+    if (created.status() == api::ErrRequestTooLarge() && keys.size() == 1) {
+      too_large_.Add(keys[0].key);
+      break;
+    }
+    if (!created.ok()) return WhyNotCreated(tried[0].key, created.status());
+    for (const size_t i : std::exchange(absent, {})) {
+      created_at_[first + i] = *created;
+      if (*created != 0) continue;
+      REGENT_ASSIGN_OR_RETURN(const bool is_present, NotePresent(keys[i], first + i));
+      if (!is_present) absent.push_back(i);
     }
   }
-  created_at_.insert(created_at_.end(), keys.size(), created.value_or(0));
   return absl::OkStatus();
+}
+
+absl::StatusOr<bool> UndoWriter::NotePresent(const UndoKey& key, size_t index) {
+  REGENT_ASSIGN_OR_RETURN(const std::optional<UndoKey> present, live_.Find(key.key));
+  if (!present.has_value()) return false;
+  if (IsSameObject(key, *present)) {
+    created_at_[index] = present->create_revision;  // by a lost job, or by the same one on another member
+  } else {
+    (is_replaceable_[index] ? replaced_ : overtaken_).Add(key.key);
+  }
+  return true;
 }
 
 absl::Status UndoWriter::Observe() {

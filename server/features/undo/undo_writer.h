@@ -6,6 +6,9 @@
 // interruption, and if two members run the same job. Finally, the writer checks that nothing has deleted the keys
 // again.
 //
+// A watcher that resumes in the middle of a revision misses the rest of that revision. So only a family shares a
+// revision, and if it has several keys of one resource, the writer then writes each of them again.
+//
 // Owner: the thread of the undo job.
 #pragma once
 
@@ -43,8 +46,9 @@ class SortedKeys {
 // either means that the result is not what the plan has shown to the operator.
 class UndoWriter {
  public:
-  UndoWriter(const storage::ScratchFile& scratch, LiveKeys& live, UndoProgress& progress)
-      : keys_(scratch), live_(live), progress_(progress) {}
+  // A family with more than `transaction_bytes_max` is written in parts, owners first.
+  UndoWriter(const storage::ScratchFile& scratch, size_t transaction_bytes_max, LiveKeys& live, UndoProgress& progress)
+      : keys_(scratch), transaction_bytes_max_(transaction_bytes_max), live_(live), progress_(progress) {}
 
   // Queues a key to create. `decision` is the result of UndoRules::Conclude.
   absl::Status Add(const UndoKey& key, const UndoDecision& decision);
@@ -61,9 +65,13 @@ class UndoWriter {
  private:
   absl::Status Write();
   absl::Status WriteTogether(std::span<const UndoKey> keys);
+  absl::Status CreateAbsent(std::span<const UndoKey> keys, size_t first);
+  // Whether the key at `index` of the sorted order exists. If so, records whether it is the archived object.
+  absl::StatusOr<bool> NotePresent(const UndoKey& key, size_t index);
   absl::Status Observe();
 
   SortedKeys keys_;
+  const size_t transaction_bytes_max_;
   LiveKeys& live_;
   UndoProgress& progress_;
   std::vector<bool> is_replaceable_;  // UndoDecision::is_replaceable of each key so far, in sorted order

@@ -19,6 +19,8 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using enum UndoFate;
 
+constexpr size_t kTransactionBytesMax = 10'000;
+
 std::string OwnedBy(const std::string& kind, const std::string& name, const std::string& version = "apps/v1") {
   return absl::StrCat(R"(, "ownerReferences": [{"apiVersion": ")", version, R"(", "kind": ")", kind, R"(", "name": ")",
                       name, R"(", "uid": ")", name, R"("}])");
@@ -40,6 +42,12 @@ class UndoRulesTest : public ::testing::Test, public PresentKeys {
   void Archive(const std::string& path, const std::string& metadata = "", const std::string& more = "") {
     Store(path, Object(path, metadata, more));
   }
+  // The cluster has a key for the object's encryption.
+  void Hide(const std::string& path, size_t bytes = 1) {
+    Store(path, "k8s:enc:aescbc:v1:key:" + std::string(bytes, 'x'));
+    Live("serviceaccounts/default/default", "k8s:enc:aescbc:v1:key:y");
+  }
+  void ArchiveBallast() { Archive("podtemplates/a/ballast", "", std::string(kTransactionBytesMax, ' ')); }
   void Live(const std::string& path, const std::string& value) {
     live_["/registry/" + path] = {"/registry/" + path, value, 1000};
   }
@@ -48,7 +56,8 @@ class UndoRulesTest : public ::testing::Test, public PresentKeys {
   std::vector<std::string> Plan(bool is_forced = false) {
     UndoRules rules(*this, is_forced);
     for (const auto& [path, key] : archived_) decisions_[path] = rules.Evaluate(key).value();
-    rules.Finish();
+    rules.Finish(kTransactionBytesMax);
+    needs_stop_ = rules.NeedsStoppedControllers();
     std::vector<std::tuple<uint8_t, int64_t, uint32_t, uint8_t, std::string>> order;
     for (auto& [path, decision] : decisions_) {
       if (decision.fate == kCreate) decision = rules.Conclude(archived_[path]).value();
@@ -79,6 +88,7 @@ class UndoRulesTest : public ::testing::Test, public PresentKeys {
 
   std::map<std::string, UndoKey> archived_, live_;
   std::map<std::string, UndoDecision> decisions_;
+  bool needs_stop_ = false;
 };
 
 TEST_F(UndoRulesTest, PrerequisitesComeFirstAndWithTheirOwners) {
@@ -171,7 +181,52 @@ TEST_F(UndoRulesTest, WorkloadsWaitForAClaimThatSeemsUnreadable) {
   Archive("configmaps/a/settings");
   EXPECT_THAT(Plan(), ElementsAre("settings"));
   Live("serviceaccounts/default/default", "k8s:enc:aescbc:v1:key:y");
-  EXPECT_THAT(Plan(), ElementsAre("data", "settings", "db"));
+  EXPECT_THAT(Plan(), ElementsAre("data db settings"));
+}
+
+TEST_F(UndoRulesTest, AHiddenObjectComesTogetherWithAllThatMayOwnIt) {
+  Hide("secrets/a/adopted");
+  Archive("configmaps/a/settings");
+  Archive("deployments/a/young");
+  EXPECT_THAT(Plan(), ElementsAre("adopted settings young"));
+  EXPECT_FALSE(needs_stop_);
+}
+
+TEST_F(UndoRulesTest, InALargePlanHiddenObjectsComeLastWithTheirDependentsAndTheirNamespace) {
+  live_.clear();
+  Archive("namespaces/a");
+  Archive("roles/a/other");
+  Hide("secrets/a/sh.helm.release.v1.web.v1", kTransactionBytesMax / 2);
+  Hide("secrets/a/sh.helm.release.v1.web.v2", kTransactionBytesMax / 2);
+  Hide("secrets/a/adopted");
+  Hide("persistentvolumeclaims/a/data");
+  Archive("configmaps/a/copy", OwnedBy("Secret", "adopted", "v1"));
+  Archive("pods/a/reader", OwnedBy("ConfigMap", "copy", "v1"));
+  Archive("jobs/a/unknown", OwnedBy("Octopus", "o", "example.com/v1"));
+  Archive("deployments/a/young");
+  EXPECT_THAT(Plan(), ElementsAre("other", "young", "a adopted copy data reader unknown", "sh.helm.release.v1.web.v1",
+                                  "sh.helm.release.v1.web.v2"));
+  EXPECT_FALSE(needs_stop_);
+}
+
+TEST_F(UndoRulesTest, ControllersMustStopIfTheHiddenObjectsExceedATransaction) {
+  ArchiveBallast();
+  Hide("secrets/a/one", kTransactionBytesMax / 2);
+  EXPECT_THAT(Plan(), ElementsAre("ballast", "one"));
+  EXPECT_FALSE(needs_stop_);
+  Hide("secrets/a/two", kTransactionBytesMax / 2);
+  Plan();
+  EXPECT_TRUE(needs_stop_);
+}
+
+TEST_F(UndoRulesTest, ControllersMustStopIfTheyCouldReplaceAHiddenClaim) {
+  Hide("persistentvolumeclaims/a/data");
+  Archive("statefulsets/a/db");
+  EXPECT_THAT(Plan(), ElementsAre("data db"));
+  EXPECT_FALSE(needs_stop_);
+  ArchiveBallast();
+  Plan();
+  EXPECT_TRUE(needs_stop_);
 }
 
 TEST_F(UndoRulesTest, OnlyAKnownSuccessorIsCalledMadeAgain) {
@@ -213,9 +268,10 @@ TEST_F(UndoRulesTest, OnlyWhatTheClusterCanReadIsCreated) {
   Live("cronjobs/b/other", Object("other", "", "", "batch/v1"));
   Live(std::string(kDefinitionResource) + "/widgets.example.com",
        Object("widgets", "", R"(, "spec": {"versions": [{"name": "v1"}]})"));
-  EXPECT_THAT(Plan(), ElementsAre("new", "stable"));
+  EXPECT_THAT(Plan(), ElementsAre("new stable"));
   EXPECT_THAT(decisions_["secrets/a/kms"].detail, HasSubstr("kms:v2:vault:one"));
-  EXPECT_EQ(Plan(/*is_forced=*/true).size(), archived_.size());
+  Plan(/*is_forced=*/true);
+  for (const auto& [path, decision] : decisions_) EXPECT_EQ(decision.fate, kCreate) << path;
 }
 
 TEST_F(UndoRulesTest, AVolumeNeedsItsOwnClaim) {
