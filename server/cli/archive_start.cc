@@ -18,6 +18,7 @@
 #include "server/base/runtime/terminal_line.h"
 #include "server/cli/control.h"
 #include "server/cli/control_client.h"
+#include "server/cli/output.h"
 #include "server/features/archive/archive_endpoints.h"
 
 namespace regent::server {
@@ -131,6 +132,7 @@ absl::Status PrintNewSite(const ArchiveFlags& flags) {
   SiteFile site{.key = storage::ArchiveKey::Generate()};
   REGENT_ASSIGN_OR_RETURN(site.place, PlaceWithFlags({}, flags));
   if (IsS3(site.place)) std::cerr << WarnOfPlace(site.place);
+  KeepOutputPrivate();
   if (!(std::cout << FormatSiteFile(site) << std::flush)) return absl::DataLossError("cannot write the output");
   return absl::OkStatus();
 }

@@ -15,6 +15,7 @@
 #include "server/cli/control_arguments.h"
 #include "server/cli/control_client.h"
 #include "server/cli/kubernetes_invitation.h"
+#include "server/cli/output.h"
 #include "server/cli/recover.h"
 #include "server/cli/service.h"
 #include "server/cli/service_settings.h"
@@ -83,6 +84,7 @@ int RunControl(std::string_view name, const std::vector<std::string>& words,
   const std::string socket = FindControlSocket(*parsed.request, environment);
   const ControlRequest& request = *parsed.request;
   if (name == "status") return ShowStatus(socket, request, environment);
+  if (name == "token" && !request.target.starts_with("/token/")) KeepOutputPrivate();
   if (request.kubernetes_ttl.has_value()) return RunKubernetesToken(request);
   if (!request.backup_to.empty())
     return BackUpTo(socket, request.backup_to, request.is_json ? BackupForm::kJson : BackupForm::kText);

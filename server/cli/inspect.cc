@@ -40,6 +40,7 @@ absl::Status Inspect(const InspectArguments& arguments, Findings& findings) {
   REGENT_ASSIGN_OR_RETURN(const std::unique_ptr<storage::DataFolder> folder,
                           storage::DataFolder::OpenToLook(files, places, &damage));
   for (const std::string& what : damage) findings.Damage(what);
+  if (arguments.subject != InspectArguments::Subject::kUsage && !arguments.summary) KeepOutputPrivate();  // has values
   Output output(STDOUT_FILENO);
   const bool log = arguments.subject == InspectArguments::Subject::kLog;
   REGENT_RETURN_IF_ERROR(log ? InspectLog(arguments, files, *folder, findings, output)

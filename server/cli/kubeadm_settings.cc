@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <filesystem>
+#include <initializer_list>
 #include <map>
 #include <nlohmann/json.hpp>
 #include <utility>
@@ -115,6 +116,18 @@ void FillGaps(Tree& own, const Tree& ours) {
   }
 }
 
+// `kubeadm config print init-defaults` and kubeadm's reference have these values. kubeadm draws random ones if they are
+// missing.
+void RemovePublishedSecrets(Tree& init) {
+  const auto remove = [](Tree& map, const char* key, std::initializer_list<const char*> published) {
+    if (std::ranges::contains(published, TextAt(map, key))) map.erase(key);
+  };
+  remove(init, "certificateKey", {"e6a2eb8581237ab72a4f494f30285ec12a9694d750b9785706a83bfcbbbd2204"});
+  if (!ValueAt(init, "bootstrapTokens").is_array()) return;
+  for (Tree& token : init["bootstrapTokens"])
+    remove(token, "token", {"abcdef.0123456789abcdef", "9a08jv.c0izixklcxtmnze7", "783bde.3f89s0fje9f38fhf"});
+}
+
 Tree NodeRegistration(const KubeadmFacts& facts) {
   Tree ignored = Tree::array({"ExternalEtcdVersion"});  // this check cannot use a socket
   if (facts.resumes) {
@@ -193,6 +206,7 @@ std::optional<KubeadmJoin> ParseKubeadmJoin(const std::string& text) {
 absl::StatusOr<KubeadmSettings> MakeKubeadmSettings(const KubeadmFacts& facts, const std::string& own) {
   std::string rest;
   REGENT_ASSIGN_OR_RETURN(Trees trees, ReadOwnDocuments(own, rest));
+  RemovePublishedSecrets(trees[kInitKind]);
   const bool joins = facts.join.has_value();
   const Tree& node = trees[joins ? kJoinKind : kInitKind];
   KubeadmFacts chosen = facts;

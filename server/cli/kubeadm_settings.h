@@ -2,7 +2,8 @@
 //
 // The operator's own configuration takes precedence, and Regent's settings fill the gaps: maps are merged, and lists
 // get Regent's items unless they have an item of that name. Only the settings that connect Kubernetes to Regent cannot
-// be changed. Documents of other kinds, such as a KubeletConfiguration, pass unchanged. The same file can serve all
+// be changed, and published example secrets are left out.
+// Documents of other kinds, such as a KubeletConfiguration, pass unchanged. The same file can serve all
 // machines, because each command leaves out the documents of the other one. All functions are pure.
 #pragma once
 

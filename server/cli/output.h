@@ -8,6 +8,10 @@
 
 namespace regent::server {
 
+// Call it before a command prints a secret. If the standard output is a file, which the shell has usually created for
+// everybody to read, only its owner can read it afterwards. Warns on the standard error if that fails.
+void KeepOutputPrivate();
+
 class Output {
  public:
   // REQUIRES: the process ignores SIGPIPE, so that a closed pipe appears as a write error.

@@ -1,6 +1,5 @@
 #include "server/cli/prepare.h"
 
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <iostream>
@@ -51,13 +50,6 @@ absl::StatusOr<ClusterFile> ReadPrepareArguments(const SplitArguments& parsed) {
     REGENT_RETURN_IF_ERROR(SetInClusterFile(word->substr(0, equals), word->substr(equals + 1), file));
   }
   return file;
-}
-
-// The shell has created the file of a redirection, usually for everybody to read. A file with content may be a log.
-void KeepOutputPrivate() {
-  struct stat output {};
-  if (fstat(STDOUT_FILENO, &output) == 0 && S_ISREG(output.st_mode) && output.st_size == 0)
-    fchmod(STDOUT_FILENO, output.st_mode & S_IRWXU);
 }
 
 }  // namespace
