@@ -20,9 +20,9 @@ TEST(FuzzClusterFile, ChangedFilesParseOrFail) {
       {"regent cluster 1\n# a comment\nname = shop-17\nnodes = 10.0.0.1, n2.example:2390, fd00::3, [fd00::4]:1\nvoters "
        "= 5\n"
        "archive-keep = 7d\narchive-proxy = http://proxy:3128\nfleet = s3://backups/fleet\n"
-       "secret = 00010203-04050607-08090a0b-0c0d0e0f-be45cb26\n"});
-  constexpr auto kTokens =
-      std::to_array<std::string_view>({" ", "\n", "\r\n", " #", "\"", "'", ":", ",", "[", "]", "%eth0", "/", "\xff"});
+       "secret = 10111213-14151617-18191a1b-1c1d1e1f-fc2e2c73\n"});
+  constexpr auto kTokens = std::to_array<std::string_view>(
+      {" ", "\n", "\r\n", " #", "\"", "'", ":", ",", "[", "]", "%eth0", "/", ";", ">", "\xff"});
   std::mt19937_64 random(1);
   size_t accepted = 0;
   for (size_t i = 0; i < 20'000; ++i) {

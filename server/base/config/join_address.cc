@@ -16,15 +16,6 @@ namespace {
 constexpr size_t kAddressBytesMax = 1024;
 constexpr std::string_view kPackedMark = "cluster/";  // an address has a port, so it never begins like this
 
-// Of any format, so that the parser can name the format that it cannot read.
-bool IsClusterFileText(std::string_view saved) {
-  return std::ranges::any_of(SavedLines(saved), [](const std::string& line) {
-    const std::string folded = FoldedName(BareValue(line)), header = "regentcluster";
-    return !line.starts_with('#') && folded.starts_with(header) &&
-           folded.find_first_not_of("0123456789", header.size()) == std::string::npos;
-  });
-}
-
 // Text and JSON of `regent token` have the command in them.
 std::string AddressIn(std::string_view saved) {
   constexpr std::string_view kCommand = "regent join ";
@@ -50,6 +41,14 @@ absl::StatusOr<std::string> ReadText(const std::string& path) {
 }
 
 }  // namespace
+
+bool IsClusterFileText(std::string_view saved) {
+  return std::ranges::any_of(SavedLines(saved), [](const std::string& line) {
+    const std::string folded = FoldedName(BareValue(line)), header = "regentcluster";
+    return !line.starts_with('#') && folded.starts_with(header) &&
+           folded.find_first_not_of("0123456789", header.size()) == std::string::npos;
+  });
+}
 
 std::string HideJoinToken(std::string_view value) {
   if (value.empty() || value[0] == '@') return std::string(value);

@@ -27,6 +27,9 @@ std::string HideJoinToken(std::string_view value);
 // joins: later, the file may be gone. Errors never contain the token.
 absl::StatusOr<std::string> ReadJoinAddress(const std::string& value);
 
+// Whether a line of the text is the header of a cluster file. Any format counts, so that the parser can name the format
+// that it cannot read.
+bool IsClusterFileText(std::string_view saved);
 std::string PackClusterFile(const std::string& text);
 // nullopt: `address`, a result of ReadJoinAddress, has a token instead.
 std::optional<std::string> UnpackClusterFile(const std::string& address);

@@ -20,6 +20,7 @@
 #include "server/base/net/socket.h"
 #include "server/base/runtime/printable.h"
 #include "server/base/runtime/secrets.h"
+#include "server/startup/start/cluster_file_lines.h"
 #include "storage/cluster/admissions.h"
 #include "storage/cluster/cluster_settings.h"
 #include "storage/disk/formats.h"
@@ -30,6 +31,7 @@ namespace {
 
 constexpr size_t kListedNodesMax = 15;
 constexpr size_t kSecretGroupBytes = 4;
+constexpr char kPublishedFileId[] = "be45cb26";  // of the example in the manual of version 0.4.0
 constexpr const char* kClusterFileAdvice =
     "# Keep this file secret: a machine that has it can join the cluster and read all data.\n"
     "# On each machine of the site, run: regent join @FILE\n";
@@ -41,9 +43,12 @@ std::string SecretText(const std::string& secret) {
 
 absl::Status ParseSecret(const std::string& text, ClusterFile& file) {
   file.secret = storage::BytesFromHex(FoldedName(text)).value_or("").substr(0, kJoinSecretBytes);
-  if (file.secret.size() == kJoinSecretBytes && FoldedName(SecretText(file.secret)) == FoldedName(text))
-    return absl::OkStatus();
-  return absl::InvalidArgumentError("the secret is incomplete or mistyped: copy the cluster file again");
+  if (file.secret.size() != kJoinSecretBytes || FoldedName(SecretText(file.secret)) != FoldedName(text))
+    return absl::InvalidArgumentError(
+        "the secret is incomplete or mistyped: copy the file that regent prepare has written");
+  if (storage::TokenId(file.Hash()) != kPublishedFileId) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      "this secret is a published example: run regent prepare for a file with a secret of its own");
 }
 
 // Loopback addresses with other ports remain possible, for a trial on one machine.
@@ -108,25 +113,18 @@ absl::StatusOr<std::string> ParseClusterSetting(const std::string& name, const s
   return setting.value;
 }
 
-// Whether the line has a whole group of a secret between two dashes. Errors that quote such a line would reveal it.
-bool HasPartOfSecret(const std::string& line) {
-  const std::vector<std::string> parts = absl::StrSplit(line, '-');
+// Whether the text has a whole group of a secret between two dashes. Errors that quote such a text would reveal it.
+bool HasPartOfSecret(const std::string& text) {
+  const std::vector<std::string> parts = absl::StrSplit(text, '-');
   return std::ranges::any_of(parts, [](const std::string& part) {
     return part.size() == 2 * kSecretGroupBytes && std::ranges::all_of(part, absl::ascii_isxdigit);
   });
 }
 
-absl::Status ParseClusterFileLine(const std::string& line, std::set<std::string>& seen, ClusterFile& file) {
-  const size_t separator = line.find_first_of("=:");
-  if (separator == std::string::npos)
-    return absl::InvalidArgumentError("expected NAME = VALUE: if a long line was wrapped, join it again");
-  const std::string name = absl::AsciiStrToLower(BareValue(line.substr(0, separator)));
-  const std::string value = BareValue(line.substr(separator + 1));
-  if (!seen.insert(name).second)
-    return absl::InvalidArgumentError("an earlier line has the same name: remove one of them");
-  if (name == "secret") return ParseSecret(value, file);
-  const absl::Status set = SetInClusterFile(name, value, file);
-  return !set.ok() && HasPartOfSecret(line)
+absl::Status ParseClusterFileField(const ClusterFileField& field, ClusterFile& file) {
+  if (field.name == "secret") return ParseSecret(field.value, file);
+  const absl::Status set = SetInClusterFile(field.name, field.value, file);
+  return !set.ok() && HasPartOfSecret(field.name + " " + field.value)
              ? absl::InvalidArgumentError("the secret needs a line of its own, as secret = VALUE")
              : set;
 }
@@ -161,22 +159,15 @@ std::string FormatClusterFile(const ClusterFile& file) {
 }
 
 absl::StatusOr<ClusterFile> ParseClusterFile(std::string_view text) {
-  const std::string format(storage::kClusterFileFormat);
+  REGENT_ASSIGN_OR_RETURN(const std::vector<ClusterFileField> fields, FindClusterFileFields(text));
   ClusterFile file;
   std::set<std::string> seen;
-  bool has_header = false;
-  size_t number = 0;
-  for (const std::string& line : SavedLines(text)) {
-    ++number;
-    if (line.empty() || line[0] == '#' || line[0] == ';') continue;
-    absl::Status parsed;
-    if (std::exchange(has_header, true)) {
-      parsed = ParseClusterFileLine(line, seen, file);
-    } else if (FoldedName(BareValue(line)) != FoldedName(format)) {
-      parsed = absl::InvalidArgumentError("expected \"" + format +
-                                          "\": if a later version of Regent wrote this file, use that version");
-    }
-    if (!parsed.ok()) return absl::InvalidArgumentError(AtLine(number, std::string(parsed.message())));
+  for (const ClusterFileField& field : fields) {
+    const absl::Status parsed =
+        seen.insert(field.name).second
+            ? ParseClusterFileField(field, file)
+            : absl::InvalidArgumentError("an earlier line has the same name: remove one of them");
+    if (!parsed.ok()) return absl::InvalidArgumentError(AtLine(field.line, std::string(parsed.message())));
   }
   for (const char* name : {"name", "nodes", "secret"}) {
     if (!seen.contains(name))
@@ -199,6 +190,11 @@ absl::StatusOr<std::optional<ClusterFile>> ClusterFileIn(const std::string& addr
   if (file.ok()) return *std::move(file);
   return absl::InvalidArgumentError((join.starts_with('@') ? Printable(join.substr(1)) : "the cluster file") + ": " +
                                     std::string(file.status().message()));
+}
+
+uint64_t FoundedClusterId(const ClusterFile& file, uint64_t founder_id) {
+  const std::string code = HmacSha256(file.Hash(), "cluster of " + storage::ToHex(founder_id));
+  return storage::FromHex(absl::BytesToHexString(code.substr(0, sizeof(uint64_t)))).value_or(0) | 1;
 }
 
 std::vector<api::SettingRequest> FirstSettings(const ClusterFile& file) {

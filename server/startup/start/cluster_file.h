@@ -7,13 +7,14 @@
 //   name = shop-17
 //   nodes = 10.0.0.1, 10.0.0.2, [fd00::3]:2390      the *listed* machines; the port is 2380 by default
 //   voters = 3                                      any number of the cluster-wide settings of `regent set`
-//   secret = 00010203-04050607-08090a0b-0c0d0e0f-be45cb26
+//   secret = 00010203-…-0c0d0e0f-ID
 //
 // The secret has four groups of eight hexadecimal digits. The fifth group is the file's ID, the first four bytes of the
 // file hash, which reveals typing errors. The secret is written last, so a truncated file is refused. The parser also
-// accepts the variations of server/base/config/saved_text.h.
+// accepts the variations of server/base/config/saved_text.h and cluster_file_lines.h.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -48,6 +49,9 @@ absl::StatusOr<std::optional<ClusterFile>> ReadClusterFile(const std::string& jo
 // The same for `address`, the result of ReadJoinAddress(join).
 absl::StatusOr<std::optional<ClusterFile>> ClusterFileIn(const std::string& address, const std::string& join);
 
+// The ID of the cluster that the member `founder_id` creates from this file. After a crash, the IDs thus show whether the
+// file in --join is the one from which this member has created its cluster.
+uint64_t FoundedClusterId(const ClusterFile& file, uint64_t founder_id);
 // What the first member stores in its new cluster, in this order. The last setting lets the other machines join.
 std::vector<api::SettingRequest> FirstSettings(const ClusterFile& file);
 
