@@ -3,8 +3,10 @@
 # On the first machine, replace the line with --join by "- --self-healing". On each further machine, write ADDRESS/TOKEN to
 # /etc/regent/join before the pod starts. The first machine prints it:
 #   crictl exec "$(crictl ps --name regent --quiet)" regent token
-# When the first machine runs, add "- --initial-cluster-state=existing" to its manifest. If its data is lost, it then does not
-# begin a new cluster.
+# If /etc/regent/join is a cluster file from "regent prepare" instead, all machines use this manifest as it is.
+#
+# Keep /var/lib/regent-member off the data disk. A node whose data is lost or not mounted finds its cluster with the file in
+# that directory, and does not begin a new one.
 #
 # kube-apiserver runs on the same machine with --etcd-servers=unix:///var/lib/regent/client/client.sock. Its pod mounts
 # the directory /var/lib/regent/client, and it must run as root or as user 65532. For another user, add
@@ -32,6 +34,7 @@ spec:
         - --join=@/run/secrets/regent/join
         - --name=$(NODE_NAME)
         - --data-dir=/var/lib/regent
+        - --member-file-dir=/var/lib/regent-member
         - --watch-progress-notify-interval=5s
       env:
         - name: NODE_NAME
@@ -68,15 +71,21 @@ spec:
       volumeMounts:
         - name: data
           mountPath: /var/lib/regent
+        - name: member-file
+          mountPath: /var/lib/regent-member
         - name: join
           mountPath: /run/secrets/regent
           readOnly: true
   volumes:
-    # Both directories must belong to user 65532:
-    #   install -d -o 65532 -g 65532 -m 700 /var/lib/regent /etc/regent
+    # All three directories must belong to user 65532:
+    #   install -d -o 65532 -g 65532 -m 700 /var/lib/regent /var/lib/regent-member /etc/regent
     - name: data
       hostPath:
         path: /var/lib/regent
+        type: Directory
+    - name: member-file
+      hostPath:
+        path: /var/lib/regent-member
         type: Directory
     - name: join
       hostPath:

@@ -21,8 +21,9 @@ std::string ControlSocketPath(const std::string& data_dir, const std::string& gi
 std::string DeclinedRecoveryPath(int64_t requested_at) { return "/recover/declined/" + std::to_string(requested_at); }
 
 absl::StatusOr<std::unique_ptr<ControlSocket>> ControlSocket::Open(const std::string& data_dir, Metrics& metrics,
-                                                                   const std::string& given, Texts texts) {
-  std::unique_ptr<ControlSocket> socket(new ControlSocket(data_dir, std::move(texts)));
+                                                                   const std::string& given, Texts texts,
+                                                                   Handlers handlers) {
+  std::unique_ptr<ControlSocket> socket(new ControlSocket(data_dir, std::move(texts), std::move(handlers)));
   ListenAddress address{{.is_unix = true, .host = ControlSocketPath(data_dir, given)}};
   if (!given.empty()) {
     std::error_code ignored;  // binding reports it
@@ -67,6 +68,8 @@ void ControlSocket::Stop() { listener_->Stop(); }
 void ControlSocket::Handle(const HttpRequest& request, HttpDone done) {
   if (const auto text = texts_.find(request.path); text != texts_.end())
     return done({200, {{"Content-Type", "text/plain; charset=utf-8"}}, text->second()});
+  if (const auto own = handlers_.find(request.path); own != handlers_.end())
+    return own->second(request, std::move(done));
   std::shared_ptr<const HttpHandler> handle;
   std::string obstacle, declined;
   {

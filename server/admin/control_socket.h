@@ -29,10 +29,14 @@ class ControlSocket {
   // Texts about the process, by path. The socket's own thread provides them, also while the node starts or hangs.
   using Texts = std::map<std::string, std::function<std::string()>>;
 
+  // The handlers, by path, of commands for the node's start. The socket's own thread calls them.
+  using Handlers = std::map<std::string, HttpHandler>;
+
   // Replaces the socket of an earlier process. REQUIRES: this process holds the lock of the data directory.
   // `given`: --control-socket.
   static absl::StatusOr<std::unique_ptr<ControlSocket>> Open(const std::string& data_dir, Metrics& metrics,
-                                                             const std::string& given = "", Texts texts = {});
+                                                             const std::string& given = "", Texts texts = {},
+                                                             Handlers handlers = {});
 
   // `handle` answers all later requests. Thread-safe.
   void Serve(HttpHandler handle);
@@ -47,11 +51,13 @@ class ControlSocket {
   void Stop();
 
  private:
-  ControlSocket(std::string data_dir, Texts texts) : data_dir_(std::move(data_dir)), texts_(std::move(texts)) {}
+  ControlSocket(std::string data_dir, Texts texts, Handlers handlers)
+      : data_dir_(std::move(data_dir)), texts_(std::move(texts)), handlers_(std::move(handlers)) {}
   void Handle(const HttpRequest& request, HttpDone done);
 
   const std::string data_dir_;
   const Texts texts_;
+  const Handlers handlers_;
   Mutex mutex_;
   std::shared_ptr<const HttpHandler> handle_ ABSL_GUARDED_BY(mutex_);  // null until the node is open
   std::string obstacle_ ABSL_GUARDED_BY(mutex_);

@@ -6,7 +6,6 @@
 #include "glog/logging.h"
 #include "server/base/config/auto_compaction.h"
 #include "server/base/config/version.h"
-#include "server/startup/start/cluster_file.h"
 #include "server/startup/start/repair.h"
 #include "server/startup/start/repair_files.h"
 #include "server/transport/peer/peer_urls.h"
@@ -79,8 +78,7 @@ NodeOptions MakeNodeOptions(const Settings& settings, int64_t quota_bytes, const
   options.joining = storage.joining;
   options.standbys_at_start = "3";
   options.event_guard_at_start = true;
-  if (const std::optional<ClusterFile> file = ReadClusterFile(settings.join).value_or(std::nullopt))
-    options.first_settings = FirstSettings(*file);
+  options.first_settings = storage.first_settings;
   options.unix_seconds = [&storage] { return storage.host->UnixSeconds(); };
   AddRepairs(settings, storage, options);
   return options;

@@ -190,7 +190,9 @@ std::string PeerNetwork::AnswerRollCall() const {
   const std::shared_ptr<const ClusterView> view = node_->directory().view();
   const storage::KnownClusterFile& file = view->settings.cluster_file;
   if (file.hash.empty()) {
-    const bool may_learn = !settings_.join.empty() && view->members.size() <= 1;
+    const bool is_alone = view->members.size() == 1 && view->members[0].id == facts_.identity.node_id;
+    const bool may_learn =
+        is_alone ? !parts_.storage.first_settings.empty() : !settings_.join.empty() && view->members.size() <= 1;
     return may_learn ? "" : EncodeRefusal({.text = "this cluster has no cluster file"});
   }
   return EncodeRollAnswer({.state = file.is_revoked ? RollAnswer::State::kRevoked : RollAnswer::State::kMember}, key_,

@@ -63,7 +63,7 @@ Operate  get, set         Show or change the settings of the cluster
          remove           Remove a node from the cluster for good
 Back up  backup, restore  Back up to a directory, or restore any backup
          archive          Back up continuously to S3, or undo a deletion
-Recover  recover          Continue after the quorum was lost for good
+Recover  recover, create  Go on without a quorum, or begin without a machine
          confirm          Acknowledge the incidents that the status reports
 Other    version, completion, help
 

@@ -78,6 +78,15 @@ std::vector<Command> CommandsOnNodes() {
        .examples = "  regent remove n2\n",
        .flags = {"--yes", "--timeout="},
        .words = {}},
+      {.name = "create",
+       .arguments = "",
+       .summary = "Create the cluster of a cluster file without a missing machine.",
+       .details = "The machines of a cluster file wait until all listed machines answer. If one never comes, run this\n"
+                  "command once, on the first of the other listed machines. The missing machine can join later.\n"
+                  "If that machine has ever been in the cluster, start it instead: the new cluster is empty.\n",
+       .examples = "  regent create --without=10.0.0.3\n",
+       .flags = {"--without="},
+       .words = {}},
       {.name = "recover",
        .arguments = "",
        .summary = "Continue on this node after the quorum was lost for good.",
@@ -183,6 +192,7 @@ constexpr auto kFlagTexts = std::to_array<FlagText>({
      "  --wait=STATES    wait until the cluster is highly available (ha), or until the node is in sync (synced),\n"
      "                   can be stopped (stoppable) or has its final role (settled), or until Kubernetes has two\n"
      "                   live API servers (kubernetes); commas separate states\n"},
+    {"--without=", "  --without=LIST   the addresses of the missing machines, as in the cluster file\n"},
     {"--timeout=", "  --timeout=60s    how long to wait\n"},
     {"--yes", "  --yes            do it even though the cluster loses its high availability or data\n"},
     {"--data-dir=",
@@ -298,6 +308,8 @@ ParsedControl ParseControl(std::string_view name, const std::vector<std::string>
   if (parsed.help) return {.help = true};
   if (!parsed.error.empty()) return {.error = parsed.error};
   if (std::string error = CheckWords(command, parsed.words); !error.empty()) return {.error = std::move(error)};
+  if (name == "create" && std::ranges::count(parsed.flags, "without", &std::pair<std::string, std::string>::first) != 1)
+    return {.error = "name the missing machines in one flag, as in --without=10.0.0.3,10.0.0.4"};
   if (std::string error = name == "token" ? CheckTokenFlags(parsed) : CheckFlags(parsed); !error.empty())
     return {.error = std::move(error)};
   if (name == "set" && parsed.words.size() == 1 && parsed.words[0].starts_with("fleet=")) return ParseSetFleet(parsed);

@@ -23,7 +23,7 @@ NONE, COPY, NEW_ID = "no repair", "a copied store", "a new ID"
 # the largest repair that a stopped node may need.
 KINDS = {
     "files without content": (["member/lock", "member/reserve*", "**/this-data-belongs-*", "member/store-*/LOCK", "member/store-*/IDENTITY",
-                               "member/store-*/*.log", "member/wal/spare-*", "member/snap/db"], NONE),
+                               "member/store-*/*.log", "member/wal/spare-*", "member/snap/db", "fixtures/key-offer"], NONE),
     "first copies": ([MEMBER_FILES[0], "member/wal/term-and-vote-1", "fixtures/peer/cert.pem", "member/applied"], NONE),
     "second copies": ([MEMBER_FILES[1], "member/wal/term-and-vote-2", "mode"], NONE),
     "key": (["fixtures/peer/key.pem"], NONE),

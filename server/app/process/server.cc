@@ -17,6 +17,7 @@
 #include "server/app/member_calls.h"
 #include "server/app/process/addresses.h"
 #include "server/app/process/client_socket.h"
+#include "server/app/process/creation_endpoint.h"
 #include "server/app/process/fatal.h"
 #include "server/app/process/fixed_metrics.h"
 #include "server/app/process/kubernetes_proxy.h"
@@ -32,6 +33,7 @@
 #include "server/base/runtime/mutex.h"
 #include "server/base/runtime/system_error.h"
 #include "server/base/runtime/thread_loop.h"
+#include "server/startup/start/founding.h"
 #include "server/startup/start/joining_node.h"
 #include "server/startup/start/open_node_storage.h"
 #include "server/startup/start/watched_files.h"
@@ -99,6 +101,7 @@ class Process {
   Lifetime lifetime_{settings_, *files_, std::bind_front(&Process::OnEnd, this)};
   std::optional<ClientSocketAccess> client_socket_access_;
   std::unique_ptr<NodeStorage> storage_;
+  CreationEndpoint creation_;
   std::unique_ptr<ControlSocket> control_socket_;  // null: it could not be opened
   std::unique_ptr<KubernetesProxy> proxy_;         // null: without --kubernetes-proxy-port
   std::unique_ptr<NodeServer> server_;
@@ -154,15 +157,18 @@ absl::Status Process::OpenStorage(int64_t quota_bytes, const ThreadPlan& threads
   parts.on_declined = [this](int64_t requested_at, const std::string& why) {
     if (control_socket_ != nullptr) control_socket_->SetDeclinedRecovery(requested_at, why);
   };
+  parts.take_creation_request = [this] { return creation_.Take(); };
   std::optional<WaitingPage> page;
   const auto may_wait = [&](const std::string& why) {
     if (!page.has_value() && settings_.self_healing) page.emplace(addresses.metrics, metrics_);
     const std::string shown = WithProgress(why);
     if (page.has_value()) page->SetObstacle(shown);
     if (control_socket_ != nullptr) control_socket_->SetObstacle(shown);
+    creation_.SetWaiting(why.starts_with(kWaitsForMachines));
     return events_.may_wait(why);
   };
   REGENT_ASSIGN_OR_RETURN(storage_, OpenNodeStorage(settings_, std::move(parts), DrawSeed(), metrics_, may_wait));
+  creation_.SetWaiting(false);
   REGENT_RETURN_IF_ERROR(storage::SyncAncestors(*files_, storage_->folder->wal_path()));
   return storage::SyncAncestors(*files_, PeerFixtures(settings_));
 }
@@ -182,13 +188,14 @@ void Process::OpenControlSocket() {
   if (!settings_.client_socket.empty() && !is_used) unlink(former.c_str());
   const ControlSocket::Texts texts = {{"/log", [this] { return FilterLog(events_.recent_log()); }},
                                       {"/settings", [this] { return FilterSettings(settings_); }}};
+  const ControlSocket::Handlers handlers = {{"/create", std::bind_front(&CreationEndpoint::Handle, &creation_)}};
   absl::StatusOr<std::unique_ptr<ControlSocket>> opened =
-      ControlSocket::Open(DataDirectory(settings_), metrics_, settings_.control_socket, texts);
+      ControlSocket::Open(DataDirectory(settings_), metrics_, settings_.control_socket, texts, handlers);
   if (!opened.ok() && !settings_.control_socket.empty()) {
     // An image names a directory in /run, but its container may have another user. The commands look in both places.
     LOG(WARNING) << "the control socket goes into the data directory instead"
                  << Field("error", std::string(opened.status().message()));
-    opened = ControlSocket::Open(DataDirectory(settings_), metrics_, "", texts);
+    opened = ControlSocket::Open(DataDirectory(settings_), metrics_, "", texts, handlers);
   }
   if (opened.ok()) control_socket_ = *std::move(opened);
   RestartIfLost(ControlSocketPath(DataDirectory(settings_)));

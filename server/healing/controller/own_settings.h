@@ -7,8 +7,8 @@
 //   backup-dir/ID    --backup-dir of this member. It follows the flag.
 //   expect-backups=on  as long as this member has that flag. The setting outlasts the member.
 //
-// The only member of a cluster that knows no cluster file then proposes the settings of its own cluster file, if it has
-// one. The file's hash comes last, so a crash before that makes the member begin again.
+// The only member of a cluster that knows no cluster file then proposes the settings of the file from which it has
+// created that cluster, if any. The file's hash comes last, so a crash before that makes the member begin again.
 //
 // Owner: the raft loop, except where a function says otherwise.
 #pragma once

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "api/contract/status_macros.h"
 #include "raft/planted_bug.h"
 
 namespace regent::server {
@@ -57,6 +58,24 @@ std::string WhyFoundingWaits(const ClusterFile& file, uint64_t process, const Ro
       deaf->value().first == 0 ? "" : "; if this lasts, check that all files list the same nodes in the same order");
 }
 
+// The roll call as if the file did not list the machines in `absent`. Empty if one of them has answered.
+RollCall RollWithout(const std::vector<JoinTarget>& absent, const ClusterFile& file, const RollCall& roll) {
+  RollCall rest;
+  for (size_t i = 0; i < std::min(roll.size(), file.nodes.size()); ++i) {
+    if (!std::ranges::contains(absent, file.nodes[i])) {
+      rest.push_back(roll[i]);
+    } else if (!absl::IsUnavailable(roll[i].status())) {
+      return {};
+    }
+  }
+  if (!std::ranges::contains(absent, file.nodes[0])) return rest;
+  // The machines agree if none of them has heard the first address.
+  for (absl::StatusOr<RollAnswer>& answer : rest) {
+    if (answer.ok() && answer->first == 0) answer->first = WaitingProcess(rest[0]);
+  }
+  return rest;
+}
+
 }  // namespace
 
 uint64_t WaitingProcess(const absl::StatusOr<RollAnswer>& answer) {
@@ -86,6 +105,27 @@ FoundingDecision DecideOnRollCall(const ClusterFile& file, uint64_t process, con
   }
   if (creates) return {.kind = FoundingDecision::Kind::kCreate};
   return {.why = WhyFoundingWaits(file, process, now)};
+}
+
+absl::Status CheckCreationWithout(const std::string& absent, const ClusterFile& file, uint64_t process,
+                                  const RollCall& before, const RollCall& now) {
+  ClusterFile named, rest = file;
+  REGENT_RETURN_IF_ERROR(SetInClusterFile("nodes", absent, named));
+  for (const JoinTarget& node : named.nodes) {
+    if (std::erase(rest.nodes, node) == 0)
+      return absl::InvalidArgumentError("the cluster file does not list " + NodeText(node));
+  }
+  const RollCall present = RollWithout(named.nodes, file, now);
+  if (present.empty()) return absl::FailedPreconditionError("--without takes only machines that do not answer");
+  if (const uint64_t first = WaitingProcess(present[0]); first != 0 && first != process) {
+    return absl::FailedPreconditionError("run this command on " + NodeText(rest.nodes[0]) +
+                                         ", which is the first of the other machines");
+  }
+  const FoundingDecision steady = DecideOnRollCall(rest, process, present, present);
+  if (steady.kind != FoundingDecision::Kind::kCreate) return absl::FailedPreconditionError(steady.why);
+  const FoundingDecision decision = DecideOnRollCall(rest, process, RollWithout(named.nodes, file, before), present);
+  return decision.kind == FoundingDecision::Kind::kCreate ? absl::OkStatus()
+                                                          : absl::AbortedError("the answers have just changed");
 }
 
 }  // namespace regent::server

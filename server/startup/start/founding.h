@@ -12,6 +12,9 @@
 //     process may answer for two addresses, as it would if /etc/hosts led both names to the same machine.
 //  4. Otherwise, the machine waits.
 //
+// If a listed machine never comes, `regent create` applies these rules to the other machines, for one decision. The list
+// stays whole, because that machine may join later and then hold the only copy of the data.
+//
 // Machines that the file does not list are not asked. If all listed machines lose their disks, they create a new
 // cluster. All functions are pure.
 #pragma once
@@ -45,6 +48,12 @@ struct FoundingDecision {
 // cluster, and may only join. `before` is the previous roll call; empty: there was none.
 FoundingDecision DecideOnRollCall(const ClusterFile& file, uint64_t process, const RollCall& before,
                                   const RollCall& now, const NodeMutants& mutants = {});
+
+// Decides on `regent create`: whether this machine may create the cluster without the machines in `absent`, a list as
+// in the file. The other arguments are those of DecideOnRollCall. Errors: Aborted if the next roll call must decide,
+// and otherwise a refusal for the operator.
+absl::Status CheckCreationWithout(const std::string& absent, const ClusterFile& file, uint64_t process,
+                                  const RollCall& before, const RollCall& now);
 
 // The waiting process that has answered; 0 if there is none.
 uint64_t WaitingProcess(const absl::StatusOr<RollAnswer>& answer);

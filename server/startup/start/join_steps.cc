@@ -1,6 +1,8 @@
 #include "server/startup/start/join_steps.h"
 
 #include <chrono>
+#include <filesystem>
+#include <system_error>
 #include <utility>
 #include <vector>
 
@@ -9,6 +11,7 @@
 #include "server/base/runtime/json_log.h"
 #include "server/base/runtime/random.h"
 #include "server/core/membership/find_member.h"
+#include "server/startup/start/joining_node.h"
 #include "server/transport/peer/peer_urls.h"
 
 namespace regent::server {
@@ -20,6 +23,21 @@ std::string RollErrors(const RollCall& roll) {
     if (!answer.ok()) errors.append(errors.empty() ? "" : "; ").append(std::string(answer.status().message()));
   }
   return errors;
+}
+
+// Whether a member leaves a trace outside its data directory. Without one, a machine whose data disk is not mounted looks
+// like a new machine.
+bool HasMemberFileOutside(const Settings& settings) {
+  const auto normal = [](const std::string& folder) {
+    std::error_code ignored;
+    return (std::filesystem::absolute(folder, ignored) / "").lexically_normal().string();
+  };
+  return !settings.member_file_dir.empty() &&
+         !normal(settings.member_file_dir).starts_with(normal(DataDirectory(settings)));
+}
+
+bool IsFounderFrom(const ClusterFile& file, const storage::NodeFacts& member) {
+  return !member.restored && member.identity.cluster_id == FoundedClusterId(file, member.identity.node_id);
 }
 
 }  // namespace
@@ -41,6 +59,7 @@ void JoinSteps::AskPeers(StepDone done) {
 
 absl::Status JoinSteps::Create() {
   REGENT_ASSIGN_OR_RETURN(const Enrolment created, NewCluster(settings_, state_.incarnation()));
+  if (settings_.self_healing) REGENT_RETURN_IF_ERROR(state_.RenewKey());
   facts_.has_enrolled = true;
   return state_.OpenData(created.facts, created.members);
 }
@@ -62,8 +81,11 @@ void JoinSteps::JoinWithToken(StepDone done) {
   if (!file.ok()) return done(file.status());
   if (file->has_value()) return JoinWithFile(**file, std::move(done));
   StopWaiting();
-  state_.join_client.AskWithToken(
-      JoinClient::Retries::kFull,
+  const absl::StatusOr<JoinTarget> target = ReadJoinTarget(settings_);
+  const absl::Status renewed = target.ok() ? state_.RenewKeyToJoin(target->token.issuer_key) : target.status();
+  if (!renewed.ok()) return done(renewed);
+  state_.join_client.AskMember(
+      *target, JoinClient::Retries::kFull,
       [this, done = std::move(done)](absl::StatusOr<JoinAnswer> answer) mutable { done(JoinAnew(std::move(answer))); });
 }
 
@@ -127,11 +149,9 @@ absl::Status JoinSteps::StayOutAsClone() {
 // to unfinished data, CreateAlone was interrupted, and the cluster has never run.
 void JoinSteps::JoinWithFile(const ClusterFile& file, StepDone done) {
   const bool is_untouched = facts_.remembered == Remembered::kNothing && facts_.contents == Contents::kNothing;
-  const bool has_no_cluster = (is_untouched || facts_.contents == Contents::kUnfinished) && !facts_.expects_cluster;
+  const bool has_no_cluster = (is_untouched || facts_.contents == Contents::kUnfinished) && !facts_.expects_cluster &&
+                              HasMemberFileOutside(settings_);
   ++rolls_;
-  LOG_IF(WARNING, rolls_ == 1 && settings_.member_file_dir.empty())
-      << "without --member-file-dir on another disk, the machines create an empty cluster if they all start before "
-         "their data disks are mounted";
   if (!has_no_cluster || (waiting_ != nullptr && waiting_->file_hash() != file.Hash())) StopWaiting();
   if (has_no_cluster && waiting_ == nullptr) {
     absl::StatusOr<std::unique_ptr<WaitingPort>> port = WaitingPort::Open(
@@ -147,19 +167,22 @@ void JoinSteps::JoinWithFile(const ClusterFile& file, StepDone done) {
 }
 
 void JoinSteps::OnRollCall(const ClusterFile& file, RollCall roll, StepDone done) {
-  const FoundingDecision decision =
+  FoundingDecision decision =
       DecideOnRollCall(file, waiting_ == nullptr ? 0 : waiting_->process(), last_roll_, roll, state_.parts.mutants);
+  if (GrantsCreation(file, decision, roll)) decision.kind = FoundingDecision::Kind::kCreate;
   last_roll_ = std::move(roll);
   if (decision.kind == FoundingDecision::Kind::kWait) {
     if (waiting_ != nullptr) waiting_->SetFirst(WaitingProcess(last_roll_[0]));
-    return Pause(decision.why, std::move(done));
+    if (HasMemberFileOutside(settings_)) return Pause(decision.why, std::move(done));
+    return Pause("this node finds no member of " + file.name +
+                     " at the listed addresses. If the cluster exists, mount the data disks, or start a member. To "
+                     "create the cluster, restart each listed machine with --member-file-dir, a directory that is not "
+                     "on its data disk",
+                 std::move(done));
   }
   StopWaiting();
   if (decision.kind == FoundingDecision::Kind::kRefuse) return done(absl::FailedPreconditionError(decision.why));
-  if (decision.kind == FoundingDecision::Kind::kCreate) {
-    LOG(INFO) << "no machine of the cluster file has a cluster: creating it" << Field("cluster-name", file.name);
-    return done(CreateAlone());
-  }
+  if (decision.kind == FoundingDecision::Kind::kCreate) return done(CreateAlone(file));
   // This machine has begun a cluster on its data disk, and has created another one while that disk was not mounted.
   if (facts_.contents == Contents::kUnfinished) {
     facts_.repair = Repair::kAgreed;
@@ -167,6 +190,7 @@ void JoinSteps::OnRollCall(const ClusterFile& file, RollCall roll, StepDone done
   }
   // Nobody may be there to start this machine again, so it also waits after a refusal. The name of a reinstalled machine,
   // for example, is free only after some seconds.
+  if (const absl::Status renewed = state_.RenewKeyToJoin(file.Hash()); !renewed.ok()) return done(renewed);
   const JoinTarget& member = decision.members[rolls_ % decision.members.size()];
   state_.join_client.AskMember(
       member, JoinClient::Retries::kNew,
@@ -180,6 +204,20 @@ void JoinSteps::OnRollCall(const ClusterFile& file, RollCall roll, StepDone done
       });
 }
 
+// Answers `regent create`, unless the next roll call must decide. Returns whether this machine creates the cluster.
+bool JoinSteps::GrantsCreation(const ClusterFile& file, const FoundingDecision& decision, const RollCall& roll) {
+  if (!creation_.has_value()) creation_ = state_.parts.take_creation_request();
+  if (!creation_.has_value()) return false;
+  absl::Status allowed =
+      absl::FailedPreconditionError("this node no longer waits for other machines: see regent status");
+  if (decision.kind == FoundingDecision::Kind::kWait && waiting_ != nullptr)
+    allowed = CheckCreationWithout(creation_->absent, file, waiting_->process(), last_roll_, roll);
+  if (absl::IsAborted(allowed)) return false;
+  LOG_IF(WARNING, allowed.ok()) << "regent create leaves out listed machines" << Field("absent", creation_->absent);
+  std::exchange(creation_, std::nullopt)->done(allowed);
+  return allowed.ok();
+}
+
 void JoinSteps::Pause(const std::string& why, StepDone done) {
   constexpr std::chrono::milliseconds kBetweenRollCalls{500};
   LOG_IF(WARNING, why != waits_for_) << "waiting for the machines of the cluster file" << Field("reason", why)
@@ -188,14 +226,20 @@ void JoinSteps::Pause(const std::string& why, StepDone done) {
   state_.loop.PostAfter(kBetweenRollCalls, [done = std::move(done)]() mutable { done(absl::OkStatus()); });
 }
 
-// Many sites have the same addresses, so the IDs are random. An interrupted attempt has stored its IDs already.
+// Many sites have the same addresses, so the IDs are not derived from them. An interrupted attempt has stored its IDs already.
 // The member file comes before the data is complete, so that a machine with a late data disk never overlooks its cluster.
 // It comes after the IDs, because a member file without any data would make the next start wait for that data.
-absl::Status JoinSteps::CreateAlone() {
-  Random random(state_.seed ^ 0x666f756e64);
-  storage::NodeFacts facts{.identity = {.cluster_id = random.Next() | 1, .node_id = random.Next() | 1},
+absl::Status JoinSteps::CreateAlone(const ClusterFile& file) {
+  if (found_.owner.has_value() && !IsFounderFrom(file, *found_.owner)) {
+    facts_.repair = Repair::kAgreed;  // the interrupted attempt had another file, and its cluster has never run
+    return RemoveMemberFile(files_, settings_);
+  }
+  LOG(INFO) << "no machine of the cluster file has a cluster: creating it" << Field("cluster-name", file.name);
+  REGENT_RETURN_IF_ERROR(state_.RenewKey());
+  const uint64_t node_id =
+      found_.owner.has_value() ? found_.owner->identity.node_id : Random(state_.seed ^ 0x666f756e64).Next() | 1;
+  storage::NodeFacts facts{.identity = {.cluster_id = FoundedClusterId(file, node_id), .node_id = node_id},
                            .name = settings_.name};
-  if (found_.owner.has_value()) facts.identity = found_.owner->identity;
   facts.incarnation = state_.incarnation();
   REGENT_RETURN_IF_ERROR(opened_.folder->Claim(facts));
   RememberNewMember({.cluster_id = facts.identity.cluster_id, .member_id = facts.identity.node_id});
@@ -203,6 +247,13 @@ absl::Status JoinSteps::CreateAlone() {
   return state_.OpenData(facts, {{.id = facts.identity.node_id,
                                   .name = settings_.name,
                                   .peer_urls = UrlTexts(settings_.initial_advertise_peer_urls)}});
+}
+
+// Any other member must ignore the file, which may be that of another site.
+std::vector<api::SettingRequest> JoinSteps::SettingsOfFounding() const {
+  const std::optional<ClusterFile> file = ReadClusterFile(settings_.join).value_or(std::nullopt);
+  return file.has_value() && IsFounderFrom(*file, opened_.facts) ? FirstSettings(*file)
+                                                                 : std::vector<api::SettingRequest>();
 }
 
 // ---- what follows from an answer -----------------------------------------------------------------------------------

@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "server/startup/start/named_cluster.h"
 #include "server/startup/start/roll_caller.h"
@@ -44,12 +45,15 @@ class JoinSteps {
   void AskCluster(const std::string& why, Agreed done);
   // Records in the member file that the cluster has made this node a spare, a node without data.
   absl::Status RememberSpare(const JoinAnswer& answer);
+  // NodeStorage::first_settings. REQUIRES: the data is open.
+  std::vector<api::SettingRequest> SettingsOfFounding() const;
 
  private:
   void JoinWithFile(const ClusterFile& file, StepDone done);
   void OnRollCall(const ClusterFile& file, RollCall roll, StepDone done);
+  bool GrantsCreation(const ClusterFile& file, const FoundingDecision& decision, const RollCall& roll);
   void Pause(const std::string& why, StepDone done);
-  absl::Status CreateAlone();
+  absl::Status CreateAlone(const ClusterFile& file);
   absl::Status JoinAnew(absl::StatusOr<JoinAnswer> answer);
   absl::Status Succeed(JoinAnswer answer);
   absl::Status Join(absl::StatusOr<JoinAnswer> answer);
@@ -70,7 +74,8 @@ class JoinSteps {
   std::unique_ptr<WaitingPort> waiting_;  // null: this node does not answer roll calls
   RollCall last_roll_;
   uint64_t rolls_ = 0;
-  std::string waits_for_;  // the obstacle after the last roll call
+  std::optional<CreationRequest> creation_;  // waits for the next roll call
+  std::string waits_for_;                    // the obstacle after the last roll call
 };
 
 }  // namespace regent::server

@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 
+#include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "server/base/config/settings.h"
 #include "server/base/planted/mutants.h"
@@ -48,6 +49,14 @@ struct NodeStorage {
   // The node is a member that has no data yet, for one of two reasons: it was a spare until this start, or it joined at
   // an earlier start and has received nothing since.
   bool was_spare = false;
+  // If this member has created its cluster from the cluster file in --join: what the file says (cluster_file.h).
+  std::vector<api::SettingRequest> first_settings;
+};
+
+// `regent create`, which lets a waiting machine create its cluster without some listed machines (founding.h).
+struct CreationRequest {
+  std::string absent;                           // their addresses, separated by commas
+  absl::AnyInvocable<void(absl::Status)> done;  // an error: this request has not created a cluster
 };
 
 // What a node's storage is built from. Tests replace single parts.
@@ -75,6 +84,8 @@ struct StorageParts {
   // Called if the start declines the `regent recover` that was requested at the Unix second `requested_at`. `why` is a
   // sentence for the operator.
   std::function<void(int64_t requested_at, const std::string& why)> on_declined = [](int64_t, const std::string&) {};
+  // Returns the pending request, if any. The start asks after each roll call.
+  std::function<std::optional<CreationRequest>()> take_creation_request = [] { return std::nullopt; };
 };
 
 // Advice to append to an error about a directory that cannot be created or read.

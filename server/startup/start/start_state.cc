@@ -1,15 +1,23 @@
 #include "server/startup/start/start_state.h"
 
 #include <algorithm>
+#include <utility>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "api/contract/status_macros.h"
 #include "server/base/runtime/random.h"
+#include "server/base/runtime/secrets.h"
 #include "server/startup/start/open_data.h"
 #include "server/startup/start/watched_files.h"
+#include "storage/disk/checked_file.h"
 
 namespace regent::server {
 namespace {
+
+// A checked file (storage/disk/checked_file.h) in <data-dir>/fixtures. Its line is a hash of the issuer to which the key
+// was last offered, the key, and the node's name.
+constexpr char kKeyOfferFile[] = "key-offer";
 
 // A repair onto the root disk has then also replaced a separate log. Only the member file outside the data directory says so.
 bool HasSuccessorElsewhere(storage::Files& files, Settings settings, const storage::NodeFacts& owner) {
@@ -44,7 +52,7 @@ absl::Status StartState::Problem() const {
   return absl::FailedPreconditionError(
       cause +
       ". It does not begin a new cluster by itself: mount its disk, restore a backup, or use regent join. "
-      "To begin a new cluster, run regent init, or delete " +
+      "To begin a new cluster, first delete " +
       MemberFilePaths(settings));
 }
 
@@ -59,6 +67,23 @@ absl::Status StartState::RestoreKey() const {
     REGENT_RETURN_IF_ERROR(host.key().Restore((*found.member_file)->private_key));
   }
   return host.key().Ensure();
+}
+
+absl::Status StartState::RenewKey() {
+  if (!std::exchange(has_found_key, false) || found.owner.has_value()) return absl::OkStatus();
+  REGENT_RETURN_IF_ERROR(host.key().Remove());
+  return host.key().Ensure();
+}
+
+absl::Status StartState::RenewKeyToJoin(const std::string& issuer) {
+  const std::string folder = layout::In(data_dir, layout::kFixtures);
+  const auto offer = [&] {
+    return absl::BytesToHexString(HashSecret(issuer + host.key().Read() + settings.name)) + "\n";
+  };
+  if (storage::PeekCheckedFile(files, folder, kKeyOfferFile).value_or(std::nullopt) == offer()) return absl::OkStatus();
+  REGENT_RETURN_IF_ERROR(RenewKey());
+  REGENT_RETURN_IF_ERROR(files.CreateFolder(folder));
+  return storage::ReplaceCheckedFile(files, folder, kKeyOfferFile, offer());
 }
 
 absl::Status StartState::OpenData(const storage::NodeFacts& owner, const std::vector<api::Member>& first_members) {

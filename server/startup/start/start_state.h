@@ -27,11 +27,12 @@ struct StartState {
   storage::Files& files = *parts.files;
   Host& host = *parts.host;
   const std::string data_dir = DataDirectory(settings);
-  Surveyed found;        // what the data directory held before the current step
-  StartFacts facts;      // the input from which NextStep chooses the step
-  absl::Status damage;   // the damage that opening the log or the store has found
-  std::string obstacle;  // what the current step waits for, as text for the operator; empty: nothing
-  std::string declined;  // why the last `regent recover` was not carried out; empty: there was none
+  Surveyed found;              // what the data directory held before the current step
+  StartFacts facts;            // the input from which NextStep chooses the step
+  absl::Status damage;         // the damage that opening the log or the store has found
+  std::string obstacle;        // what the current step waits for, as text for the operator; empty: nothing
+  std::string declined;        // why the last `regent recover` was not carried out; empty: there was none
+  bool has_found_key = false;  // the node's key may be older than this process
   JoinClient join_client{{settings, files, host, loop, [this](const std::string& why) { obstacle = why + Advice(); }}};
 
   // The *incarnation* is a random number that identifies a data directory, so that peers notice when a member has lost
@@ -49,6 +50,12 @@ struct StartState {
   // Restores the node's private key from the member file (member_file.h), if that file belongs to this node. Otherwise,
   // generates a key if there is none.
   absl::Status RestoreKey() const;
+  // A key that a machine without data finds may come from an image that many machines share, or belong to a former
+  // cluster, whose nodes would take the new cluster's tokens for their own. So call one of these before the node enters a
+  // cluster. RenewKey replaces such a key. RenewKeyToJoin keeps it only if a node of this name has already offered it to
+  // the same `issuer` (a member's key, or the hash of a cluster file), whose cluster may have spent a token on it.
+  absl::Status RenewKey();
+  absl::Status RenewKeyToJoin(const std::string& issuer);
   // Opens the log and the store for the member `owner`. `first_members` are the members of a new cluster, if this start
   // creates one.
   absl::Status OpenData(const storage::NodeFacts& owner, const std::vector<api::Member>& first_members = {});

@@ -168,6 +168,7 @@ void Starter::Begin(StartStep step, StepDone done) {
       return done(ServeAsSpare());
     case StartStep::kRun:
       opened_.member_file = found_.member_file.value_or(std::nullopt);
+      opened_.first_settings = joins_.SettingsOfFounding();
       LOG_IF(WARNING, facts_.forces && !facts_.has_forced) << "--force-new-cluster has no effect: there is no data yet";
       return done(absl::OkStatus());
   }
@@ -203,6 +204,7 @@ absl::Status Starter::Prepare() {
   REGENT_RETURN_IF_ERROR(opened_.folder->ForgetRemoval());
   facts_.stage = Stage::kPrepared;
   if (!found_.owner.has_value()) REGENT_RETURN_IF_ERROR(WarnOfUnknownNames(*opened_.folder));
+  state_.has_found_key = facts_.remembered != Remembered::kNothing || !state_.host.key().Read().empty();
   REGENT_RETURN_IF_ERROR(state_.RestoreKey());
   const absl::Status stored = storage::StoreSelfHealing(files_, data_dir_, settings_.self_healing);
   // A member must also start on a full disk, and where it may write only in its own folder.

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 #include "api/contract/request_text.h"
 #include "server/base/config/join_address.h"
 #include "server/core/membership/join_rules.h"
@@ -27,7 +28,7 @@ constexpr char kShopFile[] =
     "nodes = 10.0.0.1, n2.example, [fd00::3]:2390\n"
     "voters = 5\n"
     "fleet = s3://backups/fleet\n"
-    "secret = 00010203-04050607-08090a0b-0c0d0e0f-be45cb26\n";
+    "secret = 10111213-14151617-18191a1b-1c1d1e1f-fc2e2c73\n";
 
 ClusterFile ShopFile() { return ParseClusterFile(kShopFile).value(); }
 
@@ -39,7 +40,7 @@ TEST(ClusterFile, IsReadAndWritten) {
   const ClusterFile file = ShopFile();
   EXPECT_EQ(file.name, "shop-17");
   EXPECT_EQ(file.nodes, (std::vector<JoinTarget>{{"10.0.0.1", 2380}, {"n2.example", 2380}, {"fd00::3", 2390}}));
-  EXPECT_EQ(file.secret, std::string("\0\1\2\3\4\5\6\7\10\11\12\13\14\15\16\17", 16));
+  EXPECT_EQ(file.secret, "\20\21\22\23\24\25\26\27\30\31\32\33\34\35\36\37");
   EXPECT_EQ(ParseClusterFile(FormatClusterFile(file)).value(), file);
 }
 
@@ -48,9 +49,57 @@ TEST(ClusterFile, IsReadAsPeopleSaveIt) {
       "\xef\xbb\xbf" +
       absl::StrReplaceAll(
           kShopFile,
-          {{"\n", " \r\n  "}, {"name = shop-17", "Name: \"shop-17\" # ours"}, {", ", " "}, {"be45", "BE45"}});
+          {{"\n", " \r\n  "}, {"name = shop-17", "Name: \"shop-17\" # ours"}, {", ", " "}, {"1a1b", "1A1B"}});
   EXPECT_EQ(ReadClusterFile(saved).value(), ShopFile());
   EXPECT_EQ(ReadClusterFile(PackClusterFile(saved)).value(), ShopFile());
+}
+
+TEST(ClusterFile, ASemicolonNeverHidesANode) {
+  for (const char* separator : {" ; ", " ;", ";", " ;\n", "\n; ", "\" ; \""}) {
+    const absl::StatusOr<ClusterFile> file = ParseClusterFile(
+        absl::StrReplaceAll(kShopFile, {{"1, ", "1 ; "}, {"example, ", std::string("example") + separator}}));
+    EXPECT_EQ(file.value_or(ClusterFile()), ShopFile()) << separator << file.status();
+  }
+  EXPECT_EQ(ParseClusterFile(absl::StrReplaceAll(kShopFile, {{"example, ", "example ; "}})).value(), ShopFile());
+  EXPECT_THAT(ErrorAfter(":2390", ":2390 ; our shop"),
+              HasSubstr("line 4: the words after \";\" may be nodes or a comment"));
+}
+
+// As a mail program does it, between words.
+std::string Wrapped(const std::string& text, size_t columns, const std::string& prefix) {
+  std::string wrapped;
+  for (std::string line : std::vector<std::string>(absl::StrSplit(text, '\n'))) {
+    for (size_t end = 0; line.size() > columns && (end = line.rfind(' ', columns)) != std::string::npos;) {
+      wrapped += prefix + line.substr(0, end) + "\n";
+      line.erase(0, end + 1);
+    }
+    wrapped += prefix + line + "\n";
+  }
+  return wrapped;
+}
+
+TEST(ClusterFile, SurvivesMail) {
+  ClusterFile file = ShopFile();
+  ASSERT_TRUE(
+      SetInClusterFile("nodes", "n1.shop-17.example n2.shop-17.example:2390 fd00::3 10.0.0.4 n5:2390 n6", file).ok());
+  const std::string mail = "Subject: Regent cluster\n\nHello Ann,\n\nRegent cluster\n" + FormatClusterFile(file) +
+                           "Thanks\n\n-- \nBob, phone: 555 0100\nhttps://example.com/?a=b\n";
+  for (size_t columns = 32; columns < 100; ++columns) {
+    for (const char* prefix : {"", "> "}) {
+      const absl::StatusOr<std::optional<ClusterFile>> read = ReadClusterFile(Wrapped(mail, columns, prefix));
+      EXPECT_EQ(read.value_or(std::nullopt), file) << columns << prefix << read.status();
+    }
+  }
+}
+
+TEST(ClusterFile, NoValueIsSkippedAsText) {
+  EXPECT_THAT(ErrorAfter(", n2", "\nn2"), HasSubstr("line 5: expected NAME = VALUE"));
+  EXPECT_THAT(ErrorAfter("voters = 5", "# this shop must survive two failures\nvoters 5"),
+              HasSubstr("line 6: expected NAME"));
+  EXPECT_THAT(ErrorAfter("regent cluster 1", "voters = 5\nregent cluster 1"),
+              HasSubstr("line 1: the line \"regent cluster 1\" must"));
+  EXPECT_THAT(std::string(ParseClusterFile(std::string(kShopFile) + "voter = 5\n").status().message()),
+              HasSubstr("line 8: \"voter\" is"));
 }
 
 TEST(ClusterFile, IsRefusedIfItsEndIsMissing) {
@@ -100,8 +149,8 @@ TEST(ClusterFile, ErrorsNameTheLineAndTheCause) {
   EXPECT_THAT(ErrorAfter("voters = 5", "zone/a1 = b"), HasSubstr("no settings of single nodes"));
   EXPECT_THAT(ErrorAfter("voters = 5", "nodes = n4"), HasSubstr("an earlier line has the same name"));
   EXPECT_THAT(ErrorAfter("s3://", "/"), HasSubstr("line 6: expected fleet=s3://"));
-  EXPECT_THAT(ErrorAfter("0607", "0617"), HasSubstr("line 7: the secret is incomplete or mistyped"));
-  EXPECT_THAT(ErrorAfter("0607", "0617"), Not(HasSubstr("00010203")));
+  EXPECT_THAT(ErrorAfter("1617", "1607"), HasSubstr("line 7: the secret is incomplete or mistyped"));
+  EXPECT_THAT(ErrorAfter("1617", "1607"), Not(HasSubstr("10111213")));
   EXPECT_EQ(ErrorAfter("\nfleet = s3://backups/fleet\n", " "),
             "line 5: the secret needs a line of its own, as secret = VALUE");
   for (const char* own : {"localhost", "127.0.1.1", "0.0.0.0:2390", "::1"})
@@ -196,6 +245,31 @@ TEST(Founding, AMachineWithTracesOfAClusterOnlyJoins) {
   const FoundingDecision decision = DecideOnRollCall(ShopFile(), 0, roll, roll);
   EXPECT_EQ(decision.kind, FoundingKind::kWait);
   EXPECT_THAT(decision.why, HasSubstr("mount this node's disk"));
+}
+
+TEST(Founding, AnOperatorCanLeaveOutOnlySilentMachines) {
+  const auto check = [](const std::string& absent, uint64_t process, const RollCall& roll) {
+    return std::string(CheckCreationWithout(absent, ShopFile(), process, roll, roll).message());
+  };
+  const RollCall roll = AllWaitingBut(1, absl::UnavailableError(""));
+  EXPECT_EQ(check("N2.example:2380", 1, roll), "");
+  EXPECT_THAT(check("n2.example", 3, roll), HasSubstr("run this command on 10.0.0.1"));
+  EXPECT_THAT(check("n4", 1, roll), HasSubstr("does not list n4"));
+  EXPECT_THAT(check("n2.example,10.0.0.1", 1, roll), HasSubstr("only machines that do not answer"));
+  EXPECT_THAT(check("n2.example", 1, AllWaitingBut(1, absl::UnauthenticatedError(""))), HasSubstr("do not answer"));
+  EXPECT_TRUE(absl::IsAborted(CheckCreationWithout("n2.example", ShopFile(), 1, AllWaiting(), roll)));
+  RollCall two_silent = roll;
+  two_silent[2] = roll[1];
+  EXPECT_THAT(check("n2.example", 1, two_silent), HasSubstr("waits for [fd00::3]:2390 (no answer)"));
+  EXPECT_EQ(check("n2.example,[fd00::3]:2390", 1, two_silent), "");
+}
+
+TEST(Founding, TheFirstMachineIsLeftOutOnlyIfNoOtherOneHearsIt) {
+  RollCall roll = AllWaitingBut(0, absl::UnavailableError(""));
+  roll[1]->first = 0;
+  EXPECT_TRUE(absl::IsFailedPrecondition(CheckCreationWithout("10.0.0.1", ShopFile(), 2, roll, roll)));
+  roll[2]->first = 0;
+  EXPECT_EQ(CheckCreationWithout("10.0.0.1", ShopFile(), 2, roll, roll), absl::OkStatus());
 }
 
 TEST(Founding, OneMemberIsEnoughToJoin) {
