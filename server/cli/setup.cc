@@ -22,16 +22,17 @@
 #include "server/base/config/help.h"
 #include "server/base/config/join_address.h"
 #include "server/base/net/own_address.h"
-#include "server/base/net/self_certificate.h"
 #include "server/base/runtime/clock.h"
 #include "server/base/runtime/printable.h"
 #include "server/base/runtime/terminal_line.h"
 #include "server/cli/control_client.h"
 #include "server/cli/kubernetes_invitation.h"
 #include "server/cli/missing_mount.h"
+#include "server/cli/output.h"
 #include "server/cli/service.h"
 #include "server/cli/service_settings.h"
 #include "server/cli/setup_address.h"
+#include "server/cli/setup_init.h"
 #include "server/cli/setup_restore.h"
 #include "server/cli/start_deadline.h"
 #include "server/startup/start/founding.h"
@@ -48,8 +49,17 @@ constexpr std::chrono::seconds kPatience{30};
 constexpr std::chrono::seconds kSyncPatience{5};
 constexpr int kPollMilliseconds = 200;
 constexpr const char* kClusterState = "ETCD_INITIAL_CLUSTER_STATE";
+constexpr const char* kFileIsNotAccepted =
+    "this machine belongs to a cluster that does not accept this cluster file. To give the file to that cluster, run "
+    "regent token accept FILE. To leave the cluster for another one, add --move-data-aside, which keeps the old data.";
+constexpr const char* kFileIsUnknown =
+    "this machine has the data of a node, which must run and have a quorum to tell whether its cluster accepts this "
+    "cluster file. Start the cluster's nodes, and repeat this command. Only to give up that data for another cluster, "
+    "add --move-data-aside, which keeps a copy.";
 
-bool IsWithoutMember(const Surveyed& found) { return found.problem.ok() && !found.owner.has_value(); }
+bool IsWithoutMember(const Surveyed& found) {
+  return found.problem.ok() && !found.owner.has_value() && !found.member_file.value_or(std::nullopt).has_value();
+}
 
 // The time of the last change of a file in the folder.
 std::filesystem::file_time_type LastChangeIn(const std::string& folder) {
@@ -90,7 +100,12 @@ class Setup {
   SettingChanges Changes() const;
   absl::Status Write(const SettingChanges& changes);
   absl::Status ReadTarget(const Surveyed& found);
+  std::optional<ControlResponse> FindFileInTokens() const;
   bool IsIssuedByPeer(const Surveyed& found) const;
+  // Whether the settings are those of an earlier `regent init` or `regent join`.
+  bool WasSetUp() const {
+    return !SettingIn(settings_, "ETCD_JOIN", SettingIn(settings_, "ETCD_SELF_HEALING")).empty();
+  }
   bool IsRepeated(const Surveyed& found) const;
   bool GuessesAddress() const;
   bool GetsOtherData(const Surveyed& found) const;
@@ -101,7 +116,9 @@ class Setup {
   absl::Status KeepFormerMember(absl::Status failure) const;
   Surveyed Look() const;
   absl::Status CheckJoin(const Surveyed& found);
-  absl::Status ForgetKey(const Surveyed& found) const;
+  absl::Status CheckInit(const Surveyed& found) const;
+  absl::Status CheckUnknownFile(const Surveyed& found);
+  absl::Status StoreAcceptedFile(const absl::Status& started);
   void ForgetReturn() const;
   absl::Status RefuseOtherHistory() const;
   absl::Status MoveDataAside(std::string_view why);
@@ -114,6 +131,8 @@ class Setup {
   std::optional<ClusterFile> cluster_file_;  // in the target
   std::string waits_for_;                    // with --no-wait: why the node has no role yet
   bool is_repeated_ = false;                 // the node runs as the command wants it
+  bool awaits_acceptance_ =
+      false;  // the node starts with its data, and gets the cluster file if its cluster accepts it
   bool has_new_settings_ = false;
   bool was_running_ = false;                 // with --no-wait: the server ran with these settings before the command
   std::string moved_to_;                     // the old data; empty: there was none
@@ -205,13 +224,17 @@ bool Setup::IsInSync(const std::string& node, std::chrono::milliseconds patience
   return response.ok() && response->exit_code == kExitDone;
 }
 
+// Returns the node's list of tokens if that list has the cluster file. The exit code says whether the node has a quorum.
+std::optional<ControlResponse> Setup::FindFileInTokens() const {
+  const ControlResponse tokens = Ask("GET", "/token/list?format=json", kSyncPatience).value_or(ControlResponse());
+  if (!tokens.body.contains(R"("id":")" + storage::TokenId(cluster_file_->Hash()))) return std::nullopt;
+  return tokens;
+}
+
 // Whether the token comes from another member that is in sync with this node. The key alone proves nothing, because a
 // recovered or restored node keeps its key. For a cluster file: whether this node's cluster accepts it.
 bool Setup::IsIssuedByPeer(const Surveyed& found) const {
-  if (cluster_file_.has_value()) {
-    const std::string tokens = Ask("GET", "/token/list?format=json", kSyncPatience).value_or(ControlResponse()).body;
-    return tokens.find(R"("id":")" + storage::TokenId(cluster_file_->Hash())) != std::string::npos;
-  }
+  if (cluster_file_.has_value()) return FindFileInTokens().has_value();
   const std::vector<api::Member> members = found.member_file.value_or(std::nullopt).value_or(MemberFile()).peers;
   return std::ranges::any_of(members, [this](const api::Member& member) {
     return IsFromThatCluster({member.key}, plan_.target) && IsInSync(Hexadecimal(member.id), kSyncPatience);
@@ -221,7 +244,7 @@ bool Setup::IsIssuedByPeer(const Surveyed& found) const {
 // A playbook runs the same command again and again, but with a new token each time. A node with data ignores that token. A
 // spare must try it, unless the issuer still belongs to the spare's cluster.
 bool Setup::IsRepeated(const Surveyed& found) const {
-  if (!plan_.restore.empty() || plan_.moves_data_aside || found.removed_by.has_value()) return false;
+  if (!plan_.restore.empty() || plan_.moves_data_aside || found.removed_by.has_value() || !WasSetUp()) return false;
   if (!found.is_spare && found.contents != Contents::kMember) return false;
   const std::string former = SettingIn(settings_, "ETCD_JOIN");
   const bool is_from_peer = IsIssuedByPeer(found);
@@ -285,8 +308,8 @@ bool Setup::GetsOtherData(const Surveyed& found) const {
   if (is_repeated_ || !plan_.restore.empty()) return false;
   if (plan_.moves_data_aside) return true;
   if (found.contents != Contents::kNothing && found.contents != Contents::kUnfinished) return false;
-  if (!joins()) return !found.is_spare;
   const MemberFile file = found.member_file.value_or(std::nullopt).value_or(MemberFile());
+  if (!joins()) return file.peers.empty();
   return !IsFromThatCluster(KeysOf(file.peers), plan_.target) &&
          !IsFromThatCluster(found.removed_by.value_or(std::vector<std::string>()), plan_.target) &&
          !HaveSameIssuer(plan_.target, SettingIn(settings_, "ETCD_JOIN"));
@@ -318,46 +341,28 @@ absl::Status Setup::CheckData() {
   }
   if (plan_.moves_data_aside && found.has_member_folder && found.contents != Contents::kNothing)
     return MoveDataAside("");
-  if (found.is_spare && !found.owner.has_value() && !joins()) {
-    return absl::FailedPreconditionError(
-        "this machine is a spare of a cluster: regent status shows it, and regent token adds another machine. To start "
-        "a new cluster instead, stop the service and delete " +
-        MemberFilePaths(Directories()));
+  if (!joins()) return CheckInit(found);
+  if (!LacksData(found)) return CheckJoin(found);
+  if (cluster_file_.has_value() && !plan_.moves_data_aside && found.member_file.value_or(std::nullopt).has_value()) {
+    if (!found.is_spare && HaveSameIssuer(plan_.target, SettingIn(settings_, "ETCD_JOIN"))) return absl::OkStatus();
+    REGENT_RETURN_IF_ERROR(ForbidFounding());
   }
-  if (!found.has_member_folder || found.contents == Contents::kNothing || found.contents == Contents::kUnfinished) {
-    if (cluster_file_.has_value() && !plan_.moves_data_aside && found.member_file.value_or(std::nullopt).has_value()) {
-      if (!found.is_spare && HaveSameIssuer(plan_.target, SettingIn(settings_, "ETCD_JOIN"))) return absl::OkStatus();
-      REGENT_RETURN_IF_ERROR(ForbidFounding());
-    }
-    if (joins()) former_member_ = found.member_file.value_or(std::nullopt);
-    REGENT_RETURN_IF_ERROR(ForgetMember());
-    if (!joins()) return ForgetKey(found);
-    if (plan_.target != SettingIn(settings_, "ETCD_JOIN")) ForgetReturn();
-    return absl::OkStatus();
-  }
-  if (joins()) return CheckJoin(found);
-  if (found.removed_by.has_value()) {
-    return absl::FailedPreconditionError(
-        "the node of this machine was removed from its cluster. To add it again, use regent join. To start a new "
-        "cluster instead, move " +
-        layout::MemberFolder(data_dir()) + " away first");
-  }
-  if (SettingIn(settings_, "ETCD_JOIN").empty()) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      std::string("this machine has joined a cluster already: regent status shows it, and regent token adds another "
-                  "machine. To start from a restored backup instead, delete the line with ETCD_JOIN from ") +
-      kServiceSettings);
+  former_member_ = found.member_file.value_or(std::nullopt);
+  REGENT_RETURN_IF_ERROR(ForgetMember());
+  if (plan_.target != SettingIn(settings_, "ETCD_JOIN")) ForgetReturn();
+  return absl::OkStatus();
 }
 
-// A new cluster gets a new key. Otherwise, the nodes of a former cluster of this machine would take its tokens for their own.
-// A node that has data, or is about to join its cluster again (server/startup/start/returning.h), needs the key that it has.
-absl::Status Setup::ForgetKey(const Surveyed& found) const {
-  const std::string folder = layout::PeerCertificateFolder(data_dir());
-  std::error_code ignored;
-  if (found.owner.has_value() || found.returning.has_value() || !found.problem.ok()) return absl::OkStatus();
-  if (!std::filesystem::exists(SelfKeyPath(folder), ignored)) return absl::OkStatus();
-  StopService();
-  return RemoveSelfCertificate(folder);
+absl::Status Setup::CheckInit(const Surveyed& found) const {
+  Settings service = Directories();
+  service.join = SettingIn(settings_, "ETCD_JOIN");
+  REGENT_ASSIGN_OR_RETURN(const InitAction action, DecideOnInit(found, service));
+  if (action == InitAction::kReturn) {
+    std::cerr << "This node has no data, and returns to its cluster. To start a new, empty cluster instead, stop the "
+                 "service and delete "
+              << Printable(MemberFilePaths(service)) << ".\n";
+  }
+  return action == InitAction::kCreate ? ForgetMember() : absl::OkStatus();
 }
 
 // The server ignores --join once it has data, so it would continue in its former cluster. A join may be repeated. The
@@ -374,13 +379,7 @@ absl::Status Setup::CheckJoin(const Surveyed& found) {
                                          ". To join without this data, add --move-data-aside, which keeps it.");
   }
   if (!removed && (knows_issuer || IsIssuedByPeer(found))) return RefuseOtherHistory();
-  if (!removed && cluster_file_.has_value()) {
-    return absl::FailedPreconditionError(
-        "this machine belongs to a cluster that does not accept this cluster file. To give the file to that cluster, "
-        "run "
-        "regent token accept FILE. To leave the cluster for another one, add --move-data-aside, which keeps the old "
-        "data.");
-  }
+  if (!removed && cluster_file_.has_value()) return CheckUnknownFile(found);
   return absl::FailedPreconditionError(
       data_dir() +
       (!removed ? " has the data of a node already: regent status shows its cluster. If the command is from that "
@@ -388,6 +387,15 @@ absl::Status Setup::CheckJoin(const Surveyed& found) {
                 : " has the data of a node that was removed from its cluster, and the token comes from a member "
                   "that this node did not know. To join anyway, add ") +
       "--move-data-aside, which keeps the old data.");
+}
+
+// Only a running node can tell whether its cluster accepts the file. On a reinstalled system, which has the data but no
+// settings, the command therefore starts the node. A node with settings may have been stopped on purpose, as for a restore.
+absl::Status Setup::CheckUnknownFile(const Surveyed& found) {
+  if (!found.is_self_healing || IsInSync("", std::chrono::milliseconds(1)))
+    return absl::FailedPreconditionError(kFileIsNotAccepted);
+  awaits_acceptance_ = !WasSetUp();
+  return awaits_acceptance_ ? absl::OkStatus() : absl::FailedPreconditionError(kFileIsUnknown);
 }
 
 // A recovered node keeps its key, so its token looks like one of this node's own cluster.
@@ -429,6 +437,7 @@ absl::Status Setup::MoveDataAside(std::string_view why) {
 // The token stays in the file: without it, a node that has lost its disk would start a cluster of its own.
 SettingChanges Setup::Changes() const {
   SettingChanges changes = {{"ETCD_SELF_HEALING", joins() ? "" : "true"}, {"ETCD_JOIN", plan_.target}};
+  if (awaits_acceptance_) changes.clear();
   if (!plan_.name.empty()) changes.emplace_back("ETCD_NAME", plan_.name);
   if (!plan_.zone.empty()) changes.emplace_back("ETCD_ZONE", plan_.zone);
   if (!plan_.address.empty()) changes.emplace_back(kAddressVariable, plan_.address);
@@ -463,13 +472,24 @@ absl::Status Setup::Configure() {
 // The cluster may have removed this node while it was off. Its server learns that only now, and ends.
 absl::Status Setup::Start() {
   const absl::Status started = AwaitStart();
-  if (started.ok() || absl::IsDeadlineExceeded(started)) return started;
+  if (started.ok() || absl::IsDeadlineExceeded(started))
+    return awaits_acceptance_ ? StoreAcceptedFile(started) : started;
   if (!joins()) return {started.code(), std::string(started.message()) + "\nThe service is stopped."};
   const Surveyed found = Look();
   if (!found.removed_by.has_value()) return KeepFormerMember(started);
   REGENT_RETURN_IF_ERROR(CheckJoin(found));
   if (std::exchange(is_repeated_, false)) REGENT_RETURN_IF_ERROR(Configure());
   return AwaitStart();
+}
+
+// `started` is the result of the wait for the node, which runs with its data.
+absl::Status Setup::StoreAcceptedFile(const absl::Status& started) {
+  if (!FindFileInTokens().has_value())
+    return absl::FailedPreconditionError(started.ok() ? kFileIsNotAccepted : kFileIsUnknown);
+  awaits_acceptance_ = was_running_ = false;
+  REGENT_RETURN_IF_ERROR(ForbidFounding());  // the node writes its second member file only when it has a quorum
+  REGENT_RETURN_IF_ERROR(Write(Changes()));
+  return started;
 }
 
 // From now on, a start without data is an error. Otherwise, the first node of a cluster would begin a new, empty one if its
@@ -502,6 +522,9 @@ std::optional<std::string> Setup::DescribeCopy() const {
 bool Setup::WaitsForMachines() {
   const std::string status = StatusOfService();
   if (status.starts_with(kWaitsForMachines)) waits_for_ = status;
+  if (const auto tokens = waits_for_.empty() ? FindFileInTokens() : std::nullopt;
+      tokens && tokens->exit_code != kExitDone)
+    waits_for_ = std::string(kWaitsForMachines) + "the other members of its cluster";
   return !waits_for_.empty();
 }
 
@@ -586,6 +609,7 @@ void Setup::PrintResult() {
               << ".\n";
     return;
   }
+  if (!joins()) KeepOutputPrivate();
   const std::string socket = "unix://" + ClientSocketOf(settings_);
   const std::string command = joins() || kubernetes_.has_value()
                                   ? invitation_
@@ -654,9 +678,8 @@ int RunSetup(std::string_view name, const std::vector<std::string>& arguments) {
                 "this machine has no systemd. Start the server with a flag instead, which does the same:\n  regent " +
                     std::string(name == "init" ? "--self-healing" : "--join=@FILE") + " --data-dir=" + kDataDirectory +
                     (plan.address.empty() ? "" : " --address=" + Printable(plan.address)) +
-                    (name == "init" ? ""
-                                    : "\nFILE contains ADDRESS/TOKEN, or is a cluster file. Add --member-file-dir with "
-                                      "a directory on another disk."));
+                    " --member-file-dir=" + kMemberFileDirectory +
+                    (name == "init" ? "" : "\nFILE contains ADDRESS/TOKEN, or is a cluster file."));
   }
   if (geteuid() != 0) return Fail(name, "run the command as root: it changes a system service");
   if (plan.target == "-") {

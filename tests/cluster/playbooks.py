@@ -1,11 +1,12 @@
 """Commands that a playbook runs again and again, or on a slow link."""
+import concurrent.futures
 import shutil
 from pathlib import Path
 
 from failed_starts import fill, join_slowly
 from machines import target_in
 from regent_test.healing_nodes import until
-from unvisited import log_of, require, unvisited
+from unvisited import data_of, id_of, log_of, require, unvisited
 
 UNCHANGED = "Nothing has changed"
 
@@ -54,7 +55,7 @@ def repeated_init(options):
 
 
 def repeated_init_without_disk(options):
-    """An empty data directory gets a new cluster, unless it only lacks a disk that /etc/fstab lists."""
+    """An empty data directory gets no new cluster if /etc/fstab lists a missing disk, or if the member file remembers data."""
     with unvisited(options, "repeated_init_without_disk", 1) as site:
         machine, = site.machines
         fstab = Path(machine.folder, "fstab")
@@ -73,8 +74,31 @@ def repeated_init_without_disk(options):
         machine.kill()
         shutil.rmtree(machine.folder + "/lib/regent/member")
         require_refusal()
+        code, said = machine.run("regent", "init")
+        require(code == 1 and "mount its disk" in said and not machine.runs(), f"regent init exits with {code}: {said}")
+        machine.run("rm", *said.rpartition("delete ")[2].split(" and "))
         change(machine, "init")
-        return "only the machine without an entry has begun a new cluster"
+        return "only the machine without an entry and without a member file has begun a new cluster"
+
+
+def repeated_init_on_a_new_disk(options):
+    """The first node waits for its repair while the others are off, and a playbook repeats its command."""
+    with unvisited(options, "repeated_init_on_a_new_disk", 3) as site:
+        first, *others = site.build()
+        site.wait(lambda: (data_of(first).parent / "regent-member/membership-2").read_text(encoding="ascii").count("\npeer ") == 2, "the member file")
+        site.switch_off(first, *others)
+        shutil.rmtree(data_of(first))
+        site.switch_on(first)
+        site.wait(lambda: "waiting for a repair" in log_of(first), "the wait for a repair")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            repeated = pool.submit(first.run, "regent", "init")
+            site.switch_on(*others)
+            said = repeated.result()[1]
+        require(id_of(first) is None or first.client().keys("key") == set(site.keys), f"the first node serves an empty store: {said}")
+        require("returns to its cluster" in said, f"regent init says: {said}")
+        site.await_whole()
+        target_in(repeat(first, "init"))
+        return site.result()
 
 
 def repeated_join(options):
@@ -129,4 +153,4 @@ def removal_after_a_reboot(options):
         return leader.regent("remove", rebooted.name, "--yes").strip()
 
 
-SCENARIOS = [repeated_init, repeated_init_without_disk, repeated_join, removal_after_a_reboot, join_of_young_cluster]
+SCENARIOS = [repeated_init, repeated_init_without_disk, repeated_init_on_a_new_disk, repeated_join, removal_after_a_reboot, join_of_young_cluster]
