@@ -43,8 +43,8 @@ def late_disks_without_systemd(options):
         for node in nodes:
             node.start(*([f"--member-file-dir={node.data}/inside"] if node is nodes[0] else []))
         for node in nodes:
-            until(lambda node=node: "with --member-file-dir" in node.logged() or node.client().status(), f"the decision of {node.name}")
-            require(node.client().status() is None, f"{node.name} serves an empty cluster")
+            until(lambda node=node: "with --member-file-dir" in node.logged() or node.client(timeout=1).status(), f"the decision of {node.name}")
+            require(node.client(timeout=1).status() is None, f"{node.name} serves an empty cluster")
         for disk in disks:
             stack.enter_context(disk())
         await_whole(nodes)
@@ -167,7 +167,7 @@ def booted_image(options):
         require(key_of(founder) != key_of(image), "the creator of the cluster has the image's key")
         with_file.regent("join", f"@{path}")
         require(key_of(with_file) != key_of(image), "a machine that has joined with the file has the image's key")
-        with_token.join(founder.token())
+        with_token.regent("join", "--move-data-aside", founder.token())
         require(key_of(with_token) != key_of(image), "a machine that has joined with a token has the image's key")
         site.await_whole()
         before = key_of(image)
