@@ -6,7 +6,7 @@ regent_library(regent_log FOLDERS disk log DEPS regent_contract regent_raft absl
 regent_always_optimize(regent_log)
 
 set(rocks_sources rocks_check.cc rocks_checked_paths.cc rocks_engine.cc rocks_file_reads.cc rocks_file_sums.cc rocks_full_disk.cc
-    rocks_key_scans.cc rocks_log.cc rocks_reader.cc rocks_space.cc rocks_versions.cc)
+    rocks_key_scans.cc rocks_log.cc rocks_reader.cc rocks_secrets.cc rocks_space.cc rocks_versions.cc)
 list(TRANSFORM rocks_sources PREPEND engine/)
 regent_library(regent_storage FOLDERS engine mvcc cluster state backup EXCLUDE ${rocks_sources}
                DEPS regent_log regent_contract regent_raft absl::status absl::statusor absl::btree absl::flat_hash_map glog::glog)

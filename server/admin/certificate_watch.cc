@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "server/admin/describe.h"
+#include "server/admin/warnings.h"
 #include "server/base/net/certificate_dates.h"
 #include "server/base/runtime/json_log.h"
 #include "server/transport/peer/peer_urls.h"

@@ -15,6 +15,7 @@
 #include "server/admin/status_page.h"
 #include "server/admin/status_text.h"
 #include "server/admin/token_commands.h"
+#include "server/admin/warnings.h"
 #include "server/base/config/duration.h"
 #include "server/base/runtime/printable.h"
 

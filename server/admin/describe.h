@@ -60,20 +60,8 @@ std::string AdviceText(const ClusterStatus& status);
 // What each active alarm means, and what to do: "CORRUPT: n2 has different data, so all writes fail. Replace n2, …".
 std::vector<std::string> AlarmTexts(const ClusterStatus& status);
 
-// Why no node makes backups any more: "n3 has --backup-dir, but is a spare". Empty if one does, if none are expected, or if
-// this member cannot tell, because it has no quorum.
-std::string WhyBackupsEnded(const ClusterStatus& status);
-
 // Whether a scrub has found damage on this running member.
 bool HasDamage(const MemberStatus& member);
-
-// What an operator should know, although writes may work: incidents, failing disks, damage that is not repaired, backups that
-// have failed or ended, refused events, members that hold back an upgrade.
-std::vector<std::string> WarningTexts(const ClusterStatus& status);
-// The same, followed by the warnings of the features.
-std::vector<StatusWarning> AllWarnings(const ClusterStatus& status, std::span<const StatusSection> sections);
-// The part of them about certificates that expire within 30 days.
-std::vector<std::string> CertificateWarnings(const std::vector<CertificateStatus>& certificates);
 
 // What is wrong with a member's data, and how often it was repaired.
 std::vector<std::string> RepairNotes(const MemberStatus& member);

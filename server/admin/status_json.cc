@@ -7,6 +7,7 @@
 #include "server/admin/describe.h"
 #include "server/admin/describe_witness.h"
 #include "server/admin/upgrade_text.h"
+#include "server/admin/warnings.h"
 #include "server/base/runtime/json_log.h"
 #include "server/base/runtime/json_object.h"
 #include "server/base/runtime/metrics_registry.h"
@@ -226,6 +227,8 @@ std::string StatusJson(const ClusterStatus& status, std::span<const StatusSectio
   if (!status.name.empty()) object.Text("cluster_name", status.name);
   if (status.upgrade.has_value()) object.Json("upgrade", UpgradeJson(*status.upgrade));
   if (status.witness.has_value()) object.Json("witness", WitnessJson(status));
+  if (!status.witness.has_value() && !status.expected_witness.empty())
+    object.Text("missing_witness", status.expected_witness);
   if (status.standbys_max.has_value()) object.Number("standbys", *status.standbys_max);
   if (!status.other_histories.empty()) object.Json("other_histories", Array(status.other_histories, OtherHistoryJson));
   if (!status.certificates.empty()) object.Json("certificates", Array(status.certificates, CertificateJson));

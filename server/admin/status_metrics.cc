@@ -9,6 +9,7 @@
 
 #include "server/admin/describe.h"
 #include "server/admin/status_json.h"
+#include "server/admin/warnings.h"
 
 namespace regent::server {
 

@@ -8,6 +8,7 @@
 #include "server/admin/describe_witness.h"
 #include "server/admin/status_html.h"
 #include "server/admin/upgrade_text.h"
+#include "server/admin/warnings.h"
 #include "server/base/runtime/json_log.h"
 #include "server/base/runtime/time_text.h"
 

@@ -11,6 +11,7 @@
 #include "server/admin/describe.h"
 #include "server/admin/describe_witness.h"
 #include "server/admin/upgrade_text.h"
+#include "server/admin/warnings.h"
 #include "server/base/runtime/json_log.h"
 #include "server/base/runtime/printable.h"
 

@@ -16,6 +16,7 @@
 #include "server/base/bucket/place_bytes.h"
 #include "server/base/config/duration.h"
 #include "server/base/runtime/printable.h"
+#include "storage/cluster/cluster_settings.h"
 #include "storage/disk/formats.h"
 
 namespace regent::server {
@@ -220,6 +221,13 @@ void WitnessEndpoints::Begin(const storage::WitnessRecord& record, const std::st
 
 void WitnessEndpoints::Stop(const std::string& /*body*/, Duration timeout, Done done) {
   AwaitQuorum(control_, loop_, std::move(done), [this, timeout](const ClusterStatus& before, Done answer) {
+    if (!before.expected_witness.empty()) {
+      return control_.ChangeSetting({storage::kExpectWitnessSetting, ""}, [this, timeout, answer = std::move(answer)](
+                                                                              const absl::Status& removed) mutable {
+        if (removed.ok()) return Stop("", timeout, std::move(answer));
+        answer({kExitNot, "cannot stop the witness: " + Printable(std::string(removed.message()))});
+      });
+    }
     if (!before.witness.has_value()) return answer({kExitDone, "The cluster has no witness."});
     answer = CheckOutBefore(std::move(answer), /*next_witness=*/0);
     control_.ChangeSetting(

@@ -13,13 +13,15 @@
 
 namespace regent::server {
 
-BackupSource BackupSourceOf(const Settings& settings, NodeStorage& storage, Node& node) {
+BackupSource BackupSourceOf(const Settings& settings, NodeStorage& storage, Node& node,
+                            decltype(BackupSource::remove_secrets) remove_secrets) {
   return {.member_name = settings.name,
           .cluster_id = storage.facts.identity.cluster_id,
           .incarnation = storage.facts.incarnation,
           .unix_seconds = [&host = *storage.host] { return host.UnixSeconds(); },
           .alarms = [&node] { return node.directory().view()->alarms; },
-          .is_admitted = [&node] { return node.directory().standing() != Directory::Standing::kBeforeAdmission; }};
+          .is_admitted = [&node] { return node.directory().standing() != Directory::Standing::kBeforeAdmission; },
+          .remove_secrets = std::move(remove_secrets)};
 }
 
 Features::Features(const Parts& parts, Random& random) {
@@ -52,7 +54,9 @@ void Features::AddArchive(const Parts& parts, uint64_t seed) {
       .hand_over = [&node](uint64_t member) { node.lead_offers().Accept({member}); },
       .propose = std::bind_front(&Node::ProposeOwn, &node),
       .defragment = [&node] { node.Defragment([](const absl::StatusOr<std::monostate>&) {}); }};
-  archiver_ = &all_.Add(std::make_unique<ArchiveFeature>(archiver, node.control(), parts.seams.calls)).archiver();
+  const auto cluster_file = [&node] { return node.directory().view()->settings.cluster_file; };
+  archiver_ =
+      &all_.Add(std::make_unique<ArchiveFeature>(archiver, node.control(), parts.seams.calls, cluster_file)).archiver();
 }
 
 void Features::AddUndo(const Parts& parts) {
@@ -132,7 +136,7 @@ void Features::AddUsage(const Parts& parts) {
 
 void Features::AddBackupLinks(const Parts& parts) {
   all_.Add(std::make_unique<BackupLinks>(BackupLinks::Parts{
-      .source = BackupSourceOf(parts.settings, parts.storage, parts.node),
+      .source = BackupSourceOf(parts.settings, parts.storage, parts.node, parts.options.remove_secrets),
       .files = *parts.storage.files,
       .store = *parts.storage.state_machine,
       .loop = *parts.options.usage_loop,

@@ -35,12 +35,14 @@ struct FeatureOptions {
   MoveOptions move;
   // For `regent usage` and `regent backup --to`, which wait for the disk. Null: the member has neither.
   Loop* usage_loop = nullptr;
+  decltype(BackupSource::remove_secrets) remove_secrets;
   bool shows_kubernetes = false;  // whether the member looks for Kubernetes' API servers in its store
   FleetOptions fleet;
 };
 
 // Describes the member for its backups. The references must outlive the result.
-BackupSource BackupSourceOf(const Settings& settings, NodeStorage& storage, Node& node);
+BackupSource BackupSourceOf(const Settings& settings, NodeStorage& storage, Node& node,
+                            decltype(BackupSource::remove_secrets) remove_secrets);
 
 class Features {
  public:

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <filesystem>
 #include <iostream>
 #include <system_error>
@@ -49,14 +50,15 @@ Command ArchiveChangeCommand(const std::string& name) {
         .asks_server = false,
         .needs_root = false};
   }
-  flags.emplace_back("--timeout=");
+  flags.insert(flags.end(), {"--new-history", "--timeout="});
   return {.name = "archive start",
           .arguments = "FILE",
           .summary = "Start the archive of the cluster, and wait until it can be restored.",
           .details =
               "The server tests the bucket. The command then writes the site file FILE, with the place, the\n"
               "credentials and a new key. Keep a copy at another site: nothing can be restored without it.\n"
-              "If FILE exists, it keeps its key and its --to. Other flags replace its values, also in the cluster.\n",
+              "If FILE exists, it keeps its key and its --to. Other flags replace its values, also in the cluster.\n"
+              "If FILE is lost while the archive runs, the command without --to writes it again.\n",
           .examples =
               "  regent archive start site.archive --to=s3://backups/site1 --credentials=credentials\n"
               "  regent archive start site.archive --to=/mnt/archive\n"
@@ -67,6 +69,8 @@ Command ArchiveChangeCommand(const std::string& name) {
 std::vector<FlagText> ArchiveChangeFlags(const std::string& name) {
   return WithSocketFlags(WithPlaceFlags(
       {{"--to=", "  --to=PLACE       s3://BUCKET/PREFIX, or the absolute path of a directory that all nodes share\n"},
+       {"--new-history",
+        "  --new-history    start even if the place has an archive from which this cluster does not descend\n"},
        {"--yes", "  --yes            stop even if the last changes cannot be archived\n"},
        {"--timeout=", name == "stop" ? "  --timeout=30s    how long to wait for the last changes\n"
                                      : "  --timeout=10m    how long to wait for the first base\n"}}));
@@ -87,7 +91,7 @@ absl::StatusOr<std::string> AskArchive(const std::string& socket, const ControlR
   return ArchiveAnswer(SendToControlSocket(socket, request));
 }
 
-absl::StatusOr<std::string> PostSite(const std::string& socket, const char* path, const SiteFile& site) {
+absl::StatusOr<std::string> PostSite(const std::string& socket, const std::string& path, const SiteFile& site) {
   const TerminalLine line;
   line.Show("Testing " + site.place.to);
   return AskArchive(socket,
@@ -128,6 +132,12 @@ std::string WarnOfPlace(const BucketPlace& place) {
          "then fail. Use an access key that does not expire.\n";
 }
 
+absl::Status StartAndAwait(const std::string& socket, const std::string& path, const SiteFile& site, Duration timeout) {
+  REGENT_ASSIGN_OR_RETURN(const std::string begun, PostSite(socket, path, site));
+  std::cout << begun << WarnOfPlace(site.place) << std::flush;
+  return AwaitFirstBase(socket, site, timeout);
+}
+
 absl::Status PrintNewSite(const ArchiveFlags& flags) {
   SiteFile site{.key = storage::ArchiveKey::Generate()};
   REGENT_ASSIGN_OR_RETURN(site.place, PlaceWithFlags({}, flags));
@@ -139,12 +149,16 @@ absl::Status PrintNewSite(const ArchiveFlags& flags) {
 
 // `stored`: the result of reading `path`.
 absl::StatusOr<SiteFile> ChooseSite(const std::string& path, const absl::StatusOr<SiteFile>& stored,
-                                    const ArchiveFlags& flags) {
+                                    const ArchiveFlags& flags, const std::string& socket) {
   if (!stored.ok() && !absl::IsNotFound(stored.status())) return stored.status();
-  if (!stored.ok() && !flags.contains("to"))
-    return absl::InvalidArgumentError("there is no site file " + Printable(path) +
-                                      ": to create it, name the place with --to");
-  SiteFile site = stored.ok() ? *stored : SiteFile{.key = storage::ArchiveKey::Generate()};
+  SiteFile site = stored.value_or(SiteFile{.key = storage::ArchiveKey::Generate()});
+  if (!stored.ok() && !flags.contains("to")) {
+    const absl::StatusOr<std::string> running = AskArchive(socket, {.method = "POST", .target = "/archive/site-file"});
+    if (!running.ok())
+      return absl::InvalidArgumentError("there is no site file " + Printable(path) +
+                                        ": to create it, name the place with --to");
+    REGENT_ASSIGN_OR_RETURN(site, ParseSiteFile(*running));
+  }
   REGENT_ASSIGN_OR_RETURN(site.place, PlaceWithFlags(site.place, flags));
   if (stored.ok() && site.place.to != stored->place.to) {
     return absl::AlreadyExistsError(Printable(path + " belongs to the archive in " + stored->place.to) +
@@ -156,12 +170,19 @@ absl::StatusOr<SiteFile> ChooseSite(const std::string& path, const absl::StatusO
 absl::Status StartFromFile(const std::string& path, const ArchiveFlags& flags, const std::string& socket,
                            Duration timeout) {
   const absl::StatusOr<SiteFile> stored = ReadSiteFile(path);
-  REGENT_ASSIGN_OR_RETURN(const SiteFile site, ChooseSite(path, stored, flags));
-  if (stored.ok() && site == *stored)
-    return StartArchive(socket, site, std::chrono::ceil<std::chrono::seconds>(timeout));
-  REGENT_RETURN_IF_ERROR(PostSite(socket, "/archive/test", site).status());
+  REGENT_ASSIGN_OR_RETURN(const SiteFile site, ChooseSite(path, stored, flags, socket));
+  const std::string query = flags.contains("new-history") ? "?new-history" : "";
+  if (stored.ok() && site == *stored) return StartAndAwait(socket, "/archive/start" + query, site, timeout);
+  if (!stored.ok() &&
+      std::ranges::none_of(flags, [](const auto& flag) { return flag.first == "to" || IsPlaceFlag(flag.first); })) {
+    REGENT_RETURN_IF_ERROR(WriteSiteFile(path, site));  // that needs neither a quorum nor the bucket
+    std::cout << "Wrote " << Printable(path)
+              << " for the running archive. Keep a copy in a safe place at another site.\n";
+    return absl::OkStatus();
+  }
+  REGENT_RETURN_IF_ERROR(PostSite(socket, "/archive/test" + query, site).status());
   REGENT_RETURN_IF_ERROR(WriteSiteFile(path, site));
-  const absl::StatusOr<std::string> begun = PostSite(socket, "/archive/start", site);
+  const absl::StatusOr<std::string> begun = PostSite(socket, "/archive/start" + query, site);
   if (absl::IsFailedPrecondition(begun.status()) && !stored.ok()) {
     std::error_code ignored;  // a file that stays does no harm
     std::filesystem::remove(path, ignored);
@@ -222,10 +243,8 @@ int RunArchiveChange(const std::string& name, const std::vector<std::string>& wo
   return absl::IsUnavailable(status) || absl::IsInvalidArgument(status) ? kExitNoAnswer : kExitNot;
 }
 
-absl::Status StartArchive(const std::string& socket, const SiteFile& site, std::chrono::seconds timeout) {
-  REGENT_ASSIGN_OR_RETURN(const std::string begun, PostSite(socket, "/archive/start", site));
-  std::cout << begun << WarnOfPlace(site.place) << std::flush;
-  return AwaitFirstBase(socket, site, timeout);
+absl::Status StartArchive(const std::string& socket, const SiteFile& site) {
+  return StartAndAwait(socket, "/archive/start", site, kFirstBaseTimeout);
 }
 
 std::vector<FlagText> WithPlaceFlags(std::vector<FlagText> texts) {

@@ -6,7 +6,6 @@
 // So no object is ever encrypted with a key that only the cluster has.
 #pragma once
 
-#include <chrono>
 #include <map>
 #include <string>
 #include <vector>
@@ -23,9 +22,9 @@ int RunArchiveChange(const std::string& name, const std::vector<std::string>& wo
                      const std::map<std::string, std::string>& environment);
 
 // Starts the archive of a site file that is already saved, through the server's control socket `socket`. Waits up to
-// `timeout` for the first *base* (a full copy of the keys), and prints the progress. DeadlineExceeded: the archive
+// ten minutes for the first *base* (a full copy of the keys), and prints the progress. DeadlineExceeded: the archive
 // runs, but cannot be restored yet.
-absl::Status StartArchive(const std::string& socket, const SiteFile& site, std::chrono::seconds timeout);
+absl::Status StartArchive(const std::string& socket, const SiteFile& site);
 
 // Describes the command `name` for the help, shell completion and the manual page.
 SubCommand DescribeArchiveChange(const std::string& name);

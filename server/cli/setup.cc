@@ -18,6 +18,7 @@
 #include "api/contract/status_macros.h"
 #include "server/admin/control_socket.h"
 #include "server/admin/operator_commands.h"
+#include "server/admin/setting_values.h"
 #include "server/base/config/healing_defaults.h"
 #include "server/base/config/help.h"
 #include "server/base/config/join_address.h"
@@ -83,7 +84,7 @@ class Setup {
   absl::Status Start();
   absl::Status KeepCluster();
   absl::Status Archive() {
-    return site_.has_value() ? ArchiveRestoredService(plan_.restore, *site_, settings_) : absl::OkStatus();
+    return plan_.restore.empty() ? absl::OkStatus() : ProtectRestoredService(plan_.restore, site_, settings_);
   }
   absl::Status CheckKubernetes();
   absl::Status SetUpKubernetes();
@@ -281,6 +282,7 @@ absl::Status Setup::ReadTarget(const Surveyed& found) {
   REGENT_ASSIGN_OR_RETURN(plan_.target, ReadJoinAddress(given));
   REGENT_ASSIGN_OR_RETURN(cluster_file_, ClusterFileIn(plan_.target, given));
   if (cluster_file_.has_value()) {
+    REGENT_RETURN_IF_ERROR(RefuseAmbiguousUnits(cluster_file_->settings));
     plan_.target = PackClusterFile(FormatClusterFile(*cluster_file_));
     if (!plan_.kubernetes.has_value()) return absl::OkStatus();
     return absl::InvalidArgumentError(
@@ -299,6 +301,9 @@ absl::Status Setup::CheckPlan() {
   const Surveyed found = Look();
   if (joins()) REGENT_RETURN_IF_ERROR(ReadTarget(found));
   REGENT_RETURN_IF_ERROR(CheckOwnAddress(found));
+  // A playbook may repeat the line that a restore has printed. A node that has joined with it keeps its new data.
+  const bool has_token = joins() && !cluster_file_.has_value() && plan_.target == SettingIn(settings_, "ETCD_JOIN");
+  if (plan_.moves_data_aside && has_token && IsInSync("", kSyncPatience)) plan_.moves_data_aside = false;
   is_repeated_ = IsRepeated(found);
   return absl::OkStatus();
 }
@@ -329,7 +334,12 @@ absl::Status Setup::CheckData() {
   if (!plan_.restore.empty()) {
     const std::string node = plan_.name.empty() ? name() : plan_.name;
     REGENT_ASSIGN_OR_RETURN(const EnvironmentFile after, ParseEnvironmentFile(ChangeSettings(settings_, Changes())));
-    REGENT_ASSIGN_OR_RETURN(site_, RestoreForService(plan_.restore, after, node, found));
+    const auto move_aside = [this] {  // an interruption must not leave a machine that would begin an empty cluster
+      const absl::Status forbidden = ForbidFounding();
+      return forbidden.ok() ? MoveDataAside("") : forbidden;
+    };
+    const RestoreMachine machine{after, node, found, plan_.moves_data_aside, move_aside};
+    REGENT_ASSIGN_OR_RETURN(site_, RestoreForService(plan_.restore, machine));
     return absl::OkStatus();
   }
   const bool is_etcds = found.contents == Contents::kEtcd || found.contents == Contents::kEtcdMovedAside;
@@ -628,7 +638,8 @@ void Setup::PrintResult() {
                           SettingIn(settings_, "ETCD_ADVERTISE_CLIENT_URLS", socket) + " …\n");
   if (!joins()) {
     const bool is_guess = !address.empty() && GuessesAddress();
-    std::cout << command << (is_guess ? DescribeAlternatives(address, CardAddresses()) : "");
+    std::cout << InvitationAfter(plan_.restore, command)
+              << (is_guess ? DescribeAlternatives(address, CardAddresses()) : "");
     std::cout << "Status page: " << SettingIn(settings_, "ETCD_LISTEN_METRICS_URLS", "http://127.0.0.1:2381")
               << " (for curl, add /status)\n";
   }
@@ -669,9 +680,10 @@ int RunSetup(std::string_view name, const std::vector<std::string>& arguments) {
     return Fail(name, "--kubernetes needs systemd, which this machine does not have. Run kubeadm yourself instead");
   if (!HasSystemd() && !plan.restore.empty()) {
     const std::string in = std::string(" --data-dir=") + kDataDirectory;
-    return Fail(name, "this machine has no systemd. These commands do the same:\n  regent restore FILE --self-healing" +
-                          in + "\n  regent --self-healing" + in + " &" +
-                          (plan.restore.contains("rehearsal") ? "" : "\n  regent archive start FILE" + in));
+    return Fail(
+        name, "this machine has no systemd. These commands do the same:\n  regent restore SOURCE --self-healing" + in +
+                  "\n  regent --self-healing" + in + " &" +
+                  "\nregent status then says whether the archive or the witness must be started again.");
   }
   if (!HasSystemd()) {
     return Fail(name,

@@ -4,9 +4,7 @@
 #include <array>
 #include <utility>
 
-#include "server/base/bucket/site_files.h"
 #include "server/cli/setup_restore.h"
-#include "server/startup/restore/archive_target.h"
 
 namespace regent::server {
 namespace {
@@ -15,7 +13,7 @@ const std::array<Command, 2>& SetupTable() {
   static const std::array<Command, 2> kCommands = {
       {{.name = "init",
         .arguments = "",
-        .summary = "Start a new cluster on this machine.",
+        .summary = "Start a new cluster on this machine, empty or from a backup.",
         .details =
             "Writes the settings to /etc/default/regent, starts the system service, and prints the command that\n"
             "adds another machine. With --kubernetes, the machine needs kubeadm, kubectl, the kubelet and a running\n"
@@ -23,10 +21,15 @@ const std::array<Command, 2>& SetupTable() {
         .examples = "  regent init\n"
                     "  regent init --kubernetes\n"
                     "  regent init --name=n1 --zone=a --address=eth1\n"
+                    "  regent init --restore /root/backups --move-data-aside\n"
                     "  regent init --restore site.archive --time \"10m ago\"\n",
-        .flags = {"--name=", "--zone=", "--address=", "--kubernetes", "--kubeadm-config=", "--ten-year-certificates",
-                  "--restore=", "--time=", "--revision=", "--timeline=", "--rehearsal",
-                  "--credentials=", "--endpoint=", "--region=", "--cacert=", "--proxy="},
+        .flags = {"--name=",           "--zone=",           "--address=",
+                  "--kubernetes",      "--kubeadm-config=", "--ten-year-certificates",
+                  "--restore=",        "--move-data-aside", "--time=",
+                  "--revision=",       "--timeline=",       "--rehearsal",
+                  "--keep-revisions",  "--skip-hash-check", "--allow-incomplete",
+                  "--source-wal-dir=", "--credentials=",    "--endpoint=",
+                  "--region=",         "--cacert=",         "--proxy="},
         .words = {},
         .asks_server = false},
        {.name = "join",
@@ -58,11 +61,18 @@ constexpr auto kSetupFlags = std::to_array<FlagText>({
     {"--ten-year-certificates",
      "  --ten-year-certificates\n                      Kubernetes' certificates are valid for ten years instead of "
      "one\n"},
-    {"--restore=", "  --restore=FILE      begin with the data in the archive of this site file, and archive again\n"},
+    {"--restore=",
+     "  --restore=SOURCE    begin with the data of a site file's archive, a backup, or any source of regent restore\n"},
     {"--time=", "  --time=TIME         restore this second, such as 2026-01-02T03:04:05Z or \"10m ago\"\n"},
     {"--revision=", "  --revision=N        restore this revision; by default, the newest one\n"},
     {"--timeline=", "  --timeline=ID       restore from this timeline; regent archive list shows them\n"},
-    {"--rehearsal", "  --rehearsal         only try the restore: write nothing to the archive, and do not archive\n"},
+    {"--rehearsal",
+     "  --rehearsal         only try the restore: contact no member, and start no archive, witness or reports\n"},
+    {"--keep-revisions",
+     "  --keep-revisions    keep the source's revision and history, so that later revisions repeat\n"},
+    {"--skip-hash-check", "  --skip-hash-check   as in regent restore\n"},
+    {"--allow-incomplete", "  --allow-incomplete  as in regent restore\n"},
+    {"--source-wal-dir=", "  --source-wal-dir=DIR\n                      as in regent restore\n"},
     {"--credentials=", "  --credentials=FILE  instead of those in the site file\n"},
     {"--endpoint=", "  --endpoint=URL      instead of that in the site file\n"},
     {"--region=", "  --region=NAME       instead of that in the site file\n"},
@@ -84,6 +94,17 @@ bool IsPlain(std::string_view text) {
   });
 }
 
+// Empty: there is none.
+std::string FindRestoreError(const SetupPlan& plan) {
+  if (plan.restore.empty()) return plan.moves_data_aside ? "--move-data-aside needs --restore" : "";
+  if (plan.restore.contains("rehearsal") && plan.kubernetes.has_value()) {
+    return "with --kubernetes, a rehearsal would run the real workloads a second time, with their real Secrets. Leave "
+           "the "
+           "flag out, and check the data with etcdctl or regent usage";
+  }
+  return std::string(ReadRestoreFlags(plan.restore).status().message());
+}
+
 }  // namespace
 
 std::vector<SubCommand> SetupCommands() {
@@ -102,13 +123,14 @@ SetupPlan PlanSetup(std::string_view name, const std::vector<std::string>& argum
     if (flag == "zone") plan.zone = value;
     if (flag == "address") plan.address = value;
     if (flag == "address" && value.empty()) plan.error = "--address needs an IP address or the name of a network card";
-    if (flag == "restore" || flag == "rehearsal" || IsTargetOption(flag) || IsPlaceFlag(flag))
-      plan.restore[flag] = value;
+    if (IsRestoreFlag(flag)) plan.restore[flag] = value;
     const bool is_valid = (flag != "name" && flag != "zone") || (!value.empty() && IsPlain(value));
     if (!is_valid) plan.error = "--" + flag + " must consist of letters, digits, \".\", \"_\" and \"-\"";
   }
   if (std::string error = PlanKubernetes(split, plan.kubernetes); !error.empty()) plan.error = std::move(error);
-  if (const auto target = TargetOfInit(plan.restore); !target.ok()) plan.error = std::string(target.status().message());
+  if (name == "init") {
+    if (std::string error = FindRestoreError(plan); !error.empty()) plan.error = std::move(error);
+  }
   const size_t expected = name == "join" ? 1 : 0;
   if (split.words.size() > expected) plan.error = "too many arguments";
   const bool lacks_target = split.words.size() < expected || (expected == 1 && split.words[0].empty());

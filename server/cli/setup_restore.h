@@ -1,37 +1,54 @@
-// The steps of `regent init --restore FILE`, which rebuilds a lost cluster from its archive, the continuous backup
-// (point-in-time restore). FILE is the *site file*, with the archive's location, credentials and key. `regent init`
-// calls RestoreForService, starts the service, and then calls ArchiveRestoredService.
+// The steps of `regent init --restore SOURCE`, which replaces a cluster by the data of an archive, a backup or any other source
+// of `regent restore`. `regent init` calls RestoreForService, starts the service, and calls ProtectRestoredService.
 //
-// The data is restored before any setting changes, so a failed restore leaves the machine without data. A later step
-// may fail, too. So until the archive runs again, a small file beside the data records the key's fingerprint and the
-// options. Repeating the same command then continues with the restored data, and any other command is refused.
+// The new store is built in <data-dir>/verifying, while the former data stays in place and its server may still run. Only
+// when the source has proved to be sound, and no other node of the former cluster answers, does that data move aside.
+//
+// A later step may fail, too. So until the archive runs again, a small file beside the data records the source and the
+// options. Repeating the same command then continues with the restored data.
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 
-#include "server/base/bucket/site_files.h"
+#include "absl/functional/function_ref.h"
+#include "server/base/bucket/site_file.h"
 #include "server/cli/service_settings.h"
+#include "server/startup/restore/restore_arguments.h"
 #include "server/startup/start/survey.h"
-#include "storage/archive/restore_plan.h"
 
 namespace regent::server {
 
-// The values of flags, by their names without dashes: "restore", "rehearsal" (a trial restore that does not write to
-// the archive), and those of server/startup/restore/archive_target.h and server/base/bucket/site_files.h.
+// The values of flags, by their names without dashes: "restore", "rehearsal", and those that `regent restore` has, too.
 using RestoreFlags = std::map<std::string, std::string>;
 
-// Returns the time or revision to restore, as the flags choose it. InvalidArgument: the flags are wrong.
-absl::StatusOr<storage::RestoreTarget> TargetOfInit(const RestoreFlags& flags);
+// Whether this flag of `regent init` belongs in RestoreFlags.
+bool IsRestoreFlag(const std::string& name);
+// Returns the arguments without the node's settings. InvalidArgument: the flags are wrong. REQUIRES: there is a flag.
+absl::StatusOr<RestoreArguments> ReadRestoreFlags(const RestoreFlags& flags);
 
-// Restores the data into the service's data directory, for a node named `name`, and returns the parsed site file.
-// `settings` is the service's environment file. `found` describes what the data directory already contains; an existing
-// node is refused.
-absl::StatusOr<SiteFile> RestoreForService(const RestoreFlags& flags, const EnvironmentFile& settings,
-                                           const std::string& name, const Surveyed& found);
+// The machine on which the command runs.
+struct RestoreMachine {
+  EnvironmentFile settings;  // of the service, as they will be
+  std::string name;          // of the node
+  Surveyed found;            // what the data directory contains
+  bool moves_data_aside = false;
+  absl::FunctionRef<absl::Status()> move_data_aside;  // stops the service first
+};
 
-// Resumes the backup, unless this is a rehearsal: starts a new *timeline* (a separate history in the archive), and
-// waits for its first full copy of the keys. REQUIRES: the service runs.
-absl::Status ArchiveRestoredService(const RestoreFlags& flags, const SiteFile& site, const EnvironmentFile& settings);
+// Restores the data into the service's data directory, and returns the site file if the source is an archive. Without
+// `moves_data_aside`, an existing node is refused.
+absl::StatusOr<std::optional<SiteFile>> RestoreForService(const RestoreFlags& flags, const RestoreMachine& machine);
+
+// Starts what the former cluster had, as far as `site` has the credentials: the archive, on a new *timeline* (a separate
+// history), and a witness in the same place. A rehearsal starts neither. Then prints the warnings of the status,
+// which name the commands for the rest. REQUIRES: the service runs.
+absl::Status ProtectRestoredService(const RestoreFlags& flags, const std::optional<SiteFile>& site,
+                                    const EnvironmentFile& settings);
+
+// Adds --move-data-aside to the join command in `invitation`, the text of `regent token`, if `flags` describe a restore that
+// is no rehearsal. The other machines may still have the former data.
+std::string InvitationAfter(const RestoreFlags& flags, const std::string& invitation);
 
 }  // namespace regent::server

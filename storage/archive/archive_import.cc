@@ -39,7 +39,7 @@ class CompactedStoreWriter {
     return absl::OkStatus();
   }
 
-  absl::Status Finish(const api::AuthState& users, const SettingMap& settings, const std::string& version) {
+  absl::Status Finish(const api::AuthState& users, const std::string& version) {
     REGENT_RETURN_IF_ERROR(CheckSpace());
     writer_.NextTurn();
     for (const auto& [lease, archived_ttl] : ttls_) {
@@ -51,13 +51,6 @@ class CompactedStoreWriter {
       WriteAuth({}, users, mvcc_);
       mvcc_.batch().Put(kFormatRow, EncodeFormatRow({.number = kAuthFormat, .version = version}));
     }
-    for (const auto& [name, value] : settings) {
-      mvcc_.batch().Put(std::string(kSettingRows) + name, value);
-      mvcc_.Digest(static_cast<uint64_t>(DigestKind::kSetting), name, name.size());
-      mvcc_.Digest(static_cast<uint64_t>(DigestKind::kSetting), value, value.size());
-    }
-    if (!settings.empty())
-      mvcc_.batch().Put(kFormatRow, EncodeFormatRow({.number = kTextSettingsFormat, .version = version}));
     REGENT_RETURN_IF_ERROR(RaiseRevision(0, mvcc_));
     writer_.Finish();
     return absl::OkStatus();
@@ -93,32 +86,13 @@ absl::Status CheckDistinctPositions(SortedRows& positions, const SeriesId& base)
   }
 }
 
-absl::StatusOr<int64_t> RevisionAbove(int64_t highest, const ArchiveImportOptions& options) {
-  if (options.bump_revision > kRevisionMax - kArchiveRevisionBump - highest) {
-    return absl::InvalidArgumentError("the archive's highest revision, " + std::to_string(highest) +
-                                      ", cannot be raised by " + std::to_string(options.bump_revision));
-  }
-  const int64_t revision = highest + options.bump_revision;
-  return options.rounds_revision ? (revision / kArchiveRevisionBump + 1) * kArchiveRevisionBump : revision;
-}
-
 }  // namespace
 
-// The first term also grows while the former cluster still archives. The second one grows if the archive's revisions are ahead of it.
-int64_t BumpByTime(const RestorePoint& highest, double now) {
-  static constexpr double kRevisionsPerSecond = 1e6, kFirstSecond = 1'767'225'600, kSecondsMax = 1e11;
-  const auto since = [now](double then) {
-    return static_cast<int64_t>(kRevisionsPerSecond * std::clamp(now - then, 0.0, kSecondsMax));
-  };
-  const double archived_at = std::max(static_cast<double>(highest.time), kFirstSecond);
-  return std::max(since(kFirstSecond) - highest.revision, kArchiveRevisionBump + since(archived_at));
-}
-
 absl::StatusOr<ImportedArchive> ImportArchive(const ArchiveSource& source, const RestorePlan& plan,
-                                              const ScratchFile& scratch, Engine& engine,
-                                              const ArchiveImportOptions& options) {
-  REGENT_ASSIGN_OR_RETURN(const int64_t revision, RevisionAbove(plan.highest_revision, options));
-  CompactedStoreWriter store(engine, revision);
+                                              const ScratchFile& scratch, Engine& engine, const std::string& version) {
+  if (plan.highest_revision >= kRevisionMax)
+    return absl::DataLossError("the archive's revision " + std::to_string(plan.highest_revision) + " is too large");
+  CompactedStoreWriter store(engine, plan.revision + 1);
   SortedRows positions(scratch.files, scratch.path,
                        {.run_bytes = 2 << 20, .read_bytes = 2 << 20, .free_bytes_min = kFreeAfterImport});
   const auto add = [&](const ArchivedChange& live) {
@@ -128,8 +102,9 @@ absl::StatusOr<ImportedArchive> ImportArchive(const ArchiveSource& source, const
   const ReplayOptions replay{.sort = {.free_bytes_min = kFreeAfterImport}};
   REGENT_ASSIGN_OR_RETURN(ReplayedState state, ReplayArchive(source, plan, scratch, replay, add));
   REGENT_RETURN_IF_ERROR(CheckDistinctPositions(positions, plan.restore_points[plan.Bases().front()].base.id));
-  REGENT_RETURN_IF_ERROR(store.Finish(state.users, state.settings, options.version));
-  return ImportedArchive{.revision = revision, .keys = state.totals.keys, .warnings = std::move(state.warnings)};
+  REGENT_RETURN_IF_ERROR(store.Finish(state.users, version));
+  return ImportedArchive{
+      .settings = std::move(state.settings), .keys = state.totals.keys, .warnings = std::move(state.warnings)};
 }
 
 }  // namespace regent::storage

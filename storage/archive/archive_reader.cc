@@ -9,6 +9,7 @@
 #include "api/contract/limits.h"
 #include "api/contract/status_macros.h"
 #include "storage/archive/catalog.h"
+#include "storage/cluster/archived_settings.h"
 
 namespace regent::storage {
 namespace {

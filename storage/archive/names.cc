@@ -104,6 +104,23 @@ absl::StatusOr<std::optional<ObjectName>> FirstName(Bucket& bucket, uint64_t tim
   }
 }
 
+absl::StatusOr<std::vector<uint64_t>> ListTimelines(Bucket& bucket) {
+  constexpr size_t kNamesPerRequest = 1000;
+  std::vector<uint64_t> timelines;
+  for (std::string after; after < "g";) {  // the name of a timeline begins with a hexadecimal digit
+    REGENT_ASSIGN_OR_RETURN(const ListedPage page, bucket.List("", after, kNamesPerRequest));
+    for (const ListedObject& object : page.objects) {
+      const std::optional<ObjectName> name = ParseObjectName(object.name);
+      if (name.has_value() && !std::ranges::contains(timelines, name->series.timeline))
+        timelines.push_back(name->series.timeline);
+    }
+    if (!page.has_more) break;
+    const std::string& last = page.objects.back().name;
+    after = last.contains('/') ? last.substr(0, last.find('/')) + "0" : last;  // '0' follows '/'
+  }
+  return timelines;
+}
+
 absl::Status CheckPaging(Bucket& bucket, const std::string& common, const std::vector<std::string>& stored) {
   REGENT_ASSIGN_OR_RETURN(ListedPage page, bucket.List("", "", 1));
   bool goes_on = !page.objects.empty() && page.objects.front().name <= stored.front();

@@ -83,6 +83,10 @@ absl::StatusOr<std::vector<Series>> ListSeries(Bucket& bucket, uint64_t timeline
 // none. This usually takes a single request.
 absl::StatusOr<std::optional<ObjectName>> FirstName(Bucket& bucket, uint64_t timeline, SeriesKind kind, uint64_t first);
 
+// Returns the timelines that have objects in the bucket, whatever their keys are. Skips the rest of each folder, so it
+// takes about one request for each timeline.
+absl::StatusOr<std::vector<uint64_t>> ListTimelines(Bucket& bucket);
+
 // Checks that the bucket's paginated lists work, because a restore depends on them. Lists without a prefix, as a
 // restore does, but in tiny pages. `stored` are the names of objects that are known to exist. DataLoss: the pages do
 // not contain these names in order.

@@ -254,8 +254,8 @@ absl::StatusOr<RestorePlan> PlanAmong(const ArchiveSource& source, const Histori
   if (plan.ok() && !candidates.empty()) {
     plan->warnings.push_back(
         "the timeline " + ToHex(plan->history) +
-        " was chosen, because it began after the last change of the others. If it comes from a rehearsal, "
-        "choose another one: " +
+        " was chosen, because it began after the last change of the others. If it comes from a mere trial, "
+        "which lacked --rehearsal, choose another one: " +
         ChoicesText(candidates));
   }
   if (!absl::IsOutOfRange(plan.status())) return plan;
@@ -294,6 +294,22 @@ absl::StatusOr<RestorePlan> PlanRestore(const ArchiveSource& source, const Catal
   if (!plan.ok()) return absl::Status(plan.status().code(), renamed + "; " + std::string(plan.status().message()));
   plan->warnings.push_back(renamed);
   return plan;
+}
+
+// A log has the settings only if they have changed, so the search goes back as far as the newest base.
+absl::StatusOr<SettingMap> ReadLastSettings(const ArchiveSource& source, const RestorePlan& plan) {
+  constexpr size_t kLogsAhead = 64;
+  const size_t base = plan.Bases().front();
+  for (size_t index = plan.restore_points.size() - 1, expected = index; index > base; --index) {
+    for (; expected > base && expected + kLogsAhead > index; --expected) {
+      const Series& log = plan.restore_points[expected].log;
+      if (log.parts == 1) source.bucket.Expect({log.Part(0).Text(), log.bytes});
+    }
+    REGENT_ASSIGN_OR_RETURN(SeriesEnd end, ReadSeriesEnd(source, plan.restore_points[index].log));
+    if (end.users.has_value()) return std::move(end.settings);
+  }
+  REGENT_ASSIGN_OR_RETURN(SeriesEnd end, ReadSeriesEnd(source, plan.restore_points[base].base));
+  return std::move(end.settings);
 }
 
 std::vector<size_t> RestorePlan::Bases() const {

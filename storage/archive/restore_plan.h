@@ -67,4 +67,8 @@ struct RestorePlan {
 absl::StatusOr<RestorePlan> PlanRestore(const ArchiveSource& source, const Catalog& catalog,
                                         const RestoreTarget& target);
 
+// Returns the ArchivedSettings at the last restore point of `plan`, and downloads only the ends of the objects that it needs
+// for that. REQUIRES: the plan reaches that restore point.
+absl::StatusOr<SettingMap> ReadLastSettings(const ArchiveSource& source, const RestorePlan& plan);
+
 }  // namespace regent::storage

@@ -7,6 +7,7 @@
 #include "api/contract/wire.h"
 #include "glog/logging.h"
 #include "storage/archive/seal.h"
+#include "storage/cluster/archived_settings.h"
 #include "storage/cluster/cluster_settings.h"
 #include "storage/cluster/format_row.h"
 #include "storage/mvcc/compaction.h"
@@ -27,14 +28,10 @@ StoredAuth ReadAuthRow(const Rows& rows) {
   return rows.Get(kAuthRow, &value) ? WellFormed(ParseAuthRow(value)) : StoredAuth();
 }
 
-SettingMap ReadArchivedSettings(const Rows& rows) {
+SettingMap SettingsToArchive(const Rows& rows) {
   std::string value;
   const ClusterFormat format = rows.Get(kFormatRow, &value) ? WellFormed(ParseFormatRow(value)) : ClusterFormat();
-  const std::unique_ptr<RowIterator> row = rows.Iterate(api::PrefixEnd(kSettingRows), Scope::kAll);
-  SettingMap settings;
-  for (row->Seek(kSettingRows); row->Valid(); row->Next())
-    settings.emplace(row->row().substr(kSettingRows.size()), row->value());
-  return ArchivedSettings(std::move(settings), format.number);
+  return ReadArchivedSettings(rows, format.number);
 }
 
 template <typename Record>
@@ -67,7 +64,7 @@ std::optional<SeriesWriter> SeriesWriter::Open(const std::vector<FrozenStore>& s
   if (writer.at_restore_point_ == nullptr) return std::nullopt;
   if (kind == SeriesKind::kBase) {
     const StoredAuth auth = ReadAuthRow(*writer.at_restore_point_);
-    const uint32_t settings = ChecksumOfSettings(ReadArchivedSettings(*writer.at_restore_point_));
+    const uint32_t settings = ChecksumOfSettings(SettingsToArchive(*writer.at_restore_point_));
     if (UsersAndSettingsVersion({.enabled = auth.enabled, .revision = auth.revision}, settings) !=
         writer.restore_point_.users)
       return std::nullopt;
@@ -163,7 +160,7 @@ void SeriesWriter::AddUsers() {
   AppendRecord(records_, AuthRecord{auth.enabled, auth.revision});
   AppendNamedRows<RoleRecord>(*at_restore_point_, kRoleRows, records_);
   AppendNamedRows<UserRecord>(*at_restore_point_, kUserRows, records_);
-  for (const auto& [name, value] : ReadArchivedSettings(*at_restore_point_)) {
+  for (const auto& [name, value] : SettingsToArchive(*at_restore_point_)) {
     if (name.starts_with(kTextSettings)) {
       AppendRecord(records_, TextSettingRecord{std::string_view(name).substr(kTextSettings.size()), value});
     } else {

@@ -13,6 +13,8 @@
 #include "api/contract/status_macros.h"
 #include "glog/logging.h"
 #include "raft/planted_bug.h"
+#include "storage/backup/secrets.h"
+#include "storage/mvcc/clock_revision.h"
 
 namespace regent::storage {
 namespace {
@@ -183,10 +185,14 @@ class BackupWriter {
     REGENT_RETURN_IF_ERROR(CheckSpace(file.bytes));  // others may have used it since the backup began
     const std::string source_path = copy_ + "/" + file.name;
     REGENT_ASSIGN_OR_RETURN(const std::unique_ptr<File> source, files_.Open(source_path, OpenMode::kExisting));
+    std::vector<Blank> blanks;
+    if (file.name.ends_with(".blob")) {
+      REGENT_ASSIGN_OR_RETURN(blanks, FindBlanks(*source));
+    }
     REGENT_ASSIGN_OR_RETURN(const std::unique_ptr<File> target, files_.Open(new_path_, OpenMode::kCreateNew));
     REGENT_ASSIGN_OR_RETURN(const uint32_t checksum,
                             ReadInPieces(*source, [&](uint64_t offset, std::string_view piece) -> absl::Status {
-                              REGENT_RETURN_IF_ERROR(target->WriteAt(offset, piece));
+                              REGENT_RETURN_IF_ERROR(target->WriteAt(offset, WithBlanks(piece, offset, blanks)));
                               REGENT_RETURN_IF_ERROR(target->AwaitWriteback(offset, piece.size()));
                               return pace_(piece.size());
                             }));
@@ -221,10 +227,29 @@ class BackupWriter {
   WrittenBackup written_;
 };
 
+// A restore can change the cluster's ID, and the backups must go on. Only a jump to the revision of the clock can have lifted
+// the store above the time of the last backup, so a cluster that began empty never takes over a folder.
+absl::Status MoveFormerClusterAside(Files& files, const std::string& folder, const BackupFacts& facts) {
+  const std::vector<uint64_t> numbers = BackupNumbers(files, folder).value_or(std::vector<uint64_t>());
+  if (numbers.empty()) return absl::OkStatus();
+  const absl::StatusOr<Backup> last = ReadBackup(files, BackupPath(folder, numbers.back()));
+  if (!last.ok() || last->facts.cluster_id == facts.cluster_id) return absl::OkStatus();
+  const int64_t then = ClockRevision(static_cast<double>(last->facts.unix_seconds));
+  if (then == 0 || std::cmp_less(facts.revision, then)) return absl::OkStatus();
+  const std::string parent = ParentOf(folder), former = parent + "/former-clusters";
+  const std::string to = former + folder.substr(folder.rfind('/')) + "-" + std::to_string(last->facts.unix_seconds);
+  REGENT_ASSIGN_OR_RETURN(const std::unique_ptr<FileLock> lock, files.Lock(folder + "/lock"));
+  REGENT_RETURN_IF_ERROR(files.CreateFolder(former));
+  REGENT_RETURN_IF_ERROR(files.Rename(folder, to));
+  LOG(WARNING) << "the backups of the cluster before the restore are now in " << to;
+  return files.SyncFolder(former);
+}
+
 }  // namespace
 
 absl::StatusOr<WrittenBackup> WriteBackup(Files& files, const std::string& copy, const std::string& folder,
                                           const BackupFacts& facts, const BackupOptions& options, BackupPace pace) {
+  REGENT_RETURN_IF_ERROR(MoveFormerClusterAside(files, folder, facts));
   REGENT_RETURN_IF_ERROR(files.CreateFolder(folder));
   REGENT_RETURN_IF_ERROR(files.CreateFolder(StoredFilesFolder(folder)));
   REGENT_RETURN_IF_ERROR(files.SyncFolder(ParentOf(folder)));

@@ -1,7 +1,7 @@
 // Writes a backup of the store into the folder of a member (backup_folder.h):
 //
-//   1. Copy the files of the store that the folder does not have yet. Each copy is read back from the disk before it gets
-//      its final name.
+//   1. Copy the files of the store that the folder does not have yet, without their secrets (secrets.h). Each copy is
+//      read back from the disk before it gets its final name.
 //   2. Check the size of the files that earlier backups share, and read some of them again, in turn. If one is damaged, copy
 //      it again, which also repairs the earlier backups.
 //   3. Write the file of the backup.
@@ -49,8 +49,9 @@ struct WrittenBackup {
 // backup; later calls must return it, too.
 using BackupPace = absl::FunctionRef<absl::Status(size_t bytes)>;
 
-// `copy`: the folder with the result of Engine::Checkpoint. The parent of `folder` must exist. Blocks until the backup is
-// durable. Errors:
+// `copy`: the folder with the result of Engine::Checkpoint. The parent of `folder` must exist. If the folder has backups of
+// another cluster, and this cluster was restored after the last of them, they move to former-clusters/ beside the folder.
+// Blocks until the backup is durable. Errors:
 //   * FailedPrecondition, with a sentence for the operator: the folder has backups of another cluster, another server uses
 //     it, or its newest backup has a higher revision than the store, as after a loss of the data
 //   * ResourceExhausted: the disk has too little free space

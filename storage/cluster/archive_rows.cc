@@ -12,7 +12,6 @@
 namespace regent::storage {
 namespace {
 
-constexpr std::string_view kSiteRow = "mzs";
 constexpr std::string_view kNewestRestorePointRow = "mzn";
 constexpr std::string_view kRestorePointRows = "mzm";
 constexpr std::string_view kProgressRow = "mzp";

@@ -126,7 +126,7 @@ struct ArchiveState {
 // A number that changes whenever a user or a role changes, or authentication is switched on or off.
 inline uint64_t UsersVersion(const api::AuthState& auth) { return 2 * auth.revision + (auth.enabled ? 1 : 0); }
 
-// The archive stores the ArchivedSettings (cluster_settings.h) together with the users. `settings` is their checksum.
+// The archive stores the ArchivedSettings (archived_settings.h) together with the users. `settings` is their checksum.
 inline uint64_t UsersAndSettingsVersion(const api::AuthState& auth, uint32_t settings) {
   return UsersVersion(auth) + (uint64_t{settings} << 32);
 }

@@ -3,15 +3,14 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <ranges>
 
 #include "absl/strings/escaping.h"
 #include "api/contract/hexadecimal.h"
 #include "api/contract/limits.h"
 #include "storage/cluster/witness_record.h"
-#include "storage/disk/crc32c.h"
 #include "storage/disk/formats.h"
 #include "storage/disk/hex.h"
-#include "storage/disk/row_writer.h"
 
 namespace regent::storage {
 namespace {
@@ -21,7 +20,7 @@ constexpr size_t kRateMin = 1000;
 constexpr uint8_t kFirstSettingFormat = 2;
 constexpr size_t kTextNameBytesMax = 63;
 constexpr std::string_view kRevokedMark = "revoked ";
-constexpr size_t kTextBytesMax = 4 << 10;
+constexpr std::string_view kUnconfirmedMark = "unconfirmed ";
 constexpr size_t kSecretBytesMax = 1 << 20;
 
 enum class SettingType : uint8_t {
@@ -129,10 +128,6 @@ constexpr std::array<SettingRule, 17> kSettingRules = {{
      kAuthFormat, [](const SettingTarget& to) { to.cluster.is_downgraded = true; }},
 }};
 
-constexpr std::array<std::string_view, 7> kArchivedSettings = {kVotersSetting,     kStandbysSetting, kEventGuardSetting,
-                                                               "archive-interval", "archive-keep",   "archive-rate",
-                                                               "archive-metered"};
-
 bool IsLetterOrDigit(char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
 
 bool IsLabelValue(std::string_view value) {
@@ -189,10 +184,16 @@ bool IsTextSetting(std::string_view name) {
 void DecodeTextSetting(std::string_view name, std::string_view value, ClusterSettings& settings) {
   if (name == kNameSetting && IsClusterName(value)) settings.name = value;
   if (name == api::kClusterFileSetting) {
-    const bool is_revoked = value.starts_with(kRevokedMark);
-    settings.cluster_file = {.hash = BytesFromHex(value.substr(is_revoked ? kRevokedMark.size() : 0)).value_or(""),
-                             .is_revoked = is_revoked};
+    settings.cluster_file = {.hash = BytesFromHex(value.substr(value.find(' ') + 1)).value_or(""),
+                             .is_revoked = value.contains(' '),
+                             .is_unconfirmed = value.starts_with(kUnconfirmedMark)};
   }
+  if (name == kTimelinesSetting) {
+    for (const auto word : std::views::split(value, ' '))
+      settings.timelines.push_back(FromHex(std::string_view(word)).value_or(0));
+  }
+  if (name == kExpectArchiveSetting) settings.expects_archive = true;
+  if (name == kExpectWitnessSetting) settings.expected_witness = value;
   if (name == kFleetAccessSetting) settings.fleet.access = value;
   if (name != kFleetSetting) return;
   settings.fleet.has_own_access = value.starts_with(kOwnAccessMark);
@@ -257,31 +258,21 @@ bool IsHealingOn(const SettingMap& rows) {
 }
 
 api::SettingRequest ClusterFileSetting(const KnownClusterFile& file) {
-  return {.name = api::kClusterFileSetting,
-          .value = std::string(file.is_revoked ? kRevokedMark : "") + absl::BytesToHexString(file.hash)};
+  const std::string_view mark = file.is_unconfirmed ? kUnconfirmedMark : file.is_revoked ? kRevokedMark : "";
+  return {.name = api::kClusterFileSetting, .value = std::string(mark) + absl::BytesToHexString(file.hash)};
+}
+
+api::SettingRequest TimelinesSetting(std::vector<uint64_t> known, uint64_t timeline) {
+  constexpr size_t kTimelinesKept = 100;
+  std::erase(known, timeline);
+  if (known.size() >= kTimelinesKept) known.erase(known.begin());
+  std::string value;
+  for (const uint64_t one : known) value += ToHex(one) + " ";
+  return {.name = kTimelinesSetting, .value = value + ToHex(timeline)};
 }
 
 bool IsClusterName(std::string_view text) {
   return text.size() <= kClusterNameBytesMax && IsLabelValue(text) && !text.contains('_');
-}
-
-bool IsArchivedSetting(std::string_view name) {
-  return name.starts_with(kTextSettings) || std::ranges::count(kArchivedSettings, name) > 0;
-}
-
-SettingMap ArchivedSettings(SettingMap rows, uint8_t format) {
-  if (format < kTextSettingsFormat) return {};
-  std::erase_if(rows, [](const auto& row) { return !IsArchivedSetting(row.first); });
-  return rows;
-}
-
-uint32_t ChecksumOfSettings(const SettingMap& rows) {
-  std::string bytes;
-  for (const auto& [name, value] : rows) {
-    AppendText(bytes, name);
-    AppendText(bytes, value);
-  }
-  return bytes.empty() ? 0 : Crc32c(bytes);
 }
 
 std::string MemberSetting(std::string_view kind, uint64_t member) { return std::string(kind) + Hexadecimal(member); }
@@ -304,7 +295,7 @@ absl::Status CheckSetting(const api::SettingRequest& setting) {
   if (setting.name == api::kWitnessSetting && (setting.value.empty() || ParseWitnessRecord(setting.value).has_value()))
     return absl::OkStatus();
   if (IsTextSetting(setting.name)) {
-    if (setting.value.size() <= (setting.name.starts_with(kTextSettings) ? kTextBytesMax : kSecretBytesMax))
+    if (setting.value.size() <= (setting.name.starts_with(kTextSettings) ? kTextSettingBytesMax : kSecretBytesMax))
       return absl::OkStatus();
     return absl::InvalidArgumentError("the value of the setting " + setting.name + " is too long");
   }

@@ -40,9 +40,14 @@
 //
 //   text/name     the cluster's name (IsClusterName)
 //   text/cluster-file  the hash of the cluster file with which machines may join, in hexadecimal; after "revoked " if
-//                 they no longer may (server/startup/start/cluster_file.h)
+//                 they no longer may, and after "unconfirmed " if a restore could not tell whether the file was revoked
+//                 (server/startup/start/cluster_file.h)
 //   text/fleet    s3://BUCKET/PREFIX, where the cluster reports its status; after "own " if secret/fleet applies
 //   secret/fleet  the same place with its own credentials (server/base/bucket/place_bytes.h)
+//   text/timelines  the timelines of archives from which the cluster's data descends, in hexadecimal, with spaces between
+//                 them. A timeline is added when the cluster stops writing it, or is restored from its data
+//   text/expect-archive  "on": the cluster had an archive before its restore, and no operator has stopped it since
+//   text/expect-witness  likewise, the place of its witness
 //
 // ID is the ID of a member or a spare as etcdctl prints it: hexadecimal, in lower case, without leading zeros.
 #pragma once
@@ -76,6 +81,10 @@ inline constexpr std::string_view kTextSettings = "text/";
 inline constexpr char kNameSetting[] = "text/name";
 inline constexpr char kFleetSetting[] = "text/fleet";
 inline constexpr char kFleetAccessSetting[] = "secret/fleet";
+inline constexpr char kTimelinesSetting[] = "text/timelines";
+inline constexpr char kExpectArchiveSetting[] = "text/expect-archive";
+inline constexpr char kExpectWitnessSetting[] = "text/expect-witness";
+inline constexpr size_t kTextSettingBytesMax = 4 << 10;
 inline constexpr std::string_view kOwnAccessMark = "own ";
 inline constexpr size_t kClusterNameBytesMax = 63;
 inline constexpr char kClusterNameRule[] =
@@ -114,8 +123,10 @@ struct FleetSettings {
 struct KnownClusterFile {
   std::string hash;  // 32 bytes; empty: the cluster knows no cluster file
   bool is_revoked = false;
+  bool is_unconfirmed = false;  // it counts as revoked only because a restore could not rule that out
 
   bool is_valid() const { return !hash.empty() && !is_revoked; }
+  bool operator==(const KnownClusterFile&) const = default;
 };
 
 // All settings, decoded. A field is nullopt if its setting is not set.
@@ -130,6 +141,9 @@ struct ClusterSettings {
   std::string name;  // of the cluster; empty: it has none
   FleetSettings fleet;
   KnownClusterFile cluster_file;
+  std::vector<uint64_t> timelines;  // oldest first
+  bool expects_archive = false;
+  std::string expected_witness;            // empty: none
   std::map<uint64_t, NodeSettings> nodes;  // only those that have a setting
 
   NodeSettings Of(uint64_t node) const;  // the defaults for an unknown node
@@ -144,16 +158,8 @@ bool IsHealingOn(const SettingMap& rows);
 bool IsClusterName(std::string_view text);
 // The change that stores `file`.
 api::SettingRequest ClusterFileSetting(const KnownClusterFile& file);
-
-// Whether the setting survives a restore from the archive: text/NAME, voters, standbys, event-guard, and the archive's
-// settings except its proxy. The others describe nodes or a network that the restored cluster may not have, or follow
-// the flags of its nodes, as healing and expect-backups do.
-bool IsArchivedSetting(std::string_view name);
-// Those of `rows` that the archive stores in a cluster with this command format. There are none below
-// kTextSettingsFormat, so that older versions can restore the archive.
-SettingMap ArchivedSettings(SettingMap rows, uint8_t format);
-// 0 if there are none. The state machine stores the result, so it is a part of the command format.
-uint32_t ChecksumOfSettings(const SettingMap& rows);
+// The change that adds `timeline` to the `known` ones. Only the newest hundred are kept.
+api::SettingRequest TimelinesSetting(std::vector<uint64_t> known, uint64_t timeline);
 
 // The name of a member's setting, such as "zone/ID". `kind` is one of the constants above that end with a slash.
 std::string MemberSetting(std::string_view kind, uint64_t member);

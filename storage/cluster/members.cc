@@ -40,7 +40,7 @@ bool ReadTexts(RowReader& reader, std::vector<std::string>& texts) {
 
 // Calls `visit` with the id and the value of each row that begins with `prefix`.
 template <typename Visit>
-void VisitRows(const Engine& engine, std::string_view prefix, Visit visit) {
+void VisitRows(const Rows& engine, std::string_view prefix, Visit visit) {
   const std::unique_ptr<RowIterator> row = engine.Iterate(api::PrefixEnd(prefix), Scope::kRange);
   for (row->Seek(prefix); row->Valid(); row->Next()) {
     const std::string_view id = row->row().substr(prefix.size());
@@ -109,7 +109,7 @@ bool ParseMemberKeyRow(std::string_view value, api::Member* member) {
   return !reader.malformed() && reader.rest().empty() && (member->key.empty() || member->key.size() == kHashBytes);
 }
 
-Members::Members(const Engine& engine) {
+Members::Members(const Rows& engine) {
   VisitRows(engine, kMemberRows, [this](uint64_t id, std::string_view value) {
     std::optional<api::Member> member = ParseMemberRow(id, value);
     CHECK(member.has_value()) << "the row of member " << std::hex << id << " is malformed";

@@ -32,7 +32,7 @@ namespace regent::storage {
 class Members {
  public:
   // Reads the rows. A malformed row ends the process.
-  explicit Members(const Engine& engine);
+  explicit Members(const Rows& engine);
 
   // is_learner is not set in the result.
   const std::map<uint64_t, api::Member>& all() const { return members_; }

@@ -27,10 +27,11 @@
 #include <vector>
 
 #include "storage/cluster/move_state.h"
+#include "storage/engine/keys.h"
 
 namespace regent::storage {
 
-inline constexpr std::string_view kMoveStateRow = "mvs", kMoveSourceRow = "mvo", kMoveEvidenceRow = "mve";
+inline constexpr std::string_view kMoveStateRow = "mvs", kMoveEvidenceRow = "mve";
 
 // How to reach the source. `key` and `password` are never printed.
 struct MoveSource {

@@ -2,8 +2,8 @@
 // tie-breaker between two voters: when they lose each other, they race for it, and only the winner continues
 // (docs/deploy/two-nodes.md).
 //
-// The record is the value of the setting api::kWitnessSetting, from command format 14 on. So it travels in snapshots,
-// and a restore drops it. All functions are pure.
+// The record is the value of the setting api::kWitnessSetting, from command format 14 on. So it travels in snapshots.
+// A restore keeps only its place (archived_settings.h). All functions are pure.
 //
 //   value := 01 id:v to:t access:t      v: varint; t: its length as a varint, then bytes
 #pragma once

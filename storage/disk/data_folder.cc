@@ -341,9 +341,7 @@ absl::Status DataFolder::MoveLogAside(const std::string& to) {
   REGENT_RETURN_IF_ERROR(files_.CreateFolder(to));
   REGENT_ASSIGN_OR_RETURN(const std::vector<std::string> names, files_.List(wal_path_));
   for (const std::string& name : names) {
-    if (name == layout::kLock || name == layout::kLostAndFound || layout::IsNoteForEtcd(name) ||
-        layout::IsMovedAside(name))
-      continue;
+    if (!layout::IsPartOfLog(name)) continue;
     REGENT_RETURN_IF_ERROR(files_.Rename(wal_path_ + "/" + name, to + "/" + name));
   }
   REGENT_RETURN_IF_ERROR(files_.SyncFolder(to));

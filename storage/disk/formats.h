@@ -51,6 +51,8 @@ inline constexpr uint8_t kRowFormat = 1;                 // storage/engine/keys.
 // 16: every member can read a data directory of format 3.
 // 17: every member can read the witness's check-ins of format 2.
 // 18: text settings, such as the cluster's name (storage/cluster/cluster_settings.h); settings in the archive.
+// 19: after a loss of writes, the revision follows the clock (storage/mvcc/clock_revision.h); the archived settings
+//     name the members and the witness.
 inline constexpr uint8_t kRepairsFormat = 3;
 inline constexpr uint8_t kAuthFormat = 4;
 inline constexpr uint8_t kSparesFormat = 5;
@@ -71,7 +73,8 @@ inline constexpr uint8_t kFingerprintsFormat = 15;
 inline constexpr uint8_t kSegmentNamesFormat = 16;
 inline constexpr uint8_t kNumberedCheckInsFormat = 17;
 inline constexpr uint8_t kTextSettingsFormat = 18;
-inline constexpr uint8_t kCommandFormatNewest = 18;
+inline constexpr uint8_t kSafeRestoresFormat = 19;
+inline constexpr uint8_t kCommandFormatNewest = 19;
 // An upgraded cluster keeps this format or a later one for a while, so that its nodes can go back. A new store has a
 // lower one: 1, or kAuthFormat if users were imported.
 inline constexpr uint8_t kOldestKeptFormat = 5;

@@ -25,6 +25,7 @@
 //   <data-dir>/client/client.sock        for clients on this machine
 //   <data-dir>/control.sock              for operators' commands
 //   <data-dir>/restoring/, taking-over/  a data directory that is being built (server/startup/restore/new_node.h)
+//   <data-dir>/verifying/                a restored store that waits to replace the data (server/cli/setup_restore.h)
 //   <data-dir>/etcd-before-regent/       etcd's files, after Regent has taken over etcd's data directory
 //
 // etcd_guard.h explains the names that make etcd refuse the directory: kProxy, kNoteForEtcd and kEtcdStore.
@@ -47,6 +48,7 @@ inline constexpr char kFixtures[] = "fixtures";
 inline constexpr char kClient[] = "client";
 inline constexpr char kControlSocket[] = "control.sock";
 inline constexpr char kRestoring[] = "restoring";
+inline constexpr char kVerifying[] = "verifying";
 inline constexpr char kTakingOver[] = "taking-over";
 inline constexpr char kEtcdAside[] = "etcd-before-regent";
 inline constexpr char kProxy[] = "proxy";
@@ -107,11 +109,15 @@ inline bool IsSegment(std::string_view name) {
   return name.ends_with(kSegmentSuffix) || name.ends_with(kFormerSegmentSuffix);
 }
 inline bool IsNoteForEtcd(std::string_view name) { return name.starts_with(kNoteForEtcd); }
+// Whether this name in --wal-dir belongs to the present log, and moves aside with it.
+inline bool IsPartOfLog(std::string_view name) {
+  return name != kLock && name != kLostAndFound && !IsNoteForEtcd(name) && !IsMovedAside(name);
+}
 
 // Whether this name is to be expected in a <data-dir> that has no member yet.
 inline bool BelongsInDataFolder(std::string_view name) {
   for (const char* own : {kMember, kMode, kMemberFiles[0], kMemberFiles[1], kReturn, kFixtures, kClient, kControlSocket,
-                          kApiServers, kProxy, kLostAndFound}) {
+                          kApiServers, kVerifying, kProxy, kLostAndFound}) {
     if (name == own) return true;
   }
   return IsNoteForEtcd(name) || IsMovedAside(name);

@@ -55,6 +55,13 @@ inline constexpr std::string_view kRoleRows = "mo";
 inline constexpr std::string_view kArchiveRows = "mz";
 inline constexpr std::string_view kMoveRows = "mv";
 
+// Whether the row holds credentials or a key: the archive's site file, the source of a live move, the witness's record, or a
+// secret setting. Directory backups leave these secrets out.
+inline constexpr std::string_view kSiteRow = "mzs", kMoveSourceRow = "mvo", kWitnessRow = "mgwitness";
+constexpr bool IsSecretRow(std::string_view row) {
+  return row == kSiteRow || row == kMoveSourceRow || row == kWitnessRow || row.starts_with("mgsecret/");
+}
+
 inline constexpr size_t kPositionBytes = 12;
 inline constexpr uint32_t kLastSub = std::numeric_limits<uint32_t>::max();
 

@@ -24,6 +24,7 @@
 #include "storage/engine/rocks_key_scans.h"
 #include "storage/engine/rocks_log.h"
 #include "storage/engine/rocks_manifest.h"
+#include "storage/engine/rocks_secrets.h"
 #include "storage/engine/rocks_space.h"
 #include "storage/engine/rocks_versions.h"
 
@@ -382,6 +383,7 @@ rocksdb::Options MakeOptions(const RocksOptions& options) {
   result.memtable_insert_with_hint_prefix_extractor = std::make_shared<InsertHintTransform>();
   result.allow_concurrent_memtable_write = false;  // there is one writer
   result.table_factory.reset(rocksdb::NewBlockBasedTableFactory(TableOptions(cache)));
+  result.table_properties_collector_factories = {MakeSecretMarker()};
   result.compression = FastCompression();
   // A flush writes large values once, to blob files. Compactions then move only the small rows that refer to them. Blob
   // garbage collection rewrites the remaining values of the oldest files when half of such a file is garbage, or when a
@@ -435,6 +437,14 @@ bool CutManifest(rocksdb::Env* environment, const std::string& directory) {
 }
 
 }  // namespace
+
+absl::Status RemoveSecrets(const std::string& checkpoint, WithoutSecret without_secret) {
+  const rocksdb::Status status =
+      RewriteSecretTables(MakeOptions({.memory_bytes = 8 << 20}), checkpoint, without_secret);
+  if (status.ok()) return absl::OkStatus();
+  return {status.IsNoSpace() ? absl::StatusCode::kResourceExhausted : absl::StatusCode::kInternal,
+          "cannot remove the credentials from the copy of the store: " + RocksErrorText(status)};
+}
 
 absl::StatusOr<std::shared_ptr<Engine>> OpenRocksEngine(const std::string& directory, uint64_t generation,
                                                         const RocksOptions& options) {

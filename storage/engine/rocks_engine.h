@@ -7,6 +7,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -53,6 +54,13 @@ struct RocksOptions {
 // crash.
 absl::StatusOr<std::shared_ptr<Engine>> OpenRocksEngine(const std::string& directory, uint64_t generation,
                                                         const RocksOptions& options);
+
+// Returns the harmless part of a secret row's value; empty: the row is removed.
+using WithoutSecret = std::string (*)(std::string_view row, std::string_view value);
+// Removes the secrets from the tables of a checkpoint (Engine::Checkpoint), whose original does not change. Usually one
+// table is written again, or none if the store has no secret row. Afterwards, no row refers to a secret in a blob file,
+// but the blob files still contain those secrets: see storage/backup/secrets.h.
+absl::Status RemoveSecrets(const std::string& checkpoint, WithoutSecret without_secret);
 
 // A number of its own for each read that waits for the disk, in any store of the process. From any thread.
 std::vector<uint64_t> RunningRocksReads();

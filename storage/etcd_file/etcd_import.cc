@@ -8,7 +8,6 @@
 
 #include "api/contract/status_macros.h"
 #include "api/contract/wire.h"
-#include "raft/planted_bug.h"
 #include "storage/cluster/format_row.h"
 #include "storage/disk/formats.h"
 #include "storage/etcd_file/etcd_contents.h"
@@ -114,9 +113,6 @@ class Importer {
   absl::Status ImportCompaction(int64_t last) {
     REGENT_ASSIGN_OR_RETURN(const int64_t compacted, ReadEtcdCompaction(file_));
     mvcc_.SkipTo(std::max({mvcc_.revision(), last, compacted}));
-    if (options_.bump_revision > 0 && !PLANTED(options_.mutant_keeps_revision)) {
-      return RaiseRevision(options_.bump_revision, mvcc_);
-    }
     if (compacted < 0) return absl::OkStatus();
     mvcc_.Digest(static_cast<uint64_t>(DigestKind::kCompaction), {}, static_cast<uint64_t>(compacted));
     return Compact(compacted, mvcc_);

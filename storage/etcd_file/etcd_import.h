@@ -17,11 +17,7 @@
 namespace regent::storage {
 
 struct EtcdImportOptions {
-  // Above 0: increases the revision by this number, and marks everything before as compacted. Clients that have seen
-  // newer revisions than those in the file then notice that their state is outdated.
-  int64_t bump_revision = 0;
   uint64_t free_bytes = std::numeric_limits<uint64_t>::max();  // of the disk that holds the new store
-  bool mutant_keeps_revision = false;                          // a bug that a test plants: bump_revision has no effect
   // Called regularly with the number of bytes read so far, approximately.
   std::function<void(uint64_t bytes)> progress = nullptr;
   std::string version{};  // of this program: older ones cannot open a store with users

@@ -69,7 +69,7 @@ absl::StatusOr<bool> ReplayChangesNothing(std::span<const EtcdEntry> tail, const
   REGENT_ASSIGN_OR_RETURN(const std::unique_ptr<StateMachine> machine,
                           StateMachine::Open(imported, {.posted_events_max = 0}));
   const bool unchanged = EndsUnchanged(tail, *machine);
-  REGENT_RETURN_IF_ERROR(DetachStore(*imported, 0).status());  // back to kImportedIndex
+  REGENT_RETURN_IF_ERROR(DetachStore(*imported).status());  // back to kImportedIndex
   return unchanged;
 }
 

@@ -7,6 +7,8 @@
 
 #include "api/contract/key_range.h"
 #include "api/contract/status_macros.h"
+#include "storage/cluster/format_row.h"
+#include "storage/disk/formats.h"
 #include "storage/disk/row_reader.h"
 #include "storage/engine/keys.h"
 #include "storage/mvcc/compaction.h"
@@ -44,13 +46,28 @@ void RemoveLeaseCheckpoints(Engine& engine) {
   }
 }
 
+// A store that has text settings already keeps its format, so that the previous release can still open it.
+void WriteRestoredSettings(const Engine& engine, const RestoredState& state, Mvcc& mvcc) {
+  for (const auto& [name, value] : state.settings) {
+    mvcc.batch().Put(std::string(kSettingRows) + name, value);
+    mvcc.Digest(static_cast<uint64_t>(DigestKind::kSetting), name, name.size());
+    mvcc.Digest(static_cast<uint64_t>(DigestKind::kSetting), value, value.size());
+  }
+  std::string row;
+  engine.Get(kFormatRow, &row);
+  if (!state.settings.empty() && ParseFormatRow(row).value_or(ClusterFormat()).number < kTextSettingsFormat)
+    mvcc.batch().Put(kFormatRow, EncodeFormatRow({.number = kCommandFormatNewest, .version = state.version}));
+}
+
 }  // namespace
 
-absl::StatusOr<int64_t> DetachStore(Engine& engine, int64_t bump_revision) {
+absl::StatusOr<int64_t> DetachStore(Engine& engine, const RestoredState& state) {
   RemoveClusterRows(engine);
   RemoveLeaseCheckpoints(engine);
   ImportWriter writer(engine);
-  if (bump_revision > 0) REGENT_RETURN_IF_ERROR(RaiseRevision(bump_revision, writer.mvcc()));
+  WriteRestoredSettings(engine, state, writer.mvcc());
+  if (const int64_t jump = state.revision - writer.mvcc().revision(); jump > 0)
+    REGENT_RETURN_IF_ERROR(RaiseRevision(jump, writer.mvcc()));
   writer.Finish();
   return writer.mvcc().revision();
 }

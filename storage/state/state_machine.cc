@@ -14,8 +14,10 @@
 #include "glog/logging.h"
 #include "raft/configuration.h"
 #include "storage/cluster/archive_rows.h"
+#include "storage/cluster/archived_settings.h"
 #include "storage/cluster/cluster_state.h"
 #include "storage/disk/formats.h"
+#include "storage/mvcc/clock_revision.h"
 #include "storage/mvcc/compaction.h"
 #include "storage/mvcc/kv_writer.h"
 #include "storage/mvcc/mvcc.h"
@@ -127,7 +129,7 @@ class Machine final : public StateMachine {
   Result Execute(const api::MoveRequest& request, ApplyOutcome& outcome) {
     REGENT_ASSIGN_OR_RETURN(const int64_t skipped,
                             move_.Execute(request, {*mvcc_, users_, outcome, archive_.timeline != 0}));
-    if (skipped > 0) SkipRevisions(skipped, outcome);
+    if (skipped > 0) SkipRevisions(skipped, /*unix_seconds=*/0, outcome);
     return api::MembersResult{.revision = {mvcc_->revision()}};
   }
   template <typename ClusterRequest>  // all others
@@ -137,7 +139,7 @@ class Machine final : public StateMachine {
   void EndAutomaticAlarms(ApplyOutcome& outcome);
   void MarkAlarms(bool automatic, ApplyOutcome& outcome);
   bool HasAutomaticAlarm() const { return cluster_->settings().contains(kAutomaticAlarmRecord); }
-  void SkipRevisions(int64_t count, ApplyOutcome& outcome);
+  void SkipRevisions(int64_t count, int64_t unix_seconds, ApplyOutcome& outcome);
   void RecordTerm(const raft::Entry& entry, ApplyOutcome& outcome);
   void RecordFingerprint(const raft::Entry& entry, ApplyOutcome& outcome);
   void AdoptSettings();
@@ -213,7 +215,7 @@ void Machine::ApplyEntry(const raft::Entry& entry, ApplyOutcome& outcome) {
 void Machine::AdoptSettings() {
   quota_bytes_ = QuotaOf(options_.quota_bytes, options_.quota_is_default, cluster_->settings());
   write_fence_ = static_cast<uint64_t>(NumberIn(cluster_->settings(), kWriteFenceRecord));
-  settings_checksum_ = ChecksumOfSettings(ArchivedSettings(cluster_->settings(), format_.number));
+  settings_checksum_ = ChecksumOfSettings(ArchivedSettings(cluster_->settings(), cluster_->Members(), format_.number));
 }
 
 // A fence ahead of the log would stop all named writes.
@@ -425,7 +427,7 @@ Machine::Result Machine::Execute(const api::RecoveryRequest& request, ApplyOutco
   cluster_->Execute(request);
   outcome.members_changed = true;
   for (const uint64_t id : request.lost) SetAlarm({.member_id = id, .alarm = api::AlarmType::kNoSpace}, false, outcome);
-  SkipRevisions(request.revisions, outcome);
+  SkipRevisions(request.revisions, request.unix_seconds, outcome);
   return ShowMembers();
 }
 
@@ -436,14 +438,16 @@ Machine::Result Machine::Execute(const api::IncidentRequest& request, ApplyOutco
   const auto raised_in = static_cast<uint64_t>(NumberIn(cluster_->settings(), kRaisedRecord));
   if (request.revisions > 0 && request.term >= raised_in) {
     cluster_->Set({.name = kRaisedRecord, .value = std::to_string(term_.value)});
-    SkipRevisions(request.revisions, outcome);
+    SkipRevisions(request.revisions, request.unix_seconds, outcome);
   }
   return ShowMembers();
 }
 
-void Machine::SkipRevisions(int64_t count, ApplyOutcome& outcome) {
+// A cluster without a quorum must be able to recover whatever its clock shows. If that clock is behind, `count` applies.
+void Machine::SkipRevisions(int64_t count, int64_t unix_seconds, ApplyOutcome& outcome) {
   if (move_.Owe(count, {*mvcc_, users_, outcome})) return;
-  mvcc_->SkipRevisions(count);
+  const int64_t to_clock = ClockRevision(static_cast<double>(unix_seconds)) - mvcc_->revision();
+  mvcc_->SkipRevisions(format_.number >= kSafeRestoresFormat && to_clock > 0 ? to_clock : count);
   const int64_t from = mvcc_->counters().compacted;
   const int64_t to = mvcc_->revision();
   if (Compact(to, *mvcc_).ok()) outcome.compactions.push_back({.from = from, .to = to});

@@ -105,7 +105,7 @@ class StateMachine {
   virtual std::shared_ptr<const api::AuthState> auth() const = 0;
   // Likewise, the live move. Null: there is none.
   virtual std::shared_ptr<const MoveRecord> move_record() const { return nullptr; }
-  // Likewise, the checksum of the ArchivedSettings (storage/cluster/cluster_settings.h).
+  // Likewise, the checksum of the ArchivedSettings (storage/cluster/archived_settings.h).
   virtual uint32_t settings_checksum() const = 0;
 
   virtual std::vector<LeaseInfo> Leases() const = 0;  // by id

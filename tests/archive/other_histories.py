@@ -94,7 +94,7 @@ def use_shifted_clock(stage):
     return shift
 
 
-def live_through_wrong_clocks(stage, store):
+def live_through_wrong_clocks(stage, store, has_clock=True):
     """The node starts a year early, jumps two years ahead, and is corrected. Each step adds a base, and a restart that prunes."""
     shift = use_shifted_clock(stage)
     shift(-YEAR)
@@ -112,7 +112,10 @@ def live_through_wrong_clocks(stage, store):
         node.start()
         states.append(node.archived(node.change(f"restarted{error}")))
         errors.append(round(node.archive()["clock_error_seconds"] / YEAR))
-        stage.expect(states[-1])
+        if has_clock or error >= 0:
+            stage.expect(states[-1])
+        else:  # a restore has only the machine's clock to derive its revision from
+            stage.expect_no_restore([], "the clock shows", "before the source was written")
     deleted = objects - set(names_in(store, "base") + names_in(store, "log"))
     require(not deleted, f"{len(deleted)} objects were deleted early")
     stage.expect_each(states)
@@ -129,7 +132,7 @@ def wrong_clock(stage):
 
 
 def wrong_clock_with_directory(stage):
-    return f"{len(live_through_wrong_clocks(stage, stage.directory())[0])} objects kept"
+    return f"{len(live_through_wrong_clocks(stage, stage.directory(), has_clock=False)[0])} objects kept"
 
 
 def wrong_clock_over_tls(stage):

@@ -5,6 +5,7 @@ import os
 import random
 import shutil
 import subprocess
+import time
 from typing import NamedTuple
 
 import certificates
@@ -17,7 +18,7 @@ from unvisited import require
 
 PREFIX = "sites/one"
 COMPARED = {"key": text("k/"), "range_end": text("k0")}
-BUMP = 1_000_000_000
+START_OF_2026 = 1_767_225_600
 
 
 class Name(NamedTuple):
@@ -208,10 +209,11 @@ class Stage(Workspace):
 
     def expect(self, state, *target):
         """A restore must yield the keys of this state, at a revision that no client has seen."""
+        by_clock = 10**6 * (int(time.time()) - 2 - START_OF_2026)  # the bucket's clock has whole seconds
         with self.restored(*target) as node:
             found = node.state()
         require_equal(found.kvs, state.kvs, f"the restore of {' '.join(target) or 'the newest state'}")
-        require(found.revision >= state.revision + BUMP, f"revision {state.revision} is restored as {found.revision}")
+        require(found.revision > max(state.revision, by_clock), f"revision {state.revision} is restored as {found.revision}")
 
     def expect_each(self, states, *target):
         for state in states:

@@ -145,10 +145,12 @@ def lost_writes(options):
             site.await_whole()
             must_fail(lambda: site.wait(lambda: watcher.has_reached(float("inf")), "the end of the watch"), "has been compacted")
         require(id_of(leader) != former, "the node with the lost writes has kept its ID")
+        jumped = site.revision(observer)
         site.switch_off(*site.members)
         site.switch_on(*site.members)
         site.await_whole()
-        require(site.revision(observer) // REVISION_JUMP == 1, f"the revision has gone from {before} to {site.revision(observer)}")
+        require(before + REVISION_JUMP < jumped <= site.revision(observer) < jumped + 100_000,  # a jump is a million for each second
+                f"the revision has gone from {before} over {jumped} to {site.revision(observer)}")
         confirm_incident(site, "loss", leader, former)
         return site.result()
 

@@ -220,9 +220,9 @@ def backup_command():
     return re.search(r"^```sh\n(.*)$", section_of("backup.md", "Back up now"), re.MULTILINE)[1]
 
 
-def restore_steps():
-    """The commands of the manual, as (machines, command)."""
-    return re.findall(r"^ +(\w+)# (.*)$", section_of("restore.md", "Restore a cluster"), re.MULTILINE)
+def restore_commands():
+    """The manual's commands for the first machine and for the others."""
+    return re.findall(r"^n\d# (.*)$", section_of("restore.md", "Restore a cluster"), re.MULTILINE)
 
 
 def save_snapshot(machine):
@@ -246,13 +246,17 @@ def slow_restore(options):
         run_step(first, backup_command())
         site.put(first, "later", "value")
         site.starts.clear()
-        target = ""
-        for where, command in restore_steps():
-            for machine in {"n1": [first], "all": site.machines, "others": others}[where]:
-                said = run_step(machine, re.sub(r"\S+…\S+", target, command))
-                target = target_in(said) if command == "regent token" else target
-                if machine is first and "stop" in command:
-                    site.hold(10, lambda: all(roles_of(others[0]).get(one.name) == "spare" for one in others[2:]), "a spare is promoted")
+        restore, join = restore_commands()
+        code, said = first.run("bash", "-c", restore.replace("/root/backups", f"{first.folder}/backups"))
+        require(code == 1 and all(f"{one.name} (" in said for one in others), f"the running nodes are not named: {said}")
+        for machine in others:
+            run_step(machine, re.search("systemctl .*", said)[0])
+            if machine is others[0]:
+                site.wait(lambda: any(roles_of(first).get(one.name) not in (None, "spare") for one in others[2:]), "the promotion of a spare")
+        printed = re.search("regent join .*", run_step(first, restore))[0]
+        require(re.sub(r"\S+…\S+", target_in(printed), join) == printed, f"the manual shows another command than {printed}")
+        for machine in others:
+            run_step(machine, printed)
         site.starts = dict.fromkeys(site.machines)
         site.wait(lambda: len(roles_of(first)) == len(site.machines) and status_of(first)["highly_available"], "the restored cluster")
         for machine in site.machines:
@@ -269,7 +273,7 @@ def restored_beside_the_old(options):
         save_snapshot(first)
         site.stop(first)
         subprocess.run(["find", f"{data_of(first)}/", "-mindepth", "1", "-delete"], check=True)
-        run_step(first, "regent restore backup.db --self-healing --data-dir /var/lib/regent --bump-revision 1000000000 --mark-compacted")
+        run_step(first, "regent restore backup.db --self-healing --data-dir /var/lib/regent")
         site.switch_on(first)
         site.wait(lambda: all(others_of(one) == {"other_restore"} for one in (first, second, third)), "the reports of both sides")
         require("another restore" in first.run("regent", "status")[1], "the text of the status has no warning")

@@ -92,7 +92,7 @@ def recover(cluster, options):
     client = survivor.client()
     if len(client.keys("key")) != 50:
         raise Failed("acknowledged writes are lost")
-    if client.get("key00")[2] <= revision + REVISIONS_SKIPPED:
+    if (jumped := client.get("key00")[2]) <= revision + REVISIONS_SKIPPED:
         raise Failed("the revisions do not jump")
     old = client.post("/v3/kv/range", {"key": "a2V5MDA=", "revision": revision})
     if old is not None or "compacted" not in client.error:
@@ -103,7 +103,7 @@ def recover(cluster, options):
         survivor.end("SIGKILL")
         survivor.start()
         cluster.await_serving([survivor])
-    if survivor.client().get("recovered")[2] > revision + 2 * REVISIONS_SKIPPED:
+    if survivor.client().get("recovered")[2] != jumped:
         raise Failed("a restart repeats the recovery")
     return f"writes {took:.1f} s after regent recover --yes"
 

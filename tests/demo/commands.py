@@ -104,8 +104,7 @@ def backup_into_any_directory(program, folder):
             code, said = node.run("backup", "--to", str(place))
             assert code == 1 and words in said and not place.exists(), said
         assert not list(Path(node.data).glob("member/snap/outgoing-*")), "links remain"
-        assert "Kubernetes' data, and its revision was not raised" in restore("forgetful")
-        assert "warning" not in restore("restored", "--bump-revision=1000000000", "--mark-compacted")
+        assert "warning" not in restore("restored")
         restored.start()
         restored.settle()
         assert restored.client().get("first") and restored.client().get("/registry/namespaces/kube-system")

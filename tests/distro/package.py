@@ -46,10 +46,9 @@ def restore_and_leave(variant):
         follow(hosts, "\n".join(line for line in build.splitlines() if line.startswith("n1")), printed)
         first.run("kubectl create configmap before; " + ETCDCTL + "snapshot save backup.db; kubectl create configmap after")
         folder = first.run("stat --format=%i /var/lib/regent/client")
-        first.run(blocks("operate/restore.md", "Restore a single node")[0].replace("--data-dir", "--self-healing --data-dir"))
+        printed["regent join"] = re.search(r"regent join .*", first.run("regent init --restore backup.db --move-data-aside"))[0]
         require(first.run("stat --format=%i /var/lib/regent/client") == folder, "the directory of the socket is another one")
         eventually(lambda: "before" in (names := first.run("kubectl get configmaps")) and "after" not in names, "the restored objects")
-        printed["regent join"] = re.search(r"regent join \S+", first.run("regent token"))[0]
         for host in others:
             host.run(printed["regent join"])
         first.write("/root/node.yaml", "apiVersion: v1\nkind: Node\nmetadata: {name: n3}\n")  # n3 has not run kubeadm join

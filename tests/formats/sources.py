@@ -74,9 +74,13 @@ class Restores:
         require("restoring/" not in done.stdout + done.stderr, f"a temporary file is named: {done.stdout}{done.stderr}")
         return done
 
-    def accepts(self, source, expected, *warnings, wrapper=()):
+    def accepts(self, source, expected, *warnings, wrapper=(), is_incomplete=False):
         with Node(self.program, self.place()) as node:
-            done = self.run(source, [*node.membership(), *BUMP], wrapper)
+            if is_incomplete:
+                done = self.run(source, node.membership())
+                require(done.returncode == 1 and all(words in done.stderr for words in (*warnings, "--allow-incomplete")) and not node.data.exists(),
+                        f"an incomplete source is not refused: {done.stderr}")
+            done = self.run(source, [*node.membership(), *BUMP, *["--allow-incomplete"] * is_incomplete], wrapper)
             require(done.returncode == 0, f"{source} is refused: {done.stderr}")
             require(all(words in done.stderr for words in warnings) and bool(warnings) == ("warning" in done.stderr),
                     f"expected the warnings {warnings}, got: {done.stderr}")
@@ -214,7 +218,7 @@ def check_etcd_directory(program, folder):
     with tarfile.open(fileobj=packed, mode="w") as archive:
         archive.add(linked, ".")
     restores.refuses(restores.file(packed.getvalue()), "db/etcd is only a link")
-    restores.accepts(restores.directory({"state.db.migrated": stale["db/state.db"]}), restores.rows(stale)[0], "moved to etcd")
+    restores.accepts(restores.directory({"state.db.migrated": stale["db/state.db"]}), restores.rows(stale)[0], "moved to etcd", is_incomplete=True)
     return restores.count
 
 
@@ -239,11 +243,11 @@ def check_kine_log(program, folder):
     for source in (restores.file(alone["db/state.db"]), *restores.containers(alone)):
         restores.accepts(source, older, "-wal is missing", f"is {revision}, and later writes may be lost")
     for damaged in (log[:100], bytes(len(log))):
-        restores.accepts(restores.directory(alone | {"db/state.db-wal": damaged}), older, "-wal is cut or damaged")
+        restores.accepts(restores.directory(alone | {"db/state.db-wal": damaged}), older, "-wal is cut or damaged", is_incomplete=True)
     last_frame = len(log) - 24 - int.from_bytes(log[8:12], "big")
     for offset in (17, last_frame + 9, len(log) - 1, *random.Random(1).sample(range(last_frame), 8)):  # both salts, a page, any
         copied = alone | {"db/state.db-wal": overwritten(log, offset, bytes([log[offset] ^ 1]))}
-        restores.accepts(restores.directory(copied), restores.rows(copied)[0], "-wal is cut or damaged")
+        restores.accepts(restores.directory(copied), restores.rows(copied)[0], "-wal is cut or damaged", is_incomplete=True)
     former_frame = overwritten(log[last_frame:], 8, b"old salt")
     restores.accepts(restores.directory(alone | {"db/state.db-wal": log + former_frame}), expected)
     restores.refuses(restores.directory(files | {"db/state.db": b""}), "ends within its header")
@@ -343,7 +347,7 @@ def check_microk8s_forms(program, folder):
         restores.accepts(source, dict(pairs))
     for written, missing in ((pairs[:100], "namespaces/kube-system"), (pairs[:-1], "default/kubernetes"), (pairs[:0:-1], "apiservices/v1.")):
         cut = {f"b/{number}.{end}": content for number, pair in enumerate(written) for end, content in zip(("key", "data"), pair, strict=True)}
-        restores.accepts(restores.file(pack(cut)), dict(written), "probably incomplete", missing)
+        restores.accepts(restores.file(pack(cut)), dict(written), "probably incomplete", missing, is_incomplete=True)
     for lost in ("7.key", "7.data"):
         restores.refuses(restores.directory({name: content for name, content in files.items() if name != f"backup/{lost}"}), f"{lost} is missing")
     return restores.count

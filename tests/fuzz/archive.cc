@@ -106,7 +106,7 @@ class ChangedArchive {
 
 bool Imports(const ArchiveSource& source, const RestorePlan& plan, const ScratchFile& scratch) {
   const auto engine = std::make_shared<MemoryEngine>(std::make_shared<MemoryDisk>());
-  if (!ImportArchive(source, plan, scratch, *engine, {}).ok()) return false;
+  if (!ImportArchive(source, plan, scratch, *engine, "1.0.0").ok()) return false;
   const Command revoke{.request = {.node = 1, .sequence = 1}, .body = api::LeaseRevokeRequest{.id = {7}}};
   const std::array turn = {
       raft::Entry{.index = {2}, .term = {1}, .type = raft::EntryType::kNormal, .data = EncodeCommand(revoke)}};

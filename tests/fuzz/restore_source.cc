@@ -139,7 +139,7 @@ size_t ImportKeysOf(const RestoreSource& source, const std::string& scratch) {
   const absl::StatusOr<int64_t> newest = source.kind == SourceKind::kKine
                                              ? ReadKineFile(source.path, scratch, import, warnings)
                                              : ReadMicroK8sArchive(source.path, source.inner, import, warnings);
-  if (!newest.ok() || !import.Finish(*newest, 0).ok()) return 0;
+  if (!newest.ok() || !import.Finish(*newest).ok()) return 0;
   const auto store = storage::StateMachine::Open(engine, {}).value();
   const std::string all(1, '\0');
   CHECK_EQ(store->view()->Range({.key = all, .range_end = all}).value().count, static_cast<int64_t>(import.keys()));

@@ -12,7 +12,7 @@ target_link_libraries(regent_sim PUBLIC regent_flags regent_network regent_node 
 # Machines that run a node's whole life.
 add_library(regent_site STATIC disks.cc file_engine.cc narrator.cc wires.cc peer_port.cc simulated_channel.cc simulated_host.cc process.cc installation.cc ledger.cc site_clients.cc life_checker.cc site.cc
                                site_operator.cc site_faults.cc disaster_run.cc repair_run.cc spare_run.cc client_call.cc node_client.cc forwarding_run.cc half_broken_run.cc
-                               histories.cc untidy_run.cc founding_run.cc)
+                               histories.cc untidy_run.cc founding_run.cc revision_run.cc)
 target_link_libraries(regent_site PUBLIC regent_flags regent_sim regent_app)
 regent_test(life_tests SOURCES program_test.cc endings_test.cc feature_test.cc forwarding_restart_test.cc found_faults_test.cc lost_writes_test.cc repeated_term_test.cc site_checks_test.cc DEPS regent_site)
 # Sites with an archive or a witness.

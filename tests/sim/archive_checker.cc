@@ -8,7 +8,9 @@
 #include "absl/strings/str_cat.h"
 #include "api/contract/status_macros.h"
 #include "glog/logging.h"
+#include "server/startup/restore/restored_state.h"
 #include "storage/archive/archive_import.h"
+#include "storage/state/detached_store.h"
 #include "tests/sim/archive_load.h"
 #include "tests/sim/disks.h"
 
@@ -256,8 +258,10 @@ absl::StatusOr<ArchiveChecker::Restored> ArchiveChecker::Restore(const storage::
   Disks disks;
   const auto engine = std::make_shared<storage::MemoryEngine>(std::make_shared<storage::MemoryDisk>());
   REGENT_RETURN_IF_ERROR(
-      storage::ImportArchive(source, plan, {disks, absl::StrCat(kDataDir, "/sorted")}, *engine, {.version = "1.0.0"})
-          .status());
+      storage::ImportArchive(source, plan, {disks, absl::StrCat(kDataDir, "/sorted")}, *engine, "1.0.0").status());
+  const server::RevisionFacts facts{.highest = catalog.highest.revision, .is_archive = true, .members = 3};
+  REGENT_ASSIGN_OR_RETURN(const int64_t revision, server::ChooseRestoredRevision(facts, {}));
+  REGENT_RETURN_IF_ERROR(storage::DetachStore(*engine, {.revision = revision}).status());
   const std::unique_ptr<storage::StateMachine> store = storage::StateMachine::Open(engine, {}).value();
   if (store->view()->revision().value <= catalog.highest.revision) Broken("a restore uses revisions again");
   if (!parts_.histories.HasUsers(*store->auth())) Broken("a restore yields users that never existed");

@@ -109,6 +109,15 @@ constexpr Canary kOfDisasters[] = {
      1, "accepts messages from * which has other data"},
 };
 
+constexpr Canary kOfRevisions[] = {
+    {"recovery_ignores_clock", [](Mutants& m) { m.recovery_ignores_clock = true; },
+     1, "a write gets revision * but clients have seen"},
+    {"restore_ignores_clock", [](Mutants& m) { m.restore_ignores_clock = true; },
+     1, "a write gets revision * but clients have seen"},
+    {"restore_trusts_clock", [](Mutants& m) { m.restore_trusts_clock = true; },
+     1, "a restore trusts a wrong clock"},
+};
+
 constexpr Canary kOfRepairs[] = {
     {"vote_below_applied", [](Mutants& m) { m.node.vote_below_applied = true; }, 8, "gives up sound data"},
     {"vote_before_reports", [](Mutants& m) { m.node.vote_before_reports = true; }, 8, "gives up sound data"},
@@ -296,6 +305,7 @@ constexpr Canary kOfKine[] = {
 constexpr std::pair<std::string_view, std::span<const Canary>> kCanariesByMode[] = {{"single", kOfSingleNodes},
                                                                                     {"clusters", kOfClusters},
                                                                                     {"disasters", kOfDisasters},
+                                                                                    {"revisions", kOfRevisions},
                                                                                     {"repairs", kOfRepairs},
                                                                                     {"untidy", kOfUntidy},
                                                                                     {"founding", kOfFounding},

@@ -13,6 +13,7 @@
 #include "tests/sim/move_run.h"
 #include "tests/sim/pair_run.h"
 #include "tests/sim/repair_run.h"
+#include "tests/sim/revision_run.h"
 #include "tests/sim/site_run.h"
 #include "tests/sim/spare_run.h"
 #include "tests/sim/untidy_run.h"
@@ -128,6 +129,18 @@ Outcome UntidyOutcome(const Trial& trial) {
                         {"recoveries", c.recoveries},
                         {"recoveries-without-log", c.recoveries_without_log},
                         {"interrupted-recoveries", c.interrupted_recoveries},
+                        {"writes", c.writes}};
+  return {broken, hash, all, c.writes == 0 ? "no writes" : ""};
+}
+
+Outcome RevisionOutcome(const Trial& trial) {
+  const auto [broken, hash, c] = RunRevisions(trial.seed, trial.mutants);
+  const Counters all = {{"restores", c.restores},
+                        {"repeated-restores", c.repeated_restores},
+                        {"restores-after-recovery", c.restores_after_recovery},
+                        {"wrong-clocks", c.wrong_clocks},
+                        {"recoveries", c.recoveries},
+                        {"second-recoveries", c.second_recoveries},
                         {"writes", c.writes}};
   return {broken, hash, all, c.writes == 0 ? "no writes" : ""};
 }
@@ -304,6 +317,7 @@ std::vector<Mode> ClusterModes() {
   return {
       {.name = "clusters", .run = ClusterOutcome, .operations = 1500, .twice_one_in = 100},
       {.name = "disasters", .run = DisasterOutcome},
+      {.name = "revisions", .run = RevisionOutcome},
       {.name = "repairs", .run = RepairOutcome, .excuses = {{"losses", 10}}},
       {.name = "untidy", .run = UntidyOutcome, .excuses = {{"excused-rounds", 25}}},
       {.name = "founding", .run = FoundingOutcome, .excuses = {{"stuck-sites", 30}}},

@@ -221,7 +221,7 @@ class Disasters {
 
   static absl::Status RestoreWhileOff(Installation& one, const Backup& backup) {
     one.Erase(Disks::Which::kData);
-    return one.Restore(backup.rows, /*bump_revision=*/0);
+    return one.Restore(backup.rows, /*revision=*/0);
   }
 
   // Returns when the start has ended.

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "server/admin/describe.h"
+#include "server/admin/warnings.h"
 #include "server/features/move/source_wire.h"
 #include "tests/sim/client_call.h"
 #include "tests/sim/found_faults.h"

@@ -7,6 +7,7 @@
 #include "glog/logging.h"
 #include "server/startup/restore/new_node.h"
 #include "server/startup/start/named_cluster.h"
+#include "storage/mvcc/counters.h"
 #include "storage/state/detached_store.h"
 
 namespace regent::sim {
@@ -15,6 +16,11 @@ namespace {
 constexpr Duration kRestartAfter = std::chrono::seconds(1);
 
 }  // namespace
+
+int64_t RevisionOf(const storage::MemoryDisk& backup) {
+  const auto row = backup.rows.find(storage::kCountersRow);
+  return row == backup.rows.end() ? 1 : storage::DecodeCounters(row->second).revision;
+}
 
 Installation::Installation(World& world, std::string name)
     : world_(world), name_(std::move(name)), plug_(world.wires.AddPlug()), loop_(world.scheduler.NewLoop(name_)) {
@@ -228,7 +234,7 @@ storage::MemoryDisk Installation::Backup() {
   return *ReadFileEngine(*disks, store).value();
 }
 
-absl::Status Installation::Restore(const storage::MemoryDisk& backup, int64_t bump_revision) {
+absl::Status Installation::Restore(const storage::MemoryDisk& backup, int64_t revision) {
   is_enabled_ = false;
   LoseProcess(Loss::kOfProcess);
   REGENT_RETURN_IF_ERROR(disks_->Rename(kDataDir, absl::StrCat(kDataDir, ".old", ++restores_)));
@@ -241,7 +247,7 @@ absl::Status Installation::Restore(const storage::MemoryDisk& backup, int64_t bu
     storage::MemoryEngine saved(std::make_shared<storage::MemoryDisk>(backup), 1, disks_.get());
     REGENT_RETURN_IF_ERROR(saved.Checkpoint(folder, {}).status());
     REGENT_ASSIGN_OR_RETURN(std::shared_ptr<storage::Engine> engine, OpenFileEngine(*disks_, folder, generation));
-    REGENT_RETURN_IF_ERROR(storage::DetachStore(*engine, bump_revision).status());
+    REGENT_RETURN_IF_ERROR(storage::DetachStore(*engine, {.revision = revision}).status());
     return engine;
   };
   const server::NewNode node{

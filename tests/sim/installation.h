@@ -15,6 +15,8 @@
 
 namespace regent::sim {
 
+int64_t RevisionOf(const storage::MemoryDisk& backup);
+
 class Installation {
  public:
   // The machine is off.
@@ -69,8 +71,8 @@ class Installation {
   void MoveDataAside();
   // The rows of a backup. REQUIRES: a member runs.
   storage::MemoryDisk Backup();
-  // Moves the old data away, and runs `regent restore`.
-  absl::Status Restore(const storage::MemoryDisk& backup, int64_t bump_revision);
+  // Moves the old data away, and runs `regent restore`. `revision` is as in storage::RestoredState.
+  absl::Status Restore(const storage::MemoryDisk& backup, int64_t revision);
 
  private:
   enum class Loss : uint8_t { kOfProcess, kOfPower };

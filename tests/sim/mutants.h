@@ -34,8 +34,11 @@ struct Mutants {
   server::PeerMutants peer;
   server::ArchiveMutants archive;
   server::MoveMutants move;
-  bool undo_is_done_early = false;   // a running job is reported as done
-  bool excuses_every_round = false;  // a bug of the checks: any fault may lose writes
+  bool undo_is_done_early = false;      // a running job is reported as done
+  bool recovery_ignores_clock = false;  // the revision jumps by a fixed distance
+  bool restore_ignores_clock = false;   // likewise
+  bool restore_trusts_clock = false;    // a restore does not compare the clock with its source
+  bool excuses_every_round = false;     // a bug of the checks: any fault may lose writes
 };
 
 // A mutant, and how a mode of the simulation finds it (canaries.h). canary_table.cc lists them.

@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "glog/logging.h"
+#include "server/admin/warnings.h"
 #include "tests/sim/slow_pair_faults.h"
 
 namespace regent::sim {

@@ -300,7 +300,7 @@ void SimulatedEtcd::SwitchOff() {
 absl::Status SimulatedEtcd::Restore(const storage::MemoryDisk& backup, int64_t bump_revision) {
   SwitchOff();
   if (std::exchange(is_apart_, false)) twin_->SwitchOff();
-  REGENT_RETURN_IF_ERROR(machine_.Restore(backup, bump_revision));
+  REGENT_RETURN_IF_ERROR(machine_.Restore(backup, RevisionOf(backup) + bump_revision));
   machine_.SwitchOn();
   machine_.Enable();
   return absl::OkStatus();

@@ -135,7 +135,7 @@ bool SiteOperator::Restore(Installation& machine, Care care) {
   machine.flags()["self-healing"] = "true";
   machine.disks().Free(Disks::Which::kData);
   Upgrade(machine);
-  const absl::Status restored = machine.Restore(*backup_, ++restores_ * kRevisionBump);
+  const absl::Status restored = machine.Restore(*backup_, RevisionOf(*backup_) + ++restores_ * kRevisionBump);
   if (!restored.ok()) site_.verdict().Broken("a restore fails: " + restored.ToString());
   machine.flags()["initial-cluster-state"] = "existing";
   site_.lives().OnChanged(machine);

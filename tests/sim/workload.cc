@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "api/contract/errors.h"
-#include "server/startup/start/forced_cluster.h"
+#include "storage/engine/keys.h"
 
 namespace regent::sim {
 
@@ -204,10 +204,7 @@ void Workload::Txn() {
 void Workload::RefusedTxn() {
   const std::string value = NewValue();
   const bool compacted = truth_.compacted().value > 1 && random_() % 2 == 0;
-  const api::RangeRequest range{
-      .key = "k",
-      .range_end = "m",
-      .revision = {compacted ? 1 : truth_.revision().value + 1'000 * server::kRevisionsSkipped}};
+  const api::RangeRequest range{.key = "k", .range_end = "m", .revision = {compacted ? 1 : storage::kRevisionMax}};
   api::TxnRequest request;
   request.success = {api::PutRequest{.key = RandomKey(), .value = value},
                      api::DeleteRangeRequest{.key = RandomKey(), .range_end = ""}};

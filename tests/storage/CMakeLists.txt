@@ -14,9 +14,9 @@ regent_test(etcd_file_tests SOURCES etcd_file_test.cc store_fixture.cc
 regent_test(backup_tests SOURCES backup_test.cc store_fixture.cc DEPS regent_storage regent_memory_engine regent_test_support)
 regent_test(follow_tests SOURCES source_revisions_test.cc DEPS regent_follow regent_memory_engine)
 if(NOT REGENT_SANITIZE STREQUAL thread)  # that sanitizer cannot see the locks of Debian's RocksDB
-  foreach(name store_tests backup_tests)
-    target_link_libraries(${name} PRIVATE regent_rocks_engine)
-    target_compile_definitions(${name} PRIVATE REGENT_STORE_ROCKSDB)
-  endforeach()
+  target_link_libraries(store_tests PRIVATE regent_rocks_engine)
+  target_compile_definitions(store_tests PRIVATE REGENT_STORE_ROCKSDB)
   target_sources(store_tests PRIVATE rocks_check_test.cc)
+  target_link_libraries(backup_tests PRIVATE regent_rocks_engine)
+  target_sources(backup_tests PRIVATE rocks_backup_test.cc)
 endif()

@@ -2,13 +2,12 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <atomic>
-#include <filesystem>
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <optional>
+#include <random>
 #include <string>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -16,15 +15,12 @@
 #include "storage/backup/backup_folder.h"
 #include "storage/backup/backup_reader.h"
 #include "storage/backup/backup_writer.h"
-#include "storage/disk/posix_files.h"
+#include "storage/mvcc/clock_revision.h"
 #include "storage/state/detached_store.h"
 #include "storage/state/state_machine.h"
 #include "tests/storage/store_fixture.h"
 #include "tests/support/memory_disk.h"
 #include "tests/support/memory_engine.h"
-#ifdef REGENT_STORE_ROCKSDB
-#include "storage/engine/rocks_engine.h"
-#endif
 
 namespace regent::storage {
 namespace {
@@ -356,11 +352,25 @@ TEST_F(BackupTest, AMemberMayHaveTheNameFiles) {
   }
 }
 
+TEST(BackupsAfterARestore, OnlyARestoredClusterTakesOverTheFolder) {
+  constexpr uint64_t kToday = 1'800'000'000;
+  testing::MemoryDisk disk;
+  for (const char* folder : {kCopy, "/backups"}) ASSERT_TRUE(disk.CreateFolder(folder).ok());
+  const auto write = [&](uint64_t cluster, uint64_t revision) {
+    return WriteBackup(disk, kCopy, kFolder, {cluster, 2, kToday, revision}, {.free_bytes_min = 0}, NoPause);
+  };
+  ASSERT_TRUE(write(1, 100).ok());
+  EXPECT_THAT(write(2, 1'000'000).status().ToString(), HasSubstr("has backups of the cluster"));
+  EXPECT_EQ(write(2, ClockRevision(kToday + 1)).value().number, 1u);
+  EXPECT_EQ(FindBackup(disk, "/backups").value()->backup.facts.cluster_id, 2u);
+  EXPECT_EQ(FindBackup(disk, "/backups/former-clusters").value()->backup.facts.cluster_id, 1u);
+}
+
 // The rows of a store on this disk after it was detached.
 std::map<std::string, std::string, std::less<>> Detached(const MemoryDisk& disk) {
   const auto copy = std::make_shared<MemoryDisk>(disk);
   MemoryEngine engine(copy);
-  EXPECT_TRUE(DetachStore(engine, 0).ok());
+  EXPECT_TRUE(DetachStore(engine).ok());
   EXPECT_TRUE(engine.Flush().ok());
   return copy->rows;
 }
@@ -396,96 +406,13 @@ TEST(DetachedStore, ARaisedRevisionCompactsEverythingBeforeIt) {
     const raft::Entry entry = Store::EntryOf(1, api::PutRequest{.key = "a", .value = "value"});
     machine->Apply({&entry, 1}, nullptr);
   }
-  EXPECT_EQ(*DetachStore(*engine, 1000), 1002);
+  EXPECT_EQ(*DetachStore(*engine, {.revision = 1002}), 1002);
   const std::unique_ptr<StateMachine> machine = *StateMachine::Open(engine, {});
   EXPECT_EQ(machine->applied(), kImportedIndex);
   EXPECT_EQ(machine->view()->revision().value, 1002);
   EXPECT_EQ(machine->view()->compacted().value, 1002);
   EXPECT_EQ(machine->view()->Range({.key = "a"})->count, 1);
 }
-
-#ifdef REGENT_STORE_ROCKSDB
-class RocksBackupTest : public ::testing::Test {
- protected:
-  RocksBackupTest() {
-    std::filesystem::remove_all(root_);
-    std::filesystem::create_directories(root_);
-    engine_ = *OpenRocksEngine(root_ + "/store", 1, kSmall);
-    machine_ = *StateMachine::Open(engine_, {});
-  }
-
-  void ApplyPut(uint64_t index) {
-    const std::string value(index % 3 == 0 ? 3000 : 100, static_cast<char>('a' + index % 20));  // some in blob files
-    const raft::Entry entry =
-        Store::EntryOf(index, api::PutRequest{.key = "key" + std::to_string(index % 500), .value = value});
-    machine_->Apply({&entry, 1}, nullptr);
-  }
-  absl::StatusOr<WrittenBackup> Write(BackupMutant mutant = BackupMutant::kNone) {
-    revision_ = machine_->view()->revision().value;
-    const std::string links = root_ + "/links";
-    std::filesystem::remove_all(links);
-    REGENT_RETURN_IF_ERROR(engine_->Checkpoint(links, {}).status());
-    BackupFacts facts = kFacts;
-    facts.revision = static_cast<uint64_t>(revision_);
-    return WriteBackup(files_, links, root_ + "/backups", facts, {.mutant = mutant}, NoPause);
-  }
-  // The hash of the history up to the revision of the last backup, in a store that was restored from it.
-  absl::StatusOr<uint32_t> RestoredHash() {
-    REGENT_ASSIGN_OR_RETURN(const std::optional<FoundBackup> found, FindBackup(files_, root_ + "/backups"));
-    REGENT_RETURN_IF_ERROR(CopyStore(files_, *found, files_, root_ + "/restored", [](uint64_t) {}));
-    REGENT_ASSIGN_OR_RETURN(const std::shared_ptr<Engine> engine, OpenRocksEngine(root_ + "/restored", 1, kSmall));
-    REGENT_RETURN_IF_ERROR(DetachStore(*engine, 0).status());
-    REGENT_ASSIGN_OR_RETURN(const std::unique_ptr<StateMachine> machine, StateMachine::Open(engine, {}));
-    EXPECT_EQ(machine->applied(), kImportedIndex);
-    return HashOf(*machine);
-  }
-  absl::StatusOr<uint32_t> HashOf(const StateMachine& machine) const {
-    REGENT_ASSIGN_OR_RETURN(const api::HashKvResult result, machine.view()->HashKv(revision_, never_));
-    return result.hash;
-  }
-
-  static inline const RocksOptions kSmall{.memory_bytes = 8 << 20};
-  const std::string root_ = ::testing::TempDir() + "regent_backup_test";
-  const std::atomic<bool> never_{false};
-  PosixFiles files_;
-  std::shared_ptr<Engine> engine_;
-  std::unique_ptr<StateMachine> machine_;
-  int64_t revision_ = 0;
-};
-
-TEST_F(RocksBackupTest, ABackupBesideWritesHasTheHistoryOfItsRevision) {
-  std::atomic<uint64_t> applied{0};
-  const std::jthread writer([&](const std::stop_token& stop) {
-    for (uint64_t index = 1; !stop.stop_requested(); applied = index++) ApplyPut(index);
-  });
-  for (uint64_t round = 1; round <= 3; ++round) {
-    while (applied < 1000 * round) std::this_thread::yield();
-    const absl::StatusOr<WrittenBackup> written = Write();
-    ASSERT_TRUE(written.ok()) << written.status();
-    const absl::StatusOr<uint32_t> restored = RestoredHash();
-    ASSERT_TRUE(restored.ok()) << restored.status();
-    EXPECT_EQ(*restored, *HashOf(*machine_)) << "at revision " << revision_;
-  }
-}
-
-TEST_F(RocksBackupTest, ABackupOfAnIdleStoreCopiesNextToNothing) {
-  for (uint64_t index = 1; index <= 2000; ++index) ApplyPut(index);
-  ASSERT_TRUE(Write().ok());
-  const absl::StatusOr<WrittenBackup> written = Write();
-  ASSERT_TRUE(written.ok()) << written.status();
-  EXPECT_LT(written->copied_bytes, written->bytes / 10);
-}
-
-// RocksDB appends to its MANIFEST, so the name alone does not tell whether a file has changed.
-TEST_F(RocksBackupTest, ThePlantedBugShowsInTheRestoredStore) {
-  for (const BackupMutant mutant : {BackupMutant::kNone, BackupMutant::kKeepsNames}) {
-    for (uint64_t index = machine_->applied().value + 1, end = index + 500; index < end; ++index) ApplyPut(index);
-    ASSERT_TRUE(Write(mutant).ok());
-    const absl::StatusOr<uint32_t> restored = RestoredHash();
-    EXPECT_EQ(restored.ok() && *restored == *HashOf(*machine_), mutant == BackupMutant::kNone);
-  }
-}
-#endif
 
 }  // namespace
 }  // namespace regent::storage

@@ -2,12 +2,16 @@
 // programs, and must not change.
 #include "storage/cluster/cluster_settings.h"
 
+#include <ranges>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "api/contract/limits.h"
 #include "api/contract/request_text.h"
 #include "gtest/gtest.h"
+#include "storage/cluster/archived_settings.h"
+#include "storage/cluster/witness_record.h"
 #include "storage/disk/crc32c.h"
 #include "storage/state/command.h"
 
@@ -155,8 +159,31 @@ TEST(SettingRules, TextSettingsOfAnyNameHaveFrozenLimits) {
   EXPECT_EQ(api::ShownValue({kFleetAccessSetting, "key"}), "(hidden)");
   EXPECT_EQ(DecodeSettings({{kNameSetting, "shop-17"}}).name, "shop-17");
   EXPECT_EQ(DecodeSettings({{kNameSetting, "<b>"}}).name, "");
-  EXPECT_EQ(ChecksumOfSettings(ArchivedSettings({{"healing", "on"}, {kFleetAccessSetting, "key"}}, 18)), 0u);
-  EXPECT_EQ(ChecksumOfSettings(ArchivedSettings({{"text/a", "b"}}, 18)), Crc32c("\6text/a\1b"));
+  EXPECT_EQ(ChecksumOfSettings(ArchivedSettings({{"healing", "on"}, {kFleetAccessSetting, "key"}}, {}, 18)), 0u);
+  EXPECT_EQ(ChecksumOfSettings(ArchivedSettings({{"text/a", "b"}}, {}, 18)), Crc32c("\6text/a\1b"));
+}
+
+TEST(SettingRules, FromFormat19TheArchiveNamesTheMembersAndTheWitnessWithoutItsCredentials) {
+  const SettingMap rows = {
+      {api::kWitnessSetting, EncodeWitnessRecord({.id = 1, .to = "s3://b/w", .access = "secret"})}};
+  const std::vector<api::Member> members = {{.name = "n 1", .peer_urls = {"https://a:1", "https://b:2"}}};
+  EXPECT_EQ(ArchivedSettings(rows, members, 18), SettingMap());
+  const SettingMap archived = ArchivedSettings(rows, members, 19);
+  EXPECT_EQ(archived,
+            (SettingMap{{"text/expect-witness", "s3://b/w"}, {"text/members", "https://a:1,https://b:2 n 1\n"}}));
+  EXPECT_EQ(ArchivedMembers(archived), members);
+  const std::vector<api::Member> many(15, {.name = std::string(1000, 'n'), .peer_urls = {"https://a:1"}});
+  EXPECT_EQ(ArchivedMembers(ArchivedSettings({}, many, 19)).size(), 4u);
+}
+
+TEST(SettingRules, OnlyTheNewestTimelinesAreKept) {
+  std::vector<uint64_t> known;
+  for (uint64_t timeline = 1; timeline <= 300; ++timeline) {
+    const api::SettingRequest setting = TimelinesSetting(known, timeline);
+    ASSERT_TRUE(CheckSetting(setting).ok());
+    known = DecodeSettings({{setting.name, setting.value}}).timelines;
+  }
+  EXPECT_EQ(known, std::ranges::to<std::vector<uint64_t>>(std::views::iota(201u, 301u)));
 }
 
 TEST(SettingRules, TheSettingsOfTheArchiveHaveFrozenLimits) {

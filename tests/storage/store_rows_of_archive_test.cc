@@ -111,7 +111,7 @@ TEST(ArchiveRows, TheRowsAreBoundedAndAStopOrARestoreRemovesThem) {
   EXPECT_EQ(stopped.CountArchiveRows(), kRestorePointsKept + 2);
   ASSERT_TRUE(stopped.Takes({ArchiveKind::kStop, 7}));
   EXPECT_EQ(stopped.CountArchiveRows(), 0u);
-  ASSERT_TRUE(DetachStore(restored.engine(), 0).ok());
+  ASSERT_TRUE(DetachStore(restored.engine()).ok());
   EXPECT_EQ(restored.CountArchiveRows(), 0u);
 }
 

@@ -75,7 +75,7 @@ TEST(MoveRows, TheEndAndARestoreForgetTheCredentials) {
               finished.Enters(MovePhase::kNone));
   EXPECT_FALSE(finished.Apply(StartOfMove()).ok());
   EXPECT_FALSE(finished.HasSecret());
-  ASSERT_TRUE(DetachStore(restored.engine(), 0).ok());
+  ASSERT_TRUE(DetachStore(restored.engine()).ok());
   EXPECT_FALSE(restored.HasSecret());
 }
 

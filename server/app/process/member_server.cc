@@ -34,6 +34,8 @@
 #include "server/transport/front/client_tls.h"
 #include "server/transport/front/front.h"
 #include "server/transport/peer/peer_urls.h"
+#include "storage/backup/secrets.h"
+#include "storage/engine/rocks_engine.h"
 
 namespace regent::server {
 namespace {
@@ -61,6 +63,10 @@ MoveOptions MakeMoveOptions(GrpcClient& client, Upstream& upstream) {
           .upstream = &upstream};
 }
 
+absl::Status RemoveSecretsFromBackup(const std::string& checkpoint) {
+  return storage::RemoveSecrets(checkpoint, storage::KeepHarmlessPart);
+}
+
 FeatureOptions MakeFeatureOptions(GrpcClient& client, Upstream& upstream, Loop& usage_loop) {
   const auto new_archive_loop = [](const std::string& name) {
     return std::make_unique<Pool>(name, 1, kArchiveNiceness);
@@ -70,6 +76,7 @@ FeatureOptions MakeFeatureOptions(GrpcClient& client, Upstream& upstream, Loop& 
                    .new_worker = [] { return NewThreadWorker("undo", kUndoNiceness); }},
           .move = MakeMoveOptions(client, upstream),
           .usage_loop = &usage_loop,
+          .remove_secrets = RemoveSecretsFromBackup,
           .shows_kubernetes = true};
 }
 
@@ -259,7 +266,7 @@ absl::Status MemberServer::OpenCalls() {
 void MemberServer::OpenBackups() {
   if (settings_.backup_dir.empty()) return;
   DirectoryBackups::Options options{.directory = settings_.backup_dir,
-                                    .source = BackupSourceOf(settings_, storage_, node()),
+                                    .source = BackupSourceOf(settings_, storage_, node(), RemoveSecretsFromBackup),
                                     .links = storage_.snapshots->OutgoingFolder(kLinksOfBackups),
                                     .member_folder = layout::MemberFolder(DataDirectory(settings_)),
                                     .interval = settings_.backup_interval,

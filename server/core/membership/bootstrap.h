@@ -19,7 +19,7 @@ namespace regent::server {
 
 inline constexpr raft::Index kBootstrapIndex{1};
 
-// After a loss of writes, so that no revision is used twice.
+// The jump after a loss of writes if the revision cannot follow the clock (storage/mvcc/clock_revision.h).
 inline constexpr int64_t kRevisionsSkipped = 1'000'000'000;
 
 // An entry with the first configuration and its members.

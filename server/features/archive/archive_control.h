@@ -37,6 +37,7 @@ class ArchiveControl {
   // null or nullopt if the cluster has no archive.
   virtual std::shared_ptr<const ArchiveStatus> status() const = 0;
   virtual std::optional<Access> access() const = 0;
+  virtual std::optional<SiteFile> site_file() const = 0;  // likewise, as the operator has given it
 
   // Starts the archive on a new timeline. If an archive already runs with the same key and destination
   // (BucketPlace::to), only replaces the rest of its site file, such as the credentials. Does not test the bucket.

@@ -1,5 +1,6 @@
 #include "server/features/archive/archive_endpoints.h"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <vector>
@@ -42,6 +43,21 @@ absl::Status CheckClusterForArchive(const ClusterStatus& status, const ArchiveCo
                                        ListText(names, "and"));
 }
 
+// A new timeline replaces the earlier ones in a restore. And an operator who is about to begin a second archive in one place
+// may be about to overwrite the site file of the first, which has its only key.
+absl::Status CheckDescent(const std::vector<uint64_t>& in_bucket, const std::vector<uint64_t>& ancestors,
+                          const SiteFile& site) {
+  if (in_bucket.empty() || std::ranges::find_first_of(in_bucket, ancestors) != in_bucket.end()) return absl::OkStatus();
+  const bool has_key =
+      std::ranges::any_of(in_bucket, [&site](uint64_t timeline) { return timeline >> 32 == site.key.Fingerprint(); });
+  return absl::FailedPreconditionError(
+      site.place.to + " has an archive" + (has_key ? "" : " with another key") +
+      " from which this cluster is not known to descend. To get its data back, run regent init --restore FILE "
+      "--move-data-aside with the site file of that archive. Otherwise, choose another prefix. To archive there "
+      "anyway" +
+      (has_key ? ", so that later restores prefer this cluster's data" : "") + ", add --new-history");
+}
+
 CommandAnswer DescribeFirstBase(const ArchiveStatus* archive, std::string_view fingerprint) {
   if (archive == nullptr || std::to_string(archive->timeline >> 32) != fingerprint)
     return {kExitNot, "the cluster has no archive with this key"};
@@ -61,6 +77,11 @@ std::string UnarchivedText(const ArchiveStatus& archive) {
 void ArchiveEndpoints::AddTo(Routes& routes) {
   for (const char* path : {"/archive/test", "/archive/start"})
     routes.Add({"POST", path, std::bind_front(&ArchiveEndpoints::Start, this)});
+  routes.Add({"POST", "/archive/site-file", [this](const HttpRequest&, HttpDone done) {
+                const std::optional<SiteFile> site = archive_.site_file();
+                done(site.has_value() ? WithExit(kExitDone, "text/plain", FormatSiteFile(*site))
+                                      : Answer({kExitNot, kNoArchive}));
+              }});
   routes.Add({"GET", "/archive/base", [this](const HttpRequest& request, HttpDone done) {
                 done(Answer(DescribeFirstBase(archive_.status().get(), request.Query("key"))));
               }});
@@ -78,7 +99,25 @@ void ArchiveEndpoints::StopArchive(const HttpRequest& request, HttpDone done) {
   const StopTerms terms{.timeout = *timeout, .may_lose = request.HasQuery("yes")};
   AwaitQuorum(
       control_, loop_, [done = std::move(done)](const CommandAnswer& answer) mutable { done(Answer(answer)); },
-      [this, terms](const ClusterStatus&, OperatorCommands::Done answer) { Flush(terms, std::move(answer)); });
+      [this, terms](const ClusterStatus& status, OperatorCommands::Done answer) {
+        RecordStop(status, terms, std::move(answer));
+      });
+}
+
+// The timeline is recorded before the last upload, so that the archive itself shows that it was stopped. If that fails, as
+// with an older command format, the only consequence is that the next start in this place needs --new-history.
+void ArchiveEndpoints::RecordStop(const ClusterStatus& status, StopTerms terms, OperatorCommands::Done done) {
+  auto record_timeline = [this, terms, known = status.timelines,
+                          done = std::move(done)](const absl::Status& waived) mutable {
+    if (!waived.ok()) return done({kExitNot, "cannot stop the archive: " + CauseOf(waived)});
+    const std::shared_ptr<const ArchiveStatus> archive = archive_.status();
+    if (archive == nullptr) return done({kExitDone, kNoArchive});
+    control_.ChangeSetting(
+        storage::TimelinesSetting(std::move(known), archive->timeline),
+        [this, terms, done = std::move(done)](const absl::Status&) mutable { Flush(terms, std::move(done)); });
+  };
+  if (!status.expects_archive) return record_timeline(absl::OkStatus());
+  control_.ChangeSetting({storage::kExpectArchiveSetting, ""}, std::move(record_timeline));
 }
 
 void ArchiveEndpoints::Start(const HttpRequest& request, HttpDone done) {
@@ -87,19 +126,21 @@ void ArchiveEndpoints::Start(const HttpRequest& request, HttpDone done) {
   const absl::StatusOr<SiteFile> site = ParseSiteFile(request.body);
   if (!site.ok()) return done(RefuseStart(site.status()));
   const bool only_tests = request.path == "/archive/test";
-  Check(*site, [this, only_tests, site = *site, done = std::move(done)](const BucketTester::Result& checked) mutable {
-    if (!checked.ok()) return done(RefuseStart(checked.status()));
-    std::string text =
-        (only_tests ? "The server can use " : "The cluster archives to ") + Printable(site.place.to) + ".";
-    for (const std::string& warning : *checked) text += "\nWarning: " + Printable(warning);
-    if (only_tests) return done(Answer({kExitDone, text}));
-    Begin(site, text, loop_.Now() + kNewClusterTimeout, std::move(done));
-  });
+  const OtherArchives others = request.HasQuery("new-history") ? OtherArchives::kAllowed : OtherArchives::kRefused;
+  Check(*site, others,
+        [this, only_tests, site = *site, done = std::move(done)](const BucketTester::Result& checked) mutable {
+          if (!checked.ok()) return done(RefuseStart(checked.status()));
+          std::string text =
+              (only_tests ? "The server can use " : "The cluster archives to ") + Printable(site.place.to) + ".";
+          for (const std::string& warning : checked->warnings) text += "\nWarning: " + Printable(warning);
+          if (only_tests) return done(Answer({kExitDone, text}));
+          Begin(site, text, loop_.Now() + kNewClusterTimeout, std::move(done));
+        });
 }
 
-void ArchiveEndpoints::Check(const SiteFile& site, BucketTester::Done done) {
+void ArchiveEndpoints::Check(const SiteFile& site, OtherArchives others, BucketTester::Done done) {
   const auto is_ready = [this](const ClusterStatus& status) { return CheckClusterForArchive(status, archive_).ok(); };
-  auto test = [this, site, done = std::move(done)](const ClusterStatus& status, bool) mutable {
+  auto test = [this, site, others, done = std::move(done)](const ClusterStatus& status, bool) mutable {
     absl::Status checked = CheckClusterForArchive(status, archive_);
     checked.Update(CheckSameArchive(site));
     if (!checked.ok()) return done(checked);
@@ -112,13 +153,16 @@ void ArchiveEndpoints::Check(const SiteFile& site, BucketTester::Done done) {
       options.place.proxy = archive->settings.proxy;
     const std::string failure = NameOf(status, status.member_id) + " cannot use " + site.place.to + ": ";
     auto bucket = std::make_shared<RetryingBucket>(open_(options), RetryRules{.first_timeout = kFirstTestTimeout});
-    tester_.Test(
-        std::move(bucket), [failure, leaves_witness, done = std::move(done)](BucketTester::Result tested) mutable {
-          if (tested.ok() && leaves_witness)
-            tested->emplace_back("the witness keeps its own credentials: to give it these, run regent witness start");
-          if (tested.ok()) return done(tested);
-          done(absl::Status(tested.status().code(), failure + CauseOf(tested.status())));
-        });
+    const bool must_descend = !running.has_value() && others == OtherArchives::kRefused;
+    tester_.Test(std::move(bucket), [failure, leaves_witness, must_descend, site, ancestors = status.timelines,
+                                     done = std::move(done)](BucketTester::Result tested) mutable {
+      if (!tested.ok()) return done(absl::Status(tested.status().code(), failure + CauseOf(tested.status())));
+      if (leaves_witness)
+        tested->warnings.emplace_back(
+            "the witness keeps its own credentials: to give it these, run regent witness start");
+      const absl::Status descends = must_descend ? CheckDescent(tested->timelines, ancestors, site) : absl::OkStatus();
+      done(descends.ok() ? tested : descends);
+    });
   };
   AwaitStatus(control_, loop_, kNewClusterTimeout, is_ready, std::move(test));
 }
@@ -130,7 +174,9 @@ absl::Status ArchiveEndpoints::CheckSameArchive(const SiteFile& site) const {
   if (has_key && running->bucket.place.to == site.place.to) return absl::OkStatus();
   return absl::AlreadyExistsError(
       "the cluster archives to " + running->bucket.place.to + " already" + (has_key ? "" : ", with another key") +
-      ". Use the site file of that archive, or run regent archive stop first, which makes the cluster forget its key");
+      ". Use the site file of that archive. If that file is lost, regent archive start FILE without other flags "
+      "writes it again. To begin another archive, run regent archive stop first, which makes the cluster forget its "
+      "key");
 }
 
 void ArchiveEndpoints::Begin(const SiteFile& site, const std::string& text, MonotonicTime deadline, HttpDone done) {

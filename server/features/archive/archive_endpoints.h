@@ -2,11 +2,14 @@
 // start and stop the archive, which is the cluster's continuous backup to a bucket. A site file holds the bucket's
 // address, its credentials and the encryption key.
 //
-//   POST /archive/test
-//       The body is a site file. Tests the cluster and the bucket, and answers whether the archive could start.
-//   POST /archive/start
+//   POST /archive/test?new-history
+//       The body is a site file. Tests the cluster and the bucket, and answers whether the archive could start. Without
+//       `new-history`, a bucket that has an archive is refused unless the cluster's data descends from that archive.
+//   POST /archive/start?new-history
 //       Runs the same test, and then starts the archive. If the archive already runs with this key and destination,
 //       its credentials are replaced.
+//   POST /archive/site-file
+//       Returns the site file of the running archive, for an operator who has lost that file.
 //   GET /archive/base?key=FINGERPRINT
 //       Succeeds if the archive with this key (ArchiveKey::Fingerprint, in decimal) can be restored. Otherwise
 //       reports the progress of the base, the full copy of the keys that a restore needs.
@@ -16,7 +19,7 @@
 //       Uploads the last changes, and stops the archive. If the upload fails or times out, stops only with `yes`.
 //
 // A response is a text for the operator, with the command's exit code in the header Regent-Exit
-// (server/admin/control_endpoints.h). No response and no log line contains a secret of the site file.
+// (server/admin/control_endpoints.h). No other response and no log line contains a secret of the site file.
 //
 // Threads: any. Only Stop blocks.
 #pragma once
@@ -55,6 +58,8 @@ class ArchiveEndpoints {
   bool Stop(Duration timeout) { return tester_.Stop(timeout); }
 
  private:
+  enum class OtherArchives : uint8_t { kRefused, kAllowed };  // those from which the cluster does not descend
+
   struct StopTerms {
     Duration timeout;
     bool may_lose = false;  // `yes`: stop even if the last changes are not archived
@@ -62,10 +67,12 @@ class ArchiveEndpoints {
 
   void Start(const HttpRequest& request, HttpDone done);
   void StopArchive(const HttpRequest& request, HttpDone done);
-  void Check(const SiteFile& site, BucketTester::Done done);
+  void Check(const SiteFile& site, OtherArchives others, BucketTester::Done done);
   absl::Status CheckSameArchive(const SiteFile& site) const;
   // Proposes the start. `text` is the response after a success.
   void Begin(const SiteFile& site, const std::string& text, MonotonicTime deadline, HttpDone done);
+  // Stores the settings that outlive the archive, and then calls Flush.
+  void RecordStop(const ClusterStatus& status, StopTerms terms, OperatorCommands::Done done);
   void Flush(StopTerms terms, OperatorCommands::Done done);
   // Proposes the stop. `obstacle` says why the last changes are not archived, and is empty if they are.
   void End(StopTerms terms, const std::string& obstacle, OperatorCommands::Done done);

@@ -4,9 +4,18 @@
 
 namespace regent::server {
 
+void ArchiveFeature::OnReady() {
+  applied_file_ = cluster_file_();
+  archiver_.OnReady();
+}
+
 void ArchiveFeature::OnApplied(const AppliedChange& change) {
   if (change.is_store_replaced || change.is_compacted || change.archive_changed)
     archiver_.OnHistory(change.is_store_replaced);
+  if (!change.cluster_changed || !applied_file_.has_value()) return;
+  // A restore trusts the cluster file of the archive's newest state, so a revocation must not wait for the next interval.
+  if (std::exchange(applied_file_, cluster_file_()) != cluster_file_() && archiver_.status() != nullptr)
+    archiver_.MakeRestorePoint([](const absl::StatusOr<uint64_t>&) {});
 }
 
 StatusSection ArchiveFeature::Describe(const ClusterStatus& status, StatusForm form) {

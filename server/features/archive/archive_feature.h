@@ -5,7 +5,10 @@
 // Threads: each hook runs on the threads that Feature documents for it.
 #pragma once
 
+#include <functional>
+#include <optional>
 #include <string>
+#include <utility>
 
 #include "server/admin/feature.h"
 #include "server/features/archive/archive_endpoints.h"
@@ -16,8 +19,10 @@ namespace regent::server {
 class ArchiveFeature final : public Feature {
  public:
   // The operators' commands wait on `commands_loop`. `control` and `commands_loop` must outlive the feature.
-  ArchiveFeature(const Archiver::Parts& parts, ClusterControl& control, Loop& commands_loop)
+  ArchiveFeature(const Archiver::Parts& parts, ClusterControl& control, Loop& commands_loop,
+                 std::function<storage::KnownClusterFile()> cluster_file)
       : metrics_(parts.metrics),
+        cluster_file_(std::move(cluster_file)),
         archiver_(parts),
         endpoints_(control, archiver_, commands_loop, parts.options.open_bucket) {}
 
@@ -25,7 +30,7 @@ class ArchiveFeature final : public Feature {
 
   void AddRoutes(Routes& routes) override { endpoints_.AddTo(routes); }
   void Start() override { archiver_.Start(); }
-  void OnReady() override { archiver_.OnReady(); }
+  void OnReady() override;
   void OnApplied(const AppliedChange& change) override;
   void OnTakeover(bool is_pending) override { archiver_.Yield(is_pending); }
   StatusSection Describe(const ClusterStatus& status, StatusForm form) override;
@@ -37,6 +42,8 @@ class ArchiveFeature final : public Feature {
 
  private:
   Metrics& metrics_;
+  const std::function<storage::KnownClusterFile()> cluster_file_;  // the setting; called on the apply loop
+  std::optional<storage::KnownClusterFile> applied_file_;          // owned by the apply loop; nullopt until OnReady
   Archiver archiver_;
   ArchiveEndpoints endpoints_;
 };

@@ -248,6 +248,11 @@ std::optional<ArchiveControl::Access> Archiver::access() const {
   return access;
 }
 
+std::optional<SiteFile> Archiver::site_file() const {
+  const std::shared_ptr<const Site> site = site_.Load();
+  return site->file.ok() ? std::optional(*site->file) : std::nullopt;
+}
+
 std::shared_ptr<const ArchiveStatus> Archiver::status() const {
   const std::shared_ptr<const storage::ArchiveState> state = history_.state();
   const std::shared_ptr<const Site> site = site_.Load();

@@ -77,6 +77,7 @@ class Archiver final : public ArchiveControl {
   // ArchiveControl documents these functions.
   std::shared_ptr<const ArchiveStatus> status() const override;
   std::optional<Access> access() const override;
+  std::optional<SiteFile> site_file() const override;
   void Begin(const SiteFile& site, Done done) override;
   void End(Done done) override { ProposeOnce(api::ArchiveRequest::Kind::kStop, std::move(done)); }
   void Confirm(Done done) override { ProposeOnce(api::ArchiveRequest::Kind::kIncident, std::move(done)); }

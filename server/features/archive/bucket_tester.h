@@ -21,8 +21,11 @@ namespace regent::server {
 
 class BucketTester {
  public:
-  // Warnings for the operator if the bucket is usable, and otherwise the reason why it is not.
-  using Result = absl::StatusOr<std::vector<std::string>>;
+  struct Findings {
+    std::vector<std::string> warnings;  // for the operator
+    std::vector<uint64_t> timelines;    // of the archives that the bucket has already
+  };
+  using Result = absl::StatusOr<Findings>;  // an error says why the bucket is not usable
   using Done = absl::AnyInvocable<void(const Result&)>;
 
   static constexpr size_t kPendingMax = 4;  // tests that run or wait

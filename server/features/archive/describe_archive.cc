@@ -82,6 +82,13 @@ std::vector<std::string> ArchiveWarnings(const ArchiveStatus& archive, const Clu
   return texts;
 }
 
+std::vector<std::string> MissingArchiveWarnings(const ClusterStatus& status) {
+  if (!status.expects_archive) return {};
+  return {
+      "The cluster has had no archive since its restore. Run regent archive start FILE with its site file, or "
+      "regent archive stop if the cluster needs none"};
+}
+
 std::string ArchiveJson(const ArchiveStatus& archive) {
   const storage::ArchiveProgress& progress = archive.progress;
   std::string holes;
@@ -140,8 +147,9 @@ std::string RestorableText(const ArchiveStatus& archive, bool has_quorum) {
 
 StatusSection DescribeArchive(const ArchiveStatus* archive, const ClusterStatus& status, StatusForm form) {
   StatusSection section{.json_name = "archive", .json = "null"};
+  for (std::string& text : archive == nullptr ? MissingArchiveWarnings(status) : ArchiveWarnings(*archive, status))
+    section.warnings.push_back({std::move(text)});
   if (archive == nullptr) return section;
-  for (std::string& text : ArchiveWarnings(*archive, status)) section.warnings.push_back({std::move(text)});
   if (form == StatusForm::kJson) {
     section.json = ArchiveJson(*archive);
     return section;
@@ -161,7 +169,10 @@ StatusSection DescribeArchive(const ArchiveStatus* archive, const ClusterStatus&
 
 StatusPart ArchiveStatusPart(const ArchiveStatus* archive, const ClusterStatus& status) {
   if (archive == nullptr)
-    return {.text = "The cluster has no archive. regent archive start begins one.\n", .json = "null", .is_good = false};
+    return {.text = "The cluster has no archive. regent archive start begins one.\n",
+            .json = "null",
+            .warnings = MissingArchiveWarnings(status),
+            .is_good = false};
   return {.text = DescribeArchive(archive, status, StatusForm::kText).text,
           .json = ArchiveJson(*archive),
           .warnings = ArchiveWarnings(*archive, status),

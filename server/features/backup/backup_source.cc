@@ -27,6 +27,7 @@ absl::StatusOr<storage::BackupFacts> LinkStore(const BackupSource& source, stora
                                    .revision = static_cast<uint64_t>(store.view()->revision().value)};
   REGENT_RETURN_IF_ERROR(storage::RemoveFolder(files, links));
   REGENT_RETURN_IF_ERROR(store.Checkpoint(links).status());
+  REGENT_RETURN_IF_ERROR(source.remove_secrets(links));
   return facts;
 }
 

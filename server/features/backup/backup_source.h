@@ -25,6 +25,8 @@ struct BackupSource {
   std::function<double()> unix_seconds;                     // the wall clock
   std::function<std::vector<api::AlarmMember>()> alarms;    // those that are active
   std::function<bool()> is_admitted = [] { return true; };  // false while a new member replays earlier states
+  // Removes the credentials from the tables of a checkpoint (storage/backup/secrets.h). Only RocksDB has such tables.
+  std::function<absl::Status(const std::string& checkpoint)> remove_secrets;
 };
 
 // Replaces the folder `links`, which must be on the disk of the store, and returns the facts for the backup. The caller

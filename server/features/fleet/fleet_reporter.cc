@@ -8,6 +8,7 @@
 #include "server/admin/describe.h"
 #include "server/admin/report_filter.h"
 #include "server/admin/status_html.h"
+#include "server/admin/warnings.h"
 #include "server/base/bucket/place.h"
 #include "server/base/bucket/place_bytes.h"
 #include "server/base/runtime/json_object.h"

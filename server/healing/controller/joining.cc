@@ -206,7 +206,7 @@ void Joining::RevokeTokens(absl::AnyInvocable<void(absl::Status)> done) {
     proposer_.ProposeOwn(api::TokensRevokeRequest(), 0,
                          [this, done = std::move(done)](const absl::Status& status) mutable {
                            const storage::KnownClusterFile file = directory_.view()->settings.cluster_file;
-                           if (!status.ok() || !file.is_valid()) return done(status);
+                           if (!status.ok() || (!file.is_valid() && !file.is_unconfirmed)) return done(status);
                            proposer_.ProposeOwn(storage::ClusterFileSetting({.hash = file.hash, .is_revoked = true}), 0,
                                                 std::move(done));
                          });

@@ -163,6 +163,10 @@ ClusterStatus StatusReader::Read() const {
     status.witness->knows_more = status.lacks_writes && parts_.history.lacks_checked_in();
   }
   status.name = cluster->settings.name;
+  status.timelines = cluster->settings.timelines;
+  status.expects_archive = cluster->settings.expects_archive;
+  status.expected_witness = cluster->settings.expected_witness;
+  status.has_unconfirmed_file = cluster->settings.cluster_file.is_unconfirmed;
   status.upgrade = ReadUpgrade(*cluster, parts_.replica.options, status.format_held_by.empty());
   status.has_pact = view.pact != Pact::kNone;
   status.event_guard = ReadEventGuard(parts_.replica, cluster->settings, status.quota_bytes);

@@ -170,6 +170,11 @@ struct ClusterStatus {
   bool was_removed = false;  // the member that answers, for good; its process is about to end
   std::string name;          // of the cluster; empty: it has none
   std::optional<UpgradeStatus> upgrade;
+  // As in storage::ClusterSettings:
+  std::vector<uint64_t> timelines;
+  bool expects_archive = false;
+  std::string expected_witness;
+  bool has_unconfirmed_file = false;
 };
 
 struct TokenTerms {

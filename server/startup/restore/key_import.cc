@@ -43,14 +43,14 @@ absl::Status KeyImport::Add(const ImportedKey& key) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<int64_t> KeyImport::Finish(int64_t newest, int64_t bump) {
-  if (newest > storage::kRevisionMax)
+absl::Status KeyImport::Finish(int64_t newest) {
+  if (newest >= storage::kRevisionMax)
     return absl::DataLossError("the revision " + std::to_string(newest) + " is too large");
   writer_.NextTurn();
   mvcc_.SkipTo(std::max({mvcc_.revision(), last_revision_, newest}));
-  REGENT_RETURN_IF_ERROR(storage::RaiseRevision(std::max<int64_t>(bump, 1), mvcc_));
+  REGENT_RETURN_IF_ERROR(storage::RaiseRevision(1, mvcc_));
   writer_.Finish();
-  return mvcc_.revision();
+  return absl::OkStatus();
 }
 
 }  // namespace regent::server

@@ -37,10 +37,13 @@ class KeyImport {
   absl::Status Add(const ImportedKey& key);
 
   // Completes the store, and returns its revision, which is max(`newest`, all keys' revisions) + max(`bump`, 1).
-  // `newest` is the last revision of the source database. `bump` lifts the store above revisions that clients may have
-  // seen after the backup was taken.
-  absl::StatusOr<int64_t> Finish(int64_t newest, int64_t bump);
+  // `newest` is the last revision of the source database.
+  absl::Status Finish(int64_t newest);
 
+  // The reader has found that the source lacks data, or probably does.
+  void MarkIncomplete() { is_incomplete_ = true; }
+  bool is_incomplete() const { return is_incomplete_; }
+  int64_t revision() const { return mvcc_.revision(); }
   uint64_t keys() const { return keys_; }  // the number of keys added
 
  private:
@@ -52,6 +55,7 @@ class KeyImport {
   uint64_t keys_ = 0;
   uint64_t bytes_ = 0;
   uint64_t bytes_before_turn_ = 0;
+  bool is_incomplete_ = false;
 };
 
 }  // namespace regent::server

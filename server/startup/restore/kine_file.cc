@@ -26,6 +26,7 @@ absl::StatusOr<int64_t> ReadKineTable(const SqliteFile& database, const std::str
                                       std::vector<std::string>& warnings) {
   REGENT_ASSIGN_OR_RETURN(const int64_t revision, database.Number("SELECT MAX(id) FROM kine NOT INDEXED"));
   if (database.log() != SqliteFile::Log::kFine) warnings.push_back(LogWarning(database.log(), path, revision));
+  if (database.log() != SqliteFile::Log::kFine && database.log() != SqliteFile::Log::kMissing) import.MarkIncomplete();
   if (const absl::Status whole = database.CheckAll(); !whole.ok()) {
     REGENT_RETURN_IF_ERROR(CheckKineTable(database));
     warnings.push_back(path + " is damaged in an index or elsewhere outside its table (" +

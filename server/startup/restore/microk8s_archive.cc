@@ -61,7 +61,7 @@ absl::StatusOr<KeysByNumber> ReadKeyFiles(const std::string& container, const st
   return keys;
 }
 
-absl::Status CheckKeyFiles(const KeysByNumber& keys, std::vector<std::string>& warnings) {
+absl::Status CheckKeyFiles(const KeysByNumber& keys, KeyImport& import, std::vector<std::string>& warnings) {
   std::set<std::string_view> seen;
   for (const auto& [number, key] : keys) {
     if (number != seen.size()) return absl::DataLossError(std::to_string(seen.size()) + ".key is missing");
@@ -73,6 +73,7 @@ absl::Status CheckKeyFiles(const KeysByNumber& keys, std::vector<std::string>& w
     if (!seen.contains(key)) missing.emplace_back(key);
   }
   if (missing.empty()) return absl::OkStatus();
+  import.MarkIncomplete();
   warnings.push_back("the backup is probably incomplete: it lacks keys that every Kubernetes cluster has (" +
                      absl::StrJoin(missing, ", ") +
                      "). microk8s dbctl backup reports success even if its migrator was killed. Make a new backup, "
@@ -92,7 +93,7 @@ std::optional<uint64_t> MicroK8sFileNumber(std::string_view name) {
 absl::StatusOr<int64_t> ReadMicroK8sArchive(const std::string& container, const std::string& directory,
                                             KeyImport& import, std::vector<std::string>& warnings) {
   REGENT_ASSIGN_OR_RETURN(KeysByNumber keys, ReadKeyFiles(container, directory));
-  REGENT_RETURN_IF_ERROR(CheckKeyFiles(keys, warnings));
+  REGENT_RETURN_IF_ERROR(CheckKeyFiles(keys, import, warnings));
   int64_t revision = kMicroK8sRevision;
   const auto add = [&](uint64_t number, const std::string& value) {
     const KeysByNumber::node_type key = keys.extract(number);

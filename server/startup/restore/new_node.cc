@@ -35,6 +35,16 @@ std::string Line(const std::string& path) {
   return std::filesystem::absolute(path, error).string() + "\n";
 }
 
+// The directory stays if it has the log of a former member, or is a mount point.
+absl::Status RemoveSeparateLog(storage::Files& files, const std::string& wal_dir) {
+  for (const std::string& name : files.List(wal_dir).value_or(std::vector<std::string>())) {
+    if (name != layout::kLostAndFound && !layout::IsMovedAside(name))
+      REGENT_RETURN_IF_ERROR(RemoveTree(files, layout::In(wal_dir, name)));
+  }
+  files.RemoveEmptyFolder(wal_dir).IgnoreError();
+  return absl::OkStatus();
+}
+
 absl::Status BuildLog(storage::Files& files, const storage::DataFolder& folder, const NewNode& node) {
   storage::RecoveredLog recovered;
   REGENT_ASSIGN_OR_RETURN(const std::unique_ptr<storage::LogStore> log,
@@ -107,7 +117,7 @@ absl::Status RemoveUnfinishedLog(storage::Files& files, const NewNode& node) {
   if (log != Line(node.wal_dir)) return absl::OkStatus();
   REGENT_ASSIGN_OR_RETURN(const std::optional<std::string> staging,
                           storage::ReadCheckedFile(files, node.wal_dir, kStagingPlace));
-  return staging == Line(StagingOf(node)) ? RemoveTree(files, node.wal_dir) : absl::OkStatus();
+  return staging == Line(StagingOf(node)) ? RemoveSeparateLog(files, node.wal_dir) : absl::OkStatus();
 }
 
 bool HoldsNoLogYet(const std::vector<std::string>& names) {
@@ -128,7 +138,7 @@ absl::Status BuildNode(storage::Files& files, const NewNode& node, FillStore fil
   REGENT_RETURN_IF_ERROR(RemoveTree(files, StagingOf(node)));
   const absl::Status built = Build(files, node, fill);
   if (built.ok()) return built;
-  absl::Status removed = node.wal_dir.empty() ? absl::OkStatus() : RemoveTree(files, node.wal_dir);
+  absl::Status removed = node.wal_dir.empty() ? absl::OkStatus() : RemoveSeparateLog(files, node.wal_dir);
   removed.Update(RemoveTree(files, StagingOf(node)));
   LOG_IF(ERROR, !removed.ok()) << "cannot remove what was built so far: " << removed.message();
   return built;

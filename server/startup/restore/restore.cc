@@ -20,21 +20,18 @@
 #include "server/base/config/identity.h"
 #include "server/base/config/peer_names.h"
 #include "server/base/config/validate.h"
-#include "server/base/config/version.h"
-#include "server/base/kubernetes/kubernetes_prefix.h"
 #include "server/base/runtime/printable.h"
 #include "server/base/runtime/system_error.h"
 #include "server/base/runtime/time_text.h"
-#include "server/startup/restore/deferred_signals.h"
 #include "server/startup/restore/new_node.h"
-#include "server/startup/restore/site_archive.h"
-#include "server/startup/restore/source_import.h"
+#include "server/startup/restore/restorer.h"
 #include "storage/backup/backup_reader.h"
 #include "storage/disk/checked_file.h"
 #include "storage/disk/etcd_guard.h"
 #include "storage/disk/layout.h"
 #include "storage/disk/posix_files.h"
 #include "storage/disk/stored_mode.h"
+#include "storage/engine/rocks_engine.h"
 
 namespace regent::server {
 namespace {
@@ -97,29 +94,6 @@ uint64_t DrawIncarnation() {
   return drawn | 1;
 }
 
-// nullopt: the source is anything else than a backup of Regent, or a directory of them.
-absl::StatusOr<std::optional<storage::FoundBackup>> ChooseBackup(const RestoreArguments& arguments,
-                                                                 const NewNode& node) {
-  storage::ReadOnlyPosixFiles source;
-  absl::StatusOr<std::optional<storage::FoundBackup>> searched = storage::FindBackup(source, arguments.source);
-  std::error_code ignored;
-  if (absl::IsNotFound(searched.status()) && std::filesystem::is_directory(arguments.source, ignored))
-    return std::nullopt;
-  REGENT_ASSIGN_OR_RETURN(std::optional<storage::FoundBackup> found, std::move(searched));
-  if (found.has_value() && found->folders > 1) {
-    return absl::InvalidArgumentError(
-        arguments.source + " has backups of " + std::to_string(found->folders) +
-        " servers, perhaps of different clusters. Name the backup to restore. The newest is " + found->path +
-        ", and regent restore --list shows all");
-  }
-  if (found.has_value() && found->path != arguments.source && node.members.size() > 1) {
-    return absl::InvalidArgumentError(
-        "all members must restore the same backup, and the newest one in " + arguments.source +
-        " may soon be another one. Name it on every member: regent restore " + found->path);
-  }
-  return found;
-}
-
 // The directories that a build creates on the way to the data and the log. Each comes before its parent.
 std::vector<std::string> MissingDirectories(storage::Files& files, const NewNode& node) {
   std::vector<std::string> missing;
@@ -128,30 +102,6 @@ std::vector<std::string> MissingDirectories(storage::Files& files, const NewNode
       missing.push_back(path);
   }
   return missing;
-}
-
-using ImportStore = absl::FunctionRef<absl::StatusOr<ImportedStore>(const ImportTarget&)>;
-
-// Unpacked files are in the staging directory, so they are removed with it after an error or an interruption. The store
-// of the result is closed.
-absl::StatusOr<ImportedStore> BuildFromSource(ImportStore import, storage::Files& files, const NewNode& node) {
-  ImportedStore store;
-  const auto fill = [&](const std::string& directory,
-                        uint64_t generation) -> absl::StatusOr<std::shared_ptr<storage::Engine>> {
-    const ImportTarget target{directory, generation, layout::In(node.data_dir, layout::kRestoring) + "/unpacked"};
-    REGENT_RETURN_IF_ERROR(files.CreateFolder(target.scratch));
-    FLAGS_minloglevel = google::GLOG_ERROR;  // RocksDB warns whenever it slows a writer, which is normal in an import
-    REGENT_ASSIGN_OR_RETURN(store, import(target));
-    std::shared_ptr<storage::Engine> engine = std::move(store.engine);
-    REGENT_RETURN_IF_ERROR(RemoveTree(files, target.scratch));
-    return engine;
-  };
-  REGENT_RETURN_IF_ERROR(CheckDirectories(files, node));  // again, because a second restore may have begun
-  const std::vector<std::string> missing = MissingDirectories(files, node);
-  absl::Status built = BuildNode(files, node, fill);
-  if (built.ok()) return store;
-  for (const std::string& directory : missing) files.RemoveEmptyFolder(directory).IgnoreError();
-  return built;
 }
 
 // If root restores into a directory of the server's user, this user gets the new files.
@@ -196,44 +146,33 @@ absl::Status List(const std::string& directory) {
   return absl::OkStatus();
 }
 
-absl::Status CreateNode(const RestoreArguments& arguments, const NewNode& node, ImportStore import) {
-  storage::PosixFiles files;
-  REGENT_ASSIGN_OR_RETURN(const ImportedStore restored, BuildFromSource(import, files, node));
-  for (const std::string& warning : restored.warnings)
-    std::cerr << "regent restore: warning: " << Printable(warning) << "\n";
-  if (!arguments.note.empty()) {
-    const std::string member = layout::MemberFolder(layout::In(node.data_dir, layout::kRestoring));
-    REGENT_RETURN_IF_ERROR(storage::ReplaceCheckedFile(files, member, kRestoreNote, arguments.note));
-  }
+absl::Status CompleteNode(storage::Files& files, const NewNode& node, const Settings& settings) {
   // The mode comes first: without it, a server would offer the data to every local user.
-  REGENT_RETURN_IF_ERROR(storage::StoreSelfHealing(files, node.data_dir, arguments.settings.self_healing));
+  REGENT_RETURN_IF_ERROR(storage::StoreSelfHealing(files, node.data_dir, settings.self_healing));
   REGENT_RETURN_IF_ERROR(PutInPlace(files, node));
-  REGENT_RETURN_IF_ERROR(HandOver(node));
-  std::cout << "restored " << Printable(restored.summary) << " to " << node.data_dir << "\n" << std::flush;
-  return absl::OkStatus();
+  return HandOver(node);
 }
 
-absl::StatusOr<NewNode> DescribeInFreePlace(const Settings& settings) {
-  REGENT_ASSIGN_OR_RETURN(NewNode node, Describe(settings, DrawIncarnation()));
+// Unpacked files are in the staging directory, so they are removed with it after an error or an interruption.
+absl::Status CreateNode(Restorer& restorer, const NewNode& node, const Settings& settings) {
   storage::PosixFiles files;
-  REGENT_RETURN_IF_ERROR(CheckDirectories(files, node));
-  return node;
-}
-
-// Several members restore at different times, but need the same revision.
-int64_t ChooseBump(const SiteArchive& archive, const RestoreArguments& arguments, size_t members) {
-  constexpr double kClockErrorMax = 60;
-  const int64_t by_time = storage::BumpByTime(archive.catalog.highest, archive.listed_at);
-  const char* const risk =
-      "If a cluster was restored from this archive before, and did not archive, its revisions repeat. ";
-  if (members == 1 && archive.listed_at + kClockErrorMax < static_cast<double>(archive.catalog.highest.time)) {
-    std::cerr << "regent restore: warning: the clock is behind the archive's last change. " << risk
-              << "To prevent that, set the clock, and restore again\n";
-  } else if (members > 1 && arguments.bump_revision == 0) {
-    std::cerr << "regent restore: warning: " << risk << "To prevent that, restore all members with --bump-revision "
-              << by_time << " --mark-compacted\n";
+  std::string summary;
+  const auto fill = [&](const std::string& directory,
+                        uint64_t generation) -> absl::StatusOr<std::shared_ptr<storage::Engine>> {
+    const std::string scratch = layout::In(node.data_dir, layout::kRestoring) + "/unpacked";
+    REGENT_ASSIGN_OR_RETURN(const ImportedStore store, restorer.Build({directory, generation, scratch}));
+    summary = store.summary;
+    return store.engine;
+  };
+  REGENT_RETURN_IF_ERROR(CheckDirectories(files, node));  // again, because a second restore may have begun
+  const std::vector<std::string> missing = MissingDirectories(files, node);
+  if (absl::Status built = BuildNode(files, node, fill); !built.ok()) {
+    for (const std::string& directory : missing) files.RemoveEmptyFolder(directory).IgnoreError();
+    return built;
   }
-  return std::max(arguments.bump_revision, members == 1 ? by_time : storage::kArchiveRevisionBump);
+  REGENT_RETURN_IF_ERROR(CompleteNode(files, node, settings));
+  std::cout << "restored " << Printable(summary) << " to " << node.data_dir << "\n" << std::flush;
+  return absl::OkStatus();
 }
 
 absl::Status Restore(const RestoreArguments& arguments) {
@@ -241,61 +180,33 @@ absl::Status Restore(const RestoreArguments& arguments) {
     std::cout << "nothing is restored, because " << Printable(arguments.source) << " does not exist\n";
     return absl::OkStatus();
   }
-  const bool is_site_file = IsSiteFile(arguments.source);
-  if (arguments.list && is_site_file)
+  if (arguments.list && IsSiteFile(arguments.source))
     return absl::InvalidArgumentError("for a site file, use regent archive list " + arguments.source);
   if (arguments.list) return List(arguments.source);
-  std::error_code ignored;
-  const bool is_pipe = arguments.source == "-" || std::filesystem::is_fifo(arguments.source, ignored);
-  if (is_site_file || is_pipe || arguments.target != storage::RestoreTarget() || !arguments.place.empty()) {
-    const absl::StatusOr<SiteFile> site = ReadSiteFile(arguments.source, arguments.place);
-    if (site.ok()) return RestoreFromArchive(*site, arguments);
-    if (is_site_file) return site.status();
-    return absl::InvalidArgumentError(
-        (is_pipe ? "only a site file can come from a pipe: "
-                 : "--time, --revision, --timeline and the flags for a bucket need the site file of an archive: ") +
-        std::string(site.status().message()));
-  }
-  REGENT_ASSIGN_OR_RETURN(const NewNode node, DescribeInFreePlace(arguments.settings));
-  REGENT_ASSIGN_OR_RETURN(const std::optional<storage::FoundBackup> found, ChooseBackup(arguments, node));
-  return CreateNode(arguments, node, [&](const ImportTarget& target) {
-    absl::StatusOr<ImportedStore> store =
-        found.has_value() ? ImportBackup(*found, arguments.bump_revision, target) : ImportSource(arguments, target);
-    if (store.ok() && arguments.bump_revision == 0 && !store->has_new_revisions && HoldsKubernetes(*store->engine)) {
-      store->warnings.emplace_back(
-          "this is Kubernetes' data, and its revision was not raised. If the cluster had later writes, controllers and "
-          "kubelets keep outdated caches. In that case, empty the data directory, and restore again with "
-          "--bump-revision 1000000000 --mark-compacted");
-    }
-    return store;
-  });
+  REGENT_ASSIGN_OR_RETURN(const std::optional<SiteFile> site, ReadSiteFileOf(arguments));
+  REGENT_ASSIGN_OR_RETURN(const NewNode node, Describe(arguments.settings, DrawIncarnation()));
+  storage::PosixFiles files;
+  REGENT_RETURN_IF_ERROR(CheckDirectories(files, node));
+  REGENT_ASSIGN_OR_RETURN(const std::unique_ptr<Restorer> restorer,
+                          Restorer::Open(arguments, site, node.members.size()));
+  return CreateNode(*restorer, node, arguments.settings);
 }
 
 }  // namespace
 
-absl::Status RestoreFromArchive(const SiteFile& site, const RestoreArguments& arguments) {
-  REGENT_ASSIGN_OR_RETURN(const NewNode node, DescribeInFreePlace(arguments.settings));
-  REGENT_ASSIGN_OR_RETURN(const SiteArchive archive, SiteArchive::Open(site));
-  REGENT_ASSIGN_OR_RETURN(const storage::RestorePlan plan,
-                          storage::PlanRestore({*archive.bucket, site.key}, archive.catalog, arguments.target));
-  if (node.members.size() > 1 && !arguments.target.revision.has_value() && !arguments.target.time.has_value()) {
-    return absl::InvalidArgumentError(
-        "all members must restore the same state, and the newest one may soon be another one. Name it on every member: "
-        "--revision " +
-        std::to_string(plan.revision));
-  }
-  const storage::ArchiveImportOptions options{.bump_revision = ChooseBump(archive, arguments, node.members.size()),
-                                              .rounds_revision = node.members.size() > 1,
-                                              .version = std::string(kRegentVersion)};
-  const DeferredSignals signals([&archive] { archive.bucket->Cancel(); });
-  return CreateNode(arguments, node, [&](const ImportTarget& target) {
-    const TerminalLine line;
-    const storage::ArchiveSource shown = archive.ShowingProgress(line, "restoring", plan.DownloadBytes());
-    const auto progress = [&](uint64_t bytes) {
-      return signals.has_arrived() ? absl::CancelledError("the restore was interrupted") : shown.progress(bytes);
-    };
-    return ImportPlannedState({shown.bucket, shown.key, progress}, plan, options, target);
-  });
+absl::Status CreateNodeFromStore(const Settings& settings, const std::string& store, const std::string& note) {
+  REGENT_ASSIGN_OR_RETURN(const NewNode node, Describe(settings, DrawIncarnation()));
+  storage::PosixFiles files;
+  const auto fill = [&](const std::string& directory,
+                        uint64_t generation) -> absl::StatusOr<std::shared_ptr<storage::Engine>> {
+    REGENT_RETURN_IF_ERROR(files.Rename(store, directory));
+    return storage::OpenRocksEngine(directory, generation, {});
+  };
+  REGENT_RETURN_IF_ERROR(RemoveUnfinishedLog(files, node));
+  REGENT_RETURN_IF_ERROR(BuildNode(files, node, fill));
+  const std::string member = layout::MemberFolder(layout::In(node.data_dir, layout::kRestoring));
+  REGENT_RETURN_IF_ERROR(storage::ReplaceCheckedFile(files, member, kRestoreNote, note));
+  return CompleteNode(files, node, settings);
 }
 
 absl::Status FinishRestore(const Settings& settings) {

@@ -8,7 +8,6 @@
 #include <string>
 #include <vector>
 
-#include "server/base/bucket/site_file.h"
 #include "server/startup/restore/restore_arguments.h"
 
 namespace regent::server {
@@ -19,8 +18,10 @@ int RunRestore(const std::vector<std::string>& words);
 // A checked file (checked_file.h) in the member's folder, which appears together with the restored data.
 inline constexpr const char* kRestoreNote = "restored-for";
 
-// The command for a site file. It prints its warnings and its result. If a signal ends it, it leaves nothing behind.
-absl::Status RestoreFromArchive(const SiteFile& site, const RestoreArguments& arguments);
+// Creates the member that `settings` describe from the closed and flushed store in the directory `store`, which is on the
+// disk of the data directory, and which moves into it. `note` has the lines of kRestoreNote. REQUIRES: the data directory
+// has no member, and a separate directory for the log has no log.
+absl::Status CreateNodeFromStore(const Settings& settings, const std::string& store, const std::string& note);
 // The last steps of a restore, when the data is in place. They can be repeated.
 absl::Status FinishRestore(const Settings& settings);
 

@@ -4,6 +4,7 @@
 #include <array>
 #include <charconv>
 #include <ctime>
+#include <map>
 #include <string_view>
 #include <utility>
 #include <variant>
@@ -19,7 +20,6 @@ namespace {
 // Flags that the server has as well. They have the same syntax and defaults there.
 constexpr std::array<std::string_view, 6> kServerFlags = {
     "data-dir", "wal-dir", "name", "initial-cluster", "initial-cluster-token", "initial-advertise-peer-urls"};
-constexpr std::array<std::string_view, 4> kSwitches = {"skip-hash-check", "mark-compacted", "list", "if-exists"};
 constexpr std::array<std::string_view, 2> kNumbers = {"bump-revision", "initial-memory-map-size"};
 constexpr std::string_view kSourceLogFlag = "source-wal-dir";
 
@@ -50,7 +50,7 @@ absl::Status SetOwnOption(std::string_view name, const std::string& value, Resto
   const std::optional<int64_t> number = ParseCount(value);
   if (!number.has_value())
     return absl::InvalidArgumentError("--" + std::string(name) + ": \"" + value + "\" is not a valid number");
-  if (name == "bump-revision") arguments.bump_revision = *number;
+  if (name == "bump-revision") arguments.revisions.bump = *number;
   return absl::OkStatus();
 }
 
@@ -64,6 +64,12 @@ ParsedRestore ParseRestore(const std::vector<std::string>& words) {
   RestoreArguments arguments;
   std::vector<std::string> of_server, files;
   bool mark_compacted = false;
+  const std::map<std::string_view, bool*> switches = {{"skip-hash-check", &arguments.skip_hash_check},
+                                                      {"allow-incomplete", &arguments.allows_incomplete},
+                                                      {"keep-revisions", &arguments.revisions.keeps},
+                                                      {"mark-compacted", &mark_compacted},
+                                                      {"list", &arguments.list},
+                                                      {"if-exists", &arguments.if_exists}};
   for (size_t i = 0; i < words.size(); ++i) {
     const std::string_view word = words[i];
     if (word.size() < 2 || word[0] != '-') {
@@ -79,14 +85,10 @@ ParsedRestore ParseRestore(const std::vector<std::string>& words) {
       of_server.push_back(words[i]);
       continue;
     }
-    if (IsIn(kSwitches, name)) {
+    if (switches.contains(name)) {
       if (joined && value != "true" && value != "false")
         return RefuseRestore("--" + std::string(name) + " is true or false");
-      bool& is_on = name == "mark-compacted" ? mark_compacted
-                    : name == "list"         ? arguments.list
-                    : name == "if-exists"    ? arguments.if_exists
-                                             : arguments.skip_hash_check;
-      is_on = value != "false";
+      *switches.at(name) = value != "false";
       continue;
     }
     if (!IsIn(kServerFlags, name) && !IsIn(kNumbers, name) && !IsTargetOption(name) && !IsPlaceFlag(name) &&
@@ -103,7 +105,7 @@ ParsedRestore ParseRestore(const std::vector<std::string>& words) {
   }
   if (files.empty()) return RefuseRestore("name the snapshot file, or the directory of the backups");
   if (files.size() > 1) return RefuseRestore("unexpected argument \"" + files[1] + "\"");
-  if ((arguments.bump_revision > 0) != mark_compacted) {
+  if ((arguments.revisions.bump > 0) != mark_compacted) {
     return RefuseRestore("--mark-compacted required if --bump-revision > 0, and only then");
   }
   FlagsOrError parsed = ParseFlags(of_server, {});
@@ -121,7 +123,7 @@ std::string RestoreHelp() {
          "Create the data directory of a member from FILE, a snapshot file of Regent or etcd, or from the newest\n"
          "backup in BACKUPS, the directory of --backup-dir or of regent backup --to. For an older backup, name its "
          "file.\n"
-         "For a cluster that regent init has made, restore one node with --self-healing, and let the others join it.\n"
+         "For a cluster that regent init has made, use regent init --restore instead.\n"
          "For a static cluster, run the command for each member, with the same backup and the same --initial-cluster.\n"
          "\n"
          "FILE may also be the SQLite database of kine or k8s-dqlite (keep its -wal file beside it), the data\n"
@@ -131,7 +133,7 @@ std::string RestoreHelp() {
          "The source is never changed. Read the warnings: they say if data may be missing.\n"
          "\n"
          "If FILE is the site file of an archive, the newest state is restored, or the one that these flags choose.\n"
-         "The revision is then always increased by at least a billion. A site file may come from a pipe, or as -.\n"
+         "A site file may come from a pipe, or as -.\n"
          "\n"
          "  --time TIME          a second, such as 2026-01-02T03:04:05Z or \"10m ago\"\n"
          "  --revision N         a revision\n"
@@ -145,7 +147,7 @@ std::string RestoreHelp() {
          "                       the log of FILE, if that is a data directory whose server had a separate --wal-dir\n"
          "  --data-dir DIR       the new data directory, which must be empty or missing. Default: NAME.etcd\n"
          "  --wal-dir DIR        a separate directory for the log, which must not exist\n"
-         "  --self-healing       for regent init on this machine: its host name and its address are the defaults\n"
+         "  --self-healing       for a server with that flag: the machine's host name and address are the defaults\n"
          "  --name NAME          the name of this member. Default: default\n"
          "  --initial-cluster NAME=URL,...\n"
          "                       all members of the new cluster. Default: default=http://localhost:2380\n"
@@ -154,18 +156,24 @@ std::string RestoreHelp() {
          "                       Default: etcd-cluster\n"
          "  --initial-advertise-peer-urls URL,...\n"
          "                       the peer URLs of this member. Default: http://localhost:2380\n"
-         "  --bump-revision N    increase the revision by N, so that it exceeds all revisions that clients have seen.\n"
-         "                       Kubernetes needs this. A billion is enough. For a backup from before an earlier\n"
-         "                       restore, add the revision at which that one began\n"
-         "  --mark-compacted     required with --bump-revision: reads and watches at older revisions fail\n"
          "  --skip-hash-check    accept a file without a hash, such as a copy of member/snap/db\n"
+         "  --allow-incomplete   accept a source that is known to lack data, such as a database with a damaged -wal "
+         "file\n"
+         "\n"
+         "A single node begins at a revision that is derived from the time, and is above all that clients have seen.\n"
+         "Several members must agree on their revision, so for Kubernetes' data, they need one of these flags.\n"
+         "\n"
+         "  --bump-revision N    increase the revision by N; on a single node, by at least N\n"
+         "  --mark-compacted     required with --bump-revision: reads and watches at older revisions fail\n"
+         "  --keep-revisions     keep the source's revision and history, so that later revisions repeat. Together "
+         "with\n"
+         "                       --bump-revision, the revision rises by exactly N\n"
          "\n"
          "Exit code: 0 success, 1 failure, 2 wrong usage.\n"
          "\n"
          "Examples:\n"
          "  regent restore --list /root/backups\n"
-         "  regent restore /root/backups --self-healing --data-dir /var/lib/regent --bump-revision 1000000000 "
-         "--mark-compacted\n"
+         "  regent restore /root/backups --self-healing --data-dir /var/lib/regent\n"
          "  regent restore site.archive --data-dir restored --time \"10m ago\"\n";
 }
 
@@ -182,7 +190,9 @@ SubCommand RestoreCommand() {
                     "--initial-advertise-peer-urls",
                     "--bump-revision",
                     "--mark-compacted",
+                    "--keep-revisions",
                     "--skip-hash-check",
+                    "--allow-incomplete",
                     "--self-healing",
                     "--list",
                     "--if-exists",

@@ -1,7 +1,6 @@
 // Parses the arguments of `regent restore`, which has the flags of `etcdutl snapshot restore`.
 #pragma once
 
-#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
@@ -9,6 +8,7 @@
 #include "server/base/bucket/site_files.h"
 #include "server/base/config/help.h"
 #include "server/base/config/settings.h"
+#include "server/startup/restore/restored_state.h"
 #include "storage/archive/restore_plan.h"
 
 namespace regent::server {
@@ -18,12 +18,13 @@ struct RestoreArguments {
   std::string source_wal_dir;  // the separate log directory of a `source` that is a data directory; empty: none
   Settings settings;           // name, directories, and the members of the new cluster
   bool skip_hash_check = false;
-  int64_t bump_revision = 0;
+  bool allows_incomplete = false;  // accept a source that is known to lack data
+  RevisionFlags revisions;
+  RestorePurpose purpose = RestorePurpose::kReplacement;
   bool list = false;              // only list the backups in `source`
   bool if_exists = false;         // a missing `source` is no error
   storage::RestoreTarget target;  // in an archive
   PlaceFlags place;               // of an archive
-  std::string note;               // lines for the file kRestoreNote (restore.h); empty: none
 };
 
 struct ParsedRestore {

@@ -26,11 +26,11 @@ absl::StatusOr<SiteArchive> SiteArchive::Open(const SiteFile& site) {
   std::unique_ptr<storage::Bucket> bucket =
       OpenBucketForReading({.place = site.place}, {.retries = kRetriesOfOutage, .on_outage = tell});
   absl::StatusOr<storage::Catalog> catalog = storage::ReadCatalog(*bucket, site.key);
-  double now = UnixSeconds();
-  if (const auto shown = bucket->answered_at();
-      shown && std::abs(static_cast<double>(*shown) - now) > kAgreeingClockSeconds)
-    now = static_cast<double>(*shown);
-  if (catalog.ok()) return SiteArchive{site, std::move(bucket), *std::move(catalog), now};
+  const std::optional<int64_t> shown = bucket->answered_at();
+  const double offset = shown.has_value() ? static_cast<double>(*shown) - UnixSeconds() : 0;
+  if (catalog.ok())
+    return SiteArchive{site, std::move(bucket), *std::move(catalog),
+                       std::abs(offset) > kAgreeingClockSeconds ? offset : 0};
   return absl::Status(catalog.status().code(),
                       "cannot read " + site.place.to + ": " + std::string(catalog.status().message()));
 }

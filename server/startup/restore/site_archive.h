@@ -18,8 +18,7 @@ struct SiteArchive {
   SiteFile site;
   std::unique_ptr<storage::Bucket> bucket;  // after its first answer, it retries through outages of 15 minutes
   storage::Catalog catalog;                 // what the archive contains
-  // When the catalog was read, in Unix seconds. By the bucket's clock if that differs from this machine's.
-  double listed_at = 0;
+  double clock_offset = 0;  // the seconds by which the bucket's clock is ahead of this machine's; 0: they agree
 
   // Connects to the bucket, and reads the catalog. Errors name the bucket.
   static absl::StatusOr<SiteArchive> Open(const SiteFile& site);

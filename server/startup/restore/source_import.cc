@@ -18,6 +18,9 @@
 #include "server/startup/restore/source_file.h"
 #include "server/startup/restore/take_over.h"
 #include "storage/cluster/archive_rows.h"
+#include "storage/cluster/archived_settings.h"
+#include "storage/cluster/move_rows.h"
+#include "storage/disk/formats.h"
 #include "storage/disk/hex.h"
 #include "storage/disk/layout.h"
 #include "storage/disk/posix_files.h"
@@ -28,8 +31,8 @@
 #include "storage/etcd_file/etcd_import.h"
 #include "storage/etcd_file/sha256.h"
 #include "storage/log/log_inspection.h"
+#include "storage/mvcc/counters.h"
 #include "storage/mvcc/key_tally.h"
-#include "storage/state/detached_store.h"
 #include "storage/state/state_machine.h"
 
 namespace regent::server {
@@ -107,25 +110,47 @@ absl::StatusOr<ImportedStore> OpenRestoredStore(const ImportTarget& target, stor
   return store;
 }
 
+// For a copy of a member's store.
+void ReadFormerCluster(ImportedStore& store) {
+  std::string counters;
+  store.engine->Get(storage::kCountersRow, &counters);
+  store.revision = counters.empty() ? 1 : storage::DecodeCounters(counters).revision;
+  store.former = {.settings = storage::ReadArchivedSettings(*store.engine, storage::kCommandFormatNewest),
+                  .timeline = storage::LoadArchive(*store.engine).timeline};
+  store.summary = "revision " + std::to_string(store.revision);
+  storage::MoveRecord move;
+  if (std::string row; store.engine->Get(storage::kMoveStateRow, &row))
+    store.is_incomplete = !storage::ParseMoveRow(storage::kMoveStateRow, row, move) || !move.state.TakesWrites();
+  if (store.is_incomplete) {
+    store.warnings.emplace_back(
+        "this copy dates from a live migration, while etcd or kine took the writes. That server may have later ones, "
+        "and must never serve beside the restored cluster");
+  }
+  if (store.former.timeline == 0) return;
+  store.warnings.emplace_back(
+      "the former cluster had an archive, which may be newer than this backup. The restored one has none until you "
+      "run regent archive start with its site file");
+}
+
 absl::Status NameSource(const absl::Status& status, const std::string& path, const std::string& expected) {
   if (!absl::IsDataLoss(status)) return status;
   return absl::DataLossError(path + " is damaged or incomplete, or is not " + expected + ": " +
                              std::string(status.message()) + ". Copy or save it again");
 }
 
-absl::StatusOr<ImportedStore> ImportKeys(const RestoreSource& source, int64_t bump_revision,
-                                         const ImportTarget& target) {
+absl::StatusOr<ImportedStore> ImportKeys(const RestoreSource& source, const ImportTarget& target) {
   const bool is_kine = source.kind == SourceKind::kKine;
   REGENT_ASSIGN_OR_RETURN(const uint64_t free_bytes, storage::PosixFiles().FreeBytes(target.scratch));
   REGENT_ASSIGN_OR_RETURN(ImportedStore store, OpenRestoredStore(target));
   KeyImport import(*store.engine, free_bytes);
-  absl::StatusOr<int64_t> revision = is_kine ? ReadKineFile(source.path, target.scratch, import, store.warnings)
+  const absl::StatusOr<int64_t> newest = is_kine
+                                             ? ReadKineFile(source.path, target.scratch, import, store.warnings)
                                              : ReadMicroK8sArchive(source.path, source.inner, import, store.warnings);
-  if (revision.ok()) revision = import.Finish(*revision, bump_revision);
-  REGENT_RETURN_IF_ERROR(NameSource(revision.status(), source.path,
+  REGENT_RETURN_IF_ERROR(NameSource(newest.ok() ? import.Finish(*newest) : newest.status(), source.path,
                                     is_kine ? "a database of kine" : "an archive of microk8s dbctl backup"));
-  store.summary = "revision " + std::to_string(*revision) + " with " + KeyCountText(import.keys());
-  store.has_new_revisions = !is_kine;
+  store.revision = import.revision() - 1;  // Finish has added one
+  store.summary = "revision " + std::to_string(store.revision) + " with " + KeyCountText(import.keys());
+  store.is_incomplete = import.is_incomplete() || source.inner.ends_with(".migrated");
   return store;
 }
 
@@ -139,19 +164,18 @@ absl::StatusOr<ImportedStore> ImportSnapshot(const std::string& path, const Rest
   REGENT_ASSIGN_OR_RETURN(ImportedStore store, OpenRestoredStore(target));
   const Progress progress(reader->size_bytes());
   const storage::EtcdImportOptions options{
-      .bump_revision = arguments.bump_revision,
       .free_bytes = free_bytes,
       .progress = [&progress](uint64_t bytes) { progress.Show("restoring", bytes); },
       .version = std::string(kRegentVersion)};
   REGENT_ASSIGN_OR_RETURN(const storage::EtcdImportResult result,
                           storage::ImportEtcdFile(*reader, *store.engine, options));
+  store.revision = result.revision;
   store.summary =
       "revision " + std::to_string(result.revision) + " with " + std::to_string(result.versions) + " versions of keys";
   return store;
 }
 
-absl::StatusOr<ImportedStore> ImportStoppedEtcd(const std::string& path, int64_t bump_revision,
-                                                const ImportTarget& target) {
+absl::StatusOr<ImportedStore> ImportStoppedEtcd(const std::string& path, const ImportTarget& target) {
   storage::ReadOnlyPosixFiles files;
   if (files.Exists(layout::In(layout::MemberFolder(path), layout::kIdentity)).value_or(false)) {
     return absl::InvalidArgumentError(
@@ -165,11 +189,10 @@ absl::StatusOr<ImportedStore> ImportStoppedEtcd(const std::string& path, int64_t
     return absl::Status(members.status().code(), "cannot restore the data of the etcd server in " + path + ": " +
                                                      std::string(members.status().message()));
   }
-  REGENT_ASSIGN_OR_RETURN(const int64_t revision, storage::DetachStore(*store.engine, bump_revision));
-  store.summary = "revision " + std::to_string(revision);
+  ReadFormerCluster(store);
   if (*members > 1) {
     store.warnings.push_back(path + " belongs to one of " + std::to_string(*members) +
-                             " members, and ends at revision " + std::to_string(revision - bump_revision) +
+                             " members, and ends at revision " + std::to_string(store.revision) +
                              ". If the others ran longer, their later writes are lost. Use the directory of the member "
                              "that stopped last, and the same one for all new members");
   }
@@ -224,33 +247,32 @@ absl::StatusOr<std::optional<ImportedStore>> ImportStranded(const RestoreArgumen
   REGENT_RETURN_IF_ERROR(CopyFiles(found->path, target.directory));
   REGENT_ASSIGN_OR_RETURN(ImportedStore store, OpenRestoredStore(target));
   if (!found->sound_log.empty()) REGENT_RETURN_IF_ERROR(ReplayLog(found->sound_log, store.engine));
-  REGENT_ASSIGN_OR_RETURN(const int64_t revision, storage::DetachStore(*store.engine, arguments.bump_revision));
-  store.summary = "revision " + std::to_string(revision) + " from the store " + found->path;
   if (found->sound_log.empty())
     store.warnings = {
         "only the store is restored, without the log: " + found->problem,
         "if the server had a separate --wal-dir, and its log is intact, restore again with --source-wal-dir"};
   store.warnings.push_back(MissingWritesText(found->end, found->known));
+  ReadFormerCluster(store);
+  store.summary += " from the store " + found->path;
   return store;
 }
 
-absl::StatusOr<ImportedStore> ImportUnpackedBackup(const RestoreSource& source, int64_t bump_revision,
-                                                   const ImportTarget& target) {
+absl::StatusOr<ImportedStore> ImportUnpackedBackup(const RestoreSource& source, const ImportTarget& target) {
   // A server may still write to a directory, so the command's rules for choosing a backup must apply.
   if (source.path == source.shown)
     return absl::InvalidArgumentError("name the directory of the backups: regent restore " + source.path);
   storage::ReadOnlyPosixFiles files;
   REGENT_ASSIGN_OR_RETURN(const std::optional<storage::FoundBackup> found, storage::FindBackup(files, source.path));
   if (!found.has_value()) return absl::NotFoundError("there is no backup in " + source.path);
-  return ImportBackup(*found, bump_revision, target);
+  return ImportBackup(*found, target);
 }
 
 absl::StatusOr<ImportedStore> ImportByKind(const RestoreSource& source, const RestoreArguments& arguments,
                                            const ImportTarget& target) {
   if (source.kind == SourceKind::kSnapshot) return ImportSnapshot(source.path, arguments, target);
-  if (source.kind == SourceKind::kEtcdDirectory) return ImportStoppedEtcd(source.path, arguments.bump_revision, target);
-  if (source.kind == SourceKind::kBackups) return ImportUnpackedBackup(source, arguments.bump_revision, target);
-  return ImportKeys(source, arguments.bump_revision, target);
+  if (source.kind == SourceKind::kEtcdDirectory) return ImportStoppedEtcd(source.path, target);
+  if (source.kind == SourceKind::kBackups) return ImportUnpackedBackup(source, target);
+  return ImportKeys(source, target);
 }
 
 }  // namespace
@@ -260,8 +282,7 @@ absl::Status ReadRocksRows(const std::string& store, RowVisitor visit) {
   return storage::ForEachTallied(*reader, visit);
 }
 
-absl::StatusOr<ImportedStore> ImportBackup(const storage::FoundBackup& found, int64_t bump_revision,
-                                           const ImportTarget& target) {
+absl::StatusOr<ImportedStore> ImportBackup(const storage::FoundBackup& found, const ImportTarget& target) {
   storage::ReadOnlyPosixFiles source;
   storage::PosixFiles files;
   const Progress progress(found.backup.bytes());
@@ -269,29 +290,23 @@ absl::StatusOr<ImportedStore> ImportBackup(const storage::FoundBackup& found, in
                                             [&](uint64_t bytes) { progress.Show("restoring", bytes); }));
   REGENT_RETURN_IF_ERROR(CheckStore(target.directory, found));
   REGENT_ASSIGN_OR_RETURN(ImportedStore store, OpenRestoredStore(target));
-  if (storage::LoadArchive(*store.engine).timeline != 0) {
-    store.warnings.emplace_back(
-        "the former cluster had an archive, which may be newer than this backup. The restored one has none until you "
-        "run regent archive start with its site file");
-  }
-  REGENT_ASSIGN_OR_RETURN(const int64_t revision, storage::DetachStore(*store.engine, bump_revision));
-  const std::string time = TimeText(static_cast<int64_t>(found.backup.facts.unix_seconds));
-  store.summary = "revision " + std::to_string(revision) + " from the backup " + found.path + " of " + time;
+  ReadFormerCluster(store);
+  store.time = static_cast<int64_t>(found.backup.facts.unix_seconds);
+  store.summary += " from the backup " + found.path + " of " + TimeText(store.time);
   return store;
 }
 
 absl::StatusOr<ImportedStore> ImportPlannedState(const storage::ArchiveSource& source, const storage::RestorePlan& plan,
-                                                 const storage::ArchiveImportOptions& options,
                                                  const ImportTarget& target) {
   storage::PosixFiles files;
   REGENT_ASSIGN_OR_RETURN(ImportedStore store, OpenRestoredStore(target, {.is_filled_in_order = true}));
-  REGENT_ASSIGN_OR_RETURN(
-      const storage::ImportedArchive imported,
-      storage::ImportArchive(source, plan, {files, target.scratch + "/sorted"}, *store.engine, options));
+  REGENT_ASSIGN_OR_RETURN(const storage::ImportedArchive imported,
+                          storage::ImportArchive(source, plan, {files, target.scratch + "/sorted"}, *store.engine,
+                                                 std::string(kRegentVersion)));
+  store.former = {.settings = imported.settings, .timeline = plan.restore_points.back().log.id.timeline};
   store.summary = "revision " + std::to_string(plan.revision) +
                   (plan.time == 0 ? "" : " of " + storage::SecondText(plan.time)) + " with " +
-                  KeyCountText(imported.keys) + " from timeline " + storage::ToHex(plan.history) + " as revision " +
-                  std::to_string(imported.revision);
+                  KeyCountText(imported.keys) + " from timeline " + storage::ToHex(plan.history);
   store.warnings = plan.warnings;
   store.warnings.insert(store.warnings.end(), imported.warnings.begin(), imported.warnings.end());
   return store;

@@ -1,6 +1,6 @@
 // The central step of `regent restore`: builds the RocksDB store of a new member from the source that the operator has
 // named. There is one function for Regent's own backups, one for a point-in-time restore from the archive (the
-// continuous backup in a bucket), and one for all other sources.
+// continuous backup in a bucket), and one for all other sources. restorer.h then detaches the store from its cluster.
 #pragma once
 
 #include <cstdint>
@@ -10,6 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "server/startup/restore/restore_arguments.h"
+#include "server/startup/restore/restored_state.h"
 #include "server/startup/restore/stranded_store.h"
 #include "storage/archive/archive_import.h"
 #include "storage/backup/backup_reader.h"
@@ -30,21 +31,20 @@ struct ImportedStore {
   std::shared_ptr<storage::Engine> engine;
   std::string summary;  // such as "revision 7 with 3 keys"
   std::vector<std::string> warnings;
-  bool has_new_revisions = false;  // they exceed all former ones, even without a `bump_revision`
+  bool is_incomplete = false;  // the source is known to lack data, as `warnings` explain
+  int64_t revision = 0;        // the highest one that the source knows
+  int64_t time = 0;            // when the former cluster had that revision, in Unix seconds; 0: unknown
+  FormerCluster former;
 };
 
-// Copies one of Regent's own backups, and checks all its rows. A `bump_revision` above 0 raises the revision by that
-// much and compacts the history. Clients may have seen revisions from after the backup. Their watches then fail as
-// compacted, so the clients list again instead of keeping stale caches.
-absl::StatusOr<ImportedStore> ImportBackup(const storage::FoundBackup& found, int64_t bump_revision,
-                                           const ImportTarget& target);
+// Copies one of Regent's own backups, and checks all its rows.
+absl::StatusOr<ImportedStore> ImportBackup(const storage::FoundBackup& found, const ImportTarget& target);
 
 // Visits all rows of the RocksDB store in the directory `store`, without changing it. Fails if the store is damaged.
 absl::Status ReadRocksRows(const std::string& store, RowVisitor visit);
 
 // Downloads from the archive `source` the state that `plan` has chosen.
 absl::StatusOr<ImportedStore> ImportPlannedState(const storage::ArchiveSource& source, const storage::RestorePlan& plan,
-                                                 const storage::ArchiveImportOptions& options,
                                                  const ImportTarget& target);
 
 // Imports `arguments.source`, which is either a Regent data directory whose store is intact but with which no server

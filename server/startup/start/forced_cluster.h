@@ -2,9 +2,9 @@
 // request it:
 //
 //   --force-new-cluster  as in etcd. The other members can never return.
-//   regent recover       The others may return, and clients notice the loss: revisions jump by kRevisionsSkipped, and all
-//                        earlier ones are compacted. Otherwise a client could continue from a revision which only a lost
-//                        member had, and which now means something else.
+//   regent recover       The others may return, and clients notice the loss: the revision jumps, and all earlier ones
+//                        are compacted (storage/mvcc/clock_revision.h). Otherwise a client could continue from a
+//                        revision which only a lost member had, and which now means something else.
 //
 // This works on the data directory of a stopped member, before its node is created. It appends one batch to the log:
 // entries that remove the other members, each with a configuration in which only this member votes. The

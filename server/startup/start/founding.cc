@@ -91,10 +91,11 @@ FoundingDecision DecideOnRollCall(const ClusterFile& file, uint64_t process, con
   }
   if (!decision.members.empty()) return decision;
   if (std::ranges::any_of(now, [](const auto& answer) { return HasState(answer, RollAnswer::State::kRevoked); })) {
-    return {.kind = FoundingDecision::Kind::kRefuse,
-            .why = "the cluster " + file.name +
-                   " has revoked this cluster file: join with a newer file, or with the command that regent token "
-                   "prints on a member"};
+    return {
+        .kind = FoundingDecision::Kind::kRefuse,
+        .why = "the cluster " + file.name +
+               " has revoked this cluster file, or has not accepted it since a restore: see regent status on a member. "
+               "Join with a newer file, or with the command that regent token prints there"};
   }
   bool creates = process != 0 && before.size() == now.size() && WaitingProcess(now[0]) == process;
   for (size_t i = 0; creates && i < now.size(); ++i) {

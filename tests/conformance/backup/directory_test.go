@@ -157,7 +157,7 @@ func TestBackupsInADirectoryAreRestored(t *testing.T) {
 		if err := os.Rename(marker+".away", marker); err != nil {
 			t.Fatal(err)
 		}
-		succeed(t, server.Binary(), append([]string{"restore", source, "--wal-dir=" + log}, restored.membership()...)...)
+		succeed(t, server.Binary(), append([]string{"restore", source, "--keep-revisions", "--wal-dir=" + log}, restored.membership()...)...)
 		restored.start(t, server.Binary(), "--wal-dir="+log)
 		compare(t, "restored from "+filepath.Base(source), saved, state(t, restored.client))
 		restored.stop(t)

@@ -41,7 +41,7 @@ var documentedSections = []struct{ page, heading string }{
 	{"operate/backup.md", "Back up now"},
 	{"operate/backup.md", "Back up automatically"},
 	{"operate/backup.md", "Save a snapshot file"},
-	{"operate/restore.md", "Restore a single node"},
+	{"operate/restore.md", "Restore without systemd"},
 	{"operate/restore.md", "Restore a static cluster"},
 	{"migrate/README.md", "From Regent to etcd"},
 }

@@ -191,7 +191,7 @@ func TestHistoriesMoveToEtcdAndBack(t *testing.T) {
 			compare(t, "from etcd's directory to Regent", before, state(t, second.client))
 			second.stop(t)
 
-			succeed(t, server.Binary(), append([]string{"restore", snapshot}, third.membership()...)...)
+			succeed(t, server.Binary(), append([]string{"restore", snapshot, "--keep-revisions"}, third.membership()...)...)
 			third.start(t, server.Binary())
 			compare(t, "from etcd's snapshot to Regent", before, state(t, third.client))
 			third.stop(t)

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "server/admin/removal.h"
+#include "server/admin/warnings.h"
 #include "tests/server/admin/clusters.h"
 
 namespace regent::server {

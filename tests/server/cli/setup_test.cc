@@ -37,7 +37,7 @@ TEST(SetupArgumentsTest, ErrorsSayWhatIsWrong) {
   EXPECT_THAT(PlanSetup("join", {""}).error, HasSubstr("regent token prints them"));  // an unset variable in a script
   EXPECT_EQ(PlanSetup("join", {"--nmae=n1"}).error, "unknown flag --nmae=n1; did you mean --name?");
   EXPECT_EQ(PlanSetup("init", {"n1"}).error, "too many arguments");
-  EXPECT_EQ(PlanSetup("init", {"--move-data-aside"}).error, "unknown flag --move-data-aside");
+  EXPECT_EQ(PlanSetup("init", {"--move-data-aside"}).error, "--move-data-aside needs --restore");
   EXPECT_THAT(PlanSetup("init", {"--zone=a b"}).error, HasSubstr("--zone must consist of"));
   EXPECT_THAT(PlanSetup("init", {"--name="}).error, HasSubstr("--name must consist of"));
 }

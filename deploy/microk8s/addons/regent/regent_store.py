@@ -57,7 +57,7 @@ class Regent:
             database.executemany("INSERT INTO kine VALUES(?, CAST(? AS TEXT), 1, 0, 0, 0, ?, ?, NULL)",
                                  ((row, key, seconds_to_live(key), value)
                                   for row, (key, value) in enumerate(export.entries(exported), revision + 1)))
-        run(PROGRAM, "restore", file, "--self-healing", "--data-dir", self.folder, "--bump-revision", "1", "--mark-compacted")
+        run(PROGRAM, "restore", file, "--self-healing", "--data-dir", self.folder)
         self.start()
 
     def start(self) -> None:

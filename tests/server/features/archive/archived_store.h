@@ -12,6 +12,7 @@
 #include "storage/archive/archive_import.h"
 #include "storage/archive/series_writer.h"
 #include "storage/archive/verify.h"
+#include "storage/state/detached_store.h"
 #include "tests/server/features/archive/map_bucket.h"
 #include "tests/storage/store_fixture.h"
 #include "tests/support/memory_disk.h"
@@ -96,11 +97,11 @@ class ArchiveReading : public ::testing::Test {
   std::string Refusal(const RestoreTarget& target) { return std::string(Plan(target).status().message()); }
 
   // Returns the warnings.
-  absl::StatusOr<std::vector<std::string>> Restore(const RestoreTarget& target, Store& store,
-                                                   const ArchiveImportOptions& options = {}) {
+  absl::StatusOr<std::vector<std::string>> Restore(const RestoreTarget& target, Store& store) {
     REGENT_ASSIGN_OR_RETURN(RestorePlan plan, Plan(target));
     REGENT_ASSIGN_OR_RETURN(const ImportedArchive imported,
-                            ImportArchive(source, plan, scratch, store.engine(), options));
+                            ImportArchive(source, plan, scratch, store.engine(), "test"));
+    REGENT_RETURN_IF_ERROR(DetachStore(store.engine(), {.settings = imported.settings, .version = "test"}).status());
     REGENT_RETURN_IF_ERROR(store.engine().Flush());
     store.Crash();
     plan.warnings.insert(plan.warnings.end(), imported.warnings.begin(), imported.warnings.end());

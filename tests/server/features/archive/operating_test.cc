@@ -38,6 +38,9 @@ class FakeArchive final : public ArchiveControl {
 
   std::shared_ptr<const ArchiveStatus> status() const override { return running.has_value() ? state : nullptr; }
   std::optional<Access> access() const override { return running; }
+  std::optional<SiteFile> site_file() const override {
+    return running.transform([](const Access& one) { return SiteFile{one.bucket.place, one.key}; });
+  }
   void Begin(const SiteFile& site, Done done) override {
     if (const absl::Status outcome = on_begin(site); !outcome.ok()) return done(outcome);
     running = {.bucket = {site.place}, .key = site.key};

@@ -55,7 +55,8 @@ class DirectoryBackupsTest : public ::testing::Test {
             .cluster_id = 7,
             .incarnation = 8,
             .unix_seconds = [] { return kToday; },
-            .alarms = [this] { return alarms_; }};
+            .alarms = [this] { return alarms_; },
+            .remove_secrets = [](const std::string&) { return absl::OkStatus(); }};
   }
 
   DirectoryBackups::Options Options(Duration interval) const {

@@ -1,7 +1,13 @@
 // Which state a restore chooses, and when it refuses.
 #include "server/startup/restore/archive_target.h"
+
+#include <map>
+#include "api/contract/limits.h"
+#include "server/startup/restore/restored_state.h"
+#include "storage/cluster/archived_settings.h"
 #include "storage/disk/formats.h"
 #include "storage/disk/hex.h"
+#include "storage/mvcc/clock_revision.h"
 #include "tests/server/features/archive/archived_store.h"
 
 namespace regent::storage {
@@ -30,14 +36,14 @@ TEST_F(ArchiveReading, ARestoreHasTheTextSettingsOfItsTimeButNoSecret) {
     const ClusterSettings settings = DecodeSettings(restored.machine().Settings());
     EXPECT_EQ(settings.name, names[i]);
     EXPECT_EQ(settings.fleet.access, "");
-    EXPECT_EQ(restored.machine().command_format().number, names[i].empty() ? 1 : 18);
+    EXPECT_EQ(restored.machine().command_format().number, names[i].empty() ? 1 : kCommandFormatNewest);
   }
 }
 
 TEST_F(ArchiveReading, ARestoreHasTheSettingsOfItsTimeThatFitAnyMachine) {
   const SettingMap kept = {
-      {"voters", "5"},         {"standbys", "0"},        {"event-guard", "off"},   {"archive-interval", "5m"},
-      {"archive-keep", "90d"}, {"archive-rate", "1000"}, {"archive-metered", "on"}};
+      {kMembersSetting, " \n"},   {"voters", "5"},         {"standbys", "0"},        {"event-guard", "off"},
+      {"archive-interval", "5m"}, {"archive-keep", "90d"}, {"archive-rate", "1000"}, {"archive-metered", "on"}};
   const SettingMap dropped = {{"healing", "off"}, {"expect-backups", "on"}, {"archive-proxy", "http://proxy:1"},
                               {"zone/1", "a"},    {"drained/1", "on"},      {"quota", "1000000"}};
   ArchivedStore store(bucket);
@@ -95,7 +101,8 @@ TEST_F(ArchiveReading, LogsBehindAMissingOneAreNotDroppedSilently) {
   EXPECT_THAT(Refusal({}), AllOf(HasSubstr(lost), HasSubstr("--revision 3 ")));
   Store restored;
   ASSERT_TRUE(Restore({.revision = 3}, restored).ok());
-  EXPECT_EQ(restored.view()->revision().value, 1'000'000'005);
+  EXPECT_EQ(restored.view()->revision().value, 4);
+  EXPECT_EQ(ReadCatalog(bucket, kTestKey)->highest.revision, 5);  // the restored cluster begins above it
 }
 
 TEST_F(ArchiveReading, AnUnfinishedLastLogIsAWarning) {
@@ -170,29 +177,96 @@ TEST_F(ArchiveReading, TimelinesOfOtherKeysAreIgnored) {
   EXPECT_EQ(Plan({}).value().highest_revision, 2);
 }
 
-TEST(BumpByTime, ALaterRestoreBeginsAboveAnEarlierOne) {
-  constexpr int64_t kNow = 1'800'000'000, kFastWrites = 500'000;
-  const auto restored = [](int64_t revision, int64_t time, int64_t now) {
-    return revision + BumpByTime({.revision = revision, .time = time}, static_cast<double>(now));
-  };
-  const int64_t first = restored(7, kNow, kNow + 60);
-  EXPECT_GT(restored(7, kNow, kNow + 61), first + kFastWrites);
-  EXPECT_GT(restored(9, kNow + 61, kNow + 61), first + kFastWrites) << "the former cluster still archives";
-  EXPECT_GT(restored(first, kNow + 60, kNow + 71), restored(first, kNow + 60, kNow + 70) + kFastWrites);
-  EXPECT_EQ(restored(7, kNow, 0), 7 + kArchiveRevisionBump);
-}
-
 TEST_F(ArchiveReading, MembersAgreeAlthoughTheArchiveGrows) {
   ArchivedStore store(bucket);
   RestorePointsAt(store, {10, 20});
   Store first, second, other;
-  ASSERT_TRUE(Restore({.revision = 3}, first, {.rounds_revision = true}).ok());
+  ASSERT_TRUE(Restore({.revision = 3}, first).ok());
   store.Upload(SeriesKind::kBase);
   RestorePointsAt(store, {30});
-  ASSERT_TRUE(Restore({.revision = 3}, second, {.rounds_revision = true}).ok());
-  ASSERT_TRUE(Restore({.revision = 4}, other, {.rounds_revision = true}).ok());
+  ASSERT_TRUE(Restore({.revision = 3}, second).ok());
+  ASSERT_TRUE(Restore({.revision = 4}, other).ok());
   EXPECT_EQ(first.Rows(), second.Rows());
   EXPECT_NE(first.machine().digest(), other.machine().digest());
+  for (const int64_t highest : {3, 4})
+    EXPECT_EQ(server::ChooseRestoredRevision({.highest = highest, .is_archive = true, .members = 3}, {}).value(),
+              2'000'000'000);
+}
+
+TEST_F(ArchiveReading, TheLastSettingsAreFoundBehindLogsWithoutAny) {
+  ArchivedStore store(bucket);
+  for (const std::string name : {"in-the-base", "in-a-log"}) {
+    ASSERT_TRUE(store.Apply(api::SettingRequest{kNameSetting, name}).ok());
+    for (int i = 0; i < 70; ++i) store.PutWithRestorePoint("key", 10 * store.revision());
+    EXPECT_EQ(ReadLastSettings(source, Plan({}).value()).value(), (SettingMap{{kNameSetting, name}}));
+  }
+}
+
+TEST_F(ArchiveReading, TimelinesAreListedWithoutTheirObjects) {
+  for (uint64_t number = 1; number <= 3000; ++number) {
+    for (const uint64_t timeline : {uint64_t{1}, UINT64_MAX})
+      bucket.objects[ObjectName{{timeline, SeriesKind::kLog, {.number = number}}}.Text()] = "x";
+    bucket.objects["cafe/" + std::to_string(number)] = bucket.objects["other/" + std::to_string(number)] = "x";
+  }
+  EXPECT_THAT(ListTimelines(bucket).value(), ElementsAre(1, UINT64_MAX));
+}
+
+constexpr double kToday = 1'800'000'000;
+
+TEST(RestoredRevision, ALaterRestoreOfOneNodeBeginsAboveAnEarlierOne) {
+  constexpr int64_t kFastWrites = 500'000, kThen = kToday;
+  const auto restored = [](int64_t highest, int64_t time, double now) {
+    return server::ChooseRestoredRevision({.highest = highest, .time = time, .now = now}, {.bump = 1000}).value();
+  };
+  const int64_t first = restored(7, kThen, kToday + 60), ahead = 2 * first;
+  EXPECT_GT(restored(7, kThen, kToday + 61), first + kFastWrites);
+  EXPECT_GT(restored(9, kThen + 61, kToday + 61), first + kFastWrites) << "the former cluster still archives";
+  EXPECT_GT(restored(7, 0, kToday + 71), restored(first, kThen + 60, kToday + 70) + kFastWrites);
+  EXPECT_GT(restored(ahead, kThen, kToday + 2), restored(ahead, kThen, kToday + 1) + kFastWrites);
+  EXPECT_GT(restored(ahead, kThen, kToday + 1), ahead + kFastWrites);
+}
+
+TEST(RestoredRevision, AClockThatIsEvidentlyWrongIsRefusedUnlessTheOperatorChoosesTheRevision) {
+  const std::map<std::string, server::RevisionFacts> cases = {
+      {"before this program was written", {.highest = 7, .now = 1000}},
+      {"before the source was written", {.highest = 7, .time = static_cast<int64_t>(kToday), .now = kToday - 61}},
+      {"too early for the source's revision", {.highest = ClockRevision(kToday), .now = kToday - 1}}};
+  for (const auto& [evidence, facts] : cases) {
+    EXPECT_THAT(server::ChooseRestoredRevision(facts, {.bump = 5}).status().ToString(), HasSubstr(evidence));
+    EXPECT_EQ(server::ChooseRestoredRevision(facts, {.keeps = true}).value(), 0);
+    EXPECT_EQ(server::ChooseRestoredRevision(facts, {.keeps = true, .bump = 5}).value(), facts.highest + 5);
+  }
+}
+
+TEST(RestoredRevision, SeveralMembersIgnoreTheClockAndNeedAChoiceForKubernetes) {
+  server::RevisionFacts facts{.highest = 7, .members = 3, .now = kToday};
+  EXPECT_EQ(server::ChooseRestoredRevision(facts, {}).value(), 0);
+  facts.holds_kubernetes = true;
+  EXPECT_THAT(server::ChooseRestoredRevision(facts, {}).status().ToString(),
+              HasSubstr("--bump-revision " + std::to_string(ClockRevision(kToday) - 7)));
+  EXPECT_EQ(server::ChooseRestoredRevision(facts, {.bump = 5}).value(), 12);
+  EXPECT_EQ(server::ChooseRestoredRevision(facts, {.keeps = true}).value(), 0);
+  EXPECT_TRUE(absl::IsInvalidArgument(server::ChooseRestoredRevision(facts, {.bump = INT64_MAX}).status()));
+}
+
+TEST(RestoredSettings, AClusterFileStaysValidOnlyIfTheSourceRulesOutARevocation) {
+  const auto with = [](const KnownClusterFile& file) {
+    return SettingMap{{api::kClusterFileSetting, ClusterFileSetting(file).value}};
+  };
+  const auto restored = [](const server::FormerCluster& former) {
+    return DecodeSettings(server::RestoredSettings(former, server::RestorePurpose::kReplacement)).cluster_file;
+  };
+  const KnownClusterFile valid{"a"}, revoked{"a", true}, unconfirmed{"a", true, true};
+  SettingMap stopped = with(valid);
+  stopped[kTimelinesSetting] = TimelinesSetting({}, 7).value;
+  EXPECT_EQ(restored({with(valid), 7, {{with(valid), 7}}}), valid);
+  EXPECT_EQ(restored({with(valid), 7, {{stopped, 8}}}), valid) << "the archive was started again";
+  EXPECT_EQ(restored({with(valid), 7, {{with(revoked), 7}}}), revoked);
+  EXPECT_EQ(restored({with(valid), 7, {{stopped, 7}}}), unconfirmed);
+  EXPECT_EQ(restored({with(valid), 7, {{with({"b"}), 7}}}), (KnownClusterFile{"b", true, true}));
+  EXPECT_EQ(restored({with(valid)}), unconfirmed);
+  EXPECT_EQ(restored({with(revoked)}), revoked);
+  EXPECT_EQ(restored({}), KnownClusterFile());
 }
 
 TEST_F(ArchiveReading, ALeaseThatEndedBeforeItsRestorePointGetsAMinute) {
@@ -207,11 +281,9 @@ TEST_F(ArchiveReading, ALeaseThatEndedBeforeItsRestorePointGetsAMinute) {
   EXPECT_EQ(restored.machine().Leases().at(0).ttl, 60);
 }
 
-TEST_F(ArchiveReading, BranchesAndRevisionsHaveLimits) {
+TEST_F(ArchiveReading, BranchesHaveALimit) {
   ArchivedStore store(bucket);
   store.RestorePointAt(10);
-  Store restored;
-  EXPECT_TRUE(absl::IsInvalidArgument(Restore({}, restored, {.bump_revision = INT64_MAX}).status()));
   for (uint64_t id = 1; id <= kBranchesMax; ++id) {
     EXPECT_TRUE(ReadCatalog(bucket, kTestKey).ok());
     bucket.objects[ObjectName{{store.timeline, SeriesKind::kBase, {.number = 1, .id = id}}}.Text()] = "x";

@@ -88,7 +88,7 @@ class RandomArchive : public ArchiveReading, public ::testing::WithParamInterfac
     EXPECT_EQ(UserRowsOf(restored), users);
     EXPECT_EQ(restored.Count(kFirstKey, kNoEnd), std::ssize(keys[revision]));
     const Counters counters = DecodeCounters(restored.Rows().at(std::string(kCountersRow)));
-    EXPECT_EQ(counters.revision, store.revision() + 1'000'000'000);
+    EXPECT_EQ(counters.revision, revision + 1);
     EXPECT_EQ(counters.compacted, counters.revision);
     EXPECT_EQ(counters.size, WeightOfRows(restored.Rows()));
     std::map<int64_t, std::vector<std::string>> expected, found;

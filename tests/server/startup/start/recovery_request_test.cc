@@ -12,6 +12,7 @@
 #include "server/base/runtime/clock.h"
 #include "server/startup/start/forced_cluster.h"
 #include "server/startup/start/open_node_storage.h"
+#include "storage/mvcc/clock_revision.h"
 #include "tests/support/memory_disk.h"
 #include "tests/support/memory_engine.h"
 
@@ -48,6 +49,7 @@ int64_t RevisionOf(NodeStorage& storage) {
 }
 
 TEST(RecoveryRequest, ACrashAtAnyCallLeavesARecoveryThatTheNextStartCompletes) {
+  const double begun = UnixSeconds();
   FLAGS_minloglevel = google::ERROR;
   auto disk = std::make_shared<testing::MemoryDisk>();
   Metrics metrics;
@@ -72,11 +74,15 @@ TEST(RecoveryRequest, ACrashAtAnyCallLeavesARecoveryThatTheNextStartCompletes) {
   ASSERT_GT(crashed.size(), 20u);
   int requested = 0;
   for (const auto& left : crashed) {
+    int64_t recovered = 0;
     for (int start = 0; start < 2; ++start) {
       requested += *left->Exists("/data/member/recover") ? 1 : 0;
       const auto opened = OpenMember(left, metrics);
       ASSERT_TRUE(opened.ok()) << opened.status();
-      EXPECT_EQ(RevisionOf(**opened), 1 + kRevisionsSkipped);
+      if (start == 0) recovered = RevisionOf(**opened);
+      EXPECT_EQ(RevisionOf(**opened), recovered);
+      EXPECT_GE(recovered, storage::ClockRevision(begun - 1));
+      EXPECT_LE(recovered, storage::ClockRevision(UnixSeconds()));  // a second jump would lead beyond the clock
       EXPECT_EQ((*opened)->state_machine->Members().size(), 1u);
       EXPECT_FALSE(*left->Exists("/data/member/recover"));
     }
