@@ -4,7 +4,7 @@ import shutil
 
 from regent_test.healing_nodes import until
 from sides import Etcd, Regent
-from stage import refused, succeeded
+from stage import execute, refused, succeeded
 from unvisited import require
 
 
@@ -69,4 +69,28 @@ def no_backup_of_half_a_copy(site):
     return f"etcd still took a write at revision {regent.first.put('later', '1')}"
 
 
-SCENARIOS = [rights_while_differing, returns_after_undo, forgotten_switch, no_backup_of_half_a_copy]
+def backup_of_a_trial(site):
+    """Its restore would be a second store that takes writes."""
+    etcd, regent = Etcd(site), Regent(site)
+    regent.follow(etcd)
+    succeeded(regent.first.run("backup", "--to", site.folder / "trial"))
+    restore = site.program, "restore", site.folder / "trial", "--data-dir", site.folder / "restored"
+    refused(execute(*restore), "live migration", "--allow-incomplete")
+    succeeded(execute(*restore, "--allow-incomplete"))
+    regent.switch()
+    succeeded(regent.first.run("backup", "--to", site.folder / "trial"))
+    succeeded(execute(*restore[:-1], site.folder / "switched"))
+    return "only the backup from after the switch is restored without the flag"
+
+
+def kubeadm_is_not_told(site):
+    key, configuration = "/registry/configmaps/kube-system/kubeadm-config", "k8s\0dns: {{}}\netcd:\n  {}:\n    dataDir: /var/lib/etcd\n"
+    etcd, regent = Etcd(site), Regent(site)
+    etcd.first.put(key, configuration.format("local"))
+    regent.follow(etcd)
+    regent.await_refusal("kubeadm-config")
+    regent.first.put(key, configuration.format("external"))
+    return regent.switch_and_compare(etcd)
+
+
+SCENARIOS = [kubeadm_is_not_told, rights_while_differing, returns_after_undo, forgotten_switch, no_backup_of_half_a_copy, backup_of_a_trial]

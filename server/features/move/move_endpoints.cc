@@ -4,6 +4,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "api/contract/limits.h"
 #include "api/contract/status_macros.h"
@@ -51,6 +52,17 @@ std::string WarningLines(const storage::MoveRecord& record) {
     if (finding.warns) absl::StrAppend(&lines, "Warning: ", FindingText(finding, KeyNames::kShown), "\n");
   }
   return lines;
+}
+
+// kubeadm writes the API servers' manifests from this ConfigMap. Its YAML stands as text in the stored object.
+absl::Status CheckKubeadm(const storage::View& view) {
+  REGENT_ASSIGN_OR_RETURN(const api::RangeResult found,
+                          view.Range({.key = "/registry/configmaps/kube-system/kubeadm-config"}));
+  if (!absl::StrJoin(found.kvs.chunks(), "").contains("\netcd:\n  local:")) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "kubeadm's configuration still names the local etcd, so the next kubeadm upgrade would point the API servers at "
+      "old data. Run kubectl --namespace kube-system edit configmap kubeadm-config, and replace the section etcd, as "
+      "docs/migrate/kubeadm.md shows");
 }
 
 }  // namespace
@@ -233,6 +245,7 @@ MoveEndpoints::Result MoveEndpoints::CheckResult(const HttpRequest& request) {
         ". Compare both sides' answers, and if the difference is harmless, add --ignore-different-reads"));
   }
   REGENT_RETURN_IF_ERROR(CheckFindings());  // the check may be old
+  REGENT_RETURN_IF_ERROR(CheckKubeadm(*context_.store.view()));
   return MoveDone(SwitchText(*record_, cluster, context_.compacts));
 }
 
