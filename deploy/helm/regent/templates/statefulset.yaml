@@ -20,6 +20,9 @@
 {{- fail (printf "the Secret %[1]s has the site file of an archive, but this release would begin without its data. To restore the archive, add --set archive.secret=%[1]s,archive.restore=true. If the archive is new, set only archive.secret. To begin without an archive, keep a copy of the site file, and delete the Secret" $usualSecret) }}
 {{- end }}
 {{- end }}
+{{- if and .Release.IsInstall $archive.restore (lookup "v1" "Secret" .Release.Namespace (printf "%s-join" .Release.Name) | dig "data" "target" "") }}
+{{- fail (printf "the cluster of an earlier release still exists, so nothing would be restored. To continue with its data, leave out archive.restore. To replace its data, first run: kubectl --namespace %s delete pvc,secret --selector app.kubernetes.io/instance=%s" .Release.Namespace .Release.Name) }}
+{{- end }}
 {{- $settings := include "regent.settings" . }}
 apiVersion: v1
 kind: ConfigMap
