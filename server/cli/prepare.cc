@@ -6,6 +6,7 @@
 
 #include "api/contract/status_macros.h"
 #include "server/admin/operator_commands.h"
+#include "server/admin/setting_values.h"
 #include "server/cli/command_line.h"
 #include "server/cli/output.h"
 #include "server/healing/controller/join_secret.h"
@@ -49,6 +50,7 @@ absl::StatusOr<ClusterFile> ReadPrepareArguments(const SplitArguments& parsed) {
     }
     REGENT_RETURN_IF_ERROR(SetInClusterFile(word->substr(0, equals), word->substr(equals + 1), file));
   }
+  REGENT_RETURN_IF_ERROR(RefuseAmbiguousUnits(file.settings));
   return file;
 }
 

@@ -156,4 +156,15 @@ def months_or_minutes(options):
     return "regent set and a new node have refused it, and the stored file still works"
 
 
-SCENARIOS = [life_of_a_cluster_file, listed_spare, removed_machines, restored_site, months_or_minutes]
+def months_in_a_cluster_file(options):
+    with unvisited(options, "months_in_a_cluster_file", 1) as site:
+        [machine], advice = site.machines, "write 90d for three months"
+        code, said = machine.run("regent", "prepare", "shop-17", "--nodes=10.0.0.1", "archive-keep=3m")
+        require(code == 3 and advice in said, f"regent prepare exits with {code}: {said.split('secret =')[0]}")
+        text = prepare(site, [machine], "archive-keep=90d").read_text(encoding="ascii")
+        machine.refused(text.replace("= 90d", "= 3m"), advice)
+        machine.join(text)
+        return "regent prepare and regent join have refused it, and the corrected file works"
+
+
+SCENARIOS = [life_of_a_cluster_file, listed_spare, removed_machines, restored_site, months_or_minutes, months_in_a_cluster_file]
