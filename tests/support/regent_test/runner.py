@@ -97,6 +97,8 @@ def run(cases, options, *, prepare=lambda names: None, enter=lambda: None, apart
     with it."""
     try:
         selected, skipped = _select(list(cases), options)
+        if len({case.name for case in selected}) < len(selected):  # each would run the other one, without end
+            raise Failed("two cases have the same name")
         if selected and options.list:
             print(*(case.name + " side by side" * case.side_by_side for case in selected), sep="\n")
             return 0
