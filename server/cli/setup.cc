@@ -24,6 +24,7 @@
 #include "server/base/config/join_address.h"
 #include "server/base/net/own_address.h"
 #include "server/base/runtime/clock.h"
+#include "server/base/runtime/percent_encoding.h"
 #include "server/base/runtime/printable.h"
 #include "server/base/runtime/terminal_line.h"
 #include "server/cli/control_client.h"
@@ -597,7 +598,7 @@ absl::Status Setup::SetUpKubernetes() {
   if (!kubernetes_->is_done()) {
     is_repeated_ = false;
     REGENT_ASSIGN_OR_RETURN(const ControlResponse node,
-                            Ask("GET", "/status?format=json&node=" + EscapeQueryValue(name()), kPatience));
+                            Ask("GET", "/status?format=json&node=" + PercentEncode(name()), kPatience));
     const absl::Status ran = kubernetes_->Run(AddressInNodeStatus(node.body, LocalAddresses()),
                                               name() == DefaultName(ThisMachine().host_name) ? "" : name());
     const char* const restored = plan_.restore.empty() ? "" : "\nThe restore is complete, so leave out its flags.";

@@ -4,6 +4,7 @@
 #include <array>
 #include <chrono>
 #include <filesystem>
+#include <format>
 #include <iostream>
 #include <memory>
 #include <nlohmann/json.hpp>
@@ -93,6 +94,20 @@ absl::Status CheckMachine(storage::Files& files, const RestoreArguments& argumen
       "--move-data-aside, which keeps the old data");
 }
 
+// The old data stays on the disk, so a node that could not start would be left without either.
+absl::Status CheckSpaceForStart(storage::Files& files, const Settings& settings) {
+  constexpr uint64_t kMebibytesForStart = 32;  // for the reserve file, the log and the first writes
+  for (const std::string& folder : {settings.data_dir, settings.wal_dir}) {
+    const uint64_t mebibytes = files.FreeBytes(folder).value_or(storage::Files::kUnknownFreeBytes) >> 20;
+    if (folder.empty() || mebibytes >= kMebibytesForStart) continue;
+    return absl::ResourceExhaustedError(
+        std::format("the disk of {} has too little space for the restored node to start: free {} MiB more. Nothing was "
+                    "changed",
+                    Printable(folder), kMebibytesForStart - mebibytes));
+  }
+  return absl::OkStatus();
+}
+
 // A node without data keeps its member file until the restored data is in place, so that it can still return to its cluster if
 // the restore fails.
 absl::Status ReplaceData(storage::Files& files, const Settings& settings, const RestoreMachine& machine,
@@ -126,6 +141,7 @@ absl::Status VerifyAndReplace(const RestoreArguments& arguments, const std::opti
   REGENT_ASSIGN_OR_RETURN(ImportedStore store, restorer->Build(target));
   REGENT_RETURN_IF_ERROR(std::exchange(store.engine, nullptr)->Flush());
   known.append_range(storage::ArchivedMembers(store.former.settings));
+  REGENT_RETURN_IF_ERROR(CheckSpaceForStart(files, arguments.settings));
   REGENT_RETURN_IF_ERROR(refuse_running(known));
   REGENT_RETURN_IF_ERROR(ReplaceData(files, arguments.settings, machine, target.directory, note));
   std::cout << "restored " << Printable(store.summary) << " to " << Printable(arguments.settings.data_dir) << "\n";

@@ -14,6 +14,7 @@ from prepared import found, prepare, reinstall
 from regent_test import ROOT
 from regent_test.clients import text
 from scrub import await_scrub
+from space import small_disks
 from unvisited import data_of, require, status_of, unvisited
 
 BUCKET_ADDRESS = ("10.77.0.254", 9000)
@@ -155,6 +156,28 @@ def former_log_moves_aside(options):
             logs = list(Path(node.folder).glob("lib/log/member-*/0000000000000001.*"))
             require(len({log.parent for log in logs}) == count and not value_of(site, node, "later"), f"the former logs are {logs}")
         return "both former logs are kept"
+
+
+def restore_taken_back(options):
+    """A restore refuses a disk on which the node could not start, and the data that a restore moves aside can be restored."""
+    with unvisited(options, "restore_taken_back", 1) as site:
+        node, = site.machines
+        with small_disks([node.folder + "/lib"]):
+            site.build()
+            restore = ("init", "--restore", str(back_up(site, node)), ASIDE)
+            site.put(node, "later", "value")
+            ballast = Path(node.folder, "lib/ballast")
+            with ballast.open("wb") as file:
+                os.posix_fallocate(file.fileno(), 0, shutil.disk_usage(ballast).free - (4 << 20))
+            refused(node, restore, "too little space", "Nothing was changed")
+            ballast.unlink()
+            node.regent(*restore)
+            aside, = data_of(node).glob("member-*")
+            require(not value_of(site, node, "later") and not list(aside.glob("reserve*")), "the first restore has kept too much")
+            node.regent("init", "--restore", f"/var/lib/regent/{aside.name}", ASIDE)
+            require(value_of(site, node, "later") == text("value"), "the old data is not back")
+            site.stop(node)
+        return "the write after the backup is back"
 
 
 def interrupted_restores(options):
@@ -325,5 +348,5 @@ def backups_without_secrets(options):
         return f"none of {len(hidden)} secrets is in a backup"
 
 
-SCENARIOS = [restores_repeat_no_revision, recoveries_repeat_no_revision, restore_in_one_command, former_log_moves_aside, interrupted_restores,
-             pair_from_its_archive, revocation_survives_a_restore, script_for_a_reinstalled_site, backups_without_secrets]
+SCENARIOS = [restores_repeat_no_revision, recoveries_repeat_no_revision, restore_in_one_command, former_log_moves_aside, restore_taken_back,
+             interrupted_restores, pair_from_its_archive, revocation_survives_a_restore, script_for_a_reinstalled_site, backups_without_secrets]

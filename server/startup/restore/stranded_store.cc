@@ -22,8 +22,7 @@ absl::StatusOr<storage::RecoveredLog> ReadLogEnds(storage::Files& files, const s
   REGENT_ASSIGN_OR_RETURN(const auto log, storage::LogInspection::Open(files, folder.wal_path(), identity));
   const storage::InspectedLog& found = log->findings();
   for (const std::string& damage : found.damage) {
-    if (!found.hard_state.has_value() || !damage.contains("the other copy is intact"))
-      return absl::DataLossError(damage);
+    if (damage != found.repairable_damage) return absl::DataLossError(damage);
   }
   if (found.segments.empty()) return absl::DataLossError("the log in " + folder.wal_path() + " is missing");
   return storage::RecoveredLog{
@@ -83,7 +82,7 @@ absl::StatusOr<std::optional<StrandedStore>> FindStrandedStore(storage::Files& f
   }
   problem.Update(log.status());
   problem.Update(RecordedDamage(files, storage::ParentOf(folder.store_path())));
-  if (problem.ok()) return std::nullopt;
+  if (problem.ok() && !options.is_aside) return std::nullopt;
   REGENT_RETURN_IF_ERROR(store.status());
   const raft::LogEnd end = log.ok() ? raft::LogEnd{log->last_term, log->last_index} : applied;
   if (end.index == raft::Index{}) return absl::DataLossError("the store " + folder.store_path() + " is empty");

@@ -3,6 +3,7 @@
 // identity file with the member's IDs is lost; or an earlier process has left a damage record, a file that forbids the
 // member to run (server/startup/start/repair.h). If that happens on all machines, a stranded store is the best data
 // that is left. So `regent recover` and `regent restore` accept it, and tell the operator which writes it may lack.
+// No server starts with data that was moved aside, either, so a restore accepts that data even if it is whole.
 #pragma once
 
 #include <cstdint>
@@ -21,7 +22,7 @@ namespace regent::server {
 
 struct StrandedStore {
   std::string path;           // the store's directory
-  std::string problem;        // why no server can start with the data directory
+  std::string problem;        // why no server can start with the data directory; empty if it was only moved aside
   bool has_identity = false;  // the identity file fits the store; otherwise, only a restore can use the store
   std::string sound_log;      // the log's directory, if the log is intact and continues the store; otherwise empty
   raft::LogEnd end;           // the last entry of that log, or else the last entry that the store has applied
