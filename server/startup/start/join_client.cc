@@ -82,7 +82,8 @@ struct JoinClient::Attempts {
   JoinDone done;
   MonotonicTime end;
   bool may_replace_key = false;
-  MonotonicTime refusable_until;  // the member that had its former key may keep the name until then
+  // This machine may have been a member until a moment ago, under its former key. That member keeps the name until then.
+  std::optional<MonotonicTime> refusable_until;
   std::string said;
   size_t referrals = 0;  // selects the peer URL
 };
@@ -134,14 +135,18 @@ void JoinClient::OnAttempt(const std::shared_ptr<Attempts>& attempts, absl::Stat
               << Field("role", answer->is_spare ? "spare" : "standby");
     return attempts->done(std::move(answer));
   }
-  if (absl::IsAlreadyExists(answer.status()) && std::exchange(attempts->may_replace_key, false)) {
+  const bool replaces_key = absl::IsAlreadyExists(answer.status()) && std::exchange(attempts->may_replace_key, false);
+  const bool meets_namesake =
+      absl::IsAborted(answer.status()) && attempts->may_replace_key && attempts->retries == Retries::kFull;
+  if (replaces_key || (meets_namesake && !attempts->refusable_until.has_value()))
     attempts->refusable_until = loop_.Now() + kNameFreeAfter * settings_.election_timeout;
+  if (replaces_key) {
     const absl::Status replaced = ReplaceKey(environment_.host.key());
     return replaced.ok() ? Attempt(attempts) : attempts->done(replaced);
   }
   const std::string why(answer.status().message());
   const bool passes = (absl::IsUnavailable(answer.status()) && attempts->retries == Retries::kFull) ||
-                      loop_.Now() < attempts->refusable_until;
+                      loop_.Now() < attempts->refusable_until.value_or(MonotonicTime::min());
   if (!passes || attempts->retries == Retries::kOnce || loop_.Now() >= attempts->end)
     return attempts->done(absl::Status(answer.status().code(), "cannot join the cluster: " + why));
   LOG_IF(WARNING, why != attempts->said) << "cannot join the cluster yet, trying again" << Field("error", why);

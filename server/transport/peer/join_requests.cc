@@ -49,7 +49,7 @@ std::string ReferralFrameOf(const absl::Status& error) {
 Refusal RefusalFor(const absl::Status& status, bool has_token) {
   if (status == KeyInUseError()) return {RefusalReason::kKeyInUse, std::string(status.message())};
   if (!has_token && absl::IsPermissionDenied(status)) return {RefusalReason::kRemoved, std::string(status.message())};
-  if (!has_token && absl::IsAlreadyExists(status)) return {RefusalReason::kCopy, std::string(status.message())};
+  if (absl::IsAlreadyExists(status)) return {RefusalReason::kCopy, std::string(status.message())};
   const bool passes = absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
   return {.reason = passes ? RefusalReason::kTryAgain : RefusalReason::kOther, .text = std::string(status.message())};
 }
