@@ -65,7 +65,8 @@ BANNED = {
     r"random_device": ["server/app/process/server.cc", "tests/"],
     r"\bstd::atomic_(load|store|exchange)\b": [],  # of a shared_ptr it is deprecated: storage/mvcc/published.h
     r"\brocksdb/": ["storage/engine/rocks_", "tests/support/rocks_disk.cc"],
-    r"<boost/": ["server/transport/http/web_socket.cc", "server/base/bucket/response_parser.cc"],
+    r"<boost/locale/": ["server/base/config/saved_text.cc"],
+    r"<boost/(?!locale/)": ["server/transport/http/web_socket.cc", "server/base/bucket/response_parser.cc"],
     r"\bgrpcpp/": ["server/transport/forward/grpc_", "tests/"],
     # A process ends in main.cc, or on the fatal path. A running node leaves messages for the next one only through ending.cc.
     r"\b(_?exit|_Exit|quick_exit|execv\w*|raise)\(": ["server/main.cc", "server/app/process/fatal.cc", "storage/engine/rocks_engine.cc",

@@ -13,6 +13,7 @@
 #include "server/base/bucket/ca_certificates.h"
 #include "server/base/bucket/signature.h"
 #include "server/base/net/ip_address.h"
+#include "server/base/runtime/percent_encoding.h"
 #include "server/base/runtime/printable.h"
 
 namespace regent::server {
@@ -41,7 +42,7 @@ std::optional<HttpOrigin> ParseOrigin(std::string url, std::string scheme) {
   if (scheme != "http" && scheme != "https") return std::nullopt;
   HttpOrigin origin{.has_tls = scheme == "https"};
   if (const size_t end = url.rfind('@'); end != std::string::npos) {
-    origin.user_and_password = DecodePercents(url.substr(0, end));
+    origin.user_and_password = PercentDecode(url.substr(0, end)).text;
     url.erase(0, end + 1);
   }
   while (url.ends_with('/')) url.pop_back();

@@ -10,6 +10,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/time/time.h"
 #include "server/base/bucket/signature.h"
+#include "server/base/runtime/percent_encoding.h"
 
 namespace regent::server {
 namespace {
@@ -90,7 +91,7 @@ std::optional<S3Listing> ParseS3Listing(std::string_view xml) {
   if (!is_encoded) return listing;
   for (storage::ListedObject& listed : listing.objects) {
     std::replace(listed.name.begin(), listed.name.end(), '+', ' ');
-    listed.name = DecodePercents(listed.name);
+    listed.name = PercentDecode(listed.name).text;
   }
   return listing;
 }

@@ -5,37 +5,21 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "glog/logging.h"
+#include "server/base/runtime/percent_encoding.h"
 #include "server/base/runtime/secrets.h"
 #include "server/base/runtime/time_text.h"
-#include "storage/disk/hex.h"
 
 namespace regent::server {
-namespace {
-
-std::string EncodePercents(std::string_view text, std::string_view kept = "-._~") {
-  std::string encoded;
-  for (const char character : text) {
-    if (absl::ascii_isalnum(character) || kept.contains(character)) {
-      encoded += character;
-    } else {
-      encoded += "%" + absl::AsciiStrToUpper(storage::ToHex(static_cast<uint8_t>(character), 2));
-    }
-  }
-  return encoded;
-}
-
-}  // namespace
-
 std::string SignedHead(S3Request request, const BucketPlace& place, int64_t unix_seconds) {
   const std::string time = absl::StrReplaceAll(TimeText(unix_seconds), {{"-", ""}, {":", ""}});
   const std::string day = time.substr(0, time.find('T'));
   request.headers["x-amz-date"] = time;
   if (!place.session_token.empty()) request.headers["x-amz-security-token"] = place.session_token;
 
-  const std::string path = EncodePercents(request.path, "-._~/");
+  const std::string path = PercentEncode(request.path, "-._~/");
   std::string query;
   for (const auto& [name, value] : request.query)
-    absl::StrAppend(&query, query.empty() ? "" : "&", name, "=", EncodePercents(value));
+    absl::StrAppend(&query, query.empty() ? "" : "&", name, "=", PercentEncode(value));
   std::string head = absl::StrCat(request.method, " ", path, query.empty() ? "" : "?", query, " HTTP/1.1\r\n");
   std::string canonical = absl::StrCat(request.method, "\n", path, "\n", query, "\n");
   std::string names;
@@ -66,17 +50,6 @@ std::string ContentMd5(std::string_view body) {
                    &size) != 1)
     return "";
   return absl::Base64Escape(digest.substr(0, size));
-}
-
-std::string DecodePercents(std::string_view text) {
-  std::string decoded;
-  while (!text.empty()) {
-    const std::optional<uint64_t> byte =
-        text[0] == '%' ? storage::FromHex(absl::AsciiStrToLower(std::string(text.substr(1, 2))), 2) : std::nullopt;
-    decoded += byte ? static_cast<char>(*byte) : text[0];
-    text.remove_prefix(byte ? 3 : 1);
-  }
-  return decoded;
 }
 
 }  // namespace regent::server

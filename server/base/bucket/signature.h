@@ -25,7 +25,4 @@ std::string SignedHead(S3Request request, const BucketPlace& place, int64_t unix
 std::string PayloadSha256(std::string_view body);  // hexadecimal, for x-amz-content-sha256
 std::string ContentMd5(std::string_view body);     // Base64, for content-md5; empty if OpenSSL has no MD5
 
-// Decodes percent-encoding. A percent sign that is not followed by two hexadecimal digits is kept.
-std::string DecodePercents(std::string_view text);
-
 }  // namespace regent::server

@@ -1,102 +1,40 @@
 #include "server/base/config/duration.h"
 
-#include <array>
-#include <cstdint>
-#include <span>
-#include <utility>
+#include <optional>
+#include <string>
+
+#include "absl/strings/str_replace.h"
+#include "absl/time/time.h"
 
 namespace regent::server {
 namespace {
 
-using Units = std::span<const std::pair<std::string_view, int64_t>>;
+// Abseil reads Go's format, except for the two Unicode signs for "micro".
+std::optional<absl::Duration> ParseGoDuration(std::string_view text) {
+  absl::Duration duration;
+  const std::string plain = absl::StrReplaceAll(std::string(text), {{"\u00b5s", "us"}, {"\u03bcs", "us"}});
+  return absl::ParseDuration(plain, &duration) ? std::optional(duration) : std::nullopt;
+}
 
-// "ms" stands before "m", so that TakeUnit finds the longer name first. Go lacks the last unit.
-constexpr std::array<std::pair<std::string_view, int64_t>, 9> kUnits = {{{"ns", 1},
-                                                                         {"us", 1'000},
-                                                                         {"\u00b5s", 1'000},
-                                                                         {"\u03bcs", 1'000},
-                                                                         {"ms", 1'000'000},
-                                                                         {"s", 1'000'000'000},
-                                                                         {"m", 60'000'000'000},
-                                                                         {"h", 3'600'000'000'000},
-                                                                         {"d", 86'400'000'000'000}}};
-constexpr uint64_t kNanosecondsMax = INT64_MAX;
-
-absl::Status BadDuration(std::string_view text) {
+absl::StatusOr<std::chrono::nanoseconds> InNanoseconds(std::optional<absl::Duration> duration, std::string_view text) {
+  if (duration.has_value() && absl::AbsDuration(*duration) <= absl::Nanoseconds(INT64_MAX))
+    return absl::ToChronoNanoseconds(*duration);
   return absl::InvalidArgumentError("\"" + std::string(text) + "\" is not a duration such as 300ms, 5s or 1h30m");
-}
-
-// A decimal number: whole + fraction / scale.
-struct Number {
-  uint64_t whole = 0;
-  double fraction = 0;
-  double scale = 1;
-};
-
-// Removes a number from the front of `rest`.
-bool TakeNumber(std::string_view& rest, Number& number) {
-  size_t digits = 0;
-  bool in_fraction = false;
-  for (; !rest.empty(); rest.remove_prefix(1)) {
-    const char c = rest.front();
-    if (c == '.' && !in_fraction) {
-      in_fraction = true;
-      continue;
-    }
-    if (c < '0' || c > '9') break;
-    ++digits;
-    const auto digit = static_cast<uint64_t>(c - '0');
-    if (in_fraction && number.scale < 1e15) {  // further digits change an hour by less than a nanosecond
-      number.fraction = number.fraction * 10 + static_cast<double>(digit);
-      number.scale *= 10;
-    } else if (!in_fraction) {
-      if (number.whole > (kNanosecondsMax - digit) / 10) return false;
-      number.whole = number.whole * 10 + digit;
-    }
-  }
-  return digits > 0;
-}
-
-bool TakeUnit(Units units, std::string_view& rest, int64_t& unit) {
-  for (const auto& [name, nanoseconds] : units) {
-    if (rest.substr(0, name.size()) != name) continue;
-    unit = nanoseconds;
-    rest.remove_prefix(name.size());
-    return true;
-  }
-  return false;
-}
-
-absl::StatusOr<std::chrono::nanoseconds> ParseWithUnits(Units units, std::string_view text) {
-  std::string_view rest = text;
-  const bool negative = !rest.empty() && rest.front() == '-';
-  if (!rest.empty() && (rest.front() == '-' || rest.front() == '+')) rest.remove_prefix(1);
-  if (rest == "0") return std::chrono::nanoseconds(0);
-  if (rest.empty()) return BadDuration(text);
-  uint64_t total = 0;
-  while (!rest.empty()) {
-    Number number;
-    int64_t unit = 0;
-    if (!TakeNumber(rest, number) || !TakeUnit(units, rest, unit)) return BadDuration(text);
-    const auto whole_unit = static_cast<uint64_t>(unit);
-    if (number.whole > kNanosecondsMax / whole_unit) return BadDuration(text);
-    const uint64_t part =
-        number.whole * whole_unit + static_cast<uint64_t>(number.fraction * (static_cast<double>(unit) / number.scale));
-    if (part > kNanosecondsMax - total) return BadDuration(text);
-    total += part;
-  }
-  const auto nanoseconds = static_cast<int64_t>(total);
-  return std::chrono::nanoseconds(negative ? -nanoseconds : nanoseconds);
 }
 
 }  // namespace
 
 absl::StatusOr<std::chrono::nanoseconds> ParseDuration(std::string_view text) {
-  return ParseWithUnits(Units(kUnits).first(kUnits.size() - 1), text);
+  return InNanoseconds(ParseGoDuration(text), text);
 }
 
 absl::StatusOr<std::chrono::nanoseconds> ParseOwnDuration(std::string_view text) {
-  return ParseWithUnits(kUnits, text);
+  const size_t unit = text.find_first_not_of("+-.0123456789");
+  if (unit == std::string_view::npos || text[unit] != 'd') return ParseDuration(text);
+  const std::string number(text.substr(0, unit)), rest(text.substr(unit + 1));
+  const std::optional<absl::Duration> hours = ParseGoDuration(number + "h");
+  const std::optional<absl::Duration> with_rest = ParseGoDuration(number + "h" + rest);
+  return InNanoseconds(hours && with_rest ? std::optional(23 * *hours + *with_rest) : std::nullopt, text);
 }
 
 }  // namespace regent::server

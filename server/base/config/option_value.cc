@@ -6,12 +6,14 @@
 #include <optional>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "api/contract/duration_text.h"
 #include "api/contract/status_macros.h"
 #include "server/base/config/byte_size.h"
 #include "server/base/config/duration.h"
 #include "server/base/config/join_address.h"
 #include "server/base/config/number.h"
+#include "server/base/runtime/percent_encoding.h"
 
 namespace regent::server {
 namespace {
@@ -37,17 +39,6 @@ std::vector<std::string> SplitUnique(std::string_view text) {
   return parts;
 }
 
-// As etcd spells an origin.
-std::string EscapeNonAscii(std::string_view text) {
-  constexpr char kDigits[] = "0123456789ABCDEF";
-  std::string escaped;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    escaped += byte < 0x80 ? std::string{c} : std::string{'%', kDigits[byte >> 4], kDigits[byte & 15]};
-  }
-  return escaped;
-}
-
 std::string UnescapeNonAscii(std::string_view text) {
   std::string plain;
   while (!text.empty()) {
@@ -64,7 +55,8 @@ absl::StatusOr<std::vector<std::string>> ReadOrigins(std::string_view text) {
   if (text == "*") return std::vector<std::string>{"*"};
   REGENT_ASSIGN_OR_RETURN(const std::vector<Url> urls, ParseUrls(UnescapeNonAscii(text)));
   std::vector<std::string> origins;
-  for (const Url& url : urls) origins.push_back(EscapeNonAscii(url.text));
+  for (const Url& url : urls)  // as etcd spells an origin
+    origins.push_back(PercentEncode(url.text, [](char byte) { return absl::ascii_isascii(byte); }));
   return origins;
 }
 

@@ -1,7 +1,7 @@
 #include "server/base/config/saved_text.h"
 
 #include <algorithm>
-#include <array>
+#include <boost/locale/encoding_utf.hpp>
 #include <cstdint>
 #include <utility>
 
@@ -11,14 +11,6 @@
 
 namespace regent::server {
 namespace {
-
-void AppendCodePoint(uint32_t code, std::string& text) {
-  constexpr std::array<uint32_t, 4> kLeads = {0, 0xc0, 0xe0, 0xf0};
-  size_t more = 0;
-  for (const uint32_t limit : {0x80U, 0x800U, 0x10000U}) more += code >= limit ? 1 : 0;
-  text += static_cast<char>(kLeads[more] | code >> (6 * more));
-  while (more-- > 0) text += static_cast<char>(0x80 | (code >> (6 * more) & 0x3f));
-}
 
 bool IsComment(std::string_view rest) {
   rest = TrimBlanks(rest);
@@ -32,19 +24,13 @@ std::string AsUtf8(std::string_view bytes) {
   if (bytes.size() < 2) return std::string(bytes);
   const bool is_big_endian = bytes.starts_with("\xfe\xff") || bytes[0] == '\0';
   if (!is_big_endian && !bytes.starts_with("\xff\xfe") && bytes[1] != '\0') return std::string(bytes);
-  const auto take_unit = [&]() -> uint32_t {
+  std::u16string units;
+  for (; bytes.size() >= 2; bytes.remove_prefix(2)) {
     const auto first = static_cast<uint8_t>(bytes[0]);
     const auto second = static_cast<uint8_t>(bytes[1]);
-    bytes.remove_prefix(2);
-    return is_big_endian ? first << 8 | second : second << 8 | first;
-  };
-  std::string text;
-  while (bytes.size() >= 2) {
-    uint32_t code = take_unit();
-    if ((code & 0xfc00) == 0xd800 && bytes.size() >= 2) code = 0x10000 + ((code & 0x3ff) << 10) + (take_unit() & 0x3ff);
-    AppendCodePoint(code, text);
+    units += static_cast<char16_t>(is_big_endian ? first << 8 | second : second << 8 | first);
   }
-  return text;
+  return boost::locale::conv::utf_to_utf<char>(units, boost::locale::conv::skip);
 }
 
 std::vector<std::string> SavedLines(std::string_view bytes) {

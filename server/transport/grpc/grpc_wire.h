@@ -79,7 +79,4 @@ absl::StatusOr<std::string> DecompressMessage(std::string_view bytes, size_t siz
 // The size of a message, or of its content if it is compressed and that is larger. gzip states it at the end.
 size_t DecompressedBytes(const ReceivedMessage& message, size_t size_max);
 
-// Encodes a text as the value of grpc-message.
-std::string PercentEncode(std::string_view text);
-
 }  // namespace regent::server

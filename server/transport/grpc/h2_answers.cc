@@ -4,8 +4,10 @@
 #include <iterator>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "glog/logging.h"
 #include "server/base/runtime/clock.h"
+#include "server/base/runtime/percent_encoding.h"
 #include "server/transport/grpc/h2_connection.h"
 #include "server/transport/grpc/h2_session_callbacks.h"
 
@@ -30,7 +32,8 @@ std::string_view CodeText(absl::StatusCode code) {
 class StatusHeaders {
  public:
   explicit StatusHeaders(const absl::Status& status)
-      : message_(PercentEncode({status.message().data(), std::min(status.message().size(), kStatusTextBytesMax)})) {
+      : message_(PercentEncode({status.message().data(), std::min(status.message().size(), kStatusTextBytesMax)},
+                               [](char byte) { return absl::ascii_isprint(byte) && byte != '%'; })) {
     headers_[0] = Header("grpc-status", CodeText(status.code()));
     if (!status.ok()) headers_[1] = Header("grpc-message", message_);
     size_ = status.ok() ? 1 : 2;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cctype>
 
+#include "server/base/runtime/percent_encoding.h"
+
 namespace regent::server {
 namespace {
 
@@ -33,29 +35,13 @@ std::string_view Trim(std::string_view text) {
   return text;
 }
 
-int HexValue(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
-
 enum class Plus { kAsIs, kIsBlank };
 
-std::optional<std::string> PercentDecode(std::string_view text, Plus plus) {
-  std::string out;
-  for (size_t i = 0; i < text.size(); ++i) {
-    if (text[i] != '%') {
-      out += text[i] == '+' && plus == Plus::kIsBlank ? ' ' : text[i];
-      continue;
-    }
-    if (i + 2 >= text.size()) return std::nullopt;
-    const int high = HexValue(text[i + 1]), low = HexValue(text[i + 2]);
-    if (high < 0 || low < 0) return std::nullopt;
-    out += static_cast<char>(high * 16 + low);
-    i += 2;
-  }
-  return out;
+std::optional<std::string> DecodeTargetPart(std::string_view text, Plus plus) {
+  std::string encoded(text);
+  if (plus == Plus::kIsBlank) std::ranges::replace(encoded, '+', ' ');
+  PercentDecoded decoded = PercentDecode(encoded);
+  return decoded.is_valid ? std::optional(std::move(decoded.text)) : std::nullopt;
 }
 
 // Splits `rest` at the first `separator` and returns the part before it. Without a separator, `rest` becomes empty.
@@ -282,14 +268,14 @@ bool ParseHttpTarget(std::string_view target, HttpRequest& request) {
   if (target.empty() || target[0] != '/') return false;
   request.target = std::string(target);
   std::string_view query = target;
-  std::optional<std::string> path = PercentDecode(CutAt('?', query), Plus::kAsIs);
+  std::optional<std::string> path = DecodeTargetPart(CutAt('?', query), Plus::kAsIs);
   if (!path.has_value()) return false;
   request.path = std::move(*path);
   while (!query.empty()) {
     std::string_view value = CutAt('&', query);
     if (value.empty()) continue;
-    std::optional<std::string> name = PercentDecode(CutAt('=', value), Plus::kIsBlank);
-    std::optional<std::string> decoded = PercentDecode(value, Plus::kIsBlank);
+    std::optional<std::string> name = DecodeTargetPart(CutAt('=', value), Plus::kIsBlank);
+    std::optional<std::string> decoded = DecodeTargetPart(value, Plus::kIsBlank);
     if (name.has_value() && decoded.has_value()) request.query.emplace_back(std::move(*name), std::move(*decoded));
   }
   return true;
